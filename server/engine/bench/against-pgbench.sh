@@ -2,6 +2,7 @@
 # Live runs with everything recorded, against pgbench with the same SQL on the same PostgreSQL, round by round.
 #
 #   server/engine/bench/against-pgbench.sh [ROUNDS]     prints a table; needs PostgreSQL with pgbench
+#   PG_FSYNC=on server/engine/bench/against-pgbench.sh  the same with commits that are flushed to disk
 #
 # Only the ratio means anything: both sides share the machine and whatever else it does. The operations of a live run
 # are counted from its own journal, from the first to the last; pgbench leaves its connection time out too.
@@ -12,6 +13,7 @@ readonly ROUNDS=${1:-3}
 readonly CLIENTS=16
 readonly EACH=1000
 readonly STOCK=1000000
+readonly WAIT_S=60
 
 if [ -z "${INTERLEAVE_TEST_POSTGRES:-}" ]; then
     cargo build --release --quiet -p server
@@ -25,7 +27,6 @@ command -v pgbench >/dev/null || { echo "pgbench is missing; it comes with Postg
 # pgbench gets a database of its own: the lab refuses one that holds somebody else's tables.
 psql -q "$url" -c "create database rival"
 rival="${url%/*}/rival"
-psql -q "$rival" -f "$here/rival.sql"
 
 # The lab as people use it: a server that keeps every entry and judges it.
 folder=$(mktemp -d)
@@ -44,14 +45,16 @@ ours() { # STRATEGY PRODUCTS -> operations per second, conflicts per operation
         "retry":{"policy":"immediate","attempts_max":100},"engine":{"store":"postgres"},"pace":"instant","seed":%d}' \
         "$1" "$CLIENTS" "$EACH" "$2" "$STOCK" "$round")
     id=$(curl -s -H 'Content-Type: application/json' -d "$spec" "$address/api/v1/runs" | sed 's/.*"id":"\([^"]*\)".*/\1/')
-    while run=$(curl -s "$address/api/v1/runs/$id") && [[ $run != *'"state":"finished"'* ]]; do sleep 0.2; done
+    # One request that waits: to ask again and again would take a core from our side alone.
+    run=$(curl -s "$address/api/v1/runs/$id?wait=$WAIT_S")
+    [[ $run == *'"state":"finished"'* ]] || { echo "the run did not finish: $run" >&2; exit 1; }
     sed 's/.*"operations":\([0-9]*\).*"conflicts":\([0-9]*\).*"operations_per_second":\([0-9.]*\).*/\1 \2 \3/' <<<"$run" |
         awk '{ printf "%.0f %.3f\n", $3, $2 / $1 }'
 }
 
 theirs() { # STRATEGY PRODUCTS -> transactions per second, retries per transaction
-    psql -q "$rival" -c "update stock set quantity = $STOCK, version = 1" -c "truncate sales" -c "vacuum stock"
-    pgbench -n -c "$CLIENTS" -j 1 -t "$EACH" -M prepared --max-tries=10000 -D products="$2" \
+    psql -q "$rival" -v stock="$STOCK" -v products="$2" -f "$here/rival.sql"
+    PGOPTIONS='-c plan_cache_mode=force_generic_plan' pgbench -n -c "$CLIENTS" -j 1 -t "$EACH" -M prepared --max-tries=10000 -D made=0 -D products="$2" \
         -f "$here/rival-$1.sql" "$rival" 2>/dev/null | awk '
         /^tps/ { rate = $3 }
         /total number of retries/ { retries = $NF }
