@@ -173,7 +173,7 @@ pub enum Event {
         /// Who holds it, or waits for it in front, as far as the engine tells.
         by: Vec<Text>,
     },
-    /// The step must wait at the gate: somebody waits inside the engine for the same lock already.
+    /// The step must wait at the gate: somebody waits inside the engine for the same lock already, or its wait has a time-out.
     Queued {
         /// What it waits for.
         lock: Lock,

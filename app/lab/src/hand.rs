@@ -119,7 +119,7 @@ pub enum Stand {
         /// Who holds it, as far as the engine tells.
         by: Vec<Text>,
     },
-    /// Chosen, and kept before its step because somebody waits for the same lock already.
+    /// Chosen, and kept before its step because somebody waits for the same lock already, or because its wait has a time-out.
     Queued {
         /// The step.
         step: Text,

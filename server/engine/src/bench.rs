@@ -78,8 +78,8 @@ pub(crate) use stages::{HANDED_ON_KNOB, QUEUE_KNOB, RECEIPT_KNOB, REQUEST_KNOB, 
 pub use stages::{HandsOn, Recognises};
 pub use told::Told;
 use told::{held, taken};
-pub(crate) use vocabulary::OPENED_KNOB;
 pub use vocabulary::Written;
+pub(crate) use vocabulary::{LOCK_TIMEOUT_KNOB, OPENED_KNOB};
 
 /// One purchase: so many units of one product.
 #[derive(Debug, Clone, PartialEq, Eq)]

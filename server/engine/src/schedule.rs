@@ -17,3 +17,4 @@ mod outage;
 mod parked;
 mod settle;
 mod tempo;
+mod timeout;

@@ -7,6 +7,7 @@ pub mod cable;
 mod changes;
 mod layout;
 mod list;
+mod locking;
 mod phrases;
 pub mod postgres;
 mod records;
@@ -18,11 +19,12 @@ mod watching;
 use std::collections::BTreeMap;
 
 use futures::future::BoxFuture;
-use lab::event::{Counter, CounterRow, Effect, Lock, Record, Refusal, RowRef, Sale, Sql, Text};
+use lab::event::{Counter, CounterRow, Effect, Record, Refusal, RowRef, Sale, Sql, Text};
 use smol_str::format_smolstr;
 
 pub use lab::counters::{self, Counters};
 pub use layout::{Contents, Layout};
+pub use locking::{Locking, Need};
 pub use slot::{Logged, OfSlot};
 pub use table::{Claim, Column, Mark, Put, Table, WhenThere, Which};
 pub use watching::{Listener, LockWatch, Waiting};
@@ -229,30 +231,6 @@ pub enum Isolation {
     Serializable,
     /// The engine's way to be the only writer from the start, where it has no row locks; else as standard.
     ToWrite,
-}
-
-/// What a read does about locks.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Locking {
-    /// It takes none, and minds nobody's.
-    None,
-    /// It locks what it returns, and passes over what somebody else has locked.
-    SkipLocked,
-    /// It locks what it returns, and waits for what somebody else has locked.
-    Wait,
-    /// It locks what it returns, and is refused when somebody else has locked it.
-    NoWait,
-    /// It takes the lock that the application named after the row, in the statement that reads.
-    ByName,
-}
-
-/// A lock that a statement needs.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Need {
-    /// Which lock.
-    pub lock: Lock,
-    /// Whether the statement waits when the lock is taken, or is refused at once.
-    pub waits: bool,
 }
 
 /// What a statement gave back.

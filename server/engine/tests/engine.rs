@@ -36,6 +36,8 @@ mod lessons;
 mod live;
 #[path = "engine/lock_contract.rs"]
 mod lock_contract;
+#[path = "engine/lock_timeout.rs"]
+mod lock_timeout;
 #[path = "engine/nats.rs"]
 mod nats;
 #[path = "engine/on_the_way.rs"]

@@ -144,8 +144,10 @@ pub enum Basis {
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum Refusal {
-    /// Somebody else holds the lock and the statement did not want to wait, or waited too long.
+    /// Somebody else holds the lock and the statement did not want to wait, or SQLite's busy time-out is over.
     Busy,
+    /// The statement waited for a lock for as long as its transaction had allowed.
+    LockTimeout,
     /// The snapshot this transaction reads is older than the latest commit in the database, of whatever row.
     StaleSnapshot,
     /// The row changed since the snapshot, or the engine cannot vouch for a serial order.

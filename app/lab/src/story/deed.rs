@@ -89,7 +89,7 @@ pub(super) fn refused_because(entry: &Entry) -> &'static str {
         Refusal::StaleSnapshot => "somebody had committed since its first read, of whatever row",
         Refusal::Deadlock => "it waited in a circle",
         Refusal::Constraint => "a rule of the table forbade it",
-        Refusal::TimedOut => "it had waited too long",
+        Refusal::TimedOut | Refusal::LockTimeout => "it had waited too long",
         _ => match entry.is_row_changed() {
             Some(true) => "the row had changed since its snapshot",
             Some(false) => "the engine could not vouch for a serial order",

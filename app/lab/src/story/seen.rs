@@ -325,7 +325,7 @@ fn is_again(body: &Fields) -> bool {
 fn refused(refusal: Refusal) -> Option<Counted> {
     match refusal {
         Refusal::Serialization | Refusal::StaleSnapshot => Some(Counted::Serialization),
-        Refusal::Busy | Refusal::TimedOut => Some(Counted::Busy),
+        Refusal::Busy | Refusal::LockTimeout | Refusal::TimedOut => Some(Counted::Busy),
         Refusal::Deadlock => Some(Counted::Deadlocks),
         Refusal::Constraint => Some(Counted::Constraints),
         _ => None,

@@ -7,6 +7,7 @@ pub(super) fn why(entry: &Entry) -> &'static str {
     let Event::EngineRefused { refusal, .. } = &entry.event else { return "" };
     match refusal {
         Refusal::Busy => "somebody else holds the lock",
+        Refusal::LockTimeout => "it waited for the lock until its time-out",
         Refusal::StaleSnapshot => "its snapshot is older than the latest commit, of whatever row",
         Refusal::Serialization => match entry.is_row_changed() {
             Some(true) => "the row changed since the snapshot",

@@ -8,6 +8,8 @@ use crate::store::{Answer, Guard, Isolation, Locking, Statement};
 
 /// The knob for writes that are opened into their parts.
 pub(crate) const OPENED_KNOB: &str = "opened";
+/// The knob for how long a lock is waited for, where that has a limit.
+pub(crate) const LOCK_TIMEOUT_KNOB: &str = "lock_timeout_ms";
 
 /// What a write did.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -75,6 +77,15 @@ impl Bench {
     /// When somebody else has the row locked, and as [`Bench::read_for_update`].
     pub async fn read_for_update_or_refuse(&mut self, row: &RowRef) -> Result<Counter, Halt> {
         self.look(row, Locking::NoWait).await?.ok_or_else(|| missing(row))
+    }
+
+    /// The same with a limit: whoever has waited for the workload's `lock_timeout_ms` is refused.
+    ///
+    /// # Errors
+    /// When the wait took too long, and as [`Bench::read_for_update`].
+    pub async fn read_for_update_or_time_out(&mut self, row: &RowRef) -> Result<Counter, Halt> {
+        let ms = self.spec.knob(LOCK_TIMEOUT_KNOB) * self.turn.stretch();
+        self.look(row, Locking::Within(ms)).await?.ok_or_else(|| missing(row))
     }
 
     /// Reads a row and locks it, unless somebody else has it locked: then it is passed over, as if it were not there.

@@ -12,8 +12,10 @@ use zstd::bulk::{Compressor, Decompressor};
 
 use crate::Error;
 
-/// zstd's level: 3 is its default, and the writer must not become the slowest part of a run.
-const LEVEL: i32 = 3;
+/// zstd's level: the writer shares the machine with the run, and entries repeat themselves so plainly that the fastest finds it.
+const LEVEL: i32 = 1;
+/// What an entry with its SQL takes as text, roughly, in bytes.
+const LINE_BYTES: usize = 512;
 /// No chunk decompresses to more than this, in bytes; a larger one is not ours.
 const BODY_MAX: usize = 256 * 1024 * 1024;
 
@@ -31,7 +33,7 @@ impl Chunk {
     /// Writes entries down; `None` when there are none.
     pub fn of(entries: &[Entry]) -> Result<Option<Self>, Error> {
         let (Some(first), Some(last)) = (entries.first(), entries.last()) else { return Ok(None) };
-        let mut lines = Vec::new();
+        let mut lines = Vec::with_capacity(entries.len() * LINE_BYTES);
         for entry in entries {
             serde_json::to_writer(&mut lines, entry).map_err(|error| Error::new(error.to_string()))?;
             lines.push(b'\n');

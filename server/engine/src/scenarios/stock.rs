@@ -14,7 +14,8 @@ use smol_str::format_smolstr;
 use super::{About, Actor, Life, Only, Role, SETUP, Scenario, acting, knob, named};
 use crate::Error;
 use crate::bench::{
-    Bench, Command, Halt, NO_ROW_KNOB, OPENED_KNOB, Purchase, READING_KNOB, TRANSACTION_KNOB, WRITING_KNOB,
+    Bench, Command, Halt, LOCK_TIMEOUT_KNOB, NO_ROW_KNOB, OPENED_KNOB, Purchase, READING_KNOB,
+    TRANSACTION_KNOB, WRITING_KNOB,
 };
 use crate::outages::CUT_NODE;
 use crate::strategies::{Play, Strategy};
@@ -44,6 +45,7 @@ fn about() -> About {
         invariants: vec!["no-lost-update", "no-oversell", "no-wrong-refusal", "every-request-answered"],
         hardships: &[("pause", "buyer-1/read#1"), ("crash", "buyer-1/read#1"), (CUT_NODE, "buyer-1/read#1")],
         only: &[
+            Only { by: |strategy| strategy.about.times_out, knobs: &[LOCK_TIMEOUT_KNOB] },
             Only { by: Strategy::has_partitions, knobs: &["consumers", "partitions", "rebalance"] },
             Only {
                 by: Strategy::is_put_together,
@@ -128,6 +130,14 @@ fn knobs() -> Vec<Knob> {
             "How long a buyer thinks between reading and writing, on average.",
             "ms",
             [0, 1_000, 20],
+        ),
+        knob(
+            LOCK_TIMEOUT_KNOB,
+            "Lock time-out",
+            "How long a buyer waits for a lock before PostgreSQL refuses it. In a live run this is the database's clock, which a pause \
+             does not stop.",
+            "ms",
+            [1, 1_000, 10],
         ),
         named(
             OPENED_KNOB,

@@ -150,7 +150,7 @@ impl Director {
     }
 
     async fn make_move(&mut self, number: usize) -> Result<(), Error> {
-        if let Some((lock, front)) = self.somebody_waits_for_the_lock_of(number) {
+        if let Some((lock, front)) = self.kept_behind(number) {
             let behind = self.actors[front].name.clone();
             self.actors[number].waits_for = vec![behind.clone()];
             if let Place::Gate(grant) = self.actors[number].leave() {
@@ -235,6 +235,10 @@ impl Director {
             let Some((_, number)) = due.min() else {
                 return Ok(());
             };
+            if self.actors[number].times_out_at().is_some() {
+                self.time_out(number).await?;
+                continue;
+            }
             match self.actors[number].leave() {
                 Place::Asleep(_, since_us, wake) => {
                     let _ = wake.send(since_us);
@@ -262,14 +266,15 @@ impl Director {
         }
     }
 
-    /// The lock of this actor's step and who waits for it first, unless the actor holds the lock itself.
-    fn somebody_waits_for_the_lock_of(&self, number: usize) -> Option<(Lock, usize)> {
+    /// The lock of this actor's step and behind whom it is kept at the gate, unless the actor holds the lock itself.
+    fn kept_behind(&self, number: usize) -> Option<(Lock, usize)> {
         let lock = self.actors[number].lock.clone()?;
         if !self.actors[number].waits || self.holders.of(&lock) == Some(number) {
             return None;
         }
         let queued = self.queues.get(&lock).and_then(|queue| queue.back().copied());
-        let front = queued.or_else(|| self.actors.iter().position(|actor| self.is_in_line(actor, &lock)))?;
+        let front = queued.or_else(|| self.actors.iter().position(|actor| self.is_in_line(actor, &lock)));
+        let front = front.or_else(|| self.holds_up(number, &lock))?;
         Some((lock, front))
     }
 
@@ -301,6 +306,7 @@ impl Director {
                 actor.about = about;
                 actor.waits_for.clear();
                 actor.waits = need.as_ref().is_some_and(|need| need.waits);
+                actor.timeout_us = need.as_ref().and_then(|need| need.timeout_us);
                 actor.comes_to(&step);
                 (actor.step, actor.lock, actor.place) =
                     (step, need.map(|need| need.lock), Place::Gate(reply));

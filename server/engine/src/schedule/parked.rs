@@ -28,6 +28,8 @@ pub(super) struct Actor {
     pub lock: Option<Lock>,
     /// Whether the step waits for that lock when it is taken.
     pub waits: bool,
+    /// After how many microseconds of that wait the engine refuses it, if ever.
+    pub timeout_us: Option<u64>,
     /// Whether the step asks the database.
     pub asks_database: bool,
     /// Whether the database does not answer now.
@@ -51,7 +53,8 @@ pub(super) enum Place {
     Running,
     /// At the gate: may be chosen.
     Gate(oneshot::Sender<u64>),
-    /// Chosen, but kept at the gate because somebody waits inside the engine for the same lock.
+    /// Chosen, but kept at the gate because somebody waits inside the engine for the same lock, or because its own wait has
+    /// a time-out.
     Queued(oneshot::Sender<u64>),
     /// Inside the engine, not answered yet.
     InEngine,
@@ -94,6 +97,7 @@ impl Actor {
             waits_for: Vec::new(),
             lock: None,
             waits: false,
+            timeout_us: None,
             asks_database: false,
             is_stalled: false,
             began_us: 0,
@@ -136,12 +140,12 @@ impl Actor {
         matches!(self.place, Place::Waiting | Place::Parked(_))
     }
 
-    /// When it wakes by itself, if it sleeps or rests until some time.
+    /// When it wakes by itself, if it sleeps, rests or waits until some time.
     pub fn wakes_at(&self) -> Option<u64> {
         match &self.place {
             Place::Asleep(until_us, ..) => Some(*until_us),
             Place::Resting(rest) => rest.until_us,
-            _ => None,
+            _ => self.times_out_at(),
         }
     }
 

@@ -11,7 +11,7 @@ use lab::event::{Event, Lock, Text};
 use tokio::time::{Instant, timeout};
 
 use super::director::{Director, GONE};
-use super::parked::Place;
+use super::parked::{Actor, Place};
 use crate::Error;
 use crate::store::Waiting;
 
@@ -76,7 +76,8 @@ impl Director {
         let waited_for = |lock: &Lock| self.actors.iter().any(|actor| self.is_in_line(actor, lock));
         let queued = || {
             let free = self.queues.iter().filter(|(lock, _)| !waited_for(lock));
-            free.filter_map(|(_, queue)| queue.front().copied()).next()
+            let mut first = free.filter_map(|(lock, queue)| Some((lock, *queue.front()?)));
+            first.find(|(lock, number)| self.holds_up(*number, lock).is_none()).map(|(_, number)| number)
         };
         parked.or_else(queued)
     }
@@ -99,7 +100,7 @@ impl Director {
     async fn quiet(&mut self, mover: usize) -> Result<(), Error> {
         let deadline = Instant::now() + SETTLE_MAX;
         let mut sightings = 0;
-        while self.actors.iter().any(super::parked::Actor::in_engine) {
+        while self.actors.iter().any(Actor::in_engine) {
             if let Ok(message) = timeout(LISTEN, self.inbox.recv()).await {
                 let message = message.ok_or_else(|| Error::new(GONE))?;
                 self.take(message).await?;
@@ -128,6 +129,9 @@ impl Director {
 
     /// Asks the engine who waits. Tells of everybody if everybody in the engine waits, long enough, and in no circle.
     async fn all_seen_waiting(&mut self) -> Result<Option<Vec<Waiting>>, Error> {
+        if self.actors.iter().any(Actor::is_answered_in_time) {
+            return Ok(None);
+        }
         let Some(watch) = &mut self.watch else {
             return Ok(None);
         };

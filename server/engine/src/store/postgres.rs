@@ -4,11 +4,13 @@
 //! time-out is short, so that the victim is always the actor that closed the circle.
 
 mod cable;
+mod counting;
 mod database;
 mod errors;
 mod idle;
 mod listener;
 mod logical;
+mod need;
 mod pgoutput;
 mod proxy;
 mod session;

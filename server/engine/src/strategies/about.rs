@@ -18,6 +18,8 @@ pub struct About {
     pub mistake: bool,
     /// Whether the retry policy is used.
     pub retries: bool,
+    /// Whether it waits for a lock for a limited time.
+    pub times_out: bool,
     /// Whether the table itself forbids amounts below zero.
     pub never_below_zero: bool,
     /// Whether messages of one key go to one consumer, one at a time.
@@ -52,6 +54,7 @@ impl About {
         fails: "",
         mistake: false,
         retries: false,
+        times_out: false,
         never_below_zero: false,
         by_key: false,
         by_number: false,

@@ -13,6 +13,7 @@ registry! {
     serializable,
     row_lock,
     row_lock_nowait,
+    row_lock_timeout,
     counter_skip_locked,
     advisory_lock,
     advisory_lock_with_read,

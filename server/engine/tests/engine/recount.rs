@@ -106,7 +106,7 @@ pub fn recount(of: Counted, entries: &[Entry]) -> u64 {
         }),
         Counted::Guards => with(&|_, kind| kind == "insufficient"),
         Counted::Serialization => refused(&["serialization", "stale-snapshot"]),
-        Counted::Busy => refused(&["busy", "timed-out"]),
+        Counted::Busy => refused(&["busy", "lock-timeout", "timed-out"]),
         Counted::Deadlocks => refused(&["deadlock"]),
         Counted::Constraints => refused(&["constraint"]),
         Counted::TakenUp => with(&is_taken_up),

@@ -4,7 +4,7 @@ use super::super::deed::{field, gave_back, mishap, operation, refused_because, s
 use super::super::seen::{Seen, Sight, holder};
 use super::super::{Counted, Kind, Sentence};
 use super::{DOUBLES, told};
-use crate::event::{Entry, Event};
+use crate::event::{Entry, Event, Refusal};
 
 /// The modes of a transaction in which each statement has a snapshot of its own, or none.
 const EACH_STATEMENT_ANEW: [&str; 2] = ["read committed", "read uncommitted"];
@@ -96,6 +96,11 @@ fn of_writes(of: Counted, entry: &Entry, example: &[Entry]) -> Option<String> {
         (Counted::NoMajority, Event::LeaseRefused { lease, no_majority: Some(node) }) => {
             format!(
                 "{actor} asked node {node} for the lease of {lease}, which was cut off from the majority and granted nothing [{seq}]"
+            )
+        }
+        (Counted::Busy, Event::EngineRefused { refusal: Refusal::LockTimeout, .. }) => {
+            format!(
+                "{actor} waited for the lock until its time-out, and was turned away [{seq}]: that took the lock from nobody"
             )
         }
         (Counted::Busy, _) => {

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use sqlx::postgres::PgConnectOptions;
-use sqlx::{AssertSqlSafe, Connection, PgConnection, Row};
+use sqlx::{AssertSqlSafe, ConnectOptions, Connection, PgConnection, Row};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
 use super::idle::{Idle, Lent};
@@ -88,7 +88,8 @@ impl Database {
     pub async fn reach(url: &str) -> Result<Self, DatabaseError> {
         let options =
             PgConnectOptions::from_str(url).map_err(|error| DatabaseError::Url(error.to_string()))?;
-        let options = options.application_name("interleave");
+        // The journal has every statement already.
+        let options = options.application_name("interleave").disable_statement_logging();
         let at = address(&options);
         let unreachable =
             |error: sqlx::Error| DatabaseError::Unreachable { at: at.clone(), why: error.to_string() };

@@ -3,15 +3,15 @@
 use std::sync::Arc;
 
 use futures::future::BoxFuture;
-use lab::event::{Counter, CounterRow, Effect, Lock, Record, RowRef, Sale, Sql, Text, Value};
-use smol_str::format_smolstr;
+use lab::event::{Counter, CounterRow, Effect, Record, Refusal, RowRef, Sale, Sql, Text, Value};
 use sqlx::postgres::{PgArguments, PgColumn, PgRow};
 use sqlx::query::Query;
-use sqlx::{AssertSqlSafe, Column, ColumnIndex, Connection, PgConnection, Postgres, Row, Type};
+use sqlx::{Arguments, AssertSqlSafe, Column, ColumnIndex, Connection, PgConnection, Postgres, Row, Type};
 
+use super::counting::Counting;
 use super::errors::{lost, refused};
 use super::idle::Lent;
-use super::{slot, sql};
+use super::{need, slot, sql};
 use crate::store::counters::STOCK;
 use crate::store::phrases::Phrases;
 use crate::store::table::{KEY, Put, Table};
@@ -20,17 +20,21 @@ use crate::store::{
     changes, records,
 };
 
+/// What most values take at most on their way, in bytes.
+const VALUE_BYTES: usize = 24;
+
 /// One actor's connection.
 pub(super) struct PostgresSession {
     connection: Lent,
     open: bool,
     slot: slot::Reader,
     phrases: Phrases,
+    counting: Counting,
 }
 
 impl PostgresSession {
     pub(super) fn new(connection: Lent, slot: slot::Reader) -> Self {
-        Self { connection, open: false, slot, phrases: Phrases::default() }
+        Self { connection, open: false, slot, phrases: Phrases::default(), counting: Counting::default() }
     }
 
     async fn ask(&mut self, statement: &Statement) -> Result<Answer, PortError> {
@@ -38,7 +42,11 @@ impl PostgresSession {
             Statement::Begin { isolation } => self.control(sql::begin(*isolation), true).await,
             Statement::Commit => self.control(sql::COMMIT, false).await,
             Statement::Rollback => self.control(sql::ROLLBACK, false).await,
-            Statement::Read { row, locking } => self.read(vec![sql::read(row, *locking)]).await,
+            Statement::Read { row, locking: Locking::Within(ms) } => self.read_within(row, *ms).await,
+            Statement::Read { row, locking } => {
+                let read = self.counting.read(row, *locking);
+                self.read(vec![read]).await
+            }
             Statement::Find { product, after, locking } => {
                 let sql = vec![sql::find(&product.key, after.as_deref(), *locking)];
                 let rows = self.fetch(&sql).await?;
@@ -49,12 +57,16 @@ impl PostgresSession {
             Statement::Slot(asked) => self.ask_slot(asked).await,
             Statement::TakeLock { name } => self.say(sql::advisory_lock(name)).await,
             Statement::Write { row, amount, guard, sale } => {
-                self.write(sql::write(row, *amount, *guard, sale), row).await
+                let update = self.counting.write(row, *amount, *guard, sale);
+                self.write(update, row).await
             }
             Statement::RaiseFence { row, token, or_equal } => {
                 self.read(vec![changes::raise_fence(row, *token, *or_equal)]).await
             }
-            Statement::Take { row, guarded, sale } => self.write(sql::take(row, *guarded, sale), row).await,
+            Statement::Take { row, guarded, sale } => {
+                let update = self.counting.take(row, *guarded, sale);
+                self.write(update, row).await
+            }
             Statement::Select { table, multiple_of } => {
                 let counters = Counters::of(table);
                 let sql = vec![changes::select(counters, *multiple_of)];
@@ -125,6 +137,18 @@ impl PostgresSession {
         })
     }
 
+    /// PostgreSQL has one code for a lock that was not waited for and for one that was waited for too long; here it is the second.
+    async fn read_within(&mut self, row: &RowRef, ms: u64) -> Result<Answer, PortError> {
+        let mut ran = vec![sql::lock_timeout(ms)];
+        self.fetch(&ran).await?;
+        ran.push(self.counting.read(row, Locking::Within(ms)));
+        let mut answer = self.read(ran).await;
+        if let Err(PortError::Refused { refusal: refusal @ Refusal::Busy, .. }) = &mut answer {
+            *refusal = Refusal::LockTimeout;
+        }
+        answer
+    }
+
     /// A write that wrote nothing is followed by a read in a statement of its own, whose snapshot is newer.
     async fn write(&mut self, update: Sql, row: &RowRef) -> Result<Answer, PortError> {
         let mut ran = vec![update];
@@ -133,7 +157,7 @@ impl PostgresSession {
             let overwrote = Some(text(written, "previous_op")?);
             return Ok(Answer { row: Some(counter(written, 0)?), overwrote, sql: ran, ..Answer::default() });
         }
-        ran.push(sql::read(row, Locking::None));
+        ran.push(self.counting.read(row, Locking::None));
         self.read(ran).await
     }
 
@@ -211,33 +235,7 @@ impl Session for PostgresSession {
     }
 
     fn need(&self, statement: &Statement) -> Option<Need> {
-        match statement {
-            Statement::Write { row, .. }
-            | Statement::Take { row, .. }
-            | Statement::RaiseFence { row, .. }
-            | Statement::Insert { row, .. }
-            | Statement::Read { row, locking: Locking::Wait } => {
-                Some(Need { lock: Lock::Row { row: row.clone() }, waits: true })
-            }
-            Statement::Read { row, locking: Locking::NoWait | Locking::SkipLocked } => {
-                Some(Need { lock: Lock::Row { row: row.clone() }, waits: false })
-            }
-            Statement::Read { row, locking: Locking::ByName } => {
-                Some(Need { lock: Lock::Advisory { name: format_smolstr!("{row}") }, waits: true })
-            }
-            // Which unit it will wait for is not known before; those who wait for one of a product stand in one queue.
-            Statement::Find { product, locking: Locking::Wait, .. } => {
-                Some(Need { lock: Lock::Row { row: product.clone() }, waits: true })
-            }
-            Statement::Put(Put { row, .. }) | Statement::Remove { row } => {
-                Some(Need { lock: Lock::Row { row: row.clone() }, waits: true })
-            }
-            Statement::Slot(OfSlot::Make) => Some(Need { lock: Lock::OpenTransactions, waits: true }),
-            Statement::TakeLock { name } => {
-                Some(Need { lock: Lock::Advisory { name: name.clone() }, waits: true })
-            }
-            _ => None,
-        }
+        need::of(statement)
     }
 
     fn in_transaction(&self) -> bool {
@@ -316,7 +314,9 @@ fn grouped(counters: &Counters, row: &PgRow) -> Result<CounterRow, PortError> {
 
 /// A query with its values bound.
 pub(super) fn query(sql: &Sql) -> Query<'static, Postgres, PgArguments> {
-    let query = sqlx::query(AssertSqlSafe(Arc::<str>::from(sql.text.clone())));
+    let mut room = PgArguments::default();
+    room.reserve(sql.values.len(), sql.values.len() * VALUE_BYTES);
+    let query = sqlx::query_with(AssertSqlSafe(Arc::<str>::from(sql.text.clone())), room);
     sql.values.iter().fold(query, |query, value| match value {
         Value::Integer(number) => query.bind(*number),
         Value::Text(text) => query.bind(text.as_str()),

@@ -1,13 +1,12 @@
 //! The SQL that runs on PostgreSQL.
 
 use lab::checks::{PARKED, WAITS};
-use lab::event::{RowRef, Sale, Sql, Value};
-use smol_str::format_smolstr;
+use lab::event::{Sql, Value};
 
 use crate::store::changes::{insert_row, plain};
 use crate::store::counters::STOCK;
 use crate::store::table::{Column, KEY, PLACE, Table};
-use crate::store::{Counters, Guard, Isolation, Layout, Locking};
+use crate::store::{Counters, Isolation, Layout, Locking};
 
 /// What a run's database is made by: tables, then rows.
 pub(super) fn set_up(layout: &Layout) -> Vec<Sql> {
@@ -100,18 +99,6 @@ pub(super) fn all_records(counters: &Counters) -> Sql {
     ))
 }
 
-pub(super) fn read(row: &RowRef, locking: Locking) -> Sql {
-    let counters = Counters::of(&row.table);
-    let (mut returned, mut values) = (counters.returned(), vec![Value::Text(row.key.clone())]);
-    if locking == Locking::ByName {
-        returned += &format!(", {}", ADVISORY_LOCK.replace("$1", "$2"));
-        values.push(Value::Text(format_smolstr!("{row}")));
-    }
-    let text =
-        format!("select {returned} from {} where {} = $1{}", counters.table, counters.key, row_lock(locking));
-    Sql { text: text.into(), values }
-}
-
 /// The first unit that is not sold. Whoever waited for a unit that was sold meanwhile does not get it: PostgreSQL looks
 /// at the condition again (<https://www.postgresql.org/docs/15/transaction-iso.html#XACT-READ-COMMITTED>).
 pub(super) fn find(product: &str, after: Option<&str>, locking: Locking) -> Sql {
@@ -130,63 +117,21 @@ pub(super) fn row_lock(locking: Locking) -> &'static str {
     match locking {
         Locking::None | Locking::ByName => "",
         Locking::SkipLocked => " for update skip locked",
-        Locking::Wait => " for update",
+        Locking::Wait | Locking::Within(_) => " for update",
         Locking::NoWait => " for update nowait",
     }
 }
 
+/// Limits each wait for a lock until the transaction ends. `set` takes no parameters.
+pub(super) fn lock_timeout(ms: u64) -> Sql {
+    plain(&format!("set local lock_timeout = '{ms}ms'"))
+}
+
 /// Takes a lock by name. The hash maps the name on the number that PostgreSQL wants; the schema keeps runs apart, because
 /// advisory locks belong to the whole database.
-const ADVISORY_LOCK: &str = "pg_advisory_xact_lock(hashtextextended(current_schema() || $1, 0))";
+pub(super) const ADVISORY_LOCK: &str = "pg_advisory_xact_lock(hashtextextended(current_schema() || $1, 0))";
 
 /// A lock by name, in a statement of its own.
 pub(super) fn advisory_lock(name: &str) -> Sql {
     Sql { text: format!("select {ADVISORY_LOCK}").into(), values: vec![Value::Text(name.into())] }
-}
-
-/// Sets the row and records the sale in one statement, which PostgreSQL runs as one transaction.
-pub(super) fn write(row: &RowRef, amount: i64, guard: Guard, sale: &Sale) -> Sql {
-    let counters = Counters::of(&row.table);
-    let values = [Value::Integer(amount), Value::Text(sale.operation.clone()), Value::Text(row.key.clone())];
-    let set = format!("{} = $1{}", counters.amount, guard.assignment(5));
-    with_sale(counters, &set, &guard.condition(5), values, sale, guard.number())
-}
-
-/// Takes units inside the statement and records the sale with it.
-pub(super) fn take(row: &RowRef, guarded: bool, sale: &Sale) -> Sql {
-    let counters = Counters::of(&row.table);
-    let amount = counters.amount;
-    let guard = if guarded { format!(" and {amount} >= $1") } else { String::new() };
-    let values =
-        [Value::Integer(sale.quantity), Value::Text(sale.operation.clone()), Value::Text(row.key.clone())];
-    with_sale(counters, &format!("{amount} = {amount} - $1"), &guard, values, sale, None)
-}
-
-fn with_sale(
-    counters: &Counters,
-    set: &str,
-    guard: &str,
-    values: [Value; 3],
-    sale: &Sale,
-    number: Option<i64>,
-) -> Sql {
-    let Counters { table, key, records, record_key, taken, .. } = counters;
-    let returned = counters.returned();
-    if !counters.has_records() {
-        let text = format!(
-            "update {table} set {set}, version = version + 1, previous_op = last_op, last_op = $2 \
-             where {key} = $3{guard} returning {returned}, previous_op"
-        );
-        return Sql { text: text.into(), values: values.to_vec() };
-    }
-    let text = format!(
-        "with written as (update {table} set {set}, version = version + 1, previous_op = last_op, \
-         last_op = $2 where {key} = $3{guard} returning {key}, {returned}, previous_op), \
-         sale as (insert into {records} (operation, {record_key}, {taken}) select last_op, {key}, $4 from written) \
-         select {returned}, previous_op from written"
-    );
-    let mut values = values.to_vec();
-    values.push(Value::Integer(sale.quantity));
-    values.extend(number.map(Value::Integer));
-    Sql { text: text.into(), values }
 }

@@ -271,7 +271,7 @@ impl Session for SqliteSession {
             | Statement::Remove { .. } => true,
             _ => false,
         };
-        writes.then_some(Need { lock: Lock::Database, waits: self.may_wait() })
+        writes.then_some(Need { lock: Lock::Database, waits: self.may_wait(), timeout_us: None })
     }
 
     fn in_transaction(&self) -> bool {

@@ -1,0 +1,39 @@
+//! What a statement does about locks, and which one it needs.
+
+use lab::event::Lock;
+
+/// What a read does about locks.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Locking {
+    /// It takes none, and minds nobody's.
+    None,
+    /// It locks what it returns, and passes over what somebody else has locked.
+    SkipLocked,
+    /// It locks what it returns, and waits for what somebody else has locked.
+    Wait,
+    /// It locks what it returns, and is refused when somebody else has locked it.
+    NoWait,
+    /// It locks what it returns, and is refused when it has waited for so many milliseconds. That limit stays until the
+    /// transaction ends.
+    Within(u64),
+    /// It takes the lock that the application named after the row, in the statement that reads.
+    ByName,
+}
+
+/// A lock that a statement needs.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Need {
+    /// Which lock.
+    pub lock: Lock,
+    /// Whether the statement waits when the lock is taken, or is refused at once.
+    pub waits: bool,
+    /// After how many microseconds of waiting it is refused, if ever.
+    pub timeout_us: Option<u64>,
+}
+
+impl Need {
+    /// A lock that is waited for, however long it takes.
+    pub(super) fn awaited(lock: Lock) -> Self {
+        Self { lock, waits: true, timeout_us: None }
+    }
+}

@@ -1,0 +1,98 @@
+//! A row lock with a time-out: run time decides who has waited too long, and PostgreSQL itself refuses it.
+
+use std::sync::Arc;
+
+use engine::Lab;
+use lab::canon;
+use lab::event::{Entry, Event, Refusal};
+use serde_json::{Value, json};
+
+use crate::by_hand::recorded;
+use crate::harness::{open_lab, run, spec, verdict};
+
+/// The journal of a run; a scheduled one comes out the same from its recorded moves.
+async fn check(lab: &Lab, mut fields: Value) -> Arc<[Entry]> {
+    fields["strategy"] = json!("row-lock-timeout");
+    let asked = spec(lab, "postgres", fields);
+    let entries = run(lab, asked.clone()).await;
+    assert!(!entries.iter().any(|entry| matches!(entry.event, Event::Interrupted { .. })), "{asked:?}");
+    if asked.is_scheduled() {
+        let again = recorded(lab, &asked, &entries).await;
+        assert_eq!(canon::form(&entries[1..]), canon::form(&again[1..]), "{asked:?}");
+    }
+    entries
+}
+
+fn timed_out(entries: &[Entry]) -> Vec<&Entry> {
+    let is_late = |event: &Event| matches!(event, Event::EngineRefused { refusal: Refusal::LockTimeout, code } if code == "55P03");
+    entries.iter().filter(|entry| is_late(&entry.event)).collect()
+}
+
+fn first_wait(entries: &[Entry]) -> &Entry {
+    entries.iter().find(|entry| matches!(entry.event, Event::Queued { .. })).expect("somebody waits")
+}
+
+fn both_read_first() -> Value {
+    json!({ "kind": "recorded", "choices": ["buyer-1/read#1", "buyer-2/read#1", "buyer-1/write#1", "buyer-2/write#1"] })
+}
+
+#[tokio::test]
+async fn a_wait_that_is_shorter_than_the_timeout_is_served() {
+    let (lab, _folder) = open_lab().await;
+    let entries =
+        check(&lab, json!({ "schedule": both_read_first(), "workload": { "lock_timeout_ms": 100 } })).await;
+    assert_eq!(first_wait(&entries).actor.as_deref(), Some("buyer-2"));
+    assert!(timed_out(&entries).is_empty() && verdict(&entries).holds());
+}
+
+#[tokio::test]
+async fn a_longer_wait_is_refused_by_postgres_when_its_run_time_is_over() {
+    let (lab, _folder) = open_lab().await;
+    // Longer than a wait takes to count as settled.
+    let workload = json!({ "lock_timeout_ms": 100, "think_ms": 400 });
+    let entries = check(&lab, json!({ "schedule": both_read_first(), "workload": workload })).await;
+    let refused = timed_out(&entries)[0];
+    assert_eq!(refused.at_us - first_wait(&entries).at_us, 100_000);
+    assert!(refused.raw["message"].contains("lock timeout"), "{refused:?}");
+    assert_eq!(refused.sql[0].text, "set local lock_timeout = '100ms'");
+    assert!(verdict(&entries).holds());
+}
+
+#[tokio::test]
+async fn behind_a_holder_that_stands_still_a_buyer_gives_up_and_the_holder_keeps_the_row() {
+    let (lab, _folder) = open_lab().await;
+    let fields = json!({
+        "schedule": { "kind": "recorded", "choices": ["buyer-1/read#1"] },
+        "workload": { "quantity": 2 },
+        "retry": { "attempts_max": 3 },
+        "hardships": [{ "kind": "pause", "at": "buyer-1/write#1@2000" }],
+    });
+    let entries = check(&lab, fields).await;
+    assert_eq!(timed_out(&entries).len(), 3);
+    let answered = entries.iter().rfind(|entry| entry.actor.as_deref() == Some("buyer-2")).expect("it acts");
+    assert!(answered.at_us < 2_000_000, "{answered:?}");
+    let writes = entries.iter().filter(|entry| matches!(entry.event, Event::Wrote { .. }));
+    assert_eq!(writes.map(|entry| entry.actor.as_deref()).collect::<Vec<_>>(), [Some("buyer-1")]);
+}
+
+#[tokio::test]
+async fn the_same_buyers_time_out_again_beside_crashes_and_an_outsider() {
+    let (lab, _folder) = open_lab().await;
+    let mut refused = 0;
+    for seed in 0..6 {
+        let workload = json!({
+            "buyers": 4, "purchases": 2, "quantity": 9, "think_ms": 6, "outsider": 1, "opened": seed % 2, "crashes": 5,
+        });
+        let fields = json!({ "schedule": { "kind": "seeded" }, "seed": seed, "workload": workload });
+        refused += timed_out(&check(&lab, fields).await).len();
+    }
+    assert!(refused > 0);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn in_a_live_run_the_clock_of_postgres_decides() {
+    let (lab, _folder) = open_lab().await;
+    let workload = json!({ "buyers": 4, "quantity": 4, "think_ms": 600, "lock_timeout_ms": 1 });
+    let entries = check(&lab, json!({ "schedule": { "kind": "live" }, "workload": workload })).await;
+    assert!(!timed_out(&entries).is_empty() && verdict(&entries).holds());
+}
