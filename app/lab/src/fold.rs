@@ -14,6 +14,7 @@ mod outbox;
 mod picture;
 mod places;
 mod seen;
+mod tally;
 mod waits;
 
 use std::collections::{BTreeMap, HashMap, HashSet, VecDeque};
@@ -60,6 +61,8 @@ pub struct Stage {
     pub end_us: u64,
     /// The last entry that was folded.
     pub seq: u64,
+    /// By kind: how many marks.
+    tally: [u64; MarkKind::COUNT],
     lane_places: HashMap<String, usize>,
     /// The mark of the latest write for an operation on a row.
     writes_by_operation: HashMap<(Text, RowRef), usize>,
@@ -159,12 +162,6 @@ impl Stage {
         spans.find(|span| wanted.contains(&span.kind))
     }
 
-    /// Whether it is about messages, calls and tables, and not about what a few rows hold.
-    pub fn has_messages(&self) -> bool {
-        let is_sent = |mark: &Mark| matches!(mark.kind, MarkKind::Publish | MarkKind::Call);
-        self.rows.is_empty() || self.marks.iter().any(is_sent)
-    }
-
     fn see_actor(&mut self, entry: &Entry) {
         let own = entry.actor.as_deref().and_then(|actor| self.lane(actor));
         // What the hand redrives comes out of the dead letters, not from any actor.
@@ -203,7 +200,7 @@ impl Stage {
             self.lanes[lane].last_kind = Some(kind);
         }
         self.has_waits |= kind == MarkKind::Wait;
-        self.marks.push(Mark { seq: entry.seq, lane, row_lane, at_us: entry.at_us, kind, label, attempt });
+        self.add_mark(Mark { seq: entry.seq, lane, row_lane, at_us: entry.at_us, kind, label, attempt });
         self.arcs(place, entry);
     }
 

@@ -1,6 +1,7 @@
 //! The stage on the page: the canvas, what stands around it, and the same run in words.
 
 mod canvas;
+mod caption;
 mod legend;
 
 use std::sync::Arc;
@@ -9,27 +10,24 @@ use std::time::Duration;
 use lab::event::Entry;
 use lab::fold::Stage;
 use lab::spec::Spec;
-use lab::verdict::Evidence;
 use lab::wire::State;
 use leptos::html::Canvas;
 use leptos::prelude::*;
 
 use self::canvas::{LivePicture, Painter, watch};
+use self::caption::Caption;
 pub use self::legend::Legend;
 use super::Shelf;
-use super::icon::{Icon, Sign};
-use super::inspector::{INSPECTOR, has_sent, sent};
-use super::replay_bar::StepButton;
 use crate::browser;
 use crate::following;
-use crate::live::{Each, Live, effect, flag, piece, piece_when, press, text};
-use crate::replay::{PICKED, Replay};
+use crate::live::{Each, Live, effect, flag, piece_when, press, text};
+use crate::replay::Replay;
 use crate::stage::axis::{Axis, SPACED_MAX, Zoom};
 use crate::stage::picture::{Look, Picture, View};
 use crate::stage::svg::still;
 use crate::testids;
 use crate::words::verdict::QUEUED;
-use crate::words::{PAUSE, replay_bar, sentence, stage as words, summary};
+use crate::words::{sentence, stage as words, summary};
 
 /// A run of at most so many entries is drawn as SVG for readers without scripts.
 const SVG_ENTRIES_MAX: usize = 60;
@@ -106,7 +104,7 @@ pub fn StageView(
                 view! { <p class="stage-empty">{text(said)}</p> }
             })}
             // Above the picture, which grows: what is being read must not move.
-            <Caption replay hover shelf>{children()}</Caption>
+            <Caption replay painter hover shelf>{children()}</Caption>
             <div
                 class="stage-scroll"
                 class:is-empty=flag(is_empty)
@@ -278,87 +276,6 @@ fn Drawing(replay: Replay, shelf: Shelf) -> impl IntoView {
         replay.with_stage_at(count, drawn).unwrap_or_else(|| drawn(&Stage::default()))
     };
     still("still", draw)
-}
-
-/// One sentence: the piece of evidence that was lit last, else what is under the pointer, else what was picked, else what
-/// happens now. And what was sent to the engine there.
-#[component]
-fn Caption(replay: Replay, hover: RwSignal<Option<u64>>, shelf: Shelf, children: Children) -> impl IntoView {
-    let seen = Memo::new(move |_| {
-        let lit = || replay.lit_last().map(|(.., evidence)| evidence.seq);
-        let pointed = || hover.get().or_else(|| replay.selected.get());
-        lit().or_else(pointed).or_else(|| replay.happens_now())
-    });
-    let entry = move || replay.entry_as_soon_as_here(seen.get()?);
-    let told = move || {
-        if let Some((number, all, Evidence { seq, sentence })) = replay.lit_last() {
-            return words::evidence(replay.lit_for(shelf), number, all, seq, &sentence);
-        }
-        entry().map(|entry| words::entry(entry.seq, &sentence::of(&entry))).unwrap_or_default()
-    };
-    let is_picked = move || replay.selected.get().is_some();
-    let is_proof = move || !replay.lit.with(Vec::is_empty);
-    // What shows all of a run that is over waits for a press, and what goes too fast for being stopped.
-    let hint = piece(move || {
-        let is_whole = replay.is_over() && replay.position.get().is_none();
-        if is_whole && !is_picked() && !is_proof() {
-            return Some(words::PRESS_A_MARK);
-        }
-        (replay.is_followed() && replay.count.get() > 0 && seen.get().is_none()).then_some(words::TOO_FAST)
-    });
-    let sent = piece(move || {
-        let entry = entry()?;
-        // That nothing was sent is news for whoever asks.
-        (is_picked() || has_sent(&entry)).then(|| sent(&entry))
-    });
-    // Its room is there before anything is picked, so that a press on the picture does not move the picture. What needs more
-    // scrolls in it.
-    view! {
-        <div
-            class="stage-told"
-            class:is-proof=flag(is_proof)
-            id=PICKED
-            tabindex="0"
-            role="group"
-            aria-label=words::TOLD
-        >
-            {piece_when(is_proof, move || view! { <ProofSteps replay /> })}
-            <p class="stage-caption" class:is-silent=flag(move || seen.get().is_none())>{text(told)}</p>
-            <div class:is-passing=flag(move || !is_picked()) data-testid=testids::STAGE_SQL>{sent}</div>
-            <p class="stage-hint quiet">{hint}</p>
-            {children()}
-            // What led to it and what came of it stands far below.
-            {piece_when(is_picked, move || {
-                let go = press(|| browser::scroll_soon(INSPECTOR, true));
-                view! { <button type="button" class="link-button" on:click=go>{words::MORE}</button> }
-            })}
-        </div>
-    }
-}
-
-/// On a phone what steps through the evidence is out of sight while its words are read: here it stands beside them.
-#[component]
-fn ProofSteps(replay: Replay) -> impl IntoView {
-    let label = move || if replay.playing.get() { PAUSE } else { replay_bar::PLAY };
-    let icon = piece(move || {
-        let icon = if replay.playing.get() { Icon::Pause } else { Icon::Play };
-        view! { <Sign icon=icon /> }
-    });
-    view! {
-        <div class="proof-steps">
-            <StepButton label=replay_bar::BACK icon=Icon::Back testid=testids::PROOF_BACK act=press(move || replay.step(-1)) />
-            <button
-                type="button"
-                class="button icon-button"
-                data-testid=testids::PROOF_PLAY
-                aria-label=text(label)
-                on:click=press(move || replay.toggle())
-            >
-                {icon}
-            </button>
-            <StepButton label=replay_bar::ON icon=Icon::Forward testid=testids::PROOF_ON act=press(move || replay.step(1)) />
-        </div>
-    }
 }
 
 /// The run as a log that is read out: the latest entries only, because speech is slower than a run.

@@ -1,6 +1,10 @@
 //! The time axis: which part of a run is in view, and where on the picture a moment lies.
 
+mod slices;
+
 use lab::fold::{Mark, Span, Stage};
+
+pub use slices::Slices;
 
 /// A run of at most this many entries is shown entry by entry unless the reader chooses otherwise.
 pub const BY_ENTRY_MAX: usize = 200;

@@ -95,6 +95,12 @@ impl Places {
         places
     }
 
+    /// Makes so much room above the lanes.
+    pub fn lower(&mut self, by: f64) {
+        self.lanes.iter_mut().for_each(|place| place.top += by);
+        self.height += by;
+    }
+
     /// Where not all lanes are in sight, what everybody fights for comes before those who do.
     fn put_rows_first(&mut self, stage: &Stage) {
         let actors = stage.lanes.partition_point(|lane| lane.kind == LaneKind::Actor);

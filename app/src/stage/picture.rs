@@ -3,6 +3,7 @@
 mod bands;
 mod breaches;
 mod clock;
+mod columns;
 mod legible;
 mod links;
 mod rings;
@@ -15,6 +16,7 @@ use lab::fold::{LaneKind, PROVIDER, Stage};
 pub use breaches::{Breach, Sign, decisive};
 pub use lab::wire::View;
 
+use self::columns::{Columns, Key};
 use super::axis::{Axis, BY_ENTRY_MAX, Scale, Zoom};
 use super::lanes::Places;
 use super::map;
@@ -93,6 +95,8 @@ pub struct Picture {
     pub height: f64,
     /// What of the run is in view, as shares of the axis.
     pub part: (f64, f64),
+    /// Whether marks are counted in columns.
+    pub is_counted: bool,
     /// The shapes, from back to front.
     pub shapes: Vec<Shape>,
     /// The place of each entry in view.
@@ -107,7 +111,7 @@ impl Picture {
     /// Shapes on which nothing can be picked.
     pub fn plain(width: f64, height: f64, shapes: Vec<Shape>) -> Self {
         let (spots, dots, areas) = (Vec::new(), Vec::new(), Vec::new());
-        Self { width, height, part: (0.0, 1.0), shapes, spots, dots, areas }
+        Self { width, height, part: (0.0, 1.0), is_counted: false, shapes, spots, dots, areas }
     }
 
     /// Draws a stage.
@@ -116,22 +120,12 @@ impl Picture {
             return map::draw(stage, look);
         }
         let is_narrow = look.width < NARROW_PX;
-        let (gutter, end) = match (is_narrow, look.large) {
-            (true, false) => (76.0, 48.0),
-            (true, true) => (76.0, 60.0),
-            (false, _) => (112.0, 58.0),
-        };
-        let ends = (gutter + 10.0, (look.width - end).max(gutter + 60.0));
-        // Where a run that is over is not in view as a whole, what was broken is.
-        let broken = || look.breaches.first().filter(|_| stage.is_over && look.axis == Axis::Entries);
-        let focus = look.focus.or_else(|| broken().map(|breach| breach.seq));
-        // A part that was chosen moves for what is looked at alone.
-        let focus = if matches!(look.zoom, Zoom::Part(..)) { look.focus } else { focus };
-        // Evidence is seen as a whole, too: what lies between steps back.
-        let is_proof = !look.lit.is_empty() && stage.seq <= BY_ENTRY_MAX as u64;
-        let zoom = if is_proof && look.zoom == Zoom::Auto { Zoom::Whole } else { look.zoom };
-        let scale = Scale::of(stage, look.axis, zoom, focus, ends);
-        let mut places = Places::of(stage, look.large, is_narrow, look.room);
+        let gutter = if is_narrow { 76.0 } else { 112.0 };
+        let scale = scale(stage, look, gutter);
+        let columns = Columns::of(stage, &scale);
+        let key = columns.as_ref().map(|columns| Key::of(columns, stage, look)).unwrap_or_default();
+        let mut places = Places::of(stage, look.large, is_narrow, look.room.map(|room| room - key.height));
+        places.lower(key.height);
         if look.axis == Axis::Time {
             places.height += clock::HEIGHT;
         }
@@ -142,6 +136,8 @@ impl Picture {
             scale,
             places,
             gutter,
+            top: key.height,
+            is_counted: columns.is_some(),
             cell: cell.clamp(1.0, MARK_PX),
             shapes: Vec::new(),
             spots: Vec::new(),
@@ -153,6 +149,9 @@ impl Picture {
         pen.lanes();
         pen.rows();
         pen.spans();
+        if let Some(columns) = &columns {
+            pen.columns(columns);
+        }
         pen.flights(false);
         pen.marks();
         pen.veil();
@@ -161,10 +160,12 @@ impl Picture {
         pen.rings();
         pen.names();
         pen.legible();
+        pen.shapes.extend(key.shapes);
         Self {
             width: look.width,
             height: pen.places.height,
             part: scale.part,
+            is_counted: pen.is_counted,
             shapes: pen.shapes,
             spots: pen.spots,
             areas: Vec::new(),
@@ -188,12 +189,36 @@ impl Picture {
     }
 }
 
+/// What is in view, between the names and what is said behind the rows.
+fn scale(stage: &Stage, look: &Look, gutter: f64) -> Scale {
+    let end: f64 = match (look.width < NARROW_PX, look.large) {
+        (true, false) => 48.0,
+        (true, true) => 60.0,
+        (false, _) => 58.0,
+    };
+    let end = end.max(rows::room_behind(stage, look.large));
+    let ends = (gutter + 10.0, (look.width - end).max(gutter + 60.0));
+    // Where a run that is over is not in view as a whole, what was broken is.
+    let broken = || look.breaches.first().filter(|_| stage.is_over && look.axis == Axis::Entries);
+    let focus = look.focus.or_else(|| broken().map(|breach| breach.seq));
+    // A part that was chosen moves for what is looked at alone.
+    let focus = if matches!(look.zoom, Zoom::Part(..)) { look.focus } else { focus };
+    // Evidence is seen as a whole, too: what lies between steps back.
+    let is_proof = !look.lit.is_empty() && stage.seq <= BY_ENTRY_MAX as u64;
+    let zoom = if is_proof && look.zoom == Zoom::Auto { Zoom::Whole } else { look.zoom };
+    Scale::of(stage, look.axis, zoom, focus, ends)
+}
+
 struct Pen<'a> {
     stage: &'a Stage,
     look: &'a Look,
     scale: Scale,
     places: Places,
     gutter: f64,
+    /// Where the lanes begin, below the key of columns.
+    top: f64,
+    /// Whether the actors' marks are counted in columns.
+    is_counted: bool,
     /// Marks of a kind on a lane that are nearer than this are drawn as one.
     cell: f64,
     shapes: Vec<Shape>,

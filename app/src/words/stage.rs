@@ -2,6 +2,8 @@
 
 use lab::fold::MarkKind;
 
+use super::units::{count, duration};
+
 /// Over it.
 pub const TITLE: &str = "Stage";
 /// Before any run.
@@ -9,6 +11,9 @@ pub const EMPTY: &str =
     "Nothing has run yet. Press Run: each actor gets a lane, each row of the database one below.";
 /// Above the picture of a run that is over.
 pub const PRESS_A_MARK: &str = "Press a mark to read what happened there, and the SQL that ran.";
+/// The same where marks are counted.
+pub const PRESS_A_COLUMN: &str =
+    "Too many steps to draw each, so they are counted. Press a column to see single steps there.";
 /// While so much happens at once that no step is told.
 pub const TOO_FAST: &str = "Too much at once to tell each step: pause the run to read, or press a mark.";
 /// Before the first entry of a run.
@@ -60,10 +65,10 @@ pub const FIT: &str = "Fit";
 pub fn part((from, to): (f64, f64)) -> String {
     let share = ((to - from) * 100.0).round() as u64;
     if share >= 100 {
-        String::new()
-    } else {
-        format!("In view: {share} % of the run. Drag the picture, or press Fit.")
+        return String::new();
     }
+    let less = if share == 0 { "less than " } else { "" };
+    format!("In view: {less}{} % of the run. Drag the picture, or press Fit.", share.max(1))
 }
 
 /// Below it: leads to all that is known of the entry.
@@ -118,6 +123,22 @@ pub const LASTING: [&str; 3] = [
     "hatched on a row: written, not committed yet",
     "solid below a row: whose lock is on it, until that transaction ends; SQLite has one lock for all rows",
 ];
+
+/// Above columns: how much of the axis each stands for, in microseconds or entries, and what the highest counts.
+pub fn columns(length: u64, is_time: bool, highest: u32) -> String {
+    let length = if is_time { duration(length) } else { count(length, "entry", "entries") };
+    format!("A column counts {length}; the highest is {highest}")
+}
+
+/// What columns count: two things above the line, and three below it. In a live run not every wait is seen.
+pub fn counted(has_messages: bool) -> [&'static str; 5] {
+    let (turned_away, overwritten) = if has_messages {
+        ("refused, given back, left as it is", "writes over newer versions")
+    } else {
+        ("conflicts, refusals, not done", "writes over writes not seen")
+    };
+    ["writes", "publications, calls", "waits seen", turned_away, overwritten]
+}
 
 /// Beside a write of which nothing is left.
 pub const LOST: &str = "lost";

@@ -120,7 +120,7 @@ pub fn stage(stage: &Stage) -> String {
         return "The stage is empty.".to_owned();
     }
     let lanes = |kind| stage.lanes.iter().filter(|lane| lane.kind == kind).count() as u64;
-    let marks = |kind| stage.marks.iter().filter(|mark| mark.kind == kind).count() as u64;
+    let marks = |kind| stage.count(kind);
     let has_messages = stage.has_messages();
     let mut parts = vec![count(lanes(LaneKind::Actor), "actor", "actors")];
     if !has_messages {

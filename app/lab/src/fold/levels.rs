@@ -114,7 +114,7 @@ impl Stage {
     }
 
     fn destroys(&mut self, mark: usize, victim: usize) {
-        self.marks[mark].kind = MarkKind::BlindWrite;
+        self.change_mark(mark, MarkKind::BlindWrite);
         self.arcs.push(Arc { from: mark, to: victim });
     }
 }

@@ -83,6 +83,8 @@ pub struct Painter {
     colours: StoredValue<Option<Colours>>,
     /// What of the run is in view, as shares of the axis.
     pub part: RwSignal<(f64, f64)>,
+    /// Whether marks are counted in columns.
+    pub is_counted: RwSignal<bool>,
     /// Where the pointer has taken hold of the picture.
     held: StoredValue<Option<Hold>>,
     /// What was followed last: the entry that is looked at, or the latest one.
@@ -113,6 +115,7 @@ impl Default for Painter {
             is_due: StoredValue::new(false),
             colours: StoredValue::new(None),
             part: RwSignal::new((0.0, 1.0)),
+            is_counted: RwSignal::new(false),
             held: StoredValue::new(None),
             followed: StoredValue::new(None),
             was_dragged: StoredValue::new(false),
@@ -204,6 +207,9 @@ impl Painter {
             if let (Zoom::Part(..), Some(mut zoom)) = (look.zoom, replay.zoom.try_write_untracked()) {
                 *zoom = Zoom::Part(picture.part.0, picture.part.1);
             }
+        }
+        if self.is_counted.get_untracked() != picture.is_counted {
+            self.is_counted.set(picture.is_counted);
         }
         let step = |picture: &Picture| picture.spots.first().copied();
         // What the latest step of a map moved goes along its arrow, once.

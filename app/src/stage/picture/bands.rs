@@ -23,13 +23,20 @@ impl Pen<'_> {
             }
             let (from, to) = (from.max(self.scale.left), to.min(self.scale.right));
             let (w, h) = ((to - from).max(WIDTH_MIN), self.places.height);
-            self.shapes.push(Shape::Bar { x: from, y: 0.0, w, h, ink: Ink::Outage, fill: Fill::Solid });
-            self.shapes.push(Shape::rule((from, 0.0), (from, h), Ink::Trouble));
+            self.shapes.push(Shape::Bar {
+                x: from,
+                y: self.top,
+                w,
+                h: h - self.top,
+                ink: Ink::Outage,
+                fill: Fill::Solid,
+            });
+            self.shapes.push(Shape::rule((from, self.top), (from, h), Ink::Trouble));
             let words = words::is_down(&words::port(outage.port), outage.manner);
             let line = lines.iter().position(|reach| *reach < from).unwrap_or(lines.len());
             lines.resize(lines.len().max(line + 1), 0.0);
             lines[line] = from + words.chars().count() as f64 * LETTER_PX;
-            let (at, anchor) = ((from + 4.0, WORDS_Y + line as f64 * LINE_PX), Anchor::Start);
+            let (at, anchor) = ((from + 4.0, self.top + WORDS_Y + line as f64 * LINE_PX), Anchor::Start);
             self.shapes.push(Shape::Text { at, words, ink: Ink::Trouble, anchor, large: false });
         }
     }

@@ -211,7 +211,7 @@ impl Pen<'_> {
                         covered += 1;
                     }
                 }
-                if covered < least && top >= 0.0 && top + h <= self.places.height {
+                if covered < least && top >= self.top && top + h <= self.places.height {
                     (least, best) = (covered, (left, top));
                 }
             }

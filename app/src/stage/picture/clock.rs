@@ -20,7 +20,7 @@ impl Pen<'_> {
     pub(super) fn clock(&mut self) {
         let (bottom, mut free_from) = (self.places.height, f64::MIN);
         for (at_us, x) in self.scale.clock(self.stage) {
-            self.shapes.push(Shape::rule((x, 0.0), (x, bottom - HEIGHT), Ink::Grid));
+            self.shapes.push(Shape::rule((x, self.top), (x, bottom - HEIGHT), Ink::Grid));
             // Where little happened in much time, lines stand close.
             if x >= free_from {
                 let words = if at_us == 0 { "0".to_owned() } else { duration(at_us) };

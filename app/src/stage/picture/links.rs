@@ -2,6 +2,7 @@
 
 use lab::fold::{Arc, LaneKind, Mark, MarkKind};
 
+use super::columns::stands_alone;
 use super::rings::RING_R;
 use super::{Pen, half};
 use crate::stage::marks::{self, CROWD_PX, Room};
@@ -48,6 +49,9 @@ impl Pen<'_> {
         // How far the words of each lane reach, on two lines: no word is printed over another one.
         let mut said_to = vec![[f64::MIN; 2]; self.stage.lanes.len()];
         for (number, mark) in self.stage.marks.iter().enumerate() {
+            if self.is_in_a_column(mark) {
+                continue;
+            }
             let x = self.scale.x_of(mark);
             let at = (x, self.places.middle(mark.lane));
             if !self.scale.shows(x, x) {
@@ -91,6 +95,13 @@ impl Pen<'_> {
             };
             marks::draw(mark, at, Room { right, lift, ..room }, words, &mut self.shapes);
         }
+    }
+
+    fn is_in_a_column(&self, mark: &Mark) -> bool {
+        self.is_counted
+            && self.stage.lanes[mark.lane].kind == LaneKind::Actor
+            && !stands_alone(mark.kind)
+            && !self.is_pointed_at(mark.seq)
     }
 
     fn room(&self, mark: &Mark, entry_px: f64) -> Room {

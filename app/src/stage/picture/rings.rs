@@ -38,7 +38,7 @@ impl Pen<'_> {
             self.halo(*at);
         }
         if let Some((x, y)) = self.look.selected.and_then(|seq| self.place_of(seq)) {
-            self.shapes.push(Shape::rule((x, 0.0), (x, self.places.height), Ink::Lit));
+            self.shapes.push(Shape::rule((x, self.top), (x, self.places.height), Ink::Lit));
             self.halo((x, y));
         }
     }

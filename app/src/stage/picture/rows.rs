@@ -1,10 +1,11 @@
 //! The amount of each row, as a stepped band.
 
 use lab::checks::{LEDGER, STOCK};
-use lab::fold::{LaneKind, Level, PROVIDER, Span};
+use lab::fold::{LaneKind, Level, PROVIDER, Span, Stage};
 
-use super::{LETTER_PX, Pen};
+use super::Pen;
 use crate::stage::lanes::Place;
+use crate::stage::marks::half_width;
 use crate::stage::shape::{Anchor, Fill, Ink, Point, Shape};
 use crate::words::stage as words;
 
@@ -12,6 +13,20 @@ use crate::words::stage as words;
 const HATCH_PX: f64 = 4.0;
 /// The points of the stroke that stands for a pixel.
 const STROKE_POINTS: usize = 3;
+/// The width of a bold digit, and of one in large type.
+const DIGIT_PX: [f64; 2] = [8.4, 11.6];
+/// From one amount to the next; where they change all the time, a few say as much as a line full of them.
+const BETWEEN_PX: [f64; 2] = [8.0, 56.0];
+/// Digits are wider than the letters that words are measured by.
+const DIGITS_TIMES: f64 = 1.15;
+
+/// How much room it takes to say what was sold of the largest stock, from the run's beginning on: the axis must not jump at its end.
+pub(super) fn room_behind(stage: &Stage, large: bool) -> f64 {
+    let stocks = stage.lanes.iter().filter(|lane| lane.name.starts_with(STOCK));
+    let first = stocks.filter_map(|lane| lane.levels.first()).map(|level| level.amount);
+    let most = first.chain(stage.sold.values().copied()).fold(0, i64::max);
+    2.0 * half_width(&words::sold(most, most)[0], large) * DIGITS_TIMES
+}
 
 impl Pen<'_> {
     /// The amount of each row as a stepped band.
@@ -41,14 +56,16 @@ impl Pen<'_> {
                 let said = ((x + 4.0, y - 4.0), level.amount);
                 unsaid = (x < free_from).then_some(said);
                 if unsaid.is_none() {
-                    free_from = x + level.amount.to_string().len() as f64 * LETTER_PX + 10.0;
+                    free_from = x + self.amount_px(level.amount) + BETWEEN_PX[usize::from(self.is_counted)];
                     words.push(said);
                 }
             }
             // What a row holds in the end is said in any case, in place of the amount that would lie under it.
-            if let Some(last) = unsaid {
-                words.pop();
-                words.push(last);
+            if let Some(((x, y), amount)) = unsaid.or_else(|| words.pop()) {
+                // It ends before what is said behind the row.
+                let x = x.min(right + 4.0 - self.amount_px(amount));
+                words.retain(|((before, _), amount)| before + self.amount_px(*amount) + BETWEEN_PX[0] <= x);
+                words.push(((x, y), amount));
             }
             let mut line = line.points;
             let Some(&(_, y)) = line.last() else { continue };
@@ -128,6 +145,10 @@ impl Pen<'_> {
         let [before, now] = [before, levels[written].amount].map(|amount| place.level(amount));
         let (y, h) = (before.min(now), (before - now).abs());
         self.shapes.push(Shape::Bar { x, y, w, h, ink: Ink::Row, fill: Fill::Hatch });
+    }
+
+    fn amount_px(&self, amount: i64) -> f64 {
+        amount.to_string().len() as f64 * DIGIT_PX[usize::from(self.look.large)]
     }
 
     fn amounts(&mut self, amounts: Vec<(Point, i64)>) {

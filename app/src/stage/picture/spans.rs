@@ -14,6 +14,8 @@ const LEASE_HEIGHT: f64 = 4.0;
 const LEASE_GAP: f64 = 2.0;
 /// The shortest dashed line.
 const DASH_PX: f64 = 12.0;
+/// Among columns, what lasts this long is drawn: it says why there are none.
+const BESIDE_COLUMNS_PX: f64 = 24.0;
 /// A bar needs this much room for words in it.
 const WORDS_PX: f64 = 64.0;
 
@@ -23,8 +25,14 @@ impl Pen<'_> {
         for (lane, place) in self.places.lanes.clone().iter().enumerate() {
             let mut drawn = [f64::MIN; SpanKind::COUNT];
             for span in &self.stage.lanes[lane].spans {
+                let is_work = matches!(span.kind, SpanKind::Operation | SpanKind::Transaction);
+                if self.is_counted && is_work || span.kind == SpanKind::Uncommitted {
+                    continue;
+                }
                 let (from, to) = self.scale.span(span, self.stage);
-                if !self.scale.shows(from, to) || span.kind == SpanKind::Uncommitted {
+                let is_brief =
+                    self.is_counted && span.kind != SpanKind::Lock && to - from < BESIDE_COLUMNS_PX;
+                if !self.scale.shows(from, to) || is_brief {
                     continue;
                 }
                 let (from, to) = (from.max(self.scale.left - 12.0), to.min(self.scale.right + 12.0));

@@ -8,7 +8,7 @@ use lab::spec::{Engines, Pace, Spec};
 
 use super::*;
 
-fn entry(seq: u64, actor: Option<&str>, event: Event) -> Entry {
+pub(super) fn entry(seq: u64, actor: Option<&str>, event: Event) -> Entry {
     Entry {
         seq,
         at_us: seq * 1_000,
@@ -25,15 +25,15 @@ fn entry(seq: u64, actor: Option<&str>, event: Event) -> Entry {
     }
 }
 
-fn row() -> RowRef {
+pub(super) fn row() -> RowRef {
     RowRef { table: "stock".into(), key: "sku-1".into() }
 }
 
-fn counter(amount: i64, last_op: &str) -> Counter {
+pub(super) fn counter(amount: i64, last_op: &str) -> Counter {
     Counter { amount, version: 0, last_op: last_op.into() }
 }
 
-fn header(actors: usize) -> Event {
+pub(super) fn header(actors: usize) -> Event {
     let spec = Spec {
         version: 1,
         lab: String::new(),
@@ -82,7 +82,7 @@ fn lost_update() -> Stage {
     ])
 }
 
-fn look(width: f64) -> Look {
+pub(super) fn look(width: f64) -> Look {
     Look {
         view: View::Lanes,
         width,
@@ -346,4 +346,21 @@ fn no_small_words_lie_over_others_however_low_the_lanes_are() {
         let is_near = |other: &&Point| (one.0 - other.0).abs() < 30.0 && (one.1 - other.1).abs() < 5.0;
         assert_eq!(said[..number].iter().find(is_near), None, "{one:?}");
     }
+}
+
+#[test]
+fn long_amounts_keep_apart_and_end_before_what_is_said_behind_their_row() {
+    let holds = |amount| Event::Setup {
+        rows: vec![CounterRow { row: row(), counter: counter(amount, ""), unit_of: None }],
+    };
+    let falling = (2..300).map(|seq| entry(seq, None, holds(999_999 - seq as i64)));
+    let entries: Vec<Entry> = std::iter::once(entry(1, None, header(1))).chain(falling).collect();
+    let picture = Picture::of(&Stage::of(&entries), &Look { zoom: Zoom::Whole, ..look(900.0) });
+    let amounts = picture.shapes.iter().filter_map(|shape| match shape {
+        Shape::Text { at, words, .. } if words.starts_with("999") => Some(at.0),
+        _ => None,
+    });
+    // Six bold digits take 50 pixels, and "999999 sold" takes 70.
+    let places: Vec<f64> = amounts.chain([900.0 - 70.0]).collect();
+    assert!(places.len() > 5 && places.windows(2).all(|pair| pair[1] - pair[0] > 50.0), "{places:?}");
 }

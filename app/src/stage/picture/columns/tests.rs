@@ -1,0 +1,74 @@
+//! What columns count, and what stays a mark.
+
+use lab::event::{Basis, Event, Refusal};
+
+use super::super::tests::{counter, entry, header, look, row};
+use super::super::{Look, Picture};
+use super::*;
+use crate::stage::axis::{Axis, Zoom};
+
+const ENTRIES: u64 = 20_000;
+const REFUSED_AT: u64 = 7_001;
+const CRASHED_AT: u64 = 12_000;
+
+/// Four buyers write in turn; one is refused once, and one crashes.
+fn crowd() -> Stage {
+    let mut entries = vec![entry(1, None, header(4))];
+    for seq in 2..=ENTRIES {
+        let event = match seq {
+            REFUSED_AT => Event::EngineRefused { refusal: Refusal::Busy, code: "5".into() },
+            CRASHED_AT => Event::Crashed,
+            _ => Event::Wrote {
+                row: row(),
+                overwrote: "setup".into(),
+                now: counter(1, ""),
+                basis: Basis::Statement,
+                committed: true,
+            },
+        };
+        entries.push(entry(seq, Some(&format!("buyer-{}", seq % 4 + 1)), event));
+    }
+    Stage::of(&entries)
+}
+
+fn whole() -> Look {
+    Look { axis: Axis::Time, ..look(900.0) }
+}
+
+#[test]
+fn each_mark_is_counted_once_on_either_axis() {
+    let stage = crowd();
+    for axis in [Axis::Time, Axis::Entries] {
+        let columns = Columns::of(&stage, &Scale::of(&stage, axis, Zoom::Whole, None, (100.0, 900.0)))
+            .expect("a crowd");
+        let sum = |counted| {
+            columns.all.iter().map(|column| u64::from(column.counts[counted as usize])).sum::<u64>()
+        };
+        assert_eq!(Counted::ALL.map(sum), [ENTRIES - 3, 0, 0, 1, 0], "{axis:?}");
+    }
+}
+
+#[test]
+fn the_key_says_the_scale_and_names_what_occurs() {
+    let shapes = Picture::of(&crowd(), &whole()).shapes;
+    let says =
+        |said: &str| shapes.iter().any(|shape| matches!(shape, Shape::Text { words, .. } if words == said));
+    assert!(says("A column counts 500 ms; the highest is 125"));
+    assert_eq!(crate::words::stage::counted(true).map(says), [true, false, false, true, false]);
+}
+
+#[test]
+fn a_press_finds_one_refusal_among_thousands_of_writes_and_leads_to_single_marks() {
+    let stage = crowd();
+    let picture = Picture::of(&stage, &whole());
+    let (_, at) = picture.dots.iter().find(|(seq, _)| *seq == REFUSED_AT).expect("its column");
+    assert_eq!(picture.hit(*at), Some(REFUSED_AT));
+    let near = Picture::of(&stage, &Look { focus: Some(REFUSED_AT), ..whole() });
+    assert!(near.spots.iter().any(|(seq, _)| *seq == REFUSED_AT + 1));
+}
+
+#[test]
+fn a_crash_and_what_happens_now_keep_their_marks() {
+    let spots = Picture::of(&crowd(), &whole()).spots;
+    assert_eq!(spots.iter().map(|(seq, _)| *seq).collect::<Vec<_>>(), [CRASHED_AT, ENTRIES]);
+}
