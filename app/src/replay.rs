@@ -42,6 +42,8 @@ pub enum Connection {
     Lost,
     /// It broke off too often, and is not tried again.
     GivenUp,
+    /// The server says what this page cannot read: one of them is newer.
+    OtherVersion,
     /// The run was forgotten before all its entries were here.
     Forgotten,
     /// All entries are here.

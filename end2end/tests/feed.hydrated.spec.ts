@@ -48,6 +48,18 @@ test('a dropped websocket says so, and goes on from the very next entry', async 
   expect(heard).toEqual((await lab.api.journal(run.id)).map(({ seq }) => seq));
 });
 
+for (const [what, frame] of [
+  ['another protocol', { kind: 'hello', protocol: 2, run: 'any', state: 'running' }],
+  ['an unknown event', { kind: 'entries', entries: [{ seq: 1, at_us: 0, wall_us: 0, event: { type: 'unheard-of' } }] }],
+] as const) {
+  test(`a server that speaks of ${what} is called another version, and not a lost connection`, async ({ lab }) => {
+    await lab.page.routeWebSocket(/\/feed\?/, (socket) => socket.send(JSON.stringify(frame)));
+    await lab.open(CLASSIC_ADDRESS);
+    await lab.at('run').click();
+    await expect(lab.at('connection')).toContainText('of different versions. Reload the page');
+  });
+}
+
 test('a run that others watch is the same for them, from wherever they come in', async ({ lab, context }) => {
   await lab.open(CLASSIC_ADDRESS.replace('pace=instant', 'pace=brisk'));
   await lab.at('run').click();

@@ -5,7 +5,7 @@ use std::pin::Pin;
 use futures::{Sink, StreamExt};
 use gloo_net::websocket::Message;
 use gloo_net::websocket::futures::WebSocket;
-use lab::wire::{Frame, Parting, State};
+use lab::wire::{Frame, PROTOCOL, Parting, State};
 use leptos::prelude::*;
 
 use crate::browser;
@@ -24,7 +24,7 @@ const NEXT: &str = "next";
 
 /// How one connection ended.
 enum End {
-    /// The run has no more entries, or another run took its place on the screen.
+    /// The run has no more entries that this page can read, or another run took its place on the screen.
     Over,
     /// The connection broke off, after something new had come or before that. A greeting alone is nothing new: a server
     /// that can say no more would be asked again at once, for ever.
@@ -58,12 +58,13 @@ async fn listen(replay: Replay, id: &str) -> End {
             return End::Over;
         }
         let Message::Text(text) = message else { continue };
-        // A frame that cannot be read is a broken connection: what it held will be asked for again.
+        // A websocket hands over whole messages alone: to ask for this one again would bring the same.
         let Ok(frame) = read::<Frame>(&text) else {
-            return End::Lost { heard };
+            return other_version(replay);
         };
         heard |= matches!(frame, Frame::Entries { .. } | Frame::Offer { .. });
         match frame {
+            Frame::Hello { protocol, .. } if protocol != PROTOCOL => return other_version(replay),
             Frame::Hello { state, .. } => hello(replay, state),
             Frame::Entries { entries } => {
                 if !replay.take_soon(entries) {
@@ -73,7 +74,7 @@ async fn listen(replay: Replay, id: &str) -> End {
                     return bye(replay, heard, "");
                 }
                 // Asked for one by one: a browser that is handed a crowd's entries as they come draws nothing in between.
-                browser::drawn().await;
+                leave_time_to_draw(replay).await;
                 if Pin::new(&mut socket).start_send(Message::Text(NEXT.into())).is_err() {
                     return End::Lost { heard };
                 }
@@ -93,6 +94,17 @@ async fn listen(replay: Replay, id: &str) -> End {
     End::Lost { heard }
 }
 
+/// To read entries, to fold them and to paint them each fill an animation frame on a busy machine: no more are asked for until
+/// what was folded is painted.
+async fn leave_time_to_draw(replay: Replay) {
+    let folded = replay.count.get_untracked();
+    browser::drawn().await;
+    if replay.count.try_get_untracked() != Some(folded) {
+        browser::drawn().await;
+        browser::drawn().await;
+    }
+}
+
 fn hello(replay: Replay, state: State) {
     replay.take_waiting();
     replay.connection.set(Connection::Live);
@@ -100,6 +112,12 @@ fn hello(replay: Replay, state: State) {
     if !is_over(replay) {
         replay.state.set(Some(state));
     }
+}
+
+fn other_version(replay: Replay) -> End {
+    replay.take_waiting();
+    replay.connection.set(Connection::OtherVersion);
+    End::Over
 }
 
 fn bye(replay: Replay, heard: bool, reason: &str) -> End {

@@ -25,7 +25,7 @@ pub fn ConnectionState(
         Connection::Idle => "idle",
         Connection::Connecting => "connecting",
         Connection::Live => "live",
-        Connection::Lost | Connection::GivenUp | Connection::Forgotten => "lost",
+        Connection::Lost | Connection::GivenUp | Connection::OtherVersion | Connection::Forgotten => "lost",
         Connection::Over => "over",
     });
     let told = text(move || match replay.connection.get() {
@@ -39,6 +39,7 @@ pub fn ConnectionState(
             words::lost(replay.last_seq())
         }
         Connection::GivenUp => words::GIVEN_UP.to_owned(),
+        Connection::OtherVersion => words::OTHER_VERSION.to_owned(),
         Connection::Forgotten => words::FORGOTTEN.to_owned(),
         Connection::Over if replay.state.get() == Some(State::Interrupted) => words::cut(&replay.cut()),
         // On a phone the verdict's own panel is out of sight.

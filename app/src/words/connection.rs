@@ -16,6 +16,8 @@ pub fn lost(last_seq: u64) -> String {
 
 /// When nobody tries any more.
 pub const GIVEN_UP: &str = "Connection lost. Reload the page to try again; nothing is missed.";
+/// When the server says what the page cannot read.
+pub const OTHER_VERSION: &str = "This page and its server are of different versions. Reload the page; if that does not help, start the server again.";
 /// When the run was deleted before all of it was here.
 pub const FORGOTTEN: &str = "The run was forgotten meanwhile. Its entries up to here are all that is left.";
 /// When a run that was cut off is here.

@@ -80,7 +80,7 @@ pub const FEED: Call = Call {
             name: "turns",
             text: "Whether frames with entries are sent as soon as there are any, or one at a time: each but the first is then \
                    asked for by any message of the client, who is thus never handed more than it can draw. One that asks for nothing \
-                   for too long is cut off.",
+                   for too long is cut off. Such frames begin small and grow.",
             takes: Takes::Name(TURNS),
         },
     ],
@@ -194,7 +194,8 @@ async fn relay(
     mut seq: u64,
 ) -> Result<Parting, Cut> {
     let mut batches = pin!(batches);
-    let (mut batch, mut looks_at) = (Batch::default(), Instant::now());
+    let mut batch = if tether.is_asked() { Batch::growing() } else { Batch::default() };
+    let mut looks_at = Instant::now();
     loop {
         tokio::select! {
             heard = tether.listen() => heard?,

@@ -47,16 +47,22 @@ async fn a_binary_feed_says_the_same() {
 }
 
 #[tokio::test]
-async fn who_asks_for_each_frame_is_told_all_that_came_meanwhile_in_one() {
+async fn who_asks_for_each_frame_is_told_all_that_came_meanwhile_in_few() {
     let server = Server::start().await;
     let id = server.run(LASTING).await;
     let mut feed = server.asked_feed(&id).await;
     assert!(matches!(feed.next().await, Some(Frame::Hello { .. })));
     let Some(Frame::Entries { entries: mut all }) = feed.next().await else { panic!("no entries") };
     let told = server.feed(&id, 0).await.entries().await;
-    feed.ask().await;
-    let Some(Frame::Entries { entries }) = feed.next().await else { panic!("no more entries") };
-    all.extend(entries);
+    let mut frames = 0;
+    while all.len() < told.len() {
+        feed.ask().await;
+        let Some(Frame::Entries { entries }) = feed.next().await else { panic!("no more entries") };
+        all.extend(entries);
+        frames += 1;
+    }
+    // Some 100 kB in frames that grow by 8 kB each; sent as they came, they would be fifteen or more.
+    assert!(frames <= 6, "{frames} frames");
     assert_eq!(all, told);
     feed.ask().await;
     assert!(matches!(feed.next().await, Some(Frame::Bye { code: Parting::Complete, .. })));

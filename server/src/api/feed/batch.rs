@@ -2,6 +2,9 @@
 
 /// No frame is longer, in bytes, unless it holds a single entry that is: many clients refuse messages of more than a megabyte.
 pub(super) const FRAME_BYTES_MAX: usize = 256 * 1024;
+/// For a client that draws, the first frame has this much room, and each one after it as much more. A page does everything for
+/// the first time then, its code is not optimised yet, and an unpaced run has the machine's cores.
+const GROWTH_BYTES: usize = 8 * 1024;
 /// What stands around the entries in a frame.
 const HEAD: &str = r#"{"kind":"entries","entries":["#;
 const TAIL: &str = "]}";
@@ -10,9 +13,16 @@ const TAIL: &str = "]}";
 #[derive(Debug, Default)]
 pub(super) struct Batch {
     text: String,
+    /// How much of [`FRAME_BYTES_MAX`] may not be used yet.
+    withheld: usize,
 }
 
 impl Batch {
+    /// Frames that begin small and grow.
+    pub(super) fn growing() -> Self {
+        Self { text: String::new(), withheld: FRAME_BYTES_MAX - GROWTH_BYTES }
+    }
+
     /// Puts an entry in, which is a line of JSON.
     pub(super) fn push(&mut self, entry: &str) {
         self.text.push_str(if self.text.is_empty() { HEAD } else { "," });
@@ -26,12 +36,13 @@ impl Batch {
 
     /// Whether there is room for this entry beside those that are in it.
     pub(super) fn takes(&self, entry: &str) -> bool {
-        self.is_empty() || self.text.len() + 1 + entry.len() + TAIL.len() <= FRAME_BYTES_MAX
+        self.is_empty() || self.text.len() + 1 + entry.len() + TAIL.len() + self.withheld <= FRAME_BYTES_MAX
     }
 
     /// The finished frame; the next one begins.
     pub(super) fn take(&mut self) -> String {
         let mut text = std::mem::take(&mut self.text);
+        self.withheld = self.withheld.saturating_sub(GROWTH_BYTES);
         text.push_str(TAIL);
         text
     }
@@ -73,6 +84,18 @@ mod tests {
         entries.iter().for_each(|entry| push(&mut batch, entry));
         assert_eq!(serde_json::from_str::<Frame>(&batch.take()).unwrap(), Frame::Entries { entries });
         assert!(batch.is_empty());
+    }
+
+    #[test]
+    fn growing_batches_begin_small_and_stop_at_the_bound() {
+        let (mut batch, written) = (Batch::growing(), "x".repeat(100));
+        for turn in 1..40 {
+            while batch.takes(&written) {
+                batch.push(&written);
+            }
+            let room = (turn * GROWTH_BYTES).min(FRAME_BYTES_MAX);
+            assert!((room - written.len()..=room).contains(&batch.take().len()), "{turn}");
+        }
     }
 
     #[test]

@@ -82,6 +82,11 @@ impl Tether {
         Ok(())
     }
 
+    /// Whether the client asks for each frame with entries.
+    pub(super) fn is_asked(&self) -> bool {
+        self.manner.is_asked
+    }
+
     /// Whether the client is ready for entries.
     pub(super) fn may_send(&self) -> bool {
         self.is_ready || !self.manner.is_asked
