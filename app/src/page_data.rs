@@ -3,6 +3,8 @@
 //! It travels as one text of one type. Leptos would carry any type, but compiles its machinery anew for each.
 
 #[cfg(feature = "ssr")]
+mod excerpt;
+#[cfg(feature = "ssr")]
 mod pack;
 
 use std::sync::Arc;

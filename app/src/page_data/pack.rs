@@ -2,11 +2,11 @@
 
 use std::sync::Arc;
 
-use lab::catalog::{Catalog, PromiseValue, ScenarioCard};
 use lab::event::{Entry, Event};
 use lab::spec::Spec;
 use lab::wire::{RunSummary, State};
 
+use super::excerpt::excerpt;
 use super::{COMPARED_MAX, Course, Parcel, Shown, Wanted};
 use crate::backend::Backend;
 
@@ -40,73 +40,9 @@ pub(super) async fn pack(
         Err(problem) => (Vec::new(), Some(problem)),
     };
     let lab = lab.or_else(|| shown.first().filter(|_| is_of_one_run).map(|shown| shown.run.spec.lab.clone()));
-    let mut catalog = lightened(&backend.catalog(), lab.as_deref());
-    keep_course(&mut catalog, &course);
+    let catalog = excerpt(&backend.catalog(), lab.as_deref(), &course);
     let parcel = Parcel { catalog, shown, problem };
     serde_json::to_string(&parcel).unwrap_or_default()
-}
-
-/// A scenario whose classic failure needs a database that this server has not got opens with one that it can show: a run that
-/// is known to break something on a database that is here, if possible set as the classic one is.
-fn show_what_is_here(catalog: &mut Catalog) {
-    let is_here = |store: &str| catalog.engines_of("store").any(|card| card.available && card.name == store);
-    let nearest = |card: &ScenarioCard| {
-        if is_here(&card.classic.engine.store) {
-            return None;
-        }
-        let cells = catalog.strategies_of(&card.name).flat_map(|strategy| &strategy.promises);
-        let cells = cells.filter(|cell| cell.scenario == card.name && is_here(&cell.engine));
-        let broken = cells.filter_map(|cell| cell.witness.as_ref());
-        let witness = broken.min_by_key(|spec| spec.workload != card.classic.workload)?;
-        Some(Spec { pace: card.classic.pace, ..witness.clone() })
-    };
-    let found: Vec<Option<Spec>> = catalog.scenarios.iter().map(nearest).collect();
-    for (card, spec) in catalog.scenarios.iter_mut().zip(found) {
-        card.classic = spec.unwrap_or_else(|| card.classic.clone());
-    }
-}
-
-/// The catalog without what the page does not show: nine tenths of it are promises, their specs and sources, and a
-/// browser would read them before it comes to life.
-fn lightened(catalog: &Catalog, lab: Option<&str>) -> Catalog {
-    let mut catalog = catalog.clone();
-    show_what_is_here(&mut catalog);
-    let shown: Vec<&str> = catalog
-        .scenarios
-        .iter()
-        .filter(|card| Some(card.lab.as_str()) == lab)
-        .map(|card| card.name.as_str())
-        .collect();
-    for card in &mut catalog.strategies {
-        if card.scenarios.iter().any(|scenario| shown.contains(&scenario.as_str())) {
-            // Trials are for tests: no page plays them.
-            card.promises.iter_mut().for_each(|promise| promise.trial = None);
-        } else {
-            card.promises.retain(|promise| promise.value == PromiseValue::NotOnThisEngine);
-            card.source.clear();
-        }
-    }
-    catalog
-}
-
-/// Leaves in the catalog what a page has for learners.
-fn keep_course(catalog: &mut Catalog, course: &Course) {
-    let Course::Lesson(name) = course else {
-        catalog.lessons.clear();
-        if *course == Course::Nothing {
-            catalog.challenges.clear();
-        }
-        return;
-    };
-    let mut after = String::new();
-    for lesson in &mut catalog.lessons {
-        if lesson.name == *name {
-            after.clone_from(&lesson.challenge);
-        } else {
-            lesson.parts.clear();
-        }
-    }
-    catalog.challenges.retain(|challenge| challenge.name == after);
 }
 
 async fn run(backend: &dyn Backend, id: &str) -> Result<Vec<Shown>, String> {

@@ -1,0 +1,49 @@
+//! The program's allocator, and how what a run has needed goes back to the system.
+//!
+//! mimalloc gives memory back while it hands out more. A server that has fallen idle asks for none, and would keep what its
+//! largest run took for as long as it stands.
+
+use std::cell::Cell;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::Duration;
+
+use tokio::runtime::Handle;
+
+/// An entry is a dozen small strings, made by one thread and dropped by another: the system's allocator took nearly half
+/// of a busy run's processor time (BENCHMARKS.md).
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+
+/// How often each thread gives back what is free: seldom enough that a busy run does not notice.
+const ROUND_EVERY: Duration = Duration::from_secs(5);
+
+/// How many rounds have begun.
+static ROUND: AtomicU64 = AtomicU64::new(0);
+
+thread_local! {
+    /// The last round in which this thread took part.
+    static DONE: Cell<u64> = const { Cell::new(0) };
+}
+
+/// Begins one round after the other, and never ends. Each thread has a heap of its own, so the workers are woken: they take part
+/// when they lie down again.
+pub async fn rounds() -> ! {
+    let runtime = Handle::current();
+    loop {
+        tokio::time::sleep(ROUND_EVERY).await;
+        ROUND.fetch_add(1, Ordering::Relaxed);
+        let woken = (0..runtime.metrics().num_workers()).map(|_| runtime.spawn(async {}));
+        futures::future::join_all(woken).await;
+        give_back();
+    }
+}
+
+/// Gives back what is free in this thread's heap, once in each round.
+#[expect(unsafe_code, reason = "mimalloc offers this in C alone")]
+pub fn give_back() {
+    let round = ROUND.load(Ordering::Relaxed);
+    if DONE.replace(round) != round {
+        // SAFETY: it takes no pointer, touches only what nobody has allocated, and may be called from any thread.
+        unsafe { libmimalloc_sys::mi_collect(true) };
+    }
+}
