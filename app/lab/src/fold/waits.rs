@@ -128,6 +128,17 @@ impl Stage {
                 let wait = (Awaited::Lease(lease.clone()), holder.into_iter().collect(), false);
                 self.waits.by_waiter.insert(actor.into(), wait);
             }
+            // It leaves the line without the lock: whoever stood behind it moves up.
+            Event::EngineRefused { refusal: Refusal::LockTimeout, .. } => {
+                let front = self.waits.by_waiter.remove(actor).map(|(_, front, _)| front).unwrap_or_default();
+                for (waiter, (_, by, _)) in &mut self.waits.by_waiter {
+                    let before = by.len();
+                    by.retain(|other| other != actor);
+                    if by.is_empty() && before > 0 {
+                        by.extend(front.iter().filter(|other| *other != waiter).cloned());
+                    }
+                }
+            }
             event => {
                 self.waits.by_waiter.remove(actor);
                 if matches!(event, Event::EngineRefused { refusal: Refusal::Deadlock, .. }) {
@@ -191,6 +202,14 @@ mod tests {
         assert_eq!(of(waiting.clone()).circle(), Vec::<Text>::new());
         let answered = [waiting, vec![("b", Event::Committed), ("c", blocked("b", "1"))]].concat();
         assert_eq!(arrows(&of(answered)), ["c > b"]);
+    }
+
+    #[test]
+    fn who_times_out_and_queues_again_closes_no_circle() {
+        let behind = |front: &str| Event::Queued { lock: lock("1"), behind: front.into() };
+        let timed_out = Event::EngineRefused { refusal: Refusal::LockTimeout, code: "55P03".into() };
+        let waits = of(vec![("b", behind("a")), ("c", behind("b")), ("b", timed_out), ("b", behind("c"))]);
+        assert_eq!(arrows(&waits), ["b > c", "c > a"]);
     }
 
     #[test]

@@ -134,8 +134,8 @@ fn knobs() -> Vec<Knob> {
         knob(
             LOCK_TIMEOUT_KNOB,
             "Lock time-out",
-            "How long a buyer waits for a lock before PostgreSQL refuses it. In a live run this is the database's clock, which a pause \
-             does not stop.",
+            "How long a buyer waits behind one holder before PostgreSQL refuses it; in a line that moves, it may wait longer in all. \
+             A pause of a live run does not stop this clock.",
             "ms",
             [1, 1_000, 10],
         ),

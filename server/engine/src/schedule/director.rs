@@ -158,6 +158,7 @@ impl Director {
             }
             self.queues.entry(lock.clone()).or_default().push_back(number);
             self.actors[number].began_us = self.clock_us;
+            self.actors[number].waits_since_us = self.clock_us;
             self.write_of(number, Event::Queued { lock, behind }).await?;
         } else {
             self.strike_before(number).await?;
@@ -337,7 +338,7 @@ impl Director {
             Held::Taken { declared, found } => {
                 let own = self.actors[number].lock.clone().filter(|_| declared);
                 let found = found.map(|row| Lock::Row { row });
-                own.into_iter().chain(found).for_each(|lock| self.holders.take(lock, number));
+                own.into_iter().chain(found).for_each(|lock| self.hand_over(lock, number));
             }
             Held::Nothing => self.holders.let_go(number),
         }

@@ -30,6 +30,8 @@ pub(super) struct Actor {
     pub waits: bool,
     /// After how many microseconds of that wait the engine refuses it, if ever.
     pub timeout_us: Option<u64>,
+    /// Since when that time runs.
+    pub waits_since_us: u64,
     /// Whether the step asks the database.
     pub asks_database: bool,
     /// Whether the database does not answer now.
@@ -98,6 +100,7 @@ impl Actor {
             lock: None,
             waits: false,
             timeout_us: None,
+            waits_since_us: 0,
             asks_database: false,
             is_stalled: false,
             began_us: 0,

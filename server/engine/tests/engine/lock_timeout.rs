@@ -5,6 +5,7 @@ use std::sync::Arc;
 use engine::Lab;
 use lab::canon;
 use lab::event::{Entry, Event, Refusal};
+use lab::fold::Stage;
 use serde_json::{Value, json};
 
 use crate::by_hand::recorded;
@@ -19,6 +20,11 @@ async fn check(lab: &Lab, mut fields: Value) -> Arc<[Entry]> {
     if asked.is_scheduled() {
         let again = recorded(lab, &asked, &entries).await;
         assert_eq!(canon::form(&entries[1..]), canon::form(&again[1..]), "{asked:?}");
+        let mut stage = Stage::default();
+        for entry in entries.iter() {
+            stage.see(entry);
+            assert!(stage.waits.circle().is_empty(), "one lock makes no deadlock: {entry:?}");
+        }
     }
     entries
 }
@@ -81,7 +87,8 @@ async fn the_same_buyers_time_out_again_beside_crashes_and_an_outsider() {
     let mut refused = 0;
     for seed in 0..6 {
         let workload = json!({
-            "buyers": 4, "purchases": 2, "quantity": 9, "think_ms": 6, "outsider": 1, "opened": seed % 2, "crashes": 5,
+            "buyers": 4, "purchases": 2, "quantity": 9, "think_ms": 6, "lock_timeout_ms": 5,
+            "outsider": 1, "opened": seed % 2, "crashes": 5,
         });
         let fields = json!({ "schedule": { "kind": "seeded" }, "seed": seed, "workload": workload });
         refused += timed_out(&check(&lab, fields).await).len();
@@ -95,4 +102,19 @@ async fn in_a_live_run_the_clock_of_postgres_decides() {
     let workload = json!({ "buyers": 4, "quantity": 4, "think_ms": 600, "lock_timeout_ms": 1 });
     let entries = check(&lab, json!({ "schedule": { "kind": "live" }, "workload": workload })).await;
     assert!(!timed_out(&entries).is_empty() && verdict(&entries).holds());
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn in_a_line_that_moves_a_buyer_is_served_after_longer_than_its_timeout() {
+    let (lab, _folder) = open_lab().await;
+    for kind in ["live", "seeded"] {
+        let workload = json!({ "buyers": 16, "quantity": 16, "think_ms": 100, "lock_timeout_ms": 700 });
+        let fields =
+            json!({ "schedule": { "kind": kind }, "workload": workload, "retry": { "policy": "none" } });
+        let entries = check(&lab, fields).await;
+        let last =
+            |is_it: fn(&Event) -> bool| entries.iter().rfind(|entry| is_it(&entry.event)).expect("one").at_us;
+        let asked_us = last(|event| matches!(event, Event::TransactionBegan { .. }));
+        assert!(last(|event| matches!(event, Event::Read { .. })) > asked_us + 700_000, "{kind}");
+    }
 }

@@ -98,14 +98,7 @@ fn of_writes(of: Counted, entry: &Entry, example: &[Entry]) -> Option<String> {
                 "{actor} asked node {node} for the lease of {lease}, which was cut off from the majority and granted nothing [{seq}]"
             )
         }
-        (Counted::Busy, Event::EngineRefused { refusal: Refusal::LockTimeout, .. }) => {
-            format!(
-                "{actor} waited for the lock until its time-out, and was turned away [{seq}]: that took the lock from nobody"
-            )
-        }
-        (Counted::Busy, _) => {
-            format!("{actor} wanted the lock while somebody else held it, and was turned away [{seq}]")
-        }
+        (Counted::Busy, _) => turned_away(entry),
         (Counted::RolledBack, _) => rolled_back(entry, example)?,
         (Counted::PassedOver, Event::Read { row, .. }) => {
             let held = example.first()?;
@@ -121,6 +114,17 @@ fn of_writes(of: Counted, entry: &Entry, example: &[Entry]) -> Option<String> {
         (Counted::Glances, _) => glance(example)?,
         _ => return None,
     })
+}
+
+/// Somebody did not get a lock, at once or after a wait.
+fn turned_away(entry: &Entry) -> String {
+    let (actor, seq) = (who(entry), entry.seq);
+    match entry.event {
+        Event::EngineRefused { refusal: Refusal::LockTimeout, .. } => format!(
+            "{actor} waited for the lock until its time-out, and was turned away [{seq}]: that took the lock from nobody"
+        ),
+        _ => format!("{actor} wanted the lock while somebody else held it, and was turned away [{seq}]"),
+    }
 }
 
 /// Who waited for whom, and whom the engine turned away.

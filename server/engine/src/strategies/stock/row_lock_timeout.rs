@@ -4,7 +4,8 @@
 //! the buyer is refused, and its retry policy says whether to ask again.
 //! What it promises: no update is lost and nothing is oversold, and a holder that never lets go keeps nobody from an answer.
 //! How it still fails: one writer who does not lock breaks it. The time-out ends the wait and not the lock: the holder keeps
-//! the row. Whoever is refused loses its place in the line, and may give up though there were units.
+//! the row. Whoever is refused loses its place in the line, and may give up though there were units. Nor does it bound the
+//! whole wait: the time begins anew with each holder.
 
 use lab::event::{Outcome, Reason};
 
@@ -24,6 +25,8 @@ pub const ABOUT: About = About {
     fails: "When one writer does not lock. The time-out takes the row from nobody: behind a holder that stands still the attempts run out, and the buyer gives up.",
     retries: true,
     times_out: true,
+    // Short enough that some waits of a trial end by it, and others do not.
+    trial: &["lock_timeout_ms=4"],
     promises: &[
         Cell::holds("no-lost-update", POSTGRES, PREMISES),
         Cell::holds("no-oversell", POSTGRES, PREMISES),
