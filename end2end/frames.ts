@@ -105,13 +105,49 @@ test('the heap while runs follow each other', async ({ lab }) => {
   const devtools = await lab.page.context().newCDPSession(lab.page);
   await devtools.send('Performance.enable');
   await devtools.send('HeapProfiler.enable');
+  await lab.page.addInitScript(noteWasmMemory);
   await lab.open(workbench({ ...CROWD, ...MINUTE }));
-  console.log('minute  entries  heap MB  DOM nodes');
-  for (let minute = 1; minute <= MINUTES; minute++) {
+  console.log('minute  entries  heap MB  DOM nodes  wasm MB');
+  const began = Date.now();
+  for (let minute = 0; minute < MINUTES; ) {
     const { entries } = await lab.another(() => lab.at('run').click(), 2 * RUN_MS_MAX);
     const { heap, nodes } = await memory(devtools);
-    const cells = [minute.toFixed(0).padStart(6), String(entries).padStart(8), heap.toFixed(2).padStart(8)];
-    console.log(`${cells.join(' ')} ${nodes.toFixed(0).padStart(10)}`);
+    const wasm = await lab.page.evaluate(() => (window as Noted).wasmMemory!.buffer.byteLength / 1e6);
+    minute = (Date.now() - began) / 60_000;
+    const cells = [minute.toFixed(1).padStart(6), String(entries).padStart(8), heap.toFixed(2).padStart(8)];
+    console.log(`${cells.join(' ')} ${nodes.toFixed(0).padStart(10)} ${wasm.toFixed(2).padStart(8)}`);
+  }
+});
+
+type Noted = { wasmMemory?: WebAssembly.Memory };
+
+/** In the page: notes the memory of its program. Journal and picture lie there, and the browser does not count it as heap. */
+function noteWasmMemory(): void {
+  const instantiate = WebAssembly.instantiateStreaming;
+  WebAssembly.instantiateStreaming = async (...given) => {
+    const made = await instantiate(...given);
+    const memory = Object.values(made.instance.exports).find((it) => it instanceof WebAssembly.Memory);
+    if (memory) (window as Noted).wasmMemory = memory;
+    return made;
+  };
+}
+
+test('steps back and on in a hundred thousand entries', async ({ lab }) => {
+  await lab.open(workbench({ ...CROWD, strategy: 'row-lock', buyers: 17, purchases: 1_000, think_ms: 0 }));
+  const { entries } = await lab.run();
+  await expect(lab.at('headline')).not.toBeEmpty();
+  await lab.at('scrubber').focus();
+  console.log(`${entries} entries; the longest frame of each step, in ms`);
+  for (const key of ['ArrowLeft', 'ArrowRight']) {
+    const longest = [];
+    for (let step = 0; step < 10; step++) {
+      await begin(lab.page);
+      await lab.page.waitForTimeout(50);
+      await lab.page.keyboard.press(key);
+      await lab.page.waitForTimeout(200);
+      longest.push((await end(lab.page)).max.toFixed(0));
+    }
+    console.log(`${key.padEnd(14)} ${longest.join(' ')}`);
   }
 });
 

@@ -1,11 +1,13 @@
 //! The journal as the page holds it, folded up to any entry.
 
+mod past;
 mod timeline;
 
 use lab::event::{Entry, Event};
 use lab::fold::Stage;
 use lab::verdict::Verdict;
 
+use self::past::Past;
 use self::timeline::{Trouble, proofs};
 
 /// The most entries that the page keeps; a longer journal is judged by the server and read through the API.
@@ -17,8 +19,7 @@ pub struct Journal {
     entries: Vec<Entry>,
     last_seq: u64,
     head: Stage,
-    part: Stage,
-    part_entries: usize,
+    past: Past,
     troubles: Vec<(u64, Trouble)>,
     cut: Option<String>,
 }
@@ -104,22 +105,12 @@ impl Journal {
         self.entries.get(usize::try_from(seq).ok()?.checked_sub(1)?)
     }
 
-    /// The picture of the first `shown` entries. Going forwards folds only what is new.
+    /// The picture of the first `shown` entries.
     pub fn stage(&mut self, shown: usize) -> &Stage {
         if shown >= self.entries.len() {
             return &self.head;
         }
-        // Of a run that goes on nobody knows the lanes yet, and what is held must stand still.
-        let is_whole = self.head.is_over;
-        if shown < self.part_entries || is_whole && self.part.lanes.len() != self.head.lanes.len() {
-            self.part = if is_whole { self.head.emptied() } else { Stage::default() };
-            self.part_entries = 0;
-        }
-        for entry in &self.entries[self.part_entries..shown] {
-            self.part.see(entry);
-        }
-        self.part_entries = shown;
-        &self.part
+        self.past.at(shown, &self.entries, &self.head)
     }
 
     /// How many entries there are before the first one that was written after a moment of the run time.
