@@ -139,7 +139,7 @@ const SETTLES: Duration = Duration::from_millis(150);
 pub fn scroll_soon(id: &str, to_top: bool) {
     let (id, nearest) = (id.to_owned(), web_sys::ScrollLogicalPosition::Nearest);
     let block = if to_top { web_sys::ScrollLogicalPosition::Start } else { nearest };
-    leptos::prelude::set_timeout(move || scroll(&id, block), SETTLES);
+    leptos::prelude::set_timeout(move || scroll(&id, block, true), SETTLES);
 }
 
 /// Keeps what the reader sees where it is, while an element that he has scrolled past grows or shrinks.
@@ -231,17 +231,25 @@ const BELOW: [&str; 2] = [".stage-told", ".legend"];
 
 /// Brings the stage into view, below the line that says how the run ended; the style says how far up, by the room that there is.
 pub fn scroll_to_stage() {
-    scroll(OUTCOME, web_sys::ScrollLogicalPosition::Start);
+    scroll(OUTCOME, web_sys::ScrollLogicalPosition::Start, true);
 }
 
-fn scroll(id: &str, block: web_sys::ScrollLogicalPosition) {
+/// The same at once. To glide there paints the whole window again and again, and that stutters beside a run without a pace.
+pub fn jump_to_stage() {
+    scroll(OUTCOME, web_sys::ScrollLogicalPosition::Start, false);
+}
+
+fn scroll(id: &str, block: web_sys::ScrollLogicalPosition, glides: bool) {
     let Some(element) = element::<HtmlElement>(id) else {
         return;
     };
     let options = web_sys::ScrollIntoViewOptions::new();
     options.set_block(block);
-    let smooth =
-        if prefers_less_motion() { web_sys::ScrollBehavior::Auto } else { web_sys::ScrollBehavior::Smooth };
+    let smooth = if !glides || prefers_less_motion() {
+        web_sys::ScrollBehavior::Auto
+    } else {
+        web_sys::ScrollBehavior::Smooth
+    };
     options.set_behavior(smooth);
     element.scroll_into_view_with_scroll_into_view_options(&options);
 }

@@ -12,6 +12,8 @@ pub const BY_ENTRY_MAX: usize = 200;
 pub const SPACED_MAX: usize = 1_000;
 /// Below this many pixels for each entry the picture would be a smear, so only a part of the run is in view.
 const ENTRY_PX_MIN: f64 = 7.0;
+/// What a mark gets where somebody has asked for single ones.
+const MARK_PX: f64 = 20.0;
 /// A run that has just begun is drawn as if it had this many entries, so that the first ones do not leap about.
 const ENTRIES_MIN: f64 = 14.0;
 /// The same in run time, in microseconds.
@@ -82,6 +84,26 @@ impl Axis {
             return 0.0;
         }
         (stage.end_us as f64).max(TIME_US_MIN) / stage.seq as f64
+    }
+}
+
+impl Zoom {
+    /// As many marks around an entry of a long run as can be told apart on a picture of this width, however densely they came.
+    pub fn around(stage: &Stage, axis: Axis, seq: u64, width: f64) -> Self {
+        let whole = Scale::of(stage, axis, Self::Whole, None, (0.0, 1.0));
+        let place = stage.marks.partition_point(|mark| mark.seq < seq);
+        let beside = (width / MARK_PX / 2.0) as usize;
+        let share = |place: usize| stage.marks.get(place).map_or(1.0, |mark| whole.x_of(mark));
+        let (before, here, after) =
+            (share(place.saturating_sub(beside)), share(place), share(place + beside));
+        // The denser side decides: the other one may reach across a standstill.
+        let half = match (place < beside, place + beside >= stage.marks.len()) {
+            (true, _) => after - here,
+            (_, true) => here - before,
+            _ => f64::min(here - before, after - here),
+        };
+        let from = (here - half).max(0.0);
+        Self::Part(from, from + 2.0 * half)
     }
 }
 

@@ -135,7 +135,7 @@ pub fn counted(has_messages: bool) -> [&'static str; 5] {
     let (turned_away, overwritten) = if has_messages {
         ("refused, given back, left as it is", "writes over newer versions")
     } else {
-        ("conflicts, refusals, not done", "writes over writes not seen")
+        ("conflicts, refusals", "writes over writes not seen")
     };
     ["writes", "publications, calls", "waits seen", turned_away, overwritten]
 }

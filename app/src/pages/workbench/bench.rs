@@ -5,7 +5,7 @@ use std::sync::Arc;
 use crate::live::effect;
 use lab::catalog::{PromiseValue, StrategyCard};
 use lab::schedule::{self, Schedule};
-use lab::spec::Spec;
+use lab::spec::{Pace, Spec};
 use lab::wire::State;
 use leptos::prelude::*;
 use leptos::task::spawn_local;
@@ -99,9 +99,11 @@ impl Bench {
                     bench.replay.open(run);
                     bench.said.set(bench.guess.get_untracked());
                     bench.guess.set(None);
-                    // A run by hand brings its own panel into view.
-                    if !is_by_hand {
-                        browser::scroll_to_stage();
+                    match spec.pace {
+                        // A run by hand brings its own panel into view.
+                        _ if is_by_hand => {}
+                        Pace::Instant if !spec.is_scheduled() => browser::jump_to_stage(),
+                        _ => browser::scroll_to_stage(),
                     }
                 }
                 Err(problem) => {

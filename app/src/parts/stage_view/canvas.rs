@@ -63,6 +63,7 @@ pub fn LivePicture(
             on:click=move |event| {
                 // Who let go of the picture has picked nothing.
                 if let Some(seq) = painter.hit(&event).filter(|_| !painter.was_dragged.get_value()) {
+                    painter.open_column(replay, seq);
                     replay.select(seq);
                 }
             }
@@ -136,6 +137,19 @@ impl Painter {
         let length = ((to - from) / times).min(1.0);
         let start = ((from + to - length) / 2.0).clamp(0.0, 1.0 - length);
         (start, start + length)
+    }
+
+    /// Where marks are counted, goes near enough to an entry for single ones.
+    fn open_column(&self, replay: Replay, seq: u64) {
+        let width = self.picture.with_value(|picture| {
+            picture.as_ref().filter(|picture| picture.is_counted).map(|picture| picture.width)
+        });
+        let Some(width) = width else { return };
+        let axis = replay.axis_now();
+        if let Some(zoom) = replay.with_stage(|stage| Zoom::around(stage, axis, seq, width)) {
+            self.look_again();
+            replay.zoom.set(zoom);
+        }
     }
 
     fn take_hold(&self, event: &PointerEvent) {

@@ -41,10 +41,8 @@ impl Counted {
         match kind {
             MarkKind::Write => Some(Self::Written),
             MarkKind::Publish | MarkKind::Call => Some(Self::Sent),
-            MarkKind::Conflict | MarkKind::Refused | MarkKind::Nack | MarkKind::NotDone => {
-                Some(Self::TurnedAway)
-            }
-            // A buyer who finds too few is counted with its answer; a consumer has none.
+            MarkKind::Conflict | MarkKind::Refused | MarkKind::Nack => Some(Self::TurnedAway),
+            // A buyer who finds too few has its right answer; a consumer that leaves a row as it is has turned a message away.
             MarkKind::Insufficient if has_messages => Some(Self::TurnedAway),
             MarkKind::Wait => Some(Self::Waited),
             MarkKind::BlindWrite => Some(Self::Overwritten),
@@ -180,6 +178,7 @@ impl Pen<'_> {
                         let (foot, by) = if counted.hangs() { (&mut bottom, h) } else { (&mut top, -h) };
                         self.shapes.push(counted.bar(x, w, *foot, h));
                         *foot += by;
+                        self.dots.push((seq, (x + w / 2.0, *foot)));
                     }
                 }
             }

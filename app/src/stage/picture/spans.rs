@@ -14,7 +14,7 @@ const LEASE_HEIGHT: f64 = 4.0;
 const LEASE_GAP: f64 = 2.0;
 /// The shortest dashed line.
 const DASH_PX: f64 = 12.0;
-/// Among columns, what lasts this long is drawn: it says why there are none.
+/// Among columns, a wait or a pause that lasts this long is drawn: it says why there are none.
 const BESIDE_COLUMNS_PX: f64 = 24.0;
 /// A bar needs this much room for words in it.
 const WORDS_PX: f64 = 64.0;
@@ -30,8 +30,9 @@ impl Pen<'_> {
                     continue;
                 }
                 let (from, to) = self.scale.span(span, self.stage);
-                let is_brief =
-                    self.is_counted && span.kind != SpanKind::Lock && to - from < BESIDE_COLUMNS_PX;
+                let is_brief = self.is_counted
+                    && matches!(span.kind, SpanKind::Wait | SpanKind::Pause)
+                    && to - from < BESIDE_COLUMNS_PX;
                 if !self.scale.shows(from, to) || is_brief {
                     continue;
                 }

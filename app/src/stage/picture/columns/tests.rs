@@ -54,7 +54,7 @@ fn the_key_says_the_scale_and_names_what_occurs() {
     let says =
         |said: &str| shapes.iter().any(|shape| matches!(shape, Shape::Text { words, .. } if words == said));
     assert!(says("A column counts 500 ms; the highest is 125"));
-    assert_eq!(crate::words::stage::counted(true).map(says), [true, false, false, true, false]);
+    assert_eq!(crate::words::stage::counted(false).map(says), [true, false, false, true, false]);
 }
 
 #[test]
@@ -63,7 +63,8 @@ fn a_press_finds_one_refusal_among_thousands_of_writes_and_leads_to_single_marks
     let picture = Picture::of(&stage, &whole());
     let (_, at) = picture.dots.iter().find(|(seq, _)| *seq == REFUSED_AT).expect("its column");
     assert_eq!(picture.hit(*at), Some(REFUSED_AT));
-    let near = Picture::of(&stage, &Look { focus: Some(REFUSED_AT), ..whole() });
+    let zoom = Zoom::around(&stage, Axis::Time, REFUSED_AT, 900.0);
+    let near = Picture::of(&stage, &Look { zoom, ..whole() });
     assert!(near.spots.iter().any(|(seq, _)| *seq == REFUSED_AT + 1));
 }
 
