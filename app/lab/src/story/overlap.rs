@@ -111,8 +111,8 @@ impl Overlap {
                 self.tried(actor, entry, Some(row))
             }
             Event::EngineRefused { refusal, .. } => {
-                // Whoever waits in a circle is refused for that, whatever was written before.
-                let is_for_a_row = *refusal != Refusal::Deadlock;
+                // Whoever waits in a circle, or too long, is refused for that, whatever was written before.
+                let is_for_a_row = !matches!(refusal, Refusal::Deadlock | Refusal::LockTimeout);
                 let found = if is_for_a_row { self.tried(actor, entry, None) } else { Vec::new() };
                 self.take_back(actor, entry);
                 found

@@ -287,7 +287,7 @@ fn is_attempt(entry: &Entry, row: &RowRef) -> bool {
         | Event::Conflict { row: of, .. }
         | Event::Fenced { row: of, .. }
         | Event::Insufficient { row: of, .. } => of == row,
-        Event::EngineRefused { refusal, .. } => *refusal != Refusal::Deadlock,
+        Event::EngineRefused { refusal, .. } => !matches!(refusal, Refusal::Deadlock | Refusal::LockTimeout),
         _ => false,
     }
 }

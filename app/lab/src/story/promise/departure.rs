@@ -10,7 +10,7 @@ use crate::story::seen::OUTSIDER;
 
 /// Knobs whose value is no trouble, though their unit is one of time: a time to think, and when an outage begins that
 /// another knob may leave out.
-const CALM_KNOBS: [&str; 4] = ["think_ms", "poll_ms", "outage_at_ms", "database_at_ms"];
+const CALM_KNOBS: [&str; 5] = ["lock_timeout_ms", "think_ms", "poll_ms", "outage_at_ms", "database_at_ms"];
 /// How an outage of the database is, which says nothing where there is none.
 const MANNER_KNOB: &str = "database_manner";
 /// Outages that no trial has, and the knob for crashes, as which they count: whoever is cut off begins again, as after a crash, and
