@@ -63,7 +63,7 @@ impl Pen<'_> {
             // What a row holds in the end is said in any case, in place of the amount that would lie under it.
             if let Some(((x, y), amount)) = unsaid.or_else(|| words.pop()) {
                 // It ends before what is said behind the row.
-                let x = x.min(right + 4.0 - self.amount_px(amount));
+                let x = x.min(right - 4.0 - self.amount_px(amount));
                 words.retain(|((before, _), amount)| before + self.amount_px(*amount) + BETWEEN_PX[0] <= x);
                 words.push(((x, y), amount));
             }

@@ -24,6 +24,8 @@ impl Pen<'_> {
         let first = self.shapes.len();
         for (lane, place) in self.places.lanes.clone().iter().enumerate() {
             let mut drawn = [f64::MIN; SpanKind::COUNT];
+            // For how many pixels a row was locked since its last bar.
+            let mut locked = 0.0;
             for span in &self.stage.lanes[lane].spans {
                 let is_work = matches!(span.kind, SpanKind::Operation | SpanKind::Transaction);
                 if self.is_counted && is_work || span.kind == SpanKind::Uncommitted {
@@ -37,11 +39,16 @@ impl Pen<'_> {
                     continue;
                 }
                 let (from, to) = (from.max(self.scale.left - 12.0), to.min(self.scale.right + 12.0));
+                if span.kind == SpanKind::Lock {
+                    locked += to - from;
+                }
                 // What would fall on the same pixels as the one before is not drawn again.
                 let slot = &mut drawn[span.kind as usize];
                 if to - *slot >= self.cell * 0.7 {
                     *slot = to;
                     if span.kind == SpanKind::Lock {
+                        // Among columns a bar stands for those left out, too: a row that is always locked must not look free.
+                        let from = if self.is_counted { to - std::mem::take(&mut locked) } else { from };
                         let at = (from, place.lock());
                         self.spots.push((span.seq, at));
                         marks::lock(at, to - from, &span.label, self.look.large, &mut self.shapes);
