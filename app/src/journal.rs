@@ -36,6 +36,13 @@ pub struct News {
 }
 
 impl Journal {
+    /// Forgets its run, and keeps the room of the entries: wasm gives no memory back, and would seldom find megabytes in one piece
+    /// again.
+    pub fn clear(&mut self) {
+        self.entries.clear();
+        *self = Self { entries: std::mem::take(&mut self.entries), ..Self::default() };
+    }
+
     /// Takes new entries. Those that are here already are passed over, so a resumed feed repeats nothing.
     pub fn take(&mut self, entries: Vec<Entry>) -> News {
         let mut news = News::default();

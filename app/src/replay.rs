@@ -137,7 +137,7 @@ impl Replay {
 
     /// Clears the screen for another run.
     pub fn open(&self, run: RunSummary) {
-        self.journal.set_value(Journal::default());
+        self.journal.update_value(Journal::clear);
         self.waiting.set_value(Vec::new());
         self.took_ms.set_value(0.0);
         self.turn.update_value(|turn| *turn += 1);

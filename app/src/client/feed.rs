@@ -94,12 +94,12 @@ async fn listen(replay: Replay, id: &str) -> End {
     End::Lost { heard }
 }
 
-/// To read entries, to fold them and to paint them each fill an animation frame on a busy machine: no more are asked for until
+/// To read entries, to fold them and to paint them each fill an animation frame on a machine that is busy with their run: no more are asked for until
 /// what was folded is painted.
 async fn leave_time_to_draw(replay: Replay) {
     let folded = replay.count.get_untracked();
     browser::drawn().await;
-    if replay.count.try_get_untracked() != Some(folded) {
+    if replay.count.try_get_untracked().is_some_and(|count| count != folded) && !is_over(replay) {
         browser::drawn().await;
         browser::drawn().await;
     }

@@ -80,7 +80,7 @@ pub const FEED: Call = Call {
             name: "turns",
             text: "Whether frames with entries are sent as soon as there are any, or one at a time: each but the first is then \
                    asked for by any message of the client, who is thus never handed more than it can draw. One that asks for nothing \
-                   for too long is cut off. Such frames begin small and grow.",
+                   for too long is cut off. Of a run that goes on, such frames begin small and grow.",
             takes: Takes::Name(TURNS),
         },
     ],
@@ -163,8 +163,10 @@ struct Told {
 async fn speak(tether: &mut Tether, run: String, told: Told, stop: CancellationToken) -> Result<(), Cut> {
     tether.tell(&Frame::Hello { protocol: PROTOCOL, run, state: told.feed.state() }).await?;
     let Told { feed, offers, seq } = told;
+    let batch =
+        if tether.is_asked() && !feed.state().is_over() { Batch::growing() } else { Batch::default() };
     let code = tokio::select! {
-        code = relay(tether, batches(feed), offers, seq) => code?,
+        code = relay(tether, batches(feed), batch, offers, seq) => code?,
         () = stop.cancelled() => Parting::Stopping,
     };
     tether.tell(&Frame::Bye { code, reason: reason(code).into() }).await?;
@@ -190,11 +192,11 @@ fn reason(code: Parting) -> &'static str {
 async fn relay(
     tether: &mut Tether,
     batches: impl Stream<Item = Result<Lines, CutShort>>,
+    mut batch: Batch,
     mut offers: Offers,
     mut seq: u64,
 ) -> Result<Parting, Cut> {
     let mut batches = pin!(batches);
-    let mut batch = if tether.is_asked() { Batch::growing() } else { Batch::default() };
     let mut looks_at = Instant::now();
     loop {
         tokio::select! {
