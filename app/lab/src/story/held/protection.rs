@@ -121,7 +121,7 @@ fn turned_away(entry: &Entry) -> String {
     let (actor, seq) = (who(entry), entry.seq);
     match entry.event {
         Event::EngineRefused { refusal: Refusal::LockTimeout, .. } => format!(
-            "{actor} waited for the lock until its time-out, and was turned away [{seq}]: that took the lock from nobody"
+            "{actor} waited for the lock until its time was over, and was turned away [{seq}]: that took the lock from nobody"
         ),
         _ => format!("{actor} wanted the lock while somebody else held it, and was turned away [{seq}]"),
     }
