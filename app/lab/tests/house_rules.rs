@@ -278,9 +278,8 @@ fn every_strategy_scenario_and_check_is_registered() {
 #[test]
 fn every_path_that_the_documents_name_exists() {
     let mut broken = Vec::new();
-    for document in ["ARCHITECTURE.md", "README.md", "CONTRIBUTING.md"] {
-        let text =
-            fs::read_to_string(root().join(document)).unwrap_or_else(|error| panic!("{document}: {error}"));
+    // What has changed may name what is gone.
+    for (document, text) in files("", ".md").into_iter().filter(|(path, _)| path != "CHANGELOG.md") {
         // Every second piece between backticks is code.
         for code in text.split('`').skip(1).step_by(2) {
             let looks_like_a_path = code.contains('/')
