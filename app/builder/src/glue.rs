@@ -6,7 +6,7 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use anyhow::{Context, Result};
+use anyhow::{Context, Result, ensure};
 use wasm_bindgen_cli_support::Bindgen;
 use xxhash_rust::xxh3::xxh3_64;
 
@@ -17,7 +17,7 @@ use crate::short::shortened;
 use crate::split::{Part, Pieces};
 
 /// Part of the key of the kept result: to be changed when the settings below change.
-const SETTINGS: &str = "wasm-bindgen 0.2.130, web, no typescript, no names, trapped, split 0.2.4, merged, alike side by side, short names";
+const SETTINGS: &str = "wasm-bindgen 0.2.130, web, no typescript, no names, trapped, split 0.2.4, merged, alike side by side, short names, long texts whole";
 
 /// The folder for what is loaded later.
 const PARTS: &str = "parts";
@@ -47,6 +47,17 @@ pub fn generate(input: &Path, name: &str) -> Result<Glue> {
         kept.renew(&key, name, &bytes)?;
     }
     kept.read(name)
+}
+
+/// The glue copies a text into the program letter by letter, which is best for a short one. For the frames of a feed that takes a
+/// fifth of the page's script time, so long ones go the glue's other way, through the browser's encoder.
+fn long_texts_whole(glue: &str) -> Result<String> {
+    const CHOICE: &str = "if (realloc === undefined) {";
+    ensure!(
+        glue.matches(CHOICE).count() == 1,
+        "wasm-bindgen hands texts over in another way now; see glue.rs"
+    );
+    Ok(glue.replace(CHOICE, "if (realloc === undefined || arg.length > 1024) {"))
 }
 
 /// The folder that holds the last result.
@@ -83,7 +94,7 @@ impl Kept {
             .context("wasm-bindgen could not make the JavaScript glue")?;
         let program = self.folder.join(format!("{name}_bg.wasm"));
         let glue = self.folder.join(format!("{name}.js"));
-        let loader = pieces.with_loader(&fs::read_to_string(&glue)?)?;
+        let loader = pieces.with_loader(&long_texts_whole(&fs::read_to_string(&glue)?)?)?;
         let (wasm, js) = shortened(&merged(&fs::read(&program)?)?, &loader)?;
         fs::write(&program, wasm)?;
         fs::write(&glue, js)?;
