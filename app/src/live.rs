@@ -6,6 +6,8 @@
 use std::sync::Arc;
 
 use leptos::prelude::*;
+use leptos::reactive::graph::Source;
+use leptos::tachys::view::keyed::keyed;
 use web_sys::MouseEvent;
 
 /// A value that the view follows.
@@ -51,6 +53,35 @@ pub fn piece_when<V: IntoView + 'static>(
 fn when(is_there: Box<dyn Fn() -> bool + Send + Sync>, build: Box<dyn Fn() -> AnyView + Send>) -> Piece {
     let is_there = Memo::new(move |_| is_there());
     Box::new(move || if is_there.get() { build() } else { ().into_any() })
+}
+
+/// All that a row of entries shows: a row of which anything changes is another one.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Hash)]
+pub struct Row {
+    /// Which of the page's runs it belongs to.
+    pub generation: u64,
+    /// Its entry.
+    pub seq: u64,
+    /// Whether the reader picked it.
+    pub is_picked: bool,
+    /// Whether it is lit as evidence.
+    pub is_lit: bool,
+}
+
+/// Rows that come and go by the thousand; nothing in one may follow a signal. leptos' `For` remembers every row that it ever had,
+/// and a signal everybody who ever followed it.
+pub fn rows(which: Live<Vec<Row>>, build: Arc<dyn Fn(Row) -> AnyView + Send + Sync>) -> Piece {
+    Box::new(move || {
+        let build = build.clone();
+        keyed(which(), |row| *row, move |_, row| (drop, build(row))).into_any()
+    })
+}
+
+/// Has a signal forget its followers, among them those who have left the page. Whoever is still there is told to look again, and
+/// follows it anew by that.
+pub fn forget_followers(signal: &dyn Source) {
+    signal.mark_dirty();
+    signal.clear_subscribers();
 }
 
 /// An element of the page that stays as the server drew it: the browser finds it there, and neither draws it nor knows what

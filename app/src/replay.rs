@@ -13,9 +13,11 @@ use lab::hand::Offer;
 use lab::verdict::{Evidence, Verdict};
 use lab::wire::{RunSummary, State};
 use leptos::prelude::*;
+use leptos::reactive::graph::Source;
 
 use crate::browser;
 use crate::journal::Journal;
+use crate::live::forget_followers;
 use crate::parts::Shelf;
 use crate::stage::axis::{Axis, Zoom};
 use crate::stage::picture::{Breach, View};
@@ -156,6 +158,10 @@ impl Replay {
         self.state.set(Some(run.state));
         self.connection.set(Connection::Idle);
         self.run.set(Some(run));
+        let Self { run, state, connection, count, position, selected, lit, verdict, story, offer, .. } = self;
+        let followed: [&dyn Source; 10] =
+            [run, state, connection, count, position, selected, lit, verdict, story, offer];
+        followed.into_iter().for_each(forget_followers);
     }
 
     /// Takes entries at once; `false` if one before them is missing.

@@ -200,7 +200,15 @@ impl Stage {
             self.lanes[lane].last_kind = Some(kind);
         }
         self.has_waits |= kind == MarkKind::Wait;
-        self.add_mark(Mark { seq: entry.seq, lane, row_lane, at_us: entry.at_us, kind, label, attempt });
+        self.add_mark(Mark {
+            seq: entry.seq,
+            lane,
+            row_lane,
+            at_us: entry.at_us,
+            kind,
+            label: label.into(),
+            attempt,
+        });
         self.arcs(place, entry);
     }
 
@@ -233,7 +241,7 @@ impl Stage {
 
     fn open(&mut self, lane: usize, entry: &Entry) {
         let Some((kind, label)) = lasting(entry) else { return };
-        let mut span = Span::at(entry, kind, label);
+        let mut span = Span::at(entry, kind, label.into());
         match &entry.event {
             // A thought is told when it is over: it lasted from where the lane stood before.
             Event::Thought { .. } | Event::Paused { .. } => {

@@ -8,6 +8,8 @@ use lab::fold::Stage;
 const COPIES_MAX: usize = 8;
 /// So many entries are folded well within an animation frame.
 const APART_MIN: usize = 2_000;
+/// Who steps back will do so again: one more copy is left so many entries before that moment.
+const NEAR: usize = 500;
 
 /// Pictures of moments of one journal. A journal has no gaps, so a picture's `seq` is how many entries it has seen.
 #[derive(Debug, Default)]
@@ -15,6 +17,8 @@ pub(super) struct Past {
     latest: Stage,
     /// The earliest first.
     copies: Vec<Stage>,
+    /// From shortly before the moment to which somebody stepped back.
+    near: Option<Stage>,
     /// Whether they were made of a run that was over, and so with all its lanes.
     is_of_whole: bool,
 }
@@ -25,9 +29,11 @@ impl Past {
         // Of a run that goes on nobody knows the lanes yet, and what is held must stand still.
         let empty = || if head.is_over { head.emptied() } else { Stage::default() };
         if head.is_over != self.is_of_whole {
-            *self = Self { latest: empty(), copies: Vec::new(), is_of_whole: head.is_over };
+            *self = Self { latest: empty(), copies: Vec::new(), near: None, is_of_whole: head.is_over };
         }
-        let nearest = self.copies.iter().rfind(|copy| seen(copy) <= shown);
+        let steps_back = (shown + 1..shown + NEAR).contains(&seen(&self.latest));
+        let before = self.copies.iter().chain(&self.near).filter(|copy| seen(copy) <= shown);
+        let nearest = before.max_by_key(|copy| seen(copy));
         if shown < seen(&self.latest)
             || nearest.is_some_and(|copy| seen(copy) > seen(&self.latest) + APART_MIN)
         {
@@ -38,6 +44,9 @@ impl Past {
             self.latest.see(entry);
             if seen(&self.latest) >= self.copies.last().map_or(0, seen) + apart {
                 self.leave_a_copy();
+            }
+            if steps_back && seen(&self.latest) + NEAR == shown {
+                self.near = Some(self.latest.clone());
             }
         }
         &self.latest
@@ -71,13 +80,22 @@ mod tests {
     #[test]
     fn a_moment_looks_the_same_from_wherever_it_is_reached() {
         let (entries, mut past) = (long_run(), Past::default());
-        for shown in [7_000, 6_999, 4_000, 3_999, 0, 6_500, 2_001] {
+        for shown in [7_000, 6_999, 6_998, 6_499, 6_498, 4_000, 3_999, 0, 6_500, 2_001] {
             assert!(
                 *past.at(shown, &entries[..8_000], &Stage::default()) == Stage::of(&entries[..shown]),
                 "{shown}"
             );
         }
         assert_eq!(past.copies.iter().map(seen).collect::<Vec<_>>(), [2_000, 4_000, 6_000]);
+    }
+
+    #[test]
+    fn steps_back_share_a_copy_that_is_near() {
+        let (entries, mut past) = (long_run(), Past::default());
+        for shown in (6_990..=7_000).rev() {
+            past.at(shown, &entries, &Stage::default());
+        }
+        assert_eq!(past.near.as_ref().map(seen), Some(6_999 - NEAR));
     }
 
     #[test]

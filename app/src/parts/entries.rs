@@ -2,6 +2,7 @@
 
 pub mod rows;
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use leptos::prelude::*;
@@ -9,7 +10,7 @@ use web_sys::KeyboardEvent;
 
 use self::rows::{ROWS_MAX, rows_shown};
 use crate::browser;
-use crate::live::{attribute, effect, flag, piece_when, press, text};
+use crate::live::{self, Row, attribute, effect, piece_when, press, text};
 use crate::replay::Replay;
 use crate::testids;
 use crate::words::{entries as words, sentence, units::duration};
@@ -27,8 +28,9 @@ pub fn EntriesPanel(
     let range =
         Memo::new(move |_| rows_shown(shown.get(), page.get(), replay.selected.get(), is_followed.get()));
     let rows = move || {
-        let generation = replay.generation.get();
-        range.get().map(|row| (generation, row as u64 + 1)).collect::<Vec<_>>()
+        let (generation, selected, lit) = (replay.generation.get(), replay.selected.get(), replay.lit.get());
+        let row = |seq| Row { generation, seq, is_picked: selected == Some(seq), is_lit: lit.contains(&seq) };
+        range.get().map(|place| row(place as u64 + 1)).collect()
     };
     effect(move || {
         replay.selected.track();
@@ -67,7 +69,7 @@ pub fn EntriesPanel(
                 data-testid=testids::ENTRIES
                 on:keydown=on_key
             >
-                <For each=rows key=|row| *row children=move |(_, seq)| view! { <Row seq replay /> } />
+                {live::rows(Arc::new(rows), Arc::new(move |which| row(which, replay)))}
             </div>
         </section>
     }
@@ -116,22 +118,19 @@ fn shown_in_time(replay: Replay, is_followed: RwSignal<bool>) -> RwSignal<usize>
     known
 }
 
-#[component]
-fn Row(seq: u64, replay: Replay) -> impl IntoView {
+fn row(Row { seq, is_picked, is_lit, .. }: Row, replay: Replay) -> AnyView {
     let Some(entry) = replay.entry(seq) else {
         return ().into_any();
     };
-    let is_picked = move || replay.selected.get() == Some(seq);
-    let is_lit = move || replay.lit.with(|lit| lit.contains(&seq));
     view! {
         <div
             class="entry-row"
-            class:is-lit=flag(is_lit)
+            class:is-lit=is_lit
             role="option"
             id=row_id(seq)
             data-testid=format!("entry-{seq}")
             data-event=entry.event.name()
-            aria-selected=text(move || if is_picked() { "true" } else { "false" })
+            aria-selected=if is_picked { "true" } else { "false" }
             on:click=press(move || replay.select(seq))
         >
             <span class="seq">{seq}</span>

@@ -23,9 +23,12 @@ pub fn PricePanel(
             .run
             .with(|run| run.as_ref().map(|run| (run.spec.is_scheduled(), run.spec.pace)).unwrap_or_default())
     };
+    // Or each step through the run would build the figures anew.
+    let has_messages =
+        Memo::new(move |_| replay.with_stage_at(replay.count.get(), Stage::has_messages).unwrap_or_default());
     let body = piece(move || match price() {
         None => view! { <p class="quiet">{words::EMPTY}</p> }.into_any(),
-        Some(price) => figures(&price, replay.with_stage(Stage::has_messages).unwrap_or_default(), played()),
+        Some(price) => figures(&price, has_messages.get(), played()),
     });
     view! {
         <section class="price panel" aria-labelledby="price-title" data-testid=testids::PRICE>
@@ -73,7 +76,7 @@ fn figures(price: &Price, has_messages: bool, (is_scheduled, pace): (bool, Pace)
         ("refusals", words::REFUSALS, price.refusals.to_string(), true),
         ("retries", RETRIES, price.retries.to_string(), true),
         ("wasted", WASTED, price.wasted.to_string(), true),
-        ("waits", LOCK_WAITS, price.waits.to_string(), true),
+        ("waits", LOCK_WAITS, words::waits(price.waits, is_scheduled), true),
         (
             "operations_per_second",
             words::throughput(is_scheduled),
@@ -96,7 +99,7 @@ fn figures(price: &Price, has_messages: bool, (is_scheduled, pace): (bool, Pace)
     });
     view! {
         <dl class="figures">{rows.each()}</dl>
-        <p class="quiet">{words::time(is_scheduled, pace)}</p>
+        <p class="quiet">{words::time(is_scheduled, pace)} " " {if is_scheduled { "" } else { words::SAMPLED }}</p>
     }
     .into_any()
 }

@@ -14,13 +14,14 @@ use lab::wire::State;
 use leptos::html::Canvas;
 use leptos::prelude::*;
 
-use self::canvas::{LivePicture, Painter, watch};
+pub use self::canvas::Painter;
+use self::canvas::{LivePicture, watch};
 use self::caption::Caption;
 pub use self::legend::Legend;
 use super::Shelf;
 use crate::browser;
 use crate::following;
-use crate::live::{Each, Live, effect, flag, piece_when, press, text};
+use crate::live::{Each, Live, Row, effect, flag, piece_when, press, rows, text};
 use crate::replay::Replay;
 use crate::stage::axis::{Axis, SPACED_MAX, Zoom};
 use crate::stage::picture::{Look, Picture, View};
@@ -125,7 +126,7 @@ pub fn StageView(
                 }
             })}
             <Notes replay painter />
-            <Legend replay />
+            <Legend replay painter />
             <SpokenLog replay />
         </section>
     }
@@ -157,9 +158,10 @@ pub fn StageLanes(
     shelf: Shelf,
     /// Whether it is drawn in large type.
     presenting: RwSignal<bool>,
+    /// What draws it.
+    painter: Painter,
 ) -> impl IntoView {
     let canvas = NodeRef::<Canvas>::new();
-    let painter = Painter::default();
     let scripted = RwSignal::new(false);
     effect(move || scripted.set(true));
     watch(canvas, painter, replay, shelf, presenting, || View::Lanes);
@@ -296,12 +298,12 @@ fn SpokenLog(replay: Replay) -> impl IntoView {
     let latest = move || {
         let (shown, generation) = (spoken.get(), replay.generation.get());
         let first = shown.saturating_sub(LOG_MAX) as u64 + 1;
-        (first..=shown as u64).map(|seq| (generation, seq)).collect::<Vec<_>>()
+        (first..=shown as u64).map(|seq| Row { generation, seq, ..Row::default() }).collect()
     };
     let words = move |seq| replay.entry(seq).as_ref().map(line);
     view! {
         <div class="visually-hidden" role="log" aria-live="polite" aria-label=words::LOG data-testid=testids::STAGE_LOG>
-            <For each=latest key=|row| *row children=move |(_, seq)| view! { <p>{words(seq)}</p> } />
+            {rows(Arc::new(latest), Arc::new(move |row| view! { <p>{words(row.seq)}</p> }.into_any()))}
         </div>
     }
 }

@@ -319,7 +319,7 @@ mod tests {
             row_lane: None,
             at_us,
             kind: MarkKind::Note,
-            label: String::new(),
+            label: "".into(),
             attempt: 1,
         };
         stage.marks = at_us.into_iter().enumerate().map(mark).collect();

@@ -152,7 +152,7 @@ pub fn draw(stage: &Stage, look: &Look) -> Picture {
         width: look.width,
         height,
         part: (0.0, 1.0),
-        is_counted: false,
+        columns: None,
         shapes,
         spots: step.into_iter().collect(),
         dots: Vec::new(),

@@ -198,7 +198,7 @@ fn flag(mark: &Mark, (x, y): Point, room: Room, out: &mut Vec<Shape>) {
         out.push(Shape::Line { points, ink, width: 1.5, dashed: mark.kind == MarkKind::Unknown });
     }
     if 2.0 * half_width(&mark.label, false) + FLAG_PX <= room.right {
-        let words = mark.label.clone();
+        let words = mark.label.to_string();
         out.push(Shape::Text {
             at: (x + BESIDE_FLAG_PX, y + 4.0),
             words,

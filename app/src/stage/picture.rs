@@ -14,6 +14,7 @@ use lab::checks::{ACCOUNTS, BUFFER, OUTBOX, PARCELS, PAYMENTS, RESERVATIONS, STO
 use lab::fold::{LaneKind, PROVIDER, Stage};
 
 pub use breaches::{Breach, Sign, decisive};
+pub use columns::{Reach, stands_alone};
 pub use lab::wire::View;
 
 use self::columns::{Columns, Key};
@@ -65,6 +66,8 @@ pub struct Look {
     pub lit: Vec<u64>,
     /// What was broken, and where.
     pub breaches: Vec<Breach>,
+    /// How far the columns of the runs beside it reach: all are drawn to one scale.
+    pub reach: Reach,
 }
 
 impl Look {
@@ -82,6 +85,7 @@ impl Look {
             now: None,
             lit: Vec::new(),
             breaches,
+            reach: Reach::default(),
         }
     }
 }
@@ -95,8 +99,8 @@ pub struct Picture {
     pub height: f64,
     /// What of the run is in view, as shares of the axis.
     pub part: (f64, f64),
-    /// Whether marks are counted in columns.
-    pub is_counted: bool,
+    /// How far its columns reach, if marks are counted.
+    pub columns: Option<Reach>,
     /// The shapes, from back to front.
     pub shapes: Vec<Shape>,
     /// The place of each entry in view.
@@ -111,7 +115,7 @@ impl Picture {
     /// Shapes on which nothing can be picked.
     pub fn plain(width: f64, height: f64, shapes: Vec<Shape>) -> Self {
         let (spots, dots, areas) = (Vec::new(), Vec::new(), Vec::new());
-        Self { width, height, part: (0.0, 1.0), is_counted: false, shapes, spots, dots, areas }
+        Self { width, height, part: (0.0, 1.0), columns: None, shapes, spots, dots, areas }
     }
 
     /// Draws a stage.
@@ -165,7 +169,7 @@ impl Picture {
             width: look.width,
             height: pen.places.height,
             part: scale.part,
-            is_counted: pen.is_counted,
+            columns: columns.map(|columns| columns.reach),
             shapes: pen.shapes,
             spots: pen.spots,
             areas: Vec::new(),

@@ -77,6 +77,14 @@ pub fn rows_per_second(rate: f64) -> String {
     format!("{} rows/s", decimal(rate))
 }
 
+/// How many steps waited for a lock; of a live run only some are known.
+pub fn waits(count: u64, is_scheduled: bool) -> String {
+    if is_scheduled { count.to_string() } else { format!("{count} seen") }
+}
+
+/// Below the figures of a live run.
+pub const SAMPLED: &str = "In a live run the lab only looks now and then who waits for a lock: most short waits are not counted, though the durations hold them.";
+
 /// What the durations are.
 pub fn time(is_scheduled: bool, pace: Pace) -> &'static str {
     match (is_scheduled, pace) {

@@ -15,7 +15,7 @@ pub const PRESS_A_MARK: &str = "Press a mark to read what happened there, and th
 pub const PRESS_A_COLUMN: &str =
     "Too many steps to draw each, so they are counted. Press a column to see single steps there.";
 /// While so much happens at once that no step is told.
-pub const TOO_FAST: &str = "Too much at once to tell each step: pause the run to read, or press a mark.";
+pub const TOO_FAST: &str = "Too much at once to tell each step: pause the run to read, or press the picture.";
 /// Before the first entry of a run.
 pub const BEGINS: &str = "The run begins.";
 /// Shows stage and verdict alone, in large type.

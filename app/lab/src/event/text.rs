@@ -2,8 +2,4 @@
 
 /// A name or a statement, which events repeat: whoever, whichever row or message. Up to 23 bytes lie where they are used, and
 /// longer ones are shared, so that a copy asks for no memory. Sentences are plain strings.
-#[cfg(not(feature = "page"))]
 pub type Text = smol_str::SmolStr;
-/// What events repeat. The page copies little of it, and whatever it is made of has to be loaded: a plain string does.
-#[cfg(feature = "page")]
-pub type Text = String;

@@ -17,7 +17,7 @@ impl Stage {
                     seq: entry.seq,
                     from_seq: entry.seq,
                     to_seq: None,
-                    label: lease_label(lease),
+                    label: lease_label(lease).into(),
                     attempt: u64::try_from(*token).unwrap_or_default(),
                 };
                 self.begin(lane, span);

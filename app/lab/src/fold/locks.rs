@@ -54,7 +54,7 @@ impl Stage {
     pub(super) fn until_end(&mut self, lane: usize, row: usize, kind: SpanKind, entry: &Entry) {
         self.in_transaction.entry(lane).or_default().push(row);
         self.lanes[row].has_locks |= kind == SpanKind::Lock;
-        self.begin(row, Span::at(entry, kind, self.lanes[lane].name.clone()));
+        self.begin(row, Span::at(entry, kind, self.lanes[lane].name.as_str().into()));
     }
 
     /// Ends all of that.
@@ -113,7 +113,7 @@ mod tests {
         ["stock a", "stock b"].map(|name| {
             let spans = stage.lanes[stage.lane(name).unwrap()].spans.iter();
             let locks = spans.filter(|span| span.kind == SpanKind::Lock);
-            locks.map(|span| (span.label.clone(), span.from_seq, span.to_seq)).collect()
+            locks.map(|span| (span.label.to_string(), span.from_seq, span.to_seq)).collect()
         })
     }
 

@@ -347,7 +347,7 @@ impl Stage {
         self.lanes[lane].last_kind = Some(kind);
         self.touch(lane, row_lane);
         let (seq, at_us, attempt) = (entry.seq, entry.at_us, entry.attempt.unwrap_or(1));
-        self.add_mark(Mark { seq, lane, row_lane, at_us, kind, label: label.to_owned(), attempt });
+        self.add_mark(Mark { seq, lane, row_lane, at_us, kind, label: label.into(), attempt });
         self.marks.len() - 1
     }
 }

@@ -1,6 +1,6 @@
 //! The parts of the picture: lanes, spans, marks, arcs.
 
-use crate::event::Entry;
+use crate::event::{Entry, Text};
 
 /// One row of the picture.
 #[derive(Debug, Clone, PartialEq)]
@@ -60,14 +60,14 @@ pub struct Span {
     /// The entry that ended it; `None` while it lasts.
     pub to_seq: Option<u64>,
     /// Words for it: the operation, the lock, the holder.
-    pub label: String,
+    pub label: Text,
     /// Which attempt, for operations and transactions; a lease's token.
     pub attempt: u64,
 }
 
 impl Span {
     /// What an entry begins, and whose end is not known yet.
-    pub(super) fn at(entry: &Entry, kind: SpanKind, label: String) -> Self {
+    pub(super) fn at(entry: &Entry, kind: SpanKind, label: Text) -> Self {
         Self {
             kind,
             from_us: entry.at_us,
@@ -121,7 +121,7 @@ pub struct Mark {
     /// The shape.
     pub kind: MarkKind,
     /// A short word beside the shape.
-    pub label: String,
+    pub label: Text,
     /// Which attempt, from 1.
     pub attempt: u64,
 }

@@ -43,9 +43,9 @@ impl Stage {
         }
         let open = |wanted: &[SpanKind]| self.ongoing(lane, wanted);
         if let Some(span) = open(&[SpanKind::Wait, SpanKind::Pause]) {
-            return (Doing::Waits, span.label.clone());
+            return (Doing::Waits, span.label.to_string());
         }
-        let work = open(&[SpanKind::Operation]).map(|span| span.label.clone());
+        let work = open(&[SpanKind::Operation]).map(|span| span.label.to_string());
         match (open(&[SpanKind::Transaction]), work) {
             (Some(_), work) => (Doing::InTransaction, work.unwrap_or_default()),
             (None, Some(work)) => (Doing::Works, work),

@@ -6,7 +6,7 @@ use super::board::{Board, CLOCK, Contender};
 use crate::live::{Each, attribute, flag, piece, piece_when, press, text};
 use crate::parts::Shelf;
 use crate::parts::icon::{Icon, Sign};
-use crate::parts::stage_view::StageLanes;
+use crate::parts::stage_view::{Painter, StageLanes};
 use crate::parts::verdict::VerdictLine;
 use crate::testids;
 use crate::words::{compare as words, sentence};
@@ -81,15 +81,17 @@ pub fn Contenders(
         if contenders.is_empty() {
             return view! { <p class="stage-empty panel">{words::EMPTY}</p> }.into_any();
         }
-        let presenting = board.presenting;
-        let cards = contenders.into_iter().map(|contender| view! { <Card contender shelf presenting /> });
+        let (presenting, painters) = (board.presenting, Painter::default());
+        let cards = contenders
+            .into_iter()
+            .map(|contender| view! { <Card contender shelf presenting painter=painters.another() /> });
         view! { <div class="contenders">{cards.each()}</div> }.into_any()
     });
     view! { <div aria-live="off">{cards}</div> }
 }
 
 #[component]
-fn Card(contender: Contender, shelf: Shelf, presenting: RwSignal<bool>) -> impl IntoView {
+fn Card(contender: Contender, shelf: Shelf, presenting: RwSignal<bool>, painter: Painter) -> impl IntoView {
     let Contender { strategy, replay } = contender;
     let run = replay.run.get_untracked();
     let (scenario, href) =
@@ -108,7 +110,7 @@ fn Card(contender: Contender, shelf: Shelf, presenting: RwSignal<bool>) -> impl 
                 <a href=href rel="external">{words::OWN_PAGE}</a>
             </div>
             <VerdictLine replay shelf />
-            <StageLanes replay shelf presenting />
+            <StageLanes replay shelf presenting painter />
             <p class="stage-caption">{latest}</p>
         </section>
     }

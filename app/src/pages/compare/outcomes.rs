@@ -12,7 +12,8 @@ use crate::parts::Shelf;
 use crate::parts::icon::{Icon, Sign};
 use crate::testids;
 use crate::words::price::{
-    CALLS, DELIVERIES, DONE, OUTBOX_WAIT, PARTITION_PEAK, REDELIVERIES, REFUSALS, messages, outbox_wait,
+    CALLS, DELIVERIES, DONE, OUTBOX_WAIT, PARTITION_PEAK, REDELIVERIES, REFUSALS, SAMPLED, messages,
+    outbox_wait,
 };
 use crate::words::units::duration;
 use crate::words::{
@@ -55,8 +56,12 @@ pub fn Outcomes(
             let named = contenders.iter().map(|run| (title(&run.strategy), run.clone()));
             if contenders.iter().all(is_here) { named.collect() } else { Vec::new() }
         });
+        let is_live = |run: &Contender| {
+            run.replay.run.with(|run| run.as_ref().is_some_and(|run| !run.spec.is_scheduled()))
+        };
+        let is_live = board.contenders.with(|contenders| contenders.iter().any(is_live));
         (is_told && !judged.is_empty()).then(|| {
-            view! { <OutcomeTable judged scenario shelf><Partings runs /></OutcomeTable> }
+            view! { <OutcomeTable judged scenario shelf is_live><Partings runs /></OutcomeTable> }
         })
     });
     view! { <div aria-live="polite">{table}</div> }
@@ -90,6 +95,7 @@ fn OutcomeTable(
     judged: Vec<(String, Verdict)>,
     scenario: String,
     shelf: Shelf,
+    is_live: bool,
     children: Children,
 ) -> impl IntoView {
     let invariants: Vec<String> = judged.first().map_or_else(Vec::new, |(_, verdict)| {
@@ -132,7 +138,7 @@ fn OutcomeTable(
                 </table>
             </div>
             {children()}
-            <p class="quiet">{words::PRICE}</p>
+            <p class="quiet">{if is_live { SAMPLED } else { words::PRICE }}</p>
         </section>
     }
 }

@@ -14,7 +14,7 @@ use crate::live::{Each, attribute, effect, piece, piece_when, press, text};
 use crate::pages::play::{Starting, workbench_of};
 use crate::parts::Shelf;
 use crate::parts::icon::{Icon, Sign};
-use crate::parts::stage_view::{Legend, StageLanes};
+use crate::parts::stage_view::{Legend, Painter, StageLanes};
 use crate::parts::verdict::VerdictLine;
 use crate::replay::Replay;
 use crate::stage::axis::Zoom;
@@ -257,11 +257,12 @@ fn Run(asked: Asked, told_id: String, shelf: Shelf) -> impl IntoView {
         }
         .into_any()
     });
+    let painter = Painter::default();
     view! {
         {said}
         <div class="stage">
-            <StageLanes replay shelf presenting />
-            <Legend replay />
+            <StageLanes replay shelf presenting painter />
+            <Legend replay painter />
         </div>
     }
 }

@@ -13,7 +13,7 @@ use crate::parts::Shelf;
 use crate::replay::Replay;
 use crate::stage::axis::Zoom;
 use crate::stage::paint::{Colours, paint};
-use crate::stage::picture::{Look, Picture, View};
+use crate::stage::picture::{Look, Picture, Reach, View};
 use crate::stage::svg::travelling;
 
 /// A picture of the run that is over or goes on: a press on a mark picks its entry.
@@ -84,8 +84,10 @@ pub struct Painter {
     colours: StoredValue<Option<Colours>>,
     /// What of the run is in view, as shares of the axis.
     pub part: RwSignal<(f64, f64)>,
-    /// Whether marks are counted in columns.
-    pub is_counted: RwSignal<bool>,
+    /// How far its columns reach, if marks are counted.
+    pub columns: RwSignal<Option<Reach>>,
+    /// The same of all runs that stand side by side with its own.
+    beside: StoredValue<Vec<RwSignal<Option<Reach>>>>,
     /// Where the pointer has taken hold of the picture.
     held: StoredValue<Option<Hold>>,
     /// What was followed last: the entry that is looked at, or the latest one.
@@ -116,7 +118,8 @@ impl Default for Painter {
             is_due: StoredValue::new(false),
             colours: StoredValue::new(None),
             part: RwSignal::new((0.0, 1.0)),
-            is_counted: RwSignal::new(false),
+            columns: RwSignal::new(None),
+            beside: StoredValue::new(Vec::new()),
             held: StoredValue::new(None),
             followed: StoredValue::new(None),
             was_dragged: StoredValue::new(false),
@@ -125,6 +128,24 @@ impl Default for Painter {
 }
 
 impl Painter {
+    /// A painter for one more run side by side: all that come from the same one draw columns to one scale.
+    #[must_use]
+    pub fn another(&self) -> Self {
+        let painter = Self { beside: self.beside, ..Self::default() };
+        self.beside.update_value(|all| all.push(painter.columns));
+        painter
+    }
+
+    /// Whether marks are counted in columns (tracked).
+    pub fn is_counted(&self) -> bool {
+        self.columns.get().is_some()
+    }
+
+    /// What has room for the columns of all runs side by side (tracked).
+    fn reach(&self) -> Reach {
+        self.beside.with_value(|all| all.iter().filter_map(Get::get).fold(Reach::default(), Reach::with))
+    }
+
     /// The entry under the pointer.
     pub fn hit(&self, event: &MouseEvent) -> Option<u64> {
         let at = (f64::from(event.offset_x()), f64::from(event.offset_y()));
@@ -142,7 +163,7 @@ impl Painter {
     /// Where marks are counted, goes near enough to an entry for single ones.
     fn open_column(&self, replay: Replay, seq: u64) {
         let width = self.picture.with_value(|picture| {
-            picture.as_ref().filter(|picture| picture.is_counted).map(|picture| picture.width)
+            picture.as_ref().filter(|picture| picture.columns.is_some()).map(|picture| picture.width)
         });
         let Some(width) = width else { return };
         let axis = replay.axis_now();
@@ -222,8 +243,8 @@ impl Painter {
                 *zoom = Zoom::Part(picture.part.0, picture.part.1);
             }
         }
-        if self.is_counted.get_untracked() != picture.is_counted {
-            self.is_counted.set(picture.is_counted);
+        if self.columns.get_untracked() != picture.columns {
+            self.columns.set(picture.columns);
         }
         let step = |picture: &Picture| picture.spots.first().copied();
         // What the latest step of a map moved goes along its arrow, once.
@@ -305,6 +326,7 @@ pub fn watch(
             now: replay.happens_now(),
             lit,
             breaches: replay.breaches(shelf),
+            reach: painter.reach(),
         };
         painter.ask(canvas, replay, shown, look);
     });

@@ -42,7 +42,7 @@ pub(super) fn Caption(
     let hint = piece(move || {
         let is_whole = replay.is_over() && replay.position.get().is_none();
         if is_whole && !is_picked() && !is_proof() {
-            return Some(if painter.is_counted.get() { words::PRESS_A_COLUMN } else { words::PRESS_A_MARK });
+            return Some(if painter.is_counted() { words::PRESS_A_COLUMN } else { words::PRESS_A_MARK });
         }
         (replay.is_followed() && replay.count.get() > 0 && seen.get().is_none()).then_some(words::TOO_FAST)
     });

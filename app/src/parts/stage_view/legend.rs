@@ -3,11 +3,12 @@
 use lab::fold::{Mark, MarkKind, SpanKind};
 use leptos::prelude::*;
 
+use super::Painter;
 use crate::live::{Each, piece};
 use crate::replay::Replay;
 use crate::stage::map;
 use crate::stage::marks::{self, Room};
-use crate::stage::picture::{Picture, View};
+use crate::stage::picture::{Picture, View, stands_alone};
 use crate::stage::shape::{Point, Shape};
 use crate::stage::svg::PictureSvg;
 use crate::words::stage as words;
@@ -27,13 +28,19 @@ const ROOM: Room = Room { entry_px: 20.0, right: 0.0, half: 8.0, lift: 0.0 };
 pub fn Legend(
     /// The run.
     replay: Replay,
+    /// What draws it.
+    painter: Painter,
 ) -> impl IntoView {
     let kinds = Memo::new(move |_| {
+        // Columns have a key of their own.
+        let is_counted = painter.is_counted();
         let kinds = replay.with_stage(|stage| {
             let mut kinds: Vec<MarkKind> = Vec::new();
             let mut seen = [false; MarkKind::COUNT];
             for mark in &stage.marks {
-                if !std::mem::replace(&mut seen[mark.kind as usize], true) {
+                if !std::mem::replace(&mut seen[mark.kind as usize], true)
+                    && (!is_counted || stands_alone(mark.kind))
+                {
                     kinds.push(mark.kind);
                 }
             }

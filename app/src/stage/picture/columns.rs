@@ -79,7 +79,7 @@ impl Counted {
 }
 
 /// Whether a mark keeps its own shape among columns.
-pub(super) fn stands_alone(kind: MarkKind) -> bool {
+pub fn stands_alone(kind: MarkKind) -> bool {
     is_trouble(kind) && Counted::of(kind, false).is_none()
 }
 
@@ -97,10 +97,37 @@ pub(super) struct Columns {
     slices: Slices,
     /// Lane by lane, slice by slice.
     all: Vec<Column>,
+    /// How far they reach.
+    pub reach: Reach,
+}
+
+/// How far columns reach from their lines, as counts.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub struct Reach {
     /// The most that stands on a line.
     above: u32,
     /// The most that hangs below one.
     below: u32,
+}
+
+impl Reach {
+    /// What has room for both.
+    #[must_use]
+    pub fn with(self, other: Self) -> Self {
+        Self { above: self.above.max(other.above), below: self.below.max(other.below) }
+    }
+
+    /// The count of the highest column.
+    fn highest(self) -> u32 {
+        self.above.max(self.below)
+    }
+
+    /// How high each thing is that was counted, in lanes of this height. One side may reach into what the next lane's other side
+    /// leaves free.
+    fn each_px(self, lane_px: f64) -> f64 {
+        let both_sides = (lane_px - 2.0 * GAP_PX) / f64::from((self.above + self.below).max(1));
+        both_sides.min((lane_px / 2.0 + REACH_PX) / f64::from(self.highest().max(1)))
+    }
 }
 
 impl Columns {
@@ -130,19 +157,7 @@ impl Columns {
             below = below.max(waited + turned_away + overwritten);
         }
         let is_smear = on_lane.iter().any(|marks| f64::from(*marks) * APART_PX > scale.right - scale.left);
-        is_smear.then_some(Self { slices, all, above, below })
-    }
-
-    /// The count of the highest column.
-    fn highest(&self) -> u32 {
-        self.above.max(self.below)
-    }
-
-    /// How high each thing is that was counted, in lanes of this height. One side may reach into what the next lane's other side
-    /// leaves free.
-    fn each_px(&self, lane_px: f64) -> f64 {
-        let both_sides = (lane_px - 2.0 * GAP_PX) / f64::from((self.above + self.below).max(1));
-        both_sides.min((lane_px / 2.0 + REACH_PX) / f64::from(self.highest().max(1)))
+        is_smear.then_some(Self { slices, all, reach: Reach { above, below } })
     }
 
     fn has(&self, counted: Counted) -> bool {
@@ -154,7 +169,7 @@ impl Pen<'_> {
     pub(super) fn columns(&mut self, columns: &Columns) {
         for (lane, of_lane) in columns.all.chunks(columns.slices.count).enumerate() {
             let place = self.places.lanes[lane];
-            let (line, each_px) = (place.middle(), columns.each_px(place.height));
+            let (line, each_px) = (place.middle(), columns.reach.with(self.look.reach).each_px(place.height));
             for (slice, column) in of_lane.iter().enumerate() {
                 let Some((seq, counted)) = column.telling else { continue };
                 let (x, w) = (columns.slices.x(slice).round(), (columns.slices.px - GAP_PX).round());

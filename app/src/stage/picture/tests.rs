@@ -95,6 +95,7 @@ pub(super) fn look(width: f64) -> Look {
         now: None,
         lit: Vec::new(),
         breaches: Vec::new(),
+        reach: Default::default(),
     }
 }
 

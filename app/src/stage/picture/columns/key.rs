@@ -25,7 +25,7 @@ pub struct Key {
 
 impl Key {
     pub(in crate::stage::picture) fn of(columns: &Columns, stage: &Stage, look: &Look) -> Self {
-        let scale = words::columns(columns.slices.length, look.axis == Axis::Time, columns.highest());
+        let scale = words::columns(columns.slices.length, look.axis == Axis::Time, columns.reach.highest());
         let mut key = Self { shapes: Vec::new(), height: LINE_PX };
         let mut x = key.say(0.0, &scale, look);
         for (counted, meaning) in Counted::ALL.into_iter().zip(words::counted(stage.has_messages())) {

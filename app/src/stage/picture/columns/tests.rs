@@ -73,3 +73,21 @@ fn a_crash_and_what_happens_now_keep_their_marks() {
     let spots = Picture::of(&crowd(), &whole()).spots;
     assert_eq!(spots.iter().map(|(seq, _)| *seq).collect::<Vec<_>>(), [CRASHED_AT, ENTRIES]);
 }
+
+#[test]
+fn beside_a_run_that_does_twice_as_much_columns_are_half_as_high() {
+    let highest = |reach| {
+        let heights =
+            Picture::of(&crowd(), &Look { reach, ..whole() }).shapes.into_iter().filter_map(|shape| {
+                match shape {
+                    Shape::Line { points, ink: Ink::Write, width, .. } if width > GAP_PX => {
+                        Some(points[0].1 - points[1].1)
+                    }
+                    _ => None,
+                }
+            });
+        heights.fold(0.0, f64::max)
+    };
+    let (alone, beside) = (highest(Reach::default()), highest(Reach { above: 250, below: 2 }));
+    assert!(alone > 0.0 && (alone - 2.0 * beside).abs() < 0.01, "{alone}, {beside}");
+}
