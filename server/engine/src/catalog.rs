@@ -73,7 +73,7 @@ const PAIRS: [Pair; 8] = [
         scenario: "shop",
         broken: "no-stage",
         cure: "every-stage",
-        also: &["consumer-1/ack#1", "relay/mark#1"],
+        also: &["consumer-1/ack#1", "relay/publish#1", "relay/mark#1"],
         crowd: &[("customers", 8), ("services", 4), ("consumers", 4)],
     },
 ];

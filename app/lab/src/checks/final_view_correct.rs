@@ -37,7 +37,7 @@ fn judge(history: &History) -> Finding {
     let expected = match wrong.first() {
         None => "every order shown as it is".into(),
         Some(source) => format!(
-            "{} shown as {}, version {}, after {}",
+            "{} shown as {}, version {}, with {} counted",
             source.last.message.key,
             source.last.message.text("status"),
             source.last.message.source_version(),
@@ -89,7 +89,7 @@ fn words(view: Option<&Record>) -> String {
         || "nothing: it has no row".into(),
         |view| {
             format!(
-                "{}, version {}, after {}",
+                "{}, version {}, with {} counted",
                 view.text("status"),
                 view.number("version"),
                 counted(usize::try_from(view.number("steps")).unwrap_or_default(), "event")

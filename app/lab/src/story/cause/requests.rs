@@ -3,7 +3,7 @@
 use super::Proof;
 use crate::checks::ORDERS;
 use crate::event::{Entry, Event, Outcome};
-use crate::story::deed::{listed, operation, stored, who};
+use crate::story::deed::{listed, mishap_words, operation, stored, who};
 
 /// Somebody was sent away while goods were left.
 pub(super) fn wrong_refusal(proof: &Proof<'_>) -> Option<String> {
@@ -52,13 +52,19 @@ pub(super) fn ordered_twice(proof: &Proof<'_>) -> Option<String> {
     let calls = proof.all(|entry| matches!(entry.event, Event::Called { .. }));
     let (first, later) = calls.split_first()?;
     let writes = proof.all(|entry| stored(entry).is_some_and(|record| record.row.table == ORDERS));
-    let wrote: Vec<String> = writes
+    // What was done before anything went wrong is told before it: that is why asking again does harm.
+    let is_trouble = |entry: &Entry| {
+        mishap_words(entry).is_some() || later.first().is_some_and(|again| again.seq == entry.seq)
+    };
+    let was_done = matches!((&writes[..], proof.first(is_trouble)), ([done, _, ..], Some(trouble)) if done.seq < trouble.seq);
+    let mut wrote: Vec<String> = writes
         .iter()
         .enumerate()
         .map(|(place, entry)| {
             let did = match place {
                 0 => format!("{} carried it out", who(entry)),
-                _ if entry.actor == writes[0].actor => "once more".to_owned(),
+                1 if was_done => format!("{} carried it out once more", who(entry)),
+                _ if entry.actor == writes[place - 1].actor => "once more".to_owned(),
                 _ => who(entry).to_owned(),
             };
             format!("{did} as {} [{}]", operation(entry), entry.seq)
@@ -67,6 +73,7 @@ pub(super) fn ordered_twice(proof: &Proof<'_>) -> Option<String> {
     if wrote.is_empty() {
         return None;
     }
+    let done = if was_done { format!(", and {}", wrote.remove(0)) } else { String::new() };
     let mishaps = proof.mishaps();
     let why = if mishaps.is_empty() { String::new() } else { format!(" Then {}.", listed(&mishaps)) };
     let again = later.first().map_or_else(String::new, |entry| {
@@ -84,7 +91,7 @@ pub(super) fn ordered_twice(proof: &Proof<'_>) -> Option<String> {
         |look| format!("{} had looked for it before it was written down [{}]", who(look), look.seq),
     );
     Some(format!(
-        "{} asked for {}{} [{}].{why}{again} {}: one wish, and more than one order, because {because}.",
+        "{} asked for {}{} [{}]{done}.{why}{again} {}: one wish, and more than one order, because {because}.",
         who(first),
         operation(first),
         key_of(first),
