@@ -191,7 +191,7 @@ pub const OUTCOME: &str = "outcome";
 
 /// How high a picture may be that is shown to a room, with the line above the stage at the top of the window and what is to be
 /// pressed at its bottom.
-pub fn room_below(picture: &HtmlElement) -> Option<f64> {
+pub fn room_below(picture: &HtmlElement, with_legend: bool) -> Option<f64> {
     let window = window().inner_height().ok()?.as_f64()?;
     let Some(outcome) = element::<HtmlElement>(OUTCOME) else {
         // A lesson tells each step above its picture.
@@ -203,7 +203,7 @@ pub fn room_below(picture: &HtmlElement) -> Option<f64> {
         let part = document().query_selector(part).ok().flatten();
         part.map_or(0.0, |part| part.get_bounding_client_rect().height())
     };
-    let below: f64 = BELOW.into_iter().map(height).sum();
+    let below: f64 = height(".stage-told") + if with_legend { height(".legend") } else { 0.0 };
     Some(window - above - below - BELOW_PX)
 }
 
@@ -226,8 +226,6 @@ pub fn width() -> f64 {
 const LESSON_SHARE: f64 = 0.6;
 /// What stays free below such a picture.
 const BELOW_PX: f64 = 24.0;
-/// What is to be seen with it: what is said of it, and its signs.
-const BELOW: [&str; 2] = [".stage-told", ".legend"];
 
 /// Brings the stage into view, below the line that says how the run ended; the style says how far up, by the room that there is.
 pub fn scroll_to_stage() {

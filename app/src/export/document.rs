@@ -10,11 +10,11 @@ use lab::verdict::{Judgement, Ruling, Verdict};
 use lab::wire::RunSummary;
 use leptos::prelude::*;
 
-use super::filled;
 use crate::parts::story::told::pieces;
 use crate::stage::axis::Axis;
 use crate::stage::picture::{Breach, Look, Picture};
 use crate::stage::svg::PictureSvg;
+use crate::words::sql::filled;
 use crate::words::{self, document as own, sentence, stage, summary, units};
 
 /// The most entries that are listed.

@@ -21,8 +21,8 @@ pub fn OutboxPanel(
     let is_used = |stage: &Stage| !stage.outbox.rows().is_empty() || stage.outbox.position() > 0;
     let has_rows = move || replay.with_stage(is_used).unwrap_or_default();
     piece_when(has_rows, move || {
-        let summary = text(move || replay.with_stage(told).unwrap_or_default());
-        let rows = piece(move || replay.with_stage(|stage| rows(&stage.outbox)));
+        let summary = text(move || replay.with_stage_at(replay.moment(), told).unwrap_or_default());
+        let rows = piece(move || replay.with_stage_at(replay.moment(), |stage| rows(&stage.outbox)));
         view! {
             <section class="outbox panel" aria-labelledby="outbox-title" data-testid=testids::OUTBOX>
                 <h2 id="outbox-title">{words::TITLE}</h2>

@@ -52,6 +52,11 @@ pub fn Headline(
     view! { <div class="headline" data-testid=testids::HEADLINE on:click=pick(replay) inner_html=told></div> }
 }
 
+/// The last entry that the first sentence cites (tracked).
+pub fn cited_in_headline(replay: Replay) -> Option<u64> {
+    part(replay, 0)?.split(SEQ).skip(1).last()?.split('"').nth(1)?.parse().ok()
+}
+
 /// What the story would run next, and what it calls that (tracked).
 pub fn next(replay: Replay) -> Option<(String, Spec)> {
     read(&part(replay, 2)?).ok()

@@ -46,12 +46,12 @@ pub fn TablesPanel(
 fn contents(replay: Replay) -> impl Fn() -> AnyView + Send + 'static {
     move || {
         let written = text(move || {
-            let shown = replay.shown();
+            let shown = replay.moment();
             replay.with_entries(|entries| all(&Tables::after(&entries[..shown.min(entries.len())])))
         });
         view! {
             <pre class="table-scroll" tabindex="0" aria-label=words::TITLE>{written}</pre>
-            <p class="quiet">{words::ABOUT}</p>
+            <p class="quiet">{text(move || words::about(replay.moment()))}</p>
         }
         .into_any()
     }

@@ -39,7 +39,9 @@ pub fn WaitGraph(
     /// The run.
     replay: Replay,
 ) -> impl IntoView {
-    let waits = Memo::new(move |_| replay.with_stage(|stage| stage.waits.clone()).unwrap_or_default());
+    let waits = Memo::new(move |_| {
+        replay.with_stage_at(replay.moment(), |stage| stage.waits.clone()).unwrap_or_default()
+    });
     let drawn = piece(move || waits.with(graph));
     view! {
         <section class="wait-graph" aria-labelledby="waits-title" data-testid=testids::WAIT_GRAPH>

@@ -7,6 +7,7 @@ use leptos::prelude::*;
 
 use super::Replay;
 use crate::address::{self, Pairs};
+use crate::parts::story;
 use crate::stage::axis::{Axis, BY_ENTRY_MAX};
 use crate::stage::picture::decisive;
 
@@ -76,7 +77,7 @@ impl Replay {
     }
 
     /// The first entry of a run in which somebody was kept from doing harm: by a version, by the engine, or by an id that was
-    /// known (tracked).
+    /// known; else the one by which the story says why it held (tracked).
     fn kept_it(&self) -> Option<u64> {
         if !self.verdict.with(|verdict| verdict.as_ref().is_some_and(Verdict::holds)) {
             return None;
@@ -87,6 +88,7 @@ impl Replay {
         self.with_entries(|entries| {
             entries.iter().take(BY_ENTRY_MAX).find(|entry| keeps(&entry.event)).map(|entry| entry.seq)
         })
+        .or_else(|| story::cited_in_headline(*self).filter(|seq| *seq <= BY_ENTRY_MAX as u64))
     }
 
     /// What the page's own address says of it (tracked). No moment while the picture moves by itself: nobody chose one.

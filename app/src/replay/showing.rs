@@ -45,6 +45,13 @@ impl Replay {
         self.proof.with_value(|proof| Some((number, proof.len(), proof.get(number.checked_sub(1)?)?.clone())))
     }
 
+    /// After how many entries the panels show tables, outbox and waits (tracked). The lanes show a proof as a whole; they go along
+    /// with its pieces.
+    pub fn moment(&self) -> usize {
+        let shown = self.shown();
+        self.lit.with(|lit| lit.last().map_or(shown, |seq| shown.min(*seq as usize)))
+    }
+
     /// What the evidence that is lit proves, where more than one thing went wrong.
     pub fn lit_for(&self, shelf: Shelf) -> Option<String> {
         let verdict = self.verdict.get()?;

@@ -17,6 +17,7 @@ pub use self::boxes::key;
 use self::plan::laid_out;
 use super::picture::{Look, Picture, Sign};
 use super::shape::{Anchor, Ink, Point, Shape};
+use super::svg::arrow_head;
 use crate::words::stage as words;
 
 /// From box to box inside a column, and around everything.
@@ -31,6 +32,8 @@ const HEIGHTS: [f64; 2] = [62.0, 30.0];
 const MARKS_LOOKED_AT: usize = 2_000;
 /// No more paths are drawn.
 const PATHS_MAX: usize = 64;
+/// More than these step back.
+const POINTING_MAX: usize = 16;
 
 /// The columns from left to right.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -119,7 +122,10 @@ impl Frame {
 pub fn draw(stage: &Stage, look: &Look) -> Picture {
     let Plan { frames, height, heads } = laid_out(stage, look);
     let mut shapes: Vec<Shape> = heads.into_iter().map(|(at, column)| column.head(at)).collect();
-    paths(stage, &frames, &mut shapes);
+    // In the end nobody does anything any more, unless somebody asks for a step, or one of them broke something.
+    let is_at_rest =
+        stage.is_over && look.selected.is_none() && look.lit.is_empty() && look.breaches.is_empty();
+    paths(stage, &frames, is_at_rest, &mut shapes);
     for (lane, frame) in frames.iter().enumerate() {
         boxes::draw(stage, lane, *frame, &mut shapes);
     }
@@ -128,14 +134,7 @@ pub fn draw(stage: &Stage, look: &Look) -> Picture {
             boxes::ring(*frame, Ink::Lit, &mut shapes);
             None
         }
-        // In the end nobody does anything any more, unless somebody asks for a step, or one of them broke something.
-        None if stage.is_over
-            && look.selected.is_none()
-            && look.lit.is_empty()
-            && look.breaches.is_empty() =>
-        {
-            None
-        }
+        None if is_at_rest => None,
         None => looked_at(stage, look).and_then(|mark| step(&mark, &frames, &mut shapes)),
     };
     // Over the rings of the step: they would strike the names through.
@@ -160,15 +159,28 @@ pub fn draw(stage: &Stage, look: &Look) -> Picture {
     }
 }
 
-/// A faint line between any two boxes that had to do with each other, below the boxes.
-fn paths(stage: &Stage, frames: &[Frame], out: &mut Vec<Shape>) {
-    let mut drawn: Vec<(usize, usize)> = Vec::new();
+/// A thin line between any two boxes that had to do with each other, below the boxes. Where they are few, they point the way that
+/// work goes: out of a partition or the outbox to whoever takes it, else from who asks to what is asked.
+fn paths(stage: &Stage, frames: &[Frame], is_at_rest: bool, out: &mut Vec<Shape>) {
+    let outbox = stage.lane(OUTBOX);
+    let mut paths: Vec<([usize; 2], bool)> = Vec::new();
     for mark in stage.marks.iter().rev().take(MARKS_LOOKED_AT) {
-        let Some(path) = mark.row_lane.map(|row| (mark.lane, row)) else { continue };
-        if drawn.len() < PATHS_MAX && !drawn.contains(&path) {
-            drawn.push(path);
-            let [from, to] = [path.0, path.1].map(|lane| frames[lane]);
-            out.push(Shape::rule(from.edge(&to), to.edge(&from), Ink::Grid));
+        let Some(ends) = mark.row_lane.map(|row| [mark.lane, row]) else { continue };
+        let takes = mark.kind == MarkKind::Deliver || mark.kind == MarkKind::Read && mark.row_lane == outbox;
+        match paths.iter().position(|(known, _)| *known == ends) {
+            Some(place) => paths[place].1 |= takes,
+            None if paths.len() < PATHS_MAX => paths.push((ends, takes)),
+            None => {}
+        }
+    }
+    let are_few = paths.len() <= POINTING_MAX;
+    for ([actor, row], takes) in paths {
+        let [from, to] = if takes { [row, actor] } else { [actor, row] }.map(|lane| frames[lane]);
+        let (from, to) = (from.edge(&to), to.edge(&from));
+        out.push(Shape::rule(from, to, if are_few { Ink::Faint } else { Ink::Grid }));
+        // While a step is told, its arrow alone points.
+        if are_few && is_at_rest {
+            out.extend(arrow_head(from, to).map(|barb| Shape::rule(barb, to, Ink::Faint)));
         }
     }
 }

@@ -80,6 +80,7 @@ pub fn draw(mark: &Mark, at: Point, room: Room, words: Option<&str>, out: &mut V
         MarkKind::Commit => out.push(tick(at, room.half + 4.0, false)),
         MarkKind::Rollback => out.push(tick(at, room.half + 4.0, true)),
         MarkKind::Done | MarkKind::NotDone | MarkKind::Unknown => flag(mark, at, room, out),
+        MarkKind::Idle => out.push(idle(at)),
         MarkKind::Note => out.push(Shape::Circle { at, r: 3.0, ink: Ink::Faint, fill: Fill::Solid }),
         MarkKind::Publish => out.push(wedge(at, r, true)),
         MarkKind::Call => out.push(angle(at, r, true)),
@@ -88,12 +89,18 @@ pub fn draw(mark: &Mark, at: Point, room: Room, words: Option<&str>, out: &mut V
         MarkKind::Ack => out.push(Shape::Circle { at, r: r * 0.6, ink: Ink::Done, fill: Fill::Solid }),
         MarkKind::Nack => out.push(Shape::Circle { at, r: r * 0.8, ink: Ink::Message, fill: Fill::Outline }),
         MarkKind::PutAside => put_aside(at, r, out),
-        MarkKind::Lost | MarkKind::Unreached => out.extend(Shape::cross(at, r, Ink::Trouble)),
+        MarkKind::Lost => out.extend(Shape::cross(at, R, Ink::Trouble)),
+        MarkKind::Unreached => out.extend(Shape::cross(at, r, Ink::Trouble)),
         MarkKind::Crash => crash(at, room, out),
         MarkKind::Stall => stall(at, room, out),
         MarkKind::Begin | MarkKind::Wait => {}
     }
     beside(mark, at, room, words, out);
+}
+
+/// Somebody looked and changed nothing: not the same as nothing, and it must not hide what was done.
+pub fn idle((x, y): Point) -> Shape {
+    Shape::Bar { x: x - 1.0, y: y - 1.0, w: 2.0, h: 2.0, ink: Ink::Faint, fill: Fill::Solid }
 }
 
 fn square((x, y): Point, r: f64) -> Shape {

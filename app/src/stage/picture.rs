@@ -41,6 +41,9 @@ const LINE_PX: f64 = 16.0;
 /// A lane that is so high has room for three of them.
 const THREE_LINES_PX: f64 = 54.0;
 
+/// In a lower lane a large name would run into the next one.
+const LARGE_NAME_PX: f64 = 19.0;
+
 /// How the reader looks at a run.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Look {
@@ -277,7 +280,13 @@ impl Pen<'_> {
             for (number, line) in lines.into_iter().enumerate() {
                 let at = (0.0, first + number as f64 * LINE_PX);
                 let (words, anchor) = (squeeze(line, letters), Anchor::Start);
-                self.shapes.push(Shape::Text { at, words, ink, anchor, large: true });
+                self.shapes.push(Shape::Text {
+                    at,
+                    words,
+                    ink,
+                    anchor,
+                    large: place.height >= LARGE_NAME_PX,
+                });
             }
             let counted = if is_counted { counted(stage, &lane.name) } else { "" };
             if !counted.is_empty() {
@@ -290,7 +299,7 @@ impl Pen<'_> {
 }
 
 /// What the line of a row, a table or a partition counts.
-fn counted(stage: &Stage, name: &str) -> &'static str {
+pub(super) fn counted(stage: &Stage, name: &str) -> &'static str {
     let is_key = name.contains(' ');
     match name {
         _ if map::is_partition(name) => words::MESSAGES,

@@ -14,6 +14,9 @@ pub const PRESS_A_MARK: &str = "Press a mark to read what happened there, and th
 /// The same where marks are counted.
 pub const PRESS_A_COLUMN: &str =
     "Too many steps to draw each, so they are counted. Press a column to see single steps there.";
+/// The same on the map.
+pub const PRESS_A_BOX: &str =
+    "Press a box to read what happened there last, or play the run to see what moves.";
 /// While so much happens at once that no step is told.
 pub const TOO_FAST: &str = "Too much at once to tell each step: pause the run to read, or press the picture.";
 /// Before the first entry of a run.
@@ -112,7 +115,8 @@ pub fn mark(kind: MarkKind, has_messages: bool) -> Option<&'static str> {
         MarkKind::Unreached => "not reached: cut off, or no majority",
         MarkKind::Crash => "crash",
         MarkKind::Stall => "stood still",
-        MarkKind::Note => "a remark: nothing to do, or what a hand did to a message",
+        MarkKind::Idle => "nothing to do",
+        MarkKind::Note => "a remark",
         MarkKind::Begin | MarkKind::Wait => return None,
     })
 }
@@ -169,6 +173,11 @@ pub fn sold(sold: i64, of: i64) -> [String; 2] {
     [format!("{sold} sold"), format!("of {of}")]
 }
 
+/// The same where the row says that more is left than can be.
+pub fn sold_yet_left(sold: i64, of: i64, left: i64) -> [String; 3] {
+    [format!("{sold} sold"), format!("of {of}, yet"), format!("{left} left")]
+}
+
 /// At the end of the charges: how many there are, for how many that were asked for.
 pub fn charged(charges: i64, asked: i64) -> [String; 2] {
     [format!("{charges} for"), format!("{asked} asked")]
@@ -194,7 +203,7 @@ pub fn short_pause(label: &str) -> &str {
 }
 
 /// Under a map.
-pub const MAP_KEY: &str = "The ring and the arrow show the step that is told.";
+pub const MAP_KEY: &str = "The rings and the bold arrow show the step that is told.";
 /// What the signs of messages in a partition's box mean.
 pub const MESSAGE_SIGNS: [&str; 2] = ["message that waits", "message in a consumer's hand, not acknowledged"];
 /// What the signs of rows in the outbox's box mean.
@@ -242,16 +251,21 @@ pub fn version(version: i64) -> String {
 }
 
 /// The map: how much is in a table.
-pub fn in_it(amount: i64) -> String {
-    format!("{amount} in it")
+pub fn in_it(counted: &str, amount: i64) -> String {
+    format!("{counted}: {amount}")
 }
 
 /// The map: the messages of a partition.
 pub fn partition(waiting: usize, handed_out: usize) -> String {
-    format!("{waiting} wait, {handed_out} out")
+    match (waiting, handed_out) {
+        (0, 0) => "nothing waits".to_owned(),
+        (_, 0) => format!("{waiting} waiting"),
+        (0, _) => format!("{handed_out} handed out"),
+        _ => format!("{waiting} wait, {handed_out} out"),
+    }
 }
 
 /// The map: the rows of the outbox.
-pub fn outbox(depth: usize, all: usize) -> String {
-    format!("{depth} of {all} unsent")
+pub fn outbox(depth: usize) -> String {
+    format!("{depth} unsent")
 }

@@ -6,12 +6,15 @@ use super::units::count;
 pub const TITLE: &str = "Tables at this moment";
 /// Before anything is there.
 pub const EMPTY: &str = "No table has a row yet.";
-/// Below them, while the run goes on.
-pub const ABOUT: &str = "What was committed. Leases are read when everybody is done.";
 /// Over the partitions.
 pub const PARTITIONS: &str = "Partitions of the broker";
 /// Over their columns.
 pub const OFFSETS: [&str; 4] = ["partition", "acknowledged up to", "next offset", "not acknowledged"];
+
+/// Below them.
+pub fn about(seq: usize) -> String {
+    format!("What was committed up to entry {seq}. Leases are read when everybody is done.")
+}
 
 /// A table's name, how many rows it has, and how many of them are shown if that is not all.
 pub fn rows(name: &str, rows: usize, shown: usize) -> String {

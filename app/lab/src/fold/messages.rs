@@ -81,7 +81,7 @@ impl Stage {
             }
             Event::NothingThere => {
                 self.goes_on(lane, entry, &[]);
-                self.mark(lane, None, entry, MarkKind::Note, "");
+                self.mark(lane, None, entry, MarkKind::Idle, "");
             }
             Event::Crashed | Event::CutOff(_) | Event::Restarted | Event::Reconnected(_) => {
                 self.see_break(lane, entry);
@@ -221,7 +221,10 @@ impl Stage {
             // That is an entry of its own sort.
             TrayAct::Redrive => return,
         };
-        self.mark(queue, None, entry, kind, label);
+        let to = self.mark(queue, None, entry, kind, label);
+        if let (MarkKind::Lost, Some(&from)) = (kind, self.publications.get(&moved.message)) {
+            self.flights.push(Arc { from, to });
+        }
     }
 
     /// What was not committed waits for the end of its transaction.

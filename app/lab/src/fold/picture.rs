@@ -179,6 +179,8 @@ pub enum MarkKind {
     Crash,
     /// The actor's process stood still.
     Stall,
+    /// The actor looked for work and found none.
+    Idle,
     /// Something for people: a note, a departure.
     Note,
 }

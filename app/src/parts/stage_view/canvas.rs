@@ -107,6 +107,8 @@ struct Hold {
     part: (f64, f64),
 }
 
+/// On a projector more lanes than these need the room of the legend, which is then scrolled to.
+const LANES_WITH_LEGEND: usize = 7;
 /// A pointer that moves by less than this still presses.
 const DRAG_PX: f64 = 5.0;
 
@@ -231,7 +233,12 @@ impl Painter {
         let (shown, mut look) = self.next.try_update_value(Option::take)??;
         let known = self.colours.try_update_value(Option::take)?;
         let colours = known.or_else(|| Colours::of(&canvas, look.large))?;
-        let room = if look.large { browser::room_below(&canvas) } else { browser::room_by_hand(&canvas) };
+        let with_legend = replay.with_stage_at(shown, |stage| stage.lanes.len() <= LANES_WITH_LEGEND)?;
+        let room = if look.large {
+            browser::room_below(&canvas, with_legend)
+        } else {
+            browser::room_by_hand(&canvas)
+        };
         look.room = room.map(|room| room / colours.times);
         let picture = replay.with_stage_at(shown, |stage| Picture::of(stage, &look))?;
         paint(&canvas, &picture, &colours);

@@ -11,7 +11,9 @@ use crate::parts::icon::{Icon, Sign};
 use crate::parts::inspector::{INSPECTOR, has_sent, sent};
 use crate::parts::replay_bar::StepButton;
 use crate::replay::{PICKED, Replay};
+use crate::stage::picture::View;
 use crate::testids;
+use crate::words::sql::filled;
 use crate::words::{PAUSE, replay_bar, sentence, stage as words};
 
 /// One sentence: the piece of evidence that was lit last, else what is under the pointer, else what was picked, else what
@@ -42,12 +44,20 @@ pub(super) fn Caption(
     let hint = piece(move || {
         let is_whole = replay.is_over() && replay.position.get().is_none();
         if is_whole && !is_picked() && !is_proof() {
+            if replay.view.get() == View::Map {
+                return Some(words::PRESS_A_BOX);
+            }
             return Some(if painter.is_counted() { words::PRESS_A_COLUMN } else { words::PRESS_A_MARK });
         }
         (replay.is_followed() && replay.count.get() > 0 && seen.get().is_none()).then_some(words::TOO_FAST)
     });
     let sent = piece(move || {
         let entry = entry()?;
+        if !entry.sql.is_empty() {
+            // Easier to read than numbers and a list; the inspector has them apart, as they were sent.
+            let typed: Vec<String> = entry.sql.iter().map(filled).collect();
+            return Some(view! { <code>{typed.join("; ")}</code> }.into_any());
+        }
         // That nothing was sent is news for whoever asks.
         (is_picked() || has_sent(&entry)).then(|| sent(&entry))
     });

@@ -5,7 +5,7 @@ use lab::fold::{Doing, LaneKind, RETRY_TOPIC, SECOND_TOPIC, Stage, Standing};
 
 use super::Frame;
 use crate::stage::marks::{lock, lock_width};
-use crate::stage::picture::{clip, squeeze};
+use crate::stage::picture::{clip, counted, squeeze};
 use crate::stage::shape::{Anchor, Fill, Ink, Point, Shape};
 use crate::words::stage as words;
 
@@ -49,7 +49,7 @@ pub(super) fn draw(stage: &Stage, lane: usize, frame: Frame, out: &mut Vec<Shape
     let held = match (stage.rows.get(&row.name), key) {
         (Some(counter), _) => words::row(amount, counter.version, &counter.last_op),
         (None, Some(_)) => words::version(amount),
-        (None, None) => words::in_it(amount),
+        (None, None) => words::in_it(counted(stage, &row.name), amount),
     };
     said(frame, &held, Ink::Text, out);
 }
@@ -80,7 +80,7 @@ fn actor(stage: &Stage, lane: usize, frame: Frame, out: &mut Vec<Shape>) {
         Doing::Waits => (Ink::Wait, Fill::Hatch),
         Doing::InTransaction => (Ink::Transaction, Fill::Outline),
         Doing::Dead => (Ink::Trouble, Fill::Outline),
-        Doing::Works | Doing::Nothing => (Ink::Grid, Fill::Outline),
+        Doing::Works | Doing::Nothing => (Ink::Faint, Fill::Outline),
     };
     out.push(Shape::Bar { x, y, w, h, ink, fill });
     if doing == Doing::Waits {
@@ -128,20 +128,22 @@ fn outbox(stage: &Stage, frame: Frame, out: &mut Vec<Shape>) {
     for (at, row) in room.iter().copied().zip(shown) {
         out.extend(row_sign(&stage.outbox.standing(row), at));
     }
-    below(frame, &words::outbox(stage.outbox.depth(), rows.len()), out);
+    below(frame, &words::outbox(stage.outbox.depth()), out);
 }
 
 fn circle(at: Point, ink: Ink, fill: Fill) -> Vec<Shape> {
     vec![Shape::Circle { at, r: SIGN, ink, fill }]
 }
 
-/// The sign of a row in the outbox.
+/// The sign of a row in the outbox: square, where messages are round.
 fn row_sign(standing: &Standing, at: Point) -> Vec<Shape> {
+    let (x, y, w) = (at.0 - SIGN, at.1 - SIGN, 2.0 * SIGN - 0.5);
+    let square = |ink, fill| vec![Shape::Bar { x, y, w, h: w, ink, fill }];
     match standing {
-        Standing::Sent => circle(at, Ink::Done, Fill::Solid),
-        Standing::Unmarked => circle(at, Ink::Message, Fill::Solid),
+        Standing::Sent => square(Ink::Done, Fill::Solid),
+        Standing::Unmarked => square(Ink::Message, Fill::Solid),
         Standing::Parked | Standing::Held(_) => Shape::cross(at, SIGN, Ink::Trouble).into_iter().collect(),
-        Standing::Waits | Standing::Claimed(_) => circle(at, Ink::Wait, Fill::Outline),
+        Standing::Waits | Standing::Claimed(_) => square(Ink::Wait, Fill::Outline),
     }
 }
 

@@ -10,7 +10,7 @@ use lab::fold::{LaneKind, MarkKind, Stage};
 pub(super) use self::key::Key;
 use super::Pen;
 use crate::stage::axis::{SPACED_MAX, Scale, Slices};
-use crate::stage::marks::is_trouble;
+use crate::stage::marks::{idle, is_trouble};
 use crate::stage::shape::{Fill, Ink, Shape};
 
 /// With fewer pixels for each mark of the busiest actor, its marks lie on each other.
@@ -175,15 +175,7 @@ impl Pen<'_> {
                 let (x, w) = (columns.slices.x(slice).round(), (columns.slices.px - GAP_PX).round());
                 self.dots.push((seq, (x + w / 2.0, line)));
                 if counted.is_none() {
-                    // It read or looked for work, and that is not the same as nothing.
-                    self.shapes.push(Shape::Bar {
-                        x: x + w / 2.0 - 1.0,
-                        y: line - 1.0,
-                        w: 2.0,
-                        h: 2.0,
-                        ink: Ink::Faint,
-                        fill: Fill::Solid,
-                    });
+                    self.shapes.push(idle((x + w / 2.0, line)));
                 }
                 let (mut top, mut bottom) = (line - 0.5, line + 0.5);
                 for counted in Counted::ALL {

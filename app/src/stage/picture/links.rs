@@ -207,7 +207,8 @@ impl Pen<'_> {
                 Some(kept) => (vec![kept, at], true),
                 None => (self.way(flight, [(from_x, self.places.middle(from.lane)), at]), false),
             };
-            self.shapes.push(Shape::Line { points, ink: Ink::Message, width: 1.5, dashed });
+            let ink = if to.kind == MarkKind::Lost { Ink::Trouble } else { Ink::Message };
+            self.shapes.push(Shape::Line { points, ink, width: 1.5, dashed });
         }
     }
 

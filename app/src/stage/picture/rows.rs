@@ -17,15 +17,13 @@ const STROKE_POINTS: usize = 3;
 const DIGIT_PX: [f64; 2] = [8.4, 11.6];
 /// From one amount to the next; where they change all the time, a few say as much as a line full of them.
 const BETWEEN_PX: [f64; 2] = [8.0, 56.0];
-/// Digits are wider than the letters that words are measured by.
-const DIGITS_TIMES: f64 = 1.15;
 
 /// How much room it takes to say what was sold of the largest stock, from the run's beginning on: the axis must not jump at its end.
 pub(super) fn room_behind(stage: &Stage, large: bool) -> f64 {
     let stocks = stage.lanes.iter().filter(|lane| lane.name.starts_with(STOCK));
     let first = stocks.filter_map(|lane| lane.levels.first()).map(|level| level.amount);
     let most = first.chain(stage.sold.values().copied()).fold(0, i64::max);
-    2.0 * half_width(&words::sold(most, most)[0], large) * DIGITS_TIMES
+    2.0 * half_width(&words::sold_yet_left(most, most, most)[1], large)
 }
 
 impl Pen<'_> {
@@ -40,7 +38,7 @@ impl Pen<'_> {
             }
             let mut line = Steps::default();
             let mut words = Vec::new();
-            let (mut free_from, mut unsaid) = (f64::MIN, None);
+            let (mut free_from, mut unsaid, mut earlier) = (f64::MIN, None, None);
             for level in &lane.levels {
                 let x = self.scale.at(level.seq, level.at_us);
                 let y = place.level(level.amount);
@@ -50,6 +48,7 @@ impl Pen<'_> {
                 if x < left {
                     // Before the view: only the latest of these amounts matters.
                     line = Steps { points: vec![(left, y)], ..Steps::default() };
+                    earlier = Some(((left + 4.0, y - 4.0), level.amount));
                     continue;
                 }
                 line.step(x, y);
@@ -67,6 +66,10 @@ impl Pen<'_> {
                 words.retain(|((before, _), amount)| before + self.amount_px(*amount) + BETWEEN_PX[0] <= x);
                 words.push(((x, y), amount));
             }
+            let next_x = words.first().map_or(right, |((x, _), _)| *x);
+            words.extend(
+                earlier.filter(|((x, _), amount)| x + self.amount_px(*amount) + BETWEEN_PX[0] <= next_x),
+            );
             let mut line = line.points;
             let Some(&(_, y)) = line.last() else { continue };
             let end = self.scale.at(self.stage.seq, self.stage.end_us);
@@ -91,7 +94,11 @@ impl Pen<'_> {
         let of = self.stage.lanes[lane].levels.first().map_or(0, |level| level.amount);
         let ink = if sold > of { Ink::Trouble } else { Ink::Faint };
         let top = (y - 6.0).min(self.places.lanes[lane].ground() - 14.0);
-        self.at_the_end((x, top), words::sold(sold, of), ink);
+        let left = self.stage.lanes[lane].levels.last().map_or(0, |level| level.amount);
+        if sold <= of && sold + left > of {
+            return self.at_the_end((x, top), &words::sold_yet_left(sold, of, left), Ink::Trouble);
+        }
+        self.at_the_end((x, top), &words::sold(sold, of), ink);
     }
 
     /// In the end: more charges than were asked for.
@@ -101,12 +108,12 @@ impl Pen<'_> {
         }
         let asked = self.stage.published() as i64;
         if asked > 0 && charges > asked {
-            self.at_the_end((x, y + 4.0), words::charged(charges, asked), Ink::Trouble);
+            self.at_the_end((x, y + 4.0), &words::charged(charges, asked), Ink::Trouble);
         }
     }
 
-    fn at_the_end(&mut self, (x, top): Point, lines: [String; 2], ink: Ink) {
-        for (number, words) in lines.into_iter().enumerate() {
+    fn at_the_end(&mut self, (x, top): Point, lines: &[String], ink: Ink) {
+        for (number, words) in lines.iter().cloned().enumerate() {
             let at = (x + 5.0, top + 14.0 * number as f64);
             let text = Shape::Text { at, words, ink, anchor: Anchor::Start, large: false };
             self.ends.push(text.clone());
