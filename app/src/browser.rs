@@ -209,7 +209,7 @@ pub fn room_below(picture: &HtmlElement, with_legend: bool) -> Option<f64> {
 
 /// How high a picture may be whose run is moved by hand, where all moves are on one screen with it; nothing elsewhere.
 pub fn room_by_hand(picture: &HtmlElement) -> Option<f64> {
-    let frame = picture.closest(r#"[data-hand="choose"] .stage-scroll"#).ok().flatten()?;
+    let frame = picture.closest(".is-choosing .stage-scroll").ok().flatten()?;
     let is_narrow = window().match_media(ONE_COLUMN).ok().flatten().is_some_and(|query| query.matches());
     is_narrow.then(|| f64::from(frame.client_height()))
 }

@@ -123,6 +123,11 @@ impl Hand {
         self.replay.offer.with(asked).filter(|_| !is_over)
     }
 
+    /// Whether the next move is to be chosen now (tracked).
+    pub fn chooses(&self) -> bool {
+        self.turn() == Some("choose")
+    }
+
     /// Whether what is on the screen moves on by itself: a replay, or a run that is followed (tracked).
     pub fn moves_on(&self) -> bool {
         let replay = self.replay;

@@ -17,6 +17,7 @@ pub mod replay_bar;
 pub mod source;
 pub mod stage_view;
 pub mod story;
+pub mod switch;
 pub mod tables;
 pub mod tray;
 pub mod verdict;

@@ -198,6 +198,12 @@ pub const COMPARE: &str = "compare";
 pub const CLOCK: &str = "clock";
 /// Plays all runs on the shared clock, or pauses.
 pub const CLOCK_PLAY: &str = "clock-play";
+/// Moves that clock to the moment before.
+pub const CLOCK_BACK: &str = "clock-back";
+/// To the next one.
+pub const CLOCK_ON: &str = "clock-on";
+/// Whether runs side by side share one scale; its sides end in `-0` and `-1`.
+pub const SCALE: &str = "scale";
 /// The table of what came out, a row for each strategy.
 pub const OUTCOMES: &str = "outcomes";
 /// Opens the list of keys.

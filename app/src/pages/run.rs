@@ -98,7 +98,7 @@ fn RunBody(shown: Shown, shelf: Shelf) -> impl IntoView {
     });
     view! {
         <Title text=crate::words::titled(&title) />
-        <div class="run-page" class:following=is_following class:presenting=flag(move || presenting.get()) data-run-state=text(move || run_state(replay)) data-hand=attribute(move || hand.turn())>
+        <div class="run-page" class:following=is_following class:presenting=flag(move || presenting.get()) class:is-choosing=flag(move || hand.chooses()) data-run-state=text(move || run_state(replay)) data-hand=attribute(move || hand.turn())>
             <RunKeys hand presenting on_run=None />
             <div class="page-head">
                 <h1>{title.clone()}</h1>

@@ -99,6 +99,9 @@ fn WorkbenchBody(
         <div
             class="workbench" class:solving=is_challenge
             class:presenting=flag(move || presenting.get())
+            // Classes, and not the attributes below: with each change of those the whole page's style would be worked out anew.
+            class:is-choosing=flag(move || bench.hand.chooses())
+            class:is-announcing=flag(move || presenting.get() && replay.state.get().is_none())
             class:has-matrix=flag(move || !is_challenge && has_matrix(form))
             data-testid="workbench"
             data-run-state=text(move || run_state(replay))

@@ -104,7 +104,7 @@ fn shown_in_time(replay: Replay, is_followed: RwSignal<bool>) -> RwSignal<usize>
     let is_due = StoredValue::new(false);
     effect(move || {
         let shown = replay.shown();
-        if !is_followed.get() || shown <= ROWS_MAX {
+        if !is_followed.get() || shown <= ROWS_MAX && !replay.is_crowd() {
             known.set(shown);
         } else if !is_due.get_value() {
             is_due.set_value(true);

@@ -19,9 +19,10 @@ use self::canvas::{LivePicture, watch};
 use self::caption::Caption;
 pub use self::legend::Legend;
 use super::Shelf;
+use super::switch::Switch;
 use crate::browser;
 use crate::following;
-use crate::live::{Each, Live, Row, effect, flag, piece_when, press, rows, text};
+use crate::live::{Live, Row, effect, flag, piece_when, press, rows, text};
 use crate::replay::Replay;
 use crate::stage::axis::{Axis, SPACED_MAX, Zoom};
 use crate::stage::picture::{Look, Picture, View};
@@ -232,37 +233,6 @@ fn StageTools(replay: Replay, painter: Painter) -> impl IntoView {
 /// Which side of a switch is on.
 fn chosen(read: impl Fn() -> usize + Send + Sync + 'static) -> Live<usize> {
     Arc::new(read)
-}
-
-/// Buttons of which one is on.
-#[component]
-fn Switch(
-    testid: &'static str,
-    name: &'static str,
-    sides: &'static [&'static str],
-    chosen: Live<usize>,
-    turn: Callback<usize>,
-) -> impl IntoView {
-    let side = |(place, words): (usize, &&'static str)| {
-        let chosen = chosen.clone();
-        let pressed = text(move || if chosen() == place { "true" } else { "false" });
-        view! {
-            <button
-                type="button"
-                class="button"
-                data-testid=format!("{testid}-{place}")
-                aria-pressed=pressed
-                on:click=press(move || turn.run(place))
-            >
-                {*words}
-            </button>
-        }
-    };
-    view! {
-        <div class="switch" role="group" aria-label=name data-testid=testid>
-            {sides.iter().enumerate().map(side).each()}
-        </div>
-    }
 }
 
 /// The picture for readers without scripts.

@@ -32,12 +32,22 @@ impl Replay {
         }
     }
 
+    /// Whether so many are at work at the same time that their steps cannot be read one by one.
+    pub fn is_crowd(&self) -> bool {
+        self.with_entries(|entries| match entries.first().map(|entry| &entry.event) {
+            Some(Event::Header(header)) => {
+                !header.spec.is_scheduled() && header.actors.len() > READABLE_ACTORS_MAX
+            }
+            _ => false,
+        })
+    }
+
     /// What the axis counts (tracked): what the reader chose; else time, where a run is long or will be, because a crowd is at
     /// work in it.
     pub fn axis_now(&self) -> Axis {
         self.axis.get().unwrap_or_else(|| {
             let count = self.count.get();
-            if self.with_entries(is_crowd) { Axis::Time } else { Axis::best_for(count) }
+            if self.is_crowd() { Axis::Time } else { Axis::best_for(count) }
         })
     }
 
@@ -50,7 +60,7 @@ impl Replay {
         }
         // Of a crowd that is at work nobody can read each step.
         let is_paused = || self.offer.with(|offer| offer.as_ref().is_some_and(|offer| offer.paused));
-        if !is_replayed && self.with_entries(is_crowd) && !is_paused() {
+        if !is_replayed && self.is_crowd() && !is_paused() {
             return None;
         }
         let stands = is_replayed && !self.playing.get();
@@ -126,15 +136,5 @@ impl Replay {
         self.position.set(look.shown.and_then(|shown| usize::try_from(shown).ok()));
         self.selected.set(look.picked);
         self.lit.set(look.lit);
-    }
-}
-
-/// Whether so many are at work at the same time that their steps cannot be read one by one.
-fn is_crowd(entries: &[Entry]) -> bool {
-    match entries.first().map(|entry| &entry.event) {
-        Some(Event::Header(header)) => {
-            !header.spec.is_scheduled() && header.actors.len() > READABLE_ACTORS_MAX
-        }
-        _ => false,
     }
 }

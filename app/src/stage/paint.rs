@@ -16,7 +16,7 @@ const DEVICE_PIXELS_MAX: f64 = 3.0;
 /// The rim of paper around words, so that no line strikes them through; half of it lies under the letters.
 const RIM_PX: f64 = 4.0;
 /// Bars that are narrower than this have plain corners.
-const ROUND_PX: f64 = 8.0;
+pub(super) const ROUND_PX: f64 = 8.0;
 
 /// The colours of all inks and the fonts, as the style sheet gives them at this moment.
 #[derive(Debug, Clone)]

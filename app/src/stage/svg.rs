@@ -3,6 +3,7 @@
 use crate::live::Each;
 use leptos::prelude::*;
 
+use super::paint::ROUND_PX;
 use super::picture::Picture;
 use super::shape::{Anchor, Fill, Point, Shape};
 use super::turn::{Turn, turned};
@@ -53,7 +54,7 @@ fn shape(shape: &Shape) -> AnyView {
     match shape {
         Shape::Bar { x, y, w, h, ink, fill } => {
             let class = format!("{} ink-{}", fill_class(*fill), ink.name());
-            view! { <rect x=decimal(*x) y=decimal(*y) width=decimal(*w) height=decimal(*h) rx="3" class=class></rect> }.into_any()
+            view! { <rect x=decimal(*x) y=decimal(*y) width=decimal(*w) height=decimal(*h) rx=if *w < ROUND_PX { "0" } else { "3" } class=class></rect> }.into_any()
         }
         Shape::Line { points, ink, width, dashed } => {
             let class = format!("line{} ink-{}", if *dashed { " dashed" } else { "" }, ink.name());

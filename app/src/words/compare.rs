@@ -27,7 +27,7 @@ pub fn titled(lab: &str) -> String {
 /// Ends the heading, which begins with the lab's title.
 pub const SIDE_BY_SIDE: &str = ", side by side";
 /// What is meant by side by side.
-pub const ABOUT: &str = "The same rows, the same seed, the same hardships: only the strategy differs. Each is a real run of its own, on a database of its own; one clock moves all pictures, and all have one scale.";
+pub const ABOUT: &str = "The same rows, the same seed, the same hardships: only the strategy differs. Each is a real run of its own, on a database of its own; one clock moves all pictures.";
 /// The form.
 pub const FORM: &str = "What to compare";
 /// Over what all of them are asked.
@@ -67,9 +67,17 @@ pub const CAME_OUT: &str = "What came out";
 pub const CAME_OUT_TABLE: &str = "What came out, as a table";
 /// Where a run parts from the first one: the titles of both strategies, and what each did.
 pub fn parting([first, other]: [&str; 2], [there, here]: [&str; 2]) -> String {
-    format!("{first}: {there} {other}: {here} Until then both did the same.")
+    format!("{first}: {there} {other}: {here} Until then both wrote the same rows and gave the same answers.")
 }
 
+/// Puts rings around these two entries.
+pub const MARK_IT: &str = "Mark it in the pictures";
+/// How far the axis of each picture reaches.
+pub const SCALE: &str = "Scale";
+/// As far as the longest run, or as its own.
+pub const SCALES: [&str; 2] = ["One scale", "Fit each"];
+/// The clock's steps.
+pub const STEPS: [&str; 2] = ["One moment back", "One moment on"];
 /// What a run did that is over where another one goes on.
 pub const NOTHING_MORE: &str = "nothing more.";
 /// In the cell of an invariant that the run was not judged by.

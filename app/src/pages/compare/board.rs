@@ -60,6 +60,8 @@ pub struct Board {
     pub playing: RwSignal<bool>,
     /// Whether only clock, runs and outcomes are shown, in large type.
     pub presenting: RwSignal<bool>,
+    /// Whether each run fills its picture: on one scale a quick run is a sliver beside a slow one.
+    pub fits_each: RwSignal<bool>,
     /// Why a run was not started.
     pub problem: RwSignal<Option<String>>,
     is_starting: RwSignal<bool>,
@@ -88,6 +90,7 @@ impl Board {
             clock: RwSignal::new(None),
             playing: RwSignal::new(false),
             presenting: RwSignal::new(false),
+            fits_each: RwSignal::new(false),
             problem: RwSignal::new(None),
             is_starting: RwSignal::new(false),
             turn: StoredValue::new(0),
@@ -201,12 +204,20 @@ impl Board {
                     // entry by entry.
                     let is_live =
                         replay.run.with(|run| run.as_ref().is_some_and(|run| !run.spec.is_scheduled()));
+                    let (longest, end_us) = if board.fits_each.get() {
+                        (replay.count.get(), replay.end_us())
+                    } else {
+                        (longest, end_us)
+                    };
                     let (axis, until) = match Axis::best_for(longest) {
                         Axis::Entries if !is_live => (Axis::Entries, longest as u64),
                         _ => (Axis::Time, end_us),
                     };
                     replay.axis.set(Some(axis));
                     replay.zoom.set(Zoom::Until(until));
+                    if at_us.is_some() {
+                        replay.selected.set(None);
+                    }
                     replay.seek_time(at_us);
                 }
             });

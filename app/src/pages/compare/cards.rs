@@ -1,15 +1,22 @@
 //! The runs side by side: a picture each, and the clock that moves them all.
 
+use std::sync::Arc;
+
 use leptos::prelude::*;
 
 use super::board::{Board, CLOCK, Contender};
 use crate::live::{Each, attribute, flag, piece, piece_when, press, text};
 use crate::parts::Shelf;
 use crate::parts::icon::{Icon, Sign};
-use crate::parts::stage_view::{Painter, StageLanes};
+use crate::parts::replay_bar::StepButton;
+use crate::parts::stage_view::{Legend, Painter, StageLanes};
+use crate::parts::switch::Switch;
 use crate::parts::verdict::VerdictLine;
 use crate::testids;
 use crate::words::{compare as words, sentence};
+
+/// The id of what holds the pictures.
+pub(super) const PICTURES: &str = "pictures";
 
 /// The one clock.
 #[component]
@@ -32,6 +39,7 @@ pub fn ClockBar(
             role="group"
             aria-label=words::CLOCK
         >
+            <StepButton label=words::STEPS[0] icon=Icon::Back testid=testids::CLOCK_BACK act=press(move || board.step(false)) />
             <button
                 type="button"
                 class="button icon-button"
@@ -42,6 +50,7 @@ pub fn ClockBar(
             >
                 {icon}
             </button>
+            <StepButton label=words::STEPS[1] icon=Icon::Forward testid=testids::CLOCK_ON act=press(move || board.step(true)) />
             <input
                 type="range"
                 class="scrubber"
@@ -59,6 +68,13 @@ pub fn ClockBar(
                 let end = press(move || board.set_clock(board.end_us()));
                 view! { <button type="button" class="button take-over" on:click=end>{words::SHOW_END}</button> }
             })}
+            <Switch
+                testid=testids::SCALE
+                name=words::SCALE
+                sides=&words::SCALES
+                chosen=Arc::new(move || usize::from(board.fits_each.get()))
+                turn=Callback::new(move |side| board.fits_each.set(side == 1))
+            />
             // The form is hidden then, and a board on a wall has no keyboard.
             {piece_when(move || board.presenting.get(), move || {
                 let leave = press(move || board.presenting.set(false));
@@ -85,7 +101,7 @@ pub fn Contenders(
         let cards = contenders
             .into_iter()
             .map(|contender| view! { <Card contender shelf presenting painter=painters.another() /> });
-        view! { <div class="contenders">{cards.each()}</div> }.into_any()
+        view! { <div class="contenders" id=PICTURES>{cards.each()}</div> }.into_any()
     });
     view! { <div aria-live="off">{cards}</div> }
 }
@@ -100,7 +116,8 @@ fn Card(contender: Contender, shelf: Shelf, presenting: RwSignal<bool>, painter:
         catalog.strategy(&scenario, &strategy).map_or_else(|| strategy.clone(), |card| card.title.clone())
     });
     let latest = text(move || {
-        let entry = (replay.shown() as u64).checked_sub(1).and_then(|_| replay.entry(replay.shown() as u64));
+        let entry = replay
+            .entry(replay.selected.get().or_else(|| replay.happens_now()).unwrap_or(replay.shown() as u64));
         entry.map(|entry| sentence::of(&entry)).unwrap_or_default()
     });
     view! {
@@ -112,6 +129,7 @@ fn Card(contender: Contender, shelf: Shelf, presenting: RwSignal<bool>, painter:
             <VerdictLine replay shelf />
             <StageLanes replay shelf presenting painter />
             <p class="stage-caption">{latest}</p>
+            <Legend replay painter />
         </section>
     }
 }

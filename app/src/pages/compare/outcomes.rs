@@ -12,8 +12,8 @@ use crate::parts::Shelf;
 use crate::parts::icon::{Icon, Sign};
 use crate::testids;
 use crate::words::price::{
-    CALLS, DELIVERIES, DONE, OUTBOX_WAIT, PARTITION_PEAK, REDELIVERIES, REFUSALS, SAMPLED, messages,
-    outbox_wait,
+    CALLS, DELIVERIES, DONE, GAVE_UP, OUTBOX_WAIT, PARTITION_PEAK, REDELIVERIES, REFUSALS, SAMPLED, SOLD_OUT,
+    messages, outbox_wait,
 };
 use crate::words::units::duration;
 use crate::words::{
@@ -68,13 +68,15 @@ pub fn Outcomes(
 }
 
 /// How many figures there are.
-const FIGURES: usize = 13;
+const FIGURES: usize = 15;
 
 /// What a run cost: the figure's name, the figure, and whether it says anything. What is nothing in all runs is left out.
 fn figures(price: &Price) -> [(&'static str, String, bool); FIGURES] {
     let counted = |name, count: u64| (name, count.to_string(), count > 0);
     [
         (DONE, words::done(price.done, price.operations), price.done > 0),
+        counted(SOLD_OUT, price.sold_out),
+        counted(GAVE_UP, price.gave_up),
         counted(DELIVERIES, price.deliveries),
         counted(REDELIVERIES, price.redeliveries),
         (PARTITION_PEAK, messages(price.partition_peak), price.partition_peak > 0),

@@ -4,7 +4,9 @@ use lab::event::{Effect, Entry, Event, Outcome};
 use leptos::prelude::*;
 
 use super::board::Contender;
-use crate::live::Each;
+use super::cards::PICTURES;
+use crate::browser;
+use crate::live::{Each, press};
 use crate::words::{compare as words, sentence};
 
 /// For each run but the first: the first deed that is not the same as in that one, beside what was done there.
@@ -13,30 +15,39 @@ pub fn Partings(
     /// The runs, with the titles of their strategies.
     runs: Vec<(String, Contender)>,
 ) -> impl IntoView {
+    let all: Vec<_> = runs.iter().map(|(_, run)| run.replay.selected).collect();
     let told = runs.split_first().map(|((first, one), others)| {
         let parting = |(title, other): &(String, Contender)| {
             let (there, here) = parting(one, other)?;
-            Some(view! { <li>{words::parting([first, title], [&there, &here])}</li> })
+            let told = |run: &Contender, seq: Option<u64>| {
+                seq.and_then(|seq| run.replay.entry(seq)).as_ref().map_or_else(|| words::NOTHING_MORE.to_owned(), sentence::of)
+            };
+            let told = words::parting([first, title], [&told(one, there), &told(other, here)]);
+            let (all, one, other) = (all.clone(), one.replay, other.replay);
+            let mark = press(move || {
+                all.iter().for_each(|selected| selected.set(None));
+                one.selected.set(there);
+                other.selected.set(here);
+                browser::scroll_soon(PICTURES, true);
+            });
+            Some(view! { <li><span>{told}</span>" "<button type="button" class="link-button" on:click=mark>{words::MARK_IT}</button></li> })
         };
         others.iter().filter_map(parting).each()
     });
     view! { <ul class="partings">{told}</ul> }
 }
 
-/// The first deeds in which two runs differ, in words.
-fn parting(one: &Contender, other: &Contender) -> Option<(String, String)> {
+/// The first deeds in which two runs differ, by their entries; none for a run that is over by then.
+fn parting(one: &Contender, other: &Contender) -> Option<(Option<u64>, Option<u64>)> {
     one.replay.with_entries(|one| {
         other.replay.with_entries(|other| {
             let (mut ones, mut others) = (one.iter().filter(is_deed), other.iter().filter(is_deed));
             loop {
                 let pair = (ones.next(), others.next());
-                let told = |entry: Option<&Entry>| {
-                    entry.map_or_else(|| words::NOTHING_MORE.to_owned(), sentence::of)
-                };
                 match pair {
                     (None, None) => return None,
                     (one, other) if one.map(deed) != other.map(deed) => {
-                        return Some((told(one), told(other)));
+                        return Some((one.map(|entry| entry.seq), other.map(|entry| entry.seq)));
                     }
                     _ => {}
                 }
@@ -63,8 +74,8 @@ fn is_deed(entry: &&Entry) -> bool {
     }
 }
 
-/// Who did what, as far as two strategies can do the same.
-fn deed(entry: &Entry) -> (Option<&str>, &'static str, i64, [&str; 2]) {
+/// What was done, as far as two strategies can do the same. Who did it is chance: with other steps the seed picks others.
+fn deed(entry: &Entry) -> (&'static str, i64, [&str; 2]) {
     let amount = match &entry.event {
         Event::Wrote { now, .. } => now.amount,
         Event::OperationEnded { outcome, .. } => i64::from(*outcome == Outcome::Done),
@@ -75,5 +86,5 @@ fn deed(entry: &Entry) -> (Option<&str>, &'static str, i64, [&str; 2]) {
         Event::Published { message, .. } => ["", message.id.as_str()],
         _ => [""; 2],
     };
-    (entry.actor.as_deref(), entry.event.name(), amount, about)
+    (entry.event.name(), amount, about)
 }
