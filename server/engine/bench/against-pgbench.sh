@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# Live runs with everything recorded, against pgbench with the same SQL on the same PostgreSQL, round by round.
+# Live runs with everything recorded, against pgbench and against our own driver with nothing recorded (unrecorded.rs): the
+# same SQL on the same PostgreSQL, round by round.
 #
 #   server/engine/bench/against-pgbench.sh [ROUNDS]     prints a table; needs PostgreSQL with pgbench
 #   PG_FSYNC=on server/engine/bench/against-pgbench.sh  the same with commits that are flushed to disk
@@ -20,6 +21,7 @@ if [ -z "${INTERLEAVE_TEST_POSTGRES:-}" ]; then
     exec server/engine/throwaway-postgres.sh "$0" "$ROUNDS"
 fi
 program=$(cargo metadata --no-deps --format-version 1 | sed 's/.*"target_directory":"\([^"]*\)".*/\1/')/release/interleave
+bare=$(cargo bench -p engine --bench unrecorded --no-run 2>&1 | sed -n 's/.*(\(.*\/unrecorded-[^)]*\))/\1/p')
 url=$INTERLEAVE_TEST_POSTGRES
 here=server/engine/bench
 command -v pgbench >/dev/null || { echo "pgbench is missing; it comes with PostgreSQL's contrib programs" >&2; exit 1; }
@@ -61,14 +63,20 @@ theirs() { # STRATEGY PRODUCTS -> transactions per second, retries per transacti
         END { printf "%.0f %.3f\n", rate, retries / ('"$CLIENTS"' * '"$EACH"') }'
 }
 
-echo "strategy        products  round    ours  pgbench  ratio  conflicts/op  pgbench's"
+unrecorded() { # STRATEGY PRODUCTS -> operations per second
+    psql -q "$rival" -v stock="$STOCK" -v products="$2" -f "$here/rival.sql"
+    "$bare" "$rival" "$1" "$2" "$CLIENTS" "$EACH"
+}
+
+echo "strategy        products  round    ours  pgbench  ratio  conflicts/op  pgbench's  unrecorded  ratio"
 for round in $(seq "$ROUNDS"); do
     for products in 1 100; do
         for strategy in row-lock atomic-update optimistic; do
             read -r our_rate our_conflicts < <(ours "$strategy" "$products")
             read -r rate conflicts < <(theirs "$strategy" "$products")
+            bare_rate=$(unrecorded "$strategy" "$products")
             awk -v s="$strategy" -v p="$products" -v n="$round" -v a="$our_rate" -v b="$rate" -v c="$our_conflicts" -v d="$conflicts" \
-                'BEGIN { printf "%-14s %9d %6d %7d %8d %6.2f %13.3f %10.3f\n", s, p, n, a, b, a / b, c, d }'
+                -v u="$bare_rate" 'BEGIN { printf "%-14s %9d %6d %7d %8d %6.2f %13.3f %10.3f %11d %6.2f\n", s, p, n, a, b, a / b, c, d, u, a / u }'
         done
     done
 done
