@@ -8,7 +8,7 @@ use crate::price::Price;
 pub const EVIDENCE_MAX: usize = 6;
 
 /// What a run's journal proves.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct Verdict {
     /// One judgement for each invariant, in the scenario's order.

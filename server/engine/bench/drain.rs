@@ -18,17 +18,16 @@ use engine::broker::{LEASE_US, Terms, Topology};
 use engine::live::{Crashes, Flights};
 use engine::outages::Outages;
 use engine::quiet::Quiet;
-use engine::recorder::{QUEUE_MAX, Recorder};
+use engine::recorder::{Entries, QUEUE_MAX, Recorder, queue};
 use engine::scenarios;
 use engine::store::postgres::{Database, PostgresGround, Reserved};
 use engine::store::{Ground, Layout, Logged};
 use engine::strategies::{self, Beside, Place, Play, Relay};
 use engine::turn::Turn;
 use lab::dice::Dice;
-use lab::event::{Entry, Event, Message, Text, Value};
+use lab::event::{Event, Message, Text, Value};
 use lab::spec::Spec;
 use sqlx::{AssertSqlSafe, Connection, PgConnection};
-use tokio::sync::mpsc;
 
 /// How many rows the relays take at once, and mark together.
 const BATCH: u64 = 500;
@@ -219,7 +218,7 @@ async fn drain(url: &str, strategy: &str, rows: u64, sent: u64) -> Result<(), Fa
     );
     tell(&mut alone.connection, &fill).await?;
     tell(&mut alone.connection, "vacuum analyze outbox").await?;
-    let (sender, receiver) = mpsc::channel(QUEUE_MAX);
+    let (sender, receiver) = queue();
     let told = tokio::spawn(publications(receiver));
     let recorder = Recorder::new(sender, true);
     let began = Instant::now();
@@ -244,7 +243,7 @@ async fn fill(url: &str, strategy: &str, each: u64) -> Result<(), Failure> {
     );
     tell(&mut alone.connection, &rows).await?;
     tell(&mut alone.connection, "vacuum analyze orders").await?;
-    let (sender, receiver) = mpsc::channel(QUEUE_MAX);
+    let (sender, receiver) = queue();
     let told = tokio::spawn(publications(receiver));
     let (recorder, quiet) = (Recorder::new(sender, true), Quiet::new(SERVICES));
     let mut benches = Vec::new();
@@ -284,7 +283,7 @@ fn change(order: u64, number: u64) -> Message {
 
 async fn soon(url: &str, strategy: &str, rate: u32) -> Result<(), Failure> {
     let mut alone = Alone::open(url, strategy, BATCH).await?;
-    let (sender, receiver) = mpsc::channel(QUEUE_MAX);
+    let (sender, receiver) = queue();
     let told = tokio::spawn(publications(receiver));
     let (recorder, quiet) = (Recorder::new(sender, true), Quiet::new(2));
     let mut bench = alone.bench(0, &recorder, &quiet).await?;
@@ -335,10 +334,10 @@ async fn commit_at(
 }
 
 /// When each event was published first, as the entries say.
-async fn publications(mut entries: mpsc::Receiver<Entry>) -> HashMap<Text, u64> {
+async fn publications(mut entries: Entries) -> HashMap<Text, u64> {
     let mut published = HashMap::new();
     let mut taken = Vec::new();
-    while entries.recv_many(&mut taken, QUEUE_MAX).await > 0 {
+    while entries.take(&mut taken, QUEUE_MAX).await > 0 {
         for entry in taken.drain(..) {
             if let Event::Published { message, .. } = entry.event {
                 published.entry(message.id).or_insert(entry.at_us);

@@ -70,7 +70,8 @@ async fn main() -> Result<(), Failure> {
 
 async fn buy(store: &mut PgConnection, strategy: &str, operation: &str, sku: &str) -> Result<(), Failure> {
     let read = |sql: &'static str| query_as::<_, (i64, i64, String)>(sql).bind(sku);
-    let write = |sql: &'static str, amount: i64| query(sql).bind(amount).bind(operation).bind(sku).bind(1_i64);
+    let write =
+        |sql: &'static str, amount: i64| query(sql).bind(amount).bind(operation).bind(sku).bind(1_i64);
     match strategy {
         "atomic-update" => drop(write(TAKE, 1).fetch_all(store).await?),
         "row-lock" => {
@@ -82,7 +83,8 @@ async fn buy(store: &mut PgConnection, strategy: &str, operation: &str, sku: &st
         "optimistic" => {
             for _ in 0..ATTEMPTS_MAX {
                 let (left, version, _) = read(READ).fetch_one(&mut *store).await?;
-                if !write(WRITE_IF_UNCHANGED, left - 1).bind(version).fetch_all(&mut *store).await?.is_empty() {
+                if !write(WRITE_IF_UNCHANGED, left - 1).bind(version).fetch_all(&mut *store).await?.is_empty()
+                {
                     break;
                 }
             }

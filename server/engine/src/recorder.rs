@@ -5,7 +5,6 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use lab::checks::Judge;
 use lab::event::{ENTRIES_MAX, Entry, Event, Sql, Text};
-use lab::verdict::Verdict;
 use tokio::sync::mpsc;
 
 use crate::Error;
@@ -57,7 +56,36 @@ impl Draft {
     }
 }
 
-/// Writes one run's entries, in order, into a bounded queue; judges them as they pass.
+/// The far end of a recorder's queue. Entries are judged here, many at a time, and not by an actor that holds a lock meanwhile.
+#[derive(Debug)]
+pub struct Entries {
+    queue: mpsc::Receiver<Entry>,
+    judge: Judge,
+}
+
+impl Entries {
+    /// Waits for entries and adds at most `limit` to `taken`. Answers how many; 0 when no more will come. To give the wait up
+    /// loses nothing.
+    pub async fn take(&mut self, taken: &mut Vec<Entry>, limit: usize) -> usize {
+        let before = taken.len();
+        let count = self.queue.recv_many(taken, limit).await;
+        for entry in &mut taken[before..] {
+            match &mut entry.event {
+                Event::Verdict(verdict) => **verdict = std::mem::take(&mut self.judge).verdict(),
+                _ => self.judge.see(entry),
+            }
+        }
+        count
+    }
+}
+
+/// Both ends of a run's queue: one for [`Recorder::new`], one for whoever takes the entries.
+pub fn queue() -> (mpsc::Sender<Entry>, Entries) {
+    let (sender, queue) = mpsc::channel(QUEUE_MAX);
+    (sender, Entries { queue, judge: Judge::default() })
+}
+
+/// Writes one run's entries, in order, into a bounded queue.
 #[derive(Debug, Clone)]
 pub struct Recorder {
     entries: mpsc::Sender<Entry>,
@@ -73,11 +101,10 @@ struct State {
     at_us: u64,
     /// Whether it has been written that the run was cut off: only the verdict follows.
     is_cut_off: bool,
-    judge: Judge,
 }
 
 impl Recorder {
-    /// A recorder that sends into `entries`. In a live run, run time is elapsed time.
+    /// A recorder that sends into a [`queue`]. In a live run, run time is elapsed time.
     pub fn new(entries: mpsc::Sender<Entry>, live: bool) -> Self {
         Self { entries, state: Arc::default(), clock: Clock::default(), live }
     }
@@ -128,7 +155,6 @@ impl Recorder {
             // Whoever cuts a run off does not know its time.
             entry.at_us = state.at_us;
         }
-        state.judge.see(&entry);
         permit.send(entry);
         Ok(state.seq)
     }
@@ -138,10 +164,12 @@ impl Recorder {
         self.state.lock().unwrap_or_else(PoisonError::into_inner).seq
     }
 
-    /// The verdict on everything written so far. The judge starts anew afterwards.
-    pub fn verdict(&self) -> Verdict {
-        let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
-        std::mem::take(&mut state.judge).verdict()
+    /// Writes the last entry: the place of the verdict, which [`Entries`] fills in.
+    ///
+    /// # Errors
+    /// When nobody takes entries any more.
+    pub async fn close(&self, at_us: u64) -> Result<(), Error> {
+        self.write(Draft::of_run(at_us, Event::Verdict(Box::default()))).await.map(drop)
     }
 
     fn place(&self, draft: Draft, seq: u64) -> Entry {

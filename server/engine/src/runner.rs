@@ -103,8 +103,7 @@ impl Run {
                 0
             }
         };
-        let verdict = Box::new(self.recorder.verdict());
-        self.recorder.write(Draft::of_run(at_us, Event::Verdict(verdict))).await?;
+        self.recorder.close(at_us).await?;
         Ok(finished)
     }
 

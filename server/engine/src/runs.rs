@@ -5,6 +5,7 @@ mod fitting;
 mod grounds;
 mod hands;
 mod headless;
+mod keeping;
 mod sweep;
 mod turns;
 
@@ -22,8 +23,8 @@ use tokio_util::sync::{CancellationToken, DropGuard};
 use tokio_util::task::TaskTracker;
 use uuid::Uuid;
 
-use crate::journal::{self, Durability, Feed, Journal, UNKEPT};
-use crate::recorder::{QUEUE_MAX, Recorder};
+use crate::journal::{self, Durability, Feed, Journal};
+use crate::recorder::{self, Recorder};
 use crate::runner::Run;
 use crate::schedule::listener::Patience;
 use crate::{Config, Error, OpenError, StartError, catalog};
@@ -41,9 +42,6 @@ const STOPPED: &str = "the program was stopped";
 const CHUNK_MAX: usize = 512;
 /// Whoever takes a run's entries waits so long for more: each wake costs the run more than writing an entry does.
 const GATHER: Duration = Duration::from_millis(1);
-/// Two appends of one run are this far apart, unless the first was full: each wakes the journal's writer and every feed,
-/// and half the time between two frames of a display delays nobody.
-const APPEND_EVERY: Duration = Duration::from_millis(8);
 
 /// The handle that everybody holds; cheap to clone.
 #[derive(Clone)]
@@ -286,7 +284,7 @@ impl Lab {
         run: &RunSummary,
         admitted: Admitted,
     ) -> Result<(bool, Option<Verdict>), Error> {
-        let (sender, receiver) = mpsc::channel(QUEUE_MAX);
+        let (sender, receiver) = recorder::queue();
         let cancel = admitted.cancel.clone();
         let (ready, _turn) = tokio::select! {
             prepared = self.prepare(run, sender, admitted) => prepared.map_err(|error| Error::new(error.to_string()))?,
@@ -296,7 +294,7 @@ impl Lab {
         };
         let lab = self.clone();
         let running = self.inner.tasks.spawn(ready.carry_out(move || lab.why_cancelled()));
-        let kept = self.keep_entries(&run.id, receiver).await;
+        let kept = keeping::keep(self.inner.journal.clone(), run, receiver).await;
         if kept.is_err() {
             // Nobody keeps what it writes any more, so it ends, and removes its database first.
             cancel.cancel();
@@ -347,35 +345,6 @@ impl Lab {
         let Admitted { cancel, listener } = admitted;
         let listener = Some(listener);
         Ok(Run { spec, ground, locks, broker, account, recorder, cancel, listener })
-    }
-
-    /// Hands a run's entries to the journal until there are no more. Returns the verdict among them.
-    async fn keep_entries(
-        &self,
-        id: &str,
-        mut entries: mpsc::Receiver<Entry>,
-    ) -> Result<Option<Verdict>, Error> {
-        let mut verdict = None;
-        let mut chunk = Vec::with_capacity(CHUNK_MAX);
-        let torn = self.inner.journal.torn(id);
-        loop {
-            chunk.clear();
-            // A run that waits for somebody's hand writes nothing, and would never learn that its journal has a hole.
-            let received = tokio::select! {
-                received = entries.recv_many(&mut chunk, CHUNK_MAX) => received,
-                () = torn.cancelled() => return Err(Error::new(UNKEPT)),
-            };
-            if received == 0 {
-                return Ok(verdict);
-            }
-            if let Some(lab::event::Event::Verdict(found)) = chunk.last().map(|entry| &entry.event) {
-                verdict = Some((**found).clone());
-            }
-            self.inner.journal.append(id, &chunk).await?;
-            if chunk.len() < CHUNK_MAX && verdict.is_none() {
-                tokio::time::sleep(APPEND_EVERY).await;
-            }
-        }
     }
 }
 

@@ -4,11 +4,10 @@ use std::sync::Arc;
 
 use lab::event::{Entry, Event};
 use lab::spec::Spec;
-use tokio::sync::mpsc;
 use uuid::Uuid;
 
 use super::{Admitted, CHUNK_MAX, GATHER, Lab};
-use crate::recorder::QUEUE_MAX;
+use crate::recorder;
 use crate::schedule::listener::Hand;
 use crate::{NO_ROOM, StartError};
 
@@ -41,7 +40,7 @@ impl Lab {
         moves: impl FnOnce(Hand) -> M + Send,
     ) -> Result<Vec<Entry>, StartError> {
         self.check(&spec).await?;
-        let (sender, mut receiver) = mpsc::channel(QUEUE_MAX);
+        let (sender, mut receiver) = recorder::queue();
         let reserved = self.inner.grounds.reserve(&spec).await?;
         let id = Uuid::now_v7().to_string();
         let (hand, listener) = Hand::new(self.inner.patience);
@@ -54,7 +53,7 @@ impl Lab {
         let running = self.inner.tasks.spawn(run.carry_out(move || lab.why_cancelled()));
         let gather = async {
             let (mut entries, mut taken) = (Vec::new(), 0);
-            while receiver.recv_many(&mut entries, CHUNK_MAX).await > 0 {
+            while receiver.take(&mut entries, CHUNK_MAX).await > 0 {
                 entries[taken..].iter().for_each(&mut each);
                 let is_all = entries.len() - taken < CHUNK_MAX;
                 taken = entries.len();

@@ -1,0 +1,82 @@
+//! A run's entries on their way from its recorder to the journal, in batches that grow with its rate.
+
+use std::time::Duration;
+
+use lab::event::Event;
+use lab::verdict::Verdict;
+use lab::wire::RunSummary;
+use tokio::runtime::Handle;
+
+use super::CHUNK_MAX;
+use crate::Error;
+use crate::journal::{Journal, UNKEPT};
+use crate::recorder::{Entries, QUEUE_MAX};
+
+/// Between two batches of a quiet run: half the time between two frames of a display delays nobody.
+const PAUSE_MIN: Duration = Duration::from_millis(8);
+/// Between two of a busy one at most: a feed looks no more often. Each batch costs a commit and wakes the journal's writer.
+const PAUSE_MAX: Duration = Duration::from_millis(32);
+/// A run is busy if it wrote so many entries in one pause.
+const BUSY: usize = 32;
+/// So many may gather: the rest of the queue is for a run that gets faster.
+const GATHERED_MAX: usize = QUEUE_MAX / 4;
+
+/// Hands a run's entries to the journal until there are no more. Returns the verdict among them.
+pub(super) async fn keep(
+    journal: Journal,
+    run: &RunSummary,
+    entries: Entries,
+) -> Result<Option<Verdict>, Error> {
+    let keeping = hand_on(journal, run.id.clone(), entries);
+    let task = if run.spec.is_scheduled() {
+        tokio::spawn(keeping)
+    } else {
+        // To judge a batch and write it down takes milliseconds, in which a worker of the runtime would hear no engine answer.
+        tokio::task::spawn_blocking(move || Handle::current().block_on(keeping))
+    };
+    task.await.map_err(|error| Error::new(error.to_string()))?
+}
+
+async fn hand_on(journal: Journal, id: String, mut entries: Entries) -> Result<Option<Verdict>, Error> {
+    let (mut chunk, torn) = (Vec::new(), journal.torn(&id));
+    let (mut pause, mut gathered) = (PAUSE_MIN, 0);
+    loop {
+        // A run that waits for somebody's hand writes nothing, and would never learn that its journal has a hole.
+        let taken = tokio::select! {
+            taken = entries.take(&mut chunk, CHUNK_MAX) => taken,
+            () = torn.cancelled() => return Err(Error::new(UNKEPT)),
+        };
+        if taken == 0 {
+            return Ok(None);
+        }
+        journal.append(&id, &chunk).await?;
+        if let Some(Event::Verdict(verdict)) = chunk.pop().map(|last| last.event) {
+            return Ok(Some(*verdict));
+        }
+        chunk.clear();
+        gathered += taken;
+        if taken < CHUNK_MAX {
+            pause = next_pause(pause, std::mem::take(&mut gathered));
+            tokio::time::sleep(pause).await;
+        }
+    }
+}
+
+/// How long to let entries gather, after so many did in the last pause.
+fn next_pause(last: Duration, gathered: usize) -> Duration {
+    if gathered < BUSY {
+        return PAUSE_MIN;
+    }
+    last.mul_f64(GATHERED_MAX as f64 / gathered as f64).clamp(PAUSE_MIN, PAUSE_MAX)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_quiet_run_is_told_soon_and_a_busy_one_does_not_fill_its_queue() {
+        let pauses = [1, 100, 2 * GATHERED_MAX, QUEUE_MAX].map(|gathered| next_pause(PAUSE_MAX, gathered));
+        assert_eq!(pauses, [PAUSE_MIN, PAUSE_MAX, PAUSE_MAX / 2, PAUSE_MIN]);
+    }
+}
