@@ -32,9 +32,27 @@ test('each strategy gets a run of its own on the same seed, and the table says w
 test('each run but the first says where it parts from that one', async ({ lab }) => {
   await lab.open('/compare?lab=concurrency&scenario=stock&schedule=seeded&strategies=unprotected,optimistic');
   await lab.at('run').click();
-  await expect(lab.page.locator('.partings li')).toHaveText(
-    /^Unprotected: buyer-\d writes.* Optimistic \(version\): buyer-\d finds .* changed.* Until then both did the same\.$/,
+  await expect(lab.page.locator('.partings li span')).toHaveText(
+    /^Unprotected: buyer-\d writes.* Optimistic \(version\): buyer-\d finds .* changed.* Until then both wrote the same rows and gave the same answers, whoever got them\.$/,
   );
+});
+
+test('a crowd parts where a write is lost, whoever wrote, and the pictures mark that', async ({ lab }) => {
+  await lab.open('/compare?lab=concurrency&scenario=stock&strategies=unprotected,atomic-update&buyers=16&quantity=16');
+  await lab.at('run').click();
+  const quick = lab.at('contender-atomic-update');
+  await lab.page.locator('.partings button').click();
+  await expect(lab.at('contender-unprotected').locator('.stage-caption')).toContainText('15 left');
+  await expect(quick.locator('.stage-caption')).toContainText('14 left');
+  await expect(quick).toBeInViewport();
+  const drawn = () => quick.locator('canvas').evaluate((canvas: HTMLCanvasElement) => canvas.toDataURL());
+  const onOneScale = await drawn();
+  await lab.at('scale-1').click();
+  await expect.poll(drawn).not.toBe(onOneScale);
+  await lab.at('clock-back').click();
+  await expect(lab.at('outcomes')).toBeHidden();
+  await lab.at('clock-on').click();
+  await expect(lab.at('outcomes')).toBeVisible();
 });
 
 test('one clock moves all pictures, and the verdict waits for its end', async ({ lab }) => {

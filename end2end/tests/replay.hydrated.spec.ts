@@ -144,12 +144,12 @@ test('the SQL of what is picked, and before that of what broke, stands at the pi
   const picture = async () => (await lab.at('stage').boundingBox())!;
   const broke = async () => {
     await expect(lab.page.locator('.stage-caption')).toHaveText(new RegExp(`^Entry ${writes[1]!.seq}: buyer-2 writes`));
-    await expect(lab.at('stage-sql')).toContainText(writes[1]!.sql![0]!.text);
+    await expect(lab.at('stage-sql')).toContainText(`last_op = 'buyer-2.1'`);
   };
   await broke();
   const before = await picture();
   await lab.at(`story-${write.seq}`).first().click();
-  await expect(lab.at('stage-sql')).toContainText(write.sql![0]!.text);
+  await expect(lab.at('stage-sql')).toContainText(`last_op = 'buyer-1.1'`);
   expect((await picture()).height).toBe(before.height);
   const scrolled = () => lab.page.evaluate(() => window.scrollY);
   const top = await scrolled();

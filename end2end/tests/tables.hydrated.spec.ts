@@ -16,3 +16,17 @@ test('the tables of any moment can be opened, and go along with the scrubber', a
   await expect(tables.locator('pre')).toContainText('Partitions of the broker');
   await expect(tables.locator('pre')).not.toContainText('inbox');
 });
+
+test('the tables go along with a proof', async ({ lab }) => {
+  await lab.page.emulateMedia({ reducedMotion: 'reduce' });
+  const { verdict } = await lab.breaks();
+  const tables = lab.at('tables');
+  await tables.locator('summary').click();
+  await lab.at('show-first').click();
+  await expect(tables).toContainText('sales: 2 rows');
+  for (const { seq } of verdict!.judgements[0]!.evidence!.slice(0, -1).reverse()) {
+    await lab.page.keyboard.press('ArrowLeft');
+    await expect(tables).toContainText(`up to entry ${seq}.`);
+  }
+  await expect(tables).not.toContainText('sales');
+});

@@ -39,7 +39,7 @@ pub struct Stage {
     pub marks: Vec<Mark>,
     /// Arcs in entry order.
     pub arcs: Vec<Arc>,
-    /// Messages on their way: from the mark of a publication to that of a delivery or a loss.
+    /// Messages on their way: from the mark of a publication to that of a delivery.
     pub flights: Vec<Arc>,
     /// The rows as the engine last returned them.
     pub rows: BTreeMap<String, Counter>,

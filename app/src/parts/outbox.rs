@@ -25,7 +25,7 @@ pub fn OutboxPanel(
         let rows = piece(move || replay.with_stage_at(replay.moment(), |stage| rows(&stage.outbox)));
         view! {
             <section class="outbox panel" aria-labelledby="outbox-title" data-testid=testids::OUTBOX>
-                <h2 id="outbox-title">{words::TITLE}</h2>
+                <h2 id="outbox-title">{text(move || replay.titled(words::TITLE))}</h2>
                 <p class="outbox-summary" data-testid=testids::OUTBOX_SUMMARY>{summary}</p>
                 {rows}
             </section>

@@ -6,7 +6,7 @@ use lab::event::Text;
 use lab::fold::{Wait, Waits};
 use leptos::prelude::*;
 
-use crate::live::{Each, piece};
+use crate::live::{Each, piece, text};
 use crate::replay::Replay;
 use crate::stage::turn::{Turn, corners};
 use crate::testids;
@@ -45,7 +45,7 @@ pub fn WaitGraph(
     let drawn = piece(move || waits.with(graph));
     view! {
         <section class="wait-graph" aria-labelledby="waits-title" data-testid=testids::WAIT_GRAPH>
-            <h3 id="waits-title">{words::TITLE}</h3>
+            <h3 id="waits-title">{text(move || replay.titled(words::TITLE))}</h3>
             {drawn}
         </section>
     }

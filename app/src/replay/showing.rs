@@ -10,6 +10,7 @@ use super::{FRAME_MS, PICKED, Replay};
 use crate::browser;
 use crate::parts::Shelf;
 use crate::stage::picture::View;
+use crate::words::stage as words;
 
 /// A piece is lit for so long, in milliseconds, and longer if there is more to read.
 const PIECE_MS: u64 = 1_600;
@@ -50,6 +51,12 @@ impl Replay {
     pub fn moment(&self) -> usize {
         let shown = self.shown();
         self.lit.with(|lit| lit.last().map_or(shown, |seq| shown.min(*seq as usize)))
+    }
+
+    /// A panel's title, with its moment where that is not the scrubber's (tracked).
+    pub fn titled(&self, title: &str) -> String {
+        let moment = self.moment();
+        if moment == self.shown() { title.to_owned() } else { words::after_entry(title, moment) }
     }
 
     /// What the evidence that is lit proves, where more than one thing went wrong.

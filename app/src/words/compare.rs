@@ -67,7 +67,9 @@ pub const CAME_OUT: &str = "What came out";
 pub const CAME_OUT_TABLE: &str = "What came out, as a table";
 /// Where a run parts from the first one: the titles of both strategies, and what each did.
 pub fn parting([first, other]: [&str; 2], [there, here]: [&str; 2]) -> String {
-    format!("{first}: {there} {other}: {here} Until then both wrote the same rows and gave the same answers.")
+    format!(
+        "{first}: {there} {other}: {here} Until then both wrote the same rows and gave the same answers, whoever got them."
+    )
 }
 
 /// Puts rings around these two entries.

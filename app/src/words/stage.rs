@@ -81,6 +81,11 @@ pub fn entry(seq: u64, sentence: &str) -> String {
     format!("Entry {seq}: {sentence}")
 }
 
+/// Over a panel that goes along with a proof.
+pub fn after_entry(title: &str, seq: usize) -> String {
+    format!("{title}, after entry {seq}")
+}
+
 /// The caption for a piece of evidence, and for what, where more than one thing went wrong.
 pub fn evidence(breach: Option<String>, number: usize, all: usize, seq: u64, sentence: &str) -> String {
     let place = format!("{number} of {all}. Entry {seq}: {sentence}");

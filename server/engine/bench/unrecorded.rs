@@ -35,7 +35,7 @@ const LOCK: &str = "select quantity, version, last_op from stock where sku = $1 
 const WRITE: &str = with_sale!("$1", "");
 const WRITE_IF_UNCHANGED: &str = with_sale!("$1", " and version = $5");
 const TAKE: &str = with_sale!("quantity - $1", " and quantity >= $1");
-/// As in the lab's run beside it.
+/// As in the lab's run beside it, where whoever gives up counts as answered, too.
 const ATTEMPTS_MAX: usize = 100;
 
 #[tokio::main]

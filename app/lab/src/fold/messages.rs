@@ -221,10 +221,7 @@ impl Stage {
             // That is an entry of its own sort.
             TrayAct::Redrive => return,
         };
-        let to = self.mark(queue, None, entry, kind, label);
-        if let (MarkKind::Lost, Some(&from)) = (kind, self.publications.get(&moved.message)) {
-            self.flights.push(Arc { from, to });
-        }
+        self.mark(queue, None, entry, kind, label);
     }
 
     /// What was not committed waits for the end of its transaction.

@@ -98,9 +98,10 @@ pub fn Contenders(
             return view! { <p class="stage-empty panel">{words::EMPTY}</p> }.into_any();
         }
         let (presenting, painters) = (board.presenting, Painter::default());
+        let painter = || if board.fits_each.get() { Painter::default() } else { painters.another() };
         let cards = contenders
             .into_iter()
-            .map(|contender| view! { <Card contender shelf presenting painter=painters.another() /> });
+            .map(|contender| view! { <Card contender shelf presenting painter=painter() /> });
         view! { <div class="contenders" id=PICTURES>{cards.each()}</div> }.into_any()
     });
     view! { <div aria-live="off">{cards}</div> }

@@ -1,6 +1,6 @@
 //! Where runs of one spec part: what was done before is the same, in the same order.
 
-use lab::event::{Effect, Entry, Event, Outcome};
+use lab::event::{Asked, Effect, Entry, Event, RowRef};
 use leptos::prelude::*;
 
 use super::board::Contender;
@@ -75,16 +75,18 @@ fn is_deed(entry: &&Entry) -> bool {
 }
 
 /// What was done, as far as two strategies can do the same. Who did it is chance: with other steps the seed picks others.
-fn deed(entry: &Entry) -> (&'static str, i64, [&str; 2]) {
-    let amount = match &entry.event {
-        Event::Wrote { now, .. } => now.amount,
-        Event::OperationEnded { outcome, .. } => i64::from(*outcome == Outcome::Done),
-        _ => 0,
+fn deed(entry: &Entry) -> (&'static str, Option<&RowRef>, String) {
+    let (row, what) = match &entry.event {
+        Event::Wrote { row, now, .. } => (Some(row), now.amount.to_string()),
+        Event::Stored { row, effect, now, .. } => {
+            let version = now.get("version").map(ToString::to_string).unwrap_or_default();
+            (Some(row), format!("{} {version}", *effect as u8))
+        }
+        Event::OperationEnded { outcome } => {
+            (None, outcome.words(Asked::of(entry.operation.as_deref())).to_owned())
+        }
+        Event::Published { message, .. } => (None, message.id.to_string()),
+        _ => (None, String::new()),
     };
-    let about = match &entry.event {
-        Event::Stored { row, .. } => [row.table.as_str(), row.key.as_str()],
-        Event::Published { message, .. } => ["", message.id.as_str()],
-        _ => [""; 2],
-    };
-    (entry.event.name(), amount, about)
+    (entry.event.name(), row, what)
 }

@@ -208,6 +208,18 @@ impl Painter {
         self.followed.set_value(None);
     }
 
+    /// The entry that the next picture must have in view (tracked).
+    fn focus(&self, replay: Replay, zoom: Zoom, shown: usize) -> Option<u64> {
+        // A part that was chosen goes along only when something else is looked at, or the run has moved on.
+        let is_whole = replay.is_over() && replay.position.get().is_none();
+        let focus = replay.focus();
+        let followed = focus.or_else(|| (!is_whole).then_some(shown as u64));
+        let before = self.followed.get_value();
+        self.followed.set_value(followed);
+        let is_news = followed != before && self.held.with_value(Option::is_none);
+        if matches!(zoom, Zoom::Part(..)) { followed.filter(|_| is_news) } else { focus }
+    }
+
     /// Asks for a drawing in the next animation frame; what is asked last is drawn.
     fn ask(&self, canvas: NodeRef<Canvas>, replay: Replay, shown: usize, mut look: Look) {
         if let (Zoom::Part(..), None) = (look.zoom, look.focus) {
@@ -313,14 +325,6 @@ pub fn watch(
             shown = looked_at.map_or(shown, |seq| seq.min(shown));
         }
         let zoom = replay.zoom.get();
-        // A part that was chosen goes along only when something else is looked at, or the run has moved on.
-        let is_whole = replay.is_over() && replay.position.get().is_none();
-        let focus = replay.focus();
-        let followed = focus.or_else(|| (!is_whole).then_some(shown as u64));
-        let before = painter.followed.get_value();
-        painter.followed.set_value(followed);
-        let is_news = followed != before && painter.held.with_value(Option::is_none);
-        let focus = if matches!(zoom, Zoom::Part(..)) { followed.filter(|_| is_news) } else { focus };
         let look = Look {
             view,
             width,
@@ -328,7 +332,7 @@ pub fn watch(
             room: None,
             axis: replay.axis_now(),
             zoom,
-            focus,
+            focus: painter.focus(replay, zoom, shown),
             selected,
             now: replay.happens_now(),
             lit,

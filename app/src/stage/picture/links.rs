@@ -73,6 +73,11 @@ impl Pen<'_> {
             let said_to = &mut said_to[mark.lane];
             let half_width = |words: &str| marks::half_width(words, self.look.large);
             let is_on_row = self.stage.lanes[mark.lane].kind == LaneKind::Row;
+            if is_on_row && mark.kind == MarkKind::Lost {
+                // The broker had it: it was lost on its way out of the partition.
+                let points = vec![(x - LOST_PX / 2.0, self.kept(mark.lane, mark).1), at];
+                self.shapes.push(Shape::Line { points, ink: Ink::Trouble, width: 1.5, dashed: false });
+            }
             let is_high = self.places.lanes[mark.lane].height >= TWO_LINES_PX;
             let lines = if is_high && !is_on_row { 2 } else { 1 };
             // What is lit has its words above the veil.
@@ -207,8 +212,7 @@ impl Pen<'_> {
                 Some(kept) => (vec![kept, at], true),
                 None => (self.way(flight, [(from_x, self.places.middle(from.lane)), at]), false),
             };
-            let ink = if to.kind == MarkKind::Lost { Ink::Trouble } else { Ink::Message };
-            self.shapes.push(Shape::Line { points, ink, width: 1.5, dashed });
+            self.shapes.push(Shape::Line { points, ink: Ink::Message, width: 1.5, dashed });
         }
     }
 

@@ -194,3 +194,35 @@ impl Steps {
         }
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::super::tests::{look, lost_update};
+    use super::super::{Look, Picture};
+    use super::*;
+    use crate::stage::axis::Zoom;
+
+    fn says(stage: &Stage, look: &Look, said: &str) -> bool {
+        Picture::of(stage, look)
+            .shapes
+            .iter()
+            .any(|shape| matches!(shape, Shape::Text { words, .. } if words == said))
+    }
+
+    #[test]
+    fn a_row_that_does_not_change_in_view_says_its_amount() {
+        let mut stage = lost_update();
+        stage.seq = 100;
+        assert!(says(&stage, &Look { zoom: Zoom::Part(0.5, 1.0), ..look(900.0) }, "0"));
+    }
+
+    #[test]
+    fn a_row_says_when_more_is_left_than_its_sales_allow() {
+        let mut stage = lost_update();
+        stage.lanes[2].levels.iter_mut().for_each(|level| level.amount += 9);
+        for (sold, is_wrong) in [(1, false), (2, true)] {
+            stage.sold.insert("sku-1".into(), sold);
+            assert_eq!(says(&stage, &look(900.0), "9 left"), is_wrong);
+        }
+    }
+}

@@ -59,7 +59,7 @@ pub(super) fn header(actors: usize) -> Event {
 }
 
 /// Two buyers read the same amount, and the second write destroys the first.
-fn lost_update() -> Stage {
+pub(super) fn lost_update() -> Stage {
     let read = || Event::Read { row: row(), found: Some(counter(1, "setup")), locking: false };
     let wrote = |overwrote: &str, now: &str| Event::Wrote {
         row: row(),
