@@ -76,7 +76,7 @@ fn figures(price: &Price, has_messages: bool, (is_scheduled, pace): (bool, Pace)
         ("refusals", words::REFUSALS, price.refusals.to_string(), true),
         ("retries", RETRIES, price.retries.to_string(), true),
         ("wasted", WASTED, price.wasted.to_string(), true),
-        ("waits", LOCK_WAITS, words::waits(price.waits, is_scheduled), true),
+        ("waits", if is_scheduled { LOCK_WAITS } else { words::WAITS_SEEN }, price.waits.to_string(), true),
         (
             "operations_per_second",
             words::throughput(is_scheduled),

@@ -10,6 +10,8 @@ const BOTTOM: f64 = 8.0;
 const GAP: f64 = 18.0;
 /// A lane of a row is at least this high, so that steps can be told apart.
 const ROW_HEIGHT_MIN: f64 = 56.0;
+/// More actors than these make room for the rows below them.
+const ACTORS_HIGH: usize = 6;
 /// Where there are more rows than these, they make room for each other: the last one is often the one that matters.
 const ROWS_HIGH: usize = 4;
 /// Their height then.
@@ -56,8 +58,8 @@ impl Places {
     /// The places of a stage's lanes. `large` is for reading from the back of a room, `narrow` for a phone. Where they would
     /// be higher than the room that there is, they are lower, down to a bound.
     pub fn of(stage: &Stage, large: bool, narrow: bool, room: Option<f64>) -> Self {
-        let height = lane_height(stage.lanes.len(), large, narrow);
         let rows = stage.lanes.iter().filter(|lane| lane.kind == LaneKind::Row).count();
+        let height = lane_height(stage.lanes.len(), large, narrow || stage.lanes.len() - rows > ACTORS_HIGH);
         let row_height = height.max(if rows > ROWS_HIGH { ROW_HEIGHT_LOW } else { ROW_HEIGHT_MIN });
         let places = Self::with(stage, rows, height, row_height);
         match room {
@@ -144,10 +146,10 @@ impl Place {
 
 /// Lower lanes when there are many, so that 16 and the row that they fight for are in sight on a laptop, below a verdict;
 /// beyond that the stage scrolls.
-fn lane_height(lanes: usize, large: bool, narrow: bool) -> f64 {
+fn lane_height(lanes: usize, large: bool, is_tight: bool) -> f64 {
     let height = match lanes {
         0..=6 => 72.0,
-        7..=12 if narrow => 40.0,
+        7..=12 if is_tight => 40.0,
         7..=10 => 56.0,
         11..=12 => 40.0,
         _ => 24.0,
@@ -213,7 +215,7 @@ mod tests {
     #[test]
     fn the_row_is_in_sight_with_the_first_of_its_buyers_however_many_there_are() {
         // What is left of a laptop's screen below a verdict.
-        let in_sight = 540.0;
+        let in_sight = 480.0;
         for actors in [2, 8, 16, 64] {
             let places = Places::of(&stage(actors, &[1]), false, false, None);
             let [first, row] = [0, actors].map(|lane| places.lanes[lane].top + places.lanes[lane].height);

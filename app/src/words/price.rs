@@ -77,11 +77,8 @@ pub fn rows_per_second(rate: f64) -> String {
     format!("{} rows/s", decimal(rate))
 }
 
-/// How many steps waited for a lock; of a live run only some are known.
-pub fn waits(count: u64, is_scheduled: bool) -> String {
-    if is_scheduled { count.to_string() } else { format!("{count} seen") }
-}
-
+/// Of a live run only some waits are known.
+pub const WAITS_SEEN: &str = "Lock waits that were seen";
 /// Below the figures of a live run.
 pub const SAMPLED: &str = "In a live run the lab only looks now and then who waits for a lock: most short waits are not counted, though the durations hold them.";
 

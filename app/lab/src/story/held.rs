@@ -233,7 +233,9 @@ fn told(
     if sight.times == 1 {
         return Some(Sentence::new(kind, format!("{words}."), about.to_vec()));
     }
-    let text = format!("{words}. Such things happened {} times in all.", sight.times);
+    // A live run's journal has a sample of the waits.
+    let came = if of == Counted::Waits { "were seen" } else { "happened" };
+    let text = format!("{words}. Such things {came} {} times in all.", sight.times);
     Some(Sentence::new(kind, text, about.to_vec()).counting(of, sight.times))
 }
 
