@@ -104,10 +104,13 @@ async fn the_classic_breaks_three_promises_and_every_stage_keeps_all_under_the_s
         asked.strategy = "every-stage".into();
         let entries = run(&lab, asked).await;
         assert_eq!(broken(&entries), [""; 0], "{store}");
-        // The same bad luck came: an answer was lost, the relay and the consumer died.
+        // The same bad luck came: an answer was lost, the relay died before and after it published, and so did the consumer once.
         let came = |is: fn(&Event) -> bool| entries.iter().filter(|entry| is(&entry.event)).count();
         assert_eq!(came(|event| matches!(event, Event::NoAnswer { .. })), 1, "{store}");
-        assert_eq!(came(|event| matches!(event, Event::Crashed)), 2, "{store}");
+        let crashes = entries.iter().filter(|entry| matches!(entry.event, Event::Crashed));
+        let mut died: Vec<&str> = crashes.filter_map(|entry| entry.actor.as_deref()).collect();
+        died.sort_unstable();
+        assert_eq!(died, ["consumer-1", "relay", "relay"], "{store}");
     }
 }
 
