@@ -146,7 +146,7 @@ pub fn stage(stage: &Stage) -> String {
         (MarkKind::Stall, "standstill", "standstills"),
         (MarkKind::Conflict, "conflict", "conflicts"),
         (MarkKind::Refused, "refusal", "refusals"),
-        (MarkKind::Wait, "wait", "waits"),
+        (MarkKind::Wait, "wait seen", "waits seen"),
     ];
     for (kind, one, many) in rare {
         if marks(kind) > 0 {

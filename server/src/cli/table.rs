@@ -58,7 +58,7 @@ fn table(header: &Header, verdict: &Verdict, outcome: &str) -> String {
     for judgement in &verdict.judgements {
         text += &row(judgement, width);
     }
-    text + "\n" + &price(&verdict.price) + &format!("\nverdict: {outcome}\n")
+    text + "\n" + &price(&verdict.price, spec.is_scheduled()) + &format!("\nverdict: {outcome}\n")
 }
 
 /// The story below the table: `[7]` stands for entry 7.
@@ -94,7 +94,7 @@ fn row(judgement: &Judgement, width: usize) -> String {
     text
 }
 
-fn price(price: &Price) -> String {
+fn price(price: &Price, is_scheduled: bool) -> String {
     let mut lines = Vec::new();
     if price.operations > 0 {
         let operations = counted(price.operations, "operation", "operations");
@@ -109,8 +109,9 @@ fn price(price: &Price) -> String {
         let rare = listed(&[(price.redeliveries, "of them again")]);
         lines.push(format!("{published} published, {deliveries}{rare}"));
     }
+    let waits = if is_scheduled { "waits" } else { "waits seen (a sample)" };
     lines.push(format!(
-        "conflicts {}, refusals {}, retries {}, wasted statements {}, waits {}, crashes {}",
+        "conflicts {}, refusals {}, retries {}, wasted statements {}, {waits} {}, crashes {}",
         price.conflicts, price.refusals, price.retries, price.wasted, price.waits, price.crashes
     ));
     lines.push(format!(
