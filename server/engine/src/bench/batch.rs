@@ -55,7 +55,7 @@ impl Tools {
                 self.tell_mishap(mishap.clone()).await?;
             }
             let mut draft = self.draft(Event::NothingThere);
-            self.hand_over(&mut draft, delivery);
+            self.hand_over(&mut draft, delivery).await;
             self.turn.note(draft).await?;
         }
         self.operation = Text::default();

@@ -194,7 +194,7 @@ impl Tools {
                 None
             }
             Some(Taken::Delivery(delivery)) => {
-                self.hand_over(&mut draft, &delivery);
+                self.hand_over(&mut draft, &delivery).await;
                 Some(delivery)
             }
         };
@@ -203,11 +203,10 @@ impl Tools {
     }
 
     /// Writes down what a consumer is handed, who learns only now what it works on.
-    pub(super) fn hand_over(&mut self, draft: &mut Draft, delivery: &Delivery) {
+    pub(super) async fn hand_over(&mut self, draft: &mut Draft, delivery: &Delivery) {
         self.operation.clone_from(&delivery.message.id);
         draft.operation = Some(delivery.message.id.clone());
-        // In a live run a message may be here before the entry that published it has its number.
-        draft.causes = Some(delivery.seq).filter(|seq| *seq > 0).into_iter().collect();
+        draft.causes = self.hear_publisher(delivery).await.into_iter().collect();
         draft.event = Event::Delivered {
             message: delivery.message.clone(),
             partition: delivery.place.partition,

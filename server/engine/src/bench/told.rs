@@ -12,9 +12,9 @@ use std::time::Duration;
 use hashbrown::{HashMap, HashSet};
 use lab::event::{Effect, Event, Lock, RowRef, Text};
 use tokio::sync::oneshot;
-use tokio::time::timeout;
+use tokio::time::{sleep, timeout};
 
-use super::Tools;
+use super::{Delivery, Tools};
 use crate::Error;
 use crate::recorder::Draft;
 use crate::scenarios::SETUP;
@@ -24,6 +24,10 @@ use crate::strategies::SQLITE;
 
 /// How long to wait for somebody to be heard. Whose answer was lost is never heard at all.
 const HEARD_WITHIN: Duration = Duration::from_millis(250);
+
+/// How often and how many times a consumer looks whether the publisher has been heard: nothing but a busy machine keeps it.
+const PUBLISHER_LOOK_EVERY: Duration = Duration::from_millis(1);
+const PUBLISHER_LOOKS_MAX: usize = 2_000;
 
 /// An operation, and a row that it wrote.
 type Write = (Text, RowRef);
@@ -159,6 +163,22 @@ impl Tools {
             }
             self.told.until(self.number, shown).await;
         }
+    }
+
+    /// The entry that published a message. In a live run the message may be here before that is written: it is waited for, or a
+    /// delivery would stand before its publication.
+    pub(super) async fn hear_publisher(&mut self, delivery: &Delivery) -> Option<u64> {
+        let mut seq = delivery.seq;
+        for look in 0..PUBLISHER_LOOKS_MAX {
+            if seq > 0 {
+                break;
+            }
+            if look > 0 {
+                sleep(PUBLISHER_LOOK_EVERY).await;
+            }
+            seq = self.network.broker().publication(delivery.place);
+        }
+        (seq > 0).then_some(seq)
     }
 
     fn shown(&self, statement: &Statement, lock: Option<Lock>, answer: &Answer) -> Shown {

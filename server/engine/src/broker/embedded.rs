@@ -65,6 +65,10 @@ impl Broker for Embedded {
         self.ledger().published_as(place, seq);
     }
 
+    fn publication(&self, place: Place) -> u64 {
+        self.ledger().publication(place)
+    }
+
     fn prospect(&self, consumer: u64, now_us: u64) -> Prospect {
         self.ledger().prospect(consumer, now_us)
     }

@@ -91,6 +91,11 @@ impl Ledger {
         }
     }
 
+    /// That entry; 0 while it has not been named.
+    pub fn publication(&self, place: Place) -> u64 {
+        self.slot(place).map_or(0, |at| self.kept[at].seq)
+    }
+
     /// What there is for a consumer.
     pub fn prospect(&self, consumer: u64, now_us: u64) -> Prospect {
         let mut first_us: Option<u64> = None;

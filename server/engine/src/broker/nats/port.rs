@@ -34,6 +34,10 @@ impl Broker for NatsRun {
         self.desk().ledger.published_as(place, seq);
     }
 
+    fn publication(&self, place: Place) -> u64 {
+        self.desk().ledger.publication(place)
+    }
+
     fn prospect(&self, consumer: u64, now_us: u64) -> Prospect {
         self.desk().ledger.prospect(consumer, now_us)
     }
