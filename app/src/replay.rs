@@ -23,7 +23,6 @@ use crate::parts::Shelf;
 use crate::stage::axis::{Axis, Zoom};
 use crate::stage::picture::{Breach, View};
 pub use taking_over::Anew;
-pub use way::subject;
 
 /// The id of what stands above the picture, or on a phone below it, and says what was picked.
 pub const PICKED: &str = "picked";
@@ -260,6 +259,12 @@ impl Replay {
             self.with_entries(|entries| shelf.with_value(|catalog| Breach::of(verdict, catalog, entries)))
         };
         self.verdict.with(|verdict| verdict.as_ref().map(of)).unwrap_or_default()
+    }
+
+    /// Whether its consumers compete for the messages of one queue (tracked).
+    pub fn shares_queue(&self, shelf: Shelf) -> bool {
+        let shares = |run: &RunSummary| shelf.with_value(|catalog| catalog.shares_queue(&run.spec));
+        self.run.with(|run| run.as_ref().is_some_and(shares))
     }
 
     /// Whether its actors move by themselves, and no schedule lets them (tracked).

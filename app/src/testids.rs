@@ -78,6 +78,10 @@ pub const STAGE_MAP: &str = "stage-map";
 pub const STAGE_CODE: &str = "stage-code";
 /// Who sent which SQL, above the picture.
 pub const TRANSCRIPT: &str = "transcript";
+/// Whose hands an order went through, in place of the picture.
+pub const FLOW: &str = "flow";
+/// The choice of that order.
+pub const FLOW_SUBJECT: &str = "flow-subject";
 /// Lights the way of what the picked entry is about.
 pub const ITS_WAY: &str = "its-way";
 /// The picture in one sentence, for those who cannot see it.

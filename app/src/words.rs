@@ -14,6 +14,7 @@ pub mod crash_points;
 pub mod document;
 pub mod entries;
 pub mod explore;
+pub mod flow;
 pub mod frame;
 pub mod glance;
 pub mod hand;

@@ -57,6 +57,14 @@ export const PAGES: Stop[] = [
     go: (lab) => lab.open('/labs/concurrency?buyers=900&colour=red&seed=none'),
   },
   {
+    name: 'the flow of an order',
+    go: async (lab) => {
+      await lab.open('/labs/whole?strategy=no-stage&crash=service-1/commit%231,consumer-1/ack%231&schedule=seeded&picture=flow&pace=instant');
+      await lab.run();
+      await expect(lab.at('flow')).toContainText('doubled');
+    },
+  },
+  {
     name: 'the workbench after a broken run',
     go: async (lab) => {
       await lab.open(CLASSIC_ADDRESS);

@@ -1,6 +1,8 @@
 //! What there is to choose from. The engine fills it from its registries; pages, API and tests read it, so that no
 //! other module knows how many strategies there are.
 
+mod queue;
+
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};

@@ -75,6 +75,8 @@ pub struct Stage {
     uncommitted: HashMap<usize, Vec<levels::Write>>,
     /// By actor's lane: the lanes of rows on which something lasts until its transaction ends, once for each such thing.
     in_transaction: HashMap<usize, Vec<usize>>,
+    /// Whether events are about more than one order.
+    has_several_orders: bool,
     /// Whether the database has no lock but that of all of it.
     has_one_lock: bool,
     /// By actor's lane: what its open transaction will change when it commits.
@@ -137,6 +139,7 @@ impl Stage {
         match &entry.event {
             Event::Header(header) => {
                 self.retry = messages::retry_partition(&header.spec);
+                self.has_several_orders = header.spec.knob("orders") > 1;
                 self.has_one_lock = header.spec.engine.store == locks::SQLITE;
                 header.actors.iter().for_each(|actor| self.add_lane(actor, LaneKind::Actor))
             }
@@ -352,7 +355,12 @@ fn shape(entry: &Entry) -> Option<(MarkKind, String, Option<String>)> {
         Event::Found { rows, .. } => {
             let amounts: Vec<String> = rows.iter().map(|row| row.counter.amount.to_string()).collect();
             let label = if amounts.is_empty() { "nothing".into() } else { amounts.join(", ") };
-            (MarkKind::Read, label, None)
+            // A mark leads to one row at most.
+            (
+                MarkKind::Read,
+                label,
+                rows.first().filter(|_| rows.len() == 1).map(|found| found.row.to_string()),
+            )
         }
         Event::Wrote { row, now, .. } => (MarkKind::Write, now.amount.to_string(), Some(row.to_string())),
         Event::Conflict { row, expected, found, .. } => {

@@ -12,7 +12,8 @@
 //! - [`dice`]: every draw by name, from one seed.
 //! - [`checks`] and [`verdict`]: what is judged, from the journal alone; [`price`]: what it cost.
 //! - [`story`]: what was promised, why it held or broke, what to try next.
-//! - [`fold`]: the picture; [`tables`]: what the tables hold, and [`counters`] how some are made; [`wire`]: what travels to the browser.
+//! - [`fold`]: the picture; [`flow`]: what became of one order; [`tables`]: what the tables hold, and [`counters`] how some
+//!   are made; [`wire`]: what travels to the browser.
 
 // The page writes no entries, so it compares none.
 #[cfg(not(feature = "page"))]
@@ -24,6 +25,7 @@ pub mod counters;
 pub mod dice;
 pub mod event;
 pub mod explore;
+pub mod flow;
 pub mod fold;
 pub mod hand;
 // Stories alone ask for it.

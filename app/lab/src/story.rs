@@ -5,10 +5,11 @@
 //! the whole run stands in `counts` too, so that anybody can count again.
 //!
 //! - `promise`: what the catalog says of the strategy, against the verdict.
-//! - `seen`, `overlap`, `turns`, `post`, `snapshot`, `undone`, `lasting`, `held_up`, `glimpse`, `notice`: one pass over the journal, which keeps counts and first examples.
+//! - `seen`, `overlap`, `turns`, `post`, `apart`, `snapshot`, `undone`, `lasting`, `held_up`, `glimpse`, `notice`: one pass over the journal, which keeps counts and first examples.
 //! - `cause`: why an invariant broke; `held`: what was seen at work where nothing broke.
 //! - `next`: what to try.
 
+mod apart;
 mod cause;
 mod deed;
 mod glimpse;
@@ -155,6 +156,10 @@ pub enum Counted {
     HeldInOutbox,
     /// `departed`, because the broker keeps order inside a partition.
     OrderKept,
+    /// `departed`, where another consumer was to be handed the next event of a partition, the first time.
+    OneConsumer,
+    /// `departed`.
+    Departures,
     /// A message was handed out that had been handed out before, or a second copy of it.
     Doubled,
     /// `called` an actor of the run, a later try than the first.

@@ -74,13 +74,15 @@ pub enum View {
     Code,
     /// Who sent which statement, above the lanes.
     Sql,
+    /// Whose hands one order, payment or purchase went through.
+    Flow,
 }
 
 impl View {
     /// All of them, in the order in which they are offered.
-    pub const ALL: [Self; 5] = [Self::Lanes, Self::Map, Self::Both, Self::Code, Self::Sql];
+    pub const ALL: [Self; 6] = [Self::Lanes, Self::Map, Self::Both, Self::Code, Self::Sql, Self::Flow];
     /// Their names in an address.
-    pub const NAMES: [&'static str; 5] = ["lanes", "map", "both", "code", "sql"];
+    pub const NAMES: [&'static str; 6] = ["lanes", "map", "both", "code", "sql", "flow"];
 
     /// The one of this name; the lanes for any other.
     pub fn named(name: &str) -> Self {

@@ -49,7 +49,7 @@ fn a_dead_letter_whose_event_is_in_the_view_is_not_blamed_for_what_that_shows() 
     check(
         "looked-before-the-other-wrote",
         "final-view-correct",
-        "The latest event of order-1 is order-1.paid, version 2 [4]. But what consumer-1 wrote last was order-1.placed [10]: it had looked at the view [7] before consumer-2 wrote order-1.paid there [9]. In the end the view shows it as placed, version 1 [15].",
+        "The latest event of order-1 is order-1.paid, version 2 [4]. But what consumer-1 wrote last, over the newer version 2, was order-1.placed [10]: it had looked at the view [7] before consumer-2 wrote order-1.paid there [9]. In the end the view shows it as placed, version 1 [15].",
     );
     let story = story("applied-and-put-aside");
     let told = format!("{:?} {:?}", story.promise, story.next);

@@ -1,6 +1,6 @@
 //! The list of entries: a window of rows, however long the journal is.
 
-mod filter;
+pub(super) mod filter;
 pub mod rows;
 
 use std::sync::Arc;

@@ -3,6 +3,7 @@
 mod canvas;
 mod caption;
 mod code;
+mod flow;
 mod legend;
 mod room;
 mod transcript;
@@ -10,6 +11,7 @@ mod transcript;
 use std::sync::Arc;
 use std::time::Duration;
 
+use lab::checks::SHIPMENTS;
 use lab::event::Entry;
 use lab::fold::Stage;
 use lab::spec::Spec;
@@ -21,6 +23,7 @@ pub use self::canvas::Painter;
 use self::canvas::{LivePicture, watch};
 use self::caption::Caption;
 use self::code::Code;
+use self::flow::Flows;
 pub use self::legend::Legend;
 use self::transcript::Transcript;
 use super::Shelf;
@@ -72,16 +75,6 @@ pub fn StageView(
     });
     let first = Memo::new(move |_| if replay.view.get() == View::Map { View::Map } else { View::Lanes });
     let story = move || replay.with_stage(summary::stage).unwrap_or_default();
-    // Whose run it is: the form beside it may say something else by now.
-    let title = move || {
-        let spec = replay.run.with(|run| run.as_ref().map(|run| run.spec.clone()));
-        let card = |spec: Spec| {
-            shelf.with_value(|catalog| {
-                catalog.strategy(&spec.scenario, &spec.strategy).map(|card| card.title.clone())
-            })
-        };
-        spec.and_then(card).unwrap_or_else(|| words::TITLE.to_owned())
-    };
     let is_empty = move || replay.count.get() == 0;
     view! {
         <section
@@ -90,7 +83,7 @@ pub fn StageView(
             id="stage"
             aria-labelledby="stage-title"
         >
-            <h2 id="stage-title">{text(title)}</h2>
+            <h2 id="stage-title">{text(move || title(replay, shelf))}</h2>
             <div class="stage-head">
                 <StageTools replay painter />
                 <button
@@ -114,6 +107,7 @@ pub fn StageView(
             <Caption replay painter hover shelf>{children()}</Caption>
             {piece_when(move || replay.view.get() == View::Code && !is_empty(), move || view! { <Code replay shelf hover /> })}
             {piece_when(move || replay.view.get() == View::Sql && !is_empty(), move || view! { <Transcript replay hover /> })}
+            {piece_when(move || replay.view.get() == View::Flow && !is_empty(), move || view! { <Flows replay shelf hover /> })}
             <div
                 class="stage-scroll"
                 class:is-empty=flag(is_empty)
@@ -133,16 +127,27 @@ pub fn StageView(
                     </div>
                 }
             })}
-            <Notes replay painter />
+            <Notes replay shelf painter />
             <Legend replay painter />
             <SpokenLog replay />
         </section>
     }
 }
 
+/// Whose run it is: the form beside it may say something else by now.
+fn title(replay: Replay, shelf: Shelf) -> String {
+    let spec = replay.run.with(|run| run.as_ref().map(|run| run.spec.clone()));
+    let card = |spec: Spec| {
+        shelf.with_value(|catalog| {
+            catalog.strategy(&spec.scenario, &spec.strategy).map(|card| card.title.clone())
+        })
+    };
+    spec.and_then(card).unwrap_or_else(|| words::TITLE.to_owned())
+}
+
 /// Below the picture: what of the run is in view, what its time is, and what came of it.
 #[component]
-fn Notes(replay: Replay, painter: Painter) -> impl IntoView {
+fn Notes(replay: Replay, shelf: Shelf, painter: Painter) -> impl IntoView {
     let story = move || replay.with_stage_at(replay.moment(), summary::stage).unwrap_or_default();
     view! {
         <p class="stage-notes quiet">
@@ -153,6 +158,8 @@ fn Notes(replay: Replay, painter: Painter) -> impl IntoView {
             {text(move || if has_sampled_waits(replay) { words::WAITS_SAMPLED } else { "" })}
             " "
             {text(move || if has_uneven_clock(replay) { words::CLOCK } else { "" })}
+            " "
+            {text(move || setting(replay, shelf))}
             " "
             <span data-testid=testids::STAGE_SUMMARY>{text(story)}</span>
         </p>
@@ -198,6 +205,13 @@ fn time_words(replay: Replay) -> &'static str {
     }
 }
 
+/// Where the lab is built otherwise than its picture lets one think.
+fn setting(replay: Replay, shelf: Shelf) -> String {
+    let has = |table: &str| replay.with_stage(|stage| stage.lane(table).is_some()).unwrap_or_default();
+    let shared = if has("partition 0") && replay.shares_queue(shelf) { words::SHARED } else { "" };
+    [shared, if has(SHIPMENTS) { words::ONE_DATABASE } else { "" }].join(" ")
+}
+
 /// Whether somebody was seen waiting in a live run that is over.
 fn has_sampled_waits(replay: Replay) -> bool {
     replay.is_live() && replay.is_over() && replay.with_stage(|stage| stage.has_waits).unwrap_or_default()
@@ -216,7 +230,7 @@ fn StageTools(replay: Replay, painter: Painter) -> impl IntoView {
         painter.look_again();
         replay.axis.set(Some(if place == 1 { Axis::Time } else { Axis::Entries }));
     });
-    let is_map = move || replay.view.get() == View::Map;
+    let has_no_axis = move || matches!(replay.view.get(), View::Map | View::Flow);
     let view = Callback::new(move |place: usize| replay.view.set(View::ALL[place]));
     let zoom = move |factor: f64| {
         let (from, to) = painter.magnified(factor);
@@ -226,10 +240,10 @@ fn StageTools(replay: Replay, painter: Painter) -> impl IntoView {
     // All of it is in view: there is nothing more to see from further away.
     let is_whole = move || words::part(painter.part.get()).is_empty();
     view! {
-        <div class="stage-tools" class:is-map=flag(is_map)>
+        <div class="stage-tools" class:has-no-axis=flag(has_no_axis)>
             <Switch testid=testids::VIEW name=words::PICTURE sides=&words::PICTURES chosen=chosen(move || replay.view.get() as usize) turn=view />
             <Switch testid=testids::AXIS name=words::AXIS sides=&words::AXES chosen=chosen(move || usize::from(!by_entry())) turn=axis />
-            <div class="zooms">
+            <div class="switch zooms">
                 <button type="button" class="button" aria-label=words::ZOOM_OUT prop:disabled=flag(is_whole) on:click=press(move || zoom(1.0 / ZOOM_STEP))>
                     "\u{2212}"
                 </button>

@@ -1,6 +1,7 @@
 //! The way of one order, payment or purchase through everybody's hands: its entries, lit one after the other like evidence.
 
 use lab::event::{Entry, Event};
+use lab::flow::subject;
 use lab::verdict::{Evidence, Judgement};
 use leptos::prelude::*;
 
@@ -30,16 +31,6 @@ impl Replay {
         }
         subject(&self.entry(self.lit.with(|lit| lit.first().copied())?)?).map(str::to_owned)
     }
-}
-
-/// What an entry is about, whichever try or event of that it belongs to: `order-1` for `order-1~2.placed`.
-pub fn subject(entry: &Entry) -> Option<&str> {
-    let operation = match &entry.event {
-        Event::Tray(moved) => &moved.message,
-        _ => entry.operation.as_deref()?,
-    };
-    let of_event = operation.rsplit_once('.').filter(|(_, event)| event.starts_with(char::is_alphabetic));
-    of_event.map_or(operation, |(order, _)| order).split('~').next()
 }
 
 fn way(entries: &[Entry], own: &Entry, from: u64) -> Vec<Evidence> {

@@ -5,6 +5,7 @@
 
 mod boxes;
 mod plan;
+mod signs;
 
 pub(super) use boxes::is_partition;
 
@@ -13,7 +14,7 @@ use lab::fold::{Lane, LaneKind, Mark, MarkKind, Stage};
 
 pub use self::boxes::key;
 use self::plan::laid_out;
-use super::picture::{Breach, Look, Picture, Sign};
+use super::picture::{Look, Picture};
 use super::shape::{Anchor, Ink, Point, Shape};
 use super::svg::arrow_head;
 use crate::words::stage as words;
@@ -57,12 +58,13 @@ impl Column {
         [Self::Askers, Self::Services, Self::Outbox, Self::Relays, Self::Broker, Self::Consumers, Self::Kept];
 
     /// What it is, over it.
-    fn head(self, at: Point) -> Shape {
+    fn head(self, at: Point, look: &Look) -> Shape {
         let words = match self {
             Self::Askers => words::ASKS,
             Self::Services => words::SERVES,
             Self::Outbox | Self::Kept => words::DATABASE,
             Self::Relays => words::SENDS,
+            Self::Broker if look.shares_queue => words::SHARED_QUEUE,
             Self::Broker => words::BROKER,
             Self::Consumers => words::HANDLES,
         };
@@ -80,6 +82,8 @@ struct Plan {
     heads: Vec<(Point, Column)>,
     /// The place of the first box in each column that has none yet.
     vacant: Vec<Frame>,
+    /// The place of the broker's first box.
+    broker: Option<Frame>,
 }
 
 /// A box's place.
@@ -100,6 +104,10 @@ struct Frame {
 impl Frame {
     fn middle(&self) -> Point {
         (self.x + self.w / 2.0, self.y + self.h / 2.0)
+    }
+
+    fn holds(&self, (x, y): Point) -> bool {
+        (self.x..=self.x + self.w).contains(&x) && (self.y..=self.y + self.h).contains(&y)
     }
 
     /// Where a line to another box leaves this one: at the side that looks to that one's column, so that it runs through no box
@@ -126,15 +134,19 @@ impl Frame {
 
 /// Draws the map of a stage.
 pub fn draw(stage: &Stage, look: &Look) -> Picture {
-    let Plan { frames, height, heads, vacant } = laid_out(stage, look);
-    let mut shapes: Vec<Shape> = heads.into_iter().map(|(at, column)| column.head(at)).collect();
-    vacant.into_iter().for_each(|frame| boxes::vacant(frame, &mut shapes));
+    let Plan { frames, height, heads, vacant, broker } = laid_out(stage, look);
+    let mut shapes: Vec<Shape> = heads.into_iter().map(|(at, column)| column.head(at, look)).collect();
+    vacant.iter().for_each(|frame| boxes::vacant(*frame, stage.is_over, &mut shapes));
     // In the end nobody does anything any more, unless somebody asks for a step, or one of them broke something.
     let is_at_rest =
         stage.is_over && look.selected.is_none() && look.lit.is_empty() && look.breaches.is_empty();
     paths(stage, &frames, is_at_rest, &mut shapes);
+    let told = looked_at(stage, look)
+        .filter(|_| !is_at_rest || look.now.is_some_and(|now| stage.mark_of(now).is_some()));
+    // Whoever is told to crash is shown so, though it has started again since.
+    let dead = told.as_ref().filter(|mark| mark.kind == MarkKind::Crash).map(|mark| mark.lane);
     for (lane, frame) in frames.iter().enumerate() {
-        boxes::draw(stage, lane, *frame, &mut shapes);
+        boxes::draw(stage, lane, *frame, dead == Some(lane), &mut shapes);
     }
     let step =
         match thinks(stage, look).or_else(|| found_in_the_end(stage, look)).and_then(|lane| frames.get(lane))
@@ -143,14 +155,16 @@ pub fn draw(stage: &Stage, look: &Look) -> Picture {
                 boxes::ring(*frame, Ink::Lit, &mut shapes);
                 None
             }
-            None if is_at_rest => None,
-            None => looked_at(stage, look).and_then(|mark| step(&mark, &frames, &mut shapes)),
+            None => told.and_then(|mark| step(&mark, &frames, &mut shapes)),
         };
     // Over the rings of the step: they would strike the names through.
     for (lane, frame) in frames.iter().enumerate() {
         boxes::holder(stage, lane, *frame, &mut shapes);
     }
-    breaches(stage, look, &frames, &mut shapes);
+    if let Some(broker) = broker {
+        signs::never_sent(stage, look, &frames, broker, &mut shapes);
+    }
+    signs::breaches(stage, look, &frames, &mut shapes);
     let last = last_marks(stage);
     let area = |(lane, frame): (usize, &Frame)| {
         Some((last[lane]?, (frame.x, frame.y), (frame.x + frame.w, frame.y + frame.h)))
@@ -224,7 +238,7 @@ fn found_in_the_end(stage: &Stage, look: &Look) -> Option<usize> {
 fn looked_at(stage: &Stage, look: &Look) -> Option<Mark> {
     // In the end the last step is seldom the one that matters.
     let broke = look.breaches.first().filter(|_| stage.is_over).map(|breach| breach.seq);
-    let pointed = look.selected.or(look.lit.last().copied()).or(broke);
+    let pointed = look.selected.or(look.lit.last().copied()).or(broke).or(look.now.filter(|_| stage.is_over));
     let shown = pointed.and_then(|seq| stage.mark_of(seq)).or(stage.marks.last())?;
     if !matches!(shown.kind, MarkKind::Done | MarkKind::NotDone) {
         return Some(shown.clone());
@@ -262,39 +276,6 @@ fn step(mark: &Mark, frames: &[Frame], out: &mut Vec<Shape>) -> Option<(u64, Poi
     boxes::ring(*actor, ink, out);
     boxes::ring(*other, ink, out);
     Some((mark.seq, via))
-}
-
-/// What was broken, at the box of what it was done to.
-fn breaches(stage: &Stage, look: &Look, frames: &[Frame], out: &mut Vec<Shape>) {
-    let lane_of = |breach: &Breach| stage.mark_of(breach.seq).map(|mark| mark.row_lane.unwrap_or(mark.lane));
-    for lane in (0..frames.len()).filter(|_| look.lit.is_empty()) {
-        let here = look.breaches.iter().filter(|breach| lane_of(breach) == Some(lane));
-        let words: Vec<String> = here.flat_map(|breach| breach.words.iter().cloned()).collect();
-        if words.is_empty() {
-            continue;
-        }
-        let Frame { x, y, w, h, is_crowd, .. } = frames[lane];
-        let sign = Sign::fitting(&words, w + 2.0 * GAP, look.large);
-        // Under the middle of a box stand the words of the arrow to the one below it.
-        let aside = if look.width < UPRIGHT_PX { 0.0 } else { (w - sign.w) / 2.0 };
-        // In a crowd there is no room below a box, and it holds its name alone.
-        let (aside, down) = if is_crowd { (w - sign.w, (h - sign.h) / 2.0) } else { (aside, h + 1.0) };
-        // On another box it would be read as that one's.
-        let is_free = |(aside, down): Point| {
-            let (left, top) = (x + aside, y + down);
-            let is_under = |other: &Frame| {
-                other.x < left + sign.w
-                    && left < other.x + other.w
-                    && other.y < top + sign.h
-                    && top < other.y + other.h
-            };
-            left + sign.w <= look.width && !frames.iter().any(is_under)
-        };
-        let beside = (w + 2.0, (h - sign.h) / 2.0);
-        let (aside, down) =
-            if !is_crowd && !is_free((aside, down)) && is_free(beside) { beside } else { (aside, down) };
-        sign.draw(((x + aside).clamp(0.0, (look.width - sign.w).max(0.0)), y + down), out);
-    }
 }
 
 /// The column of each lane. A table or row belongs behind whoever touched it first.

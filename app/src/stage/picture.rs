@@ -69,6 +69,8 @@ pub struct Look {
     pub lit: Vec<u64>,
     /// What was broken, and where.
     pub breaches: Vec<Breach>,
+    /// Whether its consumers share one queue.
+    pub shares_queue: bool,
     /// How far the columns of the runs beside it reach: all are drawn to one scale.
     pub reach: Reach,
 }
@@ -88,6 +90,7 @@ impl Look {
             now: None,
             lit: Vec::new(),
             breaches,
+            shares_queue: false,
             reach: Reach::default(),
         }
     }
@@ -317,7 +320,11 @@ impl Pen<'_> {
                     large: place.height >= LARGE_NAME_PX,
                 });
             }
-            let counted = if is_counted { counted(stage, &lane.name) } else { "" };
+            let counted = match counted(stage, &lane.name) {
+                _ if !is_counted => "",
+                _ if self.look.shares_queue && lane.name.starts_with(PARTITION) => words::SHARED_QUEUE,
+                counted => counted,
+            };
             if !counted.is_empty() {
                 let at = (0.0, first + count as f64 * LINE_PX - 1.0);
                 let (words, anchor) = (counted.to_owned(), Anchor::Start);
@@ -334,7 +341,7 @@ pub(super) fn counted(stage: &Stage, name: &str) -> &'static str {
         _ if map::is_partition(name) => words::MESSAGES,
         _ if name.starts_with(STOCK) => words::LEFT,
         _ if name.starts_with(ACCOUNTS) => words::BALANCE,
-        _ if stage.rows.contains_key(name) => words::AMOUNT,
+        _ if stage.rows.contains_key(name) => words::VALUE,
         OUTBOX | BUFFER => words::WAITING,
         RESERVATIONS | PARCELS => words::TAKEN,
         PAYMENTS if stage.lane(RESERVATIONS).is_some() => words::TAKEN,
@@ -362,7 +369,9 @@ pub fn squeeze(name: &str, letters: usize) -> String {
     if count <= letters || letters <= 2 * NAME_END {
         return clip(name, letters);
     }
-    let (head, end) = (name.chars().take(letters - NAME_END - 1), name.chars().skip(count - NAME_END));
+    // A number tells it by itself.
+    let end = name.rsplit_once('-').map_or(NAME_END, |(_, number)| NAME_END.min(number.len() + 1));
+    let (head, end) = (name.chars().take(letters - end - 1), name.chars().skip(count - end));
     head.chain(['\u{2026}']).chain(end).collect()
 }
 

@@ -5,7 +5,7 @@ pub const CONNECTING: &str = "Connecting";
 /// While entries come of a run that is over.
 pub const RECEIVING: &str = "Receiving";
 /// While entries come of a run that goes on.
-pub const LIVE: &str = "Live";
+pub const LIVE: &str = "Running";
 /// While a live run stands still.
 pub const PAUSED: &str = "Paused: everybody waits before the next step, and the run\u{2019}s clock stands";
 

@@ -145,7 +145,7 @@ pub fn range(help: &str, (min, max): (u64, u64), unit: &str) -> String {
 /// What a pace means.
 pub fn pace(pace: Pace) -> &'static str {
     match pace {
-        Pace::Watch => "Watch: slow enough to follow with the eye",
+        Pace::Watch => "Slow: the eye can follow",
         Pace::Brisk => "Brisk: a few steps a second",
         Pace::Instant => "Instant: as fast as the engine answers",
     }

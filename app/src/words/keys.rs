@@ -17,7 +17,7 @@ pub const KEYS: [(&str, &str); 12] = [
     ("Shift and Left, Right", still("To the entry before, after it of the same actor")),
     ("Home, End", still("To the first, to the last entry")),
     ("v", still("To the next conflict or violation")),
-    ("m", still("Lanes, map, both, code, or SQL")),
+    ("m", still("Lanes, map, both, code, SQL, or flow")),
     ("p", still("Presentation: large type, stage and verdict only")),
     ("n, b", still("To the next, to the previous stop of a talk, where one is given")),
     ("Escape", still("Leave the presentation, drop the selection")),

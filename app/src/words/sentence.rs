@@ -18,7 +18,7 @@ use super::units::{count, duration};
 /// What a row keeps for the engine or for the checks, and says nothing to whoever reads along.
 const UNSAID: [&str; 4] = ["claimed_by", "handled_by", "handled_us", "place"];
 /// The table of what was handled.
-const INBOX: &str = "inbox";
+pub(super) const INBOX: &str = "inbox";
 
 /// Who is named as the writer of what was there before the run.
 const SETUP: &str = "setup";
@@ -63,7 +63,8 @@ pub fn of(entry: &Entry) -> String {
     }
 }
 
-fn deed(entry: &Entry) -> String {
+/// What an actor did, to follow its name.
+pub(super) fn deed(entry: &Entry) -> String {
     match &entry.event {
         Event::OperationBegan { row, to: None, .. } if row.table == ORDERS => {
             format!("takes up {}.", row.key)

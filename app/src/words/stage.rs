@@ -50,7 +50,7 @@ pub const LEGEND: &str = "What the marks mean";
 /// What is drawn.
 pub const PICTURE: &str = "Picture";
 /// The two pictures, both, and the lanes with the strategy's code or with the statements.
-pub const PICTURES: [&str; 5] = ["Lanes", "Map", "Both", "Code", "SQL"];
+pub const PICTURES: [&str; 6] = ["Lanes", "Map", "Both", "Code", "SQL", "Flow"];
 /// The map, to those who cannot see it.
 pub const MAP: &str = "Map of the run: who and what stands where at the moment that is shown";
 
@@ -168,8 +168,14 @@ pub fn counted(has_messages: bool) -> [&'static str; 5] {
 pub const LOST: &str = "lost";
 /// Under a partition's name: what its line counts.
 pub const MESSAGES: &str = "messages";
-/// The same of a row that holds an amount.
-pub const AMOUNT: &str = "amount";
+/// In its place where that is one queue for all consumers, and over it on the map.
+pub const SHARED_QUEUE: &str = "shared queue";
+/// Below the picture of such a run.
+pub const SHARED: &str = "The consumers share partition 0 as one queue: whoever asks gets the next message. A partition of Kafka would have one consumer.";
+/// Below the picture of a run that has tables on both sides of the broker.
+pub const ONE_DATABASE: &str = "The tables of both sides lie in the run\u{2019}s one database, though no transaction spans them; on SQLite they share its write lock.";
+/// The same of a row that holds a plain value.
+pub const VALUE: &str = "value";
 /// The same of a product.
 pub const LEFT: &str = "left";
 /// The same of an account.
@@ -185,16 +191,24 @@ pub const CHARGES: &str = "charges";
 /// The same of any other table.
 pub const ROWS: &str = "rows";
 
-/// On the map, where no message has come and no row was written.
-pub const VACANT: &str = "nothing yet";
+/// On the map, where no message has come and no row was written: while the run goes on, and when it is over.
+pub const VACANT: [&str; 2] = ["nothing yet", "nothing came"];
 
 /// Below what is done for the second time or later. A number with `#` is an entry.
 pub fn attempt(number: u64) -> String {
     format!("try {number}")
 }
 
+/// In the box of whoever is told to crash.
+pub const CRASHED: &str = "crashed";
+
 /// At the end of a way that a message never went.
 pub const NEVER_SENT: &str = "never sent";
+
+/// At the end of the second of two accounts that cover each other.
+pub fn together(sum: i64) -> [String; 2] {
+    ["a + b:".to_owned(), sum.to_string()]
+}
 
 /// At the end of a row: how much was sold, of how much.
 pub fn sold(sold: i64, of: i64) -> [String; 2] {

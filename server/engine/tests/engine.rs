@@ -24,6 +24,8 @@ mod cures;
 mod dead_letters;
 #[path = "engine/explore.rs"]
 mod explore;
+#[path = "engine/flows.rs"]
+mod flows;
 #[path = "engine/gone.rs"]
 mod gone;
 #[path = "engine/harness.rs"]

@@ -44,7 +44,7 @@ impl Stage {
                 if self.outboxed.contains(&message.id) {
                     self.sent.entry(lane).or_default().push(message.id.clone());
                 }
-                let label = message.id.rsplit('.').next().unwrap_or_default();
+                let label = self.short(&message.id);
                 let place = self.mark(lane, Some(queue), entry, MarkKind::Publish, label);
                 self.publications.insert(message.id.clone(), place);
                 self.laid.insert((*partition, *offset), place);
@@ -52,7 +52,7 @@ impl Stage {
             Event::Delivered { message, partition, offset, delivery } => {
                 let queue = self.queue(*partition, message.id.as_str());
                 self.in_hand.insert(lane, (queue, *offset));
-                let label = message.id.rsplit('.').next().unwrap_or_default();
+                let label = self.short(&message.id);
                 let again = if *delivery > 1 { AGAIN } else { "" };
                 let place = self.mark(lane, Some(queue), entry, MarkKind::Deliver, &[label, again].concat());
                 self.marks[place].attempt = *delivery;
@@ -296,6 +296,9 @@ impl Stage {
             Effect::Unchanged => (MarkKind::Insufficient, "left as it is".to_owned()),
             _ if went_back => (MarkKind::BlindWrite, version_label(now)),
             Effect::Removed => (MarkKind::Write, "taken out".to_owned()),
+            Effect::Updated if row.table == OUTBOX && says("state", SENT) => {
+                (MarkKind::Write, SENT.to_owned())
+            }
             _ => (MarkKind::Write, checkouts::label(&row.table, version_label(now))),
         };
         self.mark(lane, Some(target), entry, kind, &label);
@@ -316,6 +319,12 @@ impl Stage {
             self.change(queue, entry, Change::Add(-1));
         }
         Some(queue)
+    }
+
+    /// A message's id as it stands at a mark: its event, and the number of its order where there are several.
+    fn short<'a>(&self, id: &'a str) -> &'a str {
+        let numbered = id.strip_prefix("order-").filter(|_| self.has_several_orders);
+        numbered.or_else(|| id.rsplit('.').next()).unwrap_or_default()
     }
 
     fn queue(&mut self, partition: u64, message: &str) -> usize {

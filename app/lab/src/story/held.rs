@@ -99,6 +99,7 @@ const ORDER: Family = Family {
         Counted::WaitedBehind,
         Counted::HeldInOutbox,
         Counted::OrderKept,
+        Counted::OneConsumer,
         Counted::GivenBack,
         // Of the relays of an outbox, one at a time may send the events of an order.
         Counted::LeasesRefused,

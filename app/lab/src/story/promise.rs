@@ -116,7 +116,9 @@ fn held(
 ) -> (Kept, String) {
     let why = match met.and_then(|cell| cell.witness.as_ref()) {
         Some(witness) if !witness.hardships.is_empty() => "what came did no lasting harm",
-        Some(witness) if asked.has_the_steps_of(witness) => "the steps came in an order that does no harm",
+        Some(witness) if asked.takes_an_order_alone(witness) => {
+            "the steps came in an order that does no harm"
+        }
         _ => "not all that it takes came together",
     };
     let departure = keeps.and_then(|cell| asked.departure(cell, &[]));
@@ -248,9 +250,12 @@ impl Circumstances<'_> {
         })
     }
 
-    /// Whether the run's actors do what those of another one do: under another script no order might break anything.
-    fn has_the_steps_of(&self, witness: &Spec) -> bool {
-        self.spec.knob(SCRIPT_KNOB) == witness.knob(SCRIPT_KNOB)
+    /// Whether another order of the run's steps is all that a witness has: under another script no order might break anything,
+    /// and what comes by chance may never have come.
+    fn takes_an_order_alone(&self, witness: &Spec) -> bool {
+        let knobs = self.scenario.map_or(&[][..], |card| &card.knobs);
+        let is_by_chance = |knob: &Knob| knob.unit == "%" && witness.knob(&knob.name) != knob.default;
+        self.spec.knob(SCRIPT_KNOB) == witness.knob(SCRIPT_KNOB) && !knobs.iter().any(is_by_chance)
     }
 
     /// Whether a hardship of this kind struck anybody.

@@ -5,6 +5,7 @@ mod mishaps;
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::Counted;
+use super::apart::Apart;
 use super::deed::step;
 use super::glimpse::Glimpse;
 use super::held_up::HeldUp;
@@ -49,6 +50,7 @@ pub(super) struct Seen {
     /// What the broker handed out in which order.
     pub post: Post,
     queue: Queue,
+    apart: Apart,
     behind: Behind,
     snapshot: Snapshot,
     undone: Undone,
@@ -112,8 +114,11 @@ impl Seen {
         }
         let finds =
             self.overlap.see(entry).into_iter().chain(self.post.see(entry)).chain(self.queue.see(entry));
-        for (of, example) in
-            finds.chain(self.snapshot.see(entry)).chain(self.undone.see(entry)).chain(self.behind.see(entry))
+        for (of, example) in finds
+            .chain(self.apart.see(entry))
+            .chain(self.snapshot.see(entry))
+            .chain(self.undone.see(entry))
+            .chain(self.behind.see(entry))
         {
             self.add(of, || example);
         }
@@ -138,6 +143,7 @@ impl Seen {
             self.victims.insert(role(actor).to_owned());
         }
         match &entry.event {
+            Event::Departed { .. } => self.add(Counted::Departures, || vec![entry.clone()]),
             Event::LeaseGranted { .. } => self.has_leases = true,
             Event::Interrupted { .. } => self.cut = Some(entry.seq),
             Event::OutageBegan(outage) => drop(self.was_out.insert(outage.port)),

@@ -22,10 +22,6 @@ use crate::verdict::{Judgement, Ruling, Verdict};
 use losses::Losses;
 use returned::{Returned, Waited};
 
-/// The knob of strategies that have partitions.
-const PARTITIONS: &str = "partitions";
-/// The knob by which a spec chooses whether there are any: 0 for a queue that all consumers share.
-const QUEUE: &str = "queue";
 /// The entry that holds the spec.
 const HEADER: u64 = 1;
 
@@ -196,8 +192,9 @@ impl<'a> Teller<'a> {
 
     /// The story of all that was seen.
     pub fn story(mut self) -> Story {
-        if !self.is_partitioned() {
+        if !self.catalog.is_partitioned(self.spec) {
             self.seen.forget(Counted::WaitedBehind);
+            self.seen.forget(Counted::OneConsumer);
         }
         let mut why = self.causes();
         let told_causes = why.len();
@@ -219,7 +216,7 @@ impl<'a> Teller<'a> {
         why.extend(self.undecided());
         // Every broken invariant is told, however many there are.
         why.truncate(SENTENCES_MAX.max(told_causes));
-        let never_came = self.never_came().or_else(|| self.struck_instead());
+        let never_came = self.never_came().or_else(|| self.struck_instead()).or_else(|| self.departed());
         let kept: Vec<&str> = self
             .verdict
             .judgements
@@ -238,18 +235,6 @@ impl<'a> Teller<'a> {
         let choices = std::mem::take(&mut self.choices).list();
         let next = next::steps(self.spec, self.verdict, self.catalog, &self.seen, choices, &why);
         Story { promise, why, next }
-    }
-
-    /// Whether each partition of the run is read in order, by one consumer.
-    fn is_partitioned(&self) -> bool {
-        let card = self.catalog.strategy(&self.spec.scenario, &self.spec.strategy);
-        let scenario = self.catalog.scenario(&self.spec.lab, &self.spec.scenario);
-        let (Some(scenario), Some(card)) = (scenario, card) else { return false };
-        let is_used = |name: &str| {
-            scenario.knobs.iter().any(|knob| knob.name == name)
-                && !card.unused.iter().any(|knob| knob == name)
-        };
-        is_used(PARTITIONS) && (!is_used(QUEUE) || self.spec.knob(QUEUE) > 0)
     }
 
     /// One sentence for each broken invariant; invariants that the same entries break share one.

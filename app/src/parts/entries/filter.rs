@@ -83,7 +83,8 @@ pub fn FilterFields(
     }
 }
 
-fn field(
+/// A choice among names, with its label; no name is a choice, too.
+pub fn field(
     [label, all]: [&'static str; 2],
     testid: &'static str,
     names: Memo<Vec<String>>,

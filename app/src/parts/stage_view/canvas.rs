@@ -341,6 +341,7 @@ pub fn watch(
             now: replay.happens_now(),
             lit,
             breaches: replay.breaches(shelf),
+            shares_queue: replay.shares_queue(shelf),
             reach: painter.reach(),
         };
         painter.ask(canvas, replay, shown, look);

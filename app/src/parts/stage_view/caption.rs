@@ -1,5 +1,7 @@
 //! Above the picture: the entry that is looked at, in words and in SQL.
 
+use lab::flow::subject;
+use lab::hand::Mover;
 use lab::verdict::Evidence;
 use leptos::prelude::*;
 
@@ -10,7 +12,7 @@ use crate::parts::Shelf;
 use crate::parts::icon::{Icon, Sign};
 use crate::parts::inspector::{INSPECTOR, has_sent, sent};
 use crate::parts::replay_bar::StepButton;
-use crate::replay::{PICKED, Replay, subject};
+use crate::replay::{PICKED, Replay};
 use crate::stage::picture::View;
 use crate::testids;
 use crate::words::sql::weighed;
@@ -46,10 +48,12 @@ pub(super) fn Caption(
     };
     let hint = piece(move || {
         if is_at_rest() {
-            if replay.view.get() == View::Map {
-                return Some(words::PRESS_A_BOX);
-            }
-            return Some(if painter.is_counted() { words::PRESS_A_COLUMN } else { words::PRESS_A_MARK });
+            return match replay.view.get() {
+                View::Map => Some(words::PRESS_A_BOX),
+                View::Flow => None,
+                _ if painter.is_counted() => Some(words::PRESS_A_COLUMN),
+                _ => Some(words::PRESS_A_MARK),
+            };
         }
         (replay.is_followed() && replay.count.get() > 0 && seen.get().is_none()).then_some(words::TOO_FAST)
     });
@@ -107,6 +111,19 @@ fn ItsWay(replay: Replay) -> impl IntoView {
 pub(super) fn looked_at(replay: Replay, hover: RwSignal<Option<u64>>) -> Option<u64> {
     let lit = replay.lit.with(|lit| lit.last().copied());
     lit.or_else(|| hover.get()).or_else(|| replay.selected.get()).or_else(|| replay.happens_now())
+}
+
+/// Whether a crowd is at work, of which nobody can read each step (tracked).
+pub(super) fn is_too_fast(replay: Replay, hover: RwSignal<Option<u64>>) -> bool {
+    let stands = replay
+        .offer
+        .with(|offer| offer.as_ref().is_some_and(|offer| offer.paused || offer.mover == Mover::Hand));
+    replay.is_followed() && !stands && looked_at(replay, hover).is_none()
+}
+
+/// How many entries have been told (tracked). A proof is told piece by piece: what comes after the piece has not happened yet.
+pub(super) fn told_so_far(replay: Replay) -> usize {
+    replay.lit.with(|lit| lit.last().map(|seq| *seq as usize)).unwrap_or(usize::MAX).min(replay.shown())
 }
 
 /// On a phone what steps through the evidence is out of sight while its words are read: here it stands beside them.

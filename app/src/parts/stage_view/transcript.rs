@@ -1,10 +1,9 @@
 //! Above the lanes: who sent which SQL, one below the other, each actor in a column of its own, as books on databases print it.
 
 use lab::event::{Entry, Event};
-use lab::hand::Mover;
 use leptos::prelude::*;
 
-use super::caption::looked_at;
+use super::caption::{is_too_fast, looked_at, told_so_far};
 use crate::browser;
 use crate::live::{Each, effect, piece, press, text};
 use crate::parts::entries::rows::rows_around;
@@ -22,18 +21,8 @@ const NOW: &str = "transcript-now";
 #[component]
 pub(super) fn Transcript(replay: Replay, hover: RwSignal<Option<u64>>) -> impl IntoView {
     let told = Memo::new(move |_| looked_at(replay, hover));
-    // Of a crowd that is at work nobody can read each statement.
-    let is_too_fast = Memo::new(move |_| {
-        let stands = replay
-            .offer
-            .with(|offer| offer.as_ref().is_some_and(|offer| offer.paused || offer.mover == Mover::Hand));
-        replay.is_followed() && !stands && looked_at(replay, hover).is_none()
-    });
-    let window = move || {
-        // A proof is told piece by piece: what comes after the piece has not happened yet.
-        let shown = replay.lit.with(|lit| lit.last().map(|seq| *seq as usize)).unwrap_or(usize::MAX);
-        if is_too_fast.get() { 0..0 } else { rows_around(shown.min(replay.shown()), told.get()) }
-    };
+    let is_too_fast = Memo::new(move |_| is_too_fast(replay, hover));
+    let window = move || if is_too_fast.get() { 0..0 } else { rows_around(told_so_far(replay), told.get()) };
     let listing = piece(move || {
         replay.generation.track();
         let (window, told, lit) = (window(), told.get(), replay.lit.get());

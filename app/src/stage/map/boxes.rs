@@ -21,12 +21,12 @@ pub fn is_partition(name: &str) -> bool {
     name == RETRY_TOPIC || name.starts_with("partition ") || name.starts_with(SECOND_TOPIC)
 }
 
-/// Draws the box of a lane.
-pub(super) fn draw(stage: &Stage, lane: usize, frame: Frame, out: &mut Vec<Shape>) {
+/// Draws the box of a lane; that of an actor as one who has crashed, if it is to be.
+pub(super) fn draw(stage: &Stage, lane: usize, frame: Frame, is_dead: bool, out: &mut Vec<Shape>) {
     let row = &stage.lanes[lane];
     let Frame { x, y, w, h, is_crowd, .. } = frame;
     if row.kind == LaneKind::Actor {
-        return actor(stage, lane, frame, out);
+        return actor(stage, lane, frame, is_dead, out);
     }
     out.push(Shape::Bar { x, y, w, h, ink: Ink::Level, fill: Fill::Solid });
     out.push(Shape::Bar { x, y, w, h, ink: Ink::Row, fill: Fill::Outline });
@@ -41,7 +41,9 @@ pub(super) fn draw(stage: &Stage, lane: usize, frame: Frame, out: &mut Vec<Shape
     }
     // A row's name is its table and its key; where both do not fit, the key says which one it is.
     let key = row.name.split_once(' ').map(|(_, key)| key);
-    let name = key.filter(|_| letters(frame) < row.name.len()).unwrap_or(&row.name);
+    // In a crowd the right half of a box is left to a sign.
+    let room = if is_crowd { letters(frame) / 2 } else { letters(frame) };
+    let name = key.filter(|_| room < row.name.len()).unwrap_or(&row.name);
     if is_crowd {
         return title(frame, &format!("{name}: {amount}"), out);
     }
@@ -68,9 +70,9 @@ pub(super) fn ring(frame: Frame, ink: Ink, out: &mut Vec<Shape>) {
 }
 
 /// Where nothing has come yet. That a broker has got nothing may be all that went wrong.
-pub(super) fn vacant(frame: Frame, out: &mut Vec<Shape>) {
+pub(super) fn vacant(frame: Frame, is_over: bool, out: &mut Vec<Shape>) {
     out.push(Shape::Line { points: around(frame, 0.0), ink: Ink::Faint, width: 1.0, dashed: true });
-    line(frame, words::VACANT, frame.h / 2.0 + 4.0, Ink::Faint, out);
+    line(frame, words::VACANT[usize::from(is_over)], frame.h / 2.0 + 4.0, Ink::Faint, out);
 }
 
 fn around(Frame { x, y, w, h, .. }: Frame, by: f64) -> Vec<Point> {
@@ -78,9 +80,9 @@ fn around(Frame { x, y, w, h, .. }: Frame, by: f64) -> Vec<Point> {
     vec![(left, top), (right, top), (right, bottom), (left, bottom), (left, top)]
 }
 
-fn actor(stage: &Stage, lane: usize, frame: Frame, out: &mut Vec<Shape>) {
+fn actor(stage: &Stage, lane: usize, frame: Frame, is_dead: bool, out: &mut Vec<Shape>) {
     let Frame { x, y, w, h, is_crowd, .. } = frame;
-    let (doing, about) = stage.doing(lane);
+    let (doing, about) = if is_dead { (Doing::Dead, words::CRASHED.to_owned()) } else { stage.doing(lane) };
     out.push(Shape::Bar { x, y, w, h, ink: Ink::Paper, fill: Fill::Solid });
     if matches!(doing, Doing::Works | Doing::InTransaction) {
         out.push(Shape::Bar { x, y, w, h, ink: Ink::Operation, fill: Fill::Solid });

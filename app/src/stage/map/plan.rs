@@ -36,8 +36,13 @@ pub(super) fn laid_out(stage: &Stage, look: &Look) -> Plan {
     let groups = grouped(stage);
     let nowhere =
         Frame { x: 0.0, y: 0.0, w: 0.0, h: 0.0, is_crowd: false, is_large: look.large, is_upright: false };
-    let mut plan =
-        Plan { frames: vec![nowhere; stage.lanes.len()], height: GAP, heads: Vec::new(), vacant: Vec::new() };
+    let mut plan = Plan {
+        frames: vec![nowhere; stage.lanes.len()],
+        height: GAP,
+        heads: Vec::new(),
+        vacant: Vec::new(),
+        broker: None,
+    };
     if look.width < UPRIGHT_PX {
         below_each_other(&groups, look, &mut plan);
     } else {
@@ -54,7 +59,10 @@ fn passed_by(groups: &[(Column, Vec<usize>)]) -> Option<usize> {
 }
 
 /// Puts down the boxes of a column, each by its place in it.
-fn put(lanes: &[usize], frame: &dyn Fn(usize) -> Frame, plan: &mut Plan) {
+fn put(column: Column, lanes: &[usize], frame: &dyn Fn(usize) -> Frame, plan: &mut Plan) {
+    if column == Column::Broker {
+        plan.broker = Some(frame(0));
+    }
     if lanes.is_empty() {
         plan.vacant.push(frame(0));
     }
@@ -93,7 +101,7 @@ fn side_by_side(groups: &[(Column, Vec<usize>)], look: &Look, plan: &mut Plan) {
             let (x, y) = (left + across * (w + GAP), HEAD + GAP / 2.0 + aside + down * (h + gap));
             Frame { x, y, w, h, is_crowd, is_large: look.large, is_upright: false }
         };
-        put(lanes, &frame, plan);
+        put(*kind, lanes, &frame, plan);
         plan.height = plan.height.max(frame(0).y + height(lanes));
     }
 }
@@ -115,7 +123,7 @@ fn below_each_other(groups: &[(Column, Vec<usize>)], look: &Look, plan: &mut Pla
                 ((place % across) as f64 * (w + GAP) + left, (place / across) as f64 * (h + gap) + top);
             Frame { x, y, w, h, is_crowd, is_large: look.large, is_upright: true }
         };
-        put(lanes, &frame, plan);
+        put(*kind, lanes, &frame, plan);
         top += lanes.len().max(1).div_ceil(across) as f64 * (h + gap) + ALLEY - HEAD;
     }
     plan.height = top;

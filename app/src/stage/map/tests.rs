@@ -21,6 +21,7 @@ fn look(width: f64) -> Look {
         now: None,
         lit: Vec::new(),
         breaches: Vec::new(),
+        shares_queue: false,
         reach: Default::default(),
     }
 }

@@ -89,6 +89,7 @@ impl Pen<'_> {
             self.keep_proven(number, first);
             if end <= right + 1.0 {
                 self.sold(&lane.name, (now, y));
+                self.together(&lane.name, (now, y));
                 self.charged(&lane.name, lane.levels.last().map_or(0, |level| level.amount), (now, y));
             }
         }
@@ -124,6 +125,19 @@ impl Pen<'_> {
             return self.at_the_end((x, place.ground()), &lines[..1], ink);
         }
         self.at_the_end((x, (y - 6.0).min(place.ground() - LINE_PX)), lines, ink);
+    }
+
+    /// In the end: what two accounts hold together, of which each may be below zero as long as the other one covers it.
+    fn together(&mut self, row: &str, (x, y): Point) {
+        let Some(person) = row.strip_suffix(".b").filter(|_| self.stage.is_over) else { return };
+        let balance = |name: &str| Some(self.stage.lanes[self.stage.lane(name)?].levels.last()?.amount);
+        let (Some(a), Some(b)) = (balance(&format!("{person}.a")), balance(row)) else { return };
+        let sum = a.saturating_add(b);
+        self.at_the_end(
+            (x, y - LINE_PX),
+            &words::together(sum),
+            if sum < 0 { Ink::Trouble } else { Ink::Faint },
+        );
     }
 
     /// In the end: more charges than were asked for.

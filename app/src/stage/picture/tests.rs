@@ -96,6 +96,7 @@ pub(super) fn look(width: f64) -> Look {
         now: None,
         lit: Vec::new(),
         breaches: Vec::new(),
+        shares_queue: false,
         reach: Default::default(),
     }
 }

@@ -58,13 +58,15 @@ fn is_found_in_inbox(entry: &Value, kind: &str) -> bool {
     kind == "looked" && entry["event"]["row"]["table"] == "inbox" && !entry["event"]["found"].is_null()
 }
 
+/// Of how many entries something is true; it is told their event's type, too.
+fn count(json: &[Value], is: &dyn Fn(&Value, &str) -> bool) -> u64 {
+    json.iter().filter(|entry| is(entry, entry["event"]["type"].as_str().unwrap_or_default())).count() as u64
+}
+
 /// How often something was there.
 pub fn recount(of: Counted, entries: &[Entry]) -> u64 {
     let json: Vec<Value> = entries.iter().map(|entry| serde_json::to_value(entry).expect("JSON")).collect();
-    let with = |is: &dyn Fn(&Value, &str) -> bool| {
-        json.iter().filter(|entry| is(entry, entry["event"]["type"].as_str().unwrap_or_default())).count()
-            as u64
-    };
+    let with = |is: &dyn Fn(&Value, &str) -> bool| count(&json, is);
     let table = |entry: &Value| entry["event"]["row"]["table"].as_str().unwrap_or_default().to_owned();
     let stored = |tables: &[&str], effect: &str, state: &str| {
         with(&|entry, kind| {
@@ -84,6 +86,7 @@ pub fn recount(of: Counted, entries: &[Entry]) -> u64 {
         | Counted::KeptInOutbox
         | Counted::RolledBack
         | Counted::WaitedBehind
+        | Counted::OneConsumer
         | Counted::HeldInOutbox => 1,
         Counted::PassedOver => passed_over(entries),
         Counted::Overtaken => overtaken(entries),
@@ -91,6 +94,7 @@ pub fn recount(of: Counted, entries: &[Entry]) -> u64 {
         Counted::Waits => waits(entries),
         Counted::AskedAgain => with(&|entry, kind| kind == "called" && is_later_try(entry)),
         Counted::Crashes => with(&|_, kind| kind == "crashed"),
+        Counted::Departures => with(&|_, kind| kind == "departed"),
         Counted::Standstills => with(&|_, kind| kind == "paused"),
         Counted::Losses => with(&is_loss) + answers_cut_off(entries),
         Counted::Declined => stored(&SERVICES, "inserted", "declined"),

@@ -131,3 +131,37 @@ async fn a_message_that_is_delivered_twice_is_not_told_as_held_back() {
     let told: String = story_of(fields).await.why.into_iter().map(|sentence| sentence.text + "\n").collect();
     assert!(told.contains("lost once") && !told.contains("held back"), "{told}");
 }
+
+/// The classic run of a scenario under another strategy.
+async fn classic_under(lab: &str, scenario: &str, strategy: &str) -> serde_json::Value {
+    let classic = open_lab().await.0.catalog().scenario(lab, scenario).expect("is there").classic.clone();
+    let mut fields = serde_json::to_value(&classic).expect("JSON");
+    (fields["strategy"], fields["pace"]) = (json!(strategy), json!("instant"));
+    fields
+}
+
+#[tokio::test]
+async fn a_partition_that_kept_the_second_consumer_away_is_told_as_the_cure() {
+    let story = story_of(classic_under("messages", "order-status", "partitioned").await).await;
+    assert_eq!(story.why[0].kind, lab::story::Kind::Protection, "{:#?}", story.why);
+    assert!(story.why[0].text.contains("had consumer-2 ask for the next event ["), "{:#?}", story.why);
+    assert!(story.why[0].text.contains("partition 0 has one consumer"), "{:#?}", story.why);
+}
+
+#[tokio::test]
+async fn the_last_write_of_a_wrong_view_says_what_it_replaced() {
+    let told = headline(classic_under("messages", "order-status", "arrival-order").await).await;
+    assert!(told.contains("wrote last, over the newer version 2, was order-1.placed"), "{told}");
+}
+
+#[tokio::test]
+async fn trouble_that_was_left_to_chance_and_never_came_is_not_put_down_to_a_lucky_order() {
+    let story = story_of(json!({
+        "lab": "messages", "strategy": "partitioned", "schedule": { "kind": "seeded" }, "workload": { "wrong_key": 1 },
+    }));
+    let told: Vec<String> = story.await.promise.into_iter().map(|pledge| pledge.text).collect();
+    assert!(
+        told.iter().any(|text| text.contains("wrong key") && text.contains("not all that it takes")),
+        "{told:#?}"
+    );
+}

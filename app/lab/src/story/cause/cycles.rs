@@ -24,7 +24,9 @@ pub(super) fn conclusion(invariant: &str) -> Option<&'static str> {
         "no-vanishing-transaction" => {
             "Somebody saw one part of a transaction, and later on the rest as if it had never been"
         }
-        "no-predicate-phantom" => "The same question got two answers: rows came or went in between",
+        "no-predicate-phantom" => {
+            "The same question got two answers: a transaction that committed made rows come or go in between"
+        }
         "no-lost-write" => {
             "The later write was computed from a value that no longer stood: the write between is lost"
         }

@@ -330,8 +330,16 @@ pub(super) fn acted_twice(proof: &Proof<'_>) -> Option<String> {
     let [first, .., again] = acts.as_slice() else { return None };
     let id = event_of(first)?;
     let (before, then) = came_again(&proof.entries, &id, first, again);
+    let shipments = match proof.end().map(|end| &end.event) {
+        Some(Event::FinalRead { records, .. }) => records
+            .iter()
+            .filter(|record| record.row.table == SHIPMENTS && record.text("event") == id)
+            .count(),
+        _ => 0,
+    };
+    let more = if shipments > 2 { ", and in the end they had been sent more than twice" } else { "" };
     Some(format!(
-        "{before}{} sent the goods for {id} [{}]. {then} sent them again [{}]: nothing remembered the first time{}.",
+        "{before}{} sent the goods for {id} [{}]. {then} sent them again [{}]: nothing remembered the first time{more}{}.",
         who(first),
         first.seq,
         again.seq,

@@ -252,7 +252,8 @@ fn written(proof: &Proof<'_>, entry: &Entry, latest: &Message, but: &str) -> Str
         _ => {
             let way = way.map_or_else(String::new, |way| format!(", {way}"));
             let looked = order::looked_before(proof, entry).unwrap_or_default();
-            format!("{but} {actor} wrote last was {id} [{seq}]{way}{looked}")
+            let over = order::over_newer(entry).unwrap_or_default();
+            format!("{but} {actor} wrote last{over} was {id} [{seq}]{way}{looked}")
         }
     }
 }

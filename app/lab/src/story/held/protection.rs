@@ -14,7 +14,7 @@ pub(super) fn sentence(of: Counted, sight: &Sight, about: &[String]) -> Option<S
     told(Kind::Protection, of, sight, about, |example| {
         of_writes(of, example, &sight.first)
             .or_else(|| of_messages(of, example, &sight.first))
-            .or_else(|| of_outbox(of, example, &sight.first))
+            .or_else(|| of_waiting(of, example, &sight.first))
     })
 }
 
@@ -272,9 +272,22 @@ fn of_messages(of: Counted, entry: &Entry, example: &[Entry]) -> Option<String> 
     })
 }
 
-fn of_outbox(of: Counted, entry: &Entry, example: &[Entry]) -> Option<String> {
+/// What waited for its turn, or for its trouble to pass.
+fn of_waiting(of: Counted, entry: &Entry, example: &[Entry]) -> Option<String> {
     let (actor, seq) = (who(entry), entry.seq);
     Some(match (of, &entry.event) {
+        (Counted::OneConsumer, Event::Delivered { message, partition, .. }) => {
+            let [before, passed_over, _] = example else { return None };
+            let Event::Departed { choice, .. } = &passed_over.event else { return None };
+            format!(
+                "{actor} was handed {} [{}], and the order of moves had {} ask for the next event [{}]. That came to nothing: partition {partition} has one consumer, so {} went to {actor}, too, in its turn [{seq}]",
+                operation(before),
+                before.seq,
+                choice.split('/').next()?,
+                passed_over.seq,
+                message.id
+            )
+        }
         (Counted::KeptInOutbox, Event::Published { message, .. }) => {
             let [put, trouble, _] = example else { return None };
             format!(

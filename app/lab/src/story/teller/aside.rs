@@ -16,6 +16,8 @@ use crate::verdict::{Judgement, Ruling};
 const ENOUGH: u64 = 3;
 /// Of so many is told that they stood still.
 const STANDSTILLS_MAX: usize = 2;
+/// So many moves may be passed over before the story says so.
+const DEPARTURES_UNTOLD: u64 = 10;
 /// The database that answers without a connection.
 const SQLITE: &str = "sqlite";
 
@@ -156,7 +158,7 @@ impl Teller<'_> {
         let idle: Vec<String> =
             consumers.iter().filter(|actor| !post.busy.contains(actor.as_str())).cloned().collect();
         let is_enough = post.count >= ENOUGH * consumers.len() as u64;
-        if idle.is_empty() || !is_enough || !self.is_partitioned() {
+        if idle.is_empty() || !is_enough || !self.catalog.is_partitioned(self.spec) {
             return None;
         }
         let (end, was_cut_off) = self.seen.end();
@@ -224,6 +226,18 @@ impl Teller<'_> {
         );
         let about = self.verdict.judgements.iter().map(|judgement| judgement.invariant.clone()).collect();
         Some(Sentence::new(Kind::Trouble, text, about))
+    }
+
+    /// That an order of moves was hardly the one that was asked for. A few that are passed over are the cure at work.
+    pub(super) fn departed(&self) -> Option<Sentence> {
+        let sight = self.seen.sight(Counted::Departures).filter(|sight| sight.times > DEPARTURES_UNTOLD)?;
+        let text = format!(
+            "The recorded order of moves could not be kept to the letter from [{}] on: {} of its moves were passed over, because whoever they name had to wait or had other steps to take.",
+            sight.first.first()?.seq,
+            sight.times
+        );
+        let about = self.verdict.judgements.iter().map(|judgement| judgement.invariant.clone()).collect();
+        Some(Sentence::new(Kind::Trouble, text, about).counting(Counted::Departures, sight.times))
     }
 
     /// Which row of the database's log held up the orders of others, whether anything broke or not.

@@ -41,6 +41,13 @@ pub(super) fn overtaken(proof: &Proof<'_>, latest: &Entry) -> Option<String> {
     ))
 }
 
+/// That a write replaced a newer version, if it did.
+pub(super) fn over_newer(write: &Entry) -> Option<String> {
+    let now = stored(write)?.now;
+    let (version, previous) = (number(now, "version")?, number(now, "previous_version")?);
+    (previous > version).then(|| format!(", over the newer version {previous},"))
+}
+
 /// That one event came into the view twice.
 pub(super) fn twice(proof: &Proof<'_>) -> Option<String> {
     let writes = proof.all(is_view);

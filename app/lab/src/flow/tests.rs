@@ -1,0 +1,95 @@
+//! Flows of journals that are written by hand; those of real runs are tried among the engine's tests.
+
+use serde_json::{Value, json};
+
+use super::*;
+
+/// Actor, operation, event, and the entry that it follows from.
+type Line = (&'static str, &'static str, Value, Option<u64>);
+
+fn journal(lines: Vec<Line>) -> Vec<Entry> {
+    let entry = |(seq, (actor, operation, event, cause)): (u64, Line)| {
+        let (operation, causes) = ((!operation.is_empty()).then_some(operation), Vec::from_iter(cause));
+        let entry = json!({
+            "seq": seq, "at_us": seq, "wall_us": 0, "actor": actor, "operation": operation, "event": event,
+            "causes": causes, "step": "commit#1",
+        });
+        serde_json::from_value(entry).unwrap()
+    };
+    (1..).zip(lines).map(entry).collect()
+}
+
+fn plain(name: &str) -> Value {
+    json!({ "type": name })
+}
+
+fn stored(table: &str, key: &str) -> Value {
+    let row = json!({ "table": table, "key": key });
+    json!({ "type": "stored", "row": row, "effect": "inserted", "now": {}, "committed": false })
+}
+
+fn mail(name: &str, id: &str) -> Value {
+    let message = json!({ "id": id, "key": "k", "version": 1, "body": {} });
+    json!({ "type": name, "message": message, "partition": 0, "offset": 0, "delivery": 1 })
+}
+
+/// Of each hop: where it comes from, and the seqs of its deeds.
+type Shape = Vec<(Option<(usize, Way)>, Vec<u64>)>;
+
+fn shape(flow: &Flow) -> Shape {
+    flow.hops.iter().map(|hop| (hop.from, hop.deeds.iter().map(|deed| deed.entry.seq).collect())).collect()
+}
+
+fn fates(flow: &Flow) -> Vec<Fate> {
+    flow.deeds().filter_map(|deed| deed.fate).collect()
+}
+
+#[test]
+fn a_row_that_is_sent_twice_forks_and_each_delivery_hangs_below_its_own_publication() {
+    let entries = journal(vec![
+        ("service", "order-1", stored(OUTBOX, "order-1.placed"), None),
+        ("service", "order-1", plain("committed"), None),
+        ("relay", "order-1.placed", mail("published", "order-1.placed"), None),
+        ("relay", "order-1.placed", plain("crashed"), None),
+        ("relay", "order-1.placed", mail("published", "order-1.placed"), None),
+        ("relay", "", json!({ "type": "marked", "state": "sent", "rows": ["order-1.placed"] }), None),
+        ("consumer", "order-1.placed", mail("delivered", "order-1.placed"), Some(5)),
+        ("consumer", "order-1.placed", mail("delivered", "order-1.placed"), Some(3)),
+    ]);
+    let expected = [
+        (None, vec![1, 2]),
+        (Some((0, Way::Outbox)), vec![3, 4]),
+        (Some((0, Way::Outbox)), vec![5, 6]),
+        (Some((2, Way::Broker)), vec![7]),
+        (Some((1, Way::Broker)), vec![8]),
+    ];
+    assert_eq!(shape(&Flow::of("order-1", &entries)), expected);
+}
+
+#[test]
+fn a_write_shares_the_end_of_its_transaction_though_that_names_another_subject() {
+    let ends = [
+        (plain("committed"), Fate::Committed),
+        (plain("crashed"), Fate::RolledBack),
+        (json!({ "type": "cut-off", "port": "database" }), Fate::Unknown),
+    ];
+    for (end, fate) in ends {
+        let entries = journal(vec![
+            ("consumer", "order-1.placed", stored("shipments", "1"), None),
+            ("other", "order-2.placed", plain("committed"), None),
+            ("consumer", "order-3.placed", end, None),
+        ]);
+        assert_eq!(fates(&Flow::of("order-1", &entries[..2])), [Fate::Open]);
+        let flow = Flow::of("order-1", &entries);
+        assert_eq!((fates(&flow), shape(&flow)), (vec![fate], vec![(None, vec![1, 3])]));
+    }
+}
+
+#[test]
+fn a_flow_that_is_too_long_says_so_and_leaves_no_write_open() {
+    let mut lines = vec![("consumer", "order-1", stored("shipments", "1"), None); DEEDS_MAX + 1];
+    lines.push(("consumer", "order-1", plain("committed"), None));
+    let entries = journal(lines);
+    let flow = Flow::of("order-1", &entries);
+    assert_eq!((flow.is_cut, fates(&flow)), (true, vec![Fate::Committed; DEEDS_MAX]));
+}

@@ -1,0 +1,149 @@
+//! In place of the lanes: what became of one order, payment or purchase, as a tree of the hands that it went through.
+
+use lab::event::Entry;
+use lab::flow::{Deed, Fate, Flow, Hop, subject};
+use leptos::prelude::*;
+
+use super::caption::{is_too_fast, looked_at, told_so_far};
+use crate::live::{Each, effect, piece, piece_when, press};
+use crate::parts::Shelf;
+use crate::parts::entries::filter::field;
+use crate::replay::Replay;
+use crate::stage::picture::Breach;
+use crate::testids;
+use crate::words::flow as words;
+
+/// So few subjects are all shown, one below the other; of more, one.
+const TOGETHER_MAX: usize = 3;
+/// So many are offered by name; the others are reached through their entries.
+const OFFERED_MAX: usize = 50;
+
+/// What all lines of a flow must know.
+struct Seen<'a> {
+    replay: Replay,
+    subject: &'a str,
+    /// The entry that is told above the picture, and the evidence.
+    lit: &'a [u64],
+    breaches: &'a [Breach],
+}
+
+/// The flows of a small run, or that of the entry that is told.
+#[component]
+pub(super) fn Flows(replay: Replay, shelf: Shelf, hover: RwSignal<Option<u64>>) -> impl IntoView {
+    let is_too_fast = Memo::new(move |_| is_too_fast(replay, hover));
+    let all = Memo::new(move |_| {
+        replay.count.track();
+        replay.with_entries(subjects)
+    });
+    let chosen = RwSignal::new(String::new());
+    effect(move || {
+        replay.generation.track();
+        chosen.set(String::new());
+    });
+    let flows = piece(move || {
+        if is_too_fast.get() {
+            return vec![view! { <p>{words::TOO_FAST}</p> }.into_any()];
+        }
+        let (told, shown, breaches) = (looked_at(replay, hover), told_so_far(replay), replay.breaches(shelf));
+        let (mut lit, all, chosen) = (replay.lit.get(), all.get(), chosen.get());
+        lit.extend(told);
+        replay.with_entries(|entries| {
+            let entries = &entries[..shown.min(entries.len())];
+            // An entry of the run itself is about nothing: the flow of the one before it stays.
+            let until_told = entries.iter().take(told.unwrap_or_default() as usize).rev().find_map(subject);
+            let one = Some(chosen.as_str()).filter(|chosen| !chosen.is_empty()).or(until_told);
+            let mut shown: Vec<&str> = all.iter().map(String::as_str).collect();
+            if shown.len() > TOGETHER_MAX {
+                shown = vec![one.unwrap_or(shown[0])];
+            }
+            let seen = |subject| Seen { replay, subject, lit: &lit, breaches: &breaches };
+            let flows = shown.into_iter().filter_map(|subject| flow(entries, &seen(subject))).each();
+            if flows.is_empty() { vec![view! { <p>{words::EMPTY}</p> }.into_any()] } else { flows }
+        })
+    });
+    let choice = move || field(words::SUBJECT, testids::FLOW_SUBJECT, all, chosen);
+    view! {
+        <div class="flows" data-testid=testids::FLOW>
+            {piece_when(move || all.with(Vec::len) > TOGETHER_MAX, choice)}
+            <div class="flow-scroll" role="group" tabindex="0" aria-label=words::TITLE>{flows}</div>
+            <p class="quiet">{words::ABOUT}</p>
+        </div>
+    }
+}
+
+/// The first subjects of a run, in the order in which they were taken up.
+fn subjects(entries: &[Entry]) -> Vec<String> {
+    let mut found: Vec<String> = Vec::new();
+    for subject in entries.iter().filter_map(subject) {
+        if found.len() == OFFERED_MAX {
+            break;
+        }
+        if !found.iter().any(|known| known == subject) {
+            found.push(subject.to_owned());
+        }
+    }
+    found
+}
+
+fn flow(entries: &[Entry], seen: &Seen) -> Option<AnyView> {
+    let flow = Flow::of(seen.subject, entries);
+    let hops = hops(&flow, None, seen)?;
+    let title = view! { <h3>{seen.subject.to_owned()}<span>{words::sum(&flow)}</span></h3> };
+    Some(view! { <div class="flow">{title}{hops}</div> }.into_any())
+}
+
+/// Those who have the subject from this hop, each with those who have it from them.
+fn hops(flow: &Flow, parent: Option<usize>, seen: &Seen) -> Option<AnyView> {
+    let own = flow.hops.iter().enumerate().filter(|(_, hop)| hop.from.map(|(from, _)| from) == parent);
+    let branch = |(place, hop): (usize, &Hop)| {
+        let way = hop.from.map(|(_, way)| view! { <span class="way">{words::way(way)}</span> });
+        view! { <li>{way}{card(hop, seen)}{hops(flow, Some(place), seen)}</li> }
+    };
+    let branches = own.map(branch).each();
+    (!branches.is_empty()).then(|| view! { <ol>{branches}</ol> }.into_any())
+}
+
+fn card(hop: &Hop, seen: &Seen) -> AnyView {
+    let said: Vec<(&Deed, String)> =
+        hop.deeds.iter().filter_map(|deed| Some((deed, words::deed(deed.entry)?))).collect();
+    // Whoever asks in vain does so many times.
+    let lines =
+        said.chunk_by(|one, other| one.1 == other.1 && one.0.fate.is_none()).map(|same| line(same, seen));
+    let actor = hop.first.actor.as_deref().unwrap_or_default().to_owned();
+    view! {
+        <div class="hop">
+            <h4>{actor}<span>{words::occasion(hop.first, seen.subject)}</span></h4>
+            {lines.each()}
+        </div>
+    }
+    .into_any()
+}
+
+fn line(same: &[(&Deed, String)], seen: &Seen) -> Option<AnyView> {
+    let (Deed { entry, fate }, said) = same.first()?;
+    let (replay, seq) = (seen.replay, entry.seq);
+    let has = |seq: &u64| same.iter().any(|(deed, _)| deed.entry.seq == *seq);
+    let kind = match fate {
+        Some(Fate::RolledBack) => " is-undone",
+        Some(_) => " is-write",
+        None => "",
+    };
+    let breach = seen.breaches.iter().find(|breach| has(&breach.seq));
+    Some(
+        view! {
+            <p
+                class=format!("deed{kind}{}", if seen.lit.iter().any(has) { " is-lit" } else { "" })
+                data-event=entry.event.name()
+                on:click=press(move || replay.select(seq))
+            >
+                <span class="seq">{seq.to_string()}</span>
+                <span>
+                    <span class="said">{format!("{said}{}", words::times(same.len()))}</span>
+                    <em>{fate.map(words::fate).unwrap_or_default()}</em>
+                    <strong>{breach.map(|breach| breach.words.join(", ")).unwrap_or_default()}</strong>
+                </span>
+            </p>
+        }
+        .into_any(),
+    )
+}

@@ -1,0 +1,65 @@
+//! What went wrong, on the map.
+
+use lab::fold::Stage;
+
+use super::{Frame, GAP, UPRIGHT_PX};
+use crate::stage::picture::{Breach, Look, Sign};
+use crate::stage::shape::{Ink, Point, Shape};
+use crate::words::stage as words;
+
+/// Half of the cross at which a way ends.
+const CROSS_R: f64 = 6.0;
+/// How much of its way a message is drawn to go that was never sent.
+const UNSENT_SHARE: f64 = 0.7;
+
+/// The way to the broker that a message did not go.
+pub(super) fn never_sent(stage: &Stage, look: &Look, frames: &[Frame], broker: Frame, out: &mut Vec<Shape>) {
+    let is_shown =
+        |breach: &&Breach| breach.is_unsent && (look.lit.is_empty() || look.lit.contains(&breach.seq));
+    let mark = look.breaches.iter().find(is_shown).and_then(|breach| stage.mark_of(breach.seq));
+    let Some(sender) = mark.and_then(|mark| frames.get(mark.lane)) else { return };
+    let (from, to) = (sender.edge(&broker), broker.edge(sender));
+    let end = (from.0 + (to.0 - from.0) * UNSENT_SHARE, from.1 + (to.1 - from.1) * UNSENT_SHARE);
+    // Where a relay stands between them, the way is not this one.
+    if frames.iter().any(|frame| frame.holds(end)) {
+        return;
+    }
+    out.push(Shape::Line { points: vec![from, end], ink: Ink::Trouble, width: 2.0, dashed: true });
+    out.extend(Shape::cross(end, CROSS_R, Ink::Trouble));
+    let down = if sender.is_upright { 3.5 } else { -2.0 };
+    out.push(Shape::label((end.0, end.1 + down * CROSS_R), words::NEVER_SENT, Ink::Trouble));
+}
+
+/// What was broken, at the box of what it was done to.
+pub(super) fn breaches(stage: &Stage, look: &Look, frames: &[Frame], out: &mut Vec<Shape>) {
+    let lane_of = |breach: &Breach| stage.mark_of(breach.seq).map(|mark| mark.row_lane.unwrap_or(mark.lane));
+    for lane in (0..frames.len()).filter(|_| look.lit.is_empty()) {
+        let here = look.breaches.iter().filter(|breach| lane_of(breach) == Some(lane));
+        let words: Vec<String> = here.flat_map(|breach| breach.words.iter().cloned()).collect();
+        if words.is_empty() {
+            continue;
+        }
+        let Frame { x, y, w, h, is_crowd, .. } = frames[lane];
+        let sign = Sign::fitting(&words, w + 2.0 * GAP, look.large);
+        // Under the middle of a box stand the words of the arrow to the one below it.
+        let aside = if look.width < UPRIGHT_PX { 0.0 } else { (w - sign.w) / 2.0 };
+        // In a crowd there is no room below a box, and it holds its name alone.
+        let (aside, down) = if is_crowd { (w - sign.w, (h - sign.h) / 2.0) } else { (aside, h + 1.0) };
+        // On another box it would be read as that one's.
+        let is_free = |(aside, down): Point| {
+            let (left, top) = (x + aside, y + down);
+            let is_under = |other: &Frame| {
+                other.x < left + sign.w
+                    && left < other.x + other.w
+                    && other.y < top + sign.h
+                    && top < other.y + other.h
+            };
+            left >= 0.0 && left + sign.w <= look.width && !frames.iter().any(is_under)
+        };
+        let beside = (w + 2.0, (h - sign.h) / 2.0);
+        let before = (-sign.w - 4.0, beside.1);
+        let free = [(aside, down), beside, before].into_iter().find(|place| is_free(*place));
+        let (aside, down) = free.unwrap_or((aside, down));
+        sign.draw(((x + aside).clamp(0.0, (look.width - sign.w).max(0.0)), y + down), out);
+    }
+}

@@ -1,0 +1,117 @@
+//! The flow that a page shows of an order or a payment says what the run's entries and its final read say.
+
+use std::collections::BTreeSet;
+
+use lab::event::{Effect, Entry, Event};
+use lab::flow::{Fate, Flow, Way, subject};
+use serde_json::{Value, json};
+
+use crate::harness::{open_lab, run, spec};
+
+const SEEDS: u64 = 8;
+
+/// Runs in which things are asked for, sent and handed out more than once, and transactions are cut short.
+fn troubled() -> [Value; 5] {
+    let of = |lab: &str, strategy: &str, workload: Value| json!({ "lab": lab, "strategy": strategy, "workload": workload });
+    [
+        of(
+            "whole",
+            "every-stage",
+            json!({ "customers": 2, "consumers": 2, "crashes": 15, "lost_answers": 30, "lost_acks": 30 }),
+        ),
+        of(
+            "whole",
+            "no-stage",
+            json!({ "customers": 2, "changes": 1, "crashes": 15, "lost_answers": 30, "doubled": 30 }),
+        ),
+        of(
+            "outbox",
+            "outbox-polling",
+            json!({ "orders": 3, "relay_batch": 3, "mark_together": 1, "keeps_inbox": 0, "crashes": 15 }),
+        ),
+        of(
+            "duplicates",
+            "inbox",
+            json!({ "payments": 3, "consumers": 2, "crashes": 15, "lost_confirms": 30 }),
+        ),
+        of(
+            "messages",
+            "partitioned",
+            json!({ "orders": 2, "second_hop": 1, "together": 3, "crashes": 15, "lost_acks": 30 }),
+        ),
+    ]
+}
+
+fn flows(entries: &[Entry]) -> Vec<Flow<'_>> {
+    let subjects: BTreeSet<&str> = entries.iter().filter_map(subject).collect();
+    subjects.into_iter().map(|subject| Flow::of(subject, entries)).collect()
+}
+
+/// Each hop that begins with a delivery hangs below the one that published that very copy, and no delivery is left out.
+fn check_deliveries(case: &str, entries: &[Entry]) {
+    let is_delivery = |entry: &Entry| matches!(entry.event, Event::Delivered { .. });
+    let mut count = 0;
+    for flow in flows(entries) {
+        for hop in flow.hops.iter().filter(|hop| is_delivery(hop.first)) {
+            let Some((from, Way::Broker)) = hop.from else { panic!("{case}: {hop:#?}") };
+            let is_its = |entry: &Entry| match (&entry.event, &hop.first.event) {
+                (
+                    Event::Published { partition, offset, .. },
+                    Event::Delivered { partition: out_of, offset: at, .. },
+                ) => (partition, offset) == (out_of, at),
+                _ => false,
+            };
+            assert!(flow.hops[from].deeds.iter().any(|deed| is_its(deed.entry)), "{case}: {hop:#?}");
+            count += 1;
+        }
+    }
+    assert_eq!(count, entries.iter().filter(|entry| is_delivery(entry)).count(), "{case}");
+}
+
+#[tokio::test]
+async fn what_flows_show_as_inserted_and_committed_is_what_the_final_read_finds() {
+    let (lab, _folder) = open_lab().await;
+    let mut rolled_back = 0;
+    for (mut fields, seed) in
+        troubled().into_iter().flat_map(|fields| (0..SEEDS).map(move |seed| (fields.clone(), seed)))
+    {
+        (fields["seed"], fields["schedule"]) = (json!(seed), json!({ "kind": "seeded" }));
+        let case = fields.to_string();
+        let entries = run(&lab, spec(&lab, "sqlite", fields)).await;
+        check_deliveries(&case, &entries);
+        let mut shown = Vec::new();
+        for deed in flows(&entries).iter().flat_map(Flow::deeds) {
+            assert_ne!(deed.fate, Some(Fate::Open), "{case}: {deed:#?}");
+            rolled_back += usize::from(deed.fate == Some(Fate::RolledBack));
+            if let (Event::Stored { row, effect: Effect::Inserted, .. }, Some(Fate::Committed)) =
+                (&deed.entry.event, deed.fate)
+            {
+                shown.push(row.clone());
+            }
+        }
+        let found = entries.iter().flat_map(|entry| match &entry.event {
+            Event::FinalRead { records, .. } => records.as_slice(),
+            _ => &[],
+        });
+        let mut found: Vec<_> = found.map(|record| record.row.clone()).collect();
+        shown.sort();
+        found.sort();
+        assert_eq!(shown, found, "{case}");
+    }
+    assert!(rolled_back > 0, "no transaction was cut short");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn in_a_live_run_no_delivery_stands_before_its_publication() {
+    let (lab, _folder) = open_lab().await;
+    for seed in 0..SEEDS {
+        let workload = json!({ "orders": 50, "steps": 5, "consumers": 16 });
+        let fields =
+            json!({ "lab": "messages", "strategy": "arrival-order", "seed": seed, "workload": workload });
+        let entries = run(&lab, spec(&lab, "sqlite", fields)).await;
+        for entry in entries.iter().filter(|entry| matches!(entry.event, Event::Delivered { .. })) {
+            assert!(matches!(entry.causes[..], [cause] if cause < entry.seq), "{entry:#?}");
+        }
+        check_deliveries(&format!("seed {seed}"), &entries);
+    }
+}
