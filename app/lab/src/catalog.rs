@@ -3,12 +3,11 @@
 
 mod queue;
 
-use std::collections::BTreeMap;
-
 use serde::{Deserialize, Serialize};
 
 use crate::challenge::Challenge;
 use crate::lesson::Lesson;
+use crate::sorted::Sorted;
 use crate::spec::Spec;
 
 /// Everything that a spec may name.
@@ -75,7 +74,7 @@ pub struct ScenarioCard {
     pub hardships: Vec<String>,
     /// By kind, for each of these: a step where it can strike, as an example (`crash`: `consumer-1/ack#1`).
     #[serde(default)]
-    pub strikes: BTreeMap<String, String>,
+    pub strikes: Sorted<String, String>,
     /// The designs that a matrix of crash points sets side by side; none where crashes are not what it is about.
     #[serde(default)]
     pub designs: Vec<Design>,
@@ -94,7 +93,7 @@ pub struct Design {
     /// The strategy.
     pub strategy: String,
     /// The knobs that differ from design to design.
-    pub knobs: BTreeMap<String, u64>,
+    pub knobs: Sorted<String, u64>,
 }
 
 impl ScenarioCard {
@@ -160,8 +159,8 @@ pub struct Promise {
     /// The invariant.
     pub invariant: String,
     /// The knobs that it is about, by name; those that are not named may be anything that the premises allow.
-    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub knobs: BTreeMap<String, u64>,
+    #[serde(default, skip_serializing_if = "Sorted::is_empty")]
+    pub knobs: Sorted<String, u64>,
     /// The engine, by its name in a spec.
     pub engine: String,
     /// The value.

@@ -108,7 +108,7 @@ mod tests {
             lab: "concurrency".into(),
             scenario: "stock".into(),
             strategy: "unprotected".into(),
-            workload: std::collections::BTreeMap::new(),
+            workload: crate::sorted::Sorted::new(),
             retry: Retry::default(),
             hardships: Vec::new(),
             engine: Engines::default(),

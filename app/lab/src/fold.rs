@@ -18,10 +18,11 @@ mod seen;
 mod tally;
 mod waits;
 
-use std::collections::{BTreeMap, HashMap, HashSet, VecDeque};
+use std::collections::{HashMap, HashSet, VecDeque};
 
 use crate::checks::DEAD_LETTERS;
 use crate::event::{Asked, Basis, Counter, Entry, Event, Lock, Outcome, Refusal, RowRef, Text};
+use crate::sorted::Sorted;
 pub use calls::PROVIDER;
 pub use messages::{RETRY_TOPIC, SECOND_TOPIC, retry_partition};
 pub use outages::{Moment, Outage};
@@ -43,7 +44,7 @@ pub struct Stage {
     /// Messages on their way: from the mark of a publication to that of a delivery.
     pub flights: Vec<Arc>,
     /// The rows as the engine last returned them.
-    pub rows: BTreeMap<String, Counter>,
+    pub rows: Sorted<String, Counter>,
     /// The outbox, row by row.
     pub outbox: Outbox,
     /// Who waits for whom.
@@ -55,7 +56,7 @@ pub struct Stage {
     /// Units on record as sold, by committed writes.
     pub writes: u64,
     /// By key: how many are on record as sold in the end.
-    pub sold: BTreeMap<Text, i64>,
+    pub sold: Sorted<Text, i64>,
     /// Whether the verdict is known.
     pub is_over: bool,
     /// Run time of the latest entry.
@@ -98,7 +99,7 @@ pub struct Stage {
     /// By partition's lane: what lies there.
     lying: HashMap<usize, VecDeque<Lying>>,
     /// By lease: the lane of its holder, and the run time at which it runs out.
-    lease_ends: BTreeMap<Text, (usize, u64)>,
+    lease_ends: Sorted<Text, (usize, u64)>,
     /// By actor's lane: the lane of whoever it called last, and by what the service knows that call again.
     called: HashMap<usize, (usize, Option<Text>)>,
     /// Calls that the provider knows again, and for which it is known to have charged.

@@ -40,6 +40,7 @@ pub mod proof;
 pub mod query;
 pub mod retry;
 pub mod schedule;
+pub mod sorted;
 pub mod spec;
 // The page gets stories as they are shown.
 #[cfg(not(feature = "page"))]

@@ -145,7 +145,7 @@ mod tests {
             causes: Vec::new(),
             event: Event::Committed,
             sql: Vec::new(),
-            raw: std::collections::BTreeMap::new(),
+            raw: crate::sorted::Sorted::new(),
         }
     }
 

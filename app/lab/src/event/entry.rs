@@ -1,12 +1,11 @@
 //! The entry: one line of a journal.
 
-use std::collections::BTreeMap;
-
 use serde::Deserialize;
 #[cfg(not(feature = "page"))]
 use serde::Serialize;
 
 use super::{Event, Sql, Text};
+use crate::sorted::Sorted;
 
 /// The most entries that one run may write; a run that reaches it ends as interrupted.
 pub const ENTRIES_MAX: u64 = 2_000_000;
@@ -56,8 +55,8 @@ pub struct Entry {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub sql: Vec<Sql>,
     /// What two runs of the same spec need not share: pids, server messages, durations, connection names.
-    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub raw: BTreeMap<String, String>,
+    #[serde(default, skip_serializing_if = "Sorted::is_empty")]
+    pub raw: Sorted<String, String>,
 }
 
 impl Entry {

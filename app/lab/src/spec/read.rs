@@ -3,8 +3,6 @@
 mod hardship;
 mod outage;
 
-use std::collections::BTreeMap;
-
 use serde_json::{Map, Value};
 
 use super::{Engines, Fault, Faults, OPERATIONS_MAX, Pace, SEED_DEFAULT, Spec, VERSION};
@@ -13,6 +11,7 @@ use crate::dice::SEED_MAX;
 use crate::hand::NETWORK;
 use crate::retry::{ATTEMPTS_MAX, BASE_MS_MAX, Policy, Retry};
 use crate::schedule::{CHOICES_MAX, Choice, STEPS, Schedule, is_step};
+use crate::sorted::Sorted;
 
 /// No fault repeats more of a wrong value than this, in characters.
 const ECHO_MAX: usize = 60;
@@ -105,7 +104,7 @@ impl Reader {
         })
     }
 
-    fn workload(&mut self, value: Option<&Value>, card: &ScenarioCard) -> BTreeMap<String, u64> {
+    fn workload(&mut self, value: Option<&Value>, card: &ScenarioCard) -> Sorted<String, u64> {
         let names: Vec<&str> = card.knobs.iter().map(|knob| knob.name.as_str()).collect();
         let empty = Map::new();
         let map =
@@ -116,7 +115,7 @@ impl Reader {
             (knob.name.clone(), value)
         };
         // Not collected: for that the page's program would hold a sort and a second way to build a tree.
-        let mut workload = BTreeMap::new();
+        let mut workload = Sorted::new();
         workload.extend(card.knobs.iter().map(read));
         self.operations(&workload);
         workload
@@ -135,7 +134,7 @@ impl Reader {
         knob.default
     }
 
-    fn operations(&mut self, workload: &BTreeMap<String, u64>) {
+    fn operations(&mut self, workload: &Sorted<String, u64>) {
         for (who, what) in [("buyers", "purchases"), ("tellers", "transfers")] {
             let (Some(actors), Some(each)) = (workload.get(who), workload.get(what)) else { continue };
             let actors = actors + workload.get("outsider").copied().unwrap_or_default();
@@ -151,7 +150,7 @@ impl Reader {
     }
 
     /// Where each unit is a row of its own, their number has a bound of its own.
-    fn units(&mut self, workload: &BTreeMap<String, u64>, strategy: &StrategyCard) {
+    fn units(&mut self, workload: &Sorted<String, u64>, strategy: &StrategyCard) {
         let (Some(most), Some(products), Some(quantity)) =
             (strategy.units_max, workload.get("products"), workload.get("quantity"))
         else {
