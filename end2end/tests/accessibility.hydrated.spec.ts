@@ -11,10 +11,11 @@ const THEMES = ['light', 'dark'] as const;
 test.use({ contextOptions: { reducedMotion: 'reduce' } });
 
 for (const { name, go } of PAGES) {
-  test(`axe finds nothing on ${name}, light and dark, wide and narrow`, async ({ lab }) => {
+  test(`axe finds nothing and nothing is printed over on ${name}, light and dark, wide and narrow`, async ({ lab }) => {
     await go(lab);
     for (const width of WIDTHS) {
       await lab.page.setViewportSize({ width, height: 900 });
+      expect.soft(await overprinted(lab), `${name}, ${width} px wide`).toEqual([]);
       for (const colorScheme of THEMES) {
         await lab.page.emulateMedia({ colorScheme });
         expect.soft(await violations(lab), `${name}, ${colorScheme}, ${width} px wide`).toEqual([]);
@@ -62,4 +63,23 @@ async function violations(lab: Lab): Promise<string[]> {
   return violations.flatMap(({ id, help, nodes }) =>
     nodes.map((node) => `${id}: ${help}: ${node.target.join(' ')}: ${node.any[0]?.message ?? node.failureSummary}`),
   );
+}
+
+/** Texts of one grid that lie on each other, as they do where it has more of them than cells. */
+function overprinted(lab: Lab): Promise<string[]> {
+  return lab.page.evaluate(() => {
+    const grids = [...document.body.querySelectorAll('*')].filter((element) => getComputedStyle(element).display === 'grid');
+    const stands = (child: Element) =>
+      child.checkVisibility({ visibilityProperty: true }) && !!child.textContent?.trim() && getComputedStyle(child).position === 'static';
+    const meet = (one: DOMRect, other: DOMRect) =>
+      Math.min(one.right, other.right) - Math.max(one.left, other.left) > 2 &&
+      Math.min(one.bottom, other.bottom) - Math.max(one.top, other.top) > 2;
+    return grids.flatMap((grid) => {
+      const children = [...grid.children].filter(stands);
+      const under = children.filter((one, place) =>
+        children.slice(place + 1).some((other) => meet(one.getBoundingClientRect(), other.getBoundingClientRect())),
+      );
+      return under.map((child) => `${child.tagName.toLowerCase()}.${child.getAttribute('class') ?? ''}`);
+    });
+  });
 }
