@@ -135,6 +135,24 @@ fn reveal(id: &str, around: i32) {
     }
 }
 
+/// Once what has just changed is drawn, scrolls a box so that an element anywhere in it is in its middle, unless it is in sight.
+pub fn reveal_within(frame: &'static str, id: &'static str) {
+    let reveal = move || {
+        let (Some(frame), Some(inner)) = (element::<HtmlElement>(frame), element::<HtmlElement>(id)) else {
+            return;
+        };
+        let (outer, at) = (frame.get_bounding_client_rect(), inner.get_bounding_client_rect());
+        let by = |from: f64, size: f64, room: f64| {
+            if from < 0.0 || from + size > room { from + (size - room) / 2.0 } else { 0.0 }
+        };
+        frame.scroll_by_with_x_and_y(
+            by(at.left() - outer.left(), at.width(), outer.width()),
+            by(at.top() - outer.top(), at.height(), outer.height()),
+        );
+    };
+    request_animation_frame(reveal);
+}
+
 /// How long a picture that has just come takes to have its height.
 const SETTLES: Duration = Duration::from_millis(150);
 

@@ -25,6 +25,16 @@ test('a write is open until its transaction ends, and struck out by a crash befo
   await expect(lab.at('stage-sql')).toContainText('insert into shipments');
 });
 
+test('the line that is told is scrolled to in a flow that is higher than its room', async ({ lab }) => {
+  await lab.open(`${SHOP}&strategy=every-stage&crash=relay/mark%231,consumer-1/ack%231&lost-answer=customer-1/request%231`);
+  await lab.run();
+  await lab.page.keyboard.press('p');
+  await lab.page.locator('.headline .cite').click();
+  await expect(lab.at('flow').locator('.is-lit')).toContainText('the kept answer');
+  await expect(lab.at('flow').locator('.is-lit')).toBeInViewport();
+  await expect(lab.page.locator('.stage-caption')).toBeInViewport();
+});
+
 test('what broke an invariant is named at its line', async ({ lab }) => {
   await lab.open(`${SHOP}&strategy=no-stage&crash=service-1/publish%231`);
   await lab.run();

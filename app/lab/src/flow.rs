@@ -3,14 +3,20 @@
 //! Lanes show when things happened, and tangle where one thing is tried, sent and handed out several times. Here each of those
 //! times is a branch of its own, so that a duplicate is a fork and a loss a branch that ends early.
 
+mod hop;
 #[cfg(test)]
 mod tests;
 
-use crate::checks::OUTBOX;
-use crate::event::{Effect, Entry, Event, Marked, Text};
+use crate::checks::mail::is_relay;
+use crate::checks::{OUTBOX, SAGAS, WAITS};
+use crate::event::{Effect, Entry, Event, Record, Redriven, Value};
+use crate::hand::TrayAct;
 
 /// A flow holds no more deeds; a message that fails again and again would have thousands.
 pub const DEEDS_MAX: usize = 150;
+
+/// The step in which a relay looks for rows.
+const CLAIM: &str = "claim#";
 
 /// The way of one subject through a run.
 #[derive(Debug, Default)]
@@ -21,14 +27,16 @@ pub struct Flow<'a> {
     pub is_cut: bool,
 }
 
-/// What one actor did with the subject in one go: for one request, one attempt or one delivery.
+/// What one actor did with the subject in one go: for one request, one row of the outbox or one delivery.
 #[derive(Debug)]
 pub struct Hop<'a> {
     /// The place of the hop that it has the subject from, and by which way.
     pub from: Option<(usize, Way)>,
+    /// The operation or the event that it is about.
+    pub about: &'a str,
     /// The entry with which it began.
     pub first: &'a Entry,
-    /// What was done, in order; at least the first entry.
+    /// What was done, in order; at least the first entry. What others did to it on its way is among that.
     pub deeds: Vec<Deed<'a>>,
 }
 
@@ -41,6 +49,10 @@ pub enum Way {
     Outbox,
     /// As a message.
     Broker,
+    /// As a dead letter.
+    DeadLetters,
+    /// As a saga that was left open in its log.
+    Log,
 }
 
 /// An entry in a hop.
@@ -67,9 +79,12 @@ pub enum Fate {
 
 /// What an entry is about, whichever try or event of that it belongs to: `order-1` for `order-1~2.placed`.
 pub fn subject(entry: &Entry) -> Option<&str> {
-    let operation = operation(entry)?;
+    operation(entry).map(subject_of)
+}
+
+fn subject_of(operation: &str) -> &str {
     let of_event = operation.rsplit_once('.').filter(|(_, event)| event.starts_with(char::is_alphabetic));
-    of_event.map_or(operation, |(order, _)| order).split('~').next()
+    of_event.map_or(operation, |(order, _)| order).split('~').next().unwrap_or_default()
 }
 
 fn operation(entry: &Entry) -> Option<&str> {
@@ -84,12 +99,18 @@ impl<'a> Flow<'a> {
     pub fn of(of: &str, entries: &'a [Entry]) -> Self {
         let mut flow = Self::default();
         for entry in entries.iter().filter(|entry| entry.actor.is_some()) {
-            let is_own = subject(entry) == Some(of);
-            if is_own && flow.deeds().count() >= DEEDS_MAX {
-                flow.is_cut = true;
+            match &entry.event {
+                Event::Claimed { rows } if is_relay(entry) || rows.iter().any(is_saga) => {
+                    let own =
+                        rows.iter().map(|found| found.row.key.as_str()).filter(|key| subject_of(key) == of);
+                    own.for_each(|key| flow.see(entry, Some(key)));
+                }
+                // Whoever looks for rows is still named after the one before.
+                _ if entry.step.as_deref().is_some_and(|step| step.starts_with(CLAIM)) => {
+                    flow.see(entry, None)
+                }
+                _ => flow.see(entry, operation(entry).filter(|operation| subject_of(operation) == of)),
             }
-            // What has been written is followed to its end, even where nothing more is taken in.
-            flow.see(entry, is_own && !flow.is_cut);
         }
         flow
     }
@@ -99,133 +120,128 @@ impl<'a> Flow<'a> {
         self.hops.iter().flat_map(|hop| &hop.deeds)
     }
 
-    fn see(&mut self, entry: &'a Entry, is_own: bool) {
+    /// Takes an entry into account, which is `about` one of the subject's operations or events, or about none.
+    fn see(&mut self, entry: &'a Entry, about: Option<&'a str>) {
+        self.is_cut |= about.is_some() && self.deeds().count() >= DEEDS_MAX;
         // That its asker hears nothing is all that an operation says after its actor died.
         let is_epitaph = matches!(entry.event, Event::OperationEnded { .. })
             && self.hops.iter().rfind(|hop| hop.first.actor == entry.actor).is_some_and(Hop::has_died);
-        let own = (is_own && !is_epitaph).then(|| self.place_of(entry));
+        // What has been written is followed to its end, even where nothing more is taken in.
+        let own = about.filter(|_| !self.is_cut && !is_epitaph).and_then(|about| self.place_of(entry, about));
         let end = end_of(entry);
         if own.is_none() && end.is_none() && !matches!(entry.event, Event::Marked(_)) {
             return;
         }
         // One commit, one crash or one statement may be about many subjects, and names one at most.
-        for (place, hop) in self.hops.iter_mut().enumerate().filter(|(_, hop)| hop.first.actor == entry.actor)
-        {
-            let had_open = end.is_some_and(|fate| hop.settle(fate));
-            if own == Some(place) || had_open || hop.is_struck_by(entry) {
+        for (place, hop) in self.hops.iter_mut().enumerate() {
+            let is_its = hop.first.actor == entry.actor;
+            let is_struck = is_its && (end.is_some_and(|fate| hop.settle(fate)) || hop.is_struck_by(entry));
+            if own == Some(place) || is_struck {
                 hop.deeds.push(Deed { entry, fate: fate_of(&entry.event) });
             }
         }
     }
 
-    /// The hop that an entry of the subject belongs to; a new one if need be.
-    fn place_of(&mut self, entry: &'a Entry) -> usize {
-        self.going_on(entry).unwrap_or_else(|| {
-            self.hops.push(Hop { from: self.source_of(entry), first: entry, deeds: Vec::new() });
-            self.hops.len() - 1
-        })
+    /// The hop that an entry of the subject belongs to, a new one if need be; none if it says nothing new.
+    fn place_of(&mut self, entry: &'a Entry, about: &'a str) -> Option<usize> {
+        let Some(place) = self.met_on_its_way(entry, about).or_else(|| self.going_on(entry, about)) else {
+            self.hops.push(Hop {
+                from: self.source_of(entry, about),
+                about,
+                first: entry,
+                deeds: Vec::new(),
+            });
+            return Some(self.hops.len() - 1);
+        };
+        // A relay that gets nowhere finds the same row with each look.
+        let is_claim = |event: &Event| matches!(event, Event::Claimed { .. });
+        let hop = &self.hops[place];
+        Some(place).filter(|_| !(is_claim(&entry.event) && !hop.is_delivery() && hop.has(is_claim)))
     }
 
-    fn going_on(&self, entry: &Entry) -> Option<usize> {
-        if matches!(entry.event, Event::Delivered { .. }) {
+    /// Who holds a message back or mends a row hands nothing on: that is told with whoever sends it.
+    fn met_on_its_way(&self, entry: &Entry, about: &str) -> Option<usize> {
+        match &entry.event {
+            Event::Tray(moved) if moved.act != TrayAct::Drop => self.latest(about, &is_publication),
+            Event::Stored { row, effect: Effect::Updated, now, .. } if row.table == OUTBOX => {
+                let is_mended = matches!(now.get("state"), Some(Value::Text(state)) if state == WAITS);
+                self.hops.iter().rposition(|hop| is_mended && hop.about == about)
+            }
+            _ => None,
+        }
+    }
+
+    fn going_on(&self, entry: &Entry, about: &str) -> Option<usize> {
+        if matches!(entry.event, Event::Delivered { .. } | Event::Called { to: Some(_), .. } | Event::Tray(_))
+        {
             return None;
         }
         let own = || self.hops.iter().enumerate().rev().filter(|(_, hop)| hop.first.actor == entry.actor);
         let (latest, in_hand) = own().next()?;
-        let is_alike = |hop: &Hop| operation(hop.first) == operation(entry);
         let (place, hop) = if in_hand.is_delivery() {
             // Of several that were taken at once it is the one that the entry names. What a consumer takes from its buffer it
             // does for the message in hand.
-            own().find(|(_, hop)| is_alike(hop) && hop.is_unanswered()).unwrap_or((latest, in_hand))
+            own().find(|(_, hop)| hop.about == about && hop.is_unanswered()).unwrap_or((latest, in_hand))
         } else {
-            own().find(|(_, hop)| is_alike(hop)).filter(|(_, hop)| hop.first.attempt == entry.attempt)?
+            own().find(|(_, hop)| hop.about == about)?
         };
-        let sends_again = is_publication(&entry.event) && hop.has(is_publication);
-        (!hop.has_died() && !sends_again).then_some(place)
+        let sets_out = is_publication(&entry.event) || matches!(entry.event, Event::Claimed { .. });
+        (!(hop.has_died() || sets_out && hop.has(is_publication))).then_some(place)
     }
 
     /// From whom the actor of a new hop has the subject.
-    fn source_of(&self, entry: &Entry) -> Option<(usize, Way)> {
-        let latest = |is_it: &dyn Fn(&Entry) -> bool| {
-            self.hops.iter().rposition(|hop| hop.deeds.iter().any(|deed| is_it(deed.entry)))
-        };
-        let cause = || latest(&|earlier| entry.causes.contains(&earlier.seq));
-        let is_alike = |earlier: &Entry| operation(earlier) == operation(entry);
-        let publication = || latest(&|earlier| is_publication(&earlier.event) && is_alike(earlier));
-        match entry.event {
-            Event::Delivered { .. } => cause().or_else(publication).map(|place| (place, Way::Broker)),
-            Event::OperationBegan { .. } => cause().map(|place| (place, Way::Request)),
-            Event::Tray(_) | Event::Redriven(_) | Event::DeadLettered(_) | Event::Stuck(_) => {
-                publication().map(|place| (place, Way::Broker))
+    fn source_of(&self, entry: &Entry, about: &str) -> Option<(usize, Way)> {
+        let by = |way| move |place| (place, way);
+        let is_cause = |hop: &Hop| hop.deeds.iter().any(|deed| entry.causes.contains(&deed.entry.seq));
+        let publication = || self.latest(about, &is_publication);
+        match &entry.event {
+            Event::Delivered { partition, offset, .. } => {
+                let is_its = |event: &Event| laid_at(event) == Some((*partition, *offset));
+                self.latest(about, &is_its).or_else(publication).map(by(Way::Broker))
+            }
+            Event::OperationBegan { .. } => self.hops.iter().rposition(is_cause).map(by(Way::Request)),
+            Event::Redriven(_) => {
+                self.latest(about, &|event| matches!(event, Event::DeadLettered(_))).map(by(Way::DeadLetters))
+            }
+            Event::Tray(_) | Event::DeadLettered(_) | Event::Stuck(_) => publication().map(by(Way::Broker)),
+            Event::Claimed { rows } if rows.iter().any(is_saga) => {
+                self.latest(about, &|_| true).map(by(Way::Log))
             }
             _ => {
-                let row = latest(&|earlier| {
-                    put_into_outbox(earlier).is_some_and(|key| Some(key.as_str()) == operation(entry))
-                });
+                let puts_it = |event: &Event| matches!(event, Event::Stored { row, effect: Effect::Inserted, .. } if row.table == OUTBOX && row.key == about);
+                let row = self.hops.iter().rposition(|hop| hop.has(puts_it)).map(by(Way::Outbox));
                 let before =
-                    self.hops.iter().rfind(|hop| hop.first.actor == entry.actor && is_alike(hop.first));
-                before.map_or(row.map(|place| (place, Way::Outbox)), |before| before.from)
+                    self.hops.iter().rfind(|hop| hop.first.actor == entry.actor && hop.about == about);
+                before.map_or(row, |before| before.from)
             }
         }
+    }
+
+    /// The latest hop in which such a thing was done with an operation or an event.
+    fn latest(&self, about: &str, is_it: &dyn Fn(&Event) -> bool) -> Option<usize> {
+        let is_about = |hop: &Hop, event: &Event| match event {
+            // A service sends the event of its operation.
+            Event::Published { message, .. } => message.id == about,
+            _ => hop.about == about,
+        };
+        self.hops.iter().rposition(|hop| hop.has(|event| is_about(hop, event) && is_it(event)))
     }
 }
 
-impl Hop<'_> {
-    fn has(&self, is_it: impl Fn(&Event) -> bool) -> bool {
-        self.deeds.iter().any(|deed| is_it(&deed.entry.event))
-    }
-
-    fn is_delivery(&self) -> bool {
-        matches!(self.first.event, Event::Delivered { .. })
-    }
-
-    fn has_died(&self) -> bool {
-        self.has(|event| matches!(event, Event::Crashed))
-    }
-
-    /// Whether its actor still has a message in hand.
-    fn is_unanswered(&self) -> bool {
-        let lets_go = |event: &Event| {
-            matches!(event, Event::Acked { .. } | Event::AckLost { .. } | Event::Nacked { .. })
-                || matches!(
-                    event,
-                    Event::Crashed | Event::CutOff(_) | Event::DeadLettered(_) | Event::Stuck(_)
-                )
-        };
-        self.is_delivery() && !self.has(lets_go)
-    }
-
-    /// Whether an entry of its actor concerns it without naming it.
-    fn is_struck_by(&self, entry: &Entry) -> bool {
-        let is_unmarked = || {
-            let ends = |event: &Event| {
-                matches!(event, Event::Marked(_) | Event::Stored { .. } | Event::Note { .. } | Event::Crashed)
-            };
-            matches!(self.from, Some((_, Way::Outbox))) && self.has(is_publication) && !self.has(ends)
-        };
-        match &entry.event {
-            Event::Crashed => self.is_unanswered() || is_unmarked(),
-            Event::Marked(Marked { rows, .. }) => {
-                is_unmarked() && rows.iter().any(|row| Some(row.as_str()) == operation(self.first))
-            }
-            _ => false,
-        }
-    }
-
-    /// Gives what is open its fate; whether there was any.
-    fn settle(&mut self, fate: Fate) -> bool {
-        let open = self.deeds.iter_mut().filter(|deed| deed.fate == Some(Fate::Open));
-        open.map(|deed| deed.fate = Some(fate)).count() > 0
-    }
+fn is_saga(found: &Record) -> bool {
+    found.row.table == SAGAS
 }
 
 fn is_publication(event: &Event) -> bool {
-    matches!(event, Event::Published { .. } | Event::Redriven(_) | Event::KnownAlready { .. })
+    laid_at(event).is_some() || matches!(event, Event::KnownAlready { .. })
 }
 
-fn put_into_outbox(entry: &Entry) -> Option<&Text> {
-    match &entry.event {
-        Event::Stored { row, effect: Effect::Inserted, .. } if row.table == OUTBOX => Some(&row.key),
+/// The partition and the offset at which something laid a message.
+fn laid_at(event: &Event) -> Option<(u64, u64)> {
+    match event {
+        Event::Published { partition, offset, .. } | Event::Redriven(Redriven { partition, offset, .. }) => {
+            Some((*partition, *offset))
+        }
         _ => None,
     }
 }

@@ -149,18 +149,24 @@ fn title(replay: Replay, shelf: Shelf) -> String {
 #[component]
 fn Notes(replay: Replay, shelf: Shelf, painter: Painter) -> impl IntoView {
     let story = move || replay.with_stage_at(replay.moment(), summary::stage).unwrap_or_default();
+    let has_axis = move || !matches!(replay.view.get(), View::Map | View::Flow);
+    let remarks = move || {
+        let has = |table: &str| replay.with_stage(|stage| stage.lane(table).is_some()).unwrap_or_default();
+        let remarks = [
+            (has_axis() && has_sampled_waits(replay), words::WAITS_SAMPLED),
+            (has_axis() && has_uneven_clock(replay), words::CLOCK),
+            (has("partition 0") && replay.shares_queue(shelf), words::SHARED),
+            (has(SHIPMENTS), words::ONE_DATABASE),
+        ];
+        let said = remarks.into_iter().filter(|(is_so, _)| *is_so);
+        said.fold(" ".to_owned(), |all, (_, remark)| all + remark + " ")
+    };
     view! {
         <p class="stage-notes quiet">
-            {text(move || if replay.is_over() { words::part(painter.part.get()) } else { String::new() })}
+            {text(move || if has_axis() && replay.is_over() { words::part(painter.part.get()) } else { String::new() })}
             " "
             <span data-testid=testids::STAGE_TIME>{text(move || time_words(replay))}</span>
-            " "
-            {text(move || if has_sampled_waits(replay) { words::WAITS_SAMPLED } else { "" })}
-            " "
-            {text(move || if has_uneven_clock(replay) { words::CLOCK } else { "" })}
-            " "
-            {text(move || setting(replay, shelf))}
-            " "
+            {text(remarks)}
             <span data-testid=testids::STAGE_SUMMARY>{text(story)}</span>
         </p>
     }
@@ -203,13 +209,6 @@ fn time_words(replay: Replay) -> &'static str {
         Some(true) => words::TIME_VIRTUAL,
         Some(false) => words::TIME_REAL,
     }
-}
-
-/// Where the lab is built otherwise than its picture lets one think.
-fn setting(replay: Replay, shelf: Shelf) -> String {
-    let has = |table: &str| replay.with_stage(|stage| stage.lane(table).is_some()).unwrap_or_default();
-    let shared = if has("partition 0") && replay.shares_queue(shelf) { words::SHARED } else { "" };
-    [shared, if has(SHIPMENTS) { words::ONE_DATABASE } else { "" }].join(" ")
 }
 
 /// Whether somebody was seen waiting in a live run that is over.

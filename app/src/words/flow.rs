@@ -1,11 +1,18 @@
 //! What became of one order, payment or purchase.
 
-use lab::checks::{ORDERS, OUTBOX};
-use lab::event::{Effect, Entry, Event, Fields, RowRef, Value};
-use lab::flow::{DEEDS_MAX, Fate, Flow, Way};
+use lab::checks::{OUTBOX, SAGAS, TEST, VIEW, WAITS};
+use lab::event::{Effect, Entry, Event, Fields, Record, RowRef, Value};
+use lab::flow::{DEEDS_MAX, Fate, Flow, Hop, Way};
 
 use super::sentence;
 use super::units::count;
+
+/// The step in which a consumer puts an event on the retry topic.
+const RETRY: &str = "retry";
+/// The status of a new order.
+const PLACED: &str = "placed";
+/// What the next step in a saga's log begins with when there is none.
+const NOTHING: &str = "nothing";
 
 /// To those who cannot see it.
 pub const TITLE: &str = "Whose hands it went through";
@@ -13,10 +20,10 @@ pub const TITLE: &str = "Whose hands it went through";
 pub const SUBJECT: [&str; 2] = ["Flow of", "Whatever the entry is about"];
 /// While entries come too fast.
 pub const TOO_FAST: &str = "The flow stands here when the run is paused or over.";
-/// While no entry is about anything.
-pub const EMPTY: &str = "Nobody has taken anything up yet.";
+/// While no entry is about what is to be shown.
+pub const EMPTY: &str = "Nobody has taken it up yet.";
 /// Below it.
-pub const ABOUT: &str = "Each box is what one actor did for one request, attempt or delivery; a fork means that it was handed on more than once. Press a line to read all of it.";
+pub const ABOUT: &str = "Each box is what one actor did in one go. A fork: it was taken up more than once, or led to several events. Press a line to read all of it.";
 
 /// On the line between two boxes.
 pub fn way(way: Way) -> &'static str {
@@ -24,6 +31,8 @@ pub fn way(way: Way) -> &'static str {
         Way::Request => "request",
         Way::Outbox => "outbox",
         Way::Broker => "broker",
+        Way::DeadLetters => "redrive",
+        Way::Log => "saga log",
     }
 }
 
@@ -38,10 +47,11 @@ pub fn fate(fate: Fate) -> &'static str {
 }
 
 /// Beside a box's actor: the event that it is about, and which attempt it is.
-pub fn occasion(first: &Entry, subject: &str) -> String {
-    let operation = first.operation.as_deref().unwrap_or_default();
-    let event = operation.strip_prefix(subject).and_then(|rest| rest.split_once('.')).map(|(_, event)| event);
-    first.attempt.map_or_else(|| event.unwrap_or_default().to_owned(), |attempt| format!("attempt {attempt}"))
+pub fn occasion(hop: &Hop, subject: &str) -> String {
+    let event = hop.about.strip_prefix(subject).and_then(|rest| rest.split_once('.')).map(|(_, event)| event);
+    hop.first
+        .attempt
+        .map_or_else(|| event.unwrap_or_default().to_owned(), |attempt| format!("attempt {attempt}"))
 }
 
 /// Behind a deed that was done several times in a row.
@@ -71,38 +81,70 @@ pub fn deed(entry: &Entry) -> Option<String> {
     Some(match &entry.event {
         Event::TransactionBegan { .. } | Event::Thought { .. } | Event::Departed { .. } => return None,
         Event::OperationBegan { .. } => "takes it up".into(),
-        Event::Read { row, found: Some(found), .. } => format!("reads {}: {}", row.key, found.amount),
-        Event::Wrote { row, now, .. } => format!("writes {}: {}", row.key, now.amount),
+        Event::Read { row, found: Some(found), .. } => format!("reads {}: {}", name(row), found.amount),
+        Event::Wrote { row, now, .. } => format!("writes {}: {}", name(row), now.amount),
         Event::Conflict { row, .. } => format!("finds {} changed", row.key),
         Event::Stored { row, effect, now, .. } => stored(row, *effect, now),
         Event::Looked { row, found } => {
             format!("looks into {}: {}there", row.table, if found.is_some() { "" } else { "not " })
         }
+        Event::Claimed { rows } => claimed(rows)?,
+        Event::Published { .. } if step(entry) == RETRY => "fails, and puts it on the retry topic".into(),
         Event::Published { .. } => "publishes it".into(),
+        Event::Redriven(_) => "publishes it anew".into(),
+        Event::DeadLettered(_) => "sees it go to the dead letters".into(),
         Event::Delivered { delivery: 1, .. } => "is handed it".into(),
         Event::Delivered { delivery, .. } => format!("gets delivery {delivery}"),
         Event::Nacked { .. } => "gives it back".into(),
         Event::Acked { .. } => "acknowledges".into(),
         Event::AckLost { .. } => "its acknowledgement is lost".into(),
         Event::ConfirmLost { .. } => "the confirmation is lost".into(),
-        Event::Called { request, .. } => format!("calls {request}"),
+        Event::Called { request, .. } => {
+            let key = request.key.as_ref().map_or_else(String::new, |key| format!(", key {key}"));
+            format!("calls {request}{key}")
+        }
         Event::Marked(marked) => format!("marks it as {}", marked.state),
         Event::CallAnswered { status, replayed, .. } => {
             format!("is {} {status}", if *replayed { "given the kept answer," } else { "answered" })
         }
+        Event::NoAnswer(call) if call.answered => "is answered, but the answer is lost".into(),
         Event::NoAnswer(_) => "gets no answer".into(),
-        Event::Crashed => {
-            format!("crashes before {}", entry.step.as_deref().and_then(|step| step.split('#').next())?)
-        }
+        Event::Crashed => format!("crashes before {}", step(entry)),
         _ => sentence::deed(entry).trim_end_matches('.').to_owned(),
+    })
+}
+
+fn step(entry: &Entry) -> &str {
+    entry.step.as_deref().and_then(|step| step.split('#').next()).unwrap_or_default()
+}
+
+/// A row by its key, unless that is a bare number, which would be read as an amount.
+fn name(row: &RowRef) -> String {
+    if row.table == TEST { row.to_string() } else { row.key.to_string() }
+}
+
+fn claimed(rows: &[Record]) -> Option<String> {
+    let found = rows.first()?;
+    Some(match found.row.table.as_str() {
+        OUTBOX if found.text("claimed_by").is_empty() => "finds it waiting".into(),
+        OUTBOX => "claims it, under a lease".into(),
+        SAGAS => "finds it open in the log".into(),
+        table => format!("finds {} in {table}", count(rows.len() as u64, "row", "rows")),
     })
 }
 
 fn stored(row: &RowRef, effect: Effect, now: &Fields) -> String {
     let table = &row.table;
-    let state = match now.get("state").or_else(|| now.get("status")) {
-        // What is inserted into these says no more than the box does.
-        Some(_) if effect == Effect::Inserted && [ORDERS, OUTBOX].contains(&table.as_str()) => String::new(),
+    let next = now.get("next").filter(|next| !matches!(next, Value::Text(step) if step.starts_with(NOTHING)));
+    let state = match next.or_else(|| now.get("state")).or_else(|| now.get("status")) {
+        Some(Value::Text(state)) if state == WAITS && effect == Effect::Updated => {
+            return "mends its row".into();
+        }
+        // How each row begins says no more than the box does.
+        Some(Value::Text(state)) if [WAITS, PLACED].contains(&state.as_str()) && table != VIEW => {
+            String::new()
+        }
+        Some(Value::Text(step)) if next.is_some() => format!(": {step} is next"),
         Some(Value::Text(state)) => format!(": {state}"),
         _ => String::new(),
     };

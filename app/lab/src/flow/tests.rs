@@ -28,9 +28,9 @@ fn stored(table: &str, key: &str) -> Value {
     json!({ "type": "stored", "row": row, "effect": "inserted", "now": {}, "committed": false })
 }
 
-fn mail(name: &str, id: &str) -> Value {
+fn mail(name: &str, id: &str, offset: u64) -> Value {
     let message = json!({ "id": id, "key": "k", "version": 1, "body": {} });
-    json!({ "type": name, "message": message, "partition": 0, "offset": 0, "delivery": 1 })
+    json!({ "type": name, "message": message, "partition": 0, "offset": offset, "delivery": 1 })
 }
 
 /// Of each hop: where it comes from, and the seqs of its deeds.
@@ -49,12 +49,12 @@ fn a_row_that_is_sent_twice_forks_and_each_delivery_hangs_below_its_own_publicat
     let entries = journal(vec![
         ("service", "order-1", stored(OUTBOX, "order-1.placed"), None),
         ("service", "order-1", plain("committed"), None),
-        ("relay", "order-1.placed", mail("published", "order-1.placed"), None),
+        ("relay", "order-1.placed", mail("published", "order-1.placed", 0), None),
         ("relay", "order-1.placed", plain("crashed"), None),
-        ("relay", "order-1.placed", mail("published", "order-1.placed"), None),
+        ("relay", "order-1.placed", mail("published", "order-1.placed", 1), None),
         ("relay", "", json!({ "type": "marked", "state": "sent", "rows": ["order-1.placed"] }), None),
-        ("consumer", "order-1.placed", mail("delivered", "order-1.placed"), Some(5)),
-        ("consumer", "order-1.placed", mail("delivered", "order-1.placed"), Some(3)),
+        ("consumer", "order-1.placed", mail("delivered", "order-1.placed", 1), Some(5)),
+        ("consumer", "order-1.placed", mail("delivered", "order-1.placed", 0), Some(3)),
     ]);
     let expected = [
         (None, vec![1, 2]),
@@ -92,4 +92,41 @@ fn a_flow_that_is_too_long_says_so_and_leaves_no_write_open() {
     let entries = journal(lines);
     let flow = Flow::of("order-1", &entries);
     assert_eq!((flow.is_cut, fates(&flow)), (true, vec![Fate::Committed; DEEDS_MAX]));
+}
+
+#[test]
+fn a_delay_is_no_fork_and_what_is_redriven_comes_by_way_of_the_dead_letters() {
+    let held = json!({ "type": "tray", "act": "hold", "card": "order-1.paid", "message": "order-1.paid" });
+    let letter = |name: &str| json!({ "type": name, "message": "order-1.paid", "partition": 0, "offset": 1, "deliveries": 1, "reason": "" });
+    let entries = journal(vec![
+        ("publisher", "order-1.paid", mail("published", "order-1.paid", 0), None),
+        ("network", "", held, None),
+        ("consumer", "order-1.paid", mail("delivered", "order-1.paid", 0), Some(1)),
+        ("consumer", "order-1.paid", letter("dead-lettered"), None),
+        ("operator", "order-1.paid", letter("redriven"), None),
+        ("consumer", "order-1.paid", mail("delivered", "order-1.paid", 1), Some(1)),
+    ]);
+    let expected = [
+        (None, vec![1, 2]),
+        (Some((0, Way::Broker)), vec![3, 4]),
+        (Some((1, Way::DeadLetters)), vec![5]),
+        (Some((2, Way::Broker)), vec![6]),
+    ];
+    assert_eq!(shape(&Flow::of("order-1", &entries)), expected);
+}
+
+#[test]
+fn a_relay_that_finds_a_row_again_and_again_is_said_to_once_and_dies_with_all_that_it_has_in_hand() {
+    let row = |key: &str| json!({ "row": { "table": OUTBOX, "key": key }, "fields": {} });
+    let claimed = json!({ "type": "claimed", "rows": [row("order-2.placed"), row("order-1.placed")] });
+    let entries = journal(vec![
+        ("service", "order-1", stored(OUTBOX, "order-1.placed"), None),
+        ("relay", "", claimed.clone(), None),
+        ("relay", "", claimed, None),
+        ("relay", "order-2.placed", plain("crashed"), None),
+    ]);
+    assert_eq!(
+        shape(&Flow::of("order-1", &entries)),
+        [(None, vec![1]), (Some((0, Way::Outbox)), vec![2, 4])]
+    );
 }

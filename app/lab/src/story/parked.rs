@@ -22,6 +22,8 @@ pub(super) struct Behind {
     /// By order: the row that nobody could read, while nobody has mended it.
     parked: HashMap<String, Entry>,
     was_found: bool,
+    /// How the first row was parked that somebody mended, and how it was mended; then its publication.
+    pub mended: Vec<Entry>,
 }
 
 /// A row of the outbox.
@@ -53,7 +55,12 @@ impl Behind {
                         }
                     }
                     (Effect::Updated, Some(PARKED)) => drop(self.parked.insert(order, entry.clone())),
-                    (Effect::Updated, Some(WAITS)) => drop(self.parked.remove(&order)),
+                    (Effect::Updated, Some(WAITS)) => {
+                        let parked = self.parked.remove(&order).filter(|parked| is_row(parked, &row.key));
+                        if let Some(parked) = parked.filter(|_| self.mended.is_empty()) {
+                            self.mended = vec![parked, entry.clone()];
+                        }
+                    }
                     _ => {}
                 }
             }
@@ -64,6 +71,9 @@ impl Behind {
             Event::Claimed { rows } if is_relay(entry) => self.passed_over(rows),
             Event::NothingThere if is_claim(entry) => self.passed_over(&[]),
             Event::Published { message, .. } => {
+                if matches!(self.mended.as_slice(), [parked, _] if is_row(parked, &message.id)) {
+                    self.mended.push(entry.clone());
+                }
                 let parked = self.unsent.remove(&message.id)?.held_by?;
                 self.was_found = true;
                 return Some((Counted::HeldInOutbox, vec![parked, entry.clone()]));

@@ -51,7 +51,8 @@ pub(super) struct Seen {
     pub post: Post,
     queue: Queue,
     apart: Apart,
-    behind: Behind,
+    /// What nobody could read in the outbox, and what waited behind that.
+    pub behind: Behind,
     snapshot: Snapshot,
     undone: Undone,
     lasting: Lasting,

@@ -210,7 +210,7 @@ impl<'a> Teller<'a> {
         why.extend(stood.into_iter().chain(self.rebalance()).chain(cut).chain(ran_out));
         why.extend(self.outage().into_iter().chain(self.sent_again()));
         why.extend(self.unheard());
-        why.extend(self.held_up());
+        why.extend(self.held_up().or_else(|| self.mended()));
         why.extend(self.half_done());
         why.extend(self.idle());
         why.extend(self.undecided());

@@ -1,10 +1,13 @@
 //! In place of the lanes: what became of one order, payment or purchase, as a tree of the hands that it went through.
 
+use std::cell::Cell;
+
 use lab::event::Entry;
 use lab::flow::{Deed, Fate, Flow, Hop, subject};
 use leptos::prelude::*;
 
 use super::caption::{is_too_fast, looked_at, told_so_far};
+use crate::browser;
 use crate::live::{Each, effect, piece, piece_when, press};
 use crate::parts::Shelf;
 use crate::parts::entries::filter::field;
@@ -18,6 +21,10 @@ const TOGETHER_MAX: usize = 3;
 /// So many are offered by name; the others are reached through their entries.
 const OFFERED_MAX: usize = 50;
 
+/// The ids of the box that scrolls, and of the line in it that is told.
+const BOX: &str = "flow-box";
+const NOW: &str = "flow-now";
+
 /// What all lines of a flow must know.
 struct Seen<'a> {
     replay: Replay,
@@ -25,6 +32,8 @@ struct Seen<'a> {
     /// The entry that is told above the picture, and the evidence.
     lit: &'a [u64],
     breaches: &'a [Breach],
+    /// Whether a line has been named as the one that is told: a crash stands in every box that it struck.
+    has_now: &'a Cell<bool>,
 }
 
 /// The flows of a small run, or that of the entry that is told.
@@ -46,26 +55,36 @@ pub(super) fn Flows(replay: Replay, shelf: Shelf, hover: RwSignal<Option<u64>>) 
         }
         let (told, shown, breaches) = (looked_at(replay, hover), told_so_far(replay), replay.breaches(shelf));
         let (mut lit, all, chosen) = (replay.lit.get(), all.get(), chosen.get());
+        // A proof leads to its own order.
+        let is_proof = !lit.is_empty();
         lit.extend(told);
         replay.with_entries(|entries| {
             let entries = &entries[..shown.min(entries.len())];
             // An entry of the run itself is about nothing: the flow of the one before it stays.
             let until_told = entries.iter().take(told.unwrap_or_default() as usize).rev().find_map(subject);
-            let one = Some(chosen.as_str()).filter(|chosen| !chosen.is_empty()).or(until_told);
+            let one = Some(chosen.as_str()).filter(|chosen| !chosen.is_empty() && !is_proof).or(until_told);
             let mut shown: Vec<&str> = all.iter().map(String::as_str).collect();
             if shown.len() > TOGETHER_MAX {
                 shown = vec![one.unwrap_or(shown[0])];
             }
-            let seen = |subject| Seen { replay, subject, lit: &lit, breaches: &breaches };
+            let has_now = Cell::new(false);
+            let seen = |subject| Seen { replay, subject, lit: &lit, breaches: &breaches, has_now: &has_now };
             let flows = shown.into_iter().filter_map(|subject| flow(entries, &seen(subject))).each();
             if flows.is_empty() { vec![view! { <p>{words::EMPTY}</p> }.into_any()] } else { flows }
         })
+    });
+    effect(move || {
+        // A tree that is simply there is read from its root.
+        let is_at_rest = replay.is_over() && replay.position.get().is_none() && replay.focus().is_none();
+        if looked_at(replay, hover).is_some() && !is_at_rest {
+            browser::reveal_within(BOX, NOW);
+        }
     });
     let choice = move || field(words::SUBJECT, testids::FLOW_SUBJECT, all, chosen);
     view! {
         <div class="flows" data-testid=testids::FLOW>
             {piece_when(move || all.with(Vec::len) > TOGETHER_MAX, choice)}
-            <div class="flow-scroll" role="group" tabindex="0" aria-label=words::TITLE>{flows}</div>
+            <div class="flow-scroll" id=BOX role="group" tabindex="0" aria-label=words::TITLE>{flows}</div>
             <p class="quiet">{words::ABOUT}</p>
         </div>
     }
@@ -104,15 +123,22 @@ fn hops(flow: &Flow, parent: Option<usize>, seen: &Seen) -> Option<AnyView> {
 }
 
 fn card(hop: &Hop, seen: &Seen) -> AnyView {
-    let said: Vec<(&Deed, String)> =
-        hop.deeds.iter().filter_map(|deed| Some((deed, words::deed(deed.entry)?))).collect();
+    let by = |entry: &Entry| match &entry.actor {
+        Some(other) if entry.actor != hop.first.actor => format!("{other} "),
+        _ => String::new(),
+    };
+    let said: Vec<(&Deed, String)> = hop
+        .deeds
+        .iter()
+        .filter_map(|deed| Some((deed, by(deed.entry) + &words::deed(deed.entry)?)))
+        .collect();
     // Whoever asks in vain does so many times.
     let lines =
         said.chunk_by(|one, other| one.1 == other.1 && one.0.fate.is_none()).map(|same| line(same, seen));
     let actor = hop.first.actor.as_deref().unwrap_or_default().to_owned();
     view! {
         <div class="hop">
-            <h4>{actor}<span>{words::occasion(hop.first, seen.subject)}</span></h4>
+            <h4>{actor}<span>{words::occasion(hop, seen.subject)}</span></h4>
             {lines.each()}
         </div>
     }
@@ -133,6 +159,7 @@ fn line(same: &[(&Deed, String)], seen: &Seen) -> Option<AnyView> {
         view! {
             <p
                 class=format!("deed{kind}{}", if seen.lit.iter().any(has) { " is-lit" } else { "" })
+                id=(seen.lit.last().is_some_and(has) && !seen.has_now.replace(true)).then_some(NOW)
                 data-event=entry.event.name()
                 on:click=press(move || replay.select(seq))
             >

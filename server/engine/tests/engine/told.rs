@@ -165,3 +165,12 @@ async fn trouble_that_was_left_to_chance_and_never_came_is_not_put_down_to_a_luc
         "{told:#?}"
     );
 }
+
+#[tokio::test]
+async fn a_row_that_was_parked_and_mended_is_what_the_story_begins_with() {
+    let story = story_of(json!({
+        "lab": "outbox", "strategy": "outbox-polling", "schedule": { "kind": "seeded" }, "workload": { "poison": 1 },
+    }));
+    let why = story.await.why;
+    assert!(why[0].text.contains("It stayed in the outbox until person had mended it ["), "{why:#?}");
+}

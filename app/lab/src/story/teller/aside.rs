@@ -257,6 +257,25 @@ impl Teller<'_> {
         Some(Sentence::new(Kind::Trouble, text, about))
     }
 
+    /// That a row which nobody could read was kept until it was mended, where nothing waited behind it and nothing broke.
+    pub(super) fn mended(&self) -> Option<Sentence> {
+        let [parked, mended, sent] = self.seen.behind.mended.as_slice() else { return None };
+        if self.verdict.is_broken() || self.seen.any(&[Counted::HeldInOutbox]) {
+            return None;
+        }
+        let about = self.verdict.judgements.iter().map(|judgement| judgement.invariant.clone()).collect();
+        let text = format!(
+            "{} could not read {} and parked it [{}]. It stayed in the outbox until {} had mended it [{}], and was published then [{}].",
+            deed::who(parked),
+            deed::stored(parked)?.row.key,
+            parked.seq,
+            deed::who(mended),
+            mended.seq,
+            sent.seq
+        );
+        Some(Sentence::new(Kind::Trouble, text, about))
+    }
+
     /// What somebody saw of an order between its steps, whether anything broke or not.
     pub(super) fn half_done(&self) -> Option<Sentence> {
         // Only then is the order of the entries that of the engine.
