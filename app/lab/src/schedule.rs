@@ -6,6 +6,9 @@ use serde::{Deserialize, Serialize};
 
 use crate::event::{Entry, Event, Text};
 
+/// How the reason begins for which a choice is passed over whose actor only waits for work.
+pub const NOTHING_FOR: &str = "there is nothing for";
+
 /// The most choices that a recorded schedule may hold.
 pub const CHOICES_MAX: usize = 100_000;
 

@@ -162,8 +162,8 @@ pub trait Broker: Send + Sync {
     ) -> BoxFuture<'a, Result<Place, Refused>>;
     /// Names the entry that published a message, once it has been written.
     fn published_as(&self, place: Place, seq: u64);
-    /// That entry; 0 while it has not been named.
-    fn publication(&self, place: Place) -> u64;
+    /// That entry, once it has been named.
+    fn publication(&self, place: Place) -> Option<u64>;
     /// What there is for a consumer.
     fn prospect(&self, consumer: u64, now_us: u64) -> Prospect;
     /// Hands a message out, under a lease; `None` when there is none yet.

@@ -6,6 +6,7 @@ use lab::event::{DeadLettered, Event, Message, Rebalanced, Redriven, Stuck, Text
 use lab::hand::{NETWORK, TrayAct};
 use lab::spec::HardshipKind;
 
+use super::told::sender_heard;
 use super::{Delivery, Halt, Tools};
 use crate::Error;
 use crate::broker::network::{Arrived, GivenBack};
@@ -206,7 +207,10 @@ impl Tools {
     pub(super) async fn hand_over(&mut self, draft: &mut Draft, delivery: &Delivery) {
         self.operation.clone_from(&delivery.message.id);
         draft.operation = Some(delivery.message.id.clone());
-        draft.causes = self.hear_publisher(delivery).await.into_iter().collect();
+        let broker = self.network.broker();
+        let published =
+            || Some(delivery.seq).filter(|seq| *seq > 0).or_else(|| broker.publication(delivery.place));
+        draft.causes = sender_heard(published).await.into_iter().collect();
         draft.event = Event::Delivered {
             message: delivery.message.clone(),
             partition: delivery.place.partition,

@@ -16,6 +16,7 @@ use smol_str::format_smolstr;
 
 use super::calls::{LOSSES_MAX, LOST_KNOB};
 use super::records::fields;
+use super::told::sender_heard;
 use super::{Halt, Tools};
 use crate::Error;
 use crate::schedule::message::Held;
@@ -315,7 +316,8 @@ impl Tools {
         let Some(asked) = self.requests.take(&self.actor, self.now_us) else { return Ok(None) };
         self.operation = asked.operation();
         draft.operation = Some(self.operation.clone());
-        draft.causes = self.requests.sent_by(&asked.id).into_iter().collect();
+        let requests = &self.requests;
+        draft.causes = sender_heard(|| requests.sent_by(&asked.id)).await.into_iter().collect();
         let row = RowRef { table: ORDERS.into(), key: asked.event().key };
         draft.event = Event::OperationBegan { row, quantity: 1, to: None };
         self.turn.answered(draft, Held::Same).await?;

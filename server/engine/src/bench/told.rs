@@ -14,7 +14,7 @@ use lab::event::{Effect, Event, Lock, RowRef, Text};
 use tokio::sync::oneshot;
 use tokio::time::{sleep, timeout};
 
-use super::{Delivery, Tools};
+use super::Tools;
 use crate::Error;
 use crate::recorder::Draft;
 use crate::scenarios::SETUP;
@@ -25,9 +25,9 @@ use crate::strategies::SQLITE;
 /// How long to wait for somebody to be heard. Whose answer was lost is never heard at all.
 const HEARD_WITHIN: Duration = Duration::from_millis(250);
 
-/// How often and how many times a consumer looks whether the publisher has been heard: nothing but a busy machine keeps it.
-const PUBLISHER_LOOK_EVERY: Duration = Duration::from_millis(1);
-const PUBLISHER_LOOKS_MAX: usize = 2_000;
+/// How often and how many times somebody looks whether a sender has been heard: nothing but a busy machine keeps it.
+const SENDER_LOOK_EVERY: Duration = Duration::from_millis(1);
+const SENDER_LOOKS_MAX: usize = 2_000;
 
 /// An operation, and a row that it wrote.
 type Write = (Text, RowRef);
@@ -165,22 +165,6 @@ impl Tools {
         }
     }
 
-    /// The entry that published a message. In a live run the message may be here before that is written: it is waited for, or a
-    /// delivery would stand before its publication.
-    pub(super) async fn hear_publisher(&mut self, delivery: &Delivery) -> Option<u64> {
-        let mut seq = delivery.seq;
-        for look in 0..PUBLISHER_LOOKS_MAX {
-            if seq > 0 {
-                break;
-            }
-            if look > 0 {
-                sleep(PUBLISHER_LOOK_EVERY).await;
-            }
-            seq = self.network.broker().publication(delivery.place);
-        }
-        (seq > 0).then_some(seq)
-    }
-
     fn shown(&self, statement: &Statement, lock: Option<Lock>, answer: &Answer) -> Shown {
         let is_of_another =
             |operation: &Text| *operation != self.operation && !operation.is_empty() && operation != SETUP;
@@ -223,6 +207,18 @@ impl Tools {
     fn is_on_sqlite(&self) -> bool {
         SQLITE.contains(&self.spec.engine.store.as_str())
     }
+}
+
+/// The entry by which a message or a request was sent, once `look` finds it. In a live run what was sent may arrive before that
+/// is written: it is waited for, or an arrival would stand before its departure.
+pub(super) async fn sender_heard(look: impl Fn() -> Option<u64>) -> Option<u64> {
+    for _ in 0..SENDER_LOOKS_MAX {
+        if let Some(seq) = look() {
+            return Some(seq);
+        }
+        sleep(SENDER_LOOK_EVERY).await;
+    }
+    None
 }
 
 /// What a statement did to the locks that its actor holds, by whether a transaction was open before it and is open now.

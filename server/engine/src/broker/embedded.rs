@@ -65,7 +65,7 @@ impl Broker for Embedded {
         self.ledger().published_as(place, seq);
     }
 
-    fn publication(&self, place: Place) -> u64 {
+    fn publication(&self, place: Place) -> Option<u64> {
         self.ledger().publication(place)
     }
 

@@ -91,9 +91,9 @@ impl Ledger {
         }
     }
 
-    /// That entry; 0 while it has not been named.
-    pub fn publication(&self, place: Place) -> u64 {
-        self.slot(place).map_or(0, |at| self.kept[at].seq)
+    /// That entry, once it has been named.
+    pub fn publication(&self, place: Place) -> Option<u64> {
+        self.slot(place).map(|at| self.kept[at].seq).filter(|seq| *seq > 0)
     }
 
     /// What there is for a consumer.

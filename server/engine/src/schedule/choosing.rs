@@ -2,7 +2,7 @@
 
 use lab::event::Event;
 use lab::hand::NETWORK;
-use lab::schedule::Choice;
+use lab::schedule::{Choice, NOTHING_FOR};
 
 use super::director::Director;
 use super::fitting::Fit;
@@ -122,7 +122,7 @@ impl Director {
             }
             Place::Gate(_) => Ok(number),
             Place::Finished => Err(format!("{} is done", actor.name)),
-            Place::Resting(_) => Err(format!("there is nothing for {} to do", actor.name)),
+            Place::Resting(_) => Err(format!("{NOTHING_FOR} {} to do", actor.name)),
             _ => Err(format!("{} waits for a lock at {}", actor.name, actor.step)),
         })
     }

@@ -34,7 +34,7 @@ impl Broker for NatsRun {
         self.desk().ledger.published_as(place, seq);
     }
 
-    fn publication(&self, place: Place) -> u64 {
+    fn publication(&self, place: Place) -> Option<u64> {
         self.desk().ledger.publication(place)
     }
 
