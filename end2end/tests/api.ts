@@ -22,6 +22,7 @@ export type Entry = {
   seq: number;
   at_us: number;
   actor?: string;
+  operation?: string;
   attempt?: number;
   step?: string;
   event: { type: string };

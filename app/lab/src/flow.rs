@@ -8,8 +8,8 @@ mod hop;
 mod tests;
 
 use crate::checks::mail::is_relay;
-use crate::checks::{OUTBOX, SAGAS, WAITS};
-use crate::event::{Effect, Entry, Event, Record, Redriven, Value};
+use crate::checks::{COMMIT, OUTBOX, SAGAS, WAITS};
+use crate::event::{Effect, Entry, Event, Record, Redriven, Tray, Value};
 use crate::hand::TrayAct;
 
 /// A flow holds no more deeds; a message that fails again and again would have thousands.
@@ -17,6 +17,10 @@ pub const DEEDS_MAX: usize = 150;
 
 /// The step in which a relay looks for rows.
 const CLAIM: &str = "claim#";
+/// The one in which a consumer asks for a message.
+const RECEIVE: &str = "receive#";
+/// Who takes up the sagas of others.
+const SUPERVISOR: &str = "supervisor";
 
 /// The way of one subject through a run.
 #[derive(Debug, Default)]
@@ -25,6 +29,8 @@ pub struct Flow<'a> {
     pub hops: Vec<Hop<'a>>,
     /// Whether there was more than [`DEEDS_MAX`].
     pub is_cut: bool,
+    /// Who has a transaction open.
+    in_transaction: Vec<Option<&'a str>>,
 }
 
 /// What one actor did with the subject in one go: for one request, one row of the outbox or one delivery.
@@ -38,6 +44,8 @@ pub struct Hop<'a> {
     pub first: &'a Entry,
     /// What was done, in order; at least the first entry. What others did to it on its way is among that.
     pub deeds: Vec<Deed<'a>>,
+    /// Whether its row is among those that its relay found last.
+    is_claimed: bool,
 }
 
 /// How a subject gets from one actor to the next.
@@ -89,7 +97,7 @@ fn subject_of(operation: &str) -> &str {
 
 fn operation(entry: &Entry) -> Option<&str> {
     match &entry.event {
-        Event::Tray(moved) => Some(&moved.message),
+        Event::Tray(Tray { message, .. }) | Event::Redriven(Redriven { message, .. }) => Some(message),
         _ => entry.operation.as_deref(),
     }
 }
@@ -99,16 +107,18 @@ impl<'a> Flow<'a> {
     pub fn of(of: &str, entries: &'a [Entry]) -> Self {
         let mut flow = Self::default();
         for entry in entries.iter().filter(|entry| entry.actor.is_some()) {
+            flow.follow_actor(entry);
             match &entry.event {
                 Event::Claimed { rows } if is_relay(entry) || rows.iter().any(is_saga) => {
-                    let own =
-                        rows.iter().map(|found| found.row.key.as_str()).filter(|key| subject_of(key) == of);
-                    own.for_each(|key| flow.see(entry, Some(key)));
+                    // The log shows everybody's sagas, and each takes up its own.
+                    let is_own = |found: &&Record| {
+                        subject_of(&found.row.key) == of
+                            && (!is_saga(found) || Some(found.text("coordinator")) == entry.actor.as_deref())
+                    };
+                    rows.iter().filter(is_own).for_each(|found| flow.see(entry, Some(&found.row.key)));
                 }
                 // Whoever looks for rows is still named after the one before.
-                _ if entry.step.as_deref().is_some_and(|step| step.starts_with(CLAIM)) => {
-                    flow.see(entry, None)
-                }
+                _ if is_step(entry, CLAIM) => flow.see(entry, None),
                 _ => flow.see(entry, operation(entry).filter(|operation| subject_of(operation) == of)),
             }
         }
@@ -118,6 +128,20 @@ impl<'a> Flow<'a> {
     /// All deeds, hop after hop.
     pub fn deeds(&self) -> impl Iterator<Item = &Deed<'a>> {
         self.hops.iter().flat_map(|hop| &hop.deeds)
+    }
+
+    /// Keeps what an actor has in hand, whichever subject that is of.
+    fn follow_actor(&mut self, entry: &'a Entry) {
+        let actor = entry.actor.as_deref();
+        match entry.event {
+            Event::TransactionBegan { .. } => self.in_transaction.push(actor),
+            Event::Claimed { .. } | Event::NothingThere => {
+                let own = self.hops.iter_mut().filter(|hop| hop.first.actor == entry.actor);
+                own.for_each(|hop| hop.is_claimed = false);
+            }
+            _ if end_of(entry).is_some() => self.in_transaction.retain(|open| *open != actor),
+            _ => {}
+        }
     }
 
     /// Takes an entry into account, which is `about` one of the subject's operations or events, or about none.
@@ -132,30 +156,28 @@ impl<'a> Flow<'a> {
         if own.is_none() && end.is_none() && !matches!(entry.event, Event::Marked(_)) {
             return;
         }
+        let fate = fate_of(&entry.event, self.in_transaction.contains(&entry.actor.as_deref()));
         // One commit, one crash or one statement may be about many subjects, and names one at most.
         for (place, hop) in self.hops.iter_mut().enumerate() {
             let is_its = hop.first.actor == entry.actor;
             let is_struck = is_its && (end.is_some_and(|fate| hop.settle(fate)) || hop.is_struck_by(entry));
             if own == Some(place) || is_struck {
-                hop.deeds.push(Deed { entry, fate: fate_of(&entry.event) });
+                hop.deeds.push(Deed { entry, fate });
             }
         }
     }
 
     /// The hop that an entry of the subject belongs to, a new one if need be; none if it says nothing new.
     fn place_of(&mut self, entry: &'a Entry, about: &'a str) -> Option<usize> {
-        let Some(place) = self.met_on_its_way(entry, about).or_else(|| self.going_on(entry, about)) else {
-            self.hops.push(Hop {
-                from: self.source_of(entry, about),
-                about,
-                first: entry,
-                deeds: Vec::new(),
+        let place =
+            self.met_on_its_way(entry, about).or_else(|| self.going_on(entry, about)).unwrap_or_else(|| {
+                let from = self.source_of(entry, about);
+                self.hops.push(Hop { from, about, first: entry, deeds: Vec::new(), is_claimed: false });
+                self.hops.len() - 1
             });
-            return Some(self.hops.len() - 1);
-        };
+        let (hop, is_claim) = (&mut self.hops[place], |event: &Event| matches!(event, Event::Claimed { .. }));
+        hop.is_claimed |= is_claim(&entry.event);
         // A relay that gets nowhere finds the same row with each look.
-        let is_claim = |event: &Event| matches!(event, Event::Claimed { .. });
-        let hop = &self.hops[place];
         Some(place).filter(|_| !(is_claim(&entry.event) && !hop.is_delivery() && hop.has(is_claim)))
     }
 
@@ -172,8 +194,10 @@ impl<'a> Flow<'a> {
     }
 
     fn going_on(&self, entry: &Entry, about: &str) -> Option<usize> {
-        if matches!(entry.event, Event::Delivered { .. } | Event::Called { to: Some(_), .. } | Event::Tray(_))
-        {
+        let begins =
+            matches!(entry.event, Event::Called { to: Some(_), .. } | Event::Tray(_) | Event::Redriven(_));
+        // Who asks for a message is handed one, or hears what became of one that somebody had before.
+        if begins || matches!(entry.event, Event::Delivered { .. }) || is_step(entry, RECEIVE) {
             return None;
         }
         let own = || self.hops.iter().enumerate().rev().filter(|(_, hop)| hop.first.actor == entry.actor);
@@ -186,7 +210,9 @@ impl<'a> Flow<'a> {
             own().find(|(_, hop)| hop.about == about)?
         };
         let sets_out = is_publication(&entry.event) || matches!(entry.event, Event::Claimed { .. });
-        (!(hop.has_died() || sets_out && hop.has(is_publication))).then_some(place)
+        // A service that publishes twice does so for one request.
+        let is_anew = sets_out && hop.has(is_publication) && !matches!(hop.from, Some((_, Way::Request)));
+        (!hop.has_died() && !is_anew).then_some(place)
     }
 
     /// From whom the actor of a new hop has the subject.
@@ -204,8 +230,12 @@ impl<'a> Flow<'a> {
                 self.latest(about, &|event| matches!(event, Event::DeadLettered(_))).map(by(Way::DeadLetters))
             }
             Event::Tray(_) | Event::DeadLettered(_) | Event::Stuck(_) => publication().map(by(Way::Broker)),
-            Event::Claimed { rows } if rows.iter().any(is_saga) => {
-                self.latest(about, &|_| true).map(by(Way::Log))
+            event
+                if matches!(event, Event::Claimed { .. }) && !is_relay(entry)
+                    || entry.actor.as_deref() == Some(SUPERVISOR) =>
+            {
+                let logs = |event: &Event| matches!(event, Event::Stored { row, .. } if row.table == SAGAS);
+                self.latest(about, &logs).map(by(Way::Log))
             }
             _ => {
                 let puts_it = |event: &Event| matches!(event, Event::Stored { row, effect: Effect::Inserted, .. } if row.table == OUTBOX && row.key == about);
@@ -246,23 +276,25 @@ fn laid_at(event: &Event) -> Option<(u64, u64)> {
     }
 }
 
-fn fate_of(event: &Event) -> Option<Fate> {
-    match event {
-        Event::Stored { effect: Effect::Unchanged, .. } => None,
-        Event::Stored { committed, .. } | Event::Wrote { committed, .. } => {
-            Some(if *committed { Fate::Committed } else { Fate::Open })
-        }
-        _ => None,
-    }
+fn is_step(entry: &Entry, label: &str) -> bool {
+    entry.step.as_deref().is_some_and(|step| step.starts_with(label))
+}
+
+fn fate_of(event: &Event, is_in_transaction: bool) -> Option<Fate> {
+    let is_committed = match event {
+        Event::Stored { effect: Effect::Unchanged, .. } => return None,
+        Event::Stored { committed, .. } | Event::Wrote { committed, .. } => *committed,
+        Event::Marked(_) => !is_in_transaction,
+        _ => return None,
+    };
+    Some(if is_committed { Fate::Committed } else { Fate::Open })
 }
 
 /// What an entry makes of its actor's open writes, if it ends a transaction.
 fn end_of(entry: &Entry) -> Option<Fate> {
     match entry.event {
         Event::Committed => Some(Fate::Committed),
-        Event::CutOff(_) if entry.step.as_deref().is_some_and(|step| step.starts_with("commit")) => {
-            Some(Fate::Unknown)
-        }
+        Event::CutOff(_) if is_step(entry, COMMIT) => Some(Fate::Unknown),
         Event::RolledBack | Event::EngineRefused { .. } | Event::Crashed | Event::CutOff(_) => {
             Some(Fate::RolledBack)
         }

@@ -77,7 +77,17 @@ pub fn sum(flow: &Flow) -> String {
 }
 
 /// An entry in a few words, where its box says who and about what; nothing for what only begins something or lets time pass.
-pub fn deed(entry: &Entry) -> Option<String> {
+pub fn deed(entry: &Entry, hop: &Hop) -> Option<String> {
+    let is_about_another = entry.operation.as_deref().is_some_and(|operation| operation != hop.about);
+    match &entry.actor {
+        Some(other) if entry.actor != hop.first.actor => Some(format!("{other} {}", done(entry)?)),
+        // The step that it never came to is not one of this box.
+        _ if is_about_another && matches!(entry.event, Event::Crashed) => Some("crashes meanwhile".into()),
+        _ => done(entry),
+    }
+}
+
+fn done(entry: &Entry) -> Option<String> {
     Some(match &entry.event {
         Event::TransactionBegan { .. } | Event::Thought { .. } | Event::Departed { .. } => return None,
         Event::OperationBegan { .. } => "takes it up".into(),

@@ -37,7 +37,10 @@ impl Hop<'_> {
             )
         };
         let since = self.deeds.iter().rev().take_while(|deed| !settles(deed));
-        matches!(self.from, Some((_, Way::Outbox))) && since.count() > 0 && !self.has_died()
+        self.is_claimed
+            && matches!(self.from, Some((_, Way::Outbox)))
+            && since.count() > 0
+            && !self.has_died()
     }
 
     /// Whether an entry of its actor concerns it without naming it.

@@ -33,6 +33,11 @@ fn mail(name: &str, id: &str, offset: u64) -> Value {
     json!({ "type": name, "message": message, "partition": 0, "offset": offset, "delivery": 1 })
 }
 
+fn claimed(keys: &[&str]) -> Value {
+    let row = |key| json!({ "row": { "table": OUTBOX, "key": key }, "fields": {} });
+    json!({ "type": "claimed", "rows": keys.iter().map(row).collect::<Vec<_>>() })
+}
+
 /// Of each hop: where it comes from, and the seqs of its deeds.
 type Shape = Vec<(Option<(usize, Way)>, Vec<u64>)>;
 
@@ -51,17 +56,18 @@ fn a_row_that_is_sent_twice_forks_and_each_delivery_hangs_below_its_own_publicat
         ("service", "order-1", plain("committed"), None),
         ("relay", "order-1.placed", mail("published", "order-1.placed", 0), None),
         ("relay", "order-1.placed", plain("crashed"), None),
+        ("relay", "", claimed(&["order-1.placed"]), None),
         ("relay", "order-1.placed", mail("published", "order-1.placed", 1), None),
         ("relay", "", json!({ "type": "marked", "state": "sent", "rows": ["order-1.placed"] }), None),
-        ("consumer", "order-1.placed", mail("delivered", "order-1.placed", 1), Some(5)),
+        ("consumer", "order-1.placed", mail("delivered", "order-1.placed", 1), Some(6)),
         ("consumer", "order-1.placed", mail("delivered", "order-1.placed", 0), Some(3)),
     ]);
     let expected = [
         (None, vec![1, 2]),
         (Some((0, Way::Outbox)), vec![3, 4]),
-        (Some((0, Way::Outbox)), vec![5, 6]),
-        (Some((2, Way::Broker)), vec![7]),
-        (Some((1, Way::Broker)), vec![8]),
+        (Some((0, Way::Outbox)), vec![5, 6, 7]),
+        (Some((2, Way::Broker)), vec![8]),
+        (Some((1, Way::Broker)), vec![9]),
     ];
     assert_eq!(shape(&Flow::of("order-1", &entries)), expected);
 }
@@ -117,8 +123,7 @@ fn a_delay_is_no_fork_and_what_is_redriven_comes_by_way_of_the_dead_letters() {
 
 #[test]
 fn a_relay_that_finds_a_row_again_and_again_is_said_to_once_and_dies_with_all_that_it_has_in_hand() {
-    let row = |key: &str| json!({ "row": { "table": OUTBOX, "key": key }, "fields": {} });
-    let claimed = json!({ "type": "claimed", "rows": [row("order-2.placed"), row("order-1.placed")] });
+    let claimed = claimed(&["order-2.placed", "order-1.placed"]);
     let entries = journal(vec![
         ("service", "order-1", stored(OUTBOX, "order-1.placed"), None),
         ("relay", "", claimed.clone(), None),
@@ -129,4 +134,29 @@ fn a_relay_that_finds_a_row_again_and_again_is_said_to_once_and_dies_with_all_th
         shape(&Flow::of("order-1", &entries)),
         [(None, vec![1]), (Some((0, Way::Outbox)), vec![2, 4])]
     );
+}
+
+#[test]
+fn a_relay_that_has_gone_on_to_other_rows_does_not_crash_with_this_one() {
+    let entries = journal(vec![
+        ("service", "order-1", stored(OUTBOX, "order-1.placed"), None),
+        ("relay", "", claimed(&["order-1.placed"]), None),
+        ("relay", "order-1.placed", mail("published", "order-1.placed", 0), None),
+        ("relay", "", claimed(&["order-2.placed"]), None),
+        ("relay", "order-2.placed", plain("crashed"), None),
+    ]);
+    assert_eq!(shape(&Flow::of("order-1", &entries))[1].1, [2, 3]);
+}
+
+#[test]
+fn rows_that_are_marked_together_in_a_transaction_are_not_marked_after_a_crash() {
+    let entries = journal(vec![
+        ("service", "order-1", stored(OUTBOX, "order-1.placed"), None),
+        ("service", "order-1", plain("committed"), None),
+        ("relay", "", json!({ "type": "transaction-began", "mode": "deferred" }), None),
+        ("relay", "", claimed(&["order-1.placed"]), None),
+        ("relay", "", json!({ "type": "marked", "state": "sent", "rows": ["order-1.placed"] }), None),
+        ("relay", "", plain("crashed"), None),
+    ]);
+    assert_eq!(fates(&Flow::of("order-1", &entries)), [Fate::Committed, Fate::RolledBack]);
 }

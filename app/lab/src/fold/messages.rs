@@ -288,6 +288,14 @@ impl Stage {
                 self.waiting.entry(lane).or_default().push((target, change));
             }
         }
+        let (kind, label) = self.shape_of(row, effect, now);
+        self.mark(lane, Some(target), entry, kind, &label);
+    }
+
+    /// The mark of a record that was stored, and its words.
+    fn shape_of(&self, row: &RowRef, effect: Effect, now: &Fields) -> (MarkKind, String) {
+        let is_sent =
+            row.table == OUTBOX && matches!(now.get("state"), Some(Value::Text(state)) if state == SENT);
         let went_back = matches!(
             (now.get("version"), now.get("previous_version")),
             (Some(Value::Integer(version)), Some(Value::Integer(previous))) if version < previous
@@ -296,12 +304,14 @@ impl Stage {
             Effect::Unchanged => (MarkKind::Insufficient, "left as it is".to_owned()),
             _ if went_back => (MarkKind::BlindWrite, version_label(now)),
             Effect::Removed => (MarkKind::Write, "taken out".to_owned()),
-            Effect::Updated if row.table == OUTBOX && says("state", SENT) => {
-                (MarkKind::Write, SENT.to_owned())
-            }
+            Effect::Updated if is_sent => (MarkKind::Write, SENT.to_owned()),
             _ => (MarkKind::Write, checkouts::label(&row.table, version_label(now))),
         };
-        self.mark(lane, Some(target), entry, kind, &label);
+        // Where an event adds a step, the version may be right and their number wrong.
+        match now.get("steps").filter(|_| self.has_deltas && row.table == VIEW) {
+            Some(steps) => (kind, format!("{label}, steps {steps}")),
+            None => (kind, label),
+        }
     }
 
     /// A copy leaves its partition, once: that which the actor was handed last, or any of this message. Returns the

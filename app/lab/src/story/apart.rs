@@ -3,7 +3,9 @@
 
 use super::Counted;
 use super::overlap::Find;
+use super::seen::role;
 use crate::event::{Entry, Event};
+use crate::schedule::NOTHING_FOR;
 
 /// The step in which a consumer is handed a message, as a choice names it behind the actor.
 const RECEIVE: &str = "/receive#";
@@ -23,9 +25,11 @@ impl Apart {
     pub fn see(&mut self, entry: &Entry) -> Option<Find> {
         match &entry.event {
             _ if self.was_found => None,
-            Event::Departed { choice, .. } => {
+            Event::Departed { choice, reason } if reason.starts_with(NOTHING_FOR) => {
                 let (asker, _) = choice.split_once(RECEIVE)?;
-                if self.handed.as_ref()?.actor.as_deref() != Some(asker) {
+                let owner = self.handed.as_ref()?.actor.as_deref()?;
+                // A forwarder reads another topic than the consumers do.
+                if owner != asker && role(owner) == role(asker) {
                     self.passed_over.get_or_insert_with(|| entry.clone());
                 }
                 None

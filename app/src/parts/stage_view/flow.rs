@@ -123,15 +123,8 @@ fn hops(flow: &Flow, parent: Option<usize>, seen: &Seen) -> Option<AnyView> {
 }
 
 fn card(hop: &Hop, seen: &Seen) -> AnyView {
-    let by = |entry: &Entry| match &entry.actor {
-        Some(other) if entry.actor != hop.first.actor => format!("{other} "),
-        _ => String::new(),
-    };
-    let said: Vec<(&Deed, String)> = hop
-        .deeds
-        .iter()
-        .filter_map(|deed| Some((deed, by(deed.entry) + &words::deed(deed.entry)?)))
-        .collect();
+    let said: Vec<(&Deed, String)> =
+        hop.deeds.iter().filter_map(|deed| Some((deed, words::deed(deed.entry, hop)?))).collect();
     // Whoever asks in vain does so many times.
     let lines =
         said.chunk_by(|one, other| one.1 == other.1 && one.0.fate.is_none()).map(|same| line(same, seen));

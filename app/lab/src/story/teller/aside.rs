@@ -232,7 +232,7 @@ impl Teller<'_> {
     pub(super) fn departed(&self) -> Option<Sentence> {
         let sight = self.seen.sight(Counted::Departures).filter(|sight| sight.times > DEPARTURES_UNTOLD)?;
         let text = format!(
-            "The recorded order of moves could not be kept to the letter from [{}] on: {} of its moves were passed over, because whoever they name had to wait or had other steps to take.",
+            "The recorded order of moves could not be kept to the letter from [{}] on: {} of its moves were passed over. Each of them is an entry that says why.",
             sight.first.first()?.seq,
             sight.times
         );
