@@ -17,6 +17,21 @@ const OVERTAKEN: [&str; 6] = [
 const DELTAS_OVERTAKEN: [&str; 7] =
     ["deltas=1", OVERTAKEN[0], OVERTAKEN[1], OVERTAKEN[2], OVERTAKEN[3], OVERTAKEN[4], OVERTAKEN[5]];
 
+/// The same, but the second consumer is done with its event before the first one writes.
+const PUT_ASIDE: [&str; 11] = [
+    "deltas=1",
+    OVERTAKEN[0],
+    OVERTAKEN[1],
+    OVERTAKEN[2],
+    OVERTAKEN[3],
+    OVERTAKEN[4],
+    "consumer-2/look#1",
+    "consumer-2/buffer#1",
+    "consumer-2/claim#1",
+    "consumer-2/look#2",
+    "consumer-2/ack#1",
+];
+
 pub(super) const LESSON: Plan = Plan {
     name: "out-of-order",
     title: "What comes last did not happen last",
@@ -122,7 +137,7 @@ pub(super) const LESSON: Plan = Plan {
             ],
             scenario: "order-status",
             strategy: "version-buffer",
-            given: &DELTAS_OVERTAKEN,
+            given: &PUT_ASIDE,
             question: "Version 2 comes before version 1, and its consumer keeps it for later. When does the broker \
                        get its acknowledgement?",
             answers: &[
@@ -133,8 +148,8 @@ pub(super) const LESSON: Plan = Plan {
             right: 1,
             after: &[
                 "When it is stored: whoever keeps it in memory, and says that it is done, loses it with the next \
-                 crash. In this run version 1 arrived while version 2 was being put aside, so the consumer looked \
-                 once more afterwards, found that its turn had come, and counted it.",
+                 crash. Here consumer-2 has acknowledged version 2 while the view is still empty. Then consumer-1 \
+                 brings version 1, looks into the buffer, finds what may follow now, and counts that, too.",
                 "Two questions remain. How many may wait, and for how long, if a predecessor never comes? Both are \
                  settings on the workbench, and with a time-out that is too short the view is wrong again.",
                 "Giving the event back to the broker until its turn has come works as well. Then the broker's attempt \
@@ -142,8 +157,9 @@ pub(super) const LESSON: Plan = Plan {
             ],
             shows: &[
                 AllHold,
-                Times("claimed", "consumer-2", 1),
-                Times("looked", "consumer-2", 2),
+                Times("stored", "consumer-2", 2),
+                Times("claimed", "consumer-1", 1),
+                Times("stored", "consumer-1", 3),
                 Times("acked", "", 2),
             ],
         },
