@@ -107,8 +107,10 @@ fn judged(verdict: &Verdict, catalog: &Catalog) -> AnyView {
 /// The story; what it says to try next needs a server, and is left out. `held` entries are in the document.
 fn told(story: &Story, held: usize) -> AnyView {
     let cited = |seq: u64| match usize::try_from(seq) {
-        Ok(place) if place <= held => view! { <a href=format!("#entry-{seq}")>{seq}</a> }.into_any(),
-        _ => seq.to_string().into_any(),
+        Ok(place) if place <= held => {
+            view! { <a href=format!("#entry-{seq}")>{own::cited(seq)}</a> }.into_any()
+        }
+        _ => own::cited(seq).into_any(),
     };
     let why = story.why.iter().map(|sentence| {
         let parts =

@@ -17,6 +17,10 @@ pub fn found(expected: &str, found: &str) -> String {
 pub const CITED: &str = "The numbers in the sentences are entries.";
 /// Over the picture.
 pub const PICTURE: &str = "The picture";
+/// One of them, in its sentence.
+pub fn cited(seq: u64) -> String {
+    format!("(#{seq})")
+}
 /// Over the entries.
 pub const HAPPENED: &str = "What happened";
 

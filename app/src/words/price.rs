@@ -13,7 +13,7 @@ pub const EMPTY: &str = "Counted when the run is over.";
 /// A figure: what was asked.
 pub const OPERATIONS: &str = "Operations";
 /// A figure: what was carried out.
-pub const DONE: &str = "Done";
+pub const DONE: &str = "Answered as done";
 /// A figure: what was turned away because there was not enough.
 pub const SOLD_OUT: &str = "Too little left";
 /// A figure: whose attempts ran out.

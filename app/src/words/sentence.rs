@@ -209,7 +209,7 @@ fn crashed(entry: &Entry) -> String {
         let FailurePoint { name, then } = point;
         format!("{then} What fails is {name}.")
     });
-    format!("crashes before the step {step}: whatever it had not committed is gone.{point}")
+    format!("crashes before the step {step}: what it had committed stays, and all else is gone.{point}")
 }
 
 /// One of the four points at which delivery can fail between database and consumer.

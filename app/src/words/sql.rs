@@ -28,6 +28,9 @@ impl Weight {
 const SET: &[&str] = &[",", " where ", " returning "];
 /// Alone in its step this takes SQLite's lock for the strategy; around a write it only keeps write and sale together.
 const LOCKS_AT_ONCE: &str = "begin immediate";
+/// The condition of a write that minds versions. Every write counts them up; where none asks, that is bookkeeping.
+const ASKS_VERSION: &str = "and version = ";
+const COUNTS_VERSION: (&str, &[&str], Weight) = (", version = version + 1", &[""], Weight::Aside);
 /// A piece begins with these words, and reaches to the first of those, or to the statement's end; with `""` no further at all.
 const PIECES: [(&str, &[&str], Weight); 25] = [
     ("with written as (", &[""], Weight::Aside),
@@ -48,7 +51,7 @@ const PIECES: [(&str, &[&str], Weight); 25] = [
     ("pg_advisory_xact_lock", &[""], Weight::Decides),
     ("quantity = quantity - ", &[","], Weight::Decides),
     ("and quantity >= ", &[" returning "], Weight::Decides),
-    ("and version = ", &[" returning "], Weight::Decides),
+    (ASKS_VERSION, &[" returning "], Weight::Decides),
     ("and fence ", &[" returning "], Weight::Decides),
     ("and token = ", &[" returning "], Weight::Decides),
     ("on conflict (id) do nothing", &[""], Weight::Decides),
@@ -62,12 +65,18 @@ pub fn weighed(statements: &[Sql]) -> Vec<(Weight, String)> {
     if matches!(statements, [only] if only.text == LOCKS_AT_ONCE) {
         return vec![(Weight::Decides, LOCKS_AT_ONCE.to_owned())];
     }
+    let is_wrapped =
+        matches!(statements, [first, _, .., last] if first.text == LOCKS_AT_ONCE && last.text == "commit");
     let mut pieces = Vec::new();
     for (place, Sql { text, values }) in statements.iter().enumerate() {
         let mut rest = text.as_str();
+        // Either would look like a protection, and is none.
+        let is_wrapper = is_wrapped && (place == 0 || place + 1 == statements.len());
+        let counts_in_vain = !text.contains(ASKS_VERSION);
         // Values come last: nothing in one is taken for SQL.
         while !rest.is_empty() {
-            let (weight, length) = first_piece(rest);
+            let (weight, length) =
+                if is_wrapper { (Weight::Aside, rest.len()) } else { first_piece(rest, counts_in_vain) };
             let is_last = length == rest.len() && place + 1 < statements.len();
             pieces.push((weight, fill(&rest[..length], values) + if is_last { "; " } else { "" }));
             rest = &rest[length..];
@@ -94,8 +103,9 @@ pub fn shortened(statements: &[Sql]) -> Vec<(Weight, String)> {
 }
 
 /// What a text begins with, and how long that is.
-fn first_piece(text: &str) -> (Weight, usize) {
-    let found = PIECES.iter().filter_map(|piece| Some((text.find(piece.0)?, piece)));
+fn first_piece(text: &str, counts_in_vain: bool) -> (Weight, usize) {
+    let counting = counts_in_vain.then_some(&COUNTS_VERSION);
+    let found = PIECES.iter().chain(counting).filter_map(|piece| Some((text.find(piece.0)?, piece)));
     match found.min_by_key(|(at, _)| *at) {
         Some((0, (begin, ends, weight))) => {
             let end = ends.iter().filter_map(|end| text[begin.len()..].find(end)).min();
@@ -160,6 +170,14 @@ mod tests {
         let lock = ["begin", "select 1 from (select 1 for update skip locked) returning *"];
         assert_eq!(of_weight(&lock, Weight::Decides), "for update skip locked");
         assert_eq!(of_weight(&["update stock set quantity = $1 where sku = $2"], Weight::Decides), "");
+    }
+
+    #[test]
+    fn an_unprotected_write_does_not_look_as_if_a_transaction_or_a_version_protected_it() {
+        let update = "update stock set quantity = $1, version = version + 1 where sku = $1";
+        let plain = of_weight(&["begin immediate", update, "commit"], Weight::Plain);
+        assert_eq!(plain, "update stock set quantity = 0 where sku = 0; ");
+        assert!(of_weight(&[&format!("{update} and version = $1")], Weight::Plain).contains("version + 1"));
     }
 
     #[test]

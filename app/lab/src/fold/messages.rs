@@ -92,19 +92,22 @@ impl Stage {
                 self.send_again(entry, rows);
                 self.mark(lane, table, entry, MarkKind::Read, &rows.len().to_string());
             }
-            Event::Looked { row, found } => {
-                let own = self.lane(&row.to_string());
-                let name = if row.table == VIEW { row.to_string() } else { row.table.to_string() };
-                let table = own.unwrap_or_else(|| self.lane_of(&name));
-                let label = if found.is_some() { "there" } else { "not there" };
-                self.mark(lane, Some(table), entry, MarkKind::Read, label);
-            }
+            Event::Looked { row, found } => self.looked(lane, entry, row, found.as_ref()),
             Event::Stored { row, effect, now, committed } => {
                 self.stored(lane, entry, row, *effect, now, *committed)
             }
             _ => return self.see_unread(lane, entry),
         }
         true
+    }
+
+    fn looked(&mut self, lane: usize, entry: &Entry, row: &RowRef, found: Option<&Fields>) {
+        let own = self.lane(&row.to_string());
+        let name = if row.table == VIEW { row.to_string() } else { row.table.to_string() };
+        let table = own.unwrap_or_else(|| self.lane_of(&name));
+        let version = found.filter(|_| row.table == VIEW).map(version_label);
+        let label = if found.is_some() { "there" } else { "not there" };
+        self.mark(lane, Some(table), entry, MarkKind::Read, version.as_deref().unwrap_or(label));
     }
 
     /// Rows that are marked together, in one statement.

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use lab::wire::RunSummary;
 use leptos::prelude::*;
 
 use super::board::{Board, CLOCK, Contender};
@@ -18,6 +19,9 @@ use crate::words::{compare as words, sentence};
 
 /// The id of what holds the pictures.
 pub(super) const PICTURES: &str = "pictures";
+
+/// The lab whose least run has too many steps for half of a page: its pictures stand below each other.
+const LONG_LAB: &str = "whole";
 
 /// The one clock.
 #[component]
@@ -100,10 +104,13 @@ pub fn Contenders(
         }
         let (presenting, painters) = (board.presenting, Painter::default());
         let painter = || if board.fits_each.get() { Painter::default() } else { painters.another() };
+        let is_long = |run: &Option<RunSummary>| run.as_ref().is_some_and(|run| run.spec.lab == LONG_LAB);
+        let is_long = contenders.iter().any(|contender| contender.replay.run.with_untracked(is_long));
+        let class = if is_long { "contenders-below" } else { "contenders" };
         let cards = contenders
             .into_iter()
             .map(|contender| view! { <Card contender shelf presenting painter=painter() /> });
-        view! { <div class="contenders" id=PICTURES>{cards.each()}</div> }.into_any()
+        view! { <div class=class id=PICTURES>{cards.each()}</div> }.into_any()
     });
     view! { <div aria-live="off">{cards}</div> }
 }
