@@ -242,7 +242,7 @@ mod tests {
     fn a_page_over_its_budget_is_refused() {
         assert!(within_budget("later", LATER_BYTES, LATER_BYTES).is_ok());
         let refused = within_budget("at first", BUDGET_BYTES + 1, BUDGET_BYTES).unwrap_err().to_string();
-        assert!(refused.contains("255.0 kB is the most"), "{refused}");
+        assert!(refused.contains("250.0 kB is the most"), "{refused}");
     }
 
     #[test]
