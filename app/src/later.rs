@@ -54,19 +54,23 @@ pub fn later(part: Later, class: &'static str) -> AnyView {
     view! { <div class=class>{show(part)}</div> }.into_any()
 }
 
+/// Does something once the page's first half lives; the server never does.
+#[cfg(not(feature = "hydrate"))]
+pub fn once_alive(_: impl Fn() + 'static) {}
+
 #[cfg(feature = "hydrate")]
-pub use arriving::{fetch, later};
+pub use arriving::{bring_to_life, later, once_alive};
 
 #[cfg(feature = "hydrate")]
 mod arriving {
     use leptos::prelude::*;
     use leptos::tachys::reactive_graph::OwnedView;
-    use leptos::task::{spawn_local, tick};
+    use leptos::task::tick;
     use leptos::wasm_split::{SplitLoaderError, wasm_split};
 
     use super::{Later, Show, show};
     use crate::browser;
-    use crate::live::{as_drawn, piece};
+    use crate::live::{as_drawn, effect, piece};
 
     /// So often the rest is asked for; the wait between doubles each time.
     const TRIES_MAX: u32 = 6;
@@ -81,6 +85,19 @@ mod arriving {
     struct Rest {
         waiting: StoredValue<Vec<Make>, LocalStorage>,
         are_made: RwSignal<bool>,
+        /// Whether the first half has found its elements.
+        lives: RwSignal<bool>,
+    }
+
+    /// Does something once the page's first half lives. Until then nothing may change what it shows: its elements are yet to be
+    /// found, as the server drew them.
+    pub fn once_alive(act: impl Fn() + 'static) {
+        let rest: Rest = expect_context();
+        effect(move || {
+            if rest.lives.get() {
+                untrack(&act);
+            }
+        });
     }
 
     /// A part, in an element of this class. The element stays as the server drew it until the part's code is there. It must be
@@ -103,35 +120,47 @@ mod arriving {
         .into_any()
     }
 
+    /// Makes a page's view, has it find its elements in `main`, and loads the rest of the program: each in a task of its own.
+    pub async fn bring_to_life(main: web_sys::HtmlElement, page: impl FnOnce() -> AnyView) {
+        let owner = Owner::new();
+        let (rest, view) = owner.with(|| {
+            let (are_made, lives) = (RwSignal::new(false), RwSignal::new(false));
+            let rest = Rest { waiting: StoredValue::new_local(Vec::new()), are_made, lives };
+            provide_context(rest);
+            (rest, page())
+        });
+        browser::sleep(0).await;
+        leptos::mount::hydrate_from(main, move || OwnedView::new_with_owner(view, owner)).forget();
+        rest.lives.set(true);
+        fetch(rest).await;
+    }
+
     /// Loads the rest of the program, and says when all of the page lives. A page that needs nothing of it lives at once, and
     /// the next one finds the rest in the browser's cache.
-    pub fn fetch() {
-        let rest = Rest { waiting: StoredValue::new_local(Vec::new()), are_made: RwSignal::new(false) };
-        provide_context(rest);
-        spawn_local(async move {
-            tick().await;
-            let waiting = rest.waiting.try_update_value(std::mem::take).unwrap_or_default();
-            if waiting.is_empty() {
+    async fn fetch(rest: Rest) {
+        tick().await;
+        let waiting = rest.waiting.try_update_value(std::mem::take).unwrap_or_default();
+        if waiting.is_empty() {
+            browser::lives();
+        }
+        // Not in the task that has just brought the page to life: it is the longest already.
+        browser::sleep(0).await;
+        match arrives().await {
+            Some(show) => {
+                // To link the rest, to make views and to make their elements are three tasks: a phone answers no finger during any.
+                browser::sleep(0).await;
+                waiting.into_iter().for_each(|make| make(show));
+                browser::sleep(0).await;
+                let focused = browser::focused();
+                rest.are_made.set(true);
+                tick().await;
+                // Elements were made anew: whoever was at one of them still is.
+                focused.filter(|_| browser::focused().is_none()).inspect(|id| browser::focus(id));
                 browser::lives();
             }
-            // Not in the task that has just brought the page to life: it is the longest already.
-            browser::sleep(0).await;
-            match arrives().await {
-                Some(show) => {
-                    // To make views and to make their elements are two tasks: a phone answers no finger during either.
-                    waiting.into_iter().for_each(|make| make(show));
-                    browser::sleep(0).await;
-                    let focused = browser::focused();
-                    rest.are_made.set(true);
-                    tick().await;
-                    // Elements were made anew: whoever was at one of them still is.
-                    focused.filter(|_| browser::focused().is_none()).inspect(|id| browser::focus(id));
-                    browser::lives();
-                }
-                None if !waiting.is_empty() => browser::fell(),
-                None => {}
-            }
-        });
+            None if !waiting.is_empty() => browser::fell(),
+            None => {}
+        }
     }
 
     /// The rest, over any number of lost connections up to a few.

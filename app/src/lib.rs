@@ -84,8 +84,6 @@ pub fn shell(options: LeptosOptions, visit: Visit) -> impl IntoView {
 /// What stands in the frame: the same for server and browser.
 fn page(Visit { page, name, query, parcel }: Visit) -> AnyView {
     address::provide(query);
-    #[cfg(feature = "hydrate")]
-    later::fetch();
     match page {
         Page::Home => home::show(parcel),
         Page::Workbench => workbench::show(parcel, name),
@@ -100,7 +98,7 @@ fn page(Visit { page, name, query, parcel }: Visit) -> AnyView {
 }
 
 /// Brings a page from the server to life: first the frame, then what is in it. A browser compiles each function when it is first
-/// called, and both in one task would keep a phone from answering for a fifth of a second.
+/// called, and all in one task would keep a phone from answering for a fifth of a second.
 #[cfg(feature = "hydrate")]
 #[wasm_bindgen::prelude::wasm_bindgen]
 pub fn hydrate() {
@@ -109,7 +107,7 @@ pub fn hydrate() {
         browser::sleep(0).await;
         leptos::mount::hydrate_body(|| view! { <Frame page=None /> }.into_any());
         match (page_data::unpacked().await, browser::element(pages::frame::MAIN)) {
-            (Ok(visit), Some(main)) => leptos::mount::hydrate_from(main, move || page(visit)).forget(),
+            (Ok(visit), Some(main)) => later::bring_to_life(main, move || page(visit)).await,
             (visit, _) => {
                 leptos::logging::log!(
                     "what the page carries cannot be read: {:?}",

@@ -7,6 +7,7 @@
 //! may take the change for told, and the view stays as it was.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use leptos::prelude::*;
 use leptos::reactive::graph::Source;
@@ -56,6 +57,27 @@ pub fn piece_when<V: IntoView + 'static>(
 fn when(is_there: Box<dyn Fn() -> bool + Send + Sync>, build: Box<dyn Fn() -> AnyView + Send>) -> Piece {
     let is_there = Memo::new(move |_| is_there());
     Box::new(move || if is_there.get() { build() } else { ().into_any() })
+}
+
+/// A piece of the page that nobody sees at first, unless it `is_needed`: the browser builds it once all around it stands, in a
+/// task of its own, so that a phone answers a finger in between.
+pub fn soon(is_needed: bool, build: impl FnOnce() -> AnyView + Send + 'static) -> AnyView {
+    deferred(is_needed, Box::new(build))
+}
+
+fn deferred(is_needed: bool, build: Box<dyn FnOnce() -> AnyView + Send>) -> AnyView {
+    if is_needed {
+        return build();
+    }
+    let (is_due, mut build) = (RwSignal::new(false), Some(build));
+    let piece: Piece = Box::new(move || {
+        if is_due.get() {
+            return build.take().map_or_else(|| ().into_any(), untrack);
+        }
+        effect(move || set_timeout(move || _ = is_due.try_set(true), Duration::ZERO));
+        ().into_any()
+    });
+    piece.into_any()
 }
 
 /// All that a row of entries shows: a row of which anything changes is another one.

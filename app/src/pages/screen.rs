@@ -12,7 +12,7 @@ use crate::browser;
 use crate::draft::CHALLENGE_KEY;
 use crate::following;
 use crate::hand::Hand;
-use crate::live::{Each, effect, piece, piece_when};
+use crate::live::{Each, effect, piece, piece_when, soon};
 use crate::parts::Shelf;
 use crate::parts::connection::ConnectionState;
 use crate::parts::entries::EntriesPanel;
@@ -76,30 +76,35 @@ pub fn Screen(
     // Who is to choose a crash needs the list of them first, and open.
     let is_challenge = address::said(CHALLENGE_KEY).is_some();
     let crash_points = move || view! { <CrashPoints replay shelf is_open=is_challenge /> };
+    // What tells of a run is out of sight before there is one.
+    let has_run = replay.run.with_untracked(Option::is_some);
     view! {
             <ConnectionState replay shelf />
             // Above the picture, which grows while a run goes on: what is to be pressed must stand still.
-            <ReplayBar hand take_over />
+            {soon(has_run, move || view! { <ReplayBar hand take_over /> }.into_any())}
             <StageView replay presenting shelf>
                 {(!is_challenge).then(|| view! { <WhatIf replay shelf /> })}
             </StageView>
             {piece_when(is_by_hand, move || view! { <HandPanel hand on_anew shelf /> })}
             {piece_when(move || !is_by_hand(), move || view! { <HandPanel hand on_anew shelf /> })}
-            <OutboxPanel replay />
-            <TablesPanel replay />
+            {soon(has_run, move || view! { <OutboxPanel replay /> <TablesPanel replay /> }.into_any())}
             {piece_when(had_waits, move || view! { <div class="panel"><WaitGraph replay /></div> })}
             {children.map(|children| children())}
             {is_challenge.then(crash_points)}
-            <StoryPanel replay />
-            <div class="findings">
-                <VerdictPanel replay shelf />
-                <PricePanel replay />
-            </div>
+            {soon(has_run, move || view! {
+                <StoryPanel replay />
+                <div class="findings">
+                    <VerdictPanel replay shelf />
+                    <PricePanel replay />
+                </div>
+            }.into_any())}
             {more}
-            <div class="details">
-                <EntriesPanel replay />
-                <Inspector replay />
-            </div>
+            {soon(has_run, move || view! {
+                <div class="details">
+                    <EntriesPanel replay />
+                    <Inspector replay />
+                </div>
+            }.into_any())}
             {(!is_challenge).then(crash_points)}
             <AboutStrategy shelf names />
     }

@@ -68,6 +68,8 @@ fn WorkbenchBody(
     let title =
         shelf.with_value(|catalog| catalog.lab(&lab).map(|card| card.title.clone()).unwrap_or_default());
     let form = Form::new(shelf, draft, told);
+    // Read here, and not by the first field that asks: that is in the longest task of a page that comes to life.
+    form.spec.with_untracked(|_| ());
     let bench = Bench::new(form, replay);
     bench.keep_address(challenge.clone(), presenting);
     bench.comes_to_life();

@@ -30,7 +30,7 @@ use super::Shelf;
 use super::switch::Switch;
 use crate::browser;
 use crate::following;
-use crate::live::{Live, Row, effect, flag, piece_when, press, rows, text};
+use crate::live::{Live, Row, effect, flag, piece_when, press, rows, soon, text};
 use crate::replay::Replay;
 use crate::stage::axis::{Axis, SPACED_MAX, Zoom};
 use crate::stage::picture::{Look, Picture, View};
@@ -76,6 +76,7 @@ pub fn StageView(
     let first = Memo::new(move |_| if replay.view.get() == View::Map { View::Map } else { View::Lanes });
     let story = move || replay.with_stage(summary::stage).unwrap_or_default();
     let is_empty = move || replay.count.get() == 0;
+    let has_run = replay.run.with_untracked(Option::is_some);
     view! {
         <section
             class="stage panel"
@@ -85,7 +86,7 @@ pub fn StageView(
         >
             <h2 id="stage-title">{text(move || title(replay, shelf))}</h2>
             <div class="stage-head">
-                <StageTools replay painter />
+                {soon(has_run, move || view! { <StageTools replay painter /> }.into_any())}
                 <button
                     type="button"
                     class="button present-button"
@@ -104,7 +105,7 @@ pub fn StageView(
                 view! { <p class="stage-empty">{text(said)}</p> }
             })}
             // Above the picture, which grows: what is being read must not move.
-            <Caption replay painter hover shelf>{children()}</Caption>
+            {soon(has_run, move || view! { <Caption replay painter hover shelf>{children()}</Caption> }.into_any())}
             {piece_when(move || replay.view.get() == View::Code && !is_empty(), move || view! { <Code replay shelf hover /> })}
             {piece_when(move || replay.view.get() == View::Sql && !is_empty(), move || view! { <Transcript replay hover /> })}
             {piece_when(move || replay.view.get() == View::Flow && !is_empty(), move || view! { <Flows replay shelf hover /> })}
@@ -127,9 +128,11 @@ pub fn StageView(
                     </div>
                 }
             })}
-            <Notes replay shelf painter />
-            <Legend replay painter />
-            <SpokenLog replay />
+            {soon(has_run, move || view! {
+                <Notes replay shelf painter />
+                <Legend replay painter />
+                <SpokenLog replay />
+            }.into_any())}
         </section>
     }
 }

@@ -2,7 +2,6 @@
 
 use std::sync::Arc;
 
-use crate::live::effect;
 use lab::catalog::{PromiseValue, StrategyCard};
 use lab::schedule::{self, Schedule};
 use lab::spec::{Pace, Spec};
@@ -16,6 +15,8 @@ use crate::client;
 use crate::draft::{CHALLENGE_KEY, Draft, RUN_KEY, START_KEY};
 use crate::form::Form;
 use crate::hand::Hand;
+use crate::later::once_alive;
+use crate::live::effect;
 use crate::parts::predict::Guess;
 use crate::replay::{Anew, Replay};
 use crate::words::not_started;
@@ -193,7 +194,7 @@ impl Bench {
     pub fn comes_to_life(&self) {
         let bench = *self;
         let is_sent = address::said(START_KEY).is_some();
-        effect(move || {
+        once_alive(move || {
             if bench.replay.run.with_untracked(Option::is_some) {
                 browser::scroll_to_stage();
             } else if is_sent && browser::came_from_here() {
