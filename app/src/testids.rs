@@ -262,6 +262,8 @@ pub const CHALLENGE: &str = "challenge";
 pub const CHALLENGE_OUTCOME: &str = "challenge-outcome";
 /// To the next one.
 pub const CHALLENGE_NEXT: &str = "challenge-next";
+/// Back to the list of crash points.
+pub const ANOTHER_CRASH: &str = "another-crash";
 /// How many are solved.
 pub const CHALLENGES_SOLVED: &str = "challenges-solved";
 /// To the page of all challenges.

@@ -51,6 +51,24 @@ test('the crash points below a run keep the challenge', async ({ lab }) => {
   await says(lab, 'solved', /is broken/);
 });
 
+test('the crashes to choose from are in sight after a run, and again after one that did not do it', async ({ lab }) => {
+  await takes(lab, 'money-for-nothing');
+  await lab.run();
+  const points = lab.at('crash-points').getByRole('link');
+  await expect(points.last()).toBeInViewport({ ratio: 1 });
+  await expect(lab.at('another-crash')).toHaveCount(0);
+  await lab.another(() => points.first().click());
+  await says(lab, 'not-yet', /holds in this run/);
+  await lab.another(() => lab.at('another-crash').click());
+  await expect(points.last()).toBeInViewport({ ratio: 1 });
+});
+
+test('whoever chooses the moves of a challenge has its aim beside them', async ({ lab }) => {
+  await takes(lab, 'overtaken');
+  await lab.at('run').click();
+  await expect(lab.at('hand').getByTestId('aim')).toHaveText(/^Break the promise/);
+});
+
 test('standstills are named in the form, and no more than there are', async ({ lab }) => {
   await takes(lab, 'the-holder-sleeps');
   await lab.at('pause').fill('buyer-1/write#1,buyer-2/write#1');

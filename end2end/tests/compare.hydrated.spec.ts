@@ -131,3 +131,19 @@ test('throughput against contention is measured for each strategy that is chosen
   await expect(lab.at('sweep-latency').getByRole('img')).toHaveAttribute('aria-label', /^ms within.*Optimistic[^;]*: \d+(, \d+){4}$/);
   await expect(lab.page.locator('.sweep .fault')).toBeEmpty();
 });
+
+test('a strategy without an outbox is not ticked for draining one, and the widest outcomes need no scrolling', async ({ lab }) => {
+  await lab.open('/labs/whole');
+  await lab.at('compare').click();
+  await lab.page.waitForURL(/compare/);
+  await lab.isAwake();
+  await lab.page.getByRole('button', { name: 'Run all on this seed' }).click();
+  await expect(lab.at('outcome-every-stage-outbox-drained')).toHaveAttribute('data-ruling', 'holds');
+  await expect(lab.at('outcome-no-stage-outbox-drained')).toHaveText('no rows');
+  const row = (name: string) => lab.at('outcomes').getByRole('row', { name });
+  await expect(row('No event lost')).toHaveClass('differs');
+  await expect(row('No phantom event')).not.toHaveClass('differs');
+  for (const table of await lab.at('outcomes').getByRole('group').all()) {
+    expect(await table.evaluate((box) => box.scrollWidth - box.clientWidth)).toBe(0);
+  }
+});

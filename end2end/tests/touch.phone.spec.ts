@@ -115,6 +115,7 @@ test('a run is moved by hand with a thumb', async ({ lab }) => {
   await lab.open(CLASSIC_ADDRESS.replace('schedule=recorded', 'schedule=by-hand').replace(/&choices=[^&]*/, ''));
   await lab.at('run').tap();
   await expect(lab.at('choose-buyer-1')).toBeInViewport();
+  await expect(lab.at('hand-resume')).toBeInViewport({ ratio: 1 });
   for (const actor of ['buyer-1', 'buyer-2', 'buyer-1']) {
     const offer = await lab.at('hand').getAttribute('data-offer');
     await lab.at(`choose-${actor}`).tap();

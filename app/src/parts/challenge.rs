@@ -2,6 +2,7 @@
 
 use lab::catalog::{Promise, PromiseValue};
 use lab::challenge::{self, Challenge, Goal, Means, Outcome};
+use lab::spec::{Pace, Spec};
 use leptos::prelude::*;
 
 use super::Shelf;
@@ -9,6 +10,7 @@ use super::icon::{Icon, Sign};
 use crate::browser::{self, Kept};
 use crate::draft::{CHALLENGE_KEY, encode};
 use crate::live::{effect, piece};
+use crate::pages::play::{Play, Starting};
 use crate::replay::Replay;
 use crate::testids;
 use crate::words::challenge as words;
@@ -30,6 +32,14 @@ pub fn address(challenge: &Challenge, shelf: Shelf) -> String {
 pub fn titled(invariant: &str, shelf: Shelf) -> String {
     let title = |card: &lab::catalog::InvariantCard| card.title.clone();
     shelf.with_value(|catalog| catalog.invariant(invariant).map_or_else(|| invariant.to_owned(), title))
+}
+
+/// What to reach in the challenge that the address names, if it names one.
+pub fn aim(shelf: Shelf) -> Option<String> {
+    let name = crate::address::said(CHALLENGE_KEY)?;
+    shelf.with_value(|catalog| {
+        catalog.challenge(&name).map(|given| words::aim(given, &titled(&given.invariant, shelf)))
+    })
 }
 
 /// The challenge that an address names, or that there is none of this name.
@@ -150,6 +160,10 @@ pub fn ChallengeOutcome(
             }
             .into_any(),
             None if is_solved => view! { {words::LAST} " " <a href=PAGE>{words::ALL}</a> }.into_any(),
+            // The calm run lists the crashes to choose from, and one with a crash in it cannot.
+            None if challenge.means == Means::Crash => {
+                view! { <AnotherCrash spec=challenge.spec.clone() replay shelf /> }.into_any()
+            }
             None => view! { <a class="button" href=anew.clone()>{words::ANEW}</a> }.into_any(),
         };
         let (class, name, icon) = if is_solved {
@@ -165,4 +179,19 @@ pub fn ChallengeOutcome(
         })
     });
     Some(view! { <div class="challenge-answer" aria-live="polite">{told}</div> })
+}
+
+/// After a crash that did not do it: back to the run without one, and its list of crash points.
+#[component]
+fn AnotherCrash(spec: Spec, replay: Replay, shelf: Shelf) -> impl IntoView {
+    let is_calm = replay.run.with_untracked(|run| {
+        run.as_ref().is_some_and(|run| run.spec == Spec { pace: run.spec.pace, ..spec.clone() })
+    });
+    let (spec, starting) = (Spec { pace: Pace::Instant, ..spec }, Starting::default());
+    (!is_calm).then(|| {
+        view! {
+            <Play spec shelf starting class="button" testid=testids::ANOTHER_CRASH.to_owned()>{words::ANOTHER_CRASH}</Play>
+            <span class="fault" role="alert">{piece(move || starting.problem.get())}</span>
+        }
+    })
 }

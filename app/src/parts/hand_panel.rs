@@ -6,6 +6,7 @@ use lab::spec::{Hardship, HardshipKind, Spec};
 use leptos::prelude::*;
 
 use super::Shelf;
+use super::challenge;
 use super::icon::{Icon, Sign};
 use super::outage_panel::OutagePanel;
 use super::tray::Tray;
@@ -35,7 +36,7 @@ pub fn HandPanel(
     /// The catalog.
     shelf: Shelf,
 ) -> impl IntoView {
-    // A challenge says itself what to aim at.
+    // A challenge has an aim of its own.
     let aims = address::said(CHALLENGE_KEY).is_none();
     let is_live = Memo::new(move |_| hand.may_break());
     piece_when(
@@ -74,6 +75,7 @@ fn Panel(hand: Hand, on_anew: Option<Callback<Anew>>, shelf: Shelf, aims: bool) 
             words::aim(&breaches(spec, catalog, true), &breaches(spec, catalog, false))
         }))
     });
+    let aim = aim.or_else(|| challenge::aim(shelf));
     hand.keep_place();
     hand.kills.set(false);
     let may_kill = on_anew.filter(|_| aims && may_crash(hand.replay, shelf));

@@ -73,6 +73,7 @@ impl Column {
 }
 
 /// Where everything is.
+#[derive(Clone)]
 struct Plan {
     /// The box of each lane.
     frames: Vec<Frame>,

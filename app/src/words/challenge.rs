@@ -26,6 +26,8 @@ pub const TAKE_AGAIN: &str = "Once more";
 pub const FORGET: &str = "Forget what I have solved";
 /// Begins the same challenge anew.
 pub const ANEW: &str = "Try again from the start";
+/// The same where a crash is to be found.
+pub const ANOTHER_CRASH: &str = "Choose another crash";
 
 /// How many are solved.
 pub fn solved_of(solved: usize, all: usize) -> String {
@@ -51,7 +53,7 @@ pub fn means(challenge: &Challenge) -> String {
     match challenge.means {
         Means::Order => "Press Run, and say who moves next.".to_owned(),
         Means::Crash => {
-            format!("You have {}. Press Run, and choose below the run where.", so_many("crash", "crashes"))
+            format!("You have {}. Press Run to see the steps, then choose one.", so_many("crash", "crashes"))
         }
         Means::Pause => {
             format!(

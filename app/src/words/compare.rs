@@ -66,8 +66,10 @@ pub fn extent(elapsed_us: u64, is_by_entry: bool) -> String {
 
 /// Over the table of outcomes.
 pub const CAME_OUT: &str = "What came out";
-/// The table.
-pub const CAME_OUT_TABLE: &str = "What came out, as a table";
+/// Over its table of invariants.
+pub const VERDICTS: &str = "Verdict";
+/// Over its table of figures.
+pub const PRICES: &str = "Price";
 /// Over the places where the runs differ first.
 pub const PARTINGS: &str = "Where they part";
 /// What such a place is.
@@ -85,6 +87,8 @@ pub const STEPS: [&str; 2] = ["One moment back", "One moment on"];
 pub const NOTHING_MORE: &str = "nothing more.";
 /// In the cell of an invariant that the run was not judged by.
 pub const NOT_JUDGED: &str = "not judged";
+/// In place of a ruling that holds because there was nothing that could have broken it.
+pub const NOTHING_TO_JUDGE: &str = "no rows";
 
 /// How many were done, of all.
 pub fn done(done: u64, all: u64) -> String {

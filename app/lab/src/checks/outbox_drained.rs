@@ -14,6 +14,9 @@ pub const CHECK: Check = Check {
     judge,
 };
 
+/// What is found where there was nothing to drain, as under a strategy that has no outbox.
+pub const NO_ROW: &str = "no row was ever put into the outbox";
+
 fn judge(history: &History) -> Finding {
     let rows: Vec<&Record> = history.mail.table(OUTBOX).collect();
     let waiting: Vec<&Record> = rows
@@ -22,7 +25,7 @@ fn judge(history: &History) -> Finding {
         .filter(|row| history.final_seq.is_some() && history.mail.publication(&row.row.key).is_none())
         .collect();
     let found = match (rows.len(), waiting.len()) {
-        (0, _) => "no row was ever put into the outbox".to_owned(),
+        (0, _) => NO_ROW.to_owned(),
         (all, 0) => format!("{all} of {all} rows are sent"),
         (all, open) => {
             let parked = rows.iter().filter(|row| row.text("state") == PARKED).count();

@@ -1,14 +1,16 @@
-//! What came out, as a table: a row for each strategy, a column for each invariant, then the price.
+//! What came out, as two tables with a column for each strategy: the verdicts, and the prices. What differs stands out.
 
+use lab::checks::outbox_drained::NO_ROW;
 use lab::event::Event;
 use lab::price::Price;
-use lab::verdict::{Ruling, Verdict};
+use lab::verdict::{Judgement, Ruling, Verdict};
 use leptos::prelude::*;
 
 use super::board::{Board, Contender};
 use super::parting::Partings;
 use crate::live::{Each, piece};
 use crate::parts::Shelf;
+use crate::parts::challenge::titled;
 use crate::parts::icon::{Icon, Sign};
 use crate::testids;
 use crate::words::price::{
@@ -28,7 +30,7 @@ pub fn Outcomes(
     /// The catalog.
     shelf: Shelf,
 ) -> impl IntoView {
-    let table = piece(move || {
+    let panel = piece(move || {
         let judged: Vec<(String, Verdict)> = board.contenders.with(|contenders| {
             let judged = |Contender { strategy, replay }: &Contender| {
                 replay.verdict.get().map(|verdict| (strategy.clone(), verdict))
@@ -58,10 +60,21 @@ pub fn Outcomes(
         });
         let is_live = board.contenders.with(|contenders| contenders.iter().any(|run| run.replay.is_live()));
         (is_told && !judged.is_empty()).then(|| {
-            view! { <OutcomeTable judged scenario shelf is_live><Partings runs /></OutcomeTable> }
+            let titles: Vec<String> = judged.iter().map(|(strategy, _)| title(strategy)).collect();
+            view! {
+                <section class="panel outcomes" aria-labelledby="outcomes-title">
+                    <h2 id="outcomes-title">{words::CAME_OUT}</h2>
+                    <div class="outcome-tables" data-testid=testids::OUTCOMES>
+                        {table(words::VERDICTS, &titles, rulings(&judged, shelf))}
+                        {table(words::PRICES, &titles, prices(&judged))}
+                    </div>
+                    <Partings runs />
+                    <p class="quiet">{if is_live { SAMPLED } else { words::PRICE }}</p>
+                </section>
+            }
         })
     });
-    view! { <div aria-live="polite">{table}</div> }
+    view! { <div aria-live="polite">{panel}</div> }
 }
 
 /// How many figures there are.
@@ -89,89 +102,83 @@ fn figures(price: &Price) -> [(&'static str, String, bool); FIGURES] {
     ]
 }
 
-#[component]
-fn OutcomeTable(
-    judged: Vec<(String, Verdict)>,
-    scenario: String,
-    shelf: Shelf,
-    is_live: bool,
-    children: Children,
-) -> impl IntoView {
-    let invariants: Vec<String> = judged.first().map_or_else(Vec::new, |(_, verdict)| {
-        verdict.judgements.iter().map(|judgement| judgement.invariant.clone()).collect()
-    });
-    let heads = invariants.iter().map(|name| {
-        let title = shelf.with_value(|catalog| catalog.invariant(name).map(|card| card.title.clone()));
-        view! { <th scope="col">{title.unwrap_or_else(|| name.clone())}</th> }
-    });
-    let heads = heads.each();
-    let shown: Vec<usize> =
-        (0..FIGURES).filter(|at| judged.iter().any(|(_, of)| figures(&of.price)[*at].2)).collect();
-    let heads_of_figures = judged.first().map_or_else(Vec::new, |(_, verdict)| {
-        let figures = figures(&verdict.price);
-        shown.iter().map(|at| figures[*at].0).collect()
-    });
-    let heads_of_figures =
-        heads_of_figures.into_iter().map(|figure| view! { <th scope="col" class="figure">{figure}</th> });
-    let heads_of_figures = heads_of_figures.each();
-    let rows = judged.into_iter().map(|(strategy, verdict)| {
-        let title = shelf.with_value(|catalog| {
-            catalog.strategy(&scenario, &strategy).map_or_else(|| strategy.clone(), |card| card.title.clone())
+/// A row of a table.
+struct Line {
+    /// What it is about.
+    head: String,
+    /// Whether all strategies have the same here.
+    is_alike: bool,
+    /// A cell for each strategy.
+    cells: Vec<AnyView>,
+}
+
+fn are_alike(said: &[&str]) -> bool {
+    said.windows(2).all(|pair| pair[0] == pair[1])
+}
+
+/// A row for each invariant.
+fn rulings(judged: &[(String, Verdict)], shelf: Shelf) -> Vec<Line> {
+    let line = |name: &str| {
+        let ruled: Vec<(Icon, &str)> = judged.iter().map(|(_, verdict)| ruled(verdict.on(name))).collect();
+        let cells = judged.iter().zip(&ruled).map(|((strategy, _), &(icon, word))| {
+            view! {
+                <td data-testid=format!("outcome-{strategy}-{name}") data-ruling=word>
+                    <span><Sign icon />{word}</span>
+                </td>
+            }
         });
-        view! { <OutcomeRow strategy title verdict invariants=invariants.clone() shown=shown.clone() /> }
-    });
-    let rows = rows.each();
-    view! {
-        <section class="panel outcomes" aria-labelledby="outcomes-title">
-            <h2 id="outcomes-title">{words::CAME_OUT}</h2>
-            <div class="table-scroll" tabindex="0" role="group" aria-label=words::CAME_OUT_TABLE>
-                <table data-testid=testids::OUTCOMES>
-                    <thead>
-                        <tr>
-                            <th scope="col">{crate::words::STRATEGY}</th>
-                            {heads}
-                            {heads_of_figures}
-                        </tr>
-                    </thead>
-                    <tbody>{rows}</tbody>
-                </table>
-            </div>
-            {children()}
-            <p class="quiet">{if is_live { SAMPLED } else { words::PRICE }}</p>
-        </section>
+        let said: Vec<&str> = ruled.iter().map(|(_, word)| *word).collect();
+        Line { head: titled(name, shelf), is_alike: are_alike(&said), cells: cells.each() }
+    };
+    let judgements = judged.first().map_or(&[][..], |(_, verdict)| &verdict.judgements);
+    judgements.iter().map(|judgement| line(&judgement.invariant)).collect()
+}
+
+/// A ruling as a sign and a word. A tick would make a strategy without an outbox look as if it had drained one.
+fn ruled(judgement: Option<&Judgement>) -> (Icon, &'static str) {
+    let Some(judgement) = judgement else { return (Icon::Dash, words::NOT_JUDGED) };
+    match judgement.ruling {
+        Ruling::Holds if judgement.found == NO_ROW => (Icon::Dash, words::NOTHING_TO_JUDGE),
+        Ruling::Holds => (Icon::Tick, ruling(judgement.ruling)),
+        Ruling::Broken => (Icon::Cross, ruling(judgement.ruling)),
+        Ruling::Undecided => (Icon::Question, ruling(judgement.ruling)),
     }
 }
 
-#[component]
-fn OutcomeRow(
-    strategy: String,
-    title: String,
-    verdict: Verdict,
-    invariants: Vec<String>,
-    shown: Vec<usize>,
-) -> impl IntoView {
-    let rulings = invariants.iter().map(|name| {
-        let (icon, word) = match verdict.on(name).map(|judgement| judgement.ruling) {
-            Some(judged @ Ruling::Holds) => (Icon::Tick, ruling(judged)),
-            Some(judged @ Ruling::Broken) => (Icon::Cross, ruling(judged)),
-            Some(judged @ Ruling::Undecided) => (Icon::Question, ruling(judged)),
-            None => (Icon::Dash, words::NOT_JUDGED),
-        };
+/// A row for each figure that says anything of any run.
+fn prices(judged: &[(String, Verdict)]) -> Vec<Line> {
+    let all: Vec<_> = judged.iter().map(|(_, verdict)| figures(&verdict.price)).collect();
+    let line = |at: usize| {
+        let (head, ..) = all.iter().map(|figures| &figures[at]).find(|(.., says)| *says)?;
+        let said: Vec<&str> = all.iter().map(|figures| figures[at].1.as_str()).collect();
+        let cells = said.iter().map(|figure| view! { <td class="figure">{(*figure).to_owned()}</td> });
+        Some(Line { head: (*head).to_owned(), is_alike: are_alike(&said), cells: cells.each() })
+    };
+    (0..FIGURES).filter_map(line).collect()
+}
+
+fn table(name: &'static str, titles: &[String], lines: Vec<Line>) -> AnyView {
+    let heads = titles.iter().map(|title| view! { <th scope="col">{title.clone()}</th> });
+    let rows = lines.into_iter().map(|Line { head, is_alike, cells }| {
         view! {
-            <td data-testid=format!("outcome-{strategy}-{name}") data-ruling=word>
-                <span><Sign icon=icon />{word}</span>
-            </td>
+            <tr class:differs=!is_alike>
+                <th scope="row">{head}</th>
+                {cells}
+            </tr>
         }
     });
-    let rulings = rulings.each();
-    let figures = figures(&verdict.price);
-    let figures = shown.into_iter().map(|at| view! { <td class="figure">{figures[at].1.clone()}</td> });
-    let figures = figures.each();
     view! {
-        <tr>
-            <th scope="row">{title}</th>
-            {rulings}
-            {figures}
-        </tr>
+        <div class="table-scroll" tabindex="0" role="group" aria-label=name>
+            <table>
+                <thead>
+                    <tr>
+                        <th scope="col">{name}</th>
+                        {heads.each()}
+                    </tr>
+                </thead>
+                <tbody>{rows.each()}</tbody>
+            </table>
+        </div>
     }
+    .into_any()
 }

@@ -136,14 +136,14 @@ pub(super) fn Scene(
             <p class="quiet">{played}</p>
             <h2 id=title.clone()>{line(&part.question)}</h2>
             {foretelling}
-            <p class="scene-links">
-                {links}
-                <a href=href>{words::WORKBENCH}</a>
-            </p>
             <details class="scene-after" open=attribute(move || is_over().then_some("open"))>
                 <summary>{words::AFTER}</summary>
                 <div class="lesson-text">{paragraphs(&part.after)}</div>
             </details>
+            <p class="scene-links">
+                {links}
+                <a href=href>{words::WORKBENCH}</a>
+            </p>
         </section>
     }
 }

@@ -1,5 +1,6 @@
 //! Above the picture: the entry that is looked at, in words and in SQL.
 
+use lab::event::Event;
 use lab::flow::subject;
 use lab::hand::Mover;
 use lab::verdict::Evidence;
@@ -59,6 +60,10 @@ pub(super) fn Caption(
     });
     let sent = piece(move || {
         let entry = entry()?;
+        // How the tables were made is for whoever asks.
+        if matches!(entry.event, Event::Setup { .. }) && !is_picked() {
+            return None;
+        }
         if !entry.sql.is_empty() {
             // Easier to read than numbers and a list; the inspector has them apart, as they were sent.
             let pieces = weighed(&entry.sql).into_iter();

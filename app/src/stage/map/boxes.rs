@@ -39,11 +39,12 @@ pub(super) fn draw(stage: &Stage, lane: usize, frame: Frame, is_dead: bool, out:
         title(frame, &row.name, out);
         return outbox(stage, frame, out);
     }
-    // A row's name is its table and its key; where both do not fit, the key says which one it is.
+    // A row's name is its table and its key; where both do not fit, the key says which one it is. A partition's number would
+    // be taken for an amount.
     let key = row.name.split_once(' ').map(|(_, key)| key);
     // In a crowd the right half of a box is left to a sign.
     let room = if is_crowd { letters(frame) / 2 } else { letters(frame) };
-    let name = key.filter(|_| room < row.name.len()).unwrap_or(&row.name);
+    let name = key.filter(|_| room < row.name.len() && !is_partition(&row.name)).unwrap_or(&row.name);
     if is_crowd {
         return title(frame, &format!("{name}: {amount}"), out);
     }

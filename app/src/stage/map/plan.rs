@@ -44,7 +44,13 @@ pub(super) fn laid_out(stage: &Stage, look: &Look) -> Plan {
         broker: None,
     };
     if look.width < UPRIGHT_PX {
-        below_each_other(&groups, look, &mut plan);
+        let mut tight = plan.clone();
+        below_each_other(&groups, look, false, &mut plan);
+        // A room full of people does not scroll.
+        if look.large && look.room.is_some_and(|room| plan.height > room) {
+            below_each_other(&groups, look, true, &mut tight);
+            return tight;
+        }
     } else {
         side_by_side(&groups, look, &mut plan);
     }
@@ -106,16 +112,17 @@ fn side_by_side(groups: &[(Column, Vec<usize>)], look: &Look, plan: &mut Plan) {
     }
 }
 
-fn below_each_other(groups: &[(Column, Vec<usize>)], look: &Look, plan: &mut Plan) {
+/// Where it `is_tight`, a box has its name alone, and arrows have no more room than the name of the next column takes.
+fn below_each_other(groups: &[(Column, Vec<usize>)], look: &Look, is_tight: bool, plan: &mut Plan) {
     let mut top = GAP;
     for (number, (kind, lanes)) in groups.iter().enumerate() {
         let is_passed_by = passed_by(groups) == Some(number);
         let left = if is_passed_by { look.width / 2.0 + SIGN_GAP } else { GAP };
         plan.heads.push(((left, top + HEAD - 12.0), *kind));
         top += HEAD - 4.0;
-        let h = box_height(lanes.len(), look);
+        let h = if is_tight { HEIGHTS[1] } else { box_height(lanes.len(), look) };
         let across = if is_passed_by { 1 } else { lanes.len().clamp(1, 3) };
-        let is_crowd = lanes.len() > CROWD;
+        let is_crowd = is_tight || lanes.len() > CROWD;
         let gap = if is_crowd { GAP } else { SIGN_GAP };
         let w = (look.width - left) / across as f64 - GAP;
         let frame = |place: usize| {
@@ -124,7 +131,8 @@ fn below_each_other(groups: &[(Column, Vec<usize>)], look: &Look, plan: &mut Pla
             Frame { x, y, w, h, is_crowd, is_large: look.large, is_upright: true }
         };
         put(*kind, lanes, &frame, plan);
-        top += lanes.len().max(1).div_ceil(across) as f64 * (h + gap) + ALLEY - HEAD;
+        top += lanes.len().max(1).div_ceil(across) as f64 * (h + gap)
+            + if is_tight { 0.0 } else { ALLEY - HEAD };
     }
     plan.height = top;
 }
