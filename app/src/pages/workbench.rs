@@ -27,6 +27,7 @@ mod every_order;
 mod glance;
 mod played;
 mod settings;
+mod solving;
 mod trying;
 
 pub use self::bench::Bench;

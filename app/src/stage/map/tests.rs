@@ -49,6 +49,14 @@ fn boxes_do_not_overlap_however_narrow_the_page_is() {
 }
 
 #[test]
+fn before_a_room_a_narrow_map_gives_up_its_words_rather_than_its_last_box() {
+    let stage = Stage::of(&golden("row-lock-postgres", 30));
+    let shown = |large| laid_out(&stage, &Look { large, room: Some(150.0), ..look(500.0) });
+    assert!(shown(true).height <= 150.0, "{}", shown(true).height);
+    assert!(shown(false).frames.iter().all(|frame| !frame.is_crowd));
+}
+
+#[test]
 fn who_asks_stands_left_of_what_is_kept() {
     let stage = Stage::of(&golden("row-lock-postgres", 30));
     let frames = laid_out(&stage, &look(1_000.0)).frames;
