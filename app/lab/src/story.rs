@@ -6,11 +6,12 @@
 //!
 //! - `promise`: what the catalog says of the strategy, against the verdict.
 //! - `seen`, `overlap`, `turns`, `post`, `apart`, `snapshot`, `undone`, `lasting`, `held_up`, `glimpse`, `notice`: one pass over the journal, which keeps counts and first examples.
-//! - `cause`: why an invariant broke; `held`: what was seen at work where nothing broke.
+//! - `cause`: why an invariant broke; `held`: what was seen at work where nothing broke; `caveat`: what went wrong all the same.
 //! - `next`: what to try.
 
 mod apart;
 mod cause;
+mod caveat;
 mod deed;
 mod glimpse;
 mod held;
@@ -111,6 +112,8 @@ pub struct Sentence {
 pub enum Kind {
     /// Why an invariant broke.
     Cause,
+    /// What went wrong though every invariant holds: chance covered it up, or it waits for a person.
+    Caveat,
     /// What trouble came.
     Trouble,
     /// What kept the trouble from doing harm.
@@ -178,7 +181,7 @@ pub enum Counted {
     Unanswered,
     /// An actor crashed whose open transaction had written, the first time.
     RolledBack,
-    /// `stored` as needing a person in the table of orders.
+    /// Orders that were `stored` as needing a person.
     Unresolved,
     /// Operations with an `operation-ended` that was refused because what it was about was not there.
     NotThere,

@@ -123,7 +123,7 @@ fn on_sqlite_a_lost_answer_to_a_commit_is_said_to_have_had_no_effect() {
     let told = story.why.iter().find(|sentence| sentence.text.contains("lost-answer")).expect("a sentence");
     assert_eq!(
         told.text,
-        "You asked for lost-answer at service-1/commit#1 [1]. It never came to that, so this changed nothing. On SQLite the database is a file in this process: the answer to a commit cannot be lost."
+        "The run was set up with lost-answer at service-1/commit#1 [1]. It never came to that, so this changed nothing. On SQLite the database is a file in this process: the answer to a commit cannot be lost."
     );
 }
 

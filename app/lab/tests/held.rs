@@ -222,7 +222,7 @@ fn a_hardship_that_never_came_is_said_to_have_changed_nothing() {
     check(
         "never-came",
         Kind::Untested,
-        "You asked for lost-answer at consumer-1/call#1 [1]. It never came to that, so this changed nothing.",
+        "The run was set up with lost-answer at consumer-1/call#1 [1]. It never came to that, so this changed nothing.",
     );
 }
 
@@ -245,12 +245,12 @@ fn a_run_in_which_nobody_crashed_says_no_more_than_what_it_did_not_show() {
 }
 
 #[test]
-fn a_newer_event_that_a_false_clock_turned_away_is_trouble_and_no_protection() {
+fn a_newer_event_that_a_false_clock_turned_away_is_a_caveat_and_no_protection() {
     let name = "turned-away-by-a-false-clock";
     check(
         name,
-        Kind::Trouble,
-        "the view showed order-1.placed [7], and consumer-1 left it as it was for order-1.paid, which is newer [10]",
+        Kind::Caveat,
+        "consumer-1 threw order-1.paid away [10], though it is newer than order-1.placed",
     );
     assert!(told(name).iter().all(|told| told.kind != Kind::Protection), "{:#?}", told(name));
 }

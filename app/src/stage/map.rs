@@ -10,7 +10,7 @@ mod signs;
 pub(super) use boxes::is_partition;
 
 use lab::checks::{DEAD_LETTERS, OUTBOX};
-use lab::fold::{Lane, LaneKind, Mark, MarkKind, Stage};
+use lab::fold::{Lane, LaneKind, Mark, MarkKind, PROVIDER, Stage};
 
 pub use self::boxes::key;
 use self::plan::laid_out;
@@ -51,6 +51,8 @@ enum Column {
     Consumers,
     /// What is kept.
     Kept,
+    /// The payment provider. It stands in the last column, and is no part of the database there.
+    Provider,
 }
 
 impl Column {
@@ -63,6 +65,7 @@ impl Column {
             Self::Askers => words::ASKS,
             Self::Services => words::SERVES,
             Self::Outbox | Self::Kept => words::DATABASE,
+            Self::Provider => words::ELSEWHERE,
             Self::Relays => words::SENDS,
             Self::Broker if look.shares_queue => words::SHARED_QUEUE,
             Self::Broker => words::BROKER,
@@ -318,7 +321,11 @@ fn grouped(stage: &Stage) -> Vec<(Column, Vec<usize>)> {
         Column::Kept => true,
         _ => false,
     };
-    let lanes = |column| (0..columns.len()).filter(|&lane| columns[lane] == column).collect::<Vec<_>>();
+    let provider = stage.lane(PROVIDER);
+    let lanes = |column| {
+        let others = (0..columns.len()).filter(|&lane| columns[lane] == column && Some(lane) != provider);
+        others.chain(provider.filter(|_| column == Column::Kept)).collect::<Vec<_>>()
+    };
     let all = Column::ALL.into_iter().map(|column| (column, lanes(column)));
     all.filter(|(column, lanes)| !lanes.is_empty() || is_needed(*column)).collect()
 }

@@ -272,6 +272,8 @@ pub const ASKS: &str = "asks";
 pub const SERVES: &str = "serves";
 /// The map: over what is stored.
 pub const DATABASE: &str = "database";
+/// Over the payment provider.
+pub const ELSEWHERE: &str = "outside the database";
 /// The map: over those who send.
 pub const SENDS: &str = "sends";
 /// The map: over where messages lie.

@@ -19,3 +19,6 @@ pub fn given_up(times: u64) -> String {
         super::units::count(times, "operation was", "operations were")
     )
 }
+
+/// Before a caveat, in the line above the picture.
+pub const BUT: &str = "But ";

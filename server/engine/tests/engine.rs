@@ -10,6 +10,8 @@ mod batches;
 mod broker_contract;
 #[path = "engine/by_hand.rs"]
 mod by_hand;
+#[path = "engine/caveats.rs"]
+mod caveats;
 #[path = "engine/cdc.rs"]
 mod cdc;
 #[path = "engine/challenges.rs"]

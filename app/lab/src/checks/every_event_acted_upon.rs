@@ -28,7 +28,12 @@ fn judge(history: &History) -> Finding {
     };
     let missing: Vec<&Published> = mail.published.iter().filter(is_missing).collect();
     let found = match missing.first() {
-        None => format!("{}, none left aside", counted(mail.published.len(), "event")),
+        None if dead.is_empty() => format!("{}, none left aside", counted(mail.published.len(), "event")),
+        None => format!(
+            "{}, none left aside but {}",
+            counted(mail.published.len(), "event"),
+            counted(dead.len(), "dead letter")
+        ),
         Some(published) => format!("nobody acted upon {}", published.message.id),
     };
     Finding {

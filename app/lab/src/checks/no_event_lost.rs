@@ -7,7 +7,7 @@
 
 use super::history::History;
 use super::mail::{Delivery, Happened, Mail, Published, Stored, Trouble};
-use super::{Check, DEAD_LETTERS, Finding, ORDERS, STAMP, VIEW, counted};
+use super::{BUFFER, Check, DEAD_LETTERS, EVENT, Finding, ORDERS, STAMP, VIEW, counted};
 use crate::event::{Effect, Message};
 use crate::near::{HashMap, HashSet};
 use crate::verdict::Evidence;
@@ -144,6 +144,16 @@ fn ahead(mail: &Mail, message: &Message, before: u64) -> Option<Evidence> {
     Some(Evidence { seq: stored.seq, sentence })
 }
 
+/// That an event went into the buffer, where it still waits in the end.
+fn buffered(mail: &Mail, id: &str) -> Option<Evidence> {
+    mail.table(BUFFER).find(|row| row.text(EVENT) == id)?;
+    let is_it = |stored: &&Stored| {
+        stored.row.table == BUFFER && stored.effect == Effect::Inserted && stored.text(EVENT) == id
+    };
+    let put = mail.stored.iter().rfind(is_it)?;
+    Some(Evidence { seq: put.seq, sentence: format!("{} puts {id} into the buffer.", put.actor) })
+}
+
 fn lost_evidence(history: &History, published: &Published) -> Vec<Evidence> {
     let mail = &history.mail;
     let id = &published.message.id;
@@ -164,6 +174,7 @@ fn lost_evidence(history: &History, published: &Published) -> Vec<Evidence> {
         pieces.extend(ahead(mail, &published.message, stored.seq).filter(|_| !has_gap));
     }
     pieces.extend(late);
+    pieces.extend(buffered(mail, id).filter(|_| !has_gap));
     pieces.extend(gap);
     // What was acknowledged too early would have come again otherwise.
     let early = mail.troubles_of(id).filter(|trouble| trouble.is_early_ack).last();

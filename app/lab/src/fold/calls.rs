@@ -36,9 +36,11 @@ impl Stage {
                 self.mark(lane, Some(called), entry, kind, &label);
             }
             Event::NoAnswer(NoAnswer { answered, .. }) => {
-                let (called, key) = self.called_last(lane);
-                // What was charged is charged, whoever learns of it.
-                if *answered && key.is_none_or(|key| self.charged.insert(key)) {
+                // What was charged is charged, whoever learns of it. The services of a checkout are asked without a call.
+                if let Some((called, key)) = self.called.get(&lane).cloned()
+                    && *answered
+                    && key.is_none_or(|key| self.charged.insert(key))
+                {
                     self.see_charge(called, entry);
                 }
                 self.mark(lane, None, entry, MarkKind::Lost, "no answer");

@@ -28,6 +28,11 @@ impl Stage {
         }
     }
 
+    /// The token of the lease that the actor of a lane has at the moment.
+    pub fn token(&self, actor: usize) -> Option<u64> {
+        self.ongoing(actor, &[SpanKind::Lease]).map(|span| span.attempt)
+    }
+
     /// Whoever has it, has it no longer.
     fn end_lease(&mut self, lease: &str, entry: &Entry) {
         self.waits.lease_is_free(lease);

@@ -14,6 +14,7 @@ use super::deed;
 use crate::checks::no_lost_update;
 use crate::event::{Entry, Event};
 use crate::verdict::Judgement;
+pub(super) use view::compares_stamps;
 
 /// A judgement with the entries that it cites, in order.
 pub(super) struct Proof<'a> {

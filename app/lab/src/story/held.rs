@@ -201,7 +201,6 @@ pub(super) fn sentences(
         // What was put aside in time is told as a protection.
         troubles.retain(|of| !protections.contains(of) && !told_apart.contains(of));
         told.extend(trouble::sentence(&troubles, seen, &about, !guards.is_empty()));
-        told.extend(trouble::unresolved(seen, &about));
         told.extend(trouble::too_early(seen, &about));
         told.extend(trouble::gave_up(seen, &about));
         if told.is_empty() && guards.is_empty() && !about.is_empty() {
@@ -223,7 +222,7 @@ fn may_be_harm(of: Counted, kept: &[&str]) -> bool {
 }
 
 /// The first example in words, and how often there was one.
-fn told(
+pub(super) fn told(
     kind: Kind,
     of: Counted,
     sight: &Sight,

@@ -154,10 +154,7 @@ fn broken(
         // The table's own way was not seen to be this run's, so nothing is said of it but that it is the table's.
         (None, Some(cell)) => {
             let by = under(cell).replacen(':', ", for instance by:", 1);
-            let text = format!(
-                "Not promised: this is known to break{by}. How it broke here stands under \u{201c}What happened here\u{201d}."
-            );
-            return (Kept::Broke, text);
+            return (Kept::Broke, format!("Not promised: this is known to break{by}. It broke."));
         }
         (None, None) => return (Kept::NothingPromised, "Nothing is promised here. It broke.".to_owned()),
     };

@@ -1,12 +1,14 @@
 //! One pass over a journal: what came, how often, and the first example of each.
 
+mod kinds;
 mod mishaps;
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::Counted;
 use super::apart::Apart;
-use super::deed::step;
+use super::caveat::Caveats;
+use super::deed::{self, step};
 use super::glimpse::Glimpse;
 use super::held_up::HeldUp;
 use super::lasting::Lasting;
@@ -18,19 +20,11 @@ use super::queue::Queue;
 use super::snapshot::Snapshot;
 use super::turns::Turns;
 use super::undone::Undone;
-use crate::checks::{
-    BUFFER, CANCELLED, DECLINED, NEEDS_A_PERSON, ORDERS, PARCELS, PAYMENTS, PREVIOUS_STATE, PROGRESS,
-    RESERVATIONS, SAGAS, TAKEN, VIEW,
-};
-use crate::event::{
-    Effect, Entry, Event, Fields, Header, Outcome, Port, Reason, Refusal, RowRef, Text, Value,
-};
-use crate::hand::{KEEPS_ORDER, TrayAct};
+use crate::event::{Effect, Entry, Event, Header, Port, Refusal, Text};
+use kinds::{counted, hardship};
 use mishaps::Mishaps;
 
-/// The table of ids of handled messages.
-const INBOX: &str = "inbox";
-/// The step in which somebody puts an id there.
+/// The step in which somebody puts an id into the inbox.
 const REMEMBER: &str = "remember";
 
 /// How those are called who take messages, before their numbers.
@@ -62,6 +56,8 @@ pub(super) struct Seen {
     pub glimpse: Glimpse,
     /// Who was notified and did not hear it.
     pub notice: Notice,
+    /// What may have gone wrong without breaking anything.
+    pub caveats: Caveats,
     /// Who takes no part in the strategy, if anybody may.
     stranger: Text,
     /// Whether somebody who takes no part in the strategy wrote, or called the provider: who, and where.
@@ -83,6 +79,8 @@ pub(super) struct Seen {
     waiting: BTreeMap<Text, Entry>,
     /// Operations on what was not there.
     too_early: BTreeSet<Option<Text>>,
+    /// Orders that need a person.
+    unresolved: BTreeSet<Option<Text>>,
     /// What an outage has cut off so far.
     was_out: BTreeSet<Port>,
     last_seq: u64,
@@ -134,6 +132,7 @@ impl Seen {
         }
         self.glimpse.see(entry);
         self.notice.see(entry);
+        self.caveats.see(entry);
         self.turns.see(entry);
         let late = self.mishaps.see(entry).then_some("late-answer");
         let kind = hardship(&entry.event).filter(|_| !self.is_of_outage(entry)).or(late);
@@ -221,6 +220,10 @@ impl Seen {
             Counted::Waits => self.is_new_wait(entry),
             // Whoever asked and whoever answered both say so.
             Counted::NotThere => self.too_early.insert(entry.operation.clone()),
+            // A coordinator and its supervisor may both say so.
+            Counted::Unresolved => {
+                self.unresolved.insert(deed::stored(entry).map(|order| order.row.key.clone()))
+            }
             Counted::LeftAlone => !self.post.is_newer(entry),
             Counted::Losses => !self.is_of_outage(entry),
             _ => true,
@@ -283,106 +286,7 @@ fn stranger(header: &Header) -> Text {
     }
 }
 
-/// What an entry counts as, by itself.
-fn counted(entry: &Entry) -> Option<Counted> {
-    Some(match &entry.event {
-        Event::Crashed => Counted::Crashes,
-        Event::Paused { .. } => Counted::Standstills,
-        Event::AckLost { .. } | Event::ConfirmLost { .. } | Event::NoAnswer { .. } | Event::CutOff(_) => {
-            Counted::Losses
-        }
-        Event::Tray(moved) if moved.act == TrayAct::Drop => Counted::Losses,
-        // What a port cannot give because of an outage is told with the outage.
-        Event::Unreachable { port } if port != Port::Broker.name() && port != Port::Database.name() => {
-            Counted::Unanswered
-        }
-        Event::OperationEnded { outcome: Outcome::Refused(Reason::NotThere), .. } => Counted::NotThere,
-        Event::OperationEnded { outcome: Outcome::Refused(Reason::GaveUp), .. } => Counted::GaveUp,
-        Event::OutageBegan(_) => Counted::Outages,
-        Event::Rebalanced(_) => Counted::Rebalances,
-        Event::Conflict { .. } => Counted::Conflicts,
-        Event::Blocked { .. } | Event::Queued { .. } => Counted::Waits,
-        Event::LeaseRefused { no_majority: Some(_), .. } => Counted::NoMajority,
-        Event::LeaseRefused { .. } => Counted::LeasesRefused,
-        Event::Fenced { .. } | Event::FenceRaised { found: None, .. } => Counted::Fenced,
-        Event::Insufficient { .. } => Counted::Guards,
-        Event::EngineRefused { refusal, .. } => return refused(*refusal),
-        Event::Recalled { known: true, .. } => Counted::KnownToMemory,
-        Event::KnownAlready { .. } => Counted::KnownToBroker,
-        Event::Called { request, to: Some(_) } if is_again(&request.body) => Counted::AskedAgain,
-        Event::CallAnswered { replayed: true, .. } => Counted::KnownToProvider,
-        Event::Nacked { .. } => Counted::GivenBack,
-        Event::DeadLettered(_) => Counted::DeadLettered,
-        Event::Departed { reason, .. } if reason.starts_with(KEEPS_ORDER) => Counted::OrderKept,
-        Event::Stuck(_) => Counted::Stuck,
-        Event::Looked { row, found: Some(_) } if row.table == INBOX => Counted::KnownToInbox,
-        Event::Claimed { rows } if rows.first().is_some_and(|saga| saga.row.table == SAGAS) => {
-            Counted::TakenUp
-        }
-        Event::Stored { row, effect, now, .. } => return stored(row, *effect, now),
-        _ => return None,
-    })
-}
-
-/// Whether a request says that it is a later try than the first.
-fn is_again(body: &Fields) -> bool {
-    matches!(body.get("attempt"), Some(Value::Integer(attempt)) if *attempt > 1)
-}
-
-fn refused(refusal: Refusal) -> Option<Counted> {
-    match refusal {
-        Refusal::Serialization | Refusal::StaleSnapshot => Some(Counted::Serialization),
-        Refusal::Busy | Refusal::LockTimeout | Refusal::TimedOut => Some(Counted::Busy),
-        Refusal::Deadlock => Some(Counted::Deadlocks),
-        Refusal::Constraint => Some(Counted::Constraints),
-        _ => None,
-    }
-}
-
-fn stored(row: &RowRef, effect: Effect, now: &Fields) -> Option<Counted> {
-    let holds = |field: &str, word: &str| matches!(now.get(field), Some(Value::Text(text)) if text == word);
-    let says = |word: &str| holds("state", word);
-    let is_cancelled = says(CANCELLED);
-    match (row.table.as_str(), effect) {
-        (INBOX, Effect::Unchanged) => Some(Counted::KnownToInbox),
-        (VIEW | PROGRESS, Effect::Unchanged) => Some(Counted::LeftAlone),
-        (PAYMENTS, Effect::Unchanged) if !is_cancelled => Some(Counted::LeftAlone),
-        (BUFFER, Effect::Inserted) => Some(Counted::Buffered),
-        (RESERVATIONS | PAYMENTS | PARCELS, Effect::Inserted) if says(DECLINED) => Some(Counted::Declined),
-        // What was declined is cancelled too, so that it cannot come later; there is nothing to take back.
-        (RESERVATIONS | PAYMENTS | PARCELS, Effect::Updated) if is_cancelled => {
-            holds(PREVIOUS_STATE, TAKEN).then_some(Counted::TakenBack)
-        }
-        (ORDERS, _) if holds("status", NEEDS_A_PERSON) => Some(Counted::Unresolved),
-        _ => None,
-    }
-}
-
 /// What an actor is, whichever of them it is: `service` for `service-2`.
 pub(super) fn role(actor: &str) -> &str {
     actor.trim_end_matches(|letter: char| letter.is_ascii_digit() || letter == '-')
-}
-
-/// The kind of hardship that an entry shows, by its name in a spec.
-fn hardship(event: &Event) -> Option<&'static str> {
-    Some(match event {
-        Event::Crashed => "crash",
-        Event::Paused { .. } => "pause",
-        Event::NoAnswer { .. } | Event::CutOff(_) => "lost-answer",
-        Event::ConfirmLost { .. } => "lost-confirm",
-        Event::AckLost { .. } => "lost-ack",
-        Event::Tray(moved) => match moved.act {
-            TrayAct::Hold => "late-message",
-            TrayAct::Double => "double-message",
-            TrayAct::Drop => "lost-message",
-            _ => return None,
-        },
-        Event::DeadLettered(_) | Event::Stuck(_) => "poison",
-        Event::OutageBegan(outage) => match outage.port {
-            Port::Database => "cut-database",
-            Port::Broker => "cut-broker",
-            Port::Node1 | Port::Node2 | Port::Node3 => "cut-node",
-        },
-        _ => return None,
-    })
 }

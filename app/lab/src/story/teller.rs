@@ -8,6 +8,7 @@ mod returned;
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::cause::{self, Joint, Proof};
+use super::caveat;
 use super::held;
 use super::next;
 use super::promise;
@@ -205,7 +206,20 @@ impl<'a> Teller<'a> {
         let (holder, ran_out) = if cut.is_none() { self.ran_out() } else { None }.unzip();
         let stood = self.standstills(holder.as_ref());
         // What has a sentence of its own is not told again among the trouble.
-        let told = [(!stood.is_empty(), Counted::Standstills), (cut.is_some(), Counted::Outages)];
+        let kept: Vec<&str> =
+            self.ruled(Ruling::Holds).map(|judgement| judgement.invariant.as_str()).collect();
+        if self.verdict.holds() {
+            let card = self.catalog.strategy(&self.spec.scenario, &self.spec.strategy);
+            why.extend(caveat::sentences(self.spec, card, &self.seen, &kept));
+        }
+        let told = [
+            (!stood.is_empty(), Counted::Standstills),
+            (cut.is_some(), Counted::Outages),
+            (
+                caveat::turned_away(&self.seen).is_some_and(|text| why.iter().any(|told| told.text == text)),
+                Counted::TurnedAway,
+            ),
+        ];
         let told: Vec<Counted> = told.into_iter().filter(|(is_told, _)| *is_told).map(|(_, of)| of).collect();
         why.extend(stood.into_iter().chain(self.rebalance()).chain(cut).chain(ran_out));
         why.extend(self.outage().into_iter().chain(self.sent_again()));
@@ -217,13 +231,6 @@ impl<'a> Teller<'a> {
         // Every broken invariant is told, however many there are.
         why.truncate(SENTENCES_MAX.max(told_causes));
         let never_came = self.never_came().or_else(|| self.struck_instead()).or_else(|| self.departed());
-        let kept: Vec<&str> = self
-            .verdict
-            .judgements
-            .iter()
-            .filter(|judgement| judgement.ruling == Ruling::Holds)
-            .map(|judgement| judgement.invariant.as_str())
-            .collect();
         let mut held = held::sentences(self.spec, &kept, &self.seen, self.catalog, is_broken, &told);
         // What broke an invariant is no protection.
         let did_harm = |told: &Sentence| told.entries.last().is_some_and(|last| causes.contains(last));

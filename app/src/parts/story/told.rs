@@ -28,6 +28,8 @@ pub fn html(story: &Story) -> String {
                     .map(|step| view! { " " <a href=address(step)>{step.title.clone()}</a> }.to_html());
                 words::story::UNTESTED.to_owned() + &link.unwrap_or_default()
             }
+            // It stands below the words that every invariant holds.
+            Kind::Caveat => words::story::BUT.to_owned() + &line(sentence),
             _ => line(sentence),
         });
         let first = first.unwrap_or_default() + &given_up(&story.why).unwrap_or_default();
@@ -69,9 +71,10 @@ fn address(step: &Step) -> String {
     }
 }
 
-/// What is said above the picture. That trouble came says less than what kept it from doing harm.
+/// What is said above the picture. That trouble came says less than what kept it from doing harm, and that less than a
+/// caveat.
 fn headline(why: &[Sentence]) -> Option<&Sentence> {
-    let first = why.first()?;
+    let first = why.iter().find(|sentence| sentence.kind == Kind::Caveat).or(why.first())?;
     let protection = why.iter().find(|sentence| sentence.kind == Kind::Protection);
     Some(protection.filter(|_| first.kind == Kind::Trouble).unwrap_or(first))
 }
@@ -150,6 +153,7 @@ fn marked(text: &str) -> AnyView {
 fn happened(sentence: &Sentence) -> AnyView {
     let kind = match sentence.kind {
         Kind::Cause => "cause",
+        Kind::Caveat => "caveat",
         Kind::Trouble => "trouble",
         Kind::Protection => "protection",
         Kind::Untested => "untested",

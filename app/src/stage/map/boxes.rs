@@ -1,7 +1,7 @@
 //! The boxes of the map: an actor and what it is about, a partition and what lies in it, a row and what it holds.
 
 use lab::checks::OUTBOX;
-use lab::fold::{Doing, LaneKind, MarkKind, RETRY_TOPIC, SECOND_TOPIC, Stage, Standing};
+use lab::fold::{Doing, LaneKind, MarkKind, PROVIDER, RETRY_TOPIC, SECOND_TOPIC, Stage, Standing};
 
 use super::Frame;
 use crate::stage::marks::{lock, lock_width};
@@ -28,8 +28,10 @@ pub(super) fn draw(stage: &Stage, lane: usize, frame: Frame, is_dead: bool, out:
     if row.kind == LaneKind::Actor {
         return actor(stage, lane, frame, is_dead, out);
     }
-    out.push(Shape::Bar { x, y, w, h, ink: Ink::Level, fill: Fill::Solid });
-    out.push(Shape::Bar { x, y, w, h, ink: Ink::Row, fill: Fill::Outline });
+    let (ground, edge) =
+        if row.name == PROVIDER { (Ink::Paper, Ink::Message) } else { (Ink::Level, Ink::Row) };
+    out.push(Shape::Bar { x, y, w, h, ink: ground, fill: Fill::Solid });
+    out.push(Shape::Bar { x, y, w, h, ink: edge, fill: Fill::Outline });
     let amount = row.levels.last().map_or(0, |level| level.amount);
     if is_partition(&row.name) && !is_crowd {
         title(frame, &row.name, out);
@@ -57,9 +59,10 @@ pub(super) fn draw(stage: &Stage, lane: usize, frame: Frame, is_dead: bool, out:
     said(frame, &held, Ink::Text, out);
 }
 
-/// Who has the row of a lane locked, on its box's upper edge, where no words stand.
+/// Who has the row of a lane locked, or which lease its actor has, on its box's upper edge, where no words stand.
 pub(super) fn holder(stage: &Stage, lane: usize, Frame { x, y, w, .. }: Frame, out: &mut Vec<Shape>) {
-    if let Some(holder) = stage.holder(lane) {
+    let lease = stage.token(lane).map(words::lease);
+    if let Some(holder) = stage.holder(lane).or(lease.as_deref()) {
         let wide = lock_width(holder, true).min(w);
         lock((x + w - wide, y - LOCK_UP), wide, holder, false, out);
     }

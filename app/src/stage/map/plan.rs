@@ -1,6 +1,6 @@
 //! Where the boxes of the map lie: columns side by side, or below each other where there is no room for that.
 
-use lab::fold::Stage;
+use lab::fold::{PROVIDER, Stage};
 
 use super::{Column, Frame, GAP, HEIGHTS, Plan, UPRIGHT_PX, grouped};
 use crate::stage::picture::Look;
@@ -21,6 +21,8 @@ const COLUMNS_WIDE: usize = 6;
 const COLUMN_WIDTH_MAX: f64 = 460.0;
 /// Room above a column for what it is.
 const HEAD: f64 = 22.0;
+/// From a box up to the words over it.
+const HEAD_ABOVE: f64 = 7.0;
 /// A lower box has room for its name alone.
 const TWO_LINES: f64 = 48.0;
 /// More boxes in a column are a crowd.
@@ -49,10 +51,18 @@ pub(super) fn laid_out(stage: &Stage, look: &Look) -> Plan {
         // A room full of people does not scroll.
         if look.large && look.room.is_some_and(|room| plan.height > room) {
             below_each_other(&groups, look, true, &mut tight);
-            return tight;
+            plan = tight;
         }
     } else {
         side_by_side(&groups, look, &mut plan);
+    }
+    // That no transaction reaches the provider is all that some runs are about.
+    if let (Some(provider), Some((_, kept))) = (stage.lane(PROVIDER), groups.last()) {
+        if kept.len() == 1 {
+            plan.heads.pop();
+        }
+        let Frame { x, y, .. } = plan.frames[provider];
+        plan.heads.push(((x, y - HEAD_ABOVE), Column::Provider));
     }
     plan
 }

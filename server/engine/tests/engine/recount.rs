@@ -128,10 +128,18 @@ pub fn recount(of: Counted, entries: &[Entry]) -> u64 {
         Counted::GivenBack => with(&|_, kind| kind == "nacked"),
         Counted::DeadLettered => with(&|_, kind| kind == "dead-lettered"),
         Counted::Stuck => with(&|_, kind| kind == "stuck"),
-        Counted::Unanswered | Counted::Unresolved | Counted::TakenBack => {
+        Counted::Unresolved => unresolved(&json),
+        Counted::Unanswered | Counted::TakenBack => {
             json.iter().filter(|entry| is_of_checkout(of, &entry["event"])).count() as u64
         }
     }
+}
+
+/// Orders that need a person.
+fn unresolved(json: &[Value]) -> u64 {
+    let events = json.iter().map(|entry| &entry["event"]);
+    let orders = events.filter(|event| is_of_checkout(Counted::Unresolved, event));
+    orders.map(|event| event["row"]["key"].as_str()).collect::<HashSet<_>>().len() as u64
 }
 
 /// Operations that were refused because what they were about was not there.

@@ -325,8 +325,7 @@ async fn a_hardship_that_nobody_came_to_is_told_as_such() {
     let entries = run(&lab, spec(&lab, "sqlite", fields)).await;
     let story = lab::story::tell(&entries, &lab.catalog()).expect("a journal with a header");
     let told: Vec<&str> = story.why.iter().map(|sentence| sentence.text.as_str()).collect();
-    let sentence =
-        "You asked for crash at consumer-1/charge#99 [1]. It never came to that, so this changed nothing.";
+    let sentence = "The run was set up with crash at consumer-1/charge#99 [1]. It never came to that, so this changed nothing.";
     assert!(told.contains(&sentence), "{told:#?}");
 }
 

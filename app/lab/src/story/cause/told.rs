@@ -166,7 +166,8 @@ fn why_left(proof: &Proof<'_>, message: &Message) -> String {
     let ahead = proof
         .first(|entry| is_in(entry, VIEW) && stored(entry).is_some_and(|s| s.effect != Effect::Unchanged));
     let Some((seq, now)) = ahead.and_then(|entry| Some((entry.seq, stored(entry)?.now))) else {
-        return "took it for too old or too early".to_owned();
+        let is_early = proof.first(|entry| is_in(entry, crate::checks::BUFFER)).is_some();
+        return if is_early { "found it too early" } else { "took it for too old or too early" }.to_owned();
     };
     let version = number(now, "version").unwrap_or_default();
     // Who goes by time stamps looks at no version.

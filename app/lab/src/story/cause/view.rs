@@ -293,7 +293,12 @@ fn sent_again(proof: &Proof<'_>, id: &str) -> Option<String> {
 
 /// Whether a statement compared the time stamps of events.
 pub(super) fn goes_by_stamps(proof: &Proof<'_>) -> bool {
-    proof.entries.iter().flat_map(|entry| &entry.sql).any(|sql| sql.text.contains(COMPARED))
+    proof.entries.iter().any(|entry| compares_stamps(entry))
+}
+
+/// Whether the statement of this entry did.
+pub(in crate::story) fn compares_stamps(entry: &Entry) -> bool {
+    entry.sql.iter().any(|sql| sql.text.contains(COMPARED))
 }
 
 /// That the older event is the newer one by the clocks of their senders.
@@ -316,9 +321,10 @@ fn apart(proof: &Proof<'_>, newer: &str, older: &str) -> Option<String> {
         Some((*partition, handed.seq))
     };
     let ((newer, newer_seq), (older, older_seq)) = (place(newer)?, place(older)?);
+    // Their numbers are not told: the broker counts on through all topics, and the picture begins anew with each.
     (newer != older).then(|| {
         format!(
-            " They came out of two partitions, {newer} [{newer_seq}] and {older} [{older_seq}], and nothing keeps order between partitions."
+            " They came out of two partitions, [{newer_seq}] and [{older_seq}], and nothing keeps order between partitions."
         )
     })
 }

@@ -1,6 +1,6 @@
 //! The trouble that came.
 
-use super::super::deed::{listed, mishap, operation, step, stored, who};
+use super::super::deed::{listed, mishap, operation, step, who};
 use super::super::seen::{Seen, Sight};
 use super::super::{Counted, Kind, Sentence};
 use super::told;
@@ -29,17 +29,6 @@ pub(super) fn sentence(kinds: &[Counted], seen: &Seen, about: &[String], is_met:
     let told = Sentence::new(Kind::Trouble, format!("Trouble came: {parts}.{end}"), about.to_vec());
     let many = found.iter().filter(|(_, sight, _)| sight.times > 1);
     Some(many.fold(told, |told, (of, sight, _)| told.counting(*of, sight.times)))
-}
-
-/// What nobody but a person can bring to an end.
-pub(super) fn unresolved(seen: &Seen, about: &[String]) -> Option<Sentence> {
-    told(Kind::Trouble, Counted::Unresolved, seen.sight(Counted::Unresolved)?, about, |entry| {
-        let row = stored(entry)?.row;
-        Some(format!(
-            "{} is not resolved: what was done for it could not be taken back, and it is on record that it needs a person [{}]",
-            row.key, entry.seq
-        ))
-    })
 }
 
 /// What was to change something that nobody had placed yet, or that was lost before its commit.

@@ -83,6 +83,10 @@ impl Asked<'_> {
             let cure = again
                 .cure(card, broken, again.under(card, same))
                 .or_else(|| calm.cure(card, broken, same.without_trouble()))?;
+            let cure = match self.without_commit(card, &cure.spec, cure.same) {
+                Some((spec, same)) => Cure { spec, same, ..cure },
+                None => cure,
+            };
             // With fewer at work, an order or a trouble that names the others finds nobody.
             let is_smaller = cure.settings.iter().any(|(knob, _)| is_crowd(&knob.name));
             if is_smaller { anew.cure(card, broken, Same::Askers) } else { Some(cure) }

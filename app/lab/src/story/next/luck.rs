@@ -2,7 +2,8 @@
 
 use super::cures::is_own;
 use super::{Asked, CROWD_KNOBS, OUTSIDER_KNOB};
-use crate::catalog::StrategyCard;
+use crate::catalog::{Knob, StrategyCard};
+use crate::checks::COMMIT;
 use crate::schedule::Schedule;
 use crate::spec::{EVENT, HARDSHIPS_MAX, Hardship, Spec};
 use crate::story::promise::Circumstances;
@@ -18,6 +19,8 @@ const RELAY: &str = "relay";
 const CONSUMER: &str = "consumer";
 const CONSUMERS_KNOB: &str = "consumers";
 const PARTITIONS_KNOB: &str = "partitions";
+/// The step in which a consumer acknowledges.
+const ACK: &str = "ack";
 /// Those who buy, and the knobs for how much they want and how much there is.
 const BUYER: &str = "buyer";
 const WANTED_KNOBS: [&str; 2] = ["buyers", "purchases"];
@@ -119,7 +122,47 @@ impl Asked<'_> {
             .circumstances
             .troubles()
             .any(|knob| !is_used(other, &knob.name) && !is_own(&knob.name, self.spec.knob(&knob.name)));
+        // What was chosen for one strategy, such as a retry topic, another one may not have.
+        let is_gone = |knob: &Knob| {
+            let value = self.spec.knob(&knob.name);
+            let is_chosen = !knob.words.is_empty() && value != knob.default && !is_own(&knob.name, value);
+            is_chosen && own.is_some_and(|own| is_used(own, &knob.name)) && !is_used(other, &knob.name)
+        };
+        let is_spared = is_spared || self.scenario.knobs.iter().any(is_gone);
         if is_spared || may_miss && !is_spread_alike { same.without_trouble() } else { same }
+    }
+
+    /// The run for a strategy that commits nothing, where a consumer was struck before its commit: it is struck before its
+    /// acknowledgement, the last moment at which the work is done and the broker does not know.
+    pub(super) fn without_commit(
+        &self,
+        other: &StrategyCard,
+        offered: &Spec,
+        same: Same,
+    ) -> Option<(Spec, Same)> {
+        let own = self.catalog.strategy(&self.spec.scenario, &self.spec.strategy)?;
+        let is_at_commit =
+            |hardship: &Hardship| role(&hardship.at.actor) == CONSUMER && hardship.at.step == COMMIT;
+        if !commits(own) || commits(other) || !offered.hardships.iter().any(is_at_commit) {
+            return None;
+        }
+        let mut spec = Spec { hardships: Vec::new(), ..offered.clone() };
+        for mut hardship in offered.hardships.iter().cloned() {
+            if is_at_commit(&hardship) {
+                hardship.at.step = ACK.into();
+            }
+            if !spec.hardships.contains(&hardship) {
+                spec.hardships.push(hardship);
+            }
+        }
+        // Where a setting was changed, some of the trouble may be gone with it.
+        let is_set_alike = |(knob, value): (&String, &u64)| {
+            DRAWN_KNOBS.contains(&knob.as_str()) || self.spec.knob(knob) == *value
+        };
+        let is_luck = same == Same::Order
+            && spec.workload.iter().all(is_set_alike)
+            && spec.hardships.iter().all(|hardship| self.is_shared(hardship));
+        Some((spec, if is_luck { Same::Luck } else { same }))
     }
 
     /// The run for those who do the work in other steps: the seed decides their order, and no trouble that names a step finds
@@ -181,6 +224,11 @@ impl Asked<'_> {
         let is_first = choices.first().is_some_and(|choice| choice.actor == actor);
         role(actor) != BUYER || is_first || wanted <= self.spec.knob(STOCK_KNOB)
     }
+}
+
+/// Whether a strategy's own code ends a transaction.
+fn commits(card: &StrategyCard) -> bool {
+    card.source.contains(".commit(")
 }
 
 fn is_used(card: &StrategyCard, knob: &str) -> bool {

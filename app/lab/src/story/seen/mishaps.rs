@@ -90,6 +90,11 @@ impl Mishaps {
         self.letters.iter().map(|(message, seq)| (message, *seq)).min_by_key(|(_, seq)| *seq)
     }
 
+    /// Whether nobody has acted upon a message, and it does not lie with the dead letters.
+    pub fn is_nowhere(&self, message: &str) -> bool {
+        !self.done.contains(message) && !self.letters.contains_key(message)
+    }
+
     /// Follows which messages are acted upon for good.
     fn act(&mut self, actor: &Text, entry: &Entry) {
         match &entry.event {

@@ -197,7 +197,7 @@ impl Teller<'_> {
         };
         let about = self.verdict.judgements.iter().map(|judgement| judgement.invariant.clone()).collect();
         let text = format!(
-            "You asked for {} [{HEADER}]. It never came to that, so this changed nothing.{why}",
+            "The run was set up with {} [{HEADER}]. It never came to that, so this changed nothing.{why}",
             deed::listed(&places)
         );
         (!places.is_empty()).then(|| Sentence::new(Kind::Untested, text, about))
