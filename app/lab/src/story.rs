@@ -5,7 +5,7 @@
 //! the whole run stands in `counts` too, so that anybody can count again.
 //!
 //! - `promise`: what the catalog says of the strategy, against the verdict.
-//! - `seen`, `overlap`, `turns`, `post`, `apart`, `snapshot`, `undone`, `lasting`, `held_up`, `glimpse`, `notice`: one pass over the journal, which keeps counts and first examples.
+//! - `seen`, `overlap`, `turns`, `post`, `apart`, `snapshot`, `undone`, `lasting`, `held_up`, `glimpse`, `notice`, `saga`: one pass over the journal, which keeps counts and first examples.
 //! - `cause`: why an invariant broke; `held`: what was seen at work where nothing broke; `caveat`: what went wrong all the same.
 //! - `next`: what to try.
 
@@ -24,6 +24,7 @@ mod parked;
 mod post;
 mod promise;
 mod queue;
+mod saga;
 mod seen;
 mod snapshot;
 mod teller;
@@ -169,7 +170,7 @@ pub enum Counted {
     AskedAgain,
     /// `crashed`.
     Crashes,
-    /// `claimed` sagas that somebody had left open.
+    /// Somebody went on with an order that it had found open in the log, the first time.
     TakenUp,
     /// `paused`.
     Standstills,
@@ -219,8 +220,14 @@ pub enum Counted {
     KnownToBroker,
     /// `call-answered`, replayed.
     KnownToProvider,
-    /// `stored` in the view, in the progress of an order or in its payment, unchanged; in the view only where it showed that
-    /// event or a later one of its order.
+    /// `stored` in the row of a payment, unchanged, where that is no step of a checkout.
+    KnownToRow,
+    /// A service of a checkout was asked for a step that it had answered before, the first time.
+    KnownToService,
+    /// A service of a checkout was asked for a step that was cancelled already, the first time.
+    TooLate,
+    /// `stored` in the view or in the progress of an order, unchanged; in the view only where it showed that event or a later
+    /// one of its order.
     LeftAlone,
     /// `stored` in the view, unchanged, where it showed an earlier event of that order, and by the versions of their source
     /// not one before the last.

@@ -165,7 +165,7 @@ fn a_saga_that_was_left_open_is_told_to_have_been_taken_up_again_from_its_log() 
     check(
         "saga-taken-up",
         Kind::Protection,
-        "coordinator-1 found order-1 open in the log, with pay to be done next, and took it up again [10].",
+        "coordinator-1 found order-1 open in the log, with pay to be done next [10], and took it up again [11].",
     );
 }
 
@@ -327,6 +327,6 @@ fn a_row_that_was_written_after_somebody_had_only_looked_at_it_puts_nothing_to_t
     check(
         "written-after-a-look-that-was-all",
         Kind::Untested,
-        "Up to the end [10] nobody wrote a row between somebody else's look at it and write of it.",
+        "Up to the end [10] the engine made nobody wait, refused nobody",
     );
 }

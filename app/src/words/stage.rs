@@ -273,7 +273,7 @@ pub const SERVES: &str = "serves";
 /// The map: over what is stored.
 pub const DATABASE: &str = "database";
 /// Over the payment provider.
-pub const ELSEWHERE: &str = "outside the database";
+pub const ELSEWHERE: &str = "outside";
 /// The map: over those who send.
 pub const SENDS: &str = "sends";
 /// The map: over where messages lie.

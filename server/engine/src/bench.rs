@@ -20,6 +20,7 @@ mod outage;
 mod outbox;
 mod own;
 mod records;
+mod redrive;
 mod requests;
 mod rows;
 mod stages;

@@ -191,7 +191,10 @@ impl Dependencies {
             let reads: Vec<(u64, &Seen)> = reader.reads().collect();
             for (place, (first_seq, first)) in reads.iter().enumerate() {
                 let Some(writer) = self.committed().find(|other| other.name == first.by) else { continue };
-                for (later_seq, later) in &reads[place + 1..] {
+                // What its writer goes on to replace is an intermediate value, and nothing from before that writer.
+                for (later_seq, later) in
+                    reads[place + 1..].iter().filter(|(_, later)| later.by != writer.name)
+                {
                     let missed = writer
                         .writes()
                         .find(|(_, wrote)| wrote.row == later.row && wrote.version > later.version);
@@ -274,7 +277,9 @@ fn between(first: &Transaction, second: &Transaction, mut add: impl FnMut(Kind, 
         if let Some((seq, other)) = replaced {
             add(Kind::Replaced, &wrote.row, say(seq, "replaces it by", other));
         }
-        let read = second.reads().find(|(_, seen)| seen.row == wrote.row && seen.by == first.name);
+        let read = second.reads().find(|(_, seen)| {
+            seen.row == wrote.row && seen.by == first.name && seen.version == wrote.version
+        });
         if let Some((seq, seen)) = read {
             add(Kind::Read, &wrote.row, say(seq, "reads", seen));
         }

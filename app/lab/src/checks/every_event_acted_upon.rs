@@ -27,12 +27,13 @@ fn judge(history: &History) -> Finding {
         history.final_seq.is_some() && !acted.contains(id) && !dead.contains(id)
     };
     let missing: Vec<&Published> = mail.published.iter().filter(is_missing).collect();
+    let put_aside = dead.difference(&acted).count();
     let found = match missing.first() {
-        None if dead.is_empty() => format!("{}, none left aside", counted(mail.published.len(), "event")),
+        None if put_aside == 0 => format!("{}, none left aside", counted(mail.published.len(), "event")),
         None => format!(
             "{}, none left aside but {}",
             counted(mail.published.len(), "event"),
-            counted(dead.len(), "dead letter")
+            counted(put_aside, "dead letter")
         ),
         Some(published) => format!("nobody acted upon {}", published.message.id),
     };

@@ -5,6 +5,7 @@
 use std::collections::BTreeSet;
 
 use super::history::{History, Operation, request_of};
+use super::mail::Delivery;
 use super::{Check, Finding};
 use crate::event::{Asked, Outcome};
 use crate::near::HashMap;
@@ -103,5 +104,21 @@ fn breach(history: &History, operation: &Operation, on_record: Option<&str>) -> 
         _ => return None,
     };
     let asks = Evidence { seq: operation.began_seq, sentence: asks(operation) };
-    Some([Some(asks), told, Some(Evidence { seq, sentence })].into_iter().flatten().collect())
+    let twice = if on_record.is_some() { handed_twice(history, operation) } else { Vec::new() };
+    Some([asks].into_iter().chain(told).chain(twice).chain([Evidence { seq, sentence }]).collect())
+}
+
+/// Where a request came by message and more than once: the write that carried it out, and its second delivery.
+fn handed_twice(history: &History, operation: &Operation) -> Vec<Evidence> {
+    let is_again = |delivery: &&Delivery| delivery.message == operation.id && delivery.number > 1;
+    let again = history.mail.deliveries.iter().find(is_again);
+    let write = || history.writes.iter().find(|write| request_of(&write.operation) == operation.id);
+    let Some((again, write)) = again.and_then(|again| Some((again, write()?))) else { return Vec::new() };
+    vec![
+        Evidence { seq: write.seq, sentence: format!("{} carries it out.", write.actor) },
+        Evidence {
+            seq: again.seq,
+            sentence: format!("{} is handed {} once more.", again.actor, operation.id),
+        },
+    ]
 }

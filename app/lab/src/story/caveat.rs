@@ -6,51 +6,86 @@ use std::collections::BTreeMap;
 use super::cause::compares_stamps;
 use super::deed::{operation, stored, who};
 use super::held::told;
+use super::post::Post;
 use super::seen::Seen;
 use super::{Counted, Kind, Sentence};
 use crate::catalog::{PromiseValue, StrategyCard};
 use crate::checks::{final_view_correct, no_event_lost};
-use crate::event::{Entry, Event, Text};
+use crate::event::{Entry, Event, Message, Text};
+use crate::near::HashSet;
 use crate::spec::{HardshipKind, Spec};
 
 /// So many events are followed that were acknowledged by somebody who died with them; one of them is told.
 const DROPPED_MAX: usize = 16;
 
-/// Follows leases and acknowledgements.
+/// Follows leases, partitions and acknowledgements.
 #[derive(Debug, Default)]
 pub(super) struct Caveats {
     /// By actor: the grant of the lease that it believes to have.
     grants: BTreeMap<Text, Entry>,
     /// The first write after a lease had run out: the grant, and the write.
     overrun: Option<[Entry; 2]>,
-    /// By actor: its latest acknowledgement.
-    acks: BTreeMap<Text, Entry>,
-    /// Acknowledgements, each with the crash that came while its event was still in hand.
+    /// By consumer: what it has in hand.
+    hands: BTreeMap<Text, Hand>,
+    /// The first write of somebody who had lost its partition: that loss, and the write.
+    deposed: Option<[Entry; 2]>,
+    /// Acknowledgements of events that the view still lacked, each with the crash that came while it was in hand.
     dropped: Vec<[Entry; 2]>,
+    /// Messages that somebody acknowledged, whether the broker heard it or not.
+    acknowledged: HashSet<Text>,
+}
+
+/// A message that a consumer was handed, and what came since.
+#[derive(Debug)]
+struct Hand {
+    message: Message,
+    partition: u64,
+    ack: Option<Entry>,
+    /// That its partition went to another one.
+    moved: Option<Entry>,
 }
 
 impl Caveats {
-    /// Takes one entry into account.
-    pub fn see(&mut self, entry: &Entry) {
+    /// Takes one entry into account; `post` has done so already.
+    pub fn see(&mut self, entry: &Entry, post: &Post) {
         let Some(actor) = &entry.actor else { return };
         match &entry.event {
             Event::LeaseGranted { .. } => drop(self.grants.insert(actor.clone(), entry.clone())),
             Event::LeaseReleased { .. } => drop(self.grants.remove(actor)),
-            Event::Wrote { .. } if self.overrun.is_none() => {
-                let is_over = |grant: &&Entry| matches!(grant.event, Event::LeaseGranted { until_us: Some(until), .. } if until < entry.at_us);
-                self.overrun =
-                    self.grants.get(actor).filter(is_over).map(|grant| [grant.clone(), entry.clone()]);
+            Event::Delivered { message, partition, .. } => {
+                let hand = Hand { message: message.clone(), partition: *partition, ack: None, moved: None };
+                self.hands.insert(actor.clone(), hand);
             }
-            Event::Acked { .. } => drop(self.acks.insert(actor.clone(), entry.clone())),
-            Event::Delivered { .. } => drop(self.acks.remove(actor)),
+            Event::Rebalanced(change) => {
+                let hand = self.hands.get_mut(&change.from).filter(|hand| hand.partition == change.partition);
+                hand.into_iter().for_each(|hand| hand.moved = Some(entry.clone()));
+            }
+            Event::Wrote { .. } => self.wrote(actor, entry),
+            Event::Acked { message } | Event::AckLost { message } => {
+                self.acknowledged.insert(message.clone());
+                let hand = self.hands.get_mut(actor).filter(|_| matches!(entry.event, Event::Acked { .. }));
+                hand.into_iter().for_each(|hand| hand.ack = Some(entry.clone()));
+            }
             Event::Crashed => {
                 self.grants.remove(actor);
-                let ack = self.acks.remove(actor).filter(|ack| ack.operation == entry.operation);
+                let hand = self.hands.remove(actor).filter(|hand| post.is_ahead_of_the_view(&hand.message));
+                let ack = hand.and_then(|hand| hand.ack).filter(|ack| ack.operation == entry.operation);
                 if self.dropped.len() < DROPPED_MAX {
                     self.dropped.extend(ack.map(|ack| [ack, entry.clone()]));
                 }
             }
             _ => {}
+        }
+    }
+
+    fn wrote(&mut self, actor: &Text, write: &Entry) {
+        let is_over = |grant: &&Entry| matches!(grant.event, Event::LeaseGranted { until_us: Some(until), .. } if until < write.at_us);
+        let both = |before: &Entry| [before.clone(), write.clone()];
+        if self.overrun.is_none() {
+            self.overrun = self.grants.get(actor).filter(is_over).map(both);
+        }
+        if self.deposed.is_none() {
+            self.deposed = self.hands.get(actor).and_then(|hand| hand.moved.as_ref()).map(both);
         }
     }
 }
@@ -67,7 +102,9 @@ pub(super) fn sentences(
         [final_view_correct::CHECK.name, no_event_lost::CHECK.name].iter().all(|name| kept.contains(name));
     let covered = [dropped(seen), turned_away(seen)].into_iter().flatten().filter(|_| is_covered);
     // In a live run an entry is written after its statement, and the lease may have run out in between.
-    let overrun = overrun(seen).filter(|_| spec.is_scheduled() && card.is_some_and(breaks_by_standstill));
+    let overrun = overrun(seen)
+        .or_else(|| deposed(seen))
+        .filter(|_| spec.is_scheduled() && card.is_some_and(breaks_by_standstill));
     let about: Vec<String> = kept.iter().map(|name| (*name).to_owned()).collect();
     let texts = covered.chain(overrun).chain(dead_letter(seen));
     let others = texts.map(|text| Sentence::new(Kind::Caveat, text, about.clone()));
@@ -85,7 +122,7 @@ fn unresolved(seen: &Seen, about: &[String]) -> Option<Sentence> {
     })
 }
 
-/// Whether a lease that runs out is a danger to a strategy: a fence makes it none.
+/// Whether a lease or a partition that is lost is a danger to a strategy: a fence makes it none.
 fn breaks_by_standstill(card: &StrategyCard) -> bool {
     let breaches = card.promises.iter().filter(|cell| cell.value == PromiseValue::Breaks);
     let mut hardships = breaches.flat_map(|cell| &cell.witness).flat_map(|witness| &witness.hardships);
@@ -133,8 +170,21 @@ fn overrun(seen: &Seen) -> Option<String> {
     ))
 }
 
+fn deposed(seen: &Seen) -> Option<String> {
+    let [moved, write] = seen.caveats.deposed.as_ref()?;
+    Some(format!(
+        "{} wrote [{}] after its partition had gone to {} [{}], and did not notice. That nothing broke was luck: for that time there were two writers.",
+        who(write),
+        write.seq,
+        who(moved),
+        moved.seq
+    ))
+}
+
+/// A dead letter that nobody handled: one may lie there only because its acknowledgement came late, or never.
 fn dead_letter(seen: &Seen) -> Option<String> {
-    let (message, seq) = seen.mishaps.left_letter()?;
+    let is_open = |(message, _): &(&Text, u64)| !seen.caveats.acknowledged.contains(*message);
+    let (message, seq) = seen.mishaps.left_letters().filter(is_open).min_by_key(|(_, seq)| *seq)?;
     Some(format!(
         "{message} went to the dead letters [{seq}] and is still there: no invariant counts it as lost, and it waits for a person."
     ))

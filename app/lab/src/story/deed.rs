@@ -315,8 +315,8 @@ pub(super) fn detour(entry: &Entry, id: &str) -> Option<String> {
     })
 }
 
-/// That an event waited in the buffer for the one before it, and that it came into the view without that. Both are among
-/// the evidence only where the buffer gave up.
+/// That an event waited in the buffer for the one before it, and that it came into the view without that. The second is
+/// among the evidence only where the buffer gave up.
 pub(super) fn gap(entry: &Entry, evidence: &[&Entry]) -> Option<String> {
     let record = stored(entry)?;
     let waits = |entry: &Entry| {
@@ -326,7 +326,7 @@ pub(super) fn gap(entry: &Entry, evidence: &[&Entry]) -> Option<String> {
         return Some(format!("{event} waited in the buffer for what comes before it"));
     }
     let has_waited = evidence.iter().any(|other| waits(other).as_deref() == Some(operation(entry)));
-    (record.row.table == VIEW && has_waited)
+    (record.row.table == VIEW && record.effect != Effect::Unchanged && has_waited)
         .then(|| format!("{} gave that up and brought {} into the view", who(entry), operation(entry)))
 }
 

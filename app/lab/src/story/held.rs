@@ -2,6 +2,7 @@
 //! kind came, that the run put nothing to the test.
 
 mod protection;
+mod saga;
 mod trouble;
 mod writes;
 
@@ -48,6 +49,8 @@ const OVERLAP: Family = Family {
         Counted::Deadlocks,
         Counted::Constraints,
         Counted::Guards,
+        // A single writer is handed a request again after a crash or a rebalance.
+        Counted::KnownToInbox,
         Counted::Waits,
         Counted::LeasesRefused,
         Counted::NoMajority,
@@ -74,6 +77,7 @@ const DOUBLES: Family = Family {
         Counted::KnownToBroker,
         Counted::KnownToProvider,
         Counted::KnownToMemory,
+        Counted::KnownToRow,
     ],
 };
 
@@ -136,8 +140,10 @@ const BREAK: Family = Family {
         Counted::DeadLettered,
     ],
     protections: &[
+        Counted::TooLate,
         Counted::TakenBack,
         Counted::TakenUp,
+        Counted::KnownToService,
         Counted::KeptInOutbox,
         Counted::RolledBack,
         Counted::DeadLettered,

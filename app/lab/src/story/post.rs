@@ -88,6 +88,12 @@ impl Post {
         self.left_and_shown(entry).is_some_and(|((place, _), (shown, _))| place > shown)
     }
 
+    /// Whether an event is newer than all that the view has shown of its order.
+    pub fn is_ahead_of_the_view(&self, message: &Message) -> bool {
+        let shown = self.shown.get(&message.key).and_then(|(id, _)| self.places.get(id));
+        shown.is_none_or(|(place, _)| *place < message.version)
+    }
+
     /// Place and version of the event that somebody came with, and of the one that the view shows, if it is about the view.
     fn left_and_shown(&self, entry: &Entry) -> Option<((u64, u64), (u64, u64))> {
         let Event::Stored { row, .. } = &entry.event else { return None };

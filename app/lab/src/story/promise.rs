@@ -20,7 +20,7 @@ const TITLES_MAX: usize = 4;
 const SLOT_LATE_KNOB: &str = "slot_late";
 const SLOT_DROPPED_KNOB: &str = "slot_dropped_at_ms";
 /// The knob that says which statements the transactions of the anomalies send.
-const SCRIPT_KNOB: &str = "anomaly";
+pub(super) const SCRIPT_KNOB: &str = "anomaly";
 
 /// All promises about what the run was, each with its outcome; `cited` has the entries that the verdict cites.
 pub(super) fn pledges(
@@ -147,13 +147,16 @@ fn broken(
     evidence: &[&Entry],
 ) -> (Kept, String) {
     if let Some(cell) = met {
-        return (Kept::Broke, format!("Known to break{}. It broke.", under(cell)));
+        // With more trouble than the table's way has, it may have broken in another way.
+        let is_its_way = asked.shown(cell, evidence) == Some(true) || !asked.has_more_trouble(cell);
+        let by = if is_its_way { under(cell) } else { for_instance(cell) };
+        return (Kept::Broke, format!("Known to break{by}. It broke."));
     }
     let cell = match (keeps, breaks) {
         (Some(cell), _) => cell,
         // The table's own way was not seen to be this run's, so nothing is said of it but that it is the table's.
         (None, Some(cell)) => {
-            let by = under(cell).replacen(':', ", for instance by:", 1);
+            let by = for_instance(cell);
             return (Kept::Broke, format!("Not promised: this is known to break{by}. It broke."));
         }
         (None, None) => return (Kept::NothingPromised, "Nothing is promised here. It broke.".to_owned()),
@@ -173,6 +176,11 @@ fn broken(
 /// The premises after what they are of; one word, as in the table of anomalies, says no more than that it breaks.
 pub(super) fn under(cell: &Promise) -> String {
     if cell.premises.contains(' ') { format!(": {}", cell.premises) } else { String::new() }
+}
+
+/// The same, as one way among others.
+fn for_instance(cell: &Promise) -> String {
+    under(cell).replacen(':', ", for instance by:", 1)
 }
 
 /// How much trouble a cell's witness needs: the more, the closer it describes a run that has it all.

@@ -17,6 +17,7 @@ use super::overlap::Overlap;
 use super::parked::Behind;
 use super::post::Post;
 use super::queue::Queue;
+use super::saga::Saga;
 use super::snapshot::Snapshot;
 use super::turns::Turns;
 use super::undone::Undone;
@@ -47,6 +48,7 @@ pub(super) struct Seen {
     apart: Apart,
     /// What nobody could read in the outbox, and what waited behind that.
     pub behind: Behind,
+    saga: Saga,
     snapshot: Snapshot,
     undone: Undone,
     lasting: Lasting,
@@ -115,6 +117,7 @@ impl Seen {
             self.overlap.see(entry).into_iter().chain(self.post.see(entry)).chain(self.queue.see(entry));
         for (of, example) in finds
             .chain(self.apart.see(entry))
+            .chain(self.saga.see(entry))
             .chain(self.snapshot.see(entry))
             .chain(self.undone.see(entry))
             .chain(self.behind.see(entry))
@@ -132,7 +135,7 @@ impl Seen {
         }
         self.glimpse.see(entry);
         self.notice.see(entry);
-        self.caveats.see(entry);
+        self.caveats.see(entry, &self.post);
         self.turns.see(entry);
         let late = self.mishaps.see(entry).then_some("late-answer");
         let kind = hardship(&entry.event).filter(|_| !self.is_of_outage(entry)).or(late);

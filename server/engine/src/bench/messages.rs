@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use lab::event::{DeadLettered, Event, Message, Rebalanced, Redriven, Stuck, Text, Tray, Value};
+use lab::event::{DeadLettered, Event, Message, Rebalanced, Stuck, Text, Tray, Value};
 use lab::hand::{NETWORK, TrayAct};
 use lab::spec::HardshipKind;
 
@@ -327,22 +327,6 @@ impl Tools {
         self.network.broker().published_as(place, seq);
         self.turn.changed();
         Ok(true)
-    }
-
-    /// The first dead letter, in the order of the source, that was not redriven yet.
-    pub(crate) async fn next_dead_letter(&mut self) -> Result<Option<DeadLetter>, Halt> {
-        let letters = self.network.broker().dead_letters().await.map_err(Halt::silent)?;
-        Ok(letters.into_iter().find(|letter| !letter.redriven))
-    }
-
-    /// Publishes a dead letter anew.
-    pub(crate) async fn redrive(&mut self, letter: &DeadLetter) -> Result<(), Halt> {
-        self.operation.clone_from(&letter.message.id);
-        let mut draft = self.come_to("redrive", None).await?;
-        let place = self.network.broker().redrive(letter, self.now_us).await.map_err(Halt::silent)?;
-        let message = letter.message.id.clone();
-        draft.event = Event::Redriven(Redriven { message, partition: place.partition, offset: place.offset });
-        self.tell(draft).await
     }
 
     /// Does nothing for so long.

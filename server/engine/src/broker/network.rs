@@ -60,7 +60,13 @@ pub struct Network {
     stretch: u64,
     /// How often each message was published.
     published: Mutex<HashMap<Text, u64>>,
+    /// Shared with everybody who has something to publish, or may find something.
+    senders: Arc<Sender>,
 }
+
+/// Held by somebody who may still publish.
+#[derive(Debug, Default)]
+pub struct Sender;
 
 /// What a consumer gets who asked for a message.
 #[derive(Debug, Default)]
@@ -83,6 +89,16 @@ pub enum GivenBack {
 }
 
 impl Network {
+    /// Says that somebody may still publish, for as long as it is kept.
+    pub fn sender(&self) -> Arc<Sender> {
+        Arc::clone(&self.senders)
+    }
+
+    /// Whether anybody may still publish. Between its looks such a one rests like somebody who has nothing to do.
+    pub fn has_senders(&self) -> bool {
+        Arc::strong_count(&self.senders) > 1
+    }
+
     /// A network before this broker.
     pub fn new(
         broker: Arc<dyn Broker>,
@@ -93,7 +109,7 @@ impl Network {
         stretch: u64,
     ) -> Self {
         let (named, published) = (Named::default(), Mutex::default());
-        Self { broker, topology, troubles, named, outages, dice, stretch, published }
+        Self { broker, topology, troubles, named, outages, dice, stretch, published, senders: Arc::default() }
     }
 
     /// The same, with hardships that name a message.

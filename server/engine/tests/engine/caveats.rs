@@ -125,5 +125,38 @@ async fn an_event_that_waits_in_the_buffer_for_ever_is_not_told_as_too_old() {
     }))
     .await;
     let lost = story.why.iter().find(|sentence| sentence.about == ["no-event-lost"]).expect("its cause");
-    assert!(lost.text.contains("waited in the buffer") && !lost.text.contains("too old"), "{}", lost.text);
+    let told = "found it too early, and left the view as it was [17] and order-1.packed waited in the buffer";
+    assert!(lost.text.contains(told), "{}", lost.text);
+}
+
+#[tokio::test]
+async fn a_write_of_somebody_who_has_lost_its_partition_is_luck_and_with_a_fence_the_inbox_is_named() {
+    let under = |strategy: &str| {
+        json!({
+            "strategy": strategy, "seed": 2,
+            "workload": { "buyers": 3, "quantity": 3, "rebalance": 1, "pauses": 30 },
+        })
+    };
+    let told = caveat(under("single-writer")).await;
+    assert!(told.contains("after its partition had gone to consumer-2"), "{told}");
+    let (_, fenced) = played(under("single-writer-fenced")).await;
+    assert!(fenced.why[0].text.contains("among the ids that it remembers"), "{:#?}", fenced.why);
+}
+
+#[tokio::test]
+async fn what_was_handled_after_all_and_what_was_stale_anyway_are_no_caveats() {
+    for fields in [
+        json!({
+            "lab": "messages", "strategy": "partitioned-versioned", "seed": 8,
+            "workload": { "steps": 3, "pauses": 20, "deliveries_max": 1, "rebalance": 1 },
+        }),
+        json!({
+            "lab": "messages", "strategy": "version-ignore-stale", "seed": 3,
+            "workload": { "steps": 4, "acknowledged": "before", "crashes": 20 },
+        }),
+    ] {
+        let (entries, story) = played(fields).await;
+        assert!(verdict(&entries).holds());
+        assert!(story.why.iter().all(|sentence| sentence.kind != Kind::Caveat), "{:#?}", story.why);
+    }
 }

@@ -118,3 +118,16 @@ async fn a_live_run_with_an_operator_ends() {
     assert!(verdict(&entries).holds(), "{:?}", verdict(&entries));
     assert!(count(&entries, "redriven") > 0);
 }
+
+#[tokio::test]
+async fn the_operator_stays_for_what_a_slow_relay_has_yet_to_publish() {
+    let (lab, _folder) = open_lab().await;
+    for (seed, kind) in (1..=6).map(|seed| (seed, "seeded")).chain([(1, "live")]) {
+        let fields = json!({
+            "lab": "whole", "strategy": "every-stage", "seed": seed, "schedule": { "kind": kind },
+            "workload": { "poisoned": 100, "deliveries_max": 1, "redrive": 1 },
+        });
+        let entries = run(&lab, spec(&lab, "sqlite", fields)).await;
+        assert_eq!((count(&entries, "dead-lettered"), count(&entries, "redriven")), (1, 1), "{kind} {seed}");
+    }
+}

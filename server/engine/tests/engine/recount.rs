@@ -48,11 +48,6 @@ fn is_order_kept(entry: &Value, kind: &str) -> bool {
     kind == "departed" && reason.contains("keeps order inside a partition")
 }
 
-/// Whether somebody takes up sagas that are open.
-fn is_taken_up(entry: &Value, kind: &str) -> bool {
-    kind == "claimed" && entry["event"]["rows"][0]["row"]["table"] == "sagas"
-}
-
 /// Whether somebody looked for an id in the inbox and found it.
 fn is_found_in_inbox(entry: &Value, kind: &str) -> bool {
     kind == "looked" && entry["event"]["row"]["table"] == "inbox" && !entry["event"]["found"].is_null()
@@ -82,12 +77,9 @@ pub fn recount(of: Counted, entries: &[Entry]) -> u64 {
         Counted::Overlaps => overlaps(entries),
         Counted::AtOnce => at_once(entries),
         // Of these the first example is told, and no number.
-        Counted::Glances
-        | Counted::KeptInOutbox
-        | Counted::RolledBack
-        | Counted::WaitedBehind
-        | Counted::OneConsumer
-        | Counted::HeldInOutbox => 1,
+        Counted::Glances | Counted::KeptInOutbox | Counted::HeldInOutbox | Counted::RolledBack => 1,
+        Counted::WaitedBehind | Counted::OneConsumer => 1,
+        Counted::TakenUp | Counted::KnownToService | Counted::TooLate => 1,
         Counted::PassedOver => passed_over(entries),
         Counted::Overtaken => overtaken(entries),
         Counted::Doubled => doubled(entries),
@@ -113,14 +105,13 @@ pub fn recount(of: Counted, entries: &[Entry]) -> u64 {
         Counted::Busy => refused(&["busy", "lock-timeout", "timed-out"]),
         Counted::Deadlocks => refused(&["deadlock"]),
         Counted::Constraints => refused(&["constraint"]),
-        Counted::TakenUp => with(&is_taken_up),
         Counted::KnownToInbox => stored(&["inbox"], "unchanged", "") + with(&is_found_in_inbox),
         Counted::KnownToMemory => with(&|entry, kind| kind == "recalled" && entry["event"]["known"] == true),
         Counted::KnownToBroker => with(&|_, kind| kind == "known-already"),
         Counted::KnownToProvider => with(&is_replayed),
+        Counted::KnownToRow => stored(&["payments"], "unchanged", ""),
         Counted::LeftAlone => {
-            let left = stored(&["order_view", "progress", "payments"], "unchanged", "");
-            left - stored(&["payments"], "unchanged", "cancelled") - newer_than_the_view(&json, |_| true)
+            stored(&["order_view", "progress"], "unchanged", "") - newer_than_the_view(&json, |_| true)
         }
         Counted::TurnedAway => newer_than_the_view(&json, |is_early| !is_early),
         Counted::OrderKept => with(&is_order_kept),

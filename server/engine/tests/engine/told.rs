@@ -174,3 +174,62 @@ async fn a_row_that_was_parked_and_mended_is_what_the_story_begins_with() {
     let why = story.await.why;
     assert!(why[0].text.contains("It stayed in the outbox until person had mended it ["), "{why:#?}");
 }
+
+/// All that the story of a seeded run says happened.
+async fn happened(mut fields: serde_json::Value) -> String {
+    fields["schedule"] = json!({ "kind": "seeded" });
+    let told: Vec<String> = story_of(fields).await.why.into_iter().map(|sentence| sentence.text).collect();
+    told.join("\n")
+}
+
+#[tokio::test]
+async fn a_coordinator_is_told_to_take_up_its_own_order_and_not_the_first_one_in_the_log() {
+    let workload = json!({ "coordinators": 2, "crashes": 20 });
+    let told =
+        happened(json!({ "scenario": "checkout", "strategy": "saga-log", "seed": 4, "workload": workload }))
+            .await;
+    assert!(told.contains("coordinator-2 found order-2 open in the log, with reserve"), "{told}");
+}
+
+#[tokio::test]
+async fn a_supervisor_is_told_to_end_an_order_and_its_cancellation_to_turn_the_late_payment_away() {
+    let workload = json!({ "coordinators": 2, "pauses": 25, "supervisor": 1 });
+    let told =
+        happened(json!({ "scenario": "checkout", "strategy": "saga-log", "seed": 1, "workload": workload }))
+            .await;
+    assert!(told.contains("coordinator-1 came with the step pay of order-1"), "{told}");
+    assert!(
+        told.contains("whether coordinator-1 was dead or slow") && !told.contains("took it up"),
+        "{told}"
+    );
+}
+
+#[tokio::test]
+async fn what_made_a_repeated_call_or_a_second_delivery_harmless_is_named() {
+    let workload = json!({ "lost_answers": 50 });
+    let told = happened(
+        json!({ "scenario": "checkout", "strategy": "no-compensation", "seed": 1, "workload": workload }),
+    )
+    .await;
+    assert!(told.contains("The service knew that order by its id"), "{told}");
+    let crash = json!([{ "kind": "crash", "at": "consumer-1/ack#1" }]);
+    let told = happened(json!({ "lab": "duplicates", "strategy": "version-gate", "hardships": crash })).await;
+    assert!(told.contains("its statement looks for that itself, and changed nothing"), "{told}");
+}
+
+#[tokio::test]
+async fn a_refusal_of_what_was_sold_is_put_down_to_the_second_delivery() {
+    let workload = json!({ "buyers": 3, "quantity": 1, "pauses": 30, "rebalance": 1 });
+    let told = happened(json!({ "strategy": "single-writer", "seed": 44, "workload": workload })).await;
+    assert!(told.contains("handed out once more, to consumer-2"), "{told}");
+}
+
+#[tokio::test]
+async fn an_intermediate_value_read_twice_is_no_vanished_transaction_and_a_read_cites_the_write_that_it_saw()
+{
+    let of_seed = |seed: u64| json!({ "scenario": "anomalies", "strategy": "read-uncommitted", "seed": seed, "workload": { "anomaly": "g1b" } });
+    let told = happened(of_seed(4)).await;
+    assert!(told.contains("did not mean to leave") && !told.contains("as if it had never been"), "{told}");
+    let told = happened(of_seed(19)).await;
+    assert!(told.contains("wrote test 1 as 11 [7] and session-2 read test 1 as 11"), "{told}");
+}

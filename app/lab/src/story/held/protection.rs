@@ -3,7 +3,7 @@
 use super::super::deed::{field, gave_back, mishap, operation, refused_because, stored, who, wrote};
 use super::super::seen::{Seen, Sight, holder};
 use super::super::{Counted, Kind, Sentence};
-use super::{DOUBLES, told};
+use super::{DOUBLES, saga, told};
 use crate::event::{Entry, Event, Refusal};
 
 /// The modes of a transaction in which each statement has a snapshot of its own, or none.
@@ -15,6 +15,7 @@ pub(super) fn sentence(of: Counted, sight: &Sight, about: &[String]) -> Option<S
         of_writes(of, example, &sight.first)
             .or_else(|| of_messages(of, example, &sight.first))
             .or_else(|| of_waiting(of, example, &sight.first))
+            .or_else(|| saga::words(of, &sight.first))
     })
 }
 
@@ -227,19 +228,11 @@ fn of_messages(of: Counted, entry: &Entry, example: &[Entry]) -> Option<String> 
             "The key of {actor}'s call for {} was known, and the first answer was given again instead of doing it again [{seq}]",
             operation(entry)
         ),
-        (Counted::LeftAlone, _) => {
+        (Counted::LeftAlone | Counted::KnownToRow, _) => {
             let row = stored(entry)?.row;
             format!(
                 "{actor} came with {} when {row} held that or something newer already: its statement looks for that itself, and changed nothing [{seq}]",
                 operation(entry)
-            )
-        }
-        (Counted::TakenUp, Event::Claimed { rows }) => {
-            let saga = rows.first()?;
-            format!(
-                "{actor} found {} open in the log, with {} to be done next, and took it up again [{seq}]",
-                saga.row.key,
-                field(&saga.fields, "next")?
             )
         }
         (Counted::Buffered, _) => {
@@ -263,10 +256,6 @@ fn of_messages(of: Counted, entry: &Entry, example: &[Entry]) -> Option<String> 
         }
         (Counted::OrderKept, Event::Departed { choice, reason }) => {
             format!("The order of moves asked for {choice} [{seq}]. {}", reason.trim_end_matches('.'))
-        }
-        (Counted::TakenBack, _) => {
-            let row = stored(entry)?.row;
-            format!("{actor} took back what had been done for {} in {} [{seq}]", row.key, row.table)
         }
         _ => return None,
     })

@@ -2,6 +2,7 @@
 
 use super::super::deed::{read, refused_because, who, wrote};
 use super::super::overlap::Quiet;
+use super::super::promise::SCRIPT_KNOB;
 use super::super::seen::Seen;
 use super::super::{Counted, Kind, Sentence};
 use super::{Family, OVERLAP};
@@ -12,8 +13,8 @@ use crate::spec::Spec;
 const ATTEMPT: usize = 2;
 
 /// Protections that are seen at work without trouble too: too little was left for somebody who
-/// was alone.
-const ALONE: [Counted; 2] = [Counted::Guards, Counted::Constraints];
+/// was alone, or a payment's row knew a later correction.
+const ALONE: [Counted; 3] = [Counted::Guards, Counted::Constraints, Counted::KnownToRow];
 
 /// Whether trouble of a kind came, or something was seen that is only ever there where it comes.
 pub(super) fn is_tested(family: &Family, spec: &Spec, seen: &Seen) -> bool {
@@ -138,8 +139,14 @@ pub(super) fn in_turn(seen: &Seen, about: &[String]) -> Option<Sentence> {
     let [first, second] = turns.or(at_once)? else { return None };
     let end = if turns.is_some() {
         let past = past(seen, "the partition");
+        // Whoever has lost a partition may still be at work on it.
+        let how = if seen.any(&[Counted::Rebalances]) {
+            "they were carried out"
+        } else {
+            "whoever owned it carried them out"
+        };
         format!(
-            "Both went to the same partition, and whoever owned it carried them out one after the other: no write came between a read and its write.{past}"
+            "Both went to the same partition, and {how} one after the other: no write came between a read and its write.{past}"
         )
     } else {
         "No write was seen between somebody else's read and write. In a live run not every wait is seen: it was a lock, or luck.".to_owned()
@@ -164,6 +171,13 @@ fn past(seen: &Seen, what: &str) -> String {
 /// That nobody ever wrote between somebody else's look and write.
 pub(super) fn untested(spec: &Spec, seen: &Seen, titles: &str) -> String {
     let live = if spec.is_scheduled() { "" } else { ", as far as the order of the answers tells" };
+    // Most anomalies need no write between a read and the reader's own write: that none came would say nothing.
+    if spec.workload.contains_key(SCRIPT_KNOB) {
+        let (end, _) = seen.end();
+        return format!(
+            "Up to the end [{end}] the engine made nobody wait, refused nobody, and was not seen to hide a write from anybody. So this order of steps shows nothing that protects {titles}."
+        );
+    }
     let so = format!("So this run was no test of {titles}.");
     if let Some(quiet) = &seen.overlap.quiet
         && let Some(told) = never_stood(quiet).or_else(|| nobody_between(quiet))

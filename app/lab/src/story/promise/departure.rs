@@ -54,12 +54,17 @@ impl<'a> Circumstances<'a> {
         let missing = self.missing(cell);
         // What nobody could read gets stuck whoever else is there.
         let is_unread = missing.is_some() && evidence.iter().any(|entry| unread(entry).is_some());
+        let mut strange = self.strangers(cell);
         if let Some((stranger, seq)) = self.seen.outsider.as_ref().filter(|_| !is_unread) {
-            return Some(format!(
-                "never tried with somebody who takes no part in the protection (\u{201c}{stranger}\u{201d}, entry {seq})"
-            ));
+            let outsider = format!(
+                "somebody who takes no part in the protection (\u{201c}{stranger}\u{201d}, entry {seq})"
+            );
+            // Where it has no part in the evidence, whatever else is strange may be the reason as well.
+            if evidence.iter().any(|entry| entry.actor.as_ref() == Some(stranger)) {
+                return Some(format!("never tried with {outsider}"));
+            }
+            strange.push(outsider);
         }
-        let strange = self.strangers(cell);
         let never = (!strange.is_empty()).then(|| format!("never tried with {}", listed(&strange)));
         match (never, missing) {
             (Some(never), Some(missing)) => Some(format!("{never}, and {missing}")),
@@ -161,6 +166,16 @@ impl<'a> Circumstances<'a> {
                 && !self.is_unused(&knob.name)
                 && self.came(knob)
         })
+    }
+
+    /// Whether trouble came that the witness of a cell has not.
+    pub(super) fn has_more_trouble(self, cell: &Promise) -> bool {
+        let Some(witness) = &cell.witness else { return false };
+        let is_listed = |knob: &Knob| {
+            let is_drawn_by = |kind: &str| DRAWN.contains(&(kind, knob.name.as_str()));
+            witness.hardships.iter().any(|hardship| is_drawn_by(hardship.name()))
+        };
+        self.troubles().any(|knob| witness.knob(&knob.name) == knob.default && !is_listed(knob))
     }
 
     /// Whether what a knob may bring has come: a chance that never came true is no trouble.

@@ -2,11 +2,13 @@
 
 use crate::checks::{
     BUFFER, CANCELLED, DECLINED, NEEDS_A_PERSON, ORDERS, PARCELS, PAYMENTS, PREVIOUS_STATE, PROGRESS,
-    RESERVATIONS, SAGAS, TAKEN, VIEW,
+    RESERVATIONS, TAKEN, VIEW,
 };
 use crate::event::{Effect, Entry, Event, Fields, Outcome, Port, Reason, Refusal, RowRef, Value};
 use crate::hand::{KEEPS_ORDER, TrayAct};
 use crate::story::Counted;
+use crate::story::deed::step;
+use crate::story::saga::CALLS;
 
 /// The table of ids of handled messages.
 const INBOX: &str = "inbox";
@@ -44,8 +46,8 @@ pub(super) fn counted(entry: &Entry) -> Option<Counted> {
         Event::Departed { reason, .. } if reason.starts_with(KEEPS_ORDER) => Counted::OrderKept,
         Event::Stuck(_) => Counted::Stuck,
         Event::Looked { row, found: Some(_) } if row.table == INBOX => Counted::KnownToInbox,
-        Event::Claimed { rows } if rows.first().is_some_and(|saga| saga.row.table == SAGAS) => {
-            Counted::TakenUp
+        Event::Stored { row, effect: Effect::Unchanged, .. } if row.table == PAYMENTS => {
+            return (!CALLS.contains(&step(entry))).then_some(Counted::KnownToRow);
         }
         Event::Stored { row, effect, now, .. } => return stored(row, *effect, now),
         _ => return None,
@@ -74,7 +76,6 @@ fn stored(row: &RowRef, effect: Effect, now: &Fields) -> Option<Counted> {
     match (row.table.as_str(), effect) {
         (INBOX, Effect::Unchanged) => Some(Counted::KnownToInbox),
         (VIEW | PROGRESS, Effect::Unchanged) => Some(Counted::LeftAlone),
-        (PAYMENTS, Effect::Unchanged) if !is_cancelled => Some(Counted::LeftAlone),
         (BUFFER, Effect::Inserted) => Some(Counted::Buffered),
         (RESERVATIONS | PAYMENTS | PARCELS, Effect::Inserted) if says(DECLINED) => Some(Counted::Declined),
         // What was declined is cancelled too, so that it cannot come later; there is nothing to take back.

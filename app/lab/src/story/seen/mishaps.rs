@@ -87,7 +87,13 @@ impl Mishaps {
 
     /// The first message that went to the dead letters and that nobody sent again, and where that was.
     pub fn left_letter(&self) -> Option<(&Text, u64)> {
-        self.letters.iter().map(|(message, seq)| (message, *seq)).min_by_key(|(_, seq)| *seq)
+        self.left_letters().min_by_key(|(_, seq)| *seq)
+    }
+
+    /// All such. Whoever had one in hand when it was put aside may have acted upon it since.
+    pub fn left_letters(&self) -> impl Iterator<Item = (&Text, u64)> {
+        let left = self.letters.iter().filter(|(message, _)| !self.done.contains(*message));
+        left.map(|(message, seq)| (message, *seq))
     }
 
     /// Whether nobody has acted upon a message, and it does not lie with the dead letters.

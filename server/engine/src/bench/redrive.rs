@@ -1,0 +1,37 @@
+//! What an operator needs who sends dead letters again.
+
+use std::sync::Arc;
+
+use lab::event::{Event, Redriven};
+
+use super::{Halt, Tools};
+use crate::broker::DeadLetter;
+use crate::broker::network::Sender;
+
+impl Tools {
+    /// Keeps the operator at its post for as long as it is held: whoever holds it may still publish.
+    pub(crate) fn sender(&self) -> Arc<Sender> {
+        self.network.sender()
+    }
+
+    /// Whether anybody holds such.
+    pub(crate) fn has_senders(&self) -> bool {
+        self.network.has_senders()
+    }
+
+    /// The first dead letter, in the order of the source, that was not redriven yet.
+    pub(crate) async fn next_dead_letter(&mut self) -> Result<Option<DeadLetter>, Halt> {
+        let letters = self.network.broker().dead_letters().await.map_err(Halt::silent)?;
+        Ok(letters.into_iter().find(|letter| !letter.redriven))
+    }
+
+    /// Publishes a dead letter anew.
+    pub(crate) async fn redrive(&mut self, letter: &DeadLetter) -> Result<(), Halt> {
+        self.operation.clone_from(&letter.message.id);
+        let mut draft = self.come_to("redrive", None).await?;
+        let place = self.network.broker().redrive(letter, self.now_us).await.map_err(Halt::silent)?;
+        let message = letter.message.id.clone();
+        draft.event = Event::Redriven(Redriven { message, partition: place.partition, offset: place.offset });
+        self.tell(draft).await
+    }
+}
