@@ -1,6 +1,6 @@
 //! What of the page's program comes later.
 //!
-//! The server draws every page whole. The browser first loads what it takes to press Run, and brings that to life; the rest
+//! The server draws all that is in sight of a page. The browser first loads what it takes to press Run, and brings that to life; the rest
 //! comes right after it, in a file of its own. Until it is there, its parts of the page stay as the server drew them.
 //!
 //! A part is a line in [`Later`] and one in [`show`]. What only `show` calls goes into the second file (`app/builder`,
@@ -156,6 +156,8 @@ mod arriving {
                 tick().await;
                 // Elements were made anew: whoever was at one of them still is.
                 focused.filter(|_| browser::focused().is_none()).inspect(|id| browser::focus(id));
+                // What is out of sight has asked for a task of its own by now (`live::soon`), and comes before this one.
+                browser::sleep(0).await;
                 browser::lives();
             }
             None if !waiting.is_empty() => browser::fell(),

@@ -220,7 +220,7 @@ pub enum Counted {
     KnownToBroker,
     /// `call-answered`, replayed.
     KnownToProvider,
-    /// `stored` in the row of a payment, unchanged, where that is no step of a checkout.
+    /// The row of a payment was left as it was for a message that had been applied before, the first time.
     KnownToRow,
     /// A service of a checkout was asked for a step that it had answered before, the first time.
     KnownToService,

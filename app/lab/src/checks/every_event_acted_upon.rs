@@ -64,7 +64,8 @@ fn evidence(history: &History, published: &Published) -> Vec<Evidence> {
         stored.operation == *id && stored.row.table == PROGRESS && stored.effect == Effect::Unchanged
     };
     if let Some(stored) = mail.stored.iter().find(left_aside) {
-        let sentence = format!("{} knows of a later event, and leaves {id} aside.", stored.actor);
+        let sentence =
+            format!("{} knows of that version or a later one, and leaves {id} aside.", stored.actor);
         pieces.push(Evidence { seq: stored.seq, sentence });
     }
     let sentence = format!("In the end there is no shipment for {id}.");

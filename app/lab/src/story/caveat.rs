@@ -31,8 +31,11 @@ pub(super) struct Caveats {
     deposed: Option<[Entry; 2]>,
     /// Acknowledgements of events that the view still lacked, each with the crash that came while it was in hand.
     dropped: Vec<[Entry; 2]>,
-    /// Messages that somebody acknowledged, whether the broker heard it or not.
-    acknowledged: HashSet<Text>,
+    /// Messages that somebody acknowledged, whether the broker heard it or not, each with the partition that it came out of:
+    /// whoever hands one on acknowledges it, too. At most as many as were handed out.
+    acknowledged: HashSet<(Text, u64)>,
+    /// By dead letter: its partition.
+    letters: BTreeMap<Text, u64>,
 }
 
 /// A message that a consumer was handed, and what came since.
@@ -62,9 +65,12 @@ impl Caveats {
             }
             Event::Wrote { .. } => self.wrote(actor, entry),
             Event::Acked { message } | Event::AckLost { message } => {
-                self.acknowledged.insert(message.clone());
-                let hand = self.hands.get_mut(actor).filter(|_| matches!(entry.event, Event::Acked { .. }));
-                hand.into_iter().for_each(|hand| hand.ack = Some(entry.clone()));
+                let Some(hand) = self.hands.get_mut(actor) else { return };
+                self.acknowledged.insert((message.clone(), hand.partition));
+                hand.ack = matches!(entry.event, Event::Acked { .. }).then(|| entry.clone());
+            }
+            Event::DeadLettered(letter) => {
+                self.letters.insert(letter.message.clone(), letter.partition);
             }
             Event::Crashed => {
                 self.grants.remove(actor);
@@ -115,7 +121,7 @@ pub(super) fn sentences(
 fn unresolved(seen: &Seen, about: &[String]) -> Option<Sentence> {
     told(Kind::Caveat, Counted::Unresolved, seen.sight(Counted::Unresolved)?, about, |entry| {
         Some(format!(
-            "{} is not resolved: what was done for it could not be taken back, and it is on record that it needs a person [{}]",
+            "{} is not resolved: a service could not be reached to cancel its part, and it is on record that it needs a person [{}]",
             stored(entry)?.row.key,
             entry.seq
         ))
@@ -144,24 +150,28 @@ fn dropped(seen: &Seen) -> Option<String> {
     ))
 }
 
-/// The first event that was taken for an old one, if nobody applied it later.
-pub(super) fn turned_away(seen: &Seen) -> Option<String> {
+/// The first event that was taken for an old one, if nobody applied it later: what the view showed, and that it was left so.
+pub(super) fn thrown_away(seen: &Seen) -> Option<[&Entry; 2]> {
     let [shown, left] = seen.sight(Counted::TurnedAway)?.first.as_slice() else { return None };
+    seen.mishaps.is_nowhere(operation(left)).then_some([shown, left])
+}
+
+fn turned_away(seen: &Seen) -> Option<String> {
+    let [shown, left] = thrown_away(seen)?;
     let why = if compares_stamps(left) { ", because its time stamp was no later" } else { "" };
-    seen.mishaps.is_nowhere(operation(left)).then(|| {
-        format!(
-            "{} threw {} away [{}]{why}, though it is newer than {}, which the view showed [{}]. {COVERED}",
-            who(left),
-            operation(left),
-            left.seq,
-            operation(shown),
-            shown.seq
-        )
-    })
+    Some(format!(
+        "{} threw {} away [{}]{why}, though it is newer than {}, which the view showed [{}]. {COVERED}",
+        who(left),
+        operation(left),
+        left.seq,
+        operation(shown),
+        shown.seq
+    ))
 }
 
 fn overrun(seen: &Seen) -> Option<String> {
-    let [grant, write] = seen.caveats.overrun.as_ref()?;
+    // Whoever is alone needs no luck.
+    let [grant, write] = seen.caveats.overrun.as_ref().filter(|_| seen.any(&[Counted::AtOnce]))?;
     Some(format!(
         "{} wrote [{}] after its lease had run out [{}], and did not notice. That nothing broke was luck: a lease that has run out keeps nobody away.",
         who(write),
@@ -183,7 +193,12 @@ fn deposed(seen: &Seen) -> Option<String> {
 
 /// A dead letter that nobody handled: one may lie there only because its acknowledgement came late, or never.
 fn dead_letter(seen: &Seen) -> Option<String> {
-    let is_open = |(message, _): &(&Text, u64)| !seen.caveats.acknowledged.contains(*message);
+    let Caveats { acknowledged, letters, .. } = &seen.caveats;
+    let is_open = |(message, _): &(&Text, u64)| {
+        letters
+            .get(*message)
+            .is_none_or(|partition| !acknowledged.contains(&((*message).clone(), *partition)))
+    };
     let (message, seq) = seen.mishaps.left_letters().filter(is_open).min_by_key(|(_, seq)| *seq)?;
     Some(format!(
         "{message} went to the dead letters [{seq}] and is still there: no invariant counts it as lost, and it waits for a person."

@@ -4,20 +4,20 @@
 use std::collections::BTreeMap;
 
 use super::Counted;
-use super::deed::{field, step};
+use super::deed::{field, step, stored};
 use super::overlap::Find;
-use crate::checks::{CANCELLED, PARCELS, PAYMENTS, RESERVATIONS, SAGAS};
+use crate::checks::{CANCELLED, PARCELS, PAYMENTS, PREVIOUS_STATE, RESERVATIONS, SAGAS};
 use crate::event::{Effect, Entry, Event, RowRef, Text};
 
 /// The steps in which a service is asked to do its part of an order.
 pub(super) const CALLS: [&str; 3] = ["reserve", "pay", "ship"];
 
-/// Follows the log and the services until there is an example of each.
+/// Follows the log and the services, and finds the first example of each.
 #[derive(Debug, Default)]
 pub(super) struct Saga {
     /// By actor: its latest look into the log. That lists all open orders, whoever they belong to.
     looks: BTreeMap<Text, Entry>,
-    /// By row of a service: its latest change.
+    /// By row of a service: its latest change. A checkout has three such rows for each order.
     changes: BTreeMap<RowRef, Entry>,
     found: Vec<Counted>,
 }
@@ -55,7 +55,9 @@ impl Saga {
             return None;
         }
         if effect != Effect::Unchanged {
-            self.changes.insert(row.clone(), entry.clone());
+            // Of the tables that are called `payments`, only a checkout's keeps what a row said before.
+            let is_of_checkout = stored(entry).is_some_and(|record| record.now.contains_key(PREVIOUS_STATE));
+            self.changes.extend(is_of_checkout.then(|| (row.clone(), entry.clone())));
             return None;
         }
         let change = self.changes.get(row).filter(|_| CALLS.contains(&step(entry)))?;

@@ -22,6 +22,7 @@ use super::snapshot::Snapshot;
 use super::turns::Turns;
 use super::undone::Undone;
 use crate::event::{Effect, Entry, Event, Header, Port, Refusal, Text};
+pub(super) use kinds::INBOX;
 use kinds::{counted, hardship};
 use mishaps::Mishaps;
 
@@ -227,6 +228,8 @@ impl Seen {
             Counted::Unresolved => {
                 self.unresolved.insert(deed::stored(entry).map(|order| order.row.key.clone()))
             }
+            // A correction that came too early leaves the row as it is, too.
+            Counted::KnownToRow => self.times(of) == 0 && self.mishaps.is_done(deed::operation(entry)),
             Counted::LeftAlone => !self.post.is_newer(entry),
             Counted::Losses => !self.is_of_outage(entry),
             _ => true,

@@ -1,6 +1,7 @@
 //! Tells a story: one pass over the journal, then the sentences.
 
 mod aside;
+mod background;
 mod losses;
 mod owners;
 mod returned;
@@ -20,6 +21,7 @@ use crate::event::{Entry, Event, Text};
 use crate::schedule::Choices;
 use crate::spec::{Hardship, HardshipKind, Selector, Spec};
 use crate::verdict::{Judgement, Ruling, Verdict};
+use background::Background;
 use losses::Losses;
 use returned::{Returned, Waited};
 
@@ -59,6 +61,8 @@ pub struct Teller<'a> {
     readers: BTreeSet<Text>,
     /// Why an answer of the broker got lost, and what came of that.
     losses: Losses,
+    /// What lay behind a breach.
+    background: Background,
     /// The latest partition that changed its owner.
     moved: Option<Entry>,
     /// By cited entry: the standstill, or the loss of a partition or a lease, before somebody did this without knowing of it.
@@ -88,6 +92,7 @@ impl<'a> Teller<'a> {
             returned: Returned::default(),
             readers: BTreeSet::new(),
             losses: Losses::default(),
+            background: Background::default(),
             moved: None,
             lapses: BTreeMap::new(),
         }
@@ -112,6 +117,7 @@ impl<'a> Teller<'a> {
         }
         self.returned.see(entry);
         self.losses.see(entry, |seq| self.wanted.contains(&seq));
+        self.background.see(entry, self.wanted.contains(&entry.seq));
         self.lapse(entry);
         if self.wanted.contains(&entry.seq) {
             self.cited.insert(entry.seq, entry.clone());
@@ -205,25 +211,23 @@ impl<'a> Teller<'a> {
         // A cut says already how a lease was lost; a lost lease, how somebody stood still.
         let (holder, ran_out) = if cut.is_none() { self.ran_out() } else { None }.unzip();
         let stood = self.standstills(holder.as_ref());
-        // What has a sentence of its own is not told again among the trouble.
         let kept: Vec<&str> =
             self.ruled(Ruling::Holds).map(|judgement| judgement.invariant.as_str()).collect();
-        if self.verdict.holds() {
+        let all_hold = self.verdict.holds();
+        if all_hold {
             let card = self.catalog.strategy(&self.spec.scenario, &self.spec.strategy);
             why.extend(caveat::sentences(self.spec, card, &self.seen, &kept));
         }
+        // What has a sentence of its own is not told again among the trouble.
         let told = [
             (!stood.is_empty(), Counted::Standstills),
             (cut.is_some(), Counted::Outages),
-            (
-                caveat::turned_away(&self.seen).is_some_and(|text| why.iter().any(|told| told.text == text)),
-                Counted::TurnedAway,
-            ),
+            (all_hold && caveat::thrown_away(&self.seen).is_some(), Counted::TurnedAway),
         ];
         let told: Vec<Counted> = told.into_iter().filter(|(is_told, _)| *is_told).map(|(_, of)| of).collect();
         why.extend(stood.into_iter().chain(self.rebalance()).chain(cut).chain(ran_out));
         why.extend(self.outage().into_iter().chain(self.sent_again()));
-        why.extend(self.unheard());
+        why.extend(self.background().chain(self.unheard()));
         why.extend(self.held_up().or_else(|| self.mended()));
         why.extend(self.half_done());
         why.extend(self.idle());

@@ -6,17 +6,17 @@ use lab::event::{Event, Redriven};
 
 use super::{Halt, Tools};
 use crate::broker::DeadLetter;
-use crate::broker::network::Sender;
+use crate::broker::network::MayPublish;
 
 impl Tools {
     /// Keeps the operator at its post for as long as it is held: whoever holds it may still publish.
-    pub(crate) fn sender(&self) -> Arc<Sender> {
-        self.network.sender()
+    pub(crate) fn may_publish(&self) -> Arc<MayPublish> {
+        self.network.may_publish()
     }
 
-    /// Whether anybody holds such.
-    pub(crate) fn has_senders(&self) -> bool {
-        self.network.has_senders()
+    /// Whether anybody may still publish.
+    pub(crate) fn has_publishers(&self) -> bool {
+        self.network.has_publishers()
     }
 
     /// The first dead letter, in the order of the source, that was not redriven yet.

@@ -61,12 +61,12 @@ pub struct Network {
     /// How often each message was published.
     published: Mutex<HashMap<Text, u64>>,
     /// Shared with everybody who has something to publish, or may find something.
-    senders: Arc<Sender>,
+    publishers: Arc<MayPublish>,
 }
 
 /// Held by somebody who may still publish.
 #[derive(Debug, Default)]
-pub struct Sender;
+pub struct MayPublish;
 
 /// What a consumer gets who asked for a message.
 #[derive(Debug, Default)]
@@ -90,13 +90,13 @@ pub enum GivenBack {
 
 impl Network {
     /// Says that somebody may still publish, for as long as it is kept.
-    pub fn sender(&self) -> Arc<Sender> {
-        Arc::clone(&self.senders)
+    pub fn may_publish(&self) -> Arc<MayPublish> {
+        Arc::clone(&self.publishers)
     }
 
     /// Whether anybody may still publish. Between its looks such a one rests like somebody who has nothing to do.
-    pub fn has_senders(&self) -> bool {
-        Arc::strong_count(&self.senders) > 1
+    pub fn has_publishers(&self) -> bool {
+        Arc::strong_count(&self.publishers) > 1
     }
 
     /// A network before this broker.
@@ -109,7 +109,17 @@ impl Network {
         stretch: u64,
     ) -> Self {
         let (named, published) = (Named::default(), Mutex::default());
-        Self { broker, topology, troubles, named, outages, dice, stretch, published, senders: Arc::default() }
+        Self {
+            broker,
+            topology,
+            troubles,
+            named,
+            outages,
+            dice,
+            stretch,
+            published,
+            publishers: Arc::default(),
+        }
     }
 
     /// The same, with hardships that name a message.

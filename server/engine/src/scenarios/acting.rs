@@ -144,22 +144,25 @@ pub(super) async fn redrive(mut bench: Bench) -> Result<(), Error> {
 
 /// False when everything is quiet, there is nothing to redrive, and nothing more will be published.
 async fn redrive_next(bench: &mut Bench) -> Result<bool, Halt> {
-    let has_senders = bench.has_senders();
+    // Before and after: in a live run a relay may have come or gone in between.
+    let had_publishers = bench.has_publishers();
     if !bench.poll(LOOK_AGAIN_US).await? {
         return Ok(true);
     }
-    let Some(letter) = bench.next_dead_letter().await? else { return Ok(has_senders) };
+    let Some(letter) = bench.next_dead_letter().await? else {
+        return Ok(had_publishers || bench.has_publishers());
+    };
     bench.redrive(&letter).await.map(|()| true)
 }
 
 /// A relay's life: it sends until nobody is left who could add to the outbox.
 pub(super) async fn keep_sending(mut bench: Bench, relay: Relay) -> Result<(), Error> {
-    let sender = bench.sender();
+    let may_publish = bench.may_publish();
     bench.start().await?;
     loop {
         let sent = relay(&mut bench).await;
         if sent.is_ok() {
-            drop(sender);
+            drop(may_publish);
             return bench.finish().await;
         }
         go_on(&mut bench, sent).await?;
@@ -171,7 +174,7 @@ const TRY_AGAIN_US: u64 = 10_000;
 
 /// Publishes a message, again and again until the broker has taken it: after a crash and through an outage.
 pub(super) async fn publish(bench: &mut Bench, message: &Message) -> Result<(), Error> {
-    let _sender = bench.sender();
+    let _may_publish = bench.may_publish();
     loop {
         bench.take_up(&message.id);
         let published = match bench.publish(message).await {

@@ -134,7 +134,12 @@ fn knobs() -> Vec<Knob> {
             "Calls that the provider serves and whose answer is lost.",
             100,
         ),
-        percent("late_answers", "Late answers", "Calls whose answer comes later than the broker waits.", 100),
+        percent(
+            "late_answers",
+            "Late answers",
+            "Calls whose answer comes later than the broker waits: a second consumer, if there is one, is handed the message meanwhile.",
+            100,
+        ),
         knob(
             OUTSIDER_KNOB,
             "Old consumer",

@@ -160,3 +160,27 @@ async fn what_was_handled_after_all_and_what_was_stale_anyway_are_no_caveats() {
         assert!(story.why.iter().all(|sentence| sentence.kind != Kind::Caveat), "{:#?}", story.why);
     }
 }
+
+#[tokio::test]
+async fn a_dead_letter_is_told_though_a_forwarder_had_acknowledged_it() {
+    let told = caveat(json!({
+        "lab": "messages", "strategy": "partitioned-versioned", "seed": 2,
+        "workload": { "orders": 1, "steps": 3, "poisoned": 40, "deliveries_max": 1, "second_hop": 1 },
+    }));
+    let told = told.await;
+    assert!(told.contains("waits for a person"), "{told}");
+}
+
+/// What is offered next reads off a strategy's source whether it has a commit to crash before.
+#[tokio::test]
+async fn a_strategy_of_payments_commits_just_if_its_source_says_so() {
+    let (lab, _folder) = open_lab().await;
+    for card in lab.catalog().strategies_of("payments") {
+        let trial =
+            card.promises.iter().filter(|cell| cell.engine == "sqlite").find_map(|cell| cell.trial.clone());
+        let Some(trial) = trial else { continue };
+        let entries = run(&lab, trial).await;
+        let commits = entries.iter().any(|entry| matches!(entry.event, Event::Committed));
+        assert_eq!(commits, card.source.contains(".commit("), "{}", card.name);
+    }
+}

@@ -122,7 +122,7 @@ async fn a_live_run_with_an_operator_ends() {
 #[tokio::test]
 async fn the_operator_stays_for_what_a_slow_relay_has_yet_to_publish() {
     let (lab, _folder) = open_lab().await;
-    for (seed, kind) in (1..=6).map(|seed| (seed, "seeded")).chain([(1, "live")]) {
+    for (seed, kind) in (1..=6).map(|seed| (seed, "seeded")).chain((1..=12).map(|seed| (seed, "live"))) {
         let fields = json!({
             "lab": "whole", "strategy": "every-stage", "seed": seed, "schedule": { "kind": kind },
             "workload": { "poisoned": 100, "deliveries_max": 1, "redrive": 1 },

@@ -78,7 +78,7 @@ pub fn recount(of: Counted, entries: &[Entry]) -> u64 {
         Counted::AtOnce => at_once(entries),
         // Of these the first example is told, and no number.
         Counted::Glances | Counted::KeptInOutbox | Counted::HeldInOutbox | Counted::RolledBack => 1,
-        Counted::WaitedBehind | Counted::OneConsumer => 1,
+        Counted::WaitedBehind | Counted::OneConsumer | Counted::KnownToRow => 1,
         Counted::TakenUp | Counted::KnownToService | Counted::TooLate => 1,
         Counted::PassedOver => passed_over(entries),
         Counted::Overtaken => overtaken(entries),
@@ -109,7 +109,6 @@ pub fn recount(of: Counted, entries: &[Entry]) -> u64 {
         Counted::KnownToMemory => with(&|entry, kind| kind == "recalled" && entry["event"]["known"] == true),
         Counted::KnownToBroker => with(&|_, kind| kind == "known-already"),
         Counted::KnownToProvider => with(&is_replayed),
-        Counted::KnownToRow => stored(&["payments"], "unchanged", ""),
         Counted::LeftAlone => {
             stored(&["order_view", "progress"], "unchanged", "") - newer_than_the_view(&json, |_| true)
         }

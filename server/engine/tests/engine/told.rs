@@ -233,3 +233,44 @@ async fn an_intermediate_value_read_twice_is_no_vanished_transaction_and_a_read_
     let told = happened(of_seed(19)).await;
     assert!(told.contains("wrote test 1 as 11 [7] and session-2 read test 1 as 11"), "{told}");
 }
+
+#[tokio::test]
+async fn a_correction_that_came_too_early_is_not_told_as_one_that_was_known() {
+    let workload = json!({ "payments": 2, "corrections": 100, "consumers": 2 });
+    let told =
+        happened(json!({ "lab": "duplicates", "strategy": "version-gate", "seed": 2, "workload": workload }))
+            .await;
+    assert!(!told.contains("held that or something newer"), "{told}");
+}
+
+#[tokio::test]
+async fn an_id_that_had_expired_is_named_at_the_broker_and_in_a_memory() {
+    for (strategy, trouble, said) in [
+        ("broker-window", "lost_confirms", "The broker had known payment-1"),
+        ("memory-cache", "lost_acks", "had kept payment-1 in mind"),
+    ] {
+        let workload = json!({ "kept_ms": 1, trouble: 100 });
+        let told =
+            happened(json!({ "lab": "duplicates", "strategy": strategy, "seed": 1, "workload": workload }))
+                .await;
+        assert!(told.contains(said), "{told}");
+    }
+}
+
+#[tokio::test]
+async fn two_events_of_one_version_and_a_database_that_did_not_answer_are_named_behind_what_they_broke() {
+    let (lab, _folder) = open_lab().await;
+    let twins = json!({
+        "lab": "outbox", "strategy": "outbox-polling", "seed": 5,
+        "workload": { "services": 3, "changes": 2, "row_last": 1, "version_check": 1 },
+    });
+    let stall = json!({
+        "lab": "whole", "strategy": "no-stage", "seed": 2,
+        "workload": { "customers": 2, "database_ms": 1000, "database_at_ms": 5, "database_manner": "stall" },
+    });
+    for (mut fields, said) in [(twins, "both carry version 2"), (stall, "The database did not answer")] {
+        fields["schedule"] = json!({ "kind": "seeded" });
+        let story = check(said, &run(&lab, spec(&lab, "postgres", fields)).await, &lab.catalog());
+        assert!(story.why.iter().any(|sentence| sentence.text.contains(said)), "{:#?}", story.why);
+    }
+}

@@ -203,7 +203,7 @@ pub(super) fn left_aside(proof: &Proof<'_>) -> Option<String> {
     let end = if left.is_some() { ": the order of events was kept by dropping one" } else { "" };
     let left = left.map_or_else(String::new, |entry| {
         format!(
-            " {} knew of a later event of {} by then, and left it aside [{}].",
+            " {} knew of that version of {} or a later one by then, and left it aside [{}].",
             who(entry),
             message.key,
             entry.seq

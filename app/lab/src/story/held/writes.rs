@@ -13,8 +13,8 @@ use crate::spec::Spec;
 const ATTEMPT: usize = 2;
 
 /// Protections that are seen at work without trouble too: too little was left for somebody who
-/// was alone, or a payment's row knew a later correction.
-const ALONE: [Counted; 3] = [Counted::Guards, Counted::Constraints, Counted::KnownToRow];
+/// was alone.
+const ALONE: [Counted; 2] = [Counted::Guards, Counted::Constraints];
 
 /// Whether trouble of a kind came, or something was seen that is only ever there where it comes.
 pub(super) fn is_tested(family: &Family, spec: &Spec, seen: &Seen) -> bool {

@@ -11,7 +11,7 @@ use crate::story::deed::step;
 use crate::story::saga::CALLS;
 
 /// The table of ids of handled messages.
-const INBOX: &str = "inbox";
+pub(in crate::story) const INBOX: &str = "inbox";
 
 /// What an entry counts as, by itself.
 pub(super) fn counted(entry: &Entry) -> Option<Counted> {

@@ -96,6 +96,11 @@ impl Mishaps {
         left.map(|(message, seq)| (message, *seq))
     }
 
+    /// Whether somebody has acted upon a message for good.
+    pub fn is_done(&self, message: &str) -> bool {
+        self.done.contains(message)
+    }
+
     /// Whether nobody has acted upon a message, and it does not lie with the dead letters.
     pub fn is_nowhere(&self, message: &str) -> bool {
         !self.done.contains(message) && !self.letters.contains_key(message)

@@ -156,7 +156,7 @@ fn trouble() -> Vec<Knob> {
         knob(
             "relay_killed_ms",
             "Relay killed after",
-            "A relay's process dies at its next step whenever it has lived so long; 0 for never.",
+            "A relay's process dies at its next step whenever it has lived so long, until all others are done; 0 for never.",
             "ms",
             [0, 10_000, 0],
         ),
