@@ -249,7 +249,10 @@ fn looked_at(stage: &Stage, look: &Look) -> Option<Mark> {
     }
     let before = || stage.marks.iter().rev().take(MARKS_LOOKED_AT).filter(|mark| mark.seq < shown.seq);
     let mut calls = before().filter(|mark| mark.kind == MarkKind::Call && mark.row_lane == Some(shown.lane));
-    let led_to_it = || before().find(|mark| mark.lane == shown.lane && mark.row_lane.is_some());
+    // After a lease was given back, the write before that would look like one more, and without the lease.
+    let own =
+        || before().filter(|mark| mark.lane == shown.lane).take_while(|mark| mark.kind != MarkKind::Begin);
+    let led_to_it = || own().find(|mark| mark.row_lane.is_some());
     let Some(call) = calls.next() else { return Some(led_to_it().unwrap_or(shown).clone()) };
     // Where several have called, a mark does not say whom the answer is for.
     let caller = calls.all(|other| other.lane == call.lane).then_some(call.lane);

@@ -2,7 +2,7 @@
 
 use lab::catalog::{Promise, PromiseValue};
 use lab::challenge::{self, Challenge, Goal, Means, Outcome};
-use lab::spec::{Pace, Spec};
+use lab::spec::Spec;
 use leptos::prelude::*;
 
 use crate::browser::{self, Kept};
@@ -110,11 +110,9 @@ pub fn ChallengeOutcome(
 /// After a crash that did not do it: back to the run without one, and its list of crash points.
 #[component]
 fn AnotherCrash(spec: Spec, replay: Replay, shelf: Shelf) -> impl IntoView {
-    let is_calm = replay.run.with_untracked(|run| {
-        run.as_ref().is_some_and(|run| run.spec == Spec { pace: run.spec.pace, ..spec.clone() })
-    });
-    let (spec, starting) = (Spec { pace: Pace::Instant, ..spec }, Starting::default());
-    (!is_calm).then(|| {
+    let played = replay.run.with_untracked(|run| run.as_ref().map(|run| run.spec.clone()))?;
+    let (spec, starting) = (Spec { pace: played.pace, ..spec }, Starting::default());
+    (spec != played).then(|| {
         view! {
             <Play spec shelf starting class="button" testid=testids::ANOTHER_CRASH.to_owned()>{words::ANOTHER_CRASH}</Play>
             <span class="fault" role="alert">{piece(move || starting.problem.get())}</span>

@@ -114,7 +114,7 @@ pub(super) const ALL: [Plan; 9] = [
         title: "Half an order",
         setting: "An order needs goods, money and a parcel, from three services with no transaction in common. The \
                   coordinator calls one after the other and knows what to undo, but it keeps that in its memory. You may \
-                  let it crash once. Run it first: below the run stands every step before which it could have crashed.",
+                  let it crash once. Run it first: then you are shown every step before which it could have crashed.",
         hint: "After the crash nobody knows that anything was begun. Crash it when something is done and something is \
                not, for example before coordinator-1/pay#1.",
         goal: Goal::Break,
