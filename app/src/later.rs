@@ -80,11 +80,10 @@ mod arriving {
     /// Makes the view of a part, and keeps it until it is put into the page.
     type Make = Box<dyn FnOnce(Show)>;
 
-    /// The parts that wait for the rest of the program, and whether their views are made.
+    /// The parts that wait for the rest of the program, each with whether its view is to be put into the page.
     #[derive(Clone, Copy)]
     struct Rest {
-        waiting: StoredValue<Vec<Make>, LocalStorage>,
-        are_made: RwSignal<bool>,
+        waiting: StoredValue<Vec<(Make, RwSignal<bool>)>, LocalStorage>,
         /// Whether the first half has found its elements.
         lives: RwSignal<bool>,
     }
@@ -104,15 +103,15 @@ mod arriving {
     /// asked for while the page comes to life.
     pub fn later(part: Later, class: &'static str) -> AnyView {
         let rest: Rest = expect_context();
-        let (made, owner) = (StoredValue::new_local(None), Owner::new());
+        let (made, is_due, owner) = (StoredValue::new_local(None), RwSignal::new(false), Owner::new());
         let make = move |show: Show| {
             let view = owner.with(|| untrack(|| show(part)));
             // What the part has made lives as long as its owner.
             made.set_value(Some(OwnedView::new_with_owner(view, owner)));
         };
-        rest.waiting.update_value(|waiting| waiting.push(Box::new(make)));
+        rest.waiting.update_value(|waiting| waiting.push((Box::new(make), is_due)));
         piece(move || {
-            if !rest.are_made.get() {
+            if !is_due.get() {
                 return as_drawn(class);
             }
             view! { <div class=class>{made.try_update_value(Option::take).flatten()}</div> }.into_any()
@@ -124,8 +123,7 @@ mod arriving {
     pub async fn bring_to_life(main: web_sys::HtmlElement, page: impl FnOnce() -> AnyView) {
         let owner = Owner::new();
         let (rest, view) = owner.with(|| {
-            let (are_made, lives) = (RwSignal::new(false), RwSignal::new(false));
-            let rest = Rest { waiting: StoredValue::new_local(Vec::new()), are_made, lives };
+            let rest = Rest { waiting: StoredValue::new_local(Vec::new()), lives: RwSignal::new(false) };
             provide_context(rest);
             (rest, page())
         });
@@ -147,15 +145,17 @@ mod arriving {
         browser::sleep(0).await;
         match arrives().await {
             Some(show) => {
-                // To link the rest, to make views and to make their elements are three tasks: a phone answers no finger during any.
-                browser::sleep(0).await;
-                waiting.into_iter().for_each(|make| make(show));
-                browser::sleep(0).await;
-                let focused = browser::focused();
-                rest.are_made.set(true);
-                tick().await;
-                // Elements were made anew: whoever was at one of them still is.
-                focused.filter(|_| browser::focused().is_none()).inspect(|id| browser::focus(id));
+                for (make, is_due) in waiting {
+                    // To make a view and to make its elements are two tasks: a phone answers no finger during either.
+                    browser::sleep(0).await;
+                    make(show);
+                    browser::sleep(0).await;
+                    let focused = browser::focused();
+                    is_due.set(true);
+                    tick().await;
+                    // Elements were made anew: whoever was at one of them still is.
+                    focused.filter(|_| browser::focused().is_none()).inspect(|id| browser::focus(id));
+                }
                 // What is out of sight has asked for a task of its own by now (`live::soon`), and comes before this one.
                 browser::sleep(0).await;
                 browser::lives();
