@@ -94,7 +94,7 @@ test('another strategy keeps what is to be kept, unless it is lucky or the situa
   await says(lab, 'not-yet', /No double charge/);
   await lab.at('strategy').selectOption('dedup-then-effect');
   await lab.run();
-  await says(lab, 'not-yet', /by luck.*a crash between remembering and charging/);
+  await says(lab, 'not-yet', /It held this time.*a crash between remembering and charging/);
   await lab.at('strategy').selectOption('inbox');
   await lab.run();
   await says(lab, 'solved', /Everything held/);

@@ -16,6 +16,8 @@ readonly PORT_ATTEMPTS_MAX=10
 readonly START_SECONDS_MAX=30
 # The shortest session is two ticks: sessions must end quickly here, so that tests of it are quick.
 readonly TICK_MS=100
+# Unless told, ZooKeeper cuts sessions down to twenty ticks: less than the longest lease that a spec may ask for.
+readonly SESSION_MS_MAX=30000
 
 fail() {
     echo "throwaway-zookeeper: $*" >&2
@@ -40,6 +42,7 @@ class_path() {
 configure() {
     cat >"$folder/zoo.cfg" <<CFG
 tickTime=$TICK_MS
+maxSessionTimeout=$SESSION_MS_MAX
 dataDir=$folder/data
 clientPort=$1
 clientPortAddress=127.0.0.1

@@ -25,7 +25,8 @@ use crate::checks::DEAD_LETTERS;
 use crate::event::{Basis, Counter, Entry, Event, RowRef, Text};
 use crate::sorted::Sorted;
 pub use calls::PROVIDER;
-pub use messages::{RETRY_TOPIC, SECOND_TOPIC, retry_partition};
+pub use leases::Leases;
+pub use messages::{RETRY_TOPIC, SECOND_TOPIC, partition_name, retry_partition};
 pub use outages::{Moment, Outage};
 pub use outbox::{Outbox, OutboxRow, Standing};
 pub use picture::{Arc, Lane, LaneKind, Level, Mark, MarkKind, Span, SpanKind};
@@ -49,6 +50,8 @@ pub struct Stage {
     pub rows: Sorted<String, Counter>,
     /// The outbox, row by row.
     pub outbox: Outbox,
+    /// The lock service.
+    pub leases: Leases,
     /// Who waits for whom.
     pub waits: Waits,
     /// Whether anybody has waited for somebody.
@@ -65,6 +68,8 @@ pub struct Stage {
     pub end_us: u64,
     /// The last entry that was folded.
     pub seq: u64,
+    /// The first entry after everybody's work: from there on the lab looks what is left, and judges.
+    pub closing: Option<u64>,
     /// By kind: how many marks.
     tally: [u64; MarkKind::COUNT],
     lane_places: HashMap<String, usize>,
@@ -102,8 +107,6 @@ pub struct Stage {
     retry: Option<u64>,
     /// By partition's lane: what lies there.
     lying: HashMap<usize, VecDeque<Lying>>,
-    /// By lease: the lane of its holder, and the run time at which it runs out.
-    lease_ends: Sorted<Text, (usize, u64)>,
     /// By actor's lane: the lane of whoever it called last, and by what the service knows that call again.
     called: HashMap<usize, (usize, Option<Text>)>,
     /// Calls that the provider knows again, and for which it is known to have charged.
@@ -136,6 +139,7 @@ impl Stage {
         outages::see(&mut self.outages, entry);
         self.is_over |= matches!(entry.event, Event::Verdict(_));
         if let Event::FinalRead { sales, .. } = &entry.event {
+            self.closing.get_or_insert(entry.seq);
             for sale in sales {
                 let sold = self.sold.entry(sale.key.clone()).or_default();
                 *sold = sold.saturating_add(sale.quantity);
@@ -147,6 +151,7 @@ impl Stage {
                 self.has_several_orders = header.spec.knob("orders") > 1;
                 self.has_deltas = header.spec.knob("deltas") == 1;
                 self.has_one_lock = header.spec.engine.store == locks::SQLITE;
+                self.leases.service.clone_from(&header.spec.engine.locks);
                 header.actors.iter().for_each(|actor| self.add_lane(actor, LaneKind::Actor))
             }
             Event::Setup { rows } | Event::FinalRead { rows, .. } => {
@@ -223,9 +228,8 @@ impl Stage {
     }
 
     fn spans(&mut self, lane: usize, entry: &Entry) {
-        if !matches!(entry.event, Event::Blocked { .. } | Event::Queued { .. }) {
-            self.close(lane, SpanKind::Wait, entry);
-        }
+        // Whoever was queued and is blocked now has one wait after the other.
+        self.close(lane, SpanKind::Wait, entry);
         // A wait before the next attempt knows its end in run time from the start, but not in entries.
         if let Some(span) = self.take_unfinished(lane, |span| span.kind == SpanKind::Pause) {
             span.to_seq = Some(entry.seq);
@@ -245,6 +249,10 @@ impl Stage {
                 self.close(lane, SpanKind::Operation, entry);
             }
             Event::OperationEnded { .. } => drop(self.close(lane, SpanKind::Operation, entry)),
+            // A consumer whose call is not answered lets the message go, and the broker hands it out again.
+            Event::NoAnswer(_) if self.in_hand.contains_key(&lane) => {
+                self.close(lane, SpanKind::Operation, entry);
+            }
             _ => self.open(lane, entry),
         }
     }

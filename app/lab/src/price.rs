@@ -1,5 +1,6 @@
 //! What a run cost, counted from its journal.
 
+mod ids;
 mod partitions;
 mod taken_up;
 mod wasted;
@@ -11,14 +12,13 @@ use serde::{Deserialize, Serialize};
 use crate::checks::OUTBOX;
 use crate::checks::mail::Mail;
 use crate::event::{Effect, Entry, Event, Outcome, Reason, Text};
+use ids::Ids;
 use partitions::Partitions;
 use taken_up::TakenUp;
 use wasted::Wasted;
 
 /// From this status on a service says that it could not do it now, and its customer asks again.
 const SERVER_FAILED: u16 = 500;
-/// The table of ids of handled messages.
-const INBOX: &str = "inbox";
 
 /// The price of a run. Times are run time: real in live runs, virtual in scheduled ones.
 #[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
@@ -65,7 +65,7 @@ pub struct Price {
     #[serde(default)]
     pub outbox_wait_us: u64,
     /// Rows that left the outbox in a second of run time, from its deepest to the moment when it was empty again; 0 if
-    /// it never was.
+    /// it never was, or is not in the end.
     #[serde(default)]
     pub outbox_drain_per_second: f64,
     /// Requests to a service over HTTP.
@@ -81,7 +81,7 @@ pub struct Price {
     #[serde(default)]
     pub crashes: u64,
     /// Run time in microseconds from the first operation's begin to the last one's end. Where nobody asks for operations, a message
-    /// counts as one, from its publication to its acknowledgement; and where there are none either, a step.
+    /// counts as one, from its publication until it is acknowledged or put aside; and where there are none either, a step.
     pub elapsed_us: u64,
     /// Operations answered in a second of run time, with whatever answer, or what customers asked for and were answered.
     pub operations_per_second: f64,
@@ -98,8 +98,7 @@ pub struct Price {
 #[derive(Debug, Default)]
 pub struct Meter {
     price: Price,
-    /// Ids that are remembered now; what a transaction took back counts as if it had been there.
-    ids: u64,
+    ids: Ids,
     began_us: HashMap<Text, u64>,
     latencies_us: Vec<u64>,
     /// By what a customer wants: since when.
@@ -132,6 +131,7 @@ impl Meter {
     /// Takes one entry into account.
     pub fn see(&mut self, entry: &Entry) {
         self.outbox(entry);
+        self.price.remembered = self.price.remembered.max(self.ids.see(entry));
         self.price.wasted += self.wasted.see(entry);
         if let Some(began_us) = entry.began_us.filter(|_| entry.step.is_some()) {
             let first_us = self.steps_us.map_or(began_us, |(first_us, _)| first_us);
@@ -162,15 +162,14 @@ impl Meter {
                 }
             }
             Event::CallAnswered { status, .. } if *status < SERVER_FAILED => self.answered(entry),
-            Event::Stored { row, effect: Effect::Inserted, .. } if row.table == INBOX => {
-                self.ids += 1;
-                self.price.remembered = self.price.remembered.max(self.ids);
+            Event::Pruned { rows, .. } => self.price.forgotten += rows.len() as u64,
+            Event::Acked { .. }
+            | Event::AckLost { .. }
+            | Event::Nacked { .. }
+            | Event::DeadLettered(_)
+            | Event::Stuck(_) => {
+                self.last_us = self.last_us.max(entry.at_us);
             }
-            Event::Pruned { rows, .. } => {
-                self.price.forgotten += rows.len() as u64;
-                self.ids = self.ids.saturating_sub(rows.len() as u64);
-            }
-            Event::Acked { .. } => self.last_us = self.last_us.max(entry.at_us),
             Event::Blocked { .. } | Event::Queued { .. } => self.waited(entry),
             Event::LeaseRefused { .. } => self.price.waits += 1,
             _ => {}
@@ -230,6 +229,8 @@ impl Meter {
                 }
             }
             Event::FinalRead { .. } => {
+                // A row that was passed over waits still, however quickly the others went.
+                outbox.drained_us = outbox.drained_us.filter(|_| outbox.waits_us.is_empty());
                 let waited_us =
                     outbox.waits_us.values().map(|since_us| entry.at_us.saturating_sub(*since_us));
                 self.price.outbox_wait_us = waited_us.fold(self.price.outbox_wait_us, u64::max);

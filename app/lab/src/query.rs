@@ -10,7 +10,7 @@ use serde_json::{Map, Value, json};
 use crate::catalog::{Catalog, ScenarioCard};
 use crate::retry::Retry;
 use crate::schedule::Schedule;
-use crate::spec::{Engines, Fault, Faults, Hardship, Pace, SEED_DEFAULT, Spec};
+use crate::spec::{Engines, Fault, Faults, Hardship, HardshipKind, Pace, SEED_DEFAULT, Spec};
 
 /// A spec as key and value pairs, not yet percent-encoded; what equals its default is left out, the lab too, which
 /// is in the path.
@@ -80,11 +80,19 @@ pub fn workbench_address(spec: &Spec, catalog: &Catalog) -> String {
 }
 
 /// The address of these strategies side by side, on the workload of a spec. In a live run the order belongs to the moment,
-/// so that there would be no same bad luck: a seed decides instead.
+/// so that there would be no same bad luck: a seed decides instead. Nobody moves runs side by side by hand: the moves so far are played.
+/// Where a node of the lock service is cut off, those that ask none give way to those that do.
 pub fn compare_address(spec: &Spec, strategies: &[&str], catalog: &Catalog) -> String {
     let mut spec = spec.clone();
-    if spec.schedule == Schedule::Live {
-        spec.schedule = Schedule::Seeded;
+    spec.schedule = match spec.schedule {
+        Schedule::ByHand { choices } if !choices.is_empty() => Schedule::Recorded { choices },
+        Schedule::ByHand { .. } | Schedule::Live => Schedule::Seeded,
+        scheduled => scheduled,
+    };
+    let mut strategies = strategies.to_vec();
+    if spec.hardships.iter().any(|hardship| hardship.kind == HardshipKind::CutNode) {
+        let with_leases = catalog.strategies_of(&spec.scenario).filter(|card| card.leases);
+        strategies = with_leases.map(|card| card.name.as_str()).collect();
     }
     let mut all = vec![("lab".to_owned(), spec.lab.clone())];
     all.extend(pairs(&spec, catalog));

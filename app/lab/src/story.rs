@@ -5,7 +5,7 @@
 //! the whole run stands in `counts` too, so that anybody can count again.
 //!
 //! - `promise`: what the catalog says of the strategy, against the verdict.
-//! - `seen`, `overlap`, `turns`, `post`, `apart`, `snapshot`, `undone`, `lasting`, `held_up`, `glimpse`, `notice`, `saga`: one pass over the journal, which keeps counts and first examples.
+//! - `seen`, `overlap`, `turns`, `post`, `apart`, `snapshot`, `undone`, `lasting`, `held_up`, `glimpse`, `notice`, `saga`, `leases`: one pass over the journal, which keeps counts and first examples.
 //! - `cause`: why an invariant broke; `held`: what was seen at work where nothing broke; `caveat`: what went wrong all the same.
 //! - `next`: what to try.
 
@@ -17,6 +17,7 @@ mod glimpse;
 mod held;
 mod held_up;
 mod lasting;
+mod leases;
 mod next;
 mod notice;
 mod overlap;

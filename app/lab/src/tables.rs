@@ -5,6 +5,7 @@
 
 use std::collections::{BTreeMap, HashMap};
 
+use crate::checks::history::request_of;
 use crate::checks::{ACCOUNTS, OUTBOX};
 use crate::counters::{ACCOUNTS as ACCOUNTS_TABLE, Counters, STOCK, TEST};
 use crate::event::{
@@ -18,6 +19,8 @@ pub struct Tables {
     pub rows: BTreeMap<RowRef, Fields>,
     /// The broker's partitions, by their numbers.
     pub partitions: Vec<Partition>,
+    /// The number of the retry topic's partition, where there may be one.
+    pub retry: Option<u64>,
     /// What open transactions wrote, each with its actor; nothing for a row that was removed.
     open: Vec<(Text, RowRef, Option<Fields>)>,
     /// By operation: what it is to take of which row, and where it goes.
@@ -58,6 +61,7 @@ impl Tables {
             }
         }
         match &entry.event {
+            Event::Header(header) => self.retry = crate::fold::retry_partition(&header.spec),
             Event::FinalRead { records, sales, .. } => {
                 let is_bank = self.rows.keys().any(|row| row.table == ACCOUNTS);
                 let table = if is_bank { &ACCOUNTS_TABLE } else { &STOCK };
@@ -141,7 +145,7 @@ impl Tables {
     /// The record of a change that was made for an operation; nothing where none is kept.
     fn recorded(&self, row: &RowRef, operation: &str) -> Option<(RowRef, Fields)> {
         let table = Counters::of(&row.table);
-        let (from, quantity, to) = self.asked.get(operation).filter(|_| table.has_records())?;
+        let (from, quantity, to) = self.asked.get(request_of(operation)).filter(|_| table.has_records())?;
         let taken = match to {
             Some(to) if to == row => -quantity,
             // Whoever minds what a rule reads writes those rows, too, and takes nothing of them.

@@ -8,6 +8,7 @@ mod sweep;
 
 use std::rc::Rc;
 
+use lab::spec::{Hardship, HardshipKind};
 use leptos::prelude::*;
 use web_sys::KeyboardEvent;
 
@@ -49,9 +50,17 @@ pub fn show(parcel: Parcel) -> AnyView {
         let sentence = parcel.problem.unwrap_or_else(|| words::no_lab(&lab));
         return view! { <Lost title=crate::words::NO_SUCH_LAB sentence status=404 /> }.into_any();
     }
+    let strategies = listed(&pairs, "strategies");
+    // Some trouble is there for those alone who ask a lock service: it must be read as theirs.
+    let has_leases =
+        |name: &&String| parcel.catalog.strategies.iter().any(|card| card.leases && card.name == **name);
+    let reader = strategies
+        .first()
+        .filter(has_leases)
+        .filter(|_| value(&pairs, Hardship::KINDS[HardshipKind::CutNode as usize]).is_some());
+    pairs.extend(reader.map(|name| ("strategy".to_owned(), name.clone())));
     let shelf = StoredValue::new(parcel.catalog);
     let (draft, mut told) = shelf.with_value(|catalog| Draft::read(&lab, pairs.clone(), catalog));
-    let strategies = listed(&pairs, "strategies");
     told.extend(shelf.with_value(|catalog| {
         let scenario = draft.get("scenario", catalog);
         let unknown = strategies.iter().filter(|name| catalog.strategy(&scenario, name).is_none());

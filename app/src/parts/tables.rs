@@ -2,6 +2,7 @@
 
 use lab::checks::OUTBOX;
 use lab::event::{Fields, RowRef, Text, Value};
+use lab::fold::partition_name;
 use lab::tables::{Partition, Tables, key_of};
 use leptos::prelude::*;
 use web_sys::MouseEvent;
@@ -58,7 +59,7 @@ fn contents(replay: Replay) -> impl Fn() -> AnyView + Send + 'static {
 }
 
 /// The outbox has a panel of its own, which says more.
-fn all(Tables { rows, partitions, .. }: &Tables) -> String {
+fn all(Tables { rows, partitions, retry, .. }: &Tables) -> String {
     let mut written = String::new();
     let mut left: Vec<(&RowRef, &Fields)> = rows.iter().filter(|(row, _)| row.table != OUTBOX).collect();
     while let Some((first, _)) = left.first() {
@@ -69,7 +70,12 @@ fn all(Tables { rows, partitions, .. }: &Tables) -> String {
         left = rest;
     }
     if !partitions.is_empty() {
-        let lines = partitions.iter().enumerate().map(|(number, partition)| offsets(number, partition));
+        // The partition that may be added, and the retry topic, have their numbers whether they are there or not.
+        let is_there = |(number, partition): &(u64, &Partition)| {
+            partition.next > 0 || retry.is_none_or(|retry| number + 1 < retry)
+        };
+        let lines = (0..).zip(partitions).filter(is_there);
+        let lines = lines.map(|(number, partition)| offsets(partition_name(number, *retry), partition));
         let heads = words::OFFSETS.map(str::to_owned).to_vec();
         let lines: Vec<Line> = [heads].into_iter().chain(lines).collect();
         write(&mut written, words::PARTITIONS, &lines);
@@ -99,9 +105,9 @@ fn table(rows: &[(&RowRef, &Fields)]) -> Vec<Line> {
     lines
 }
 
-fn offsets(number: usize, partition: &Partition) -> Line {
-    let offsets = [number as u64, partition.acknowledged(), partition.next, partition.open.len() as u64];
-    offsets.map(|offset| offset.to_string()).to_vec()
+fn offsets(name: String, partition: &Partition) -> Line {
+    let offsets = [partition.acknowledged(), partition.next, partition.open.len() as u64];
+    [name].into_iter().chain(offsets.map(|offset| offset.to_string())).collect()
 }
 
 /// Writes a table below its title, with columns as wide as what is in them.

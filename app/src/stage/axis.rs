@@ -16,6 +16,9 @@ const ENTRY_PX_MIN: f64 = 7.0;
 const MARK_PX: f64 = 20.0;
 /// A run that has just begun is drawn as if it had this many entries, so that the first ones do not leap about.
 const ENTRIES_MIN: f64 = 14.0;
+/// The same on an axis of fewer pixels than these, where every one counts.
+const ENTRIES_MIN_SHORT: f64 = 9.0;
+const SHORT_PX: f64 = 300.0;
 /// The same in run time, in microseconds.
 const TIME_US_MIN: f64 = 1_000.0;
 /// Lines of the clock are at least so many pixels of time apart.
@@ -68,6 +71,8 @@ pub struct Scale {
     pub part: (f64, f64),
     /// On a time axis: what each entry takes beside its time, in microseconds.
     entry_us: f64,
+    /// On an axis of entries: the one at whose place all later ones lie. They have no marks.
+    closing: u64,
 }
 
 impl Axis {
@@ -90,10 +95,10 @@ impl Axis {
 impl Zoom {
     /// As many marks around an entry of a long run as can be told apart on a picture of this width, however densely they came.
     pub fn around(stage: &Stage, axis: Axis, seq: u64, width: f64) -> Self {
-        let whole = Scale::of(stage, axis, Self::Whole, None, (0.0, 1.0));
+        let whole = Scale::of(stage, axis, Self::Whole, None, (0.0, width));
         let place = stage.marks.partition_point(|mark| mark.seq < seq);
         let beside = (width / MARK_PX / 2.0) as usize;
-        let share = |place: usize| stage.marks.get(place).map_or(1.0, |mark| whole.x_of(mark));
+        let share = |place: usize| stage.marks.get(place).map_or(1.0, |mark| whole.x_of(mark) / width);
         let (before, here, after) =
             (share(place.saturating_sub(beside)), share(place), share(place + beside));
         // The denser side decides: the other one may reach across a standstill.
@@ -112,9 +117,11 @@ impl Scale {
     /// latest moment.
     pub fn of(stage: &Stage, axis: Axis, zoom: Zoom, focus: Option<u64>, (left, right): (f64, f64)) -> Self {
         let entry_us = axis.entry_us(stage, zoom);
+        let closing = stage.closing.unwrap_or(u64::MAX);
+        let least = if right - left < SHORT_PX { ENTRIES_MIN_SHORT } else { ENTRIES_MIN };
         let (first, last) = match axis {
             // Entry 1 is the header, which has no place on the stage.
-            Axis::Entries => (2.0, (stage.seq as f64).max(ENTRIES_MIN)),
+            Axis::Entries => (2.0, (stage.seq.min(closing) as f64).max(least)),
             Axis::Time => (0.0, (stage.end_us as f64).max(TIME_US_MIN) + entry_us * stage.seq as f64),
         };
         let last = match zoom {
@@ -130,7 +137,7 @@ impl Scale {
         let whole = last - first;
         let length = whole / times;
         let part = (0.0, 1.0);
-        let mut scale = Self { axis, from: first, to: last, left, right, times, part, entry_us };
+        let mut scale = Self { axis, from: first, to: last, left, right, times, part, entry_us, closing };
         let focus = focus.map(|seq| scale.moment(seq, at_us(stage, seq)));
         let (start, is_chosen) = match zoom {
             Zoom::Part(from, _) => ((first + whole * from).min(last - length), true),
@@ -148,7 +155,7 @@ impl Scale {
     /// Where on the axis an entry lies.
     fn moment(&self, seq: u64, at_us: u64) -> f64 {
         match self.axis {
-            Axis::Entries => seq as f64,
+            Axis::Entries => seq.min(self.closing) as f64,
             Axis::Time => at_us as f64 + self.entry_us * seq as f64,
         }
     }
@@ -210,7 +217,10 @@ impl Scale {
     /// Pixels from one entry to the next, on average.
     pub fn entry_px(&self, stage: &Stage) -> f64 {
         let whole = (self.right - self.left) * self.times;
-        whole / (stage.seq as f64).max(ENTRIES_MIN)
+        match self.axis {
+            Axis::Entries => whole / ((self.to - self.from) * self.times + 2.0),
+            Axis::Time => whole / (stage.seq as f64).max(ENTRIES_MIN),
+        }
     }
 }
 
@@ -273,6 +283,14 @@ mod tests {
     fn a_small_run_is_in_view_as_a_whole() {
         let scale = scale(20, Zoom::Auto, None);
         assert_eq!((scale.x(2.0), scale.x(20.0)), (100.0, 800.0));
+    }
+
+    #[test]
+    fn what_is_read_and_judged_in_the_end_takes_the_room_of_one_entry() {
+        let mut stage = stage(20);
+        stage.closing = Some(17);
+        let scale = Scale::of(&stage, Axis::Entries, Zoom::Auto, None, (100.0, 800.0));
+        assert_eq!([17, 20].map(|seq| scale.at(seq, 0)), [800.0; 2]);
     }
 
     #[test]

@@ -4,20 +4,22 @@
 //! concerns; played, the arrows walk along the way of a message.
 
 mod boxes;
+mod columns;
+mod lock_service;
 mod plan;
 mod signs;
 
 pub(super) use boxes::is_partition;
 
-use lab::checks::{DEAD_LETTERS, OUTBOX};
-use lab::fold::{Lane, LaneKind, Mark, MarkKind, PROVIDER, Stage};
+use lab::checks::OUTBOX;
+use lab::fold::{Lane, LaneKind, Mark, MarkKind, SpanKind, Stage};
 
 pub use self::boxes::key;
+use self::columns::{Column, grouped};
 use self::plan::laid_out;
 use super::picture::{Look, Picture};
-use super::shape::{Anchor, Ink, Point, Shape};
+use super::shape::{Ink, Point, Shape};
 use super::svg::arrow_head;
-use crate::words::stage as words;
 
 /// From box to box inside a column, and around everything.
 const GAP: f64 = 10.0;
@@ -34,51 +36,10 @@ const PATHS_MAX: usize = 64;
 /// More than these step back.
 const POINTING_MAX: usize = 16;
 
-/// The columns from left to right.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Column {
-    /// Those who ask, order or publish.
-    Askers,
-    /// Those who carry out what is asked for.
-    Services,
-    /// What they write, and what is to be sent.
-    Outbox,
-    /// Those who send.
-    Relays,
-    /// Where messages lie.
-    Broker,
-    /// Those who get them.
-    Consumers,
-    /// What is kept.
-    Kept,
-    /// The payment provider. It stands in the last column, and is no part of the database there.
-    Provider,
-}
-
-impl Column {
-    const ALL: [Self; 7] =
-        [Self::Askers, Self::Services, Self::Outbox, Self::Relays, Self::Broker, Self::Consumers, Self::Kept];
-
-    /// What it is, over it.
-    fn head(self, at: Point, look: &Look) -> Shape {
-        let words = match self {
-            Self::Askers => words::ASKS,
-            Self::Services => words::SERVES,
-            Self::Outbox | Self::Kept => words::DATABASE,
-            Self::Provider => words::ELSEWHERE,
-            Self::Relays => words::SENDS,
-            Self::Broker if look.shares_queue => words::SHARED_QUEUE,
-            Self::Broker => words::BROKER,
-            Self::Consumers => words::HANDLES,
-        };
-        Shape::Text { at, words: words.into(), ink: Ink::Faint, anchor: Anchor::Start, large: false }
-    }
-}
-
 /// Where everything is.
 #[derive(Clone)]
 struct Plan {
-    /// The box of each lane.
+    /// The box of each lane, and after them that of the lock service, if it is used.
     frames: Vec<Frame>,
     /// The height of all.
     height: f64,
@@ -139,19 +100,23 @@ impl Frame {
 /// Draws the map of a stage.
 pub fn draw(stage: &Stage, look: &Look) -> Picture {
     let Plan { frames, height, heads, vacant, broker } = laid_out(stage, look);
-    let mut shapes: Vec<Shape> = heads.into_iter().map(|(at, column)| column.head(at, look)).collect();
+    let mut shapes = Vec::new();
+    signs::outages(stage, &frames, broker, &mut shapes);
     vacant.iter().for_each(|frame| boxes::vacant(*frame, stage.is_over, &mut shapes));
     // In the end nobody does anything any more, unless somebody asks for a step, or one of them broke something.
     let is_at_rest =
         stage.is_over && look.selected.is_none() && look.lit.is_empty() && look.breaches.is_empty();
     paths(stage, &frames, is_at_rest, &mut shapes);
     let told = looked_at(stage, look)
-        .filter(|_| !is_at_rest || look.now.is_some_and(|now| stage.mark_of(now).is_some()));
+        .filter(|_| !is_at_rest || look.now.is_some_and(|now| stage.mark_of(now).is_some()))
+        .filter(|_| !is_about_an_outage(stage, look));
     // Whoever is told to crash is shown so, though it has started again since.
     let dead = told.as_ref().filter(|mark| mark.kind == MarkKind::Crash).map(|mark| mark.lane);
-    for (lane, frame) in frames.iter().enumerate() {
+    let (of_lanes, of_service) = frames.split_at(stage.lanes.len());
+    for (lane, frame) in of_lanes.iter().enumerate() {
         boxes::draw(stage, lane, *frame, dead == Some(lane), &mut shapes);
     }
+    of_service.iter().for_each(|frame| lock_service::draw(stage, *frame, &mut shapes));
     let step =
         match thinks(stage, look).or_else(|| found_in_the_end(stage, look)).and_then(|lane| frames.get(lane))
         {
@@ -159,14 +124,16 @@ pub fn draw(stage: &Stage, look: &Look) -> Picture {
                 boxes::ring(*frame, Ink::Lit, &mut shapes);
                 None
             }
-            None => told.and_then(|mark| step(&mark, &frames, &mut shapes)),
+            None => told.as_ref().and_then(|mark| step(stage, mark, &frames, &mut shapes)),
         };
-    // Over the rings of the step: they would strike the names through.
-    for (lane, frame) in frames.iter().enumerate() {
+    // Over the rings and the arrow of the step: they would strike the names through.
+    shapes.extend(heads.into_iter().map(|(at, column)| column.head(at, stage, look)));
+    for (lane, frame) in of_lanes.iter().enumerate() {
         boxes::holder(stage, lane, *frame, &mut shapes);
     }
     if let Some(broker) = broker {
         signs::never_sent(stage, look, &frames, broker, &mut shapes);
+        told.iter().for_each(|mark| signs::unreached(mark, &frames, broker, &mut shapes));
     }
     signs::breaches(stage, look, &frames, &mut shapes);
     let last = last_marks(stage);
@@ -192,7 +159,7 @@ fn paths(stage: &Stage, frames: &[Frame], is_at_rest: bool, out: &mut Vec<Shape>
     let outbox = stage.lane(OUTBOX);
     let mut paths: Vec<([usize; 2], bool)> = Vec::new();
     for mark in stage.marks.iter().rev().take(MARKS_LOOKED_AT) {
-        let Some(ends) = mark.row_lane.map(|row| [mark.lane, row]) else { continue };
+        let Some(ends) = other_end(stage, mark).map(|row| [mark.lane, row]) else { continue };
         let takes = mark.kind == MarkKind::Deliver || mark.kind == MarkKind::Read && mark.row_lane == outbox;
         match paths.iter().position(|(known, _)| *known == ends) {
             Some(place) => paths[place].1 |= takes,
@@ -212,11 +179,23 @@ fn paths(stage: &Stage, frames: &[Frame], is_at_rest: bool, out: &mut Vec<Shape>
     }
 }
 
-/// By lane: the latest entry that it took part in, among the latest [`MARKS_LOOKED_AT`].
+/// The box that a step concerns beside that of its actor.
+fn other_end(stage: &Stage, mark: &Mark) -> Option<usize> {
+    mark.row_lane.or_else(|| lock_service::place(stage).filter(|_| stage.leases.answered(mark.seq)))
+}
+
+/// Whether the entry that is told begins or ends an outage: that is nobody's step.
+fn is_about_an_outage(stage: &Stage, look: &Look) -> bool {
+    let told = look.selected.or(look.lit.last().copied()).or(look.now);
+    let mut moments = stage.outages.iter().flat_map(|outage| [Some(outage.from), outage.until]).flatten();
+    moments.any(|(seq, _)| Some(seq) == told)
+}
+
+/// By box: the latest entry that it took part in, among the latest [`MARKS_LOOKED_AT`].
 fn last_marks(stage: &Stage) -> Vec<Option<u64>> {
-    let mut last = vec![None; stage.lanes.len()];
+    let mut last = vec![None; stage.lanes.len() + 1];
     for mark in stage.marks.iter().rev().take(MARKS_LOOKED_AT) {
-        for lane in std::iter::once(mark.lane).chain(mark.row_lane) {
+        for lane in std::iter::once(mark.lane).chain(other_end(stage, mark)) {
             last[lane].get_or_insert(mark.seq);
         }
     }
@@ -245,7 +224,7 @@ fn looked_at(stage: &Stage, look: &Look) -> Option<Mark> {
     let pointed = look.selected.or(look.lit.last().copied()).or(broke).or(look.now.filter(|_| stage.is_over));
     let shown = pointed.and_then(|seq| stage.mark_of(seq)).or(stage.marks.last())?;
     if !matches!(shown.kind, MarkKind::Done | MarkKind::NotDone) {
-        return Some(shown.clone());
+        return Some(Mark { row_lane: other_end(stage, shown), ..shown.clone() });
     }
     let before = || stage.marks.iter().rev().take(MARKS_LOOKED_AT).filter(|mark| mark.seq < shown.seq);
     let mut calls = before().filter(|mark| mark.kind == MarkKind::Call && mark.row_lane == Some(shown.lane));
@@ -260,13 +239,20 @@ fn looked_at(stage: &Stage, look: &Look) -> Option<Mark> {
 }
 
 /// The step as an arrow between the two boxes, with the middle of that, or as a ring around its only one.
-fn step(mark: &Mark, frames: &[Frame], out: &mut Vec<Shape>) -> Option<(u64, Point)> {
+fn step(stage: &Stage, mark: &Mark, frames: &[Frame], out: &mut Vec<Shape>) -> Option<(u64, Point)> {
+    let is_of_lease = stage.leases.answered(mark.seq);
+    let is_granted = is_of_lease
+        && stage.lanes[mark.lane]
+            .spans
+            .iter()
+            .rev()
+            .any(|span| span.seq == mark.seq && span.kind == SpanKind::Lease);
     let actor = frames.get(mark.lane)?;
     let Some(other) = mark.row_lane.and_then(|lane| frames.get(lane)) else {
         boxes::ring(*actor, Ink::Lit, out);
         return None;
     };
-    let takes = matches!(mark.kind, MarkKind::Read | MarkKind::Deliver);
+    let takes = matches!(mark.kind, MarkKind::Read | MarkKind::Deliver) || is_granted;
     let (from, to) = if takes { (other, actor) } else { (actor, other) };
     let (from, to) = (from.edge(to), to.edge(from));
     let ink = match mark.kind {
@@ -275,6 +261,9 @@ fn step(mark: &Mark, frames: &[Frame], out: &mut Vec<Shape>) -> Option<(u64, Poi
         MarkKind::Ack => Ink::Done,
         MarkKind::BlindWrite | MarkKind::PutAside => Ink::Trouble,
         MarkKind::Conflict | MarkKind::Refused => Ink::NotDone,
+        MarkKind::Unreached => Ink::Trouble,
+        MarkKind::Wait if is_of_lease => Ink::Wait,
+        _ if is_of_lease => Ink::Transaction,
         _ => Ink::Write,
     };
     let via = ((from.0 + to.0) / 2.0, (from.1 + to.1) / 2.0);
@@ -283,54 +272,6 @@ fn step(mark: &Mark, frames: &[Frame], out: &mut Vec<Shape>) -> Option<(u64, Poi
     boxes::ring(*actor, ink, out);
     boxes::ring(*other, ink, out);
     Some((mark.seq, via))
-}
-
-/// The column of each lane. A table or row belongs behind whoever touched it first.
-fn columns(stage: &Stage) -> Vec<Column> {
-    let of_actor = |name: &str| match name.trim_end_matches(|letter: char| letter.is_ascii_digit()) {
-        "service-" => Column::Services,
-        "relay" | "relay-" => Column::Relays,
-        "consumer-" | "warehouse" | "operator" => Column::Consumers,
-        _ => Column::Askers,
-    };
-    let columns: Vec<Option<Column>> = stage
-        .lanes
-        .iter()
-        .map(|lane| match (lane.kind, lane.name.as_str()) {
-            (LaneKind::Actor, name) => Some(of_actor(name)),
-            (_, OUTBOX) => Some(Column::Outbox),
-            (_, DEAD_LETTERS) => Some(Column::Broker),
-            (_, name) if boxes::is_partition(name) => Some(Column::Broker),
-            _ => None,
-        })
-        .collect();
-    let has_broker = columns.contains(&Some(Column::Broker)) || columns.contains(&Some(Column::Consumers));
-    let of_row = |lane: &Lane| {
-        let first = lane.touched_by.and_then(|by| columns[by]);
-        let is_asker = matches!(first, Some(Column::Askers | Column::Services));
-        if is_asker && has_broker { Column::Outbox } else { Column::Kept }
-    };
-    stage.lanes.iter().zip(&columns).map(|(lane, column)| column.unwrap_or_else(|| of_row(lane))).collect()
-}
-
-/// The lanes of each column, from left to right. A column that nothing stands in yet has its place from the start if
-/// somebody is there who will need it: the others must not move aside while one looks at them.
-fn grouped(stage: &Stage) -> Vec<(Column, Vec<usize>)> {
-    let columns = columns(stage);
-    let has = |column| columns.contains(&column);
-    let is_needed = |column| match column {
-        Column::Outbox => has(Column::Services) || has(Column::Relays),
-        Column::Broker => has(Column::Consumers),
-        Column::Kept => true,
-        _ => false,
-    };
-    let provider = stage.lane(PROVIDER);
-    let lanes = |column| {
-        let others = (0..columns.len()).filter(|&lane| columns[lane] == column && Some(lane) != provider);
-        others.chain(provider.filter(|_| column == Column::Kept)).collect::<Vec<_>>()
-    };
-    let all = Column::ALL.into_iter().map(|column| (column, lanes(column)));
-    all.filter(|(column, lanes)| !lanes.is_empty() || is_needed(*column)).collect()
 }
 
 #[cfg(test)]

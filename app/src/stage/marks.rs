@@ -236,8 +236,8 @@ pub fn words(mark: &Mark, entry_px: f64) -> Option<&str> {
 }
 
 /// A lock that is held: a solid bar with a padlock, and its holder as far as there is room for it.
-pub fn lock((x, y): Point, w: f64, holder: &str, large: bool, out: &mut Vec<Shape>) {
-    out.push(Shape::Bar { x, y, w, h: LOCK_PX, ink: Ink::Transaction, fill: Fill::Solid });
+pub fn lock((x, y): Point, w: f64, holder: &str, ink: Ink, large: bool, out: &mut Vec<Shape>) {
+    out.push(Shape::Bar { x, y, w, h: LOCK_PX, ink, fill: Fill::Solid });
     if w < PADLOCK_PX {
         return;
     }

@@ -100,8 +100,8 @@ pub fn outcome(
             "Not yet: everything held, but the crash never came, because nobody took that step. Nothing was put to the test.".to_owned()
         }
         (Outcome::Lucky(premises), _) => format!(
-            "It held this time, and by luck: the promise table has a run in which this strategy breaks here ({premises}). Find \
-             one that needs no luck."
+            "It held this time, but the promise table has a run in which this strategy breaks ({premises}). Find one that \
+             needs no luck."
         ),
     }
 }

@@ -1,5 +1,6 @@
 //! What became of one order, payment or purchase.
 
+use lab::checks::history::request_of;
 use lab::checks::{OUTBOX, SAGAS, TEST, VIEW, WAITS};
 use lab::event::{Effect, Entry, Event, Fields, Record, RowRef, Value};
 use lab::flow::{DEEDS_MAX, Fate, Flow, Hop, Way};
@@ -78,7 +79,8 @@ pub fn sum(flow: &Flow) -> String {
 
 /// An entry in a few words, where its box says who and about what; nothing for what only begins something or lets time pass.
 pub fn deed(entry: &Entry, hop: &Hop) -> Option<String> {
-    let is_about_another = entry.operation.as_deref().is_some_and(|operation| operation != hop.about);
+    let is_about_another =
+        entry.operation.as_deref().is_some_and(|operation| request_of(operation) != request_of(&hop.about));
     match &entry.actor {
         Some(other) if entry.actor != hop.first.actor => Some(format!("{other} {}", done(entry)?)),
         // The step that it never came to is not one of this box.

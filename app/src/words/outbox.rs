@@ -10,7 +10,7 @@ pub const TITLE: &str = "Outbox";
 /// How many rows wait, for how long the oldest of them, and how far the relay has come.
 pub fn told(depth: usize, oldest_us: Option<u64>, position: i64, last: i64) -> String {
     let waits = match oldest_us {
-        None => "Drained: no row waits".to_owned(),
+        None => "The broker has got every row".to_owned(),
         Some(oldest_us) => format!(
             "{} to be sent, the oldest for {}",
             count(depth as u64, "row waits", "rows wait"),

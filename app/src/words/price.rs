@@ -13,11 +13,11 @@ pub const EMPTY: &str = "Counted when the run is over.";
 /// A figure: what was asked.
 pub const OPERATIONS: &str = "Operations";
 /// A figure: what was carried out.
-pub const DONE: &str = "Answered as done";
+pub const DONE: &str = "Carried out";
 /// A figure: what was turned away because there was not enough.
 pub const SOLD_OUT: &str = "Too little left";
 /// A figure: whose attempts ran out.
-pub const GAVE_UP: &str = "Gave up";
+pub const GAVE_UP: &str = "Gave up, or declined";
 /// A figure: whose asker was told nothing.
 pub const UNKNOWN: &str = "Answer unknown";
 /// A figure: what was published.

@@ -140,7 +140,13 @@ fn moved(Rebalanced { partition, from, generation, joined, .. }: &Rebalanced) ->
 fn mailed(entry: &Entry) -> String {
     match &entry.event {
         Event::Published { message, partition, .. } => {
-            format!("publishes {}: {}. It lies in partition {partition}.", message.id, told(&message.body))
+            // The broker counts on through all topics, and the pictures do not.
+            let place = match entry.step.as_deref().and_then(|step| step.split('#').next()) {
+                Some("retry") => "the retry topic".to_owned(),
+                Some("forward") => "the second topic".to_owned(),
+                _ => format!("partition {partition}"),
+            };
+            format!("publishes {}: {}. It lies in {place}.", message.id, told(&message.body))
         }
         Event::Delivered { message, delivery: 1, .. } => format!("is handed {}.", message.id),
         Event::Delivered { message, delivery, .. } => {
@@ -231,7 +237,9 @@ pub fn failure_point(actor: &str, step: &str) -> Option<FailurePoint> {
     let (name, then) = match step {
         "publish" => ("the send", ""),
         "mark" | "advance" => ("the send's acknowledgement", " The message will be sent again."),
-        "remember" | "ship" => ("the delivery", " The message will be handed out again."),
+        "remember" | "ship" => {
+            ("the delivery", " Unless it was acknowledged before, the message comes again.")
+        }
         "ack" => ("the consumer's acknowledgement", " The message will be handed out again."),
         _ => return None,
     };

@@ -283,9 +283,41 @@ pub const HANDLES: &str = "handles";
 /// The map: of an actor that has nothing to do.
 pub const IDLE: &str = "idle";
 
-/// The map: of an actor that is about something in a transaction.
-pub fn in_transaction(about: &str) -> String {
-    format!("{about}, in a transaction")
+/// In the box of somebody who works on an operation or a message, if it has a name.
+pub fn at_work(about: &str, is_in_transaction: bool) -> String {
+    match (about.is_empty(), is_in_transaction) {
+        (true, false) => String::new(),
+        (true, true) => "in a transaction".to_owned(),
+        (false, false) => format!("at work on {about}"),
+        (false, true) => format!("{about}, in a transaction"),
+    }
+}
+
+/// Over the lock service.
+pub const LOCK_SERVICE: &str = "lock service";
+
+/// Its name, from that in a spec.
+pub fn lock_service(name: &str) -> &'static str {
+    match name {
+        "raft" => "Raft",
+        "zookeeper" => "ZooKeeper",
+        _ => "lease table",
+    }
+}
+
+/// In its box: who has which token, and the node that is cut off.
+pub fn leases(holders: &[(&str, u64)], cut: Option<u64>) -> String {
+    let held = match holders {
+        [] => "no lease is held".to_owned(),
+        [(holder, token)] => format!("{holder} has {}", lease(*token)),
+        _ => format!("{} leases are held", holders.len()),
+    };
+    cut.map_or(held.clone(), |node| format!("{held}; node {node} cut off"))
+}
+
+/// On the box of somebody who has not noticed that.
+pub fn lease_gone(number: u64) -> String {
+    format!("lease {number} is gone")
 }
 
 /// The map: what an actor goes by, and what is true by now if that is old.

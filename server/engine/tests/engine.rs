@@ -68,6 +68,8 @@ mod proofs;
 mod raft;
 #[path = "engine/raft_runs.rs"]
 mod raft_runs;
+#[path = "engine/reasons.rs"]
+mod reasons;
 #[path = "engine/recount.rs"]
 mod recount;
 #[path = "engine/refusals.rs"]
@@ -76,6 +78,8 @@ mod refusals;
 mod reproducible;
 #[path = "engine/shop.rs"]
 mod shop;
+#[path = "engine/shown.rs"]
+mod shown;
 #[path = "engine/single_writer.rs"]
 mod single_writer;
 #[path = "engine/spec.rs"]

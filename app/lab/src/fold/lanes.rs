@@ -6,6 +6,7 @@ impl Stage {
     /// A picture of nothing with all lanes of this one: what is drawn of a part of a run then keeps its place.
     pub fn emptied(&self) -> Self {
         let mut empty = Self::default();
+        empty.leases.is_used = self.leases.is_used;
         for (place, lane) in self.lanes.iter().enumerate() {
             empty.add_lane(&lane.name, lane.kind);
             empty.lanes[place].touched_by = lane.touched_by;

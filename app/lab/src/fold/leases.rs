@@ -2,11 +2,63 @@
 
 use super::{MarkKind, Span, SpanKind, Stage};
 use crate::event::{Entry, Event, Text};
+use crate::sorted::Sorted;
+
+/// The lock service of a run: what it knows, and what its clients believe.
+#[derive(Debug, Clone, Default, PartialEq)]
+pub struct Leases {
+    /// Which lock service it is, by its name in a spec.
+    pub service: String,
+    /// Whether anybody asks it, now or later in the run.
+    pub is_used: bool,
+    /// By lease: the lane of its holder, and the run time at which it runs out.
+    pub(super) ends: Sorted<Text, (usize, u64)>,
+    /// By actor's lane: the token of the lease that it was granted and has not given back.
+    believed: Sorted<usize, u64>,
+    /// The entries in which it answered, in order; no more than there are marks.
+    answers: Vec<u64>,
+}
+
+impl Leases {
+    /// Whether an entry tells of an answer of the lock service.
+    pub fn answered(&self, seq: u64) -> bool {
+        self.answers.binary_search(&seq).is_ok()
+    }
+
+    /// The lanes of those who have a lease, as far as the lock service knows.
+    pub fn holders(&self) -> impl Iterator<Item = usize> {
+        self.ends.iter().map(|(_, (lane, _))| *lane)
+    }
+
+    /// The token that the actor of a lane goes by: nobody tells it when its lease is gone.
+    pub fn believed(&self, actor: usize) -> Option<u64> {
+        self.believed.get(&actor).copied()
+    }
+
+    fn see(&mut self, lane: usize, entry: &Entry) {
+        match &entry.event {
+            Event::LeaseGranted { token, .. } => {
+                self.believed.insert(lane, u64::try_from(*token).unwrap_or_default());
+            }
+            Event::LeaseRefused { .. } | Event::LeaseReleased { .. } => {
+                self.believed.remove(&lane);
+            }
+            Event::Crashed => {
+                self.believed.remove(&lane);
+                return;
+            }
+            _ => return,
+        }
+        self.is_used = true;
+        self.answers.push(entry.seq);
+    }
+}
 
 impl Stage {
     /// Takes what a lock service said. A lease ends when it is given back, when somebody else gets it, or when its
     /// time has come, whichever is first.
     pub(super) fn see_lease(&mut self, lane: usize, entry: &Entry) {
+        self.leases.see(lane, entry);
         match &entry.event {
             Event::LeaseGranted { lease, token, until_us } => {
                 self.end_lease(lease, entry);
@@ -21,7 +73,7 @@ impl Stage {
                     attempt: u64::try_from(*token).unwrap_or_default(),
                 };
                 self.begin(lane, span);
-                self.lease_ends.insert(lease.clone(), (lane, until_us.unwrap_or(u64::MAX)));
+                self.leases.ends.insert(lease.clone(), (lane, until_us.unwrap_or(u64::MAX)));
             }
             Event::LeaseReleased { lease, was_held: true, .. } => self.end_lease(lease, entry),
             _ => self.let_leases_run_out(entry),
@@ -36,7 +88,7 @@ impl Stage {
     /// Whoever has it, has it no longer.
     fn end_lease(&mut self, lease: &str, entry: &Entry) {
         self.waits.lease_is_free(lease);
-        let Some((lane, until_us)) = self.lease_ends.remove(lease) else { return };
+        let Some((lane, until_us)) = self.leases.ends.remove(lease) else { return };
         let label = lease_label(lease);
         let it = |span: &Span| span.kind == SpanKind::Lease && span.label == label;
         if let Some(span) = self.take_unfinished(lane, it) {
@@ -46,7 +98,7 @@ impl Stage {
     }
 
     fn let_leases_run_out(&mut self, entry: &Entry) {
-        let over = self.lease_ends.iter().filter(|(_, (_, until_us))| *until_us <= entry.at_us);
+        let over = self.leases.ends.iter().filter(|(_, (_, until_us))| *until_us <= entry.at_us);
         let over: Vec<Text> = over.map(|(lease, _)| lease.clone()).collect();
         over.iter().for_each(|lease| self.end_lease(lease, entry));
     }

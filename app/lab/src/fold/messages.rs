@@ -2,7 +2,7 @@
 //! versioned row, and a line from each publication to each delivery.
 
 use super::levels::Change;
-use super::{Arc, LaneKind, Mark, MarkKind, Stage, checkouts};
+use super::{Arc, LaneKind, Mark, MarkKind, SpanKind, Stage, checkouts};
 use crate::checks::{CANCELLED, DEAD_LETTERS, DECLINED, PREVIOUS_STATE, SENT, TAKEN, VIEW};
 use crate::event::{
     CutOff, DeadLettered, Effect, Entry, Event, Fields, Marked, Rebalanced, Record, Redriven, RowRef, Stuck,
@@ -24,6 +24,15 @@ pub const SECOND_TOPIC: &str = "second topic ";
 /// second topic's lie behind it. `None` where a topic's partitions are nobody's choice.
 pub fn retry_partition(spec: &Spec) -> Option<u64> {
     spec.workload.get("partitions").map(|partitions| partitions + 1)
+}
+
+/// What a partition is called, where `retry` is that of the retry topic: the broker counts on through all topics.
+pub fn partition_name(partition: u64, retry: Option<u64>) -> String {
+    match retry.and_then(|retry| partition.checked_sub(retry)) {
+        Some(0) => RETRY_TOPIC.to_owned(),
+        Some(behind) => format!("{SECOND_TOPIC}{}", behind - 1),
+        None => format!("partition {partition}"),
+    }
 }
 
 /// Behind the name of a message that is handed out once more.
@@ -115,7 +124,10 @@ impl Stage {
         if let Event::Marked(Marked { state, rows }) = &entry.event
             && state == SENT
         {
-            rows.iter().for_each(|id| self.marked(lane, entry, id, true));
+            let committed = self.ongoing(lane, &[SpanKind::Transaction]).is_none();
+            rows.iter().for_each(|id| self.marked(lane, entry, id, committed));
+            let outbox = self.lane_of(OUTBOX);
+            self.mark(lane, Some(outbox), entry, MarkKind::Write, SENT);
         }
     }
 
@@ -189,7 +201,7 @@ impl Stage {
                 self.laid.insert((*partition, *offset), place);
             }
             Event::Rebalanced(Rebalanced { partition, .. }) => {
-                let queue = self.lane_of(&self.partition_name(*partition));
+                let queue = self.lane_of(&partition_name(*partition, self.retry));
                 self.mark(lane, Some(queue), entry, MarkKind::Begin, "takes over");
             }
             _ => return false,
@@ -337,21 +349,15 @@ impl Stage {
     /// A message's id as it stands at a mark: its event, and the number of its order where there are several.
     fn short<'a>(&self, id: &'a str) -> &'a str {
         let numbered = id.strip_prefix("order-").filter(|_| self.has_several_orders);
-        numbered.or_else(|| id.rsplit('.').next()).unwrap_or_default()
+        // The number of a request alone would be read as an amount.
+        let event = id.rsplit('.').next().filter(|event| event.parse::<u64>().is_err());
+        numbered.or(event).unwrap_or(id)
     }
 
     fn queue(&mut self, partition: u64, message: &str) -> usize {
-        let queue = self.lane_of(&self.partition_name(partition));
+        let queue = self.lane_of(&partition_name(partition, self.retry));
         self.queues.insert(message.into(), queue);
         queue
-    }
-
-    fn partition_name(&self, partition: u64) -> String {
-        match self.retry.and_then(|retry| partition.checked_sub(retry)) {
-            Some(0) => RETRY_TOPIC.to_owned(),
-            Some(behind) => format!("{SECOND_TOPIC}{}", behind - 1),
-            None => format!("partition {partition}"),
-        }
     }
 
     pub(super) fn lane_of(&mut self, name: &str) -> usize {

@@ -1,5 +1,6 @@
 //! When something that the run needs could not be reached.
 
+use super::Stage;
 use crate::event::{Entry, Event, Manner, Port};
 
 /// A moment of a run: the entry and its run time in microseconds.
@@ -16,6 +17,13 @@ pub struct Outage {
     pub from: Moment,
     /// When it ended; `None` while it goes on.
     pub until: Option<Moment>,
+}
+
+impl Stage {
+    /// The outage of a port that lasts at the moment.
+    pub fn outage(&self, port: Port) -> Option<&Outage> {
+        self.outages.iter().rfind(|outage| outage.port == port).filter(|outage| outage.until.is_none())
+    }
 }
 
 /// Takes an entry that begins or ends an outage; others change nothing.

@@ -2,12 +2,14 @@
 
 use std::collections::{BTreeMap, HashMap};
 
-use super::Stage;
+use super::{SpanKind, Stage};
 use crate::checks::{OUTBOX, PARKED, PLACE, SENT};
 use crate::event::{Effect, Entry, Event, Fields, Marked, Record, Text, Value};
 
 /// What an entry tells beside itself when a slot was moved: how much of the log lies behind it.
 const KEPT_BYTES: &str = "kept_bytes_of_log";
+/// The step in which a relay moves its slot behind all that it has sent.
+const ADVANCE: &str = "advance";
 
 /// The outbox as the entries so far tell of it. Only what was committed is in it.
 #[derive(Debug, Clone, Default, PartialEq)]
@@ -56,7 +58,7 @@ pub enum Standing {
     Held(Text),
     /// The broker has it, and the row does not say so.
     Unmarked,
-    /// The broker has it, and the row says so.
+    /// The broker has it, and the row says so, or the slot stands behind it.
     Sent,
 }
 
@@ -123,6 +125,8 @@ impl Stage {
     /// Takes what concerns the outbox.
     pub(super) fn see_outbox(&mut self, entry: &Entry) {
         let actor = entry.actor.clone().unwrap_or_default();
+        let is_open =
+            self.lane(&actor).and_then(|lane| self.ongoing(lane, &[SpanKind::Transaction])).is_some();
         let outbox = &mut self.outbox;
         let kept = entry.raw.get(KEPT_BYTES).and_then(|kept| kept.parse().ok());
         outbox.kept_bytes = kept.or(outbox.kept_bytes);
@@ -148,10 +152,23 @@ impl Stage {
             }
             Event::Marked(Marked { state, rows }) => {
                 for id in rows {
-                    if let Some(row) = outbox.rows.get_mut(id) {
-                        row.state.clone_from(state);
+                    let Some(row) = outbox.rows.get(id) else { continue };
+                    let marked = OutboxRow { state: state.clone(), ..row.clone() };
+                    if is_open {
+                        outbox.open.entry(actor.clone()).or_default().push((id.clone(), marked));
+                    } else {
+                        outbox.put(id.clone(), marked);
                     }
                 }
+            }
+            // No row of a log is marked: what the slot stands behind is not read again.
+            Event::Note { .. } if entry.step.as_deref().is_some_and(|step| step.starts_with(ADVANCE)) => {
+                let last = entry.operation.as_ref().and_then(|id| outbox.rows.get(id)?.published_us);
+                let sent = outbox
+                    .rows
+                    .values_mut()
+                    .filter(|row| row.published_us.is_some() && row.published_us <= last);
+                sent.for_each(|row| row.state = SENT.into());
             }
             Event::Committed => {
                 for (id, mut row) in outbox.open.remove(&actor).unwrap_or_default() {

@@ -43,7 +43,9 @@ impl Stage {
         }
         let open = |wanted: &[SpanKind]| self.ongoing(lane, wanted);
         if let Some(span) = open(&[SpanKind::Wait, SpanKind::Pause]) {
-            return (Doing::Waits, span.label.to_string());
+            // Nobody tells it that the lease is free.
+            let is_in_vain = self.leases.answered(span.seq) && !self.waits.has(&self.lanes[lane].name);
+            return (Doing::Waits, if is_in_vain { "waits to ask again" } else { &span.label }.to_owned());
         }
         let work = open(&[SpanKind::Operation]).map(|span| span.label.to_string());
         match (open(&[SpanKind::Transaction]), work) {

@@ -68,6 +68,11 @@ impl Waits {
         self.arrows().into_iter().find(|arrow| arrow.waiter == actor)
     }
 
+    /// Whether an actor waits for anything.
+    pub(super) fn has(&self, actor: &str) -> bool {
+        self.by_waiter.contains_key(actor)
+    }
+
     /// The actors that wait in a circle, in order; nobody when there is none.
     pub fn circle(&self) -> Vec<Text> {
         let arrows = self.arrows();
@@ -158,7 +163,7 @@ impl Stage {
                 self.waits.by_waiter.insert(actor.into(), wait);
             }
             Event::LeaseRefused { lease, no_majority: None } => {
-                let holder = self.lease_ends.get(lease).map(|(lane, _)| Text::from(&self.lanes[*lane].name));
+                let holder = self.leases.ends.get(lease).map(|(lane, _)| Text::from(&self.lanes[*lane].name));
                 let wait = (Awaited::Lease(lease.clone()), holder.into_iter().collect(), false);
                 self.waits.by_waiter.insert(actor.into(), wait);
             }

@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 use super::cause::compares_stamps;
 use super::deed::{operation, stored, who};
 use super::held::told;
+use super::leases::Leases;
 use super::post::Post;
 use super::seen::Seen;
 use super::{Counted, Kind, Sentence};
@@ -21,10 +22,8 @@ const DROPPED_MAX: usize = 16;
 /// Follows leases, partitions and acknowledgements.
 #[derive(Debug, Default)]
 pub(super) struct Caveats {
-    /// By actor: the grant of the lease that it believes to have.
-    grants: BTreeMap<Text, Entry>,
-    /// The first write after a lease had run out: the grant, and the write.
-    overrun: Option<[Entry; 2]>,
+    /// Who wrote without its lease.
+    pub leases: Leases,
     /// By consumer: what it has in hand.
     hands: BTreeMap<Text, Hand>,
     /// The first write of somebody who had lost its partition: that loss, and the write.
@@ -51,10 +50,9 @@ struct Hand {
 impl Caveats {
     /// Takes one entry into account; `post` has done so already.
     pub fn see(&mut self, entry: &Entry, post: &Post) {
+        self.leases.see(entry);
         let Some(actor) = &entry.actor else { return };
         match &entry.event {
-            Event::LeaseGranted { .. } => drop(self.grants.insert(actor.clone(), entry.clone())),
-            Event::LeaseReleased { .. } => drop(self.grants.remove(actor)),
             Event::Delivered { message, partition, .. } => {
                 let hand = Hand { message: message.clone(), partition: *partition, ack: None, moved: None };
                 self.hands.insert(actor.clone(), hand);
@@ -73,7 +71,6 @@ impl Caveats {
                 self.letters.insert(letter.message.clone(), letter.partition);
             }
             Event::Crashed => {
-                self.grants.remove(actor);
                 let hand = self.hands.remove(actor).filter(|hand| post.is_ahead_of_the_view(&hand.message));
                 let ack = hand.and_then(|hand| hand.ack).filter(|ack| ack.operation == entry.operation);
                 if self.dropped.len() < DROPPED_MAX {
@@ -85,11 +82,7 @@ impl Caveats {
     }
 
     fn wrote(&mut self, actor: &Text, write: &Entry) {
-        let is_over = |grant: &&Entry| matches!(grant.event, Event::LeaseGranted { until_us: Some(until), .. } if until < write.at_us);
         let both = |before: &Entry| [before.clone(), write.clone()];
-        if self.overrun.is_none() {
-            self.overrun = self.grants.get(actor).filter(is_over).map(both);
-        }
         if self.deposed.is_none() {
             self.deposed = self.hands.get(actor).and_then(|hand| hand.moved.as_ref()).map(both);
         }
@@ -108,7 +101,12 @@ pub(super) fn sentences(
         [final_view_correct::CHECK.name, no_event_lost::CHECK.name].iter().all(|name| kept.contains(name));
     let covered = [dropped(seen), turned_away(seen)].into_iter().flatten().filter(|_| is_covered);
     // In a live run an entry is written after its statement, and the lease may have run out in between.
-    let overrun = overrun(seen)
+    // Whoever is alone needs no luck.
+    let overrun = seen
+        .caveats
+        .leases
+        .overrun()
+        .filter(|_| seen.any(&[Counted::AtOnce]))
         .or_else(|| deposed(seen))
         .filter(|_| spec.is_scheduled() && card.is_some_and(breaks_by_standstill));
     let about: Vec<String> = kept.iter().map(|name| (*name).to_owned()).collect();
@@ -166,17 +164,6 @@ fn turned_away(seen: &Seen) -> Option<String> {
         left.seq,
         operation(shown),
         shown.seq
-    ))
-}
-
-fn overrun(seen: &Seen) -> Option<String> {
-    // Whoever is alone needs no luck.
-    let [grant, write] = seen.caveats.overrun.as_ref().filter(|_| seen.any(&[Counted::AtOnce]))?;
-    Some(format!(
-        "{} wrote [{}] after its lease had run out [{}], and did not notice. That nothing broke was luck: a lease that has run out keeps nobody away.",
-        who(write),
-        write.seq,
-        grant.seq
     ))
 }
 

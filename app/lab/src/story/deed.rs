@@ -293,7 +293,11 @@ pub(super) fn detour(entry: &Entry, id: &str) -> Option<String> {
         }
         Event::Tray(moved) if moved.message == id && is_delay(moved) => {
             // A message whose delivery is lost comes again.
-            let deed = if moved.act == TrayAct::Drop { "lost once, on its way" } else { "held back" };
+            let deed = match moved.act {
+                TrayAct::Drop => "lost once, on its way",
+                TrayAct::Put => "put behind all others",
+                _ => "held back",
+            };
             format!("which the network had {deed} [{seq}]")
         }
         Event::Tray(Tray { act: TrayAct::Double, message, .. }) if message == id => {
@@ -341,7 +345,11 @@ pub(super) fn sidetrack(entry: &Entry, id: &str) -> Option<String> {
             format!("{} was put in front of it [{seq}]", moved.message)
         }
         Event::Tray(moved) if moved.message == id && is_delay(moved) => {
-            let deed = if moved.act == TrayAct::Drop { "lost it on its way" } else { "held it back" };
+            let deed = match moved.act {
+                TrayAct::Drop => "lost it on its way",
+                TrayAct::Put => "put it behind all others",
+                _ => "held it back",
+            };
             format!("the network {deed} [{seq}]")
         }
         Event::Published { message, .. } if message.id == id && step(entry) == "retry" => {
@@ -353,7 +361,7 @@ pub(super) fn sidetrack(entry: &Entry, id: &str) -> Option<String> {
 
 /// Whether the network made a message late.
 fn is_delay(moved: &Tray) -> bool {
-    matches!(moved.act, TrayAct::Hold | TrayAct::Drop)
+    matches!((moved.act, &moved.before), (TrayAct::Hold | TrayAct::Drop, _) | (TrayAct::Put, None))
 }
 
 /// A sentence that begins with a part of one: with a capital letter, unless a name stands there.

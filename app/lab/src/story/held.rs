@@ -154,11 +154,12 @@ const BREAK: Family = Family {
 pub(super) fn sentences(
     spec: &Spec,
     kept: &[&str],
+    broken: &[&str],
     seen: &Seen,
     catalog: &Catalog,
-    is_broken: bool,
     told_apart: &[Counted],
 ) -> Vec<Sentence> {
+    let is_broken = !broken.is_empty();
     let mut told: Vec<Sentence> = Vec::new();
     let mut untested: Vec<Sentence> = Vec::new();
     let mut troubles: Vec<Counted> = Vec::new();
@@ -195,7 +196,7 @@ pub(super) fn sentences(
     // Why an invariant broke says already what the trouble was.
     let overlap = if is_broken { None } else { writes::overlap(seen, &about) };
     told.extend(overlap);
-    protections.retain(|of| !(is_broken && may_be_harm(*of, kept)));
+    protections.retain(|of| !may_be_harm(*of, broken));
     let found = protections.iter().filter(|of| told.is_empty() || !writes::tells(seen, **of));
     let found = found.filter_map(|of| protection::sentence(*of, seen.sight(*of)?, &about));
     let mut guards: Vec<Sentence> = found.chain(protection::refused_insert(seen, &about)).collect();
@@ -221,10 +222,18 @@ pub(super) fn sentences(
     told
 }
 
-/// Whether something that protects from a second charge may have kept the first one from being made: where a charge is
-/// missing, an id may have been remembered for which nobody had charged.
-fn may_be_harm(of: Counted, kept: &[&str]) -> bool {
-    of == Counted::KnownToInbox && kept.contains(&"no-double-charge") && !kept.contains(&"no-missing-charge")
+/// Whether what protects from one thing may be what broke another.
+fn may_be_harm(of: Counted, broken: &[&str]) -> bool {
+    let harmed: &[&str] = match of {
+        // An id may have been remembered for which nobody had charged.
+        Counted::KnownToInbox => &["no-missing-charge"],
+        // What is given back again and again holds up all behind it.
+        Counted::GivenBack => &["no-event-lost", "no-missing-charge"],
+        // Nobody may have looked whether it wrote.
+        Counted::Conflicts | Counted::Guards => &["every-request-answered"],
+        _ => &[],
+    };
+    harmed.iter().any(|name| broken.contains(name))
 }
 
 /// The first example in words, and how often there was one.
@@ -239,10 +248,32 @@ pub(super) fn told(
     if sight.times == 1 {
         return Some(Sentence::new(kind, format!("{words}."), about.to_vec()));
     }
-    // A live run's journal has a sample of the waits.
-    let came = if of == Counted::Waits { "were seen" } else { "happened" };
-    let text = format!("{words}. Such things {came} {} times in all.", sight.times);
+    let text = format!("{words}. In all, {} {} times.", again(of), sight.times);
     Some(Sentence::new(kind, text, about.to_vec()).counting(of, sight.times))
+}
+
+/// What came several times, whoever it came to.
+fn again(of: Counted) -> &'static str {
+    match of {
+        // A live run's journal has a sample of the waits.
+        Counted::Waits => "somebody was seen waiting",
+        Counted::Conflicts => "a write met another version",
+        Counted::LeasesRefused | Counted::NoMajority => "a lease was refused for that reason",
+        Counted::Fenced => "a token was too old",
+        Counted::Guards => "too little was left for a write",
+        Counted::Serialization | Counted::Busy | Counted::Deadlocks | Counted::Constraints => {
+            "the engine refused somebody for such a reason"
+        }
+        Counted::KnownToInbox | Counted::KnownToMemory | Counted::KnownToBroker => "an id was known already",
+        Counted::KnownToProvider => "a key was known already",
+        Counted::LeftAlone => "a row was left as it was",
+        Counted::Buffered => "an event went into the buffer",
+        Counted::GivenBack => "a message was given back",
+        Counted::DeadLettered => "a message went to the dead letters",
+        Counted::GaveUp => "somebody gave up",
+        Counted::TakenBack => "a step was taken back",
+        _ => "this came about",
+    }
 }
 
 /// That no trouble of this kind came. The strategy may have worked all the same: no more is said than what was not seen.

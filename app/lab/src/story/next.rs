@@ -1,6 +1,7 @@
 //! What to try next: a cure on the same bad luck, a harder setting, or the premise that can be violated.
 
 mod attempts;
+mod choices;
 mod cures;
 mod luck;
 
@@ -10,7 +11,7 @@ use super::{Kind, STEPS_MAX, Sentence, Step};
 use crate::catalog::{Catalog, Knob, ScenarioCard};
 use crate::query;
 use crate::schedule::{Choice, Schedule};
-use crate::spec::Spec;
+use crate::spec::{HardshipKind, Spec};
 use crate::verdict::{Ruling, Verdict};
 
 /// The knob that adds somebody who takes no part.
@@ -92,8 +93,12 @@ impl Asked<'_> {
             // Whoever takes no part breaks the other strategies as well, and whoever did not come to it here may do so there.
             return asked.without_outsider(broken);
         }
-        let mut steps: Vec<Step> =
-            asked.more_attempts(broken).into_iter().chain(asked.cures(broken)).collect();
+        let mut steps: Vec<Step> = asked
+            .more_attempts(broken)
+            .into_iter()
+            .chain(asked.other_choice(broken))
+            .chain(asked.cures(broken))
+            .collect();
         if let Some(cure) = self.cure_of_the_classic() {
             steps.retain(|step| step.text != cure.text);
             steps.insert(0, cure);
@@ -124,16 +129,17 @@ impl Asked<'_> {
             let title = super::promise::title(self.catalog, &cell.invariant);
             // What is different this time belongs on the button: else the same strategy seems to hold and to break alike.
             let premise = cell.premises.split([':', ';']).next().filter(|premise| premise.contains(' '));
+            let (witness, elsewhere) = self.on_these_engines(witness);
             steps.push(self.step(
                 premise.map_or_else(
                     || format!("See it break \u{201c}{title}\u{201d}"),
                     |premise| format!("See it break: {premise}"),
                 ),
                 format!(
-                    "The recorded run that breaks \u{201c}{title}\u{201d} under this very strategy{}.",
+                    "The recorded run that breaks \u{201c}{title}\u{201d} under this very strategy{}.{elsewhere}",
                     super::promise::under(cell)
                 ),
-                witness,
+                &witness,
             ));
         }
         if is_untested {
@@ -144,6 +150,21 @@ impl Asked<'_> {
         steps.extend(self.trouble());
         steps.extend(self.crowd().filter(|_| !is_untested));
         steps
+    }
+
+    /// A witness with the lock service of this run, if a standstill is all that it takes; and what is said where it is played on
+    /// other engines than the run was. A holder that only thinks for long keeps a session alive, and no lease in a table.
+    fn on_these_engines(&self, witness: &Spec) -> (Spec, String) {
+        let mut witness = witness.clone();
+        if witness.hardships.iter().any(|hardship| hardship.kind == HardshipKind::Pause) {
+            witness.engine.locks.clone_from(&self.spec.engine.locks);
+        }
+        let (own, other) = (&self.spec.engine, &witness.engine);
+        let differs = [(&own.broker, &other.broker), (&own.locks, &other.locks)];
+        let name = differs.into_iter().find(|(own, other)| own != other).map(|(_, other)| other);
+        let card = self.catalog.engines.iter().find(|engine| Some(&engine.name) == name);
+        let said = card.map(|card| format!(" It is played on another engine than this run: {}.", card.title));
+        (witness, said.unwrap_or_default())
     }
 
     /// The order that breaks the scenario's classic failure, under this strategy.
@@ -260,7 +281,8 @@ impl Asked<'_> {
                 names.push(name);
             }
         }
-        let address = query::compare_address(self.spec, &names, self.catalog);
+        let by_hand = matches!(self.spec.schedule, Schedule::ByHand { .. }).then(|| self.again().0);
+        let address = query::compare_address(by_hand.as_ref().unwrap_or(self.spec), &names, self.catalog);
         Step {
             title: "Put strategies side by side".to_owned(),
             text: "The same rows, the same seed and the same hardships, one picture for each, moved by one clock."

@@ -1,18 +1,21 @@
 //! What waited behind a message that was late: where a partition has its messages one after the other, that is what keeps their
 //! order.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, VecDeque};
 
 use super::Counted;
 use super::overlap::Find;
 use crate::event::{Entry, Event, Message, Text};
 use crate::hand::TrayAct;
 
+/// So many of the latest publications are kept: a hand holds back what it sees on the tray.
+const RECENT_MAX: usize = 32;
+
 /// Follows late messages until there is an example.
 #[derive(Debug, Default)]
 pub(super) struct Queue {
-    /// What was published last, and in which partition it lies.
-    last: Option<(Message, u64)>,
+    /// The latest publications that nobody was handed yet.
+    recent: VecDeque<Entry>,
     /// By key: what the network holds back.
     late: HashMap<Text, Late>,
     was_found: bool,
@@ -44,18 +47,36 @@ impl Queue {
                 {
                     late.behind.get_or_insert_with(|| (message.id.clone(), entry.clone()));
                 }
-                self.last = Some((message.clone(), *partition));
+                if self.recent.len() == RECENT_MAX {
+                    self.recent.pop_front();
+                }
+                self.recent.push_back(entry.clone());
             }
-            Event::Tray(moved) if moved.act == TrayAct::Hold && moved.again_at_us.is_some() => {
-                let (message, partition) = self.last.take().filter(|(last, _)| last.id == moved.message)?;
-                let held = entry.clone();
-                let key = message.key.clone();
-                self.late.insert(key, Late { message, partition, held, behind: None, was_handed_out: false });
+            Event::Tray(moved) if moved.act == TrayAct::Hold => self.held(entry, &moved.message),
+            // Nothing has waited for it.
+            Event::Tray(moved) if moved.act == TrayAct::Release => {
+                self.late.retain(|_, late| late.message.id != moved.message || late.behind.is_some());
             }
-            Event::Delivered { message, .. } => return self.handed_out(entry, message),
+            Event::Delivered { message, .. } => {
+                self.recent.retain(|entry| published(entry).is_none_or(|(other, _)| other.id != message.id));
+                return self.handed_out(entry, message);
+            }
             _ => {}
         }
         None
+    }
+
+    fn held(&mut self, held: &Entry, id: &str) {
+        let mut all = self.recent.iter().filter_map(published);
+        let Some((message, partition)) = all.rfind(|(message, _)| message.id == id) else { return };
+        let behind = self.recent.iter().find_map(|entry| {
+            let (other, place) = published(entry)?;
+            let is_behind = other.key == message.key && other.version > message.version && place == partition;
+            is_behind.then(|| (other.id.clone(), entry.clone()))
+        });
+        let late =
+            Late { message: message.clone(), partition, held: held.clone(), behind, was_handed_out: false };
+        self.late.insert(message.key.clone(), late);
     }
 
     fn handed_out(&mut self, entry: &Entry, message: &Message) -> Option<Find> {
@@ -70,4 +91,10 @@ impl Queue {
         self.was_found = true;
         Some((Counted::WaitedBehind, vec![late.held, behind, entry.clone()]))
     }
+}
+
+/// What an entry publishes, and in which partition.
+fn published(entry: &Entry) -> Option<(&Message, u64)> {
+    let Event::Published { message, partition, .. } = &entry.event else { return None };
+    Some((message, *partition))
 }

@@ -205,27 +205,31 @@ impl<'a> Teller<'a> {
         }
         let mut why = self.causes();
         let told_causes = why.len();
-        let is_broken = self.verdict.is_broken();
         let causes: BTreeSet<u64> = why.iter().flat_map(|cause| cause.entries.clone()).collect();
-        let cut = self.cut_node();
-        // A cut says already how a lease was lost; a lost lease, how somebody stood still.
-        let (holder, ran_out) = if cut.is_none() { self.ran_out() } else { None }.unzip();
+        // A lost lease says already how somebody stood still.
+        let (holder, ran_out) = self.ran_out().unzip();
+        let cut = self.cut_node(ran_out.as_ref());
         let stood = self.standstills(holder.as_ref());
         let kept: Vec<&str> =
             self.ruled(Ruling::Holds).map(|judgement| judgement.invariant.as_str()).collect();
+        let broken: Vec<&str> =
+            self.ruled(Ruling::Broken).map(|judgement| judgement.invariant.as_str()).collect();
         let all_hold = self.verdict.holds();
         if all_hold {
             let card = self.catalog.strategy(&self.spec.scenario, &self.spec.strategy);
             why.extend(caveat::sentences(self.spec, card, &self.seen, &kept));
         }
+        let outlived = self.seen.caveats.leases.outlived(self.spec.is_scheduled()).filter(|_| all_hold);
         // What has a sentence of its own is not told again among the trouble.
         let told = [
             (!stood.is_empty(), Counted::Standstills),
             (cut.is_some(), Counted::Outages),
+            (outlived.is_some() && self.seen.times(Counted::Crashes) == 1, Counted::Crashes),
             (all_hold && caveat::thrown_away(&self.seen).is_some(), Counted::TurnedAway),
         ];
         let told: Vec<Counted> = told.into_iter().filter(|(is_told, _)| *is_told).map(|(_, of)| of).collect();
         why.extend(stood.into_iter().chain(self.rebalance()).chain(cut).chain(ran_out));
+        why.extend(outlived.and_then(|text| self.where_it_matters(text)));
         why.extend(self.outage().into_iter().chain(self.sent_again()));
         why.extend(self.background().chain(self.unheard()));
         why.extend(self.held_up().or_else(|| self.mended()));
@@ -235,7 +239,7 @@ impl<'a> Teller<'a> {
         // Every broken invariant is told, however many there are.
         why.truncate(SENTENCES_MAX.max(told_causes));
         let never_came = self.never_came().or_else(|| self.struck_instead()).or_else(|| self.departed());
-        let mut held = held::sentences(self.spec, &kept, &self.seen, self.catalog, is_broken, &told);
+        let mut held = held::sentences(self.spec, &kept, &broken, &self.seen, self.catalog, &told);
         // What broke an invariant is no protection.
         let did_harm = |told: &Sentence| told.entries.last().is_some_and(|last| causes.contains(last));
         held.retain(|told| told.kind != Kind::Protection || !did_harm(told));

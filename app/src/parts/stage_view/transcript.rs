@@ -88,6 +88,11 @@ fn is_listed(entry: &Entry) -> bool {
                 entry.event,
                 Event::Called { .. } | Event::CallAnswered { .. } | Event::NoAnswer { .. }
             )
+            || matches!(
+                entry.event,
+                Event::AckLost { .. } | Event::ConfirmLost { .. } | Event::Nacked { .. }
+            )
+            || matches!(entry.event, Event::DeadLettered(_) | Event::Redriven(_))
             || matches!(entry.event, Event::LeaseGranted { .. } | Event::LeaseReleased { .. });
     entry.actor.is_some() && (stops || is_outside || !entry.sql.is_empty())
 }

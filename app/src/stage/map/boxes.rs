@@ -59,12 +59,15 @@ pub(super) fn draw(stage: &Stage, lane: usize, frame: Frame, is_dead: bool, out:
     said(frame, &held, Ink::Text, out);
 }
 
-/// Who has the row of a lane locked, or which lease its actor has, on its box's upper edge, where no words stand.
+/// Who has the row of a lane locked, or which lease its actor goes by, on its box's upper edge, where no words stand.
 pub(super) fn holder(stage: &Stage, lane: usize, Frame { x, y, w, .. }: Frame, out: &mut Vec<Shape>) {
-    let lease = stage.token(lane).map(words::lease);
+    let believed = stage.leases.believed(lane);
+    let is_gone = believed.is_some() && stage.token(lane) != believed;
+    let lease = believed.map(if is_gone { words::lease_gone } else { words::lease });
     if let Some(holder) = stage.holder(lane).or(lease.as_deref()) {
         let wide = lock_width(holder, true).min(w);
-        lock((x + w - wide, y - LOCK_UP), wide, holder, false, out);
+        let ink = if is_gone { Ink::Trouble } else { Ink::Transaction };
+        lock((x + w - wide, y - LOCK_UP), wide, holder, ink, false, out);
     }
 }
 
@@ -79,7 +82,7 @@ pub(super) fn vacant(frame: Frame, is_over: bool, out: &mut Vec<Shape>) {
     line(frame, words::VACANT[usize::from(is_over)], frame.h / 2.0 + 4.0, Ink::Faint, out);
 }
 
-fn around(Frame { x, y, w, h, .. }: Frame, by: f64) -> Vec<Point> {
+pub(super) fn around(Frame { x, y, w, h, .. }: Frame, by: f64) -> Vec<Point> {
     let (left, right, top, bottom) = (x - by, x + w + by, y - by, y + h + by);
     vec![(left, top), (right, top), (right, bottom), (left, bottom), (left, top)]
 }
@@ -115,12 +118,12 @@ fn actor(stage: &Stage, lane: usize, frame: Frame, is_dead: bool, out: &mut Vec<
         let ink = if now.is_some() { Ink::Trouble } else { Ink::Text };
         said(frame, &words::has_read(amount, now), ink, out);
     } else {
-        let about = if doing == Doing::InTransaction { words::in_transaction(&about) } else { about };
+        let about = if is_at_work { words::at_work(&about, doing == Doing::InTransaction) } else { about };
         // A relay has no operation that lasts: between its steps it is at work all the same.
         let was_busy =
             matches!(stage.lanes[lane].last_kind, Some(MarkKind::Read | MarkKind::Write | MarkKind::Publish));
         let is_idle = doing == Doing::Nothing && (stage.is_over || !was_busy);
-        let about = if is_idle { words::IDLE } else { about.trim_start_matches(", ") };
+        let about = if is_idle { words::IDLE } else { &about };
         said(frame, about, Ink::Faint, out);
     }
 }
@@ -193,7 +196,7 @@ fn small_letters(frame: Frame) -> usize {
     ((frame.w - 16.0) / (LETTERS_PX[usize::from(frame.is_large)] - 0.8)) as usize
 }
 
-fn title(frame: Frame, name: &str, out: &mut Vec<Shape>) {
+pub(super) fn title(frame: Frame, name: &str, out: &mut Vec<Shape>) {
     let down = if frame.is_crowd { frame.h / 2.0 + 4.0 } else { 20.0 };
     let words = squeeze(name, letters(frame));
     let at = (frame.x + 8.0, frame.y + down);
@@ -201,7 +204,7 @@ fn title(frame: Frame, name: &str, out: &mut Vec<Shape>) {
 }
 
 /// What a box says, in a second line where one has no room for it.
-fn said(frame: Frame, words: &str, ink: Ink, out: &mut Vec<Shape>) {
+pub(super) fn said(frame: Frame, words: &str, ink: Ink, out: &mut Vec<Shape>) {
     let room = small_letters(frame);
     let broken = words.char_indices().nth(room).and_then(|(end, _)| words[..end].rsplit_once(' '));
     let Some((first, _)) = broken else { return line(frame, words, frame.h * 0.68, ink, out) };

@@ -2,7 +2,7 @@
 
 use lab::fold::{PROVIDER, Stage};
 
-use super::{Column, Frame, GAP, HEIGHTS, Plan, UPRIGHT_PX, grouped};
+use super::{Column, Frame, GAP, HEIGHTS, Plan, UPRIGHT_PX, grouped, lock_service};
 use crate::stage::picture::Look;
 
 /// From box to box in a crowd: all of it is to be seen at once.
@@ -39,7 +39,7 @@ pub(super) fn laid_out(stage: &Stage, look: &Look) -> Plan {
     let nowhere =
         Frame { x: 0.0, y: 0.0, w: 0.0, h: 0.0, is_crowd: false, is_large: look.large, is_upright: false };
     let mut plan = Plan {
-        frames: vec![nowhere; stage.lanes.len()],
+        frames: vec![nowhere; stage.lanes.len() + lock_service::place(stage).iter().len()],
         height: GAP,
         heads: Vec::new(),
         vacant: Vec::new(),
@@ -56,13 +56,16 @@ pub(super) fn laid_out(stage: &Stage, look: &Look) -> Plan {
     } else {
         side_by_side(&groups, look, &mut plan);
     }
-    // That no transaction reaches the provider is all that some runs are about.
-    if let (Some(provider), Some((_, kept))) = (stage.lane(PROVIDER), groups.last()) {
+    // That no transaction reaches the provider, and that the database knows of no lease, is all that some runs are about.
+    let outside =
+        [(stage.lane(PROVIDER), Column::Provider), (lock_service::place(stage), Column::LockService)];
+    for (place, column) in outside {
+        let (Some(place), Some((_, kept))) = (place, groups.last()) else { continue };
         if kept.len() == 1 {
             plan.heads.pop();
         }
-        let Frame { x, y, .. } = plan.frames[provider];
-        plan.heads.push(((x, y - HEAD_ABOVE), Column::Provider));
+        let Frame { x, y, .. } = plan.frames[place];
+        plan.heads.push(((x, y - HEAD_ABOVE), column));
     }
     plan
 }

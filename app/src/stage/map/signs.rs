@@ -1,16 +1,40 @@
 //! What went wrong, on the map.
 
-use lab::fold::Stage;
+use lab::event::Port;
+use lab::fold::{Mark, MarkKind, PROVIDER, Stage};
 
-use super::{Frame, GAP, UPRIGHT_PX};
+use super::boxes::around;
+use super::{Column, Frame, GAP, UPRIGHT_PX, grouped};
 use crate::stage::picture::{Breach, Look, Sign};
 use crate::stage::shape::{Ink, Point, Shape};
 use crate::words::stage as words;
 
+/// From a box to the line around it while it cannot be reached.
+const FENCE_PX: f64 = 3.0;
 /// Half of the cross at which a way ends.
 const CROSS_R: f64 = 6.0;
 /// How much of its way a message is drawn to go that was never sent.
 const UNSENT_SHARE: f64 = 0.7;
+
+/// What cannot be reached, behind a broken line.
+pub(super) fn outages(stage: &Stage, frames: &[Frame], broker: Option<Frame>, out: &mut Vec<Shape>) {
+    let provider = stage.lane(PROVIDER);
+    for (column, lanes) in grouped(stage) {
+        if column.port().and_then(|port| stage.outage(port)).is_none() {
+            continue;
+        }
+        let is_inside = |place: &&usize| **place < stage.lanes.len() && Some(**place) != provider;
+        let vacant = broker.filter(|_| column == Column::Broker && lanes.is_empty());
+        for frame in lanes.iter().filter(is_inside).map(|place| frames[*place]).chain(vacant) {
+            out.push(Shape::Line {
+                points: around(frame, FENCE_PX),
+                ink: Ink::Trouble,
+                width: 2.5,
+                dashed: true,
+            });
+        }
+    }
+}
 
 /// The way to the broker that a message did not go.
 pub(super) fn never_sent(stage: &Stage, look: &Look, frames: &[Frame], broker: Frame, out: &mut Vec<Shape>) {
@@ -18,7 +42,19 @@ pub(super) fn never_sent(stage: &Stage, look: &Look, frames: &[Frame], broker: F
         |breach: &&Breach| breach.is_unsent && (look.lit.is_empty() || look.lit.contains(&breach.seq));
     let mark = look.breaches.iter().find(is_shown).and_then(|breach| stage.mark_of(breach.seq));
     let Some(sender) = mark.and_then(|mark| frames.get(mark.lane)) else { return };
-    let (from, to) = (sender.edge(&broker), broker.edge(sender));
+    broken_off(*sender, broker, words::NEVER_SENT, frames, out);
+}
+
+/// The way to a broker that could not be reached, if that is the step.
+pub(super) fn unreached(mark: &Mark, frames: &[Frame], broker: Frame, out: &mut Vec<Shape>) {
+    if mark.kind == MarkKind::Unreached && mark.label.contains(Port::Broker.name()) {
+        broken_off(frames[mark.lane], broker, "", frames, out);
+    }
+}
+
+/// A way that ends in a cross before the broker.
+fn broken_off(sender: Frame, broker: Frame, said: &str, frames: &[Frame], out: &mut Vec<Shape>) {
+    let (from, to) = (sender.edge(&broker), broker.edge(&sender));
     let end = (from.0 + (to.0 - from.0) * UNSENT_SHARE, from.1 + (to.1 - from.1) * UNSENT_SHARE);
     // Where a relay stands between them, the way is not this one.
     if frames.iter().any(|frame| frame.holds(end)) {
@@ -27,7 +63,7 @@ pub(super) fn never_sent(stage: &Stage, look: &Look, frames: &[Frame], broker: F
     out.push(Shape::Line { points: vec![from, end], ink: Ink::Trouble, width: 2.0, dashed: true });
     out.extend(Shape::cross(end, CROSS_R, Ink::Trouble));
     let down = if sender.is_upright { 3.5 } else { -2.0 };
-    out.push(Shape::label((end.0, end.1 + down * CROSS_R), words::NEVER_SENT, Ink::Trouble));
+    out.push(Shape::label((end.0, end.1 + down * CROSS_R), said, Ink::Trouble));
 }
 
 /// What was broken, at the box of what it was done to.

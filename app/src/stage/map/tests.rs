@@ -231,3 +231,57 @@ fn what_a_proof_finds_in_the_end_is_a_row_and_no_step() {
     assert_eq!(found_in_the_end(&stage, &look), stage.lane("stock sku-001"));
     assert!(!draw(&stage, &look).shapes.iter().any(|shape| matches!(shape, Shape::Arrow { .. })));
 }
+
+/// The stage of two buyers after these events of theirs or of the run.
+fn after(events: &[(Option<&str>, serde_json::Value)]) -> Stage {
+    let mut entries = golden("unprotected-sqlite", 4);
+    for (actor, event) in events {
+        let seq = entries.len() + 1;
+        let entry =
+            serde_json::json!({ "seq": seq, "at_us": seq, "wall_us": 0, "actor": actor, "event": event });
+        entries.push(serde_json::from_value(entry).expect("an entry"));
+    }
+    Stage::of(&entries)
+}
+
+fn says(stage: &Stage, said: &str) -> bool {
+    let shapes = draw(stage, &look(1_200.0)).shapes;
+    shapes.iter().any(|shape| matches!(shape, Shape::Text { words, .. } if words == said))
+}
+
+fn granted(buyer: &str, token: u64) -> (Option<&str>, serde_json::Value) {
+    (Some(buyer), serde_json::json!({ "type": "lease-granted", "lease": "stock sku-001", "token": token }))
+}
+
+#[test]
+fn a_lease_comes_from_the_lock_service_and_its_holder_is_not_told_when_it_is_gone() {
+    assert!(!says(&after(&[]), "lock service"));
+    let stage = after(&[granted("buyer-1", 1), granted("buyer-2", 2)]);
+    assert!(says(&stage, "buyer-2 has lease 2") && says(&stage, "lease 1 is gone"));
+    let frames = laid_out(&stage, &look(1_200.0)).frames;
+    let (service, buyer) = (frames[stage.lanes.len()], frames[stage.lane("buyer-2").expect("a buyer")]);
+    let is_it = |shape: &Shape| matches!(shape, Shape::Arrow { from, .. } if *from == service.edge(&buyer));
+    assert!(draw(&stage, &look(1_200.0)).shapes.iter().any(is_it));
+}
+
+#[test]
+fn who_was_refused_a_lease_that_is_free_by_now_waits_for_nobody() {
+    let lease = "stock sku-001";
+    let refused = serde_json::json!({ "type": "lease-refused", "lease": lease });
+    let released =
+        serde_json::json!({ "type": "lease-released", "lease": lease, "token": 1, "was_held": true });
+    let events = [granted("buyer-1", 1), (Some("buyer-2"), refused), (Some("buyer-1"), released)];
+    assert!(says(&after(&events[..2]), "waits for the lease of stock sku-001"));
+    assert!(says(&after(&events), "waits to ask again") && says(&after(&events), "no lease is held"));
+}
+
+#[test]
+fn what_is_cut_off_is_said_to_be_for_as_long_as_that_lasts() {
+    let began = serde_json::json!({
+        "type": "outage-began", "port": "database", "manner": "cut", "by_hand": false, "simulated": false
+    });
+    let ended = serde_json::json!({ "type": "outage-ended", "port": "database", "by_hand": false });
+    let events = [(None, began), (None, ended)];
+    assert!(says(&after(&events[..1]), "database cut off"));
+    assert!(says(&after(&events), "database"));
+}

@@ -51,7 +51,14 @@ impl Pen<'_> {
                         let from = if self.is_counted { to - std::mem::take(&mut locked) } else { from };
                         let at = (from, place.lock());
                         self.spots.push((span.seq, at));
-                        marks::lock(at, to - from, &span.label, self.look.large, &mut self.shapes);
+                        marks::lock(
+                            at,
+                            to - from,
+                            &span.label,
+                            Ink::Transaction,
+                            self.look.large,
+                            &mut self.shapes,
+                        );
                         continue;
                     }
                     // A pause begins at the mark after which nothing was done: it is pressed on its own line.

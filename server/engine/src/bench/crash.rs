@@ -82,13 +82,7 @@ impl Tools {
             Some(for_ms) => for_ms * 1_000 * self.turn.stretch(),
             None => PAUSE_LEASES * self.longest_lease_us(),
         };
-        if let Some(client) = &mut self.lock_client {
-            client.stand_still().await?;
-        }
-        let began_us = self.turn.sleep(for_us).await?;
-        if let Some(client) = &mut self.lock_client {
-            client.go_on();
-        }
+        let began_us = self.be_silent(for_us).await?;
         let mut draft = self.draft(Event::Paused { for_us });
         draft.began_us = Some(began_us);
         self.turn.note(draft).await.map(drop)
@@ -110,14 +104,26 @@ impl Tools {
         // It names no step: nobody has come to one.
         self.turn.note(self.draft(Event::Note { text: UNNOTICED.into() })).await?;
         // Nor does a lock service hear anything.
-        if let Some(client) = &mut self.lock_client {
-            client.stand_still().await?;
-        }
-        self.turn.sleep(for_us).await?;
-        if let Some(client) = &mut self.lock_client {
-            client.go_on();
-        }
-        Ok(())
+        self.be_silent(for_us).await.map(drop)
+    }
+
+    /// Does nothing for so long, and answers with the run time at which that began.
+    ///
+    /// A lock service has a clock of its own. Its client is stopped, until the service has taken away what it held, only by a
+    /// silence that lasts a lease; in a scheduled run, when that much of the run time is over.
+    async fn be_silent(&mut self, for_us: u64) -> Result<u64, Error> {
+        let lease_us = self.lease_us();
+        let Some(client) = self.lock_client.as_mut().filter(|_| for_us >= lease_us) else {
+            return self.turn.sleep(for_us).await;
+        };
+        let (began_us, left_us) = match self.turn.is_directed() {
+            true => (Some(self.turn.sleep(lease_us).await?), for_us - lease_us),
+            false => (None, for_us),
+        };
+        client.stand_still().await?;
+        let rest_began_us = self.turn.sleep(left_us).await?;
+        client.go_on();
+        Ok(began_us.unwrap_or(rest_began_us))
     }
 
     /// A lease of the lock service or of the broker; where there are none, what counts as silence all the same.

@@ -25,10 +25,16 @@ impl Tools {
         Ok(letters.into_iter().find(|letter| !letter.redriven))
     }
 
-    /// Publishes a dead letter anew.
+    /// Publishes a dead letter anew, if it still lies there.
     pub(crate) async fn redrive(&mut self, letter: &DeadLetter) -> Result<(), Halt> {
         self.operation.clone_from(&letter.message.id);
         let mut draft = self.come_to("redrive", None).await?;
+        // A hand may have been quicker.
+        let letters = self.network.broker().dead_letters().await.map_err(Halt::silent)?;
+        if !letters.iter().any(|other| other.message.id == letter.message.id && !other.redriven) {
+            draft.event = Event::NothingThere;
+            return self.tell(draft).await;
+        }
         let place = self.network.broker().redrive(letter, self.now_us).await.map_err(Halt::silent)?;
         let message = letter.message.id.clone();
         draft.event = Event::Redriven(Redriven { message, partition: place.partition, offset: place.offset });

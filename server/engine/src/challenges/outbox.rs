@@ -59,8 +59,8 @@ pub(super) const ALL: [Plan; 5] = [
     Plan {
         name: "told-for-certain",
         title: "One commit for both",
-        setting: "The crash between commit and publish again. Choose a design in which the order and the news of it are \
-                  committed together or not at all.",
+        setting: "Whoever publishes dies just before it does, again. Choose a design in which the order and the news of it \
+                  are committed together or not at all.",
         hint: "Write the event into a table beside the order, and let somebody else publish from there.",
         goal: Goal::Keep,
         means: Means::Strategy,

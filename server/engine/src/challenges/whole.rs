@@ -61,8 +61,8 @@ pub(super) const ALL: [Plan; 4] = [
     Plan {
         name: "the-whole-way",
         title: "The whole way",
-        setting: "The last one. An answer is lost, a service dies before it publishes, a relay before it marks, a consumer \
-                  before it acknowledges. Keep every promise, from the request to the shipment.",
+        setting: "The last one. An answer is lost, a service that publishes dies before it does, a relay before it marks, a \
+                  consumer before it acknowledges. Keep every promise, from the request to the shipment.",
         hint: "A request, an event and a delivery each need somebody who remembers them.",
         goal: Goal::Keep,
         means: Means::Strategy,

@@ -139,7 +139,8 @@ pub(super) const LESSON: Plan = Plan {
                 "The second event was stored and acknowledged, and the customer saw nothing of the order until somebody \
                  redrove the first one. Then both were counted, in order.",
                 "That is the choice: a view that goes on and is wrong, or one that is right and stands still. Either way \
-                 somebody has to look after the dead letters, and to redrive them in the order of their source.",
+                 somebody has to look after the dead letters. A redrive makes the view whole that waits; the one that \
+                 went on has to be repaired, or built anew.",
             ],
             shows: &[
                 Found("consumer-1", "order_view", ""),

@@ -136,8 +136,8 @@ pub(super) const LESSON: Plan = Plan {
                 "A partition keeps the order in which events come to it: *placed*, *paid*, and *placed* once more. The \
                  publisher keeps the line if it has one event on its way at a time, which is slower. Or somebody \
                  recognises the repeated one: the broker by its id, for as long as it remembers it, or the view by its \
-                 version. That helps because only the confirmation was lost. Had *placed* itself never arrived, the second \
-                 one would be no repetition, and would still come after *paid*.",
+                 version. The id helps only because *placed* had arrived. Had it been lost itself, the second one would be \
+                 no repetition, and would still come after *paid*: then the version alone keeps it out.",
             ],
             shows: &[
                 Breaks("view-never-goes-back"),

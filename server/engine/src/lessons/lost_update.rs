@@ -86,7 +86,8 @@ pub(super) const LESSON: Plan = Plan {
                 "The statement that writes also looks, so there is no moment in between. It changed no row, and the \
                  program learns that by counting the rows it changed. Leave the condition out, and no update is lost, \
                  but the shop sells what it does not have: on the workbench that is *Relative update*.",
-                "This works for a rule about the one row that is written. The next lessons are about other rules.",
+                "This works for a rule about the one row that is written. The next lessons are about what one \
+                 statement cannot do.",
             ],
             shows: &[Times("insufficient", "buyer-2", 1), Times("read", "", 0)],
         },

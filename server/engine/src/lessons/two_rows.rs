@@ -69,7 +69,7 @@ pub(super) const LESSON: Plan = Plan {
                 "It found version 2 where it had read version 1. On the second look only 50 are left together, and \
                  150 is not covered.",
                 "Locks do it as well, on every row that is read, and always in the same order: two tellers who lock \
-                 in different orders would wait for each other for ever. That is a *deadlock*, and the database ends \
+                 in different orders can come to wait for each other for ever. That is a *deadlock*, and the database ends \
                  one of them. SERIALIZABLE does it for you, if everybody uses it and the reads stand in the same \
                  transaction as the writes (here they do not): PostgreSQL keeps track of what was read and refuses one \
                  of the two, who has to try again.",

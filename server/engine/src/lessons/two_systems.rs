@@ -12,8 +12,8 @@ pub(super) const LESSON: Plan = Plan {
     parts: &[
         Scene {
             text: &[
-                "A service writes an order into its database and tells the others by an event. Two systems, two \
-                 writes. The obvious order: commit first, then publish what is certain.",
+                "A service writes an order into its database and tells the others, here a warehouse, by an event. \
+                 Two systems, two writes. The obvious order: commit first, then publish what is certain.",
             ],
             scenario: "order-placed",
             strategy: "publish-after-commit",
@@ -54,7 +54,7 @@ pub(super) const LESSON: Plan = Plan {
         Scene {
             text: &[
                 "Some systems can commit together (*two-phase commit*), and then wait for each other. The usual way is \
-                 that one of the two writes goes. The event becomes a row, in a table beside the order, written in \
+                 to write to one system alone. The event becomes a row, in a table beside the order, written in \
                  the same transaction: the *outbox*. A *relay* reads the table, publishes what waits there, and marks \
                  it as sent.",
             ],

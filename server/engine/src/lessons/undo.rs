@@ -107,7 +107,8 @@ pub(super) const LESSON: Plan = Plan {
             text: &[
                 "A coordinator may also be only slow. This one has had the goods kept, and stands still for a second before \
                  it asks for the money. A *supervisor* finds nothing new in the log, takes it for dead, and cancels the \
-                 order: the payment, too, which there is not yet.",
+                 order: the payment, too, which there is not yet. The services here write down every cancellation that they \
+                 get.",
             ],
             scenario: "checkout",
             strategy: "saga-log",

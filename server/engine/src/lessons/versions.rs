@@ -82,6 +82,7 @@ pub(super) const LESSON: Plan = Plan {
             text: &[
                 "How does a program learn of a conflict? To the database a write that changed no row is a success like \
                  any other. Only the *count* of changed rows tells, and somebody has to look at it.",
+                "(Here a sale is written down only together with a row that was changed.)",
             ],
             scenario: "stock",
             strategy: "your-own",
@@ -95,9 +96,10 @@ pub(super) const LESSON: Plan = Plan {
             ],
             right: 1,
             after: &[
-                "The condition did its work: no update is lost, and nothing is sold that is not there. But buyer 2 was \
-                 told what is not true, and nobody will notice before it asks for its goods. Some frameworks look at the \
-                 count by themselves; a plain driver hands it over, and lets you forget it.",
+                "No update is lost, and there is no second sale. But buyer 2 was told what is not true, and nobody will \
+                 notice before it asks for its goods. A program that writes the sale down in a statement of its own would \
+                 have sold the unit twice. Some frameworks look at the count by themselves; a plain driver hands it over, \
+                 and lets you forget it.",
                 "On the workbench the strategy *Your own* is made of such pieces: a transaction or none, a read that \
                  locks or not, four ways to write, and whether anybody looks. Take one away, and see what it was for.",
             ],

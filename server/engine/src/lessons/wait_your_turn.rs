@@ -16,7 +16,13 @@ pub(super) const LESSON: Plan = Plan {
             ],
             scenario: "stock",
             strategy: "transaction-only",
-            given: &["buyer-1/read#1", "buyer-2/read#1", "buyer-1/write#1", "buyer-2/write#1"],
+            given: &[
+                "buyer-1/read#1",
+                "buyer-2/read#1",
+                "buyer-1/write#1",
+                "buyer-1/commit#1",
+                "buyer-2/write#1",
+            ],
             question: "Two buyers each begin a transaction and read `1`. One of them writes and commits. Then the \
                        other one wants to write. What does this database, SQLite, do?",
             answers: &[

@@ -60,8 +60,8 @@ pub(super) const LESSON: Plan = Plan {
         Scene {
             text: &[
                 "At the front the request brings a key, which is written down with the order. At the end the \
-                 warehouse keeps an inbox. (It also minds versions, and the events lie in partitions by order; with a \
-                 single event these two have nothing to do yet.)",
+                 warehouse keeps an inbox. (It also minds versions, and the events lie in partitions by order; a single \
+                 event has no order to lose.)",
             ],
             scenario: "shop",
             strategy: "every-stage",
@@ -79,8 +79,8 @@ pub(super) const LESSON: Plan = Plan {
                  died; one order, one parcel. No single mechanism did that. Whoever receives \
                  recognises what it has seen, in the same transaction in which it acts; the relay in between may send \
                  twice. And no id is thrown away while its message can still come.",
-                "In the lab *The whole way* every stage can be chosen for itself. Leave one out, and find the run \
-                 that breaks it.",
+                "In the lab *The whole way* every stage can be chosen for itself. Leave one out, and see whether a \
+                 run breaks it. Some stand in for each other: a version also turns away what comes twice.",
             ],
             shows: &[
                 Times("published", "relay", 2),

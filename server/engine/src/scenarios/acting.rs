@@ -27,7 +27,8 @@ pub(super) fn acknowledged() -> Knob {
         "Acknowledged",
         "When a consumer acknowledges what it was handed: once it has handled it; or before that, as clients do that \
          acknowledge on receipt. Once the broker has heard it, nobody hands the message out again, whatever becomes of the \
-         consumer. If the acknowledgement is lost, it comes again.",
+         consumer. If the acknowledgement is lost, it comes again. What fails or cannot be read is given back before that \
+         here; such a client would lose it.",
         &[("after", "after it is handled"), ("before", "before it is handled")],
     )
 }

@@ -79,13 +79,14 @@ fn knobs() -> Vec<Knob> {
             "unanswered",
             "Unanswered calls",
             "Calls that never reach their service, which does nothing. Each is tried again as the retry policy says; when the \
-             attempts run out, the order is given up.",
+             attempts run out, the order is given up. Cancellations are spared: they have a knob of their own.",
             0,
         ),
         percent(
             "lost_answers",
             "Lost answers",
-            "Calls that a service carries out and whose answer is lost. To the coordinator they look like unanswered ones.",
+            "Calls that a service carries out and whose answer is lost. To the coordinator they look like unanswered ones. \
+             Cancellations are spared.",
             0,
         ),
         percent("stuck", "Stuck reservations", "Orders whose reservation the warehouse cannot release.", 0),

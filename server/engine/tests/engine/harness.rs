@@ -7,7 +7,8 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use engine::{Config, Lab};
 use lab::event::Entry;
 use lab::hand::NETWORK;
-use lab::spec::Spec;
+use lab::schedule::Schedule;
+use lab::spec::{Pace, Spec};
 use serde_json::{Value, json};
 
 /// Both stores, by their names in a spec.
@@ -79,6 +80,15 @@ pub async fn run(lab: &Lab, spec: Spec) -> Arc<[Entry]> {
         assert!(lab::schedule::is_step(label), "lab::schedule::STEPS does not know {label}");
     }
     entries.into()
+}
+
+/// The journal of the run at a workbench's address: seeded, where that names no schedule.
+pub async fn run_at(lab: &Lab, address: &str) -> Arc<[Entry]> {
+    let mut spec = crate::stories::spec_at(address, &lab.catalog()).expect("the address of a workbench");
+    if !address.contains("schedule=") {
+        spec.schedule = Schedule::Seeded;
+    }
+    run(lab, Spec { pace: Pace::Instant, ..spec }).await
 }
 
 /// The verdict in a journal.

@@ -95,7 +95,7 @@ pub fn check(place: &str, entries: &[Entry], catalog: &Catalog) -> Story {
 /// The spec behind the address of a workbench; none for another page.
 pub fn spec_at(address: &str, catalog: &Catalog) -> Option<Spec> {
     let (lab, query) = address.strip_prefix("/labs/")?.split_once('?')?;
-    let decoded = |text: &str| text.replace("%23", "#").replace("%20", " ");
+    let decoded = |text: &str| text.replace("%23", "#").replace("%40", "@").replace("%20", " ");
     let pairs = query.split('&').filter_map(|pair| pair.split_once('='));
     let pairs: Vec<(String, String)> = pairs.map(|(key, value)| (decoded(key), decoded(value))).collect();
     let read = lab::query::read(lab, &pairs, &[], catalog);

@@ -25,6 +25,8 @@ pub struct Passage {
     /// By message: each copy whose delivery was lost or held back, by the time when it comes after all and by its entry. What
     /// comes before that is another copy.
     away: HashMap<Text, BTreeMap<(u64, u64), Remark>>,
+    /// The latest entry in which a message was published or handed out.
+    moved_last: u64,
     lapses: Vec<Remark>,
     /// Who looked for a message among those that were handled, and did not find it.
     looks: Vec<Remark>,
@@ -55,23 +57,14 @@ impl Passage {
             message: message.into(),
             words,
         };
+        if matches!(entry.event, Event::Published { .. } | Event::Delivered { .. }) {
+            self.moved_last = entry.seq;
+        }
         match &entry.event {
             Event::Nacked { message, reason, .. } => {
                 self.delay(remark(message, format!("{actor} gives {message} back: {reason}.")));
             }
-            Event::Tray(moved) => match (moved.act, moved.passed()) {
-                (TrayAct::Hold | TrayAct::Drop, _) => {
-                    if let Some(words) = on_the_way(moved) {
-                        self.went_away(moved, entry.at_us, remark(&moved.message, words));
-                    }
-                }
-                (TrayAct::Release, _) => self.released(&moved.message),
-                (_, Some(passed)) => {
-                    let words = format!("{} is put in front of {passed} on its way.", moved.message);
-                    self.delay(remark(passed, words));
-                }
-                _ => {}
-            },
+            Event::Tray(moved) => self.moved(moved, entry.at_us, remark),
             Event::Delivered { message, .. } => self.delivered(&message.id, entry),
             Event::Stuck(stuck) => self.delivered(&stuck.message, entry),
             Event::Redriven(Redriven { message, .. }) => {
@@ -115,6 +108,26 @@ impl Passage {
         }
     }
 
+    /// What the network did, or a hand.
+    fn moved(&mut self, moved: &Tray, now_us: u64, remark: impl Fn(&str, String) -> Remark) {
+        let message = &moved.message;
+        match (moved.act, moved.passed()) {
+            (TrayAct::Hold | TrayAct::Drop, _) => {
+                if let Some(words) = on_the_way(moved) {
+                    self.went_away(moved, now_us, remark(message, words));
+                }
+            }
+            (TrayAct::Release, _) => self.released(message),
+            (TrayAct::Put, Some(passed)) => {
+                self.delay(remark(passed, format!("{message} is put in front of {passed} on its way.")));
+            }
+            (TrayAct::Put, None) => {
+                self.delay(remark(message, format!("{message} is put behind all others on its way.")))
+            }
+            _ => {}
+        }
+    }
+
     fn delay(&mut self, remark: Remark) {
         self.next.insert(remark.message.clone(), remark);
     }
@@ -138,9 +151,9 @@ impl Passage {
         self.go(until, late);
     }
 
-    /// A copy that was held back may come now.
+    /// A copy that was held back may come now. If nothing was published or handed out meanwhile, that made it no later.
     fn released(&mut self, message: &str) {
-        if let Some(late) = self.come(message, u64::MAX) {
+        if let Some(late) = self.come(message, u64::MAX).filter(|late| late.seq < self.moved_last) {
             self.go(0, late);
         }
     }

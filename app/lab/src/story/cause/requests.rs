@@ -36,7 +36,7 @@ pub(super) fn not_answered(proof: &Proof<'_>) -> Option<String> {
     let again = proof.first(|entry| matches!(entry.event, Event::Delivered { .. }));
     match ended(proof).map(|entry| (entry.seq, &entry.event)) {
         Some((told, Event::OperationEnded { outcome: Outcome::Done })) => Some(format!(
-            "{actor} asked [{seq}] and was told that it was done [{told}], but nothing of it is on record: the answer went out, and the write came to nothing."
+            "{actor} asked [{seq}] and was told that it was done [{told}], but nothing of it is on record: the write came to nothing, and nobody looked at that before the answer went out."
         )),
         Some((told, _)) if let ([write], Some(again)) = (writes.as_slice(), again) => Some(format!(
             "{actor} asked once [{seq}], and {} carried that out [{}]. But the request was handed out once more, to {} [{}], and nothing recognised it: {actor} was sent away [{told}] with its sale on record.",

@@ -4,6 +4,9 @@ use super::Proof;
 use crate::event::{Basis, Entry, Event, Sale};
 use crate::story::deed::{listed, operation, read, who, wrote};
 
+/// How a read asks for a lock. Its event says only whether it keeps one.
+const FOR_UPDATE: &str = "for update";
+
 /// Somebody wrote over a write that it had not seen.
 pub(super) fn lost_update(proof: &Proof<'_>) -> Option<String> {
     // The evidence has the victim's write too, and in a live run the answers need not come in the order of the writes.
@@ -31,7 +34,7 @@ pub(super) fn lost_update(proof: &Proof<'_>) -> Option<String> {
         .unwrap_or_else(|| actor.to_owned());
     let when = if look.seq < victim.seq { "before" } else { "and did not see that" };
     let others = match proof.losses() {
-        Some(times) => format!(". Such things happened {times} times in all"),
+        Some(times) => format!(". In all, somebody wrote between another one's read and write {times} times"),
         None if proof.judgement.count > 1 => ", and it is not the only one in this run".to_owned(),
         None => String::new(),
     };
@@ -40,8 +43,14 @@ pub(super) fn lost_update(proof: &Proof<'_>) -> Option<String> {
     } else {
         ""
     };
+    let had_locked = look.sql.iter().any(|sql| sql.text.contains(FOR_UPDATE));
+    let unlocked = if had_locked && matches!(loser.event, Event::Wrote { committed: true, .. }) {
+        " Its read had asked for a lock, but outside a transaction a lock is gone with its statement."
+    } else {
+        ""
+    };
     Some(format!(
-        "{reader} read {} from {row} [{}] {when} {} wrote {} there [{}]. Its own write of {} [{seq}] replaced that write, which it had never seen: that write is lost{others}.{late}",
+        "{reader} read {} from {row} [{}] {when} {} wrote {} there [{}]. Its own write of {} [{seq}] replaced that write, which it had never seen: that write is lost{others}.{unlocked}{late}",
         found.amount,
         look.seq,
         who(victim),

@@ -6,7 +6,7 @@ use super::luck::Same;
 use super::{Asked, is_crowd};
 use crate::catalog::{Knob, Promise, PromiseValue, StrategyCard};
 use crate::checks::ACKNOWLEDGED;
-use crate::spec::Spec;
+use crate::spec::{HardshipKind, Spec};
 use crate::story::Step;
 use crate::story::promise::{Circumstances, REDRIVE_KNOB, is_remedy, is_tried_with_crashes, set, titles};
 
@@ -23,9 +23,6 @@ const OWN_KNOBS: [&str; 8] = [
 ];
 /// A knob of which one value protects: a source that begins anew and says so.
 const OWN_VALUE: (&str, u64) = ("numbering", 2);
-
-/// The hardship of a node of the lock service that is cut off from the others.
-const CUT_NODE: &str = "cut-node";
 
 /// A strategy that promises to keep what broke.
 struct Cure<'a> {
@@ -124,7 +121,7 @@ impl Asked<'_> {
     /// What a strategy needs to keep what broke; `None` if it promises nothing of the kind.
     fn cure<'c>(&'c self, card: &'c StrategyCard, broken: &[&str], same: Same) -> Option<Cure<'c>> {
         // Nobody can be cut off from a lock service that nobody asks.
-        if !card.leases && self.spec.hardships.iter().any(|hardship| hardship.name() == CUT_NODE) {
+        if !card.leases && self.spec.hardships.iter().any(|hardship| hardship.kind == HardshipKind::CutNode) {
             return None;
         }
         let circumstances = Circumstances { card: Some(card), ..self.circumstances };
@@ -287,7 +284,7 @@ impl Asked<'_> {
     }
 
     /// The invariants that a strategy is known to break by bad luck alone, set as the run is.
-    fn known_breaches<'c>(&self, card: &'c StrategyCard) -> BTreeSet<&'c str> {
+    pub(super) fn known_breaches<'c>(&self, card: &'c StrategyCard) -> BTreeSet<&'c str> {
         let breaks =
             |cell: &&Promise| cell.value == PromiseValue::Breaks && self.circumstances.may_meet(cell);
         self.cells(card).filter(breaks).map(|cell| cell.invariant.as_str()).collect()

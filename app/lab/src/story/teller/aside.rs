@@ -18,6 +18,9 @@ const ENOUGH: u64 = 3;
 const STANDSTILLS_MAX: usize = 2;
 /// So many moves may be passed over before the story says so.
 const DEPARTURES_UNTOLD: u64 = 10;
+/// The knobs for when the last consumer joins, and for how many partitions there are.
+const JOINS_KNOB: &str = "joins_at_ms";
+const PARTITIONS_KNOB: &str = "partitions";
 /// The database that answers without a connection.
 const SQLITE: &str = "sqlite";
 
@@ -118,7 +121,7 @@ impl Teller<'_> {
         holders.count() > 1 && outsider.is_none_or(|outsider| !actors.contains(outsider))
     }
 
-    fn cited_by(&self, judgement: &Judgement) -> impl Iterator<Item = &Entry> {
+    pub(super) fn cited_by(&self, judgement: &Judgement) -> impl Iterator<Item = &Entry> {
         judgement.evidence.iter().filter_map(|piece| self.cited.get(&piece.seq))
     }
 
@@ -167,8 +170,16 @@ impl Teller<'_> {
             return None;
         }
         let were = if idle.len() == 1 { "was" } else { "were" };
+        let why = if self.spec.knob(JOINS_KNOB) > 0 && consumers.len() > 1 && idle.last() == consumers.last()
+        {
+            "a partition has one consumer, and all was done before one with events in it was theirs"
+        } else if self.spec.knob(PARTITIONS_KNOB) < consumers.len() as u64 {
+            "a partition has one consumer, and there are more consumers than partitions with events in them"
+        } else {
+            "a partition has one consumer, and no event's key led to a partition of theirs"
+        };
         let text = format!(
-            "Of all consumers [{HEADER}], {} {were} handed nothing up to the end [{end}]: a partition has one consumer, and no event's key led to a partition of theirs.",
+            "Of all consumers [{HEADER}], {} {were} handed nothing up to the end [{end}]: {why}.",
             deed::listed(&idle)
         );
         let about = self.verdict.judgements.iter().map(|judgement| judgement.invariant.clone()).collect();

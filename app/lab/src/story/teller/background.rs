@@ -1,16 +1,26 @@
 //! What lay behind a breach and is not among its evidence: an id that was forgotten, a version that was given twice, a database
-//! that did not answer.
+//! that did not answer, an order that came to lie in two partitions, a request that came again.
 
 use super::Teller;
-use crate::checks::every_event_acted_upon;
+use crate::checks::history::request_of;
+use crate::checks::{every_event_acted_upon, every_request_answered};
 use crate::event::{Entry, Event, Port, Text};
 use crate::near::HashMap;
-use crate::story::deed::{operation, who};
+use crate::story::deed::{operation, step, who};
 use crate::story::seen::INBOX;
 use crate::story::{Counted, Sentence};
 
 /// The knob for how long ids are kept, in milliseconds; 0 for ever.
 const KEPT_KNOB: &str = "kept_ms";
+/// The knobs by which the events of an order come to lie in two partitions, each with what it does.
+const APART_KNOBS: [(&str, &str); 2] = [
+    ("wrong_key", "some events are published under another key than their order's"),
+    ("grows_at_ms", "a partition had been added in between, and the same key leads elsewhere since"),
+];
+/// The step in which a source publishes.
+const PUBLISH: &str = "publish";
+/// What a move of a scheduled run takes, in microseconds of run time.
+const MOVE_US: u64 = 1_000;
 
 /// Follows ids and versions. It holds a few numbers for each message of the run.
 #[derive(Debug, Default)]
@@ -29,14 +39,42 @@ pub(super) struct Background {
     forgotten: Option<(Entry, u64)>,
     /// A cited publication with a version that another message had already: that one, and its entry.
     twin: Option<(Entry, Text, u64)>,
+    /// The run time at which the database's first outage ended; the end of time while it lasts.
+    out_until_us: Option<u64>,
+    /// Whether anybody was cut off by it, or came to its statement the moment that it was over.
+    was_hindered: bool,
+    /// By key: its first publication, and the partition of that.
+    homes: HashMap<Text, (Text, u64, u64)>,
+    /// By key: its first publication into another partition.
+    strays: HashMap<Text, Entry>,
+    /// The key of a cited publication.
+    cited_key: Option<Text>,
+    /// The first cited write, and the crash of whoever had its request in hand still.
+    written: Option<(Entry, Option<Entry>)>,
 }
 
 impl Background {
     /// Takes one entry into account, which the verdict cites or not.
     pub fn see(&mut self, entry: &Entry, is_cited: bool) {
+        self.outage(entry);
         let Some(actor) = &entry.actor else { return };
+        match (&entry.event, &mut self.written) {
+            (Event::Wrote { .. }, None) if is_cited => self.written = Some((entry.clone(), None)),
+            (Event::Crashed, Some((write, crash @ None))) if is_of_one_request(write, entry) => {
+                *crash = Some(entry.clone())
+            }
+            _ => {}
+        }
         match &entry.event {
-            Event::Published { message, .. } => {
+            Event::Published { message, partition, .. } => {
+                let home = self.homes.entry(message.key.clone());
+                let (.., home) = home.or_insert_with(|| (message.id.clone(), entry.seq, *partition));
+                if home != partition && step(entry) == PUBLISH {
+                    self.strays.entry(message.key.clone()).or_insert_with(|| entry.clone());
+                }
+                if is_cited {
+                    self.cited_key.get_or_insert_with(|| message.key.clone());
+                }
                 let before = self.published.insert(message.id.clone(), (entry.seq, entry.at_us));
                 let first = self.versions.entry((message.key.clone(), message.version));
                 let (id, seq) = first.or_insert_with(|| (message.id.clone(), entry.seq));
@@ -63,12 +101,29 @@ impl Background {
             _ => {}
         }
     }
+
+    fn outage(&mut self, entry: &Entry) {
+        match (&entry.event, self.out_until_us) {
+            (Event::OutageBegan(began), None) if began.port == Port::Database => {
+                self.out_until_us = Some(u64::MAX)
+            }
+            (Event::OutageEnded(ended), Some(u64::MAX)) if ended.port == Port::Database => {
+                self.out_until_us = Some(entry.at_us)
+            }
+            (Event::CutOff(cut), Some(_)) => self.was_hindered |= cut.port == Port::Database,
+            (_, Some(until_us)) if !entry.sql.is_empty() && entry.actor.is_some() => {
+                self.was_hindered |=
+                    entry.began_us.unwrap_or(entry.at_us) <= until_us.saturating_add(MOVE_US);
+            }
+            _ => {}
+        }
+    }
 }
 
 impl Teller<'_> {
     /// All of it, where something broke.
     pub(super) fn background(&self) -> impl Iterator<Item = Sentence> {
-        let texts = [self.expired(), self.twin(), self.database_out()];
+        let texts = [self.expired(), self.twin(), self.database_out(), self.apart(), self.came_again()];
         texts
             .into_iter()
             .flatten()
@@ -110,12 +165,43 @@ impl Teller<'_> {
         ))
     }
 
+    fn apart(&self) -> Option<String> {
+        let key = self.background.cited_key.as_ref().filter(|_| self.catalog.is_partitioned(self.spec))?;
+        let ((first, seq, _), stray) = (self.background.homes.get(key)?, self.background.strays.get(key)?);
+        let whys: Vec<&str> =
+            APART_KNOBS.iter().filter(|(knob, _)| self.spec.knob(knob) > 0).map(|(_, why)| *why).collect();
+        let Event::Published { message, .. } = &stray.event else { return None };
+        (!whys.is_empty()).then(|| {
+            let why = whys.join(", or ");
+            format!("{first} [{seq}] and {} [{}] went to different partitions: {why}.", message.id, stray.seq)
+        })
+    }
+
+    /// Why a request that was carried out twice had come again.
+    fn came_again(&self) -> Option<String> {
+        let judgement = self.verdict.on(every_request_answered::CHECK.name)?;
+        let (write, Some(crash)) = self.background.written.as_ref()? else { return None };
+        self.cited_by(judgement).find(|entry| entry.seq == write.seq)?;
+        self.background.published.get(request_of(operation(write)))?;
+        Some(format!(
+            "{} crashed after its write [{}] and before it had acknowledged the request [{}], so the broker handed that out again.",
+            who(crash),
+            write.seq,
+            crash.seq
+        ))
+    }
+
     fn database_out(&self) -> Option<String> {
         let began = self.seen.sight(Counted::Outages)?.first.last()?;
         let is_database = matches!(&began.event, Event::OutageBegan(outage) if outage.port == Port::Database);
         let is_amid = self.cited.values().any(|cited| cited.actor.is_some() && cited.seq > began.seq);
-        (is_database && is_amid && !self.cited.contains_key(&began.seq)).then(|| {
+        (is_database && is_amid && self.background.was_hindered && !self.cited.contains_key(&began.seq)).then(|| {
             format!("The database did not answer for a while [{}]: whoever needed it was late, or had to begin again.", began.seq)
         })
     }
+}
+
+/// Whether the same actor did both for one request.
+fn is_of_one_request(one: &Entry, other: &Entry) -> bool {
+    one.actor == other.actor && request_of(operation(one)) == request_of(operation(other))
 }

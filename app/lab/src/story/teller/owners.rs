@@ -28,15 +28,21 @@ impl Teller<'_> {
     /// Whose lease had run out where something broke by what it did afterwards, and whether it had stood still.
     pub(super) fn ran_out(&self) -> Option<(Text, Sentence)> {
         let by_holders = self.ruled(Ruling::Broken).filter(|judgement| self.is_among_holders(judgement));
-        let mut cited = by_holders.flat_map(|judgement| judgement.evidence.iter().rev());
-        let (act, next, lapses) = cited.find_map(|piece| {
+        let cited = by_holders
+            .flat_map(|judgement| judgement.evidence.iter().rev().map(move |piece| (judgement, piece)));
+        let found = cited.filter_map(|(judgement, piece)| {
             let (act, lapses) = (self.cited.get(&piece.seq)?, self.lapses.get(&piece.seq)?);
             let next = lapses.iter().find(|entry| matches!(entry.event, Event::LeaseGranted { .. }))?;
             // What others had done by then they had not done because of that.
             let is_later =
                 |other: &Entry| other.actor.is_some() && other.actor != act.actor && other.seq > next.seq;
-            self.cited.values().any(is_later).then_some((act, next, lapses))
-        })?;
+            let has_part = self.cited_by(judgement).any(|other| other.actor == next.actor);
+            self.cited.values().any(is_later).then_some((judgement, has_part, act, next, lapses))
+        });
+        let found: Vec<_> = found.collect();
+        // The lease that matters went to somebody who had a part in the first breach.
+        let matters = found.iter().find(|(judgement, has_part, ..)| *has_part && *judgement == found[0].0);
+        let &(_, _, act, next, lapses) = matters.or(found.first())?;
         let (holder, next_holder) = (deed::who(act), deed::who(next));
         let pause = lapses.iter().find(|entry| matches!(entry.event, Event::Paused { .. }));
         let lease = pause.map_or_else(
@@ -64,13 +70,17 @@ impl Teller<'_> {
         reads.into_iter().any(|(_, found)| Some(found.last_op.as_str()) == overwrote)
     }
 
-    /// Which node of the lock service was cut off where something broke under a lease.
-    pub(super) fn cut_node(&self) -> Option<Sentence> {
+    /// Which node of the lock service was cut off. Where something broke, only if a lease ran out after that.
+    pub(super) fn cut_node(&self, ran_out: Option<&Sentence>) -> Option<Sentence> {
         let entry = self.seen.sight(Counted::Outages)?.first.last()?;
         let Event::OutageBegan(outage) = &entry.event else { return None };
         outage.port.node()?;
+        let came_after = |told: &Sentence| told.entries.iter().all(|seq| *seq > entry.seq);
+        if self.verdict.is_broken() && !ran_out.is_some_and(came_after) {
+            return None;
+        }
         let text = format!(
-            "{} of the lock service was cut off from the other two [{}]. A lease that was asked for there runs out when its holder is not heard any more, and the holder does not notice.",
+            "{} of the lock service was cut off from the other two [{}]: they did not hear whoever talked to it any more.",
             outage.port.name(),
             entry.seq
         );

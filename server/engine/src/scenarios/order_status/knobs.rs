@@ -5,6 +5,9 @@ use lab::catalog::Knob;
 use crate::scenarios::acting::{self, OUTSIDER_KNOB};
 use crate::scenarios::{knob, named, or_at_zero};
 
+const BUFFER_TIME_OUT: &str = "How long a buffered event waits for its predecessor before it is applied without; 0 for as long as \
+     it takes. No timer runs: it is looked at when the next event of that order is handled.";
+
 /// All of them, in the order of the form.
 pub(super) fn all() -> Vec<Knob> {
     [work(), network(), source(), group(), other()].concat()
@@ -69,16 +72,7 @@ fn work() -> Vec<Knob> {
             "versions",
             [1, 5, 5],
         ),
-        or_at_zero(
-            "off",
-            knob(
-                "buffer_ms",
-                "Buffer time-out",
-                "How long a buffered event waits for its predecessor before it is applied without; 0 for as long as it takes.",
-                "ms",
-                [0, 10_000, 0],
-            ),
-        ),
+        or_at_zero("off", knob("buffer_ms", "Buffer time-out", BUFFER_TIME_OUT, "ms", [0, 10_000, 0])),
     ]
 }
 

@@ -115,7 +115,7 @@ pub const ABOUT: About = About {
     title: "Partitioned by order",
     idea: "The key decides the partition; a partition has one consumer, who handles its events one after the other.",
     costs: "One slow order holds up its whole partition, and consumers beyond the partitions are idle.",
-    fails: "A crash before the acknowledgement brings the event again, and a delta is applied twice.",
+    fails: "A crash before the acknowledgement brings the event again, and a delta is applied twice. Order ends with a wrong key, a repeated publication or a redrive.",
     by_key: true,
     trial: &["consumers=3", "partitions=3", "orders=3", "steps=4", "held_back=30", "numbering=1"],
     promises: &[

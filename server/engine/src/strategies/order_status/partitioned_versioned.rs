@@ -77,7 +77,7 @@ pub const ABOUT: About = About {
     title: "Partitioned and versioned",
     idea: "The partition keeps the order; the version keeps a second delivery from counting.",
     costs: "A version in every event, and the limits of partitions.",
-    fails: "When an order's events lie in two partitions, and one that carries a delta is overtaken.",
+    fails: "When an order's events lie in two partitions, or one comes back from the dead letters, and one that carries a delta is overtaken; or when the source begins to number anew.",
     by_key: true,
     trial: &[
         "consumers=3",

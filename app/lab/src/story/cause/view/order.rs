@@ -1,6 +1,6 @@
 //! In which order events came into the view, where that is why it is wrong.
 
-use super::{Proof, delivery, is_view, way};
+use super::{Proof, delivery, goes_by_stamps, is_view, way};
 use crate::event::{Effect, Entry, Event};
 use crate::story::deed::{gap, number, operation, stored, who};
 
@@ -14,7 +14,13 @@ pub(super) fn ahead(proof: &Proof<'_>, left: &Entry) -> Option<String> {
     };
     // What a buffer gave up is told before that.
     let first = proof.last(is_it).filter(|first| gap(first, &proof.entries).is_none())?;
-    Some(format!(", because {} had brought {} there by then [{}]", who(first), operation(first), first.seq))
+    let clock = if goes_by_stamps(proof) { ", whose time stamp is no earlier" } else { "" };
+    Some(format!(
+        ", because {} had brought {} there by then [{}]{clock}",
+        who(first),
+        operation(first),
+        first.seq
+    ))
 }
 
 /// That the latest event came into the view before an older one, which was left aside for that.

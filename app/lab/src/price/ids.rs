@@ -1,0 +1,40 @@
+//! How many ids of handled messages a table remembers.
+
+use crate::event::{Effect, Entry, Event, Text};
+use crate::near::HashMap;
+
+/// The table of them.
+const INBOX: &str = "inbox";
+
+/// Counts what is committed.
+#[derive(Debug, Default)]
+pub(super) struct Ids {
+    kept: u64,
+    /// By actor: how many more there are when its open transaction commits.
+    open: HashMap<Text, i64>,
+}
+
+impl Ids {
+    /// Takes one entry into account, and answers with how many are remembered after it.
+    pub fn see(&mut self, entry: &Entry) -> u64 {
+        let Some(actor) = &entry.actor else { return self.kept };
+        let (more, committed) = match &entry.event {
+            Event::Stored { row, effect: Effect::Inserted, committed, .. } if row.table == INBOX => {
+                (1, *committed)
+            }
+            Event::Pruned { rows, committed, .. } => (-(rows.len() as i64), *committed),
+            Event::Committed => (self.open.remove(actor).unwrap_or_default(), true),
+            Event::RolledBack | Event::EngineRefused { .. } | Event::Crashed | Event::CutOff(_) => {
+                self.open.remove(actor);
+                return self.kept;
+            }
+            _ => return self.kept,
+        };
+        if committed {
+            self.kept = self.kept.saturating_add_signed(more);
+        } else {
+            *self.open.entry(actor.clone()).or_default() += more;
+        }
+        self.kept
+    }
+}

@@ -1,0 +1,121 @@
+//! Leases that ended without their holders: who wrote all the same, and who died with one.
+
+use std::collections::BTreeMap;
+
+use super::deed::who;
+use crate::event::{Entry, Event, Text};
+
+/// Why it matters that somebody wrote without its lease.
+const LUCK: &str = "That nothing broke was luck: a lease that has run out keeps nobody away.";
+
+/// Follows who believes to have a lease, until there is an example of each.
+#[derive(Debug, Default)]
+pub(super) struct Leases {
+    /// By actor: the lease that it believes to have.
+    held: BTreeMap<Text, Held>,
+    /// The first write after the time of a lease was over: the grant, and the write.
+    overrun: Option<[Entry; 2]>,
+    /// The same where the lock service has a clock of its own: the write, and the answer which shows that.
+    given_up: Option<[Entry; 2]>,
+    /// The first who died with a lease: its grant, its crash, and the next grant of that lease, once there is one.
+    died: Vec<Entry>,
+}
+
+/// A lease, and what came since it was granted.
+#[derive(Debug)]
+struct Held {
+    grant: Entry,
+    /// Whether its holder stood still, or a node was cut off: in a scheduled run that alone ends a session.
+    was_silent: bool,
+    /// The holder's write after the latest such thing.
+    write: Option<Entry>,
+}
+
+impl Leases {
+    /// Takes one entry into account.
+    pub fn see(&mut self, entry: &Entry) {
+        let silence = |held: &mut Held| (held.was_silent, held.write) = (true, None);
+        if matches!(&entry.event, Event::OutageBegan(outage) if outage.port.node().is_some()) {
+            self.held.values_mut().for_each(silence);
+        }
+        let Some(actor) = &entry.actor else { return };
+        match &entry.event {
+            Event::LeaseGranted { .. } => {
+                if matches!(self.died.as_slice(), [grant, _] if name(grant) == name(entry)) {
+                    self.died.push(entry.clone());
+                }
+                self.held
+                    .insert(actor.clone(), Held { grant: entry.clone(), was_silent: false, write: None });
+            }
+            Event::Paused { .. } => self.held.get_mut(actor).into_iter().for_each(silence),
+            Event::Wrote { .. } => self.wrote(actor, entry),
+            Event::LeaseReleased { was_held, .. } => {
+                let write = self.held.remove(actor).and_then(|held| held.write).filter(|_| !was_held);
+                self.given_up = self.given_up.take().or(write.map(|write| [write, entry.clone()]));
+            }
+            Event::Crashed => {
+                let held = self.held.remove(actor).filter(|held| self.died.is_empty() && !held.was_silent);
+                self.died.extend(held.into_iter().flat_map(|held| [held.grant, entry.clone()]));
+            }
+            _ => {}
+        }
+    }
+
+    fn wrote(&mut self, actor: &Text, write: &Entry) {
+        let Some(held) = self.held.get_mut(actor) else { return };
+        match until_us(&held.grant) {
+            Some(until_us) if until_us < write.at_us && self.overrun.is_none() => {
+                self.overrun = Some([held.grant.clone(), write.clone()]);
+            }
+            None if held.was_silent => held.write = Some(write.clone()),
+            _ => {}
+        }
+    }
+
+    /// That somebody wrote when its lease was gone.
+    pub fn overrun(&self) -> Option<String> {
+        if let Some([grant, write]) = &self.overrun {
+            let (actor, seq) = (who(write), write.seq);
+            return Some(format!(
+                "{actor} wrote [{seq}] after its lease had run out [{}], and did not notice. {LUCK}",
+                grant.seq
+            ));
+        }
+        let [write, answer] = self.given_up.as_ref()?;
+        Some(format!(
+            "{} wrote [{}] after the lock service had stopped hearing it and ended its lease, and learnt that something was wrong only when it came to give it back [{}]. {LUCK}",
+            who(write),
+            write.seq,
+            answer.seq
+        ))
+    }
+
+    /// That nobody got a lease whose holder had died, until it had run out.
+    pub fn outlived(&self, is_scheduled: bool) -> Option<String> {
+        let [grant, crash, next] = self.died.as_slice() else { return None };
+        let clock = match until_us(grant) {
+            Some(until_us) if until_us <= crash.at_us => return None,
+            None if is_scheduled => {
+                " The lock service counts that time by its own clock, while the run's stands still."
+            }
+            _ => "",
+        };
+        Some(format!(
+            "{} crashed with its lease [{}], and nobody gave it back: it had to run out before {} was granted the next one [{}].{clock}",
+            who(crash),
+            crash.seq,
+            who(next),
+            next.seq
+        ))
+    }
+}
+
+fn name(grant: &Entry) -> Option<&Text> {
+    let Event::LeaseGranted { lease, .. } = &grant.event else { return None };
+    Some(lease)
+}
+
+fn until_us(grant: &Entry) -> Option<u64> {
+    let Event::LeaseGranted { until_us, .. } = grant.event else { return None };
+    until_us
+}

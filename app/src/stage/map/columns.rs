@@ -1,0 +1,116 @@
+//! The columns of the map: who and what belongs into which, and what stands over each.
+
+use lab::checks::{DEAD_LETTERS, OUTBOX};
+use lab::event::Port;
+use lab::fold::{Lane, LaneKind, PROVIDER, Stage};
+
+use super::{boxes, lock_service};
+use crate::stage::picture::Look;
+use crate::stage::shape::{Anchor, Ink, Point, Shape};
+use crate::words::{outages, stage as words};
+
+/// The columns from left to right.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Column {
+    /// Those who ask, order or publish.
+    Askers,
+    /// Those who carry out what is asked for.
+    Services,
+    /// What they write, and what is to be sent.
+    Outbox,
+    /// Those who send.
+    Relays,
+    /// Where messages lie.
+    Broker,
+    /// Those who get them.
+    Consumers,
+    /// What is kept.
+    Kept,
+    /// The payment provider. It stands in the last column, and is no part of the database there.
+    Provider,
+    /// The lock service. It stands in the last column, too.
+    LockService,
+}
+
+impl Column {
+    const ALL: [Self; 7] =
+        [Self::Askers, Self::Services, Self::Outbox, Self::Relays, Self::Broker, Self::Consumers, Self::Kept];
+
+    /// What an outage cuts off with it.
+    pub(super) fn port(self) -> Option<Port> {
+        match self {
+            Self::Outbox | Self::Kept => Some(Port::Database),
+            Self::Broker => Some(Port::Broker),
+            _ => None,
+        }
+    }
+
+    /// What it is, over it, and whether it can be reached.
+    pub(super) fn head(self, at: Point, stage: &Stage, look: &Look) -> Shape {
+        let words = match self {
+            Self::Askers => words::ASKS,
+            Self::Services => words::SERVES,
+            Self::Outbox | Self::Kept => words::DATABASE,
+            Self::Provider => words::ELSEWHERE,
+            Self::LockService => words::LOCK_SERVICE,
+            Self::Relays => words::SENDS,
+            Self::Broker if look.shares_queue => words::SHARED_QUEUE,
+            Self::Broker => words::BROKER,
+            Self::Consumers => words::HANDLES,
+        };
+        let (words, ink) = match self.port().and_then(|port| stage.outage(port)) {
+            Some(outage) => (outages::is_down(words, outage.manner), Ink::Trouble),
+            None => (words.into(), Ink::Faint),
+        };
+        Shape::Text { at, words, ink, anchor: Anchor::Start, large: false }
+    }
+}
+
+/// The column of each lane. A table or row belongs behind whoever touched it first.
+fn columns(stage: &Stage) -> Vec<Column> {
+    let of_actor = |name: &str| match name.trim_end_matches(|letter: char| letter.is_ascii_digit()) {
+        "service-" => Column::Services,
+        "relay" | "relay-" => Column::Relays,
+        "consumer-" | "warehouse" | "operator" => Column::Consumers,
+        _ => Column::Askers,
+    };
+    let columns: Vec<Option<Column>> = stage
+        .lanes
+        .iter()
+        .map(|lane| match (lane.kind, lane.name.as_str()) {
+            (LaneKind::Actor, name) => Some(of_actor(name)),
+            (_, OUTBOX) => Some(Column::Outbox),
+            (_, DEAD_LETTERS) => Some(Column::Broker),
+            (_, name) if boxes::is_partition(name) => Some(Column::Broker),
+            _ => None,
+        })
+        .collect();
+    let has_broker = columns.contains(&Some(Column::Broker)) || columns.contains(&Some(Column::Consumers));
+    let of_row = |lane: &Lane| {
+        let first = lane.touched_by.and_then(|by| columns[by]);
+        let is_asker = matches!(first, Some(Column::Askers | Column::Services));
+        if is_asker && has_broker { Column::Outbox } else { Column::Kept }
+    };
+    stage.lanes.iter().zip(&columns).map(|(lane, column)| column.unwrap_or_else(|| of_row(lane))).collect()
+}
+
+/// The lanes of each column, from left to right. A column that nothing stands in yet has its place from the start if
+/// somebody is there who will need it: the others must not move aside while one looks at them.
+pub(super) fn grouped(stage: &Stage) -> Vec<(Column, Vec<usize>)> {
+    let columns = columns(stage);
+    let has = |column| columns.contains(&column);
+    let is_needed = |column| match column {
+        Column::Outbox => has(Column::Services) || has(Column::Relays),
+        Column::Broker => has(Column::Consumers),
+        Column::Kept => true,
+        _ => false,
+    };
+    let provider = stage.lane(PROVIDER);
+    let lanes = |column| {
+        let others = (0..columns.len()).filter(|&lane| columns[lane] == column && Some(lane) != provider);
+        let outside = provider.into_iter().chain(lock_service::place(stage));
+        others.chain(outside.filter(|_| column == Column::Kept)).collect::<Vec<_>>()
+    };
+    let all = Column::ALL.into_iter().map(|column| (column, lanes(column)));
+    all.filter(|(column, lanes)| !lanes.is_empty() || is_needed(*column)).collect()
+}

@@ -1,0 +1,47 @@
+//! The lock service on the map: who has a lease as far as it knows, and which of its nodes are cut off.
+
+use lab::event::Port;
+use lab::fold::Stage;
+
+use super::Frame;
+use super::boxes::{said, title};
+use crate::stage::shape::{Fill, Ink, Shape};
+use crate::words::stage as words;
+
+/// The lock service that has nodes of the run's own, by its name in a spec.
+const RAFT: &str = "raft";
+/// The radius of a node, and the way from one to the next.
+const NODE_R: f64 = 5.0;
+const NODE_PX: f64 = 16.0;
+/// A narrower box has no room for nodes beside its name.
+const NODES_WIDTH_MIN: f64 = 110.0;
+
+/// Its place among the boxes, if anybody asks it: after those of the lanes.
+pub(super) fn place(stage: &Stage) -> Option<usize> {
+    stage.leases.is_used.then_some(stage.lanes.len())
+}
+
+/// Draws its box.
+pub(super) fn draw(stage: &Stage, frame: Frame, out: &mut Vec<Shape>) {
+    let Frame { x, y, w, h, is_crowd, .. } = frame;
+    out.push(Shape::Bar { x, y, w, h, ink: Ink::Paper, fill: Fill::Solid });
+    out.push(Shape::Bar { x, y, w, h, ink: Ink::Transaction, fill: Fill::Outline });
+    title(frame, words::lock_service(&stage.leases.service), out);
+    let nodes = Port::ALL.into_iter().filter_map(|port| Some((port.node()?, stage.outage(port).is_some())));
+    let nodes: Vec<(u64, bool)> = nodes.filter(|_| stage.leases.service == RAFT).collect();
+    for (number, is_cut) in nodes.iter().filter(|_| w >= NODES_WIDTH_MIN) {
+        let at = (x + w - NODE_PX * (nodes.len() as u64 + 1 - number) as f64, y + NODE_PX);
+        if *is_cut {
+            out.extend(Shape::cross(at, NODE_R, Ink::Trouble));
+        } else {
+            out.push(Shape::Circle { at, r: NODE_R, ink: Ink::Transaction, fill: Fill::Solid });
+        }
+    }
+    if is_crowd {
+        return;
+    }
+    let holder = |lane: usize| Some((stage.lanes[lane].name.as_str(), stage.token(lane)?));
+    let holders: Vec<(&str, u64)> = stage.leases.holders().filter_map(holder).collect();
+    let cut = nodes.iter().find(|(_, is_cut)| *is_cut).map(|(number, _)| *number);
+    said(frame, &words::leases(&holders, cut), Ink::Text, out);
+}

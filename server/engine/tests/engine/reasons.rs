@@ -1,0 +1,98 @@
+//! A story names the reason that was at work, and what it offers next can be played.
+
+use lab::event::Event;
+use lab::story::{Kind, Story};
+
+use crate::harness::{open_lab, run_at, verdict};
+use crate::stories::check;
+
+/// The first buyer has the lease of three Raft nodes.
+const RAFT: &str =
+    "concurrency?strategy=distributed-lock&engine.locks=raft&schedule=recorded&choices=buyer-1/acquire#1";
+
+/// Whether every invariant holds in the run at an address, and its story.
+async fn told(address: &str) -> (bool, Story) {
+    let (lab, _folder) = open_lab().await;
+    let entries = run_at(&lab, &format!("/labs/{address}")).await;
+    (verdict(&entries).holds(), check(address, &entries, &lab.catalog()))
+}
+
+fn says(story: &Story, kind: Kind, words: &str) -> bool {
+    story.why.iter().any(|sentence| sentence.kind == kind && sentence.text.contains(words))
+}
+
+#[tokio::test]
+async fn a_standstill_that_is_shorter_than_a_lease_costs_none() {
+    let (holds, story) = told(&format!("{RAFT}&lease_ms=2000&pause=buyer-1/write#1@50")).await;
+    assert!(holds && !says(&story, Kind::Trouble, "run out"), "{:#?}", story.why);
+}
+
+#[tokio::test]
+async fn the_lease_of_somebody_who_stands_still_goes_to_nobody_before_its_time() {
+    let (lab, _folder) = open_lab().await;
+    let entries = run_at(&lab, &format!("/labs/{RAFT}&lease_ms=200&pause=buyer-1/write#1")).await;
+    let next = entries.iter().find(|entry| matches!(entry.event, Event::LeaseGranted { token: 2, .. }));
+    assert!(next.expect("a second lease").at_us >= 200_000 && verdict(&entries).is_broken());
+}
+
+#[tokio::test]
+async fn a_write_after_a_cut_that_met_nobody_is_luck() {
+    let (holds, story) = told(&format!("{RAFT}&cut-node=buyer-1/write#1")).await;
+    assert!(holds && says(&story, Kind::Caveat, "had stopped hearing it"), "{:#?}", story.why);
+}
+
+#[tokio::test]
+async fn a_cut_is_compared_among_those_who_ask_the_lock_service() {
+    let (holds, story) = told(&format!("{RAFT}&cut-node=buyer-1/read#1")).await;
+    assert!(!holds && says(&story, Kind::Trouble, "buyer-2 was granted the next one"), "{:#?}", story.why);
+    let compared = &story.next.last().expect("a comparison").address;
+    assert!(compared.contains("cut-node=") && !compared.contains("unprotected"), "{compared}");
+}
+
+#[tokio::test]
+async fn a_dead_holder_is_waited_for() {
+    let (_, story) = told(&format!("{RAFT}&crash=buyer-1/write#1")).await;
+    assert!(says(&story, Kind::Trouble, "it had to run out"), "{:#?}", story.why);
+}
+
+#[tokio::test]
+async fn of_several_leases_that_ran_out_the_one_between_those_who_met_is_named() {
+    let (_, story) =
+        told("concurrency?strategy=distributed-lock&buyers=3&quantity=3&lease_ms=20&think_ms=100&seed=1")
+            .await;
+    assert!(says(&story, Kind::Cause, "buyer-2 read 3") && says(&story, Kind::Cause, "before buyer-3 wrote"));
+    assert!(says(&story, Kind::Trouble, "The lease of buyer-3 had run out, and buyer-2"), "{:#?}", story.why);
+}
+
+#[tokio::test]
+async fn a_lock_outside_a_transaction_is_told_and_a_transaction_offered() {
+    let (_, story) = told("concurrency?strategy=your-own&reading=1&seed=1&engine.store=postgres").await;
+    assert!(says(&story, Kind::Cause, "a lock is gone with its statement"), "{:#?}", story.why);
+    assert!(story.next[0].address.contains("strategy=your-own&transaction=transaction"), "{:?}", story.next);
+}
+
+#[tokio::test]
+async fn an_empty_write_that_nobody_looked_at_is_no_protection_and_what_sqlite_alone_refuses_no_cure() {
+    let (_, story) = told("concurrency?strategy=your-own&writing=1&seed=1").await;
+    assert!(!says(&story, Kind::Protection, ""), "{:#?}", story.why);
+    assert!(story.next[0].address.contains("no_row="), "{:?}", story.next);
+}
+
+#[tokio::test]
+async fn a_request_that_was_carried_out_twice_is_told_with_the_crash_that_brought_it_again() {
+    let (_, story) = told("concurrency?strategy=single-writer&buyers=3&quantity=3&crashes=20&seed=1").await;
+    assert!(says(&story, Kind::Trouble, "before it had acknowledged the request"), "{:#?}", story.why);
+}
+
+#[tokio::test]
+async fn an_order_in_two_partitions_is_told_with_what_put_it_there() {
+    let (_, story) = told("messages?strategy=partitioned&steps=5&orders=3&wrong_key=50&seed=2").await;
+    assert!(says(&story, Kind::Trouble, "under another key"), "{:#?}", story.why);
+}
+
+#[tokio::test]
+async fn an_outage_that_hindered_nobody_is_not_blamed() {
+    let stall = "database_ms=20&database_at_ms=100&database_manner=1&engine.store=postgres";
+    let (holds, story) = told(&format!("duplicates?strategy=none&lost_acks=60&seed=1&{stall}")).await;
+    assert!(!holds && !says(&story, Kind::Trouble, "database"), "{:#?}", story.why);
+}

@@ -1,0 +1,89 @@
+//! What pictures, tables and prices show of a run is what its journal says.
+
+use std::sync::Arc;
+
+use lab::event::{Entry, Event};
+use lab::fold::{SpanKind, Stage, Standing};
+use lab::tables::Tables;
+
+use crate::harness::{open_lab, run_at, verdict};
+
+async fn played(address: &str) -> Arc<[Entry]> {
+    let (lab, _folder) = open_lab().await;
+    run_at(&lab, &format!("/labs/{address}")).await
+}
+
+/// The entries up to the first of which this is true, with it.
+fn up_to(entries: &[Entry], is_it: impl Fn(&Entry) -> bool) -> &[Entry] {
+    &entries[..=entries.iter().position(is_it).expect("such an entry")]
+}
+
+fn standings(entries: &[Entry]) -> Vec<Standing> {
+    let outbox = Stage::of(entries).outbox;
+    outbox.rows().into_iter().map(|row| outbox.standing(row)).collect()
+}
+
+#[tokio::test]
+async fn who_was_queued_and_then_blocked_waits_no_longer_once_it_has_read() {
+    let entries = played("concurrency?strategy=row-lock&buyers=5&quantity=5&engine.store=postgres").await;
+    assert!(entries.iter().any(|entry| matches!(entry.event, Event::Queued { .. })));
+    for read in entries.iter().filter(|entry| matches!(entry.event, Event::Read { .. })) {
+        let stage = Stage::of(up_to(&entries, |entry| entry.seq == read.seq));
+        let lane = read.actor.as_deref().and_then(|actor| stage.lane(actor)).expect("its lane");
+        let mut waits = stage.lanes[lane].spans.iter().filter(|span| span.kind == SpanKind::Wait);
+        assert!(waits.all(|wait| wait.to_seq.is_some()), "at {}", read.seq);
+    }
+}
+
+#[tokio::test]
+async fn a_consumer_whose_call_is_not_answered_has_let_its_message_go() {
+    let entries = played("duplicates?strategy=idempotency-key&effect=1&lost-answer=consumer-1/call#1").await;
+    let stage = Stage::of(entries.iter());
+    let spans = &stage.lanes[stage.lane("consumer-1").expect("a consumer")].spans;
+    assert!(spans.len() > 1 && spans.iter().all(|span| span.to_seq.is_some()), "{spans:?}");
+}
+
+#[tokio::test]
+async fn rows_that_were_marked_together_and_never_committed_are_not_shown_as_sent() {
+    let entries = played(
+        "outbox?strategy=outbox-competing&relays=1&orders=2&mark_together=1&crash=relay/commit#2&engine.store=postgres",
+    )
+    .await;
+    let crashed = up_to(&entries, |entry| matches!(entry.event, Event::Crashed));
+    assert!(standings(crashed).contains(&Standing::Unmarked), "{:?}", standings(crashed));
+    assert_eq!(standings(&entries), [Standing::Sent, Standing::Sent]);
+}
+
+#[tokio::test]
+async fn a_row_of_the_log_is_sent_for_good_when_the_slot_stands_behind_it() {
+    let entries = played("outbox?strategy=outbox-cdc&crash=relay/advance#1&engine.store=postgres").await;
+    assert_eq!(
+        standings(up_to(&entries, |entry| matches!(entry.event, Event::Crashed))),
+        [Standing::Unmarked]
+    );
+    assert_eq!(standings(&entries), [Standing::Sent]);
+}
+
+#[tokio::test]
+async fn the_sale_of_a_request_that_came_again_is_in_its_table_before_the_final_read() {
+    let entries =
+        played("concurrency?strategy=single-writer&buyers=2&quantity=3&crash=consumer-1/ack#1").await;
+    let (_, before) = up_to(&entries, |entry| matches!(entry.event, Event::FinalRead { .. }))
+        .split_last()
+        .expect("entries");
+    let sales =
+        |entries: &[Entry]| Tables::after(entries).rows.keys().filter(|row| row.table == "sales").count();
+    assert_eq!((sales(before), sales(&entries)), (3, 3));
+}
+
+#[tokio::test]
+async fn a_message_that_blocks_its_partition_costs_time() {
+    let entries = played("messages?strategy=partitioned&poison=order-1/event#1").await;
+    assert!(verdict(&entries).price.elapsed_us > 1_000_000);
+}
+
+#[tokio::test]
+async fn an_id_that_was_rolled_back_was_never_remembered() {
+    let entries = played("duplicates?strategy=inbox&crash=consumer-1/commit#1").await;
+    assert_eq!(verdict(&entries).price.remembered, 1);
+}
