@@ -8,7 +8,6 @@ pub mod home;
 pub mod lesson;
 pub mod lessons;
 pub mod lost;
-pub mod play;
 pub mod run;
 pub mod runs;
 pub mod screen;

@@ -7,9 +7,9 @@ use lab::spec::Spec;
 use lab::wire::State;
 use leptos::prelude::*;
 
-use super::play::{Play, Starting};
 use crate::live::{Each, piece};
 use crate::parts::Shelf;
+use crate::play::{Play, Starting};
 use crate::replay::Replay;
 use crate::testids;
 use crate::words::crash_points as words;

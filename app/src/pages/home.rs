@@ -10,12 +10,12 @@ use leptos::prelude::*;
 
 use super::frame::entitle;
 use super::lessons::PAGE as LESSONS;
-use super::play::{Play, Starting, workbench_of};
 use super::runs::PAGE as RUNS;
 use crate::live::{Each, piece, text};
 use crate::page_data::{Parcel, Shown};
 use crate::parts::Shelf;
 use crate::parts::challenge::PAGE;
+use crate::play::{Play, Starting, workbench_of};
 use crate::stage::axis::Axis;
 use crate::stage::picture::{Breach, Look, Picture};
 use crate::stage::svg::still;

@@ -6,9 +6,9 @@ use lab::spec::{Hardship, Spec};
 use lab::what_if;
 use leptos::prelude::*;
 
-use super::play::{Play, Starting};
 use crate::live::{Each, piece};
 use crate::parts::Shelf;
+use crate::play::{Play, Starting};
 use crate::replay::Replay;
 use crate::testids;
 use crate::words::what_if as words;

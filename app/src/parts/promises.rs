@@ -6,7 +6,7 @@ use leptos::prelude::*;
 use super::Shelf;
 use super::icon::{Icon, Sign};
 use crate::live::{Each, piece};
-use crate::pages::play::{Play, Starting};
+use crate::play::{Play, Starting};
 use crate::testids;
 use crate::words::promises as words;
 

@@ -4,9 +4,9 @@ use lab::catalog::{Catalog, EngineCard, Promise, PromiseValue, StrategyCard};
 use leptos::prelude::*;
 
 use crate::live::{Each, piece};
-use crate::pages::play::{Play, Starting};
 use crate::parts::Shelf;
 use crate::parts::icon::{Icon, Sign};
+use crate::play::{Play, Starting};
 use crate::testids;
 use crate::words::controls::not_here;
 use crate::words::glance as words;

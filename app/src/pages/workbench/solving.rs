@@ -7,10 +7,10 @@ use leptos::prelude::*;
 
 use crate::browser::{self, Kept};
 use crate::live::{effect, piece};
-use crate::pages::play::{Play, Starting};
 use crate::parts::Shelf;
 use crate::parts::challenge::{PAGE, address, titled};
 use crate::parts::icon::{Icon, Sign};
+use crate::play::{Play, Starting};
 use crate::replay::Replay;
 use crate::testids;
 use crate::words::challenge as words;

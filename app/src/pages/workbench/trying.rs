@@ -8,8 +8,8 @@ use leptos::prelude::*;
 
 use super::bench::Bench;
 use crate::live::{piece, press, text};
-use crate::pages::play::workbench_of;
 use crate::parts::icon::{Icon, Sign};
+use crate::play::workbench_of;
 use crate::words::matrix as words;
 
 /// Runs that were tried together, and what came of each.
