@@ -30,7 +30,7 @@ pub mod live;
 pub mod page_data;
 pub mod pages;
 pub mod parts;
-mod play;
+pub mod play;
 pub mod reading;
 pub mod replay;
 pub mod stage;

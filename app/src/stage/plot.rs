@@ -4,14 +4,15 @@ use super::picture::Picture;
 use super::shape::{Anchor, Fill, Ink, Point, Shape};
 use crate::words::units::whole;
 
-/// The plot's width, in the units of its own drawing, and on a screen that is narrower than that: there it is made smaller,
-/// and words still have to be read.
+/// The plot's width, in the units of its own drawing, and on a phone: there the names stand below it.
 const WIDTH: f64 = 760.0;
-const NARROW: f64 = 460.0;
+const NARROW: f64 = 340.0;
 const HEIGHT: f64 = 300.0;
 /// Room for figures on the left, names on the right, and words above and below.
 const LEFT: f64 = 64.0;
 const RIGHT: f64 = 200.0;
+/// The same on the right where only figures stand there.
+const RIGHT_NARROW: f64 = 56.0;
 const TOP: f64 = 28.0;
 const BOTTOM: f64 = 40.0;
 /// The inks of the lines, in order; with more lines they begin anew. That of trouble is not among them: a line that is
@@ -36,27 +37,41 @@ pub struct Line {
 
 /// Draws lines over values, which stand at equal distances, for a window of this width in pixels.
 pub fn plot(window: f64, values: &[u64], lines: &[Line], across: &str, up: &str) -> Picture {
-    let width = if window < WIDTH { NARROW } else { WIDTH };
+    let is_narrow = window < WIDTH;
+    let (width, right) = if is_narrow { (NARROW, NARROW - RIGHT_NARROW) } else { (WIDTH, WIDTH - RIGHT) };
+    let mut height = HEIGHT;
     let most = rounded(lines.iter().flat_map(|line| &line.heights).copied().fold(1.0, f64::max));
-    let step = (width - LEFT - RIGHT) / values.len().saturating_sub(1).max(1) as f64;
+    let step = (right - LEFT) / values.len().saturating_sub(1).max(1) as f64;
     let at = |place: usize, height: f64| -> Point {
         (LEFT + place as f64 * step, HEIGHT - BOTTOM - (HEIGHT - TOP - BOTTOM) * height / most)
     };
-    let mut shapes = frame(width - RIGHT, values, most, step, across, up);
+    let mut shapes = frame(right, values, most, step, across, up);
     let mut names: Vec<(f64, Ink, String)> = Vec::new();
     for line in lines {
         let ink = INKS[line.place % INKS.len()];
         let points: Vec<Point> =
             line.heights.iter().enumerate().map(|(place, height)| at(place, *height)).collect();
         // Lines that lie on each other are told apart by their last figure.
-        let end = points.last().zip(line.heights.last());
-        names.extend(end.map(|((_, y), height)| (*y, ink, format!("{} {}", whole(*height), line.name))));
+        if let Some(((_, y), last)) = points.last().zip(line.heights.last()) {
+            let words = format!("{} {}", whole(*last), line.name);
+            names.push((*y, ink, if is_narrow { whole(*last) } else { words.clone() }));
+            if is_narrow {
+                height += NAME_PX + 3.0;
+                shapes.push(Shape::Text {
+                    at: (0.0, height - 4.0),
+                    words,
+                    ink,
+                    anchor: Anchor::Start,
+                    large: false,
+                });
+            }
+        }
         let dots = points.iter().map(|&at| Shape::Circle { at, r: 4.0, ink, fill: Fill::Solid });
         shapes.extend(dots.collect::<Vec<_>>());
         shapes.push(Shape::Line { points, ink, width: 2.5, dashed: line.dashed });
     }
-    shapes.extend(named(width - RIGHT + 12.0, names));
-    Picture::plain(width, HEIGHT, shapes)
+    shapes.extend(named(right + 12.0, names));
+    Picture::plain(width, height, shapes)
 }
 
 /// The next height whose quarters are easy to read: 4, 8 or 20 times a power of ten.

@@ -19,6 +19,8 @@ pub const PRESS_A_BOX: &str =
     "Press a box to read what happened there last, or play the run to see what moves.";
 /// While so much happens at once that no step is told.
 pub const TOO_FAST: &str = "Too much at once to tell each step: pause the run to read, or press the picture.";
+/// Under SQL that was picked.
+pub const SMALL_PRINT: &str = "The small print is the lab\u{2019}s bookkeeping: the verdict comes from it.";
 /// Before the first entry of a run.
 pub const BEGINS: &str = "The run begins.";
 /// Shows stage and verdict alone, in large type.

@@ -5,12 +5,16 @@ use std::collections::BTreeMap;
 use super::deed::who;
 use crate::event::{Entry, Event, Text};
 
+/// The knob for how long a lease lasts, in milliseconds.
+const LEASE_KNOB: &str = "lease_ms";
 /// Why it matters that somebody wrote without its lease.
 const LUCK: &str = "That nothing broke was luck: a lease that has run out keeps nobody away.";
 
 /// Follows who believes to have a lease, until there is an example of each.
 #[derive(Debug, Default)]
 pub(super) struct Leases {
+    /// How long a lease lasts, in microseconds of run time.
+    lease_us: u64,
     /// By actor: the lease that it believes to have.
     held: BTreeMap<Text, Held>,
     /// The first write after the time of a lease was over: the grant, and the write.
@@ -25,7 +29,7 @@ pub(super) struct Leases {
 #[derive(Debug)]
 struct Held {
     grant: Entry,
-    /// Whether its holder stood still, or a node was cut off: in a scheduled run that alone ends a session.
+    /// Whether it may be gone: its holder stood still for as long as it lasts, a node was cut off, or another one has it.
     was_silent: bool,
     /// The holder's write after the latest such thing.
     write: Option<Entry>,
@@ -38,16 +42,23 @@ impl Leases {
         if matches!(&entry.event, Event::OutageBegan(outage) if outage.port.node().is_some()) {
             self.held.values_mut().for_each(silence);
         }
+        if let Event::Header(header) = &entry.event {
+            self.lease_us = header.spec.knob(LEASE_KNOB) * 1_000 * header.spec.stretch();
+        }
         let Some(actor) = &entry.actor else { return };
         match &entry.event {
             Event::LeaseGranted { .. } => {
+                let others = self.held.values_mut().filter(|held| name(&held.grant) == name(entry));
+                others.for_each(|held| held.was_silent = true);
                 if matches!(self.died.as_slice(), [grant, _] if name(grant) == name(entry)) {
                     self.died.push(entry.clone());
                 }
                 self.held
                     .insert(actor.clone(), Held { grant: entry.clone(), was_silent: false, write: None });
             }
-            Event::Paused { .. } => self.held.get_mut(actor).into_iter().for_each(silence),
+            Event::Paused { for_us } if *for_us >= self.lease_us => {
+                self.held.get_mut(actor).into_iter().for_each(silence)
+            }
             Event::Wrote { .. } => self.wrote(actor, entry),
             Event::LeaseReleased { was_held, .. } => {
                 let write = self.held.remove(actor).and_then(|held| held.write).filter(|_| !was_held);
@@ -59,6 +70,13 @@ impl Leases {
             }
             _ => {}
         }
+    }
+
+    /// Whether an entry is a standstill that was too short to end the session of the lease that its actor believes to have.
+    pub fn is_too_short(&self, pause: &Entry) -> bool {
+        let held = pause.actor.as_ref().and_then(|actor| self.held.get(actor));
+        matches!(pause.event, Event::Paused { for_us } if for_us < self.lease_us)
+            && held.is_some_and(|held| until_us(&held.grant).is_none())
     }
 
     fn wrote(&mut self, actor: &Text, write: &Entry) {

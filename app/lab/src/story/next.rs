@@ -160,8 +160,12 @@ impl Asked<'_> {
             witness.engine.locks.clone_from(&self.spec.engine.locks);
         }
         let (own, other) = (&self.spec.engine, &witness.engine);
-        let differs = [(&own.broker, &other.broker), (&own.locks, &other.locks)];
-        let name = differs.into_iter().find(|(own, other)| own != other).map(|(_, other)| other);
+        let has_leases = self.circumstances.card.is_some_and(|card| card.leases);
+        let used = [
+            self.scenario.messages.then_some((&own.broker, &other.broker)),
+            has_leases.then_some((&own.locks, &other.locks)),
+        ];
+        let name = used.into_iter().flatten().find(|(own, other)| own != other).map(|(_, other)| other);
         let card = self.catalog.engines.iter().find(|engine| Some(&engine.name) == name);
         let said = card.map(|card| format!(" It is played on another engine than this run: {}.", card.title));
         (witness, said.unwrap_or_default())

@@ -55,7 +55,9 @@ impl Queue {
             Event::Tray(moved) if moved.act == TrayAct::Hold => self.held(entry, &moved.message),
             // Nothing has waited for it.
             Event::Tray(moved) if moved.act == TrayAct::Release => {
-                self.late.retain(|_, late| late.message.id != moved.message || late.behind.is_some());
+                self.late.retain(|_, late| {
+                    late.message.id != moved.message || late.behind.is_some() && late.held.seq + 1 < entry.seq
+                });
             }
             Event::Delivered { message, .. } => {
                 self.recent.retain(|entry| published(entry).is_none_or(|(other, _)| other.id != message.id));

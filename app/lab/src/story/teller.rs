@@ -39,6 +39,8 @@ pub struct Teller<'a> {
     cited: BTreeMap<u64, Entry>,
     seen: Seen,
     choices: Choices,
+    /// The run time of the latest entry.
+    end_us: u64,
     /// The hardships that the spec asks for and nobody has come to.
     awaited: Vec<&'a Hardship>,
     /// By actor: when it stood still last.
@@ -81,6 +83,7 @@ impl<'a> Teller<'a> {
             cited: BTreeMap::new(),
             seen: Seen::default(),
             choices: Choices::for_an_address(),
+            end_us: 0,
             awaited: spec.hardships.iter().collect(),
             stood: BTreeMap::new(),
             holders: BTreeMap::new(),
@@ -102,6 +105,7 @@ impl<'a> Teller<'a> {
     pub fn see(&mut self, entry: &Entry) {
         self.seen.see(entry);
         self.choices.see(entry);
+        self.end_us = entry.at_us;
         if let (Some(actor), Some(step)) = (&entry.actor, &entry.step) {
             let may_strike = |hardship: &Hardship| match hardship.kind {
                 // Only what is published can be made unreadable.
@@ -150,7 +154,9 @@ impl<'a> Teller<'a> {
                     self.slept_over.entry(pause.seq).or_insert(entry.seq);
                 }
             }
-            Event::Paused { .. } => self.stood_still(actor, entry),
+            Event::Paused { .. } if !self.seen.caveats.leases.is_too_short(entry) => {
+                self.stood_still(actor, entry)
+            }
             // What it is handed afterwards it has not slept over.
             Event::Delivered { .. } => drop(self.stood.remove(actor)),
             Event::OperationBegan { .. } | Event::TransactionBegan { .. } | Event::Conflict { .. } => {

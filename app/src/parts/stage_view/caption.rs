@@ -1,6 +1,6 @@
 //! Above the picture: the entry that is looked at, in words and in SQL.
 
-use lab::event::Event;
+use lab::event::{Entry, Event};
 use lab::flow::subject;
 use lab::hand::Mover;
 use lab::verdict::Evidence;
@@ -16,7 +16,7 @@ use crate::parts::replay_bar::StepButton;
 use crate::replay::{PICKED, Replay};
 use crate::stage::picture::View;
 use crate::testids;
-use crate::words::sql::weighed;
+use crate::words::sql::{Weight, weighed};
 use crate::words::{PAUSE, replay_bar, sentence, stage as words};
 
 /// One sentence: the piece of evidence that was lit last, else what is under the pointer, else what was picked, else what
@@ -55,6 +55,10 @@ pub(super) fn Caption(
                 _ if painter.is_counted() => Some(words::PRESS_A_COLUMN),
                 _ => Some(words::PRESS_A_MARK),
             };
+        }
+        let has_aside = |entry: Entry| weighed(&entry.sql).iter().any(|(weight, _)| *weight == Weight::Aside);
+        if is_picked() && entry().is_some_and(has_aside) {
+            return Some(words::SMALL_PRINT);
         }
         (replay.is_followed() && replay.count.get() > 0 && seen.get().is_none()).then_some(words::TOO_FAST)
     });

@@ -96,3 +96,32 @@ async fn an_outage_that_hindered_nobody_is_not_blamed() {
     let (holds, story) = told(&format!("duplicates?strategy=none&lost_acks=60&seed=1&{stall}")).await;
     assert!(!holds && !says(&story, Kind::Trouble, "database"), "{:#?}", story.why);
 }
+
+#[tokio::test]
+async fn a_short_standstill_is_not_blamed_for_the_lease_that_a_cut_took() {
+    let (_, story) = told(&format!("{RAFT}&pause=buyer-1/read#1@1&cut-node=buyer-1/read#1")).await;
+    assert!(
+        says(&story, Kind::Trouble, "was cut off") && !says(&story, Kind::Trouble, "stood still"),
+        "{:#?}",
+        story.why
+    );
+}
+
+#[tokio::test]
+async fn a_crash_after_a_request_came_again_is_not_why_it_came() {
+    let trouble = "partitions=1&rebalance=1&pause=consumer-1/ack#1&crash=consumer-1/ack#1&seed=1";
+    let (holds, story) =
+        told(&format!("concurrency?strategy=single-writer&buyers=1&quantity=3&{trouble}")).await;
+    assert!(!holds && !says(&story, Kind::Trouble, "crashed after its write"), "{:#?}", story.why);
+}
+
+#[tokio::test]
+async fn a_consumer_that_joined_in_time_is_idle_for_another_reason() {
+    let at = |ms: u64| {
+        format!(
+            "messages?strategy=partitioned&steps=5&seed=1&orders=2&consumers=2&partitions=8&joins_at_ms={ms}"
+        )
+    };
+    assert!(says(&told(&at(10_000)).await.1, Kind::Trouble, "had not joined"));
+    assert!(says(&told(&at(1)).await.1, Kind::Trouble, "no event's key led"));
+}

@@ -25,8 +25,10 @@ pub struct Passage {
     /// By message: each copy whose delivery was lost or held back, by the time when it comes after all and by its entry. What
     /// comes before that is another copy.
     away: HashMap<Text, BTreeMap<(u64, u64), Remark>>,
-    /// The latest entry in which a message was published or handed out.
-    moved_last: u64,
+    /// The latest entry in which a message was handed out.
+    handed_last: u64,
+    /// The entries in which a hand held a message or put it behind: that made it late only if another one came first.
+    by_hand: HashSet<u64>,
     lapses: Vec<Remark>,
     /// Who looked for a message among those that were handled, and did not find it.
     looks: Vec<Remark>,
@@ -57,9 +59,6 @@ impl Passage {
             message: message.into(),
             words,
         };
-        if matches!(entry.event, Event::Published { .. } | Event::Delivered { .. }) {
-            self.moved_last = entry.seq;
-        }
         match &entry.event {
             Event::Nacked { message, reason, .. } => {
                 self.delay(remark(message, format!("{actor} gives {message} back: {reason}.")));
@@ -122,8 +121,11 @@ impl Passage {
                 self.delay(remark(passed, format!("{message} is put in front of {passed} on its way.")));
             }
             (TrayAct::Put, None) => {
-                self.delay(remark(message, format!("{message} is put behind all others on its way.")))
+                let late = remark(message, format!("{message} is put behind all others on its way."));
+                self.by_hand.insert(late.seq);
+                self.delay(late);
             }
+
             _ => {}
         }
     }
@@ -136,7 +138,10 @@ impl Passage {
     fn delivered(&mut self, message: &str, entry: &Entry) {
         let away = self.come(message, entry.at_us);
         let next = self.next.remove(message);
-        self.detours.extend(away.or(next).map(|late| (entry.seq, late)));
+        let late =
+            away.or(next).filter(|late| !self.by_hand.remove(&late.seq) || late.seq < self.handed_last);
+        self.detours.extend(late.map(|late| (entry.seq, late)));
+        self.handed_last = entry.seq;
     }
 
     /// A copy was held back, or its delivery was lost.
@@ -151,9 +156,10 @@ impl Passage {
         self.go(until, late);
     }
 
-    /// A copy that was held back may come now. If nothing was published or handed out meanwhile, that made it no later.
+    /// A copy that was held back may come now.
     fn released(&mut self, message: &str) {
-        if let Some(late) = self.come(message, u64::MAX).filter(|late| late.seq < self.moved_last) {
+        if let Some(late) = self.come(message, u64::MAX) {
+            self.by_hand.insert(late.seq);
             self.go(0, late);
         }
     }

@@ -250,7 +250,7 @@ fn of_messages(of: Counted, entry: &Entry, example: &[Entry]) -> Option<String> 
             let [held, published, _] = example else { return None };
             let Event::Tray(late) = &held.event else { return None };
             format!(
-                "The network held {} back [{}]. {} was published after it [{}] and waited behind it in their partition, until it was its turn [{seq}]: a partition is read in order",
+                "The network held {} back [{}]. {} lay behind it in their partition [{}] and waited until it was its turn [{seq}]: a partition is read in order",
                 late.message, held.seq, message.id, published.seq
             )
         }

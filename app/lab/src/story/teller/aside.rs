@@ -20,7 +20,7 @@ const STANDSTILLS_MAX: usize = 2;
 const DEPARTURES_UNTOLD: u64 = 10;
 /// The knobs for when the last consumer joins, and for how many partitions there are.
 const JOINS_KNOB: &str = "joins_at_ms";
-const PARTITIONS_KNOB: &str = "partitions";
+pub(super) const PARTITIONS_KNOB: &str = "partitions";
 /// The database that answers without a connection.
 const SQLITE: &str = "sqlite";
 
@@ -170,9 +170,9 @@ impl Teller<'_> {
             return None;
         }
         let were = if idle.len() == 1 { "was" } else { "were" };
-        let why = if self.spec.knob(JOINS_KNOB) > 0 && consumers.len() > 1 && idle.last() == consumers.last()
-        {
-            "a partition has one consumer, and all was done before one with events in it was theirs"
+        let joins_us = self.spec.knob(JOINS_KNOB) * 1_000 * self.spec.stretch();
+        let why = if joins_us > self.end_us && idle.len() == 1 {
+            "it had not joined yet"
         } else if self.spec.knob(PARTITIONS_KNOB) < consumers.len() as u64 {
             "a partition has one consumer, and there are more consumers than partitions with events in them"
         } else {

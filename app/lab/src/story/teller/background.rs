@@ -2,11 +2,12 @@
 //! that did not answer, an order that came to lie in two partitions, a request that came again.
 
 use super::Teller;
+use super::aside::PARTITIONS_KNOB;
 use crate::checks::history::request_of;
 use crate::checks::{every_event_acted_upon, every_request_answered};
 use crate::event::{Entry, Event, Port, Text};
 use crate::near::HashMap;
-use crate::story::deed::{operation, step, who};
+use crate::story::deed::{operation, who};
 use crate::story::seen::INBOX;
 use crate::story::{Counted, Sentence};
 
@@ -17,8 +18,6 @@ const APART_KNOBS: [(&str, &str); 2] = [
     ("wrong_key", "some events are published under another key than their order's"),
     ("grows_at_ms", "a partition had been added in between, and the same key leads elsewhere since"),
 ];
-/// The step in which a source publishes.
-const PUBLISH: &str = "publish";
 /// What a move of a scheduled run takes, in microseconds of run time.
 const MOVE_US: u64 = 1_000;
 
@@ -43,14 +42,10 @@ pub(super) struct Background {
     out_until_us: Option<u64>,
     /// Whether anybody was cut off by it, or came to its statement the moment that it was over.
     was_hindered: bool,
-    /// By key: its first publication, and the partition of that.
-    homes: HashMap<Text, (Text, u64, u64)>,
-    /// By key: its first publication into another partition.
-    strays: HashMap<Text, Entry>,
-    /// The key of a cited publication.
-    cited_key: Option<Text>,
     /// The first cited write, and the crash of whoever had its request in hand still.
     written: Option<(Entry, Option<Entry>)>,
+    /// Whether that request was handed out again before any such crash.
+    was_back: bool,
 }
 
 impl Background {
@@ -60,21 +55,18 @@ impl Background {
         let Some(actor) = &entry.actor else { return };
         match (&entry.event, &mut self.written) {
             (Event::Wrote { .. }, None) if is_cited => self.written = Some((entry.clone(), None)),
-            (Event::Crashed, Some((write, crash @ None))) if is_of_one_request(write, entry) => {
+            (Event::Delivered { message, .. }, Some((write, None))) => {
+                self.was_back |= message.id == request_of(operation(write));
+            }
+            (Event::Crashed, Some((write, crash @ None)))
+                if is_of_one_request(write, entry) && !self.was_back =>
+            {
                 *crash = Some(entry.clone())
             }
             _ => {}
         }
         match &entry.event {
-            Event::Published { message, partition, .. } => {
-                let home = self.homes.entry(message.key.clone());
-                let (.., home) = home.or_insert_with(|| (message.id.clone(), entry.seq, *partition));
-                if home != partition && step(entry) == PUBLISH {
-                    self.strays.entry(message.key.clone()).or_insert_with(|| entry.clone());
-                }
-                if is_cited {
-                    self.cited_key.get_or_insert_with(|| message.key.clone());
-                }
+            Event::Published { message, .. } => {
                 let before = self.published.insert(message.id.clone(), (entry.seq, entry.at_us));
                 let first = self.versions.entry((message.key.clone(), message.version));
                 let (id, seq) = first.or_insert_with(|| (message.id.clone(), entry.seq));
@@ -165,16 +157,24 @@ impl Teller<'_> {
         ))
     }
 
+    /// Why two events of one order that the verdict cites came out of different partitions.
     fn apart(&self) -> Option<String> {
-        let key = self.background.cited_key.as_ref().filter(|_| self.catalog.is_partitioned(self.spec))?;
-        let ((first, seq, _), stray) = (self.background.homes.get(key)?, self.background.strays.get(key)?);
+        // Beyond the one that may be added lie those of other topics.
+        let last = self.spec.knob(PARTITIONS_KNOB);
+        let handed = self.cited.values().filter_map(|entry| match &entry.event {
+            Event::Delivered { message, partition, .. } if *partition <= last => {
+                Some((entry.seq, message, *partition))
+            }
+            _ => None,
+        });
+        let ((seq, one, _), (other_seq, other, _)) = handed.clone().find_map(|one| {
+            let other = handed.clone().find(|other| other.1.key == one.1.key && other.2 != one.2)?;
+            Some((one, other))
+        })?;
         let whys: Vec<&str> =
             APART_KNOBS.iter().filter(|(knob, _)| self.spec.knob(knob) > 0).map(|(_, why)| *why).collect();
-        let Event::Published { message, .. } = &stray.event else { return None };
-        (!whys.is_empty()).then(|| {
-            let why = whys.join(", or ");
-            format!("{first} [{seq}] and {} [{}] went to different partitions: {why}.", message.id, stray.seq)
-        })
+        let why = Some(whys.join(", or ")).filter(|why| !why.is_empty())?;
+        Some(format!("{} [{seq}] and {} [{other_seq}] lay in different partitions: {why}.", one.id, other.id))
     }
 
     /// Why a request that was carried out twice had come again.

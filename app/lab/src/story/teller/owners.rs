@@ -75,7 +75,8 @@ impl Teller<'_> {
         let entry = self.seen.sight(Counted::Outages)?.first.last()?;
         let Event::OutageBegan(outage) = &entry.event else { return None };
         outage.port.node()?;
-        let came_after = |told: &Sentence| told.entries.iter().all(|seq| *seq > entry.seq);
+        // It cites the next grant, and then what its old holder did.
+        let came_after = |told: &Sentence| told.entries.iter().rev().take(2).all(|seq| *seq > entry.seq);
         if self.verdict.is_broken() && !ran_out.is_some_and(came_after) {
             return None;
         }
