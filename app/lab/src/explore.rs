@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::catalog::{ScenarioCard, StrategyCard};
 use crate::schedule::Schedule;
-use crate::spec::{Pace, Spec};
+use crate::spec::{Hardship, HardshipKind, Pace, Spec};
 use crate::verdict::Verdict;
 
 /// How often an operation is attempted in a smallest run: each further attempt multiplies the orders.
@@ -69,6 +69,12 @@ impl Order {
             if !is_same {
                 line += actor;
                 line.push(' ');
+            }
+            let is_here = |hardship: &Hardship| {
+                hardship.kind == HardshipKind::Crash && hardship.at.to_string() == [actor, step].join("/")
+            };
+            if self.spec.hardships.iter().any(is_here) {
+                line += "dies before ";
             }
             line += step.split('#').next().unwrap_or(step);
             last = actor;

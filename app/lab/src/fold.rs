@@ -5,6 +5,7 @@
 
 mod calls;
 mod checkouts;
+mod doubts;
 mod lanes;
 mod leases;
 mod levels;
@@ -21,7 +22,7 @@ mod waits;
 
 use std::collections::{HashMap, HashSet, VecDeque};
 
-use crate::checks::DEAD_LETTERS;
+use crate::checks::{ACKNOWLEDGED, DEAD_LETTERS};
 use crate::event::{Basis, Counter, Entry, Event, RowRef, Text};
 use crate::sorted::Sorted;
 pub use calls::PROVIDER;
@@ -75,6 +76,12 @@ pub struct Stage {
     lane_places: HashMap<String, usize>,
     /// The mark of the latest write for an operation on a row.
     writes_by_operation: HashMap<(Text, RowRef), usize>,
+    /// What may or may not have been committed.
+    doubts: doubts::Doubts,
+    /// The standstills of the whole run, where that is known: whose lane, after which entry, and up to which.
+    stalls: Vec<(usize, u64, u64)>,
+    /// Whether consumers acknowledge before they handle.
+    acks_first: bool,
     /// What everybody has read.
     seen: Seen,
     /// By lane: the spans whose end is not known yet, so that a long run's are not all searched for each entry.
@@ -138,7 +145,8 @@ impl Stage {
         self.see_outbox(entry);
         outages::see(&mut self.outages, entry);
         self.is_over |= matches!(entry.event, Event::Verdict(_));
-        if let Event::FinalRead { sales, .. } = &entry.event {
+        if let Event::FinalRead { sales, records, .. } = &entry.event {
+            self.settle_doubts(entry, records);
             self.closing.get_or_insert(entry.seq);
             for sale in sales {
                 let sold = self.sold.entry(sale.key.clone()).or_default();
@@ -149,6 +157,7 @@ impl Stage {
             Event::Header(header) => {
                 self.retry = messages::retry_partition(&header.spec);
                 self.has_several_orders = header.spec.knob("orders") > 1;
+                self.acks_first = header.spec.knob(ACKNOWLEDGED) == 1;
                 self.has_deltas = header.spec.knob("deltas") == 1;
                 self.has_one_lock = header.spec.engine.store == locks::SQLITE;
                 self.leases.service.clone_from(&header.spec.engine.locks);
@@ -188,6 +197,7 @@ impl Stage {
         self.see_lease(lane, entry);
         self.spans(lane, entry);
         self.lanes[lane].last_seq = entry.seq;
+        self.see_doubts(lane, entry);
         self.end_transaction(lane, entry);
         self.end_writes(lane, entry);
         self.seen.note(lane, entry);

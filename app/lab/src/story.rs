@@ -221,7 +221,7 @@ pub enum Counted {
     KnownToBroker,
     /// `call-answered`, replayed.
     KnownToProvider,
-    /// The row of a payment was left as it was for a message that had been applied before, the first time.
+    /// The row of a payment was left as it was, or set to the same, for a message that had been applied before, the first time.
     KnownToRow,
     /// A service of a checkout was asked for a step that it had answered before, the first time.
     KnownToService,

@@ -184,6 +184,19 @@ impl Tables {
     }
 }
 
+/// Whether an entry is a write whose transaction is known to have ended without a commit; `entries` are its journal's first
+/// ones. A transaction that was cut off may have had one.
+pub fn is_taken_back(write: &Entry, entries: &[Entry]) -> bool {
+    let later = &entries[entries.partition_point(|other| other.seq <= write.seq)..];
+    let end = |other: &Entry| match other.event {
+        Event::Committed | Event::CutOff(_) => Some(false),
+        Event::RolledBack | Event::Crashed | Event::EngineRefused { .. } => Some(true),
+        _ => None,
+    };
+    matches!(write.event, Event::Wrote { committed: false, .. } | Event::Stored { committed: false, .. })
+        && later.iter().filter(|other| other.actor == write.actor).find_map(end) == Some(true)
+}
+
 /// The column of a table's key; nothing where the rows' other columns say it.
 pub fn key_of(table: &str) -> Option<&'static str> {
     let counters = [&STOCK, &ACCOUNTS_TABLE, &TEST];

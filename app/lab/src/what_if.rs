@@ -7,6 +7,8 @@ use crate::spec::{EVENT, Hardship, HardshipKind, Selector, Spec};
 
 /// The database whose clients are elsewhere.
 const POSTGRES: &str = "postgres";
+/// The knob for a second topic behind the first.
+const SECOND_HOP_KNOB: &str = "second_hop";
 /// For how long a machine is gone, in milliseconds of run time.
 const GONE_MS: u64 = 3_000;
 /// Who calls the services of a checkout, and the steps in which they do their part.
@@ -18,7 +20,10 @@ const SERVED: [&str; 3] = ["reserve", "pay", "ship"];
 pub fn hardships_at(entry: &Entry, spec: &Spec, strikes: &Sorted<String, String>) -> Vec<Hardship> {
     let Some(step) = step_of(entry) else { return Vec::new() };
     let message = match &entry.event {
-        Event::Delivered { message, .. } => Some(name_of(message)),
+        // The name of a message says neither which delivery of it is meant, nor on which way: the first one is struck.
+        Event::Delivered { message, delivery: 1, .. } if spec.knob(SECOND_HOP_KNOB) == 0 => {
+            Some(name_of(message))
+        }
         _ => None,
     };
     let struck = Hardship::KINDS.into_iter().filter_map(|name| {
@@ -52,10 +57,10 @@ pub fn with(spec: &Spec, hardship: Hardship, moves: Vec<Choice>) -> Option<Spec>
         let fits = (1..=CHOICES_IN_ADDRESS_MAX).contains(&moves.len());
         spec.schedule = fits.then_some(Schedule::Recorded { choices: moves })?;
     }
-    // While somebody is gone the others move: what they did in the same time before is no list to go by.
-    if let (Schedule::Recorded { choices }, true) =
-        (&mut spec.schedule, hardship.kind == HardshipKind::Crash && hardship.for_ms.is_some())
-    {
+    // While somebody is gone or stands still the others move: what they did in the same time before is no list to go by.
+    let lasts = hardship.kind == HardshipKind::Pause
+        || hardship.kind == HardshipKind::Crash && hardship.for_ms.is_some();
+    if let (Schedule::Recorded { choices }, true) = (&mut spec.schedule, lasts) {
         let struck = choices.iter().position(|choice| Selector::from(choice.clone()) == hardship.at);
         choices.truncate(struck.unwrap_or(choices.len()));
     }

@@ -97,7 +97,7 @@ fn WorkbenchBody(
                 <a
                     class="button"
                     data-testid=testids::COMPARE
-                    href=attribute(move || form.spec.get().ok().map(|spec| shelf.with_value(|catalog| compare::address_of(&spec, catalog))))
+                    href=attribute(move || bench.to_compare().map(|spec| shelf.with_value(|catalog| compare::address_of(&spec, catalog))))
                 >
                     {words::SIDE_BY_SIDE}
                 </a>

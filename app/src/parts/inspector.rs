@@ -1,6 +1,7 @@
 //! Everything about one entry.
 
 use lab::event::{Entry, Event, Request, RowRef};
+use lab::tables::is_taken_back;
 use leptos::prelude::*;
 
 use crate::live::{Each, piece, press};
@@ -114,17 +115,6 @@ fn replaced(entry: &Entry, entries: &[Entry]) -> [Option<u64>; 2] {
     let replaces = |other: &&Entry| wrote(other) == Some((row, own)) && !is_taken_back(other, entries);
     let by = entries.iter().rfind(replaces).filter(|_| stayed);
     [last_by(overwrote), by].map(|other| other.map(|other| other.seq))
-}
-
-/// Whether the transaction of a write is known to have ended without a commit. One that was cut off may have had one.
-fn is_taken_back(write: &Entry, entries: &[Entry]) -> bool {
-    let mut later = entries.iter().filter(|other| other.seq > write.seq && other.actor == write.actor);
-    let end = later.find_map(|other| match other.event {
-        Event::Committed | Event::CutOff(_) => Some(false),
-        Event::RolledBack | Event::Crashed | Event::EngineRefused { .. } => Some(true),
-        _ => None,
-    });
-    matches!(write.event, Event::Wrote { committed: false, .. }) && end == Some(true)
 }
 
 /// The row that an entry wrote, and the operation whose write stood there.

@@ -214,9 +214,10 @@ fn time_words(replay: Replay) -> &'static str {
     }
 }
 
-/// Whether somebody was seen waiting in a live run that is over.
+/// Whether somebody may have waited in a live run that is over.
 fn has_sampled_waits(replay: Replay) -> bool {
-    replay.is_live() && replay.is_over() && replay.with_stage(|stage| stage.has_waits).unwrap_or_default()
+    let may_wait = |stage: &Stage| stage.has_waits || stage.lanes.iter().any(|lane| lane.has_locks);
+    replay.is_live() && replay.is_over() && replay.with_stage(may_wait).unwrap_or_default()
 }
 
 /// Whether entries take room on the time axis, so that lines of the clock do not stand evenly.

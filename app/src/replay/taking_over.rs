@@ -22,13 +22,14 @@ pub enum Anew {
 }
 
 impl Replay {
-    /// What to run to take over from the moment that is shown: the same spec by hand, after the moves up to there; from the
+    /// What to run to take over from the entry that is picked or shown: the same spec by hand, after the moves up to there; from the
     /// end, after all moves but the last.
     ///
     /// # Errors
     /// A sentence, when there are too many of them for an address.
     pub fn taken_over(&self) -> Result<Spec, &'static str> {
-        let shown = untrack(|| self.moment());
+        let picked = self.selected.get_untracked().map_or(usize::MAX, |seq| seq as usize);
+        let shown = untrack(|| self.moment()).min(picked);
         let mut choices =
             self.with_entries(|entries| schedule::of_journal(&entries[..shown.min(entries.len())]));
         // Where all moves were made nothing is left to choose: then the last one is the reader's.

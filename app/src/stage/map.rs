@@ -217,7 +217,7 @@ fn found_in_the_end(stage: &Stage, look: &Look) -> Option<usize> {
 }
 
 /// The mark of the step that is shown: the one that was picked, else the latest. An answer goes to whoever called its actor;
-/// where nobody did, what its actor did before it is shown.
+/// where nobody did and the answer is what broke, what led to it is shown.
 fn looked_at(stage: &Stage, look: &Look) -> Option<Mark> {
     // In the end the last step is seldom the one that matters.
     let broke = look.breaches.first().filter(|_| stage.is_over).map(|breach| breach.seq);
@@ -228,10 +228,10 @@ fn looked_at(stage: &Stage, look: &Look) -> Option<Mark> {
     }
     let before = || stage.marks.iter().rev().take(MARKS_LOOKED_AT).filter(|mark| mark.seq < shown.seq);
     let mut calls = before().filter(|mark| mark.kind == MarkKind::Call && mark.row_lane == Some(shown.lane));
-    // After a lease was given back, the write before that would look like one more, and without the lease.
+    // Only where the answer is the breach: else the step before it would look like one more.
     let own =
         || before().filter(|mark| mark.lane == shown.lane).take_while(|mark| mark.kind != MarkKind::Begin);
-    let led_to_it = || own().find(|mark| mark.row_lane.is_some());
+    let led_to_it = || own().find(|mark| mark.row_lane.is_some() && broke == Some(shown.seq));
     let Some(call) = calls.next() else { return Some(led_to_it().unwrap_or(shown).clone()) };
     // Where several have called, a mark does not say whom the answer is for.
     let caller = calls.all(|other| other.lane == call.lane).then_some(call.lane);

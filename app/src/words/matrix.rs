@@ -14,6 +14,17 @@ pub fn trying(design: &str) -> String {
     format!("Crashing at every point of: {design}")
 }
 
+/// The settings of the form that were not as usual; nothing if there were none.
+pub fn tried_with(settings: &[String]) -> String {
+    if settings.is_empty() {
+        return String::new();
+    }
+    format!(
+        "Tried with {}. What a setting breaks without any crash stands in these cells, too.",
+        settings.join(", ")
+    )
+}
+
 /// The table.
 pub const CAPTION: &str = "What came of a crash before each step, in each design";
 /// The first column.

@@ -134,7 +134,7 @@ pub fn mark(kind: MarkKind, has_messages: bool) -> Option<&'static str> {
         MarkKind::Nack => "given back",
         MarkKind::PutAside => "not handed out any more",
         MarkKind::Lost => "never arrived",
-        MarkKind::Unreached => "not reached: cut off, or no majority",
+        MarkKind::Unreached => "no answer: cut off, or no majority",
         MarkKind::Crash => "crash",
         MarkKind::Stall => "stood still",
         MarkKind::Idle => "nothing to do",
@@ -295,6 +295,15 @@ pub fn at_work(about: &str, is_in_transaction: bool) -> String {
     }
 }
 
+/// In the box of a row that is not there.
+pub const NO_ROW: &str = "no row";
+
+/// In the box of a row: what is committed, if anything, and what is not.
+pub fn uncommitted(committed: Option<i64>, written: i64) -> String {
+    let committed = committed.map_or_else(|| NO_ROW.to_owned(), |amount| amount.to_string());
+    format!("{committed}; {written} not committed")
+}
+
 /// Over the lock service.
 pub const LOCK_SERVICE: &str = "lock service";
 
@@ -307,14 +316,18 @@ pub fn lock_service(name: &str) -> &'static str {
     }
 }
 
-/// In its box: who has which token, and the node that is cut off.
-pub fn leases(holders: &[(&str, u64)], cut: Option<u64>) -> String {
+/// In its box: who has which token, and the nodes that are cut off.
+pub fn leases(holders: &[(&str, u64)], cut: &[u64]) -> String {
     let held = match holders {
         [] => "no lease is held".to_owned(),
         [(holder, token)] => format!("{holder} has {}", lease(*token)),
         _ => format!("{} leases are held", holders.len()),
     };
-    cut.map_or(held.clone(), |node| format!("{held}; node {node} cut off"))
+    match cut {
+        [] => held,
+        [node] => format!("{held}; node {node} cut off"),
+        _ => format!("{held}; {} nodes cut off", cut.len()),
+    }
 }
 
 /// On the box of somebody who has not noticed that.
@@ -324,8 +337,13 @@ pub fn lease_gone(number: u64) -> String {
 
 /// The map: what an actor goes by, and what is true by now if that is old.
 pub fn has_read(amount: &str, now: Option<i64>) -> String {
-    let now = now.map(|now| format!(", now {now}")).unwrap_or_default();
-    format!("has read {amount}{now}")
+    let version = if amount.starts_with('v') { "v" } else { "" };
+    let now = now.map(|now| format!(", now {version}{now}")).unwrap_or_default();
+    match amount {
+        "there" | "known" => "has found it".to_owned(),
+        "not there" | "not known" => "has found nothing".to_owned(),
+        _ => format!("has read {amount}{now}"),
+    }
 }
 
 /// The map: what a row holds, by whom.

@@ -141,7 +141,7 @@ pub fn stage(stage: &Stage) -> String {
         (MarkKind::Nack, "message given back", "messages given back"),
         (MarkKind::PutAside, "message put aside", "messages put aside"),
         (MarkKind::Lost, "thing that never arrived", "things that never arrived"),
-        (MarkKind::Unreached, "try that reached nobody", "tries that reached nobody"),
+        (MarkKind::Unreached, "try without an answer", "tries without an answer"),
         (MarkKind::Crash, "crash", "crashes"),
         (MarkKind::Stall, "standstill", "standstills"),
         (MarkKind::Conflict, "conflict", "conflicts"),

@@ -9,8 +9,8 @@ pub const WHAT_IF: &str = "What if";
 pub fn had(hardship: &Hardship) -> &'static str {
     match hardship.kind {
         HardshipKind::Crash if hardship.for_ms.is_some() => "its machine had been gone for 3 s",
-        HardshipKind::Crash => "the process had died here",
-        HardshipKind::Pause => "the process had stood still here",
+        HardshipKind::Crash => "the process had died just before this",
+        HardshipKind::Pause => "the process had stood still just before this",
         HardshipKind::LostAnswer => "the answer had been lost",
         HardshipKind::LateAnswer => "the answer had come late",
         HardshipKind::LostConfirm => "the confirmation had been lost",

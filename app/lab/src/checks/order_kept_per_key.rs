@@ -75,6 +75,15 @@ fn evidence(mail: &Mail, overtaken: &Overtaken<'_>) -> Vec<Evidence> {
         Evidence { seq: stored.seq, sentence }
     };
     let mut pieces = vec![acted(newer, newer_revision)];
+    // It wrote first, and what counts is the commit.
+    if late.seq < newer.seq && newer.seq < newer.committed && newer.committed < late.committed {
+        let commit = |stored: &Stored| Evidence {
+            seq: stored.committed,
+            sentence: format!("{} commits that.", stored.actor),
+        };
+        pieces.extend([acted(late, revision), commit(newer), commit(late)]);
+        return pieces;
+    }
     // An event that was acted upon before was not overtaken on its way: it came once more.
     let is_late = |stored: &&Stored| is_act(stored) && stored.text(EVENT) == late.text(EVENT);
     match mail.stored.iter().find(is_late).filter(|first| first.seq < late.seq) {

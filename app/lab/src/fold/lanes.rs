@@ -1,6 +1,6 @@
 //! The lanes of a picture: which there are, and where.
 
-use super::{Lane, LaneKind, Stage};
+use super::{Lane, LaneKind, SpanKind, Stage};
 
 impl Stage {
     /// A picture of nothing with all lanes of this one: what is drawn of a part of a run then keeps its place.
@@ -11,6 +11,9 @@ impl Stage {
             empty.add_lane(&lane.name, lane.kind);
             empty.lanes[place].touched_by = lane.touched_by;
             empty.lanes[place].has_locks = lane.has_locks;
+            // A standstill is told when it is over.
+            let stalls = lane.spans.iter().filter(|span| span.kind == SpanKind::Stall);
+            empty.stalls.extend(stalls.filter_map(|span| Some((place, span.from_seq, span.to_seq?))));
         }
         empty
     }

@@ -1,17 +1,17 @@
 //! What each row holds, step by step, and which write destroyed another one: both are undone with their transaction.
 
 use super::{Arc, Level, MarkKind, SpanKind, Stage};
-use crate::event::{Entry, Event, RowRef};
+use crate::event::{Counter, Entry, Event, RowRef};
 
 /// What an open transaction did to a row.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq)]
 pub(super) struct Write {
     /// The mark of the write.
     mark: usize,
     /// The row's lane.
     row: usize,
-    /// The amount that it found there.
-    before: i64,
+    /// What it found there; nothing where it made the row.
+    before: Option<Counter>,
     /// The mark of a write that it replaced unseen: lost once this one is committed.
     victim: Option<usize>,
 }
@@ -61,8 +61,8 @@ impl Stage {
     /// A write changes what its row holds. It is told before its own mark stands.
     pub(super) fn levels(&mut self, lane: usize, row_lane: Option<usize>, entry: &Entry) {
         let (Event::Wrote { now, committed, .. }, Some(row)) = (&entry.event, row_lane) else { return };
-        let before = self.lanes[row].levels.last().map_or(0, |level| level.amount);
         if !committed {
+            let before = self.rows.get(&self.lanes[row].name).cloned();
             let write = Write { mark: self.marks.len(), row, before, victim: None };
             self.uncommitted.entry(lane).or_default().push(write);
             self.until_end(lane, row, SpanKind::Uncommitted, entry);
@@ -106,11 +106,26 @@ impl Stage {
         }
         for write in writes {
             match write.victim {
-                _ if !is_kept => self.level(write.row, entry, write.before),
+                _ if !is_kept => self.undo(write, entry),
                 Some(victim) => self.destroys(write.mark, victim),
                 None => {}
             }
         }
+    }
+
+    fn undo(&mut self, Write { row, before, .. }: Write, entry: &Entry) {
+        self.level(row, entry, before.as_ref().map_or(0, |before| before.amount));
+        let name = self.lanes[row].name.clone();
+        match before {
+            Some(before) => self.rows.insert(name, before),
+            None => self.rows.remove(&name),
+        };
+    }
+
+    /// What others find in a row while a write of it is not committed: an amount, or no row. Nothing where there is no such write.
+    pub fn committed(&self, row: usize) -> Option<Option<i64>> {
+        let first = self.uncommitted.values().flatten().find(|write| write.row == row)?;
+        Some(first.before.as_ref().map(|before| before.amount))
     }
 
     fn destroys(&mut self, mark: usize, victim: usize) {

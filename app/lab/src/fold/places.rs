@@ -17,6 +17,8 @@ pub enum Doing {
     InTransaction,
     /// Waits for somebody else, or for its next attempt.
     Waits,
+    /// Its process stands still.
+    Stands,
     /// Its process is dead.
     Dead,
 }
@@ -38,6 +40,13 @@ impl Stage {
         if self.lanes[lane].last_kind == Some(MarkKind::Crash) {
             return (Doing::Dead, "crashed".into());
         }
+        let stands = |&(of, from, to): &(usize, u64, u64)| of == lane && (from + 1..to).contains(&self.seq);
+        if self.stalls.iter().any(stands) {
+            return (Doing::Stands, "stands still".into());
+        }
+        if self.lanes[lane].last_kind == Some(MarkKind::Stall) && self.lanes[lane].last_seq == self.seq {
+            return (Doing::Stands, "stood still, and goes on".into());
+        }
         if self.lanes[lane].last_kind == Some(MarkKind::Call) {
             return (Doing::Waits, "waits for an answer".into());
         }
@@ -51,7 +60,11 @@ impl Stage {
         match (open(&[SpanKind::Transaction]), work) {
             (Some(_), work) => (Doing::InTransaction, work.unwrap_or_default()),
             (None, Some(work)) => (Doing::Works, work),
-            (None, None) => (Doing::Nothing, String::new()),
+            (None, None) => match self.lanes[lane].last_kind.filter(|_| !self.is_over) {
+                Some(MarkKind::Unreached) => (Doing::Waits, "got no answer".into()),
+                Some(MarkKind::Ack) if self.acks_first => (Doing::Works, "what it has acknowledged".into()),
+                _ => (Doing::Nothing, String::new()),
+            },
         }
     }
 
@@ -77,7 +90,10 @@ impl Stage {
         // What somebody has written and not committed is not there yet for others.
         let open = self.ongoing(row, &[SpanKind::Uncommitted]).map_or(u64::MAX, |span| span.from_seq);
         let now = self.lanes[row].levels.iter().rev().find(|level| level.seq < open);
-        let now = now.map(|level| level.amount).filter(|now| now.to_string() != read.label);
+        // Of a table somebody finds a row or none: how many rows it has is no news.
+        let is_amount = self.rows.contains_key(&self.lanes[row].name) || read.label.starts_with('v');
+        let found: Option<i64> = read.label.trim_start_matches('v').parse().ok().filter(|_| is_amount);
+        let now = now.map(|level| level.amount).filter(|now| found.is_some_and(|found| found != *now));
         Some((&read.label, now))
     }
 

@@ -1,6 +1,7 @@
 //! Words for single entries, as parts of a sentence. Each ends with its entry in brackets.
 
 use crate::checks::mail::Slot;
+use crate::checks::mail::is_relay;
 use crate::checks::{BUFFER, COMMIT, EVENT, OUTBOX, PARKED, VIEW, WAITS};
 use crate::event::{
     Counter, DeadLettered, Effect, Entry, Event, Fields, Refusal, RowRef, Stuck, Tray, Value,
@@ -231,12 +232,20 @@ pub(super) fn had_it_too(handed: &Entry) -> String {
 }
 
 /// What went wrong with `id` and how it came again, entry by entry.
-pub(super) fn comings(entries: &[&Entry], id: &str) -> Vec<(u64, String)> {
-    let mut is_published = false;
-    let words = |entry: &Entry| match &entry.event {
+pub(super) fn comings<'a>(entries: &[&'a Entry], id: &str) -> Vec<(u64, String)> {
+    let mut first: Option<&Entry> = None;
+    let words = |entry: &'a Entry| match &entry.event {
         Event::Published { message, .. } if message.id == id => {
-            let is_again = std::mem::replace(&mut is_published, true);
-            is_again.then(|| format!("{} published {id} once more [{}]", who(entry), entry.seq))
+            let first = *first.get_or_insert(entry);
+            let (actor, seq) = (who(entry), entry.seq);
+            (first.seq != seq).then(|| match is_relay(first) && is_relay(entry) && first.actor != entry.actor {
+                true => format!(
+                    "{actor}, which had taken the same row of the outbox, published {id} [{seq}] as {} had [{}]",
+                    who(first),
+                    first.seq
+                ),
+                false => format!("{actor} published {id} once more [{seq}]"),
+            })
         }
         Event::Delivered { message, delivery, .. } if message.id == id && *delivery > 1 => {
             Some(format!("{id} was handed to {} again [{}]", who(entry), entry.seq))

@@ -196,7 +196,7 @@ pub(super) fn sentences(
     // Why an invariant broke says already what the trouble was.
     let overlap = if is_broken { None } else { writes::overlap(seen, &about) };
     told.extend(overlap);
-    protections.retain(|of| !may_be_harm(*of, broken));
+    protections.retain(|of| !may_be_harm(*of, broken) && !is_idle(*of, seen));
     let found = protections.iter().filter(|of| told.is_empty() || !writes::tells(seen, **of));
     let found = found.filter_map(|of| protection::sentence(*of, seen.sight(*of)?, &about));
     let mut guards: Vec<Sentence> = found.chain(protection::refused_insert(seen, &about)).collect();
@@ -222,13 +222,19 @@ pub(super) fn sentences(
     told
 }
 
+/// Whether something protected from nothing: a dead letter that had been handled lies there only because nobody heard that.
+fn is_idle(of: Counted, seen: &Seen) -> bool {
+    let first = seen.sight(of).filter(|_| of == Counted::DeadLettered).map(|sight| sight.first.as_slice());
+    matches!(first, Some([Entry { event: Event::DeadLettered(letter), .. }]) if seen.mishaps.is_done(&letter.message))
+}
+
 /// Whether what protects from one thing may be what broke another.
 fn may_be_harm(of: Counted, broken: &[&str]) -> bool {
     let harmed: &[&str] = match of {
         // An id may have been remembered for which nobody had charged.
         Counted::KnownToInbox => &["no-missing-charge"],
         // What is given back again and again holds up all behind it.
-        Counted::GivenBack => &["no-event-lost", "no-missing-charge"],
+        Counted::GivenBack => &["no-event-lost", "no-missing-charge", "every-event-acted-upon"],
         // Nobody may have looked whether it wrote.
         Counted::Conflicts | Counted::Guards => &["every-request-answered"],
         _ => &[],

@@ -16,6 +16,8 @@ use crate::verdict::{Ruling, Verdict};
 
 /// The knob that adds somebody who takes no part.
 const OUTSIDER_KNOB: &str = "outsider";
+/// The knob for how many take messages.
+const CONSUMERS_KNOB: &str = "consumers";
 /// Servers refuse longer addresses, ours too.
 const ADDRESS_MAX: usize = 8_000;
 /// Knobs for how many are at work at the same time, and how many are worth trying.
@@ -208,10 +210,15 @@ impl Asked<'_> {
     fn outsider(&self) -> Option<Step> {
         let has = self.scenario.knobs.iter().any(|knob| knob.name == OUTSIDER_KNOB);
         (has && self.spec.knob(OUTSIDER_KNOB) == 0).then(|| {
+            let mut spec = self.with(OUTSIDER_KNOB, 1);
+            // Among consumers it takes the place of one, and somebody must be left who takes part.
+            if let Some(consumers) = spec.workload.get_mut(CONSUMERS_KNOB).filter(|_| self.scenario.messages) {
+                *consumers = (*consumers).max(2);
+            }
             self.step(
                 "Let one outsider in".to_owned(),
                 "One writer who takes no part in the protection. Most protections hold only if everybody takes part.".to_owned(),
-                &self.with(OUTSIDER_KNOB, 1),
+                &spec,
             )
         })
     }

@@ -2,6 +2,8 @@
 
 use std::sync::Arc;
 
+use lab::event::{Entry, Event};
+use lab::spec::HardshipKind;
 use lab::wire::RunSummary;
 use leptos::prelude::*;
 
@@ -134,6 +136,18 @@ fn Card(contender: Contender, shelf: Shelf, presenting: RwSignal<bool>, painter:
         let elapsed_us = replay.verdict.with(|verdict| Some(verdict.as_ref()?.price.elapsed_us));
         elapsed_us.map(|us| words::extent(us, replay.axis_now() == Axis::Entries)).unwrap_or_default()
     });
+    // Its verdict would be read as that of somebody who has come through it.
+    let spared = piece(move || {
+        let is_asked =
+            |run: &RunSummary| run.spec.hardships.iter().any(|hardship| hardship.kind == HardshipKind::Crash);
+        let is_asked = replay.run.with(|run| run.as_ref().is_some_and(is_asked));
+        replay.count.track();
+        let is_spared = |entries: &[Entry]| {
+            entries.last().is_some_and(|last| matches!(last.event, Event::Verdict(_)))
+                && !entries.iter().any(|entry| matches!(entry.event, Event::Crashed))
+        };
+        (is_asked && replay.with_entries(is_spared)).then(|| view! { <p class="quiet">{words::SPARED}</p> })
+    });
     view! {
         <section class="contender stage panel" aria-label=title.clone() data-testid=format!("contender-{strategy}")>
             <div class="stage-head">
@@ -143,6 +157,7 @@ fn Card(contender: Contender, shelf: Shelf, presenting: RwSignal<bool>, painter:
             <VerdictLine replay shelf />
             <StageLanes replay shelf presenting painter />
             <p class="stage-caption">{latest}</p>
+            {spared}
             <p class="extent quiet">{extent}</p>
             <Legend replay painter />
         </section>

@@ -1,6 +1,7 @@
 //! Where runs of one spec part: what was done before is the same, in the same order.
 
 use lab::event::{Asked, Effect, Entry, Event, RowRef};
+use lab::tables::is_taken_back;
 use leptos::prelude::*;
 
 use super::board::Contender;
@@ -46,17 +47,17 @@ pub fn Partings(
 
 /// The first deeds in which two runs differ, by their entries; none for a run that is over by then.
 fn parting(one: &Contender, other: &Contender) -> Option<(Option<u64>, Option<u64>)> {
-    one.replay.with_entries(|one| {
-        other.replay.with_entries(|other| {
-            let (mut ones, mut others) = (one.iter().filter(is_deed), other.iter().filter(is_deed));
+    one.replay.with_entries(|first| {
+        other.replay.with_entries(|second| {
+            let (mut ones, mut others) = (first.iter().filter(is_deed), second.iter().filter(is_deed));
             loop {
-                let pair = (ones.next(), others.next());
-                match pair {
-                    (None, None) => return None,
-                    (one, other) if one.map(deed) != other.map(deed) => {
-                        return Some((one.map(|entry| entry.seq), other.map(|entry| entry.seq)));
-                    }
-                    _ => {}
+                let (one, other) = (ones.next(), others.next());
+                one.or(other)?;
+                // A write that stays is another deed than one that is taken back.
+                let fate =
+                    |entry: Option<&Entry>, entries| entry.is_some_and(|entry| is_taken_back(entry, entries));
+                if one.map(deed) != other.map(deed) || fate(one, first) != fate(other, second) {
+                    return Some((one.map(|entry| entry.seq), other.map(|entry| entry.seq)));
                 }
             }
         })

@@ -180,6 +180,20 @@ impl Bench {
         (is_list && !others.is_empty()).then_some((Spec { schedule, ..spec }, others))
     }
 
+    /// What the form asks for, to be compared: with the moves that were made, where they are made by hand (tracked).
+    pub fn to_compare(&self) -> Option<Spec> {
+        let spec = self.form.spec.get().ok()?;
+        if !matches!(spec.schedule, Schedule::ByHand { .. }) {
+            return Some(spec);
+        }
+        self.replay.count.track();
+        let is_its_run = self.replay.run.with(|run| {
+            run.as_ref()
+                .is_some_and(|run| run.spec.schedule == spec.schedule && run.spec.scenario == spec.scenario)
+        });
+        Some(if is_its_run { Spec { schedule: self.same_luck(&spec), ..spec } } else { spec })
+    }
+
     /// The order that the run had, as far as an address can hold it; else its seed alone.
     fn same_luck(&self, spec: &Spec) -> Schedule {
         let choices = match spec.schedule {

@@ -7,7 +7,7 @@ use leptos::prelude::*;
 use leptos::task::spawn_local;
 
 use super::bench::Bench;
-use super::trying::{Column, TryPanel, Trying, outcome, word};
+use super::trying::{Column, TryPanel, Trying, outcome, settings, word};
 use crate::client;
 use crate::live::piece;
 use crate::testids;
@@ -20,6 +20,8 @@ pub fn CrashMatrix(bench: Bench) -> impl IntoView {
     let form = bench.form;
     let scenario = Memo::new(move |_| form.value("scenario"));
     let trying = Trying::default();
+    // The form may have changed since.
+    let tried_with = RwSignal::new(String::new());
     piece(move || {
         let scenario = scenario.get();
         // What was tried in another scenario is no answer here.
@@ -28,18 +30,20 @@ pub fn CrashMatrix(bench: Bench) -> impl IntoView {
         if designs.is_empty() {
             return ().into_any();
         }
-        let on_try = Callback::new(move |()| try_all(trying, bench, designs.clone()));
-        let found = piece(move || trying.columns.with(|columns| table(columns, bench))).into_any();
+        let on_try = Callback::new(move |()| try_all(trying, bench, designs.clone(), tried_with));
+        let found =
+            piece(move || trying.columns.with(|columns| table(columns, bench, tried_with.get()))).into_any();
         let words = [words::TITLE, words::ABOUT, words::TRY];
         view! { <TryPanel words testid=testids::TRY_CRASHES trying on_try found /> }.into_any()
     })
 }
 
 /// Tries design after design, and shows each as soon as it is tried.
-fn try_all(trying: Trying, bench: Bench, designs: Vec<Design>) {
+fn try_all(trying: Trying, bench: Bench, designs: Vec<Design>, tried_with: RwSignal<String>) {
     let Some(mut spec) = trying.begin(bench) else { return };
     // What the form lets strike elsewhere would be blamed on the crash.
     spec.hardships.clear();
+    tried_with.set(words::tried_with(&bench.form.shelf.with_value(|catalog| settings(&spec, catalog))));
     trying.columns.set(Vec::new());
     spawn_local(async move {
         for design in designs {
@@ -72,7 +76,7 @@ fn designs(scenario: &str, catalog: &Catalog) -> Vec<Design> {
 /// Pieces of the table, of one type for all of them.
 type Pieces = Vec<AnyView>;
 
-fn table(columns: &[Column], bench: Bench) -> AnyView {
+fn table(columns: &[Column], bench: Bench, tried_with: String) -> AnyView {
     if columns.is_empty() {
         return ().into_any();
     }
@@ -94,6 +98,7 @@ fn table(columns: &[Column], bench: Bench) -> AnyView {
     let groups: Pieces = groups.collect();
     view! {
         <ul class="matrix-sums" data-testid=testids::MATRIX_SUMS>{sums}</ul>
+        <p class="quiet">{tried_with}</p>
         <table data-testid=testids::MATRIX>
             <caption class="visually-hidden">{words::CAPTION}</caption>
             <thead>

@@ -8,7 +8,7 @@ use leptos::prelude::*;
 use leptos::task::spawn_local;
 
 use super::bench::Bench;
-use super::trying::{Column, TryPanel, Trying, outcome};
+use super::trying::{Column, TryPanel, Trying, outcome, settings};
 use crate::client;
 use crate::live::piece;
 use crate::testids;
@@ -54,7 +54,7 @@ fn column(bench: Bench, spec: &Spec, Explored { orders, is_all }: Explored) -> C
     Column { title, points: broken.into_iter().chain(fine).map(|order| point(order, spec)).collect() }
 }
 
-/// The strategy, the database, and the knobs that are not at their defaults.
+/// The strategy, the database, the knobs that are not at their defaults, and the hardships.
 fn told(spec: &Spec, catalog: &Catalog) -> String {
     let card = catalog.strategy(&spec.scenario, &spec.strategy);
     let engine = catalog.engines.iter().find(|engine| engine.name == spec.engine.store);
@@ -62,11 +62,9 @@ fn told(spec: &Spec, catalog: &Catalog) -> String {
     if let Some(engine) = engine {
         told = told + words::AND + &engine.title;
     }
-    let scenario = catalog.scenario(&spec.lab, &spec.scenario);
-    for knob in scenario.map_or(&[][..], |card| &card.knobs) {
-        if spec.knob(&knob.name) != knob.default {
-            told = told + words::AND + &knob.label + " " + &spec.knob(&knob.name).to_string();
-        }
+    let hardships = spec.hardships.iter().map(|hardship| [hardship.name(), &hardship.place()].join(" "));
+    for setting in settings(spec, catalog).into_iter().chain(hardships) {
+        told = told + words::AND + &setting;
     }
     told
 }

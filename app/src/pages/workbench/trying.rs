@@ -61,6 +61,17 @@ impl Trying {
     }
 }
 
+/// The knobs of a spec that are not at their defaults, each with its value.
+pub fn settings(spec: &Spec, catalog: &Catalog) -> Vec<String> {
+    let knobs = catalog.scenario(&spec.lab, &spec.scenario).into_iter().flat_map(|card| &card.knobs);
+    let told = knobs.filter(|knob| spec.knob(&knob.name) != knob.default).map(|knob| {
+        let value = spec.knob(&knob.name);
+        [knob.label.clone(), knob.word(value).map_or_else(|| value.to_string(), |word| word.title.clone())]
+            .join(" ")
+    });
+    told.collect()
+}
+
 /// A panel that opens on demand.
 #[component]
 pub fn TryPanel(

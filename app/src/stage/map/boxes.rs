@@ -1,6 +1,6 @@
 //! The boxes of the map: an actor and what it is about, a partition and what lies in it, a row and what it holds.
 
-use lab::checks::OUTBOX;
+use lab::checks::{OUTBOX, VIEW};
 use lab::fold::{Doing, LaneKind, MarkKind, PROVIDER, RETRY_TOPIC, SECOND_TOPIC, Stage, Standing};
 
 use super::Frame;
@@ -13,6 +13,8 @@ use crate::words::stage as words;
 const SIGN: f64 = 4.0;
 /// How far the lock of a row stands out of its box.
 const LOCK_UP: f64 = 8.0;
+/// About so many letters of room are lost where words are broken into two lines.
+const WRAP_LETTERS: usize = 6;
 /// A rough width of one letter of a name, and in large type.
 const LETTERS_PX: [f64; 2] = [7.2, 8.6];
 
@@ -52,8 +54,10 @@ pub(super) fn draw(stage: &Stage, lane: usize, frame: Frame, is_dead: bool, out:
     }
     title(frame, name, out);
     let held = match (stage.rows.get(&row.name), key) {
+        _ if let Some(committed) = stage.committed(lane) => words::uncommitted(committed, amount),
         (Some(counter), _) => words::row(amount, counter.version, &counter.last_op),
-        (None, Some(_)) => words::version(amount),
+        (None, Some(_)) if row.name.starts_with(VIEW) => words::version(amount),
+        (None, Some(_)) => words::NO_ROW.to_owned(),
         (None, None) => words::in_it(counted(stage, &row.name), amount),
     };
     said(frame, &held, Ink::Text, out);
@@ -97,11 +101,12 @@ fn actor(stage: &Stage, lane: usize, frame: Frame, is_dead: bool, out: &mut Vec<
     let (ink, fill) = match doing {
         Doing::Waits => (Ink::Wait, Fill::Hatch),
         Doing::InTransaction => (Ink::Transaction, Fill::Outline),
+        Doing::Stands => (Ink::Trouble, Fill::Hatch),
         Doing::Dead => (Ink::Trouble, Fill::Outline),
         Doing::Works | Doing::Nothing => (Ink::Faint, Fill::Outline),
     };
     out.push(Shape::Bar { x, y, w, h, ink, fill });
-    if doing == Doing::Waits {
+    if fill == Fill::Hatch {
         // Words stand on plain ground.
         let (x, w) = (x + 4.0, (w - 8.0).max(0.0));
         out.push(Shape::Bar { x, y: y + 5.0, w, h: h - 10.0, ink: Ink::Paper, fill: Fill::Solid });
@@ -119,9 +124,14 @@ fn actor(stage: &Stage, lane: usize, frame: Frame, is_dead: bool, out: &mut Vec<
         said(frame, &words::has_read(amount, now), ink, out);
     } else {
         let about = if is_at_work { words::at_work(&about, doing == Doing::InTransaction) } else { about };
+        // For whom matters more than for what.
+        let is_long = doing == Doing::Waits && about.len() + WRAP_LETTERS > 2 * small_letters(frame);
+        let about = if is_long && about.contains("behind") { words::short_wait(&about) } else { about };
         // A relay has no operation that lasts: between its steps it is at work all the same.
-        let was_busy =
-            matches!(stage.lanes[lane].last_kind, Some(MarkKind::Read | MarkKind::Write | MarkKind::Publish));
+        let was_busy = matches!(
+            stage.lanes[lane].last_kind,
+            Some(MarkKind::Read | MarkKind::Write | MarkKind::Insufficient | MarkKind::Publish)
+        );
         let is_idle = doing == Doing::Nothing && (stage.is_over || !was_busy);
         let about = if is_idle { words::IDLE } else { &about };
         said(frame, about, Ink::Faint, out);

@@ -65,7 +65,9 @@ pub(super) fn laid_out(stage: &Stage, look: &Look) -> Plan {
             plan.heads.pop();
         }
         let Frame { x, y, .. } = plan.frames[place];
-        plan.heads.push(((x, y - HEAD_ABOVE), column));
+        let beside =
+            plan.heads.last().map(|((_, y), _)| *y).filter(|_| kept.len() > 1 && plan.frames[kept[0]].y == y);
+        plan.heads.push(((x, beside.unwrap_or(y - HEAD_ABOVE)), column));
     }
     plan
 }
@@ -132,7 +134,8 @@ fn below_each_other(groups: &[(Column, Vec<usize>)], look: &Look, is_tight: bool
         let is_passed_by = passed_by(groups) == Some(number);
         let left = if is_passed_by { look.width / 2.0 + SIGN_GAP } else { GAP };
         plan.heads.push(((left, top + HEAD - 12.0), *kind));
-        top += HEAD - 4.0;
+        // Locks and leases stand on the upper edges of their boxes.
+        top += if is_tight { HEAD - 4.0 } else { HEAD + 2.0 };
         let h = if is_tight { HEIGHTS[1] } else { box_height(lanes.len(), look) };
         let across = if is_passed_by { 1 } else { lanes.len().clamp(1, 3) };
         let is_crowd = is_tight || lanes.len() > CROWD;

@@ -170,8 +170,14 @@ impl Pen<'_> {
         let place = self.places.lanes[row];
         let levels = &self.stage.lanes[row].levels;
         let after = levels.partition_point(|level| level.seq <= mark.seq);
+        // A read is shown what is committed, or its snapshot, and the line has the latest write.
+        let is_of_amount =
+            mark.kind == MarkKind::Read && self.stage.rows.contains_key(&self.stage.lanes[row].name);
+        let found = mark.label.parse().ok().filter(|_| is_of_amount);
         let level = match self.stage.lanes[row].kind {
-            LaneKind::Row => place.level(after.checked_sub(1).map_or(0, |last| levels[last].amount)),
+            LaneKind::Row => {
+                place.level(found.or_else(|| Some(levels[after.checked_sub(1)?].amount)).unwrap_or(0))
+            }
             LaneKind::Actor => place.middle() - half(place.height) - CALL_PX,
         };
         let (ink, fill) = match mark.kind {

@@ -125,3 +125,29 @@ async fn a_consumer_that_joined_in_time_is_idle_for_another_reason() {
     assert!(says(&told(&at(10_000)).await.1, Kind::Trouble, "had not joined"));
     assert!(says(&told(&at(1)).await.1, Kind::Trouble, "no event's key led"));
 }
+
+#[tokio::test]
+async fn who_wrote_first_and_committed_last_is_told_as_the_late_one() {
+    let trouble = "handed_on=2&changes=2&consumers=2&lost_confirms=50&seed=3&engine.store=postgres";
+    let (_, story) = told(&format!("whole?strategy=stage-by-stage&{trouble}")).await;
+    assert!(says(&story, Kind::Cause, "acted upon order-1.changed-2, which is newer"), "{:#?}", story.why);
+}
+
+#[tokio::test]
+async fn a_dead_letter_that_came_back_too_late_is_told_as_a_choice_between_two_breaches() {
+    let (_, story) =
+        told("whole?strategy=every-stage&changes=1&poisoned=40&deliveries_max=2&redrive=1&seed=5").await;
+    assert!(says(&story, Kind::Trouble, "out of order or left out"), "{story:#?}");
+}
+
+#[tokio::test]
+async fn two_relays_that_took_one_row_are_both_named() {
+    let (_, story) = told("outbox?strategy=outbox-polling&relays=2&keeps_inbox=0&seed=1").await;
+    assert!(says(&story, Kind::Cause, "had taken the same row"), "{:#?}", story.why);
+}
+
+#[tokio::test]
+async fn an_amount_that_is_set_twice_is_no_luck() {
+    let (holds, story) = told("duplicates?strategy=natural&doubled=100").await;
+    assert!(holds && says(&story, Kind::Protection, "to what it held already"), "{:#?}", story.why);
+}

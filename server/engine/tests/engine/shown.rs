@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use lab::event::{Entry, Event};
-use lab::fold::{SpanKind, Stage, Standing};
+use lab::fold::{Doing, SpanKind, Stage, Standing};
 use lab::tables::Tables;
 
 use crate::harness::{open_lab, run_at, verdict};
@@ -86,4 +86,47 @@ async fn a_message_that_blocks_its_partition_costs_time() {
 async fn an_id_that_was_rolled_back_was_never_remembered() {
     let entries = played("duplicates?strategy=inbox&crash=consumer-1/commit#1").await;
     assert_eq!(verdict(&entries).price.remembered, 1);
+}
+
+/// What the lane of this name holds in the end of these entries.
+fn level(entries: &[Entry], name: &str) -> i64 {
+    let stage = Stage::of(entries);
+    stage.lanes[stage.lane(name).expect("its lane")].levels.last().map_or(0, |level| level.amount)
+}
+
+#[tokio::test]
+async fn a_commit_whose_answer_was_lost_is_drawn_when_somebody_finds_its_row() {
+    let entries =
+        played("outbox?strategy=outbox-polling&engine.store=postgres&lost-answer=service-1/commit#1").await;
+    let found = up_to(&entries, |entry| matches!(entry.event, Event::Claimed { .. }));
+    assert_eq!(["orders", "outbox"].map(|name| level(found, name)), [1, 1]);
+    assert_eq!(["orders", "outbox", "shipments"].map(|name| level(&entries, name)), [1, 0, 1]);
+}
+
+#[tokio::test]
+async fn a_charge_whose_answer_was_lost_is_drawn_with_the_final_read() {
+    let entries =
+        played("duplicates?strategy=none&engine.store=postgres&lost-answer=consumer-1/charge#1").await;
+    assert_eq!(level(&entries, "ledger"), 2);
+}
+
+#[tokio::test]
+async fn a_write_that_was_taken_back_leaves_neither_its_version_nor_its_name() {
+    let entries =
+        played("concurrency?scenario=transfer&strategy=transaction-only&crash=teller-1/write#2&tellers=1")
+            .await;
+    let crashed = up_to(&entries, |entry| matches!(entry.event, Event::Crashed));
+    assert_eq!(Stage::of(crashed).rows, Stage::of(&entries[..2]).rows);
+}
+
+#[tokio::test]
+async fn in_a_run_that_is_over_somebody_stands_still_before_the_journal_says_so() {
+    let order = "schedule=recorded&choices=buyer-1/acquire#1";
+    let entries =
+        played(&format!("concurrency?strategy=distributed-lock&pause=buyer-1/write#1&{order}")).await;
+    let mut stage = Stage::of(entries.iter()).emptied();
+    up_to(&entries, |entry| matches!(entry.event, Event::Wrote { .. }))
+        .iter()
+        .for_each(|entry| stage.see(entry));
+    assert_eq!(stage.doing(stage.lane("buyer-1").expect("a buyer")).0, Doing::Stands);
 }

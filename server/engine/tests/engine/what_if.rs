@@ -3,11 +3,11 @@
 use std::collections::BTreeSet;
 
 use lab::event::{Entry, Event};
-use lab::schedule;
+use lab::schedule::{self, Schedule};
 use lab::spec::{Hardship, HardshipKind, Pace, Spec};
 use lab::what_if;
 
-use crate::harness::{open_lab, run};
+use crate::harness::{open_lab, run, run_at, verdict};
 
 /// Whether a journal says that this trouble struck. What the network does to a message is told in many ways.
 fn has_struck(hardship: &Hardship, entries: &[Entry]) -> bool {
@@ -47,4 +47,17 @@ async fn each_trouble_offered_at_an_entry_of_a_classic_failure_strikes_there() {
         }
         assert_eq!(tried.is_empty(), scenario.strikes.is_empty(), "{}", scenario.name);
     }
+}
+
+#[tokio::test]
+async fn the_others_go_on_while_somebody_stands_still_in_a_recorded_order() {
+    let (lab, _folder) = open_lab().await;
+    let calm = run_at(&lab, "/labs/concurrency?strategy=distributed-lock&quantity=2").await;
+    let Event::Header(header) = &calm[0].event else { panic!("no header") };
+    let moves = schedule::of_journal(&calm);
+    let write = moves.iter().find(|choice| choice.label == "write").expect("a write").clone();
+    let by_hand = Spec { schedule: Schedule::ByHand { choices: Vec::new() }, ..header.spec.clone() };
+    let pause = Hardship { kind: HardshipKind::Pause, at: write.into(), for_ms: None };
+    let entries = run(&lab, what_if::with(&by_hand, pause, moves).expect("a short run")).await;
+    assert!(verdict(&calm).holds() && verdict(&entries).is_broken());
 }

@@ -6,6 +6,9 @@ use crate::event::{CutOff, DeadLettered, Entry, Event, Redriven, Refusal, Stuck,
 use crate::hand::TrayAct;
 use crate::verdict::Evidence;
 
+/// How those are called who ask services, before their numbers.
+const CUSTOMER: &str = "customer-";
+
 /// A crash, an outage, a lost acknowledgement, a dead letter.
 #[derive(Debug, Clone)]
 pub struct Trouble {
@@ -48,7 +51,8 @@ impl Trouble {
             actor: entry.actor.clone().unwrap_or_default(),
             operation: about.into(),
             words,
-            is_of_asker: matches!(event, Event::NoAnswer { .. } | Event::CallAnswered { .. }),
+            is_of_asker: matches!(event, Event::NoAnswer { .. } | Event::CallAnswered { .. })
+                || entry.actor.as_ref().is_some_and(|actor| actor.starts_with(CUSTOMER)),
             is_unreached: matches!(event, Event::Unreachable { .. }),
             is_put_aside: matches!(event, Event::DeadLettered(_) | Event::Stuck(_)),
             is_stuck: matches!(event, Event::Stuck(stuck) if stuck.behind > 0),

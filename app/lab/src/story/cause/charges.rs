@@ -153,8 +153,11 @@ pub(super) fn missing(proof: &Proof<'_>) -> Option<String> {
     if done.is_empty() {
         return Some(format!("{asked}Nobody ever charged it{}.", in_the_end(proof, "")));
     }
+    // By itself an early acknowledgement loses nothing.
+    let is_all = done.len() == 1 && proof.first(|entry| matches!(entry.event, Event::Acked { .. })).is_some();
+    let gone = if is_all { ", did not charge it then, and was never handed it again" } else { "" };
     Some(format!(
-        "{asked}{}. So less was charged than was asked for{}.",
+        "{asked}{}{gone}. So less was charged than was asked for{}.",
         capitalised(&listed(&done)),
         in_the_end(proof, "")
     ))

@@ -1,6 +1,9 @@
 //! What happened and was not told, or was told and did not happen.
 
+mod order;
 mod passed;
+
+pub(super) use order::out_of_order;
 
 use std::cmp::Reverse;
 
@@ -10,8 +13,7 @@ use crate::checks::mail::is_relay;
 use crate::checks::{EVENT, ORDERS, OUTBOX, PROGRESS, SHIPMENTS, STAMP, VIEW};
 use crate::event::{Effect, Entry, Event, Message};
 use crate::story::deed::{
-    self, came_again, comings, detour, field, first_of_all, gap, listed, mishap, number, operation,
-    sidetrack, stored, then_again, who,
+    self, came_again, field, gap, listed, mishap, number, operation, sidetrack, stored, who,
 };
 
 /// An event got lost on its way.
@@ -241,87 +243,6 @@ pub(super) fn not_drained(proof: &Proof<'_>) -> Option<String> {
         stored(put)?.row.key,
         put.seq,
         proof.at_the_end()
-    ))
-}
-
-/// Somebody acted upon an older event after a newer one of the same order.
-pub(super) fn out_of_order(proof: &Proof<'_>) -> Option<String> {
-    let acts = proof.all(|entry| is_in(entry, SHIPMENTS));
-    let [newer, .., late] = acts.as_slice() else { return None };
-    let (newer_id, late_id) = (event_of(newer)?, event_of(late)?);
-    if newer_id == late_id {
-        return once_more(proof, &acts);
-    }
-    let sent = |id: &str| {
-        proof.first(|entry| matches!(&entry.event, Event::Published { message, .. } if message.id == id))
-    };
-    let on_the_way = match (sent(&newer_id), sent(&late_id)) {
-        (Some(first), Some(second)) if first.seq < second.seq => format!(
-            " {} published {newer_id} [{}] before {} published {late_id} [{}].",
-            who(first),
-            first.seq,
-            who(second),
-            second.seq
-        ),
-        (Some(first), Some(second)) => {
-            format!(" It was published first, too [{}], and {newer_id} after it [{}].", second.seq, first.seq)
-        }
-        _ => String::new(),
-    };
-    let happened = proof.first(|entry| is_in(entry, ORDERS) && event_of(entry).as_ref() == Some(&late_id));
-    let happened = happened.map_or_else(
-        || format!("{late_id} happened first."),
-        |entry| format!("{late_id} happened first [{}].", entry.seq),
-    );
-    // What made the late one late is told with it.
-    let mishaps = proof.told(|entry| deed::mishap_words(entry).filter(|_| detour(entry, &late_id).is_none()));
-    let mishaps = if mishaps.is_empty() { String::new() } else { format!(" Then {}.", listed(&mishaps)) };
-    let copies =
-        proof.all(|entry| matches!(&entry.event, Event::Published { message, .. } if message.id == late_id));
-    let again = || copies.get(1).map(|copy| format!("which {} had sent again [{}]", who(copy), copy.seq));
-    let way = proof.entries.iter().find_map(|entry| detour(entry, &late_id)).or_else(again);
-    let way = way.map_or_else(String::new, |way| format!(", {way}"));
-    Some(format!(
-        "{happened}{mishaps}{on_the_way} {} acted upon {newer_id} [{}], and only then did {} act upon {late_id} [{}]{way}.",
-        who(newer),
-        newer.seq,
-        who(late),
-        late.seq
-    ))
-}
-
-/// Nothing was overtaken: the older event came once more.
-fn once_more(proof: &Proof<'_>, acts: &[&Entry]) -> Option<String> {
-    let [first, newer, again] = acts else { return None };
-    let id = event_of(again)?;
-    // Whoever was handed it before the newer event was acted upon had it in hand since: nothing came after that.
-    let in_hand = proof.last(|entry| {
-        entry.actor == again.actor
-            && matches!(&entry.event, Event::Delivered { message, .. } if message.id == id)
-    });
-    let in_hand = in_hand.filter(|handed| handed.seq < newer.seq);
-    let comings = comings(&proof.entries, &id).into_iter();
-    let (before, mut after): (Vec<_>, Vec<_>) = comings
-        .filter(|(seq, _)| in_hand.is_none_or(|handed| handed.seq != *seq))
-        .partition(|(seq, _)| *seq < first.seq);
-    let last = after.split_off(after.partition_point(|(seq, _)| *seq < newer.seq));
-    let between = if after.is_empty() {
-        format!(", and then {} upon", who(newer))
-    } else {
-        format!(". {} {} acted upon", then_again(&after, &id), who(newer))
-    };
-    let then = match in_hand {
-        Some(handed) => format!("{} had been handed {id} before that [{}], and now", who(handed), handed.seq),
-        None => format!("{} {}", then_again(&last, &id), who(again)),
-    };
-    Some(format!(
-        "{}{} acted upon {id} [{}]{between} {} [{}]. {then} acted upon {id} again [{}]: nothing remembered the first time.",
-        first_of_all(&before),
-        who(first),
-        first.seq,
-        event_of(newer)?,
-        newer.seq,
-        again.seq
     ))
 }
 

@@ -4,7 +4,7 @@ use super::super::deed::{field, gave_back, mishap, operation, refused_because, s
 use super::super::seen::{Seen, Sight, holder};
 use super::super::{Counted, Kind, Sentence};
 use super::{DOUBLES, saga, told};
-use crate::event::{Entry, Event, Refusal};
+use crate::event::{Effect, Entry, Event, Refusal};
 
 /// The modes of a transaction in which each statement has a snapshot of its own, or none.
 const EACH_STATEMENT_ANEW: [&str; 2] = ["read committed", "read uncommitted"];
@@ -65,7 +65,7 @@ fn of_writes(of: Counted, entry: &Entry, example: &[Entry]) -> Option<String> {
                 refused_because(entry)
             )
         }
-        (Counted::Deadlocks, _) if example.len() > 1 => circle(example)?,
+        (Counted::Deadlocks, _) if let Some(circle) = circle(example) => circle,
         (Counted::Deadlocks, _) => {
             format!(
                 "Some waited for each other in a circle, and the engine turned {actor} away [{seq}]: nothing of it was written"
@@ -135,6 +135,10 @@ fn circle(example: &[Entry]) -> Option<String> {
         Event::Blocked { lock, .. } | Event::Queued { lock, .. } => Some(lock.to_string()),
         _ => None,
     };
+    // Who waits for the same lock stands in front of it, and does not hold it.
+    if lock(wait) == lock(other) {
+        return None;
+    }
     Some(format!(
         "{} waited for {} [{}], which {} held, and {} waited for {} [{}]. Such a circle never ends by itself: the engine turned {} away, and nothing of it was written [{}]",
         who(wait),
@@ -227,6 +231,9 @@ fn of_messages(of: Counted, entry: &Entry, example: &[Entry]) -> Option<String> 
         (Counted::KnownToProvider, _) => format!(
             "The key of {actor}'s call for {} was known, and the first answer was given again instead of doing it again [{seq}]",
             operation(entry)
+        ),
+        (Counted::KnownToRow, Event::Stored { row, effect: Effect::Updated, .. }) => format!(
+            "{actor} set {row} to what it held already [{seq}]: a statement that says the amount, and adds nothing, may be repeated"
         ),
         (Counted::LeftAlone | Counted::KnownToRow, _) => {
             let row = stored(entry)?.row;

@@ -11,7 +11,8 @@ use crate::story::promise::set;
 impl Asked<'_> {
     /// The same strategy with one of its own choices made otherwise, where it then keeps what broke.
     pub(super) fn other_choice(&self, broken: &[&str]) -> Option<Step> {
-        let card = self.circumstances.card?;
+        // What is promised as it is set, and broke all the same, broke by something that no choice is about.
+        let card = self.circumstances.card.filter(|card| !self.is_mended(card, self.spec, broken))?;
         let is_own = |knob: &&Knob| {
             let mut others =
                 self.catalog.strategies_of(&self.spec.scenario).filter(|other| other.name != card.name);

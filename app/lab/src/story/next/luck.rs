@@ -1,7 +1,7 @@
 //! The bad luck of a run, made ready for another strategy: its order of steps, and its trouble where it struck.
 
 use super::cures::is_own;
-use super::{Asked, CROWD_KNOBS, OUTSIDER_KNOB};
+use super::{Asked, CONSUMERS_KNOB, CROWD_KNOBS, OUTSIDER_KNOB};
 use crate::catalog::{Knob, StrategyCard};
 use crate::checks::COMMIT;
 use crate::schedule::Schedule;
@@ -15,9 +15,8 @@ const DRAWN_KNOBS: [&str; 2] = ["crashes", "pauses"];
 /// The knob by which relays die by the clock, under every strategy at the same times, and those who do.
 const KILL_KNOB: &str = "relay_killed_ms";
 const RELAY: &str = "relay";
-/// Those who take messages, their knob, and that of strategies under which each has partitions of its own.
+/// Those who take messages, and the knob of strategies under which each has partitions of its own.
 const CONSUMER: &str = "consumer";
-const CONSUMERS_KNOB: &str = "consumers";
 const PARTITIONS_KNOB: &str = "partitions";
 /// The step in which a consumer acknowledges.
 const ACK: &str = "ack";

@@ -49,9 +49,19 @@ pub(super) fn counted(entry: &Entry) -> Option<Counted> {
         Event::Stored { row, effect: Effect::Unchanged, .. } if row.table == PAYMENTS => {
             return (!CALLS.contains(&step(entry))).then_some(Counted::KnownToRow);
         }
+        Event::Stored { row, effect: Effect::Updated, now, .. }
+            if row.table == PAYMENTS && is_set_again(now) =>
+        {
+            Counted::KnownToRow
+        }
         Event::Stored { row, effect, now, .. } => return stored(row, *effect, now),
         _ => return None,
     })
+}
+
+/// Whether a write replaced the version that it brought.
+fn is_set_again(now: &Fields) -> bool {
+    now.get("version").is_some_and(|version| now.get("previous_version") == Some(version))
 }
 
 /// Whether a request says that it is a later try than the first.

@@ -4,12 +4,13 @@
 use super::Teller;
 use super::aside::PARTITIONS_KNOB;
 use crate::checks::history::request_of;
-use crate::checks::{every_event_acted_upon, every_request_answered};
+use crate::checks::{every_event_acted_upon, every_request_answered, order_kept_per_key};
 use crate::event::{Entry, Event, Port, Text};
 use crate::near::HashMap;
 use crate::story::deed::{operation, who};
 use crate::story::seen::INBOX;
 use crate::story::{Counted, Sentence};
+use crate::verdict::Ruling;
 
 /// The knob for how long ids are kept, in milliseconds; 0 for ever.
 const KEPT_KNOB: &str = "kept_ms";
@@ -115,7 +116,14 @@ impl Background {
 impl Teller<'_> {
     /// All of it, where something broke.
     pub(super) fn background(&self) -> impl Iterator<Item = Sentence> {
-        let texts = [self.expired(), self.twin(), self.database_out(), self.apart(), self.came_again()];
+        let texts = [
+            self.expired(),
+            self.twin(),
+            self.database_out(),
+            self.apart(),
+            self.came_again(),
+            self.dilemma(),
+        ];
         texts
             .into_iter()
             .flatten()
@@ -188,6 +196,21 @@ impl Teller<'_> {
             who(crash),
             write.seq,
             crash.seq
+        ))
+    }
+
+    /// That a dead letter came back when it was too late to keep both the order of events and every one of them.
+    fn dilemma(&self) -> Option<String> {
+        let pair = [order_kept_per_key::CHECK.name, every_event_acted_upon::CHECK.name];
+        let mut cited = pair
+            .iter()
+            .filter_map(|name| self.verdict.on(name))
+            .flat_map(|judgement| self.cited_by(judgement));
+        let redriven = cited.find(|entry| matches!(entry.event, Event::Redriven(_)))?;
+        let is_all = self.ruled(Ruling::Broken).all(|judgement| pair.contains(&judgement.invariant.as_str()));
+        is_all.then(|| format!(
+            "A dead letter that comes back [{}] after later events of its order is either acted upon out of order or left out. To keep both, the later ones would have had to wait for it.",
+            redriven.seq
         ))
     }
 

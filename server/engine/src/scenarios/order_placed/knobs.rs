@@ -156,14 +156,14 @@ fn trouble() -> Vec<Knob> {
         knob(
             "relay_killed_ms",
             "Relay killed after",
-            "A relay's process dies at its next step whenever it has lived so long, until all others are done; 0 for never.",
+            "A relay's process dies at its next step whenever it has lived so long, until all others are done; 0 for never. It takes several orders to show.",
             "ms",
             [0, 10_000, 0],
         ),
         knob(
             "pauses",
             "Standstills",
-            "Chance that a process stands still before a step, for two leases.",
+            "Chance that a process stands still before a step, for two leases, and for a second at least.",
             "%",
             [0, 20, 0],
         ),
