@@ -146,7 +146,7 @@ fn Card(contender: Contender, shelf: Shelf, presenting: RwSignal<bool>, painter:
             entries.last().is_some_and(|last| matches!(last.event, Event::Verdict(_)))
                 && !entries.iter().any(|entry| matches!(entry.event, Event::Crashed))
         };
-        (is_asked && replay.with_entries(is_spared)).then(|| view! { <p class="quiet">{words::SPARED}</p> })
+        (is_asked && replay.with_entries(is_spared)).then(|| view! { <strong>{words::SPARED}</strong>" " })
     });
     view! {
         <section class="contender stage panel" aria-label=title.clone() data-testid=format!("contender-{strategy}")>
@@ -157,8 +157,7 @@ fn Card(contender: Contender, shelf: Shelf, presenting: RwSignal<bool>, painter:
             <VerdictLine replay shelf />
             <StageLanes replay shelf presenting painter />
             <p class="stage-caption">{latest}</p>
-            {spared}
-            <p class="extent quiet">{extent}</p>
+            <p class="extent quiet">{spared}{extent}</p>
             <Legend replay painter />
         </section>
     }

@@ -180,6 +180,8 @@ impl Pen<'_> {
     /// What a transaction would change of a row's amount: others still find the one before.
     fn uncommitted(&mut self, place: Place, levels: &[Level], span: &Span) {
         let (from, to) = self.scale.span(span, self.stage);
+        // A row is drawn a little beyond the latest entry, and that must not look committed.
+        let to = if span.to_seq.is_none() { to + self.scale.entry_px(self.stage) / 2.0 } else { to };
         let x = from.max(self.scale.left);
         let w = to.min(self.scale.right) - x;
         if w < HATCH_PX {
