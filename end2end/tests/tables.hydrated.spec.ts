@@ -9,7 +9,7 @@ test('the tables of any moment can be opened, and go along with the scrubber', a
   const tables = lab.at('tables');
   await tables.locator('summary').click();
   await expect(tables.locator('pre')).toContainText('inbox: 1 row');
-  await expect(tables.locator('pre')).toContainText(/partition \| acknowledged up to \| next offset .*\n.*\n +0 +\| 1 +\| 1 /);
+  await expect(tables.locator('pre')).toContainText(/partition +\| acknowledged up to \| next offset .*\n.*\n +partition 0 +\| 1 +\| 1 /);
   await lab.at('scrubber').fill('1');
   await expect(tables.locator('pre')).toHaveText('No table has a row yet.');
   await lab.at('scrubber').fill('4');

@@ -21,6 +21,7 @@ mod tally;
 mod waits;
 
 use std::collections::{HashMap, HashSet, VecDeque};
+use std::ops::Range;
 
 use crate::checks::{ACKNOWLEDGED, DEAD_LETTERS};
 use crate::event::{Basis, Counter, Entry, Event, RowRef, Text};
@@ -78,8 +79,8 @@ pub struct Stage {
     writes_by_operation: HashMap<(Text, RowRef), usize>,
     /// What may or may not have been committed.
     doubts: doubts::Doubts,
-    /// The standstills of the whole run, where that is known: whose lane, after which entry, and up to which.
-    stalls: Vec<(usize, u64, u64)>,
+    /// The standstills of the whole run, where that is known: whose lane, from which run time, and over which entries.
+    stalls: Vec<(usize, u64, Range<u64>)>,
     /// Whether consumers acknowledge before they handle.
     acks_first: bool,
     /// What everybody has read.

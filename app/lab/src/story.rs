@@ -5,7 +5,7 @@
 //! the whole run stands in `counts` too, so that anybody can count again.
 //!
 //! - `promise`: what the catalog says of the strategy, against the verdict.
-//! - `seen`, `overlap`, `turns`, `post`, `apart`, `snapshot`, `undone`, `lasting`, `held_up`, `glimpse`, `notice`, `saga`, `leases`: one pass over the journal, which keeps counts and first examples.
+//! - `seen`, `overlap`, `turns`, `post`, `apart`, `snapshot`, `undone`, `lasting`, `held_up`, `glimpse`, `notice`, `saga`, `leases`, `looked`: one pass over the journal, which keeps counts and first examples.
 //! - `cause`: why an invariant broke; `held`: what was seen at work where nothing broke; `caveat`: what went wrong all the same.
 //! - `next`: what to try.
 
@@ -18,6 +18,7 @@ mod held;
 mod held_up;
 mod lasting;
 mod leases;
+mod looked;
 mod next;
 mod notice;
 mod overlap;
@@ -233,6 +234,8 @@ pub enum Counted {
     /// `stored` in the view, unchanged, where it showed an earlier event of that order, and by the versions of their source
     /// not one before the last.
     TurnedAway,
+    /// A consumer `looked` at the view and `acked` with nothing in between, the first time.
+    LookedFirst,
     /// `stored` in the buffer, inserted.
     Buffered,
     /// `nacked`.

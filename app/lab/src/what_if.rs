@@ -20,10 +20,8 @@ const SERVED: [&str; 3] = ["reserve", "pay", "ship"];
 pub fn hardships_at(entry: &Entry, spec: &Spec, strikes: &Sorted<String, String>) -> Vec<Hardship> {
     let Some(step) = step_of(entry) else { return Vec::new() };
     let message = match &entry.event {
-        // The name of a message says neither which delivery of it is meant, nor on which way: the first one is struck.
-        Event::Delivered { message, delivery: 1, .. } if spec.knob(SECOND_HOP_KNOB) == 0 => {
-            Some(name_of(message))
-        }
+        // The name of a message does not say on which of two ways it is struck.
+        Event::Delivered { message, .. } if spec.knob(SECOND_HOP_KNOB) == 0 => Some(name_of(message)),
         _ => None,
     };
     let struck = Hardship::KINDS.into_iter().filter_map(|name| {
@@ -40,6 +38,15 @@ pub fn hardships_at(entry: &Entry, spec: &Spec, strikes: &Sorted<String, String>
         std::iter::once(hardship).chain(gone)
     };
     struck.flat_map(gone).filter(|hardship| !spec.hardships.contains(hardship)).collect()
+}
+
+/// Whether an entry hands out a message that was handed out before: trouble that names the message would strike there instead.
+pub fn is_copy(entry: &Entry, entries: &[Entry]) -> bool {
+    let Event::Delivered { message, .. } = &entry.event else { return false };
+    let mut earlier = entries.iter().take_while(|other| other.seq < entry.seq);
+    earlier.any(
+        |other| matches!(&other.event, Event::Delivered { message: first, .. } if first.id == message.id),
+    )
 }
 
 /// Who crashed before an entry, as a spec says it: in a live run a hand may have done that, and the spec knows nothing of it.

@@ -147,7 +147,7 @@ fn a_refusal_names_the_one_reason_that_postgresql_gave() {
     check(
         "no-serial-order",
         Kind::Protection,
-        "The engine refused session-2 and wrote nothing [12]: the engine could not vouch for a serial order.",
+        "Its writes went through, but the engine refused its commit and took them back [12]: the engine could not vouch for a serial order.",
     );
 }
 

@@ -93,7 +93,7 @@ fn of_several_lost_writes_one_is_told_and_all_are_counted() {
         name,
         Kind::Cause,
         &[
-            "buyer-3 read 10 from stock sku-001 [6] before buyer-1 wrote 9 there [10]. Its own write of 9 [13] replaced that write, which it had never seen: that write is lost. In all, somebody wrote between another one's read and write 2 times.",
+            "buyer-3 read 10 from stock sku-001 [6] before buyer-1 wrote 9 there [10]. Its own write of 9 [13] replaced that write, which it had never seen: that write is lost. In all, a write was lost 2 times.",
         ],
     );
     assert_eq!(story(name).why[0].counts, [Count { of: Counted::Overlaps, times: 2 }]);

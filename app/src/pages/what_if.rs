@@ -59,7 +59,9 @@ fn others(replay: Replay, shelf: Shelf) -> Vec<(Hardship, Spec)> {
     });
     let (again, moves) = replay.with_entries(|entries| course(spec, entries, entry.seq));
     let run = |hardship: Hardship| Some((hardship.clone(), what_if::with(&again, hardship, moves.clone())?));
-    struck.unwrap_or_default().into_iter().filter_map(run).collect()
+    let is_copy = replay.with_entries(|entries| what_if::is_copy(&entry, entries));
+    let here = struck.into_iter().flatten().filter(|hardship| !(is_copy && hardship.kind.strikes_message()));
+    here.filter_map(run).collect()
 }
 
 /// How a run went up to an entry, where its seed does not say so: the moves, if an address can hold them, and who crashed.

@@ -26,8 +26,7 @@ pub const SIDE_BY_SIDE: &str = ", side by side";
 /// What is meant by side by side.
 pub const ABOUT: &str = "The same rows, the same seed, the same hardships: only the strategy differs. Each is a real run of its own, on a database of its own; one clock moves all pictures.";
 /// Under the picture of a run in which the crash that was asked for did not come.
-pub const SPARED: &str =
-    "Nobody crashed here: nobody came to the step at which the crash was set.";
+pub const SPARED: &str = "Nobody crashed here: nobody came to the step at which the crash was set.";
 /// The form.
 pub const FORM: &str = "What to compare";
 /// Over what all of them are asked.

@@ -11,7 +11,7 @@ use crate::live::Flights;
 use crate::quiet::Quiet;
 use crate::recorder::{Draft, Recorder};
 use crate::schedule::message::{Held, Message, Woken};
-use crate::store::{Listener, Need};
+use crate::store::{Listener, Need, PortError};
 
 /// One actor's way to its turns.
 #[derive(Debug)]
@@ -189,13 +189,13 @@ impl Turn {
     }
 
     /// Waits until this run time before it looks for work again, or until something may have been said to it. In a live run it
-    /// knows whether something was; the listener has forgotten that by then.
+    /// knows whether something was, or that the listener's connection broke; the listener has forgotten that by then.
     pub async fn poll_or_hear(
         &self,
         now_us: u64,
         until_us: u64,
         listener: &mut dyn Listener,
-    ) -> Result<(Woken, bool), Error> {
+    ) -> Result<(Woken, Result<bool, PortError>), Error> {
         match self {
             Self::Live { actor, recorder, quiet, .. } => {
                 let (clock, every_us) = (recorder.clock(), until_us.saturating_sub(now_us));
@@ -203,15 +203,16 @@ impl Turn {
                     clock.within(every_us, |every| quiet.poll_or(*actor, every, listener.wait())).await;
                 clock.goes_on().await;
                 let (alone, was_heard) = match polled {
-                    Some(polled) => polled?,
-                    None => (quiet.is_disturbed(*actor), false),
+                    Some(Ok((alone, was_heard))) => (alone, Ok(was_heard)),
+                    Some(Err(lost)) => (false, Err(lost)),
+                    None => (quiet.is_disturbed(*actor), Ok(false)),
                 };
                 Ok((Woken { at_us: recorder.elapsed_us(), alone }, was_heard))
             }
             Self::Directed { actor, director } => {
                 let (actor, until_us) = (*actor, Some(until_us));
                 let rest = |reply| Message::Rest { actor, until_us, polls: true, listens: true, reply };
-                Ok((request(director, rest).await?, false))
+                Ok((request(director, rest).await?, Ok(false)))
             }
         }
     }

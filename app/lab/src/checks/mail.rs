@@ -59,7 +59,7 @@ pub struct Mail {
     first_topic_end: Option<u64>,
     open: HashMap<Text, Vec<Stored>>,
     /// What was written in transactions whose connection broke off at the commit: only the final read shows whether it counts.
-    unanswered: Vec<Stored>,
+    pub(super) unanswered: Vec<Stored>,
     /// By actor: the row of the view that it has looked at last, and when.
     looked: HashMap<Text, (Text, u64)>,
     /// By message: when its consumer first found the view at its version or a later one, and at which.

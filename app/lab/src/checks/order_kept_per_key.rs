@@ -29,8 +29,8 @@ struct Overtaken<'a> {
 }
 
 fn judge(history: &History) -> Finding {
-    let overtaken = overtaken(&history.mail);
-    let acted = history.mail.stored.iter().filter(|stored| is_act(stored)).count();
+    let acts = acts(history);
+    let (overtaken, acted) = (overtaken(&history.mail, &acts), acts.len());
     let found = match overtaken.first() {
         None => format!("events acted upon {}, none after a later one of its key", counted(acted, "time")),
         Some(first) => {
@@ -49,12 +49,27 @@ fn is_act(stored: &Stored) -> bool {
     stored.row.table == SHIPMENTS && stored.effect != Effect::Unchanged
 }
 
+/// What was acted upon, commit by commit. A commit whose answer was lost counts where the final read has its row; in a live run
+/// nobody knows when it went through.
+fn acts(history: &History) -> Vec<&Stored> {
+    let mail = &history.mail;
+    let mut acts: Vec<&Stored> = mail.stored.iter().filter(|stored| is_act(stored)).collect();
+    for act in mail.unanswered.iter().filter(|stored| history.ordered && is_act(stored)) {
+        if mail.table(SHIPMENTS).any(|record| record.row == act.row)
+            && acts.iter().all(|other| other.row != act.row)
+        {
+            acts.insert(acts.partition_point(|other| other.committed <= act.committed), act);
+        }
+    }
+    acts
+}
+
 /// One pass over what was acted upon, with the newest event of each key so far.
-fn overtaken(mail: &Mail) -> Vec<Overtaken<'_>> {
+fn overtaken<'a>(mail: &'a Mail, acts: &[&'a Stored]) -> Vec<Overtaken<'a>> {
     let revisions = mail.revisions();
     let mut newest: HashMap<&str, (i64, &Stored)> = HashMap::default();
     let mut overtaken = Vec::new();
-    for late in mail.stored.iter().filter(|stored| is_act(stored)) {
+    for &late in acts {
         let Some(published) = mail.publication(late.text(EVENT)) else { continue };
         // An event that never happened has no place among the others.
         let Some(&revision) = revisions.get(late.text(EVENT)) else { continue };

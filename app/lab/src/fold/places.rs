@@ -40,8 +40,11 @@ impl Stage {
         if self.lanes[lane].last_kind == Some(MarkKind::Crash) {
             return (Doing::Dead, "crashed".into());
         }
-        let stands = |&(of, from, to): &(usize, u64, u64)| of == lane && (from + 1..to).contains(&self.seq);
-        if self.stalls.iter().any(stands) {
+        if self
+            .stalls
+            .iter()
+            .any(|(of, from_us, over)| *of == lane && *from_us <= self.end_us && over.contains(&self.seq))
+        {
             return (Doing::Stands, "stands still".into());
         }
         if self.lanes[lane].last_kind == Some(MarkKind::Stall) && self.lanes[lane].last_seq == self.seq {

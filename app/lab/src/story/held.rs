@@ -99,6 +99,7 @@ const ORDER: Family = Family {
     troubles: &[Counted::Overtaken, Counted::Doubled, Counted::TurnedAway],
     protections: &[
         Counted::LeftAlone,
+        Counted::LookedFirst,
         Counted::Buffered,
         Counted::WaitedBehind,
         Counted::HeldInOutbox,
@@ -233,6 +234,10 @@ fn may_be_harm(of: Counted, broken: &[&str]) -> bool {
     let harmed: &[&str] = match of {
         // An id may have been remembered for which nobody had charged.
         Counted::KnownToInbox => &["no-missing-charge"],
+        // The same amount once more may have undone a correction.
+        Counted::KnownToRow => &["no-missing-charge"],
+        // Who waited for a row may have written what it had worked out before.
+        Counted::Waits => &["no-lost-write", "no-lost-update", "money-conserved"],
         // What is given back again and again holds up all behind it.
         Counted::GivenBack => &["no-event-lost", "no-missing-charge", "every-event-acted-upon"],
         // Nobody may have looked whether it wrote.

@@ -12,6 +12,7 @@ use super::deed::{self, step};
 use super::glimpse::Glimpse;
 use super::held_up::HeldUp;
 use super::lasting::Lasting;
+use super::looked::Looked;
 use super::notice::Notice;
 use super::overlap::Overlap;
 use super::parked::Behind;
@@ -50,6 +51,7 @@ pub(super) struct Seen {
     /// What nobody could read in the outbox, and what waited behind that.
     pub behind: Behind,
     saga: Saga,
+    looked: Looked,
     snapshot: Snapshot,
     undone: Undone,
     lasting: Lasting,
@@ -87,7 +89,10 @@ pub(super) struct Seen {
     /// What an outage has cut off so far.
     was_out: BTreeSet<Port>,
     last_seq: u64,
-    cut: Option<u64>,
+    /// The entry which says that the run was cut off, and why it was.
+    pub cut: Option<(u64, String)>,
+    /// Whether a hand made an outage: no spec says so.
+    pub was_cut_by_hand: bool,
 }
 
 /// How often something was there, and the first time.
@@ -119,6 +124,7 @@ impl Seen {
         for (of, example) in finds
             .chain(self.apart.see(entry))
             .chain(self.saga.see(entry))
+            .chain(self.looked.see(entry))
             .chain(self.snapshot.see(entry))
             .chain(self.undone.see(entry))
             .chain(self.behind.see(entry))
@@ -149,8 +155,11 @@ impl Seen {
         match &entry.event {
             Event::Departed { .. } => self.add(Counted::Departures, || vec![entry.clone()]),
             Event::LeaseGranted { .. } => self.has_leases = true,
-            Event::Interrupted { .. } => self.cut = Some(entry.seq),
-            Event::OutageBegan(outage) => drop(self.was_out.insert(outage.port)),
+            Event::Interrupted { reason } => self.cut = Some((entry.seq, reason.clone())),
+            Event::OutageBegan(outage) => {
+                self.was_out.insert(outage.port);
+                self.was_cut_by_hand |= outage.by_hand;
+            }
             Event::Header(header) => {
                 self.stranger = stranger(header);
                 let is_consumer = |actor: &&String| actor.starts_with(CONSUMER);
@@ -183,7 +192,7 @@ impl Seen {
 
     /// The entry with which the journal ends, its verdict aside, and whether it says that the run was cut off.
     pub fn end(&self) -> (u64, bool) {
-        self.cut.map_or((self.last_seq, false), |seq| (seq, true))
+        self.cut.as_ref().map_or((self.last_seq, false), |(seq, _)| (*seq, true))
     }
 
     fn add(&mut self, of: Counted, example: impl FnOnce() -> Vec<Entry>) {

@@ -41,6 +41,8 @@ pub struct Teller<'a> {
     choices: Choices,
     /// The run time of the latest entry.
     end_us: u64,
+    /// That of the first delivery.
+    first_handed_us: Option<u64>,
     /// The hardships that the spec asks for and nobody has come to.
     awaited: Vec<&'a Hardship>,
     /// By actor: when it stood still last.
@@ -84,6 +86,7 @@ impl<'a> Teller<'a> {
             seen: Seen::default(),
             choices: Choices::for_an_address(),
             end_us: 0,
+            first_handed_us: None,
             awaited: spec.hardships.iter().collect(),
             stood: BTreeMap::new(),
             holders: BTreeMap::new(),
@@ -106,6 +109,9 @@ impl<'a> Teller<'a> {
         self.seen.see(entry);
         self.choices.see(entry);
         self.end_us = entry.at_us;
+        if matches!(entry.event, Event::Delivered { .. }) {
+            self.first_handed_us.get_or_insert(entry.at_us);
+        }
         if let (Some(actor), Some(step)) = (&entry.actor, &entry.step) {
             let may_strike = |hardship: &Hardship| match hardship.kind {
                 // Only what is published can be made unreadable.
@@ -244,7 +250,11 @@ impl<'a> Teller<'a> {
         why.extend(self.undecided());
         // Every broken invariant is told, however many there are.
         why.truncate(SENTENCES_MAX.max(told_causes));
-        let never_came = self.never_came().or_else(|| self.struck_instead()).or_else(|| self.departed());
+        let never_came = self
+            .never_came()
+            .filter(|_| self.seen.cut.is_none())
+            .or_else(|| self.struck_instead())
+            .or_else(|| self.departed());
         let mut held = held::sentences(self.spec, &kept, &broken, &self.seen, self.catalog, &told);
         // What broke an invariant is no protection.
         let did_harm = |told: &Sentence| told.entries.last().is_some_and(|last| causes.contains(last));
@@ -322,8 +332,13 @@ impl<'a> Teller<'a> {
         let titles = promise::titles(self.catalog, names, "are undecided");
         let (seq, is_cut) = self.seen.end();
         let cut = if is_cut { "was cut off" } else { "ends" };
+        let why = self
+            .seen
+            .cut
+            .as_ref()
+            .map_or_else(String::new, |(_, why)| format!(": {}", why.trim_end_matches('.')));
         let text = format!(
-            "The journal {cut} before anybody looked what was left in the end [{seq}]. So nobody can say of this run: {titles}."
+            "The journal {cut} before anybody looked what was left in the end [{seq}]{why}. So nobody can say of this run: {titles}."
         );
         let about = open.iter().map(|judgement| judgement.invariant.clone()).collect();
         (!open.is_empty()).then(|| Sentence::new(Kind::Undecided, text, about))

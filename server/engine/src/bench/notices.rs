@@ -84,7 +84,7 @@ impl Tools {
             }
             let (woken, was_heard) = self.turn.poll_or_hear(self.now_us, until_us, listener.as_mut()).await?;
             self.now_us = self.now_us.max(woken.at_us);
-            if was_heard {
+            if was_heard.map_err(Halt::of)? {
                 break Heard::Notice;
             }
             if self.now_us >= until_us {

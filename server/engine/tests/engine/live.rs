@@ -7,7 +7,7 @@ use lab::spec::Spec;
 use lab::verdict::Ruling;
 use serde_json::json;
 
-use crate::harness::{STORES, open_lab, run, spec, verdict};
+use crate::harness::{STORES, open_lab, run, run_at, spec, verdict};
 
 #[tokio::test(flavor = "multi_thread")]
 async fn unprotected_buyers_lose_updates_in_a_live_run() {
@@ -116,4 +116,12 @@ async fn a_partition_that_changes_hands_again_and_again_is_read_to_its_end() {
             assert!(verdict(&entries).holds(), "seed {seed} on {store}: {:?}", verdict(&entries));
         }
     }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_relay_that_listens_when_its_database_is_cut_off_connects_again() {
+    let (lab, _folder) = open_lab().await;
+    let address = "/labs/outbox?strategy=outbox-notify&orders=3&schedule=live&cut-database=warehouse/ship#3&engine.store=postgres";
+    let entries = run_at(&lab, address).await;
+    assert!(verdict(&entries).holds(), "{:?}", verdict(&entries));
 }

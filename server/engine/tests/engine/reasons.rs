@@ -151,3 +151,24 @@ async fn an_amount_that_is_set_twice_is_no_luck() {
     let (holds, story) = told("duplicates?strategy=natural&doubled=100").await;
     assert!(holds && says(&story, Kind::Protection, "to what it held already"), "{:#?}", story.why);
 }
+
+#[tokio::test]
+async fn a_commit_whose_answer_was_lost_has_its_place_in_the_order_of_events() {
+    let trouble = "handed_on=2&changes=2&consumers=2&lost_confirms=50&seed=3&lost-answer=consumer-1/commit#3";
+    let (_, story) = told(&format!("whole?strategy=stage-by-stage&engine.store=postgres&{trouble}")).await;
+    assert!(says(&story, Kind::Cause, "acted upon order-1.changed-2, which is newer"), "{:#?}", story.why);
+}
+
+#[tokio::test]
+async fn a_look_at_the_view_that_kept_an_old_event_out_is_told() {
+    let (holds, story) =
+        told("messages?strategy=version-read-first&steps=3&consumers=1&late-message=order-1/event#1").await;
+    assert!(holds && says(&story, Kind::Protection, "without a write"), "{:#?}", story.why);
+}
+
+#[tokio::test]
+async fn a_dirty_read_is_no_protection() {
+    let (_, story) =
+        told("concurrency?scenario=anomalies&strategy=read-uncommitted&anomaly=drawn&seed=9").await;
+    assert!(!says(&story, Kind::Protection, "shown what had come"), "{:#?}", story.why);
+}

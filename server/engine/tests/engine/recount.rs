@@ -79,7 +79,7 @@ pub fn recount(of: Counted, entries: &[Entry]) -> u64 {
         // Of these the first example is told, and no number.
         Counted::Glances | Counted::KeptInOutbox | Counted::HeldInOutbox | Counted::RolledBack => 1,
         Counted::WaitedBehind | Counted::OneConsumer | Counted::KnownToRow => 1,
-        Counted::TakenUp | Counted::KnownToService | Counted::TooLate => 1,
+        Counted::TakenUp | Counted::KnownToService | Counted::TooLate | Counted::LookedFirst => 1,
         Counted::PassedOver => passed_over(entries),
         Counted::Overtaken => overtaken(entries),
         Counted::Doubled => doubled(entries),

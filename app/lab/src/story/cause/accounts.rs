@@ -128,8 +128,14 @@ pub(super) fn joint_limit(proof: &Proof<'_>) -> Option<String> {
     });
     let Some(other) = other else {
         let start = held(setup, write.row)?;
+        // The last write need have no part in it.
+        let why = if write.amount < 0 {
+            "what each transfer counted on was no longer there"
+        } else {
+            "on the way a transfer counted on what was no longer there, or a write replaced another one unseen"
+        };
         return Some(format!(
-            "At the start {} held {start} [{}]. {} was the last to write it, and left {} [{}]. By the postings on record the accounts of this person are below zero together [{}]: what each transfer counted on was no longer there.",
+            "At the start {} held {start} [{}]. {} was the last to write it, and left {} [{}]. By the postings on record the accounts of this person are below zero together [{}]: {why}.",
             write.row.key,
             setup.seq,
             who(last),

@@ -34,7 +34,7 @@ pub(super) fn lost_update(proof: &Proof<'_>) -> Option<String> {
         .unwrap_or_else(|| actor.to_owned());
     let when = if look.seq < victim.seq { "before" } else { "and did not see that" };
     let others = match proof.losses() {
-        Some(times) => format!(". In all, somebody wrote between another one's read and write {times} times"),
+        Some(times) => format!(". In all, a write was lost {times} times"),
         None if proof.judgement.count > 1 => ", and it is not the only one in this run".to_owned(),
         None => String::new(),
     };
@@ -86,13 +86,20 @@ fn is_blind(entry: &Entry) -> bool {
 
 /// More was sold than there was.
 pub(super) fn oversell(proof: &Proof<'_>) -> Option<String> {
-    let (setup, end) = (proof.setup()?, proof.end()?);
+    let setup = proof.setup()?;
     let writes = proof.writes();
     let last = *writes.last()?;
     let write = wrote(last)?;
     let stock = stock(setup, last)?;
     let were = if stock == 1 { "was" } else { "were" };
     let start = format!("At the start there {were} {stock} of {} [{}].", write.row.key, setup.seq);
+    let Some(end) = proof.end() else {
+        return Some(format!(
+            "{start} When the journal ends, all writes together have sold more than that; {} made one of them [{}].",
+            who(last),
+            last.seq
+        ));
+    };
     let is_same = |entry: &&&Entry| {
         wrote(entry).is_some_and(|other| other.row == write.row && other.amount == write.amount)
     };

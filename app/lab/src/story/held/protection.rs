@@ -11,7 +11,10 @@ const EACH_STATEMENT_ANEW: [&str; 2] = ["read committed", "read uncommitted"];
 
 /// A protection seen at work.
 pub(super) fn sentence(of: Counted, sight: &Sight, about: &[String]) -> Option<Sentence> {
-    told(Kind::Protection, of, sight, about, |example| {
+    // Who is shown what came in between was kept from nothing.
+    let kind =
+        if of == Counted::Glances && is_shown(&sight.first) { Kind::Trouble } else { Kind::Protection };
+    told(kind, of, sight, about, |example| {
         of_writes(of, example, &sight.first)
             .or_else(|| of_messages(of, example, &sight.first))
             .or_else(|| of_waiting(of, example, &sight.first))
@@ -187,14 +190,9 @@ fn glance(example: &[Entry]) -> Option<String> {
     // Where statements do not see anew what is committed, the first one decides for all.
     let is_fixed = mode.is_some_and(|mode| !EACH_STATEMENT_ANEW.contains(&mode));
     let write_of = wrote(write)?;
-    let shown = match &again.event {
-        Event::Read { found, .. } => found.iter().any(|found| found.last_op == operation(write)),
-        Event::Found { rows, .. } => rows.iter().any(|row| row.counter.last_op == operation(write)),
-        _ => return None,
-    };
     let commit = between.first();
     let is_committed = commit.is_some() || matches!(write.event, Event::Wrote { committed: true, .. });
-    let shown = match (shown, is_committed) {
+    let shown = match (is_shown(example), is_committed) {
         (true, _) => "and was shown what had come",
         (false, is_committed) if is_fixed || is_committed => {
             "and was still shown the state of its first look"
@@ -215,6 +213,16 @@ fn glance(example: &[Entry]) -> Option<String> {
     ))
 }
 
+/// Whether the last look of an example showed its write.
+fn is_shown(example: &[Entry]) -> bool {
+    let Some(write) = example.iter().find(|entry| wrote(entry).is_some()) else { return false };
+    match example.last().map(|look| &look.event) {
+        Some(Event::Read { found, .. }) => found.iter().any(|found| found.last_op == operation(write)),
+        Some(Event::Found { rows, .. }) => rows.iter().any(|row| row.counter.last_op == operation(write)),
+        _ => false,
+    }
+}
+
 fn of_messages(of: Counted, entry: &Entry, example: &[Entry]) -> Option<String> {
     let (actor, seq) = (who(entry), entry.seq);
     Some(match (of, &entry.event) {
@@ -233,7 +241,7 @@ fn of_messages(of: Counted, entry: &Entry, example: &[Entry]) -> Option<String> 
             operation(entry)
         ),
         (Counted::KnownToRow, Event::Stored { row, effect: Effect::Updated, .. }) => format!(
-            "{actor} set {row} to what it held already [{seq}]: a statement that says the amount, and adds nothing, may be repeated"
+            "{actor} set {row} to what it held already [{seq}]: a statement that says the amount, and adds nothing, may be repeated while no other write comes between"
         ),
         (Counted::LeftAlone | Counted::KnownToRow, _) => {
             let row = stored(entry)?.row;
@@ -284,6 +292,11 @@ fn of_waiting(of: Counted, entry: &Entry, example: &[Entry]) -> Option<String> {
                 message.id
             )
         }
+        (Counted::LookedFirst, _) => format!(
+            "{actor} looked at the view first, found the version of {} or a higher one there [{}], and acknowledged it without a write [{seq}]",
+            operation(entry),
+            example.first()?.seq
+        ),
         (Counted::KeptInOutbox, Event::Published { message, .. }) => {
             let [put, trouble, _] = example else { return None };
             format!(

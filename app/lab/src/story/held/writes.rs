@@ -1,11 +1,12 @@
 //! Writes that met each other, or never did.
 
-use super::super::deed::{read, refused_because, who, wrote};
+use super::super::deed::{read, refused_because, step, who, wrote};
 use super::super::overlap::Quiet;
 use super::super::promise::SCRIPT_KNOB;
 use super::super::seen::Seen;
 use super::super::{Counted, Kind, Sentence};
 use super::{Family, OVERLAP};
+use crate::checks::COMMIT;
 use crate::event::{Basis, Entry, Event, Outcome, Reason};
 use crate::spec::Spec;
 
@@ -68,8 +69,9 @@ pub(super) fn overlap(seen: &Seen, about: &[String]) -> Option<Sentence> {
     } else {
         ending(attempt) + &then.first().map_or_else(String::new, answer)
     };
+    let own = if step(attempt) == COMMIT { COMMIT } else { "own write" };
     let text = format!(
-        "{since}, and {} wrote {} there [{}] before {actor} came to its own write. {ending}{times}",
+        "{since}, and {} wrote {} there [{}] before {actor} came to its {own}. {ending}{times}",
         who(other),
         write.amount,
         other.seq,
@@ -114,6 +116,10 @@ fn ending(attempt: &Entry) -> String {
                 "Its write asked whether {wanted} was still there, and it was not: nothing was written [{seq}]."
             )
         }
+        Event::EngineRefused { .. } if step(attempt) == COMMIT => format!(
+            "Its writes went through, but the engine refused its commit and took them back [{seq}]: {}.",
+            refused_because(attempt)
+        ),
         Event::EngineRefused { .. } => {
             format!("The engine refused {actor} and wrote nothing [{seq}]: {}.", refused_because(attempt))
         }

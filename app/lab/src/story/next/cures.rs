@@ -226,6 +226,10 @@ impl Asked<'_> {
             let given_up = titles(self.catalog, cure.given_up.iter().copied(), "break under it");
             text += &format!(" But it can break {given_up}, which \u{201c}{}\u{201d} keeps.", own.title);
         }
+        if self.circumstances.seen.was_cut_by_hand {
+            text +=
+                " The outage that a hand made is not repeated: without one, nothing may be put to the test.";
+        }
         let mut step = self.step(format!("{title}{comma} {}", self.words(cure.same)), text, &cure.spec);
         // A button has no room for a warning.
         step.spec = step.spec.filter(|_| cure.given_up.is_empty());

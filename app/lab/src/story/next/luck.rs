@@ -87,7 +87,8 @@ impl Asked<'_> {
         for knob in DRAWN_KNOBS {
             spec.workload.entry(knob.to_owned()).and_modify(|percent| *percent = 0);
         }
-        let same = if spec.hardships.iter().all(|hardship| self.is_shared(hardship)) {
+        let is_whole = !self.circumstances.seen.was_cut_by_hand;
+        let same = if is_whole && spec.hardships.iter().all(|hardship| self.is_shared(hardship)) {
             Same::Luck
         } else {
             Same::Order
@@ -159,6 +160,7 @@ impl Asked<'_> {
             DRAWN_KNOBS.contains(&knob.as_str()) || self.spec.knob(knob) == *value
         };
         let is_luck = same == Same::Order
+            && !self.circumstances.seen.was_cut_by_hand
             && spec.workload.iter().all(is_set_alike)
             && spec.hardships.iter().all(|hardship| self.is_shared(hardship));
         Some((spec, if is_luck { Same::Luck } else { same }))

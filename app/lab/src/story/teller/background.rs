@@ -207,6 +207,10 @@ impl Teller<'_> {
             .filter_map(|name| self.verdict.on(name))
             .flat_map(|judgement| self.cited_by(judgement));
         let redriven = cited.find(|entry| matches!(entry.event, Event::Redriven(_)))?;
+        let Event::Redriven(letter) = &redriven.event else { return None };
+        let mut versions = self.background.versions.iter();
+        let ((key, version), _) = versions.clone().find(|(_, (id, _))| *id == letter.message)?;
+        versions.find(|((other, later), (_, seq))| other == key && later > version && *seq < redriven.seq)?;
         let is_all = self.ruled(Ruling::Broken).all(|judgement| pair.contains(&judgement.invariant.as_str()));
         is_all.then(|| format!(
             "A dead letter that comes back [{}] after later events of its order is either acted upon out of order or left out. To keep both, the later ones would have had to wait for it.",

@@ -91,8 +91,11 @@ fn once_more(proof: &Proof<'_>, acts: &[&Entry]) -> Option<String> {
 
 /// Two wrote in the right order, and committed in the other. Their commits are among the evidence only then.
 fn by_commits(proof: &Proof<'_>, acts: &[&Entry]) -> Option<String> {
-    let commits = proof.all(|entry| matches!(entry.event, Event::Committed));
+    let commits = proof.all(|entry| matches!(entry.event, Event::Committed | Event::CutOff(_)));
     let ([late, newer], [first, second]) = (acts, commits.as_slice()) else { return None };
+    if first.seq < newer.seq || first.actor != newer.actor || second.actor != late.actor {
+        return None;
+    }
     Some(format!(
         "{} had begun to act upon {} [{}] when {} acted upon {}, which is newer [{}]. That one committed first [{}], and {} only then [{}]: two at work on one order keep no order.",
         who(late),
