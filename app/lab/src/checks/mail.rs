@@ -288,7 +288,11 @@ impl Mail {
 
     /// The place of each event among the events of its key, as the orders' table numbered them.
     pub fn revisions(&self) -> HashMap<&str, i64> {
-        let orders = self.stored.iter().filter(|stored| stored.row.table == ORDERS);
+        // Of a commit without an answer the table says whether it went through; if the event was written anew, that counts.
+        let happened = if self.unanswered.is_empty() { Vec::new() } else { self.happened() };
+        let went_through = |stored: &&Stored| happened.iter().any(|event| event.id == stored.text(EVENT));
+        let written = self.unanswered.iter().filter(went_through).chain(&self.stored);
+        let orders = written.filter(|stored| stored.row.table == ORDERS);
         orders.map(|stored| (stored.text(EVENT), stored.number(REVISION))).collect()
     }
 

@@ -2,6 +2,7 @@
 
 use super::history::History;
 use super::mail::{Published, Stored};
+use super::order_kept_per_key::acts;
 use super::{Check, EVENT, Finding, SHIPMENTS, counted};
 use crate::event::Effect;
 use crate::near::HashMap;
@@ -66,7 +67,7 @@ fn evidence(history: &History, published: &Published, shipments: usize) -> Vec<E
     let mut pieces = vec![Evidence { seq: published.seq, sentence: format!("{id} is published.") }];
     let ships =
         |stored: &Stored| Evidence { seq: stored.seq, sentence: format!("{} ships for {id}.", stored.actor) };
-    let acts: Vec<&Stored> = history.mail.applied(id, SHIPMENTS).take(2).collect();
+    let acts: Vec<&Stored> = acts(history).into_iter().filter(|act| act.text(EVENT) == *id).take(2).collect();
     pieces.extend(acts.iter().map(|act| ships(act)));
     if let [first, again] = acts.as_slice() {
         pieces.extend(history.mail.came_again(id, first.seq, again.seq).pieces());

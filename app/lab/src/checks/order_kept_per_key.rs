@@ -41,7 +41,7 @@ fn judge(history: &History) -> Finding {
         expected: "the events of each key in their order".into(),
         found,
         count: overtaken.len() as u64,
-        evidence: overtaken.first().map(|first| evidence(&history.mail, first)).unwrap_or_default(),
+        evidence: overtaken.first().map(|first| evidence(&history.mail, &acts, first)).unwrap_or_default(),
     }
 }
 
@@ -51,7 +51,7 @@ fn is_act(stored: &Stored) -> bool {
 
 /// What was acted upon, commit by commit. A commit whose answer was lost counts where the final read has its row; in a live run
 /// nobody knows when it went through.
-fn acts(history: &History) -> Vec<&Stored> {
+pub(super) fn acts(history: &History) -> Vec<&Stored> {
     let mail = &history.mail;
     let mut acts: Vec<&Stored> = mail.stored.iter().filter(|stored| is_act(stored)).collect();
     for act in mail.unanswered.iter().filter(|stored| history.ordered && is_act(stored)) {
@@ -83,7 +83,7 @@ fn overtaken<'a>(mail: &'a Mail, acts: &[&'a Stored]) -> Vec<Overtaken<'a>> {
     overtaken
 }
 
-fn evidence(mail: &Mail, overtaken: &Overtaken<'_>) -> Vec<Evidence> {
+fn evidence(mail: &Mail, acts: &[&Stored], overtaken: &Overtaken<'_>) -> Vec<Evidence> {
     let Overtaken { late, revision, newer, newer_revision } = overtaken;
     let acted = |stored: &Stored, revision: &i64| {
         let sentence = format!("{} acts upon {}, revision {revision}.", stored.actor, stored.text(EVENT));
@@ -100,8 +100,8 @@ fn evidence(mail: &Mail, overtaken: &Overtaken<'_>) -> Vec<Evidence> {
         return pieces;
     }
     // An event that was acted upon before was not overtaken on its way: it came once more.
-    let is_late = |stored: &&Stored| is_act(stored) && stored.text(EVENT) == late.text(EVENT);
-    match mail.stored.iter().find(is_late).filter(|first| first.seq < late.seq) {
+    let is_late = |stored: &&Stored| stored.text(EVENT) == late.text(EVENT);
+    match acts.iter().copied().find(is_late).filter(|first| first.seq < late.seq) {
         Some(first) => pieces.extend(once_more(mail, first, late, *revision)),
         None => pieces.extend(on_the_way(mail, overtaken)),
     }

@@ -238,6 +238,8 @@ fn may_be_harm(of: Counted, broken: &[&str]) -> bool {
         Counted::KnownToRow => &["no-missing-charge"],
         // Who waited for a row may have written what it had worked out before.
         Counted::Waits => &["no-lost-write", "no-lost-update", "money-conserved"],
+        // What looked old may never have been applied.
+        Counted::LookedFirst => &["no-event-lost", "final-view-correct"],
         // What is given back again and again holds up all behind it.
         Counted::GivenBack => &["no-event-lost", "no-missing-charge", "every-event-acted-upon"],
         // Nobody may have looked whether it wrote.

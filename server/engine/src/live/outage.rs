@@ -269,7 +269,7 @@ impl OutageClock {
         if !self.may_cut.contains(&port) {
             let why = match port {
                 Port::Database => {
-                    "This run has no connection to cut: that takes PostgreSQL, and a lab on messages. SQLite is a file in this process."
+                    "This run has no connection to cut: that takes PostgreSQL, and the lab on duplicates, the outbox or the whole way. SQLite is a file in this process."
                 }
                 Port::Broker => "This run has no broker.",
                 Port::Node1 | Port::Node2 | Port::Node3 => {

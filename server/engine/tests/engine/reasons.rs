@@ -172,3 +172,22 @@ async fn a_dirty_read_is_no_protection() {
         told("concurrency?scenario=anomalies&strategy=read-uncommitted&anomaly=drawn&seed=9").await;
     assert!(!says(&story, Kind::Protection, "shown what had come"), "{:#?}", story.why);
 }
+
+#[tokio::test]
+async fn an_event_whose_commit_had_no_answer_can_be_overtaken_too() {
+    let trouble =
+        "handed_on=2&changes=1&request=1&late-message=order-1/event#1&lost-answer=service-1/commit#2";
+    let (_, story) = told(&format!("whole?strategy=stage-by-stage&engine.store=postgres&{trouble}")).await;
+    assert!(
+        says(&story, Kind::Cause, "only then did consumer-1 act upon order-1.placed"),
+        "{:#?}",
+        story.why
+    );
+}
+
+#[tokio::test]
+async fn a_look_that_lost_a_delta_is_no_protection() {
+    let trouble = "steps=3&consumers=1&deltas=1&late-message=order-1/event#1";
+    let (holds, story) = told(&format!("messages?strategy=version-read-first&{trouble}")).await;
+    assert!(!holds && !says(&story, Kind::Protection, "without a write"), "{:#?}", story.why);
+}

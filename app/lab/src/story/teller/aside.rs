@@ -173,12 +173,12 @@ impl Teller<'_> {
         let joins_us = self.spec.knob(JOINS_KNOB) * 1_000 * self.spec.stretch();
         let why = if joins_us > self.end_us && idle.len() == 1 {
             "it had not joined yet"
+        } else if self.spec.knob(PARTITIONS_KNOB) < consumers.len() as u64 {
+            "a partition has one consumer, and there are more consumers than partitions with events in them"
         } else if self.first_handed_us.is_some_and(|first_us| first_us < joins_us)
             && idle.last() == consumers.last()
         {
             "a partition has one consumer, and from when the last one joined no event lay in a partition of theirs"
-        } else if self.spec.knob(PARTITIONS_KNOB) < consumers.len() as u64 {
-            "a partition has one consumer, and there are more consumers than partitions with events in them"
         } else {
             "a partition has one consumer, and no event's key led to a partition of theirs"
         };
