@@ -80,7 +80,7 @@ pub fn sum(flow: &Flow) -> String {
 /// An entry in a few words, where its box says who and about what; nothing for what only begins something or lets time pass.
 pub fn deed(entry: &Entry, hop: &Hop) -> Option<String> {
     let is_about_another =
-        entry.operation.as_deref().is_some_and(|operation| request_of(operation) != request_of(&hop.about));
+        entry.operation.as_deref().is_some_and(|operation| request_of(operation) != request_of(hop.about));
     match &entry.actor {
         Some(other) if entry.actor != hop.first.actor => Some(format!("{other} {}", done(entry)?)),
         // The step that it never came to is not one of this box.
