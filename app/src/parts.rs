@@ -8,6 +8,7 @@ pub mod hand_panel;
 pub mod icon;
 pub mod inspector;
 pub mod keys;
+mod load_sliders;
 pub mod outage_panel;
 pub mod outbox;
 pub mod predict;

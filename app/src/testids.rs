@@ -50,7 +50,8 @@ pub const LATE_ANSWER: &str = "late-answer";
 pub const LOST_CONFIRM: &str = "lost-confirm";
 /// The lists of messages that are late, doubled or lost, and of lost acknowledgements.
 pub const MESSAGES: [&str; 4] = ["late-message", "double-message", "lost-message", "lost-ack"];
-/// What a hand may cut off in a live run; its buttons are `cut-PORT`, `stall-PORT` and `lift-PORT`.
+/// What a hand may cut off in a live run; its buttons are `cut-PORT`, `stall-PORT` and `lift-PORT`, its sliders
+/// `load-ACTORS`.
 pub const OUTAGES: &str = "outages";
 /// The list of cuts of the database.
 pub const CUT_DATABASE: &str = "cut-database-at";
@@ -124,6 +125,8 @@ pub const SWEEP_PLOT: &str = "sweep-plot";
 pub const SWEEP_LATENCY: &str = "sweep-latency";
 /// The plot of what broke meanwhile.
 pub const SWEEP_BREACHES: &str = "sweep-breaches";
+/// The plot of what was given up.
+pub const SWEEP_GAVE_UP: &str = "sweep-gave-up";
 /// The table of all crash points in all designs.
 pub const MATRIX: &str = "matrix";
 /// How many points each design survives.

@@ -22,6 +22,7 @@ pub mod home;
 pub mod inspector;
 pub mod keys;
 pub mod lesson;
+pub mod load;
 pub mod lost;
 pub mod matrix;
 pub mod outages;

@@ -81,3 +81,16 @@ test('a hand lets the relay of a live run crash, and nothing is lost', async ({ 
   expect(crashed.map(({ actor }) => actor)).toEqual(['relay']);
   await expect(lab.at('verdict')).toContainText('Every invariant holds');
 });
+
+test('a slider sets the load of the relay while the run goes on, by keyboard, too', async ({ lab }) => {
+  await lab.open('/labs/outbox?strategy=outbox-polling&orders=6&schedule=live&pace=brisk');
+  await lab.at('run').click();
+  await lab.at('load-relay').fill('50');
+  await lab.at('load-relay').press('ArrowRight');
+  await lab.at('load-relay').press('ArrowRight');
+  await expect(lab.at('outages')).toContainText('70 %');
+  const run = await lab.ends();
+  const set = (await lab.api.journal(run.id)).filter(({ event }) => event.type === 'load-set');
+  expect(set.at(-1)?.event).toMatchObject({ actors: 'relay', percent: 70 });
+  await expect(lab.at('verdict')).toContainText('Every invariant holds');
+});

@@ -19,6 +19,7 @@ mod replay;
 mod run;
 mod serve;
 mod signals;
+mod soundness;
 mod table;
 
 use std::io::{ErrorKind, Write};

@@ -7,6 +7,7 @@ use std::process::ExitCode;
 
 use clap::Parser;
 use server::cli::Cli;
+use server::cli::engines::masked;
 use tracing_subscriber::EnvFilter;
 
 /// What the log says when `RUST_LOG` says nothing: the program speaks on stdout, the log only of trouble. A
@@ -20,7 +21,10 @@ fn main() -> ExitCode {
         .with_writer(stderr)
         .with_ansi(stderr().is_terminal())
         .init();
-    let cli = Cli::parse();
+    let cli = match Cli::try_parse() {
+        Ok(cli) => cli,
+        Err(error) => return refuse(&error),
+    };
     match tokio::runtime::Builder::new_multi_thread().enable_all().on_thread_park(memory::give_back).build() {
         Ok(runtime) => runtime.block_on(async {
             tokio::select! {
@@ -33,4 +37,18 @@ fn main() -> ExitCode {
             ExitCode::FAILURE
         }
     }
+}
+
+/// Says what is wrong with the command line, or the help that was asked for. A URL in the wrong place is repeated without its
+/// password.
+fn refuse(error: &clap::Error) -> ExitCode {
+    let said = error.to_string();
+    let arguments = std::env::args_os().map(|argument| argument.to_string_lossy().into_owned());
+    let urls = arguments.filter(|argument| argument.contains("://"));
+    let shown = urls.fold(said.clone(), |said, url| said.replace(&url, &masked(&url)));
+    if shown == said {
+        error.exit();
+    }
+    eprint!("{shown}");
+    ExitCode::from(u8::try_from(error.exit_code()).unwrap_or(u8::MAX))
 }

@@ -63,7 +63,7 @@ input{font:inherit;padding:.6rem .8rem;border-radius:.4rem;border:1px solid ligh
 .count{font-weight:700}\
 @media(min-width:62rem){main:has(.wall){max-width:84rem}\
 .wall{display:grid;grid-template-columns:3fr 2fr;gap:0 3rem;align-items:start}\
-.wall>*{grid-column:1;margin-block:.5em}.wall>.way-in{grid-column:2;grid-row:1/span 9}}\
+.follows>.yours{display:none}.wall>*{grid-column:1;margin-block:.5em}.wall>.way-in{grid-column:2;grid-row:1/span 9}}\
 @media(max-width:61.99rem){.follows>.way-in{display:none}}\
 .votes dd{display:flex;gap:.8rem;margin:0}\
 meter{width:min(24rem,60vw);height:1.6rem}\

@@ -5,7 +5,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::catalog::{Catalog, Promise, PromiseValue, StrategyCard};
+use crate::catalog::{Catalog, PromiseValue, StrategyCard};
 use crate::event::{Entry, Event};
 use crate::query;
 use crate::spec::Spec;
@@ -205,12 +205,11 @@ impl Challenge {
         cell.map(|cell| cell.premises.clone()).or_else(|| self.elsewhere(card, catalog))
     }
 
-    /// On which engine, and under which premises, a mistake that many make breaks what it kept here.
+    /// On which engine, and under which premises, a mistake that many make breaks what it kept here, or something else.
     fn elsewhere(&self, card: &StrategyCard, catalog: &Catalog) -> Option<String> {
-        let is_it = |cell: &&Promise| {
-            cell.value == PromiseValue::Breaks && cell.invariant == self.invariant && card.mistake
-        };
-        let cell = card.promises.iter().find(is_it)?;
+        let mut broken =
+            card.promises.iter().filter(|cell| cell.value == PromiseValue::Breaks && card.mistake);
+        let cell = broken.clone().find(|cell| cell.invariant == self.invariant).or_else(|| broken.next())?;
         let engine = catalog.engines.iter().find(|engine| engine.name == cell.engine);
         Some(format!("on {}: {}", engine.map_or(&cell.engine, |engine| &engine.title), cell.premises))
     }

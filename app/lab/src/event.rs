@@ -6,6 +6,7 @@ mod call;
 mod data;
 mod entry;
 mod header;
+mod load;
 mod message;
 mod name;
 mod outage;
@@ -19,6 +20,7 @@ pub use call::{NoAnswer, Request};
 pub use data::{Asked, Basis, Counter, CounterRow, Lock, Outcome, Reason, Refusal, RowRef, Sale, Sql, Value};
 pub use entry::{ENTRIES_MAX, Entry, SOURCE_BYTES};
 pub use header::Header;
+pub use load::Load;
 pub use message::{Effect, Fields, Message, Record};
 pub use outage::{CutOff, Manner, OutageBegan, OutageEnded, Port, Reconnected};
 pub use outbox::Marked;
@@ -315,6 +317,8 @@ pub enum Event {
     OutageBegan(OutageBegan),
     /// An outage ended.
     OutageEnded(OutageEnded),
+    /// A hand set the load of some actors of a live run.
+    LoadSet(Load),
     /// The connection broke off before the answer to this step came.
     CutOff(CutOff),
     /// The actor has a new connection.

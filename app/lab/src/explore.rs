@@ -38,12 +38,21 @@ pub struct Order {
     pub broken: Vec<(String, String)>,
     /// The invariants on which the journal did not say enough.
     pub undecided: Vec<String>,
+    /// Whether an order is left to a person, which breaks no invariant.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub needs_a_person: bool,
 }
 
 impl Order {
     /// What a verdict says about an order.
     pub fn of(steps: Vec<String>, spec: Spec, verdict: &Verdict) -> Self {
-        Self { steps, spec, broken: verdict.broken(), undecided: verdict.undecided() }
+        Self {
+            steps,
+            spec,
+            broken: verdict.broken(),
+            undecided: verdict.undecided(),
+            needs_a_person: verdict.needs_a_person(),
+        }
     }
 
     /// Whether everything held.
@@ -124,7 +133,7 @@ mod tests {
         };
         let steps = ["buyer-1/read#1", "buyer-2/read#1", "buyer-2/write#1", "buyer-1/write#1"];
         let steps = steps.map(str::to_owned).to_vec();
-        let order = Order { steps, spec, broken: Vec::new(), undecided: Vec::new() };
+        let order = Order { steps, spec, broken: Vec::new(), undecided: Vec::new(), needs_a_person: false };
         assert_eq!(order.turns("; "), "buyer-1 read; buyer-2 read, write; buyer-1 write");
     }
 }

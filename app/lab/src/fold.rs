@@ -24,7 +24,7 @@ use std::collections::{HashMap, HashSet, VecDeque};
 use std::ops::Range;
 
 use crate::checks::{ACKNOWLEDGED, DEAD_LETTERS};
-use crate::event::{Basis, Counter, Entry, Event, RowRef, Text};
+use crate::event::{Basis, Counter, Entry, Event, Load, RowRef, Text};
 use crate::sorted::Sorted;
 pub use calls::PROVIDER;
 pub use leases::Leases;
@@ -60,6 +60,8 @@ pub struct Stage {
     pub has_waits: bool,
     /// What could not be reached when, in the order in which it began.
     pub outages: Vec<Outage>,
+    /// When a hand set which load.
+    pub loads: Vec<(Moment, Load)>,
     /// Units on record as sold, by committed writes.
     pub writes: u64,
     /// By key: how many are on record as sold in the end.
@@ -145,6 +147,9 @@ impl Stage {
         self.end_us = self.end_us.max(entry.at_us);
         self.see_outbox(entry);
         outages::see(&mut self.outages, entry);
+        if let Event::LoadSet(load) = &entry.event {
+            self.loads.push(((entry.seq, entry.at_us), load.clone()));
+        }
         self.is_over |= matches!(entry.event, Event::Verdict(_));
         if let Event::FinalRead { sales, records, .. } = &entry.event {
             self.settle_doubts(entry, records);

@@ -5,7 +5,7 @@ mod tray;
 
 use serde::{Deserialize, Serialize};
 
-use crate::event::{Lock, Manner, Port, Text};
+use crate::event::{Load, Lock, Manner, Port, Text};
 use crate::spec::{Faults, Pace};
 pub use tray::{Card, CardAt, KEEPS_ORDER, NETWORK, TrayAct, TrayMove};
 
@@ -19,6 +19,11 @@ pub const PAUSED_S_MAX: u64 = 120;
 
 /// An outage that a hand injects is lifted after so many seconds: the run holds a turn that others wait for.
 pub const BY_HAND_OUTAGE_S_MAX: u64 = 60;
+
+/// The lowest load that a hand may set, in per cent: below it a run would hardly end.
+pub const LOAD_MIN: u64 = 10;
+/// The load with which everybody begins, in per cent: nobody rests.
+pub const LOAD_FULL: u64 = 100;
 
 /// What the hand may do now, and where everybody stands.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
@@ -52,6 +57,9 @@ pub struct Offer {
     /// Whom the hand may let crash: only in a live run; of many alike the first ones.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub may_crash: Vec<Text>,
+    /// Whose load the hand may set, and what it is: only in a live run.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub loads: Vec<Load>,
     /// What is cut off now.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub down: Vec<Down>,
@@ -212,12 +220,20 @@ pub enum Deed {
         /// Whose.
         actor: String,
     },
+    /// In a live run: all actors of a kind are at work for this share of their time from now on.
+    Load {
+        /// Their name without a number: `buyer`, `relay`.
+        actors: String,
+        /// The share, in per cent.
+        #[cfg_attr(feature = "schema", schemars(range(min = LOAD_MIN, max = LOAD_FULL)))]
+        percent: u64,
+    },
 }
 
 impl Deed {
     /// The names in a move.
-    pub const KINDS: [&'static str; 9] =
-        ["choose", "tray", "step", "resume", "pause", "pace", "inject", "lift", "crash"];
+    pub const KINDS: [&'static str; 10] =
+        ["choose", "tray", "step", "resume", "pause", "pace", "inject", "lift", "crash", "load"];
 }
 
 impl HandMove {
@@ -250,6 +266,7 @@ mod tests {
             Deed::Inject { port: Port::Database, manner: Manner::Stall },
             Deed::Lift { port: Port::Broker },
             Deed::Crash { actor: "relay".into() },
+            Deed::Load { actors: "buyer".into(), percent: 30 },
         ];
         for deed in deeds {
             let written = HandMove { move_id: "m-1".into(), expect: Some(3), expect_seq: None, deed };
@@ -269,6 +286,7 @@ mod tests {
         assert_eq!(faults(r#"{"kind":"jump","x":1}"#), ["x", "move_id", "kind"]);
         assert_eq!(faults(r#"{"move_id":"m","kind":"choose"}"#), ["actor", "expect"]);
         assert_eq!(faults(r#"{"move_id":"m","kind":"crash"}"#), ["actor"]);
+        assert_eq!(faults(r#"{"move_id":"m","kind":"load","percent":5}"#), ["actors", "percent"]);
         assert_eq!(faults(r#"{"move_id":"","kind":"step","expect":-1}"#), ["move_id", "expect"]);
         assert_eq!(faults(r#"{"move_id":"m","kind":"pace","pace":"fast"}"#), ["pace"]);
         assert_eq!(faults(r#"{"move_id":"m","kind":"pause","actor":"buyer-1"}"#), ["actor"]);

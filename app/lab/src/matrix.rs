@@ -36,12 +36,21 @@ pub struct Point {
     pub broken: Vec<(String, String)>,
     /// The invariants on which the journal did not say enough.
     pub undecided: Vec<String>,
+    /// Whether an order is left to a person, which breaks no invariant.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub needs_a_person: bool,
 }
 
 impl Point {
     /// What a verdict says about a crash at a point.
     pub fn of(at: &Selector, spec: Spec, verdict: &Verdict) -> Self {
-        Self { at: at.to_string(), spec, broken: verdict.broken(), undecided: verdict.undecided() }
+        Self {
+            at: at.to_string(),
+            spec,
+            broken: verdict.broken(),
+            undecided: verdict.undecided(),
+            needs_a_person: verdict.needs_a_person(),
+        }
     }
 
     /// Whether everything held.

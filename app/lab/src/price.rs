@@ -10,7 +10,7 @@ use crate::near::{HashMap, HashSet};
 use serde::{Deserialize, Serialize};
 
 use crate::checks::OUTBOX;
-use crate::checks::mail::Mail;
+use crate::checks::mail::{Mail, is_relay};
 use crate::event::{Effect, Entry, Event, Outcome, Reason, Text};
 use ids::Ids;
 use partitions::Partitions;
@@ -171,7 +171,7 @@ impl Meter {
                 self.last_us = self.last_us.max(entry.at_us);
             }
             Event::Blocked { .. } | Event::Queued { .. } => self.waited(entry),
-            Event::LeaseRefused { .. } => self.price.waits += 1,
+            Event::LeaseRefused { .. } if !is_relay(entry) => self.price.waits += 1,
             _ => {}
         }
     }

@@ -12,6 +12,7 @@
 mod apart;
 mod cause;
 mod caveat;
+mod claims;
 mod deed;
 mod glimpse;
 mod held;

@@ -50,6 +50,8 @@ pub struct Swept {
     pub holds: bool,
     /// How often an invariant was broken, over all of them.
     pub breaches: u64,
+    /// How many requests were given up, though there was enough for all.
+    pub gave_up: u64,
 }
 
 /// The knob that is swept in a scenario; `None` where nothing says how many are at work at the same time.
@@ -90,7 +92,14 @@ impl Swept {
             _ => 0.0,
         };
         let breaches = verdict.judgements.iter().map(|judgement| judgement.count).sum();
-        Self { value, per_second, p95_us: verdict.price.p95_us, holds: verdict.holds(), breaches }
+        Self {
+            value,
+            per_second,
+            p95_us: verdict.price.p95_us,
+            holds: verdict.holds(),
+            breaches,
+            gave_up: verdict.price.gave_up,
+        }
     }
 }
 

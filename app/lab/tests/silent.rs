@@ -66,7 +66,10 @@ fn a_relay_that_stood_still_between_two_rows_was_late_with_the_second_one() {
     check(
         "relay-stood-still-between-two-rows",
         Kind::Trouble,
-        &["relay-2 stood still for a while [43]. It went on as if no time had passed."],
+        &[
+            "relay-2 stood still for a while [43]. It went on as if no time had passed.",
+            "relay-2 had claimed order-1.changed-1 [18] and not sent it yet, so relay-1 passed that row over and took order-1.changed-2, a later one of the same order [33].",
+        ],
     );
 }
 

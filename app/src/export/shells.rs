@@ -7,6 +7,7 @@ use std::collections::{BTreeMap, HashSet};
 use std::fmt::Write;
 
 use lab::event::{Entry, Event, Header, Refusal, Sql};
+use lab::spec::{Hardship, HardshipKind};
 
 use crate::words::sql::filled;
 use crate::words::{ruling, sentence, shells as words};
@@ -82,6 +83,7 @@ pub fn script(entries: &[Entry], shell: Shell) -> Result<String, String> {
         waits: waits(entries),
         typed: HashSet::new(),
         has_deadlock: entries.iter().any(is_deadlock),
+        vanishes: Vec::new(),
     };
     script.head(header);
     for entry in entries {
@@ -132,6 +134,8 @@ struct Script {
     typed: HashSet<u64>,
     /// Whether somebody had to give way in a circle of waits.
     has_deadlock: bool,
+    /// The steps before which a machine is gone without a word.
+    vanishes: Vec<String>,
 }
 
 impl Script {
@@ -141,6 +145,10 @@ impl Script {
         self.remark(&words::run(&header.program, &spec.scenario, &spec.strategy, spec.seed, engine));
         self.remark(&words::terminals(&header.actors.join(", ")));
         self.remark(self.shell.open());
+        let is_silent =
+            |hardship: &&Hardship| hardship.kind == HardshipKind::Crash && hardship.for_ms.is_some();
+        let silent = spec.hardships.iter().filter(is_silent).filter(|_| self.shell != Shell::Sqlite3);
+        self.vanishes = silent.map(|hardship| hardship.at.to_string()).collect();
         if self.shell == Shell::Sqlite3 {
             self.type_in(words::OBSERVER, words::LOG_BESIDE, &["pragma journal_mode=wal;".to_owned()]);
         }
@@ -164,6 +172,13 @@ impl Script {
         } else if matches!(entry.event, Event::Restarted) {
             self.type_in(actor, &words::new_shell(&told), &[]);
         } else if matches!(entry.event, Event::Crashed) {
+            if self
+                .vanishes
+                .iter()
+                .any(|at| entry.step.as_ref().is_some_and(|step| *at == format!("{actor}/{step}")))
+            {
+                self.remark(&words::noticed(actor));
+            }
             self.type_in(actor, &told, &[self.shell.leave().to_owned()]);
         } else if !entry.sql.is_empty() {
             self.step(actor, &told, &entry.sql);

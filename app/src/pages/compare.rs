@@ -79,7 +79,7 @@ fn first_lab(parcel: &Parcel) -> String {
 fn CompareBody(board: Board, shelf: Shelf) -> impl IntoView {
     let is_following = following::follows();
     let query = address::query();
-    board.presenting.set(value(&query, PRESENT_KEY).is_some());
+    board.presenting.set(is_following || value(&query, PRESENT_KEY).is_some());
     board.look_like(address::look(&query));
     keys::listen(Rc::new(move |event| press(event, board)));
     if !is_following {

@@ -4,6 +4,7 @@ use lab::event::{Manner, Port, Text};
 use lab::hand::{Deed, Offer};
 use leptos::prelude::*;
 
+use super::load_sliders::LoadSliders;
 use crate::hand::Hand;
 use crate::live::{Each, piece, press};
 use crate::testids;
@@ -38,6 +39,7 @@ pub fn OutagePanel(
             data-testid=testids::OUTAGES
             data-mover="everybody"
         >
+            <LoadSliders hand />
             <h2 id="outages-title">{words::TITLE}</h2>
             <div class="hand-tools" role="group" aria-label=words::BUTTONS>{buttons}{crashes}</div>
             <p class="quiet">{words::ABOUT}</p>

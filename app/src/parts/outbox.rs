@@ -1,4 +1,4 @@
-//! The outbox: its rows, where each stands, and how far the relays have come.
+//! The outbox: its rows, and where each stands.
 
 use lab::fold::{Outbox, OutboxRow, Stage, Standing};
 use leptos::prelude::*;
@@ -18,7 +18,7 @@ pub fn OutboxPanel(
     /// The run.
     replay: Replay,
 ) -> impl IntoView {
-    let is_used = |stage: &Stage| !stage.outbox.rows().is_empty() || stage.outbox.position() > 0;
+    let is_used = |stage: &Stage| !stage.outbox.rows().is_empty() || stage.outbox.removed > 0;
     let has_rows = move || replay.with_stage(is_used).unwrap_or_default();
     piece_when(has_rows, move || {
         let summary = text(move || replay.with_stage_at(replay.moment(), told).unwrap_or_default());
@@ -33,14 +33,12 @@ pub fn OutboxPanel(
     })
 }
 
-/// Depth, age and position in one line.
+/// Depth, age and progress in one line.
 fn told(stage: &Stage) -> String {
     let outbox = &stage.outbox;
-    let all = outbox.rows();
-    // Rows that were sent may be removed.
-    let last = all.last().map_or(0, |row| row.place).max(outbox.position());
+    let all = outbox.rows().len() + outbox.removed;
     let oldest_us = outbox.oldest_since_us().map(|since_us| stage.end_us.saturating_sub(since_us));
-    words::told(outbox.depth(), oldest_us, outbox.position(), last) + &words::slot(outbox.kept_bytes)
+    words::told(outbox.depth(), oldest_us, all) + &words::slot(outbox.kept_bytes)
 }
 
 fn rows(outbox: &Outbox) -> AnyView {
@@ -69,7 +67,7 @@ fn rows(outbox: &Outbox) -> AnyView {
 fn line(row: &OutboxRow, standing: &Standing) -> AnyView {
     let (icon, class) = match standing {
         Standing::Waits => (Icon::Pause, "is-waiting"),
-        Standing::Claimed(_) => (Icon::Play, "is-waiting"),
+        Standing::Claimed(_) | Standing::Locked(_) => (Icon::Play, "is-waiting"),
         Standing::Parked => (Icon::Cross, "is-parked"),
         Standing::Held(_) => (Icon::Stop, "is-held"),
         Standing::Unmarked => (Icon::Forward, "is-unmarked"),

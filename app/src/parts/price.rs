@@ -40,6 +40,8 @@ pub fn PricePanel(
 
 fn figures(price: &Price, has_messages: bool, (is_scheduled, pace): (bool, Pace)) -> AnyView {
     let sells = price.done + price.sold_out + price.gave_up > 0;
+    // Calls and tables alone make no broker.
+    let has_broker = has_messages && price.published + price.outbox_peak > 0;
     let has_outbox = price.outbox_peak > 0;
     let is_asked = price.operations > 0;
     // Who was told nothing was not answered, and there may be nobody else.
@@ -56,10 +58,10 @@ fn figures(price: &Price, has_messages: bool, (is_scheduled, pace): (bool, Pace)
         ),
         ("gave_up", words::GAVE_UP, price.gave_up.to_string(), is_asked && (!has_messages || sells)),
         ("unknown", words::UNKNOWN, unknown.to_string(), unknown > 0),
-        ("published", words::PUBLISHED, price.published.to_string(), has_messages),
-        ("deliveries", words::DELIVERIES, price.deliveries.to_string(), has_messages),
-        ("redeliveries", words::REDELIVERIES, price.redeliveries.to_string(), has_messages),
-        ("partition_peak", words::PARTITION_PEAK, words::messages(price.partition_peak), has_messages),
+        ("published", words::PUBLISHED, price.published.to_string(), has_broker),
+        ("deliveries", words::DELIVERIES, price.deliveries.to_string(), has_broker),
+        ("redeliveries", words::REDELIVERIES, price.redeliveries.to_string(), has_broker),
+        ("partition_peak", words::PARTITION_PEAK, words::messages(price.partition_peak), has_broker),
         ("outbox_peak", words::OUTBOX_PEAK, words::rows(price.outbox_peak), has_outbox),
         ("outbox_wait_us", words::OUTBOX_WAIT, duration(price.outbox_wait_us), has_outbox),
         (

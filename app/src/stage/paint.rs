@@ -69,7 +69,9 @@ pub fn paint(canvas: &HtmlCanvasElement, picture: &Picture, colours: &Colours) {
         let _ = canvas.style().set_property("height", &format!("{}px", whole(picture.height)));
     }
     let _ = context.set_transform(ratio, 0.0, 0.0, ratio, 0.0, 0.0);
-    context.clear_rect(0.0, 0.0, picture.width, picture.height);
+    // It brings its own paper: a printer's is white, whatever the inks were chosen for.
+    context.set_fill_style_str(colours.get(Ink::Paper));
+    context.fill_rect(0.0, 0.0, picture.width + 1.0, picture.height + 1.0);
     context.set_line_join("round");
     context.set_line_cap("butt");
     let mut brush = Brush::new(&context, colours);

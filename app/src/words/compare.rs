@@ -113,6 +113,8 @@ pub const SWEEP_UP: &str = "carried out in a second";
 pub const SWEEP_LATENCY: &str = "ms within which 95 of 100 were answered or handled";
 /// What the plot of breaches counts upwards.
 pub const SWEEP_BREACHES: &str = "times that an invariant was broken";
+/// What the fourth one counts.
+pub const SWEEP_GAVE_UP: &str = "purchases given up, though there was enough for all";
 
 /// While a strategy is measured.
 pub fn measuring(strategy: &str, number: usize, all: usize) -> String {

@@ -97,9 +97,10 @@ fn done(entry: &Entry) -> Option<String> {
         Event::Wrote { row, now, .. } => format!("writes {}: {}", name(row), now.amount),
         Event::Conflict { row, .. } => format!("finds {} changed", row.key),
         Event::Stored { row, effect, now, .. } => stored(row, *effect, now),
-        Event::Looked { row, found } => {
-            format!("looks into {}: {}there", row.table, if found.is_some() { "" } else { "not " })
-        }
+        Event::Looked { row, found } => match found.as_ref().map(|found| found.get("state")) {
+            Some(Some(Value::Text(state))) => format!("looks into {}: {state}", row.table),
+            found => format!("looks into {}: {}there", row.table, if found.is_some() { "" } else { "not " }),
+        },
         Event::Claimed { rows } => claimed(rows)?,
         Event::Published { .. } if step(entry) == RETRY => "fails, and puts it on the retry topic".into(),
         Event::Published { .. } => "publishes it".into(),

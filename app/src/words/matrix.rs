@@ -33,6 +33,8 @@ pub const BEFORE: &str = "Crash before";
 pub const NO_STEP: &str = "no such step";
 /// In the cell of a crash that did no harm.
 pub const FINE: &str = "fine";
+/// In the cell of a run in which every invariant holds because an order is left to somebody.
+pub const NEEDS_A_PERSON: &str = "needs a person";
 /// In the cell of a crash of which the journal does not say enough.
 pub const UNDECIDED: &str = "undecided";
 

@@ -1,5 +1,6 @@
 //! The outbox.
 
+use lab::event::Record;
 use lab::fold::Standing;
 
 use super::units::{count, duration};
@@ -7,17 +8,17 @@ use super::units::{count, duration};
 /// Over it.
 pub const TITLE: &str = "Outbox";
 
-/// How many rows wait, for how long the oldest of them, and how far the relay has come.
-pub fn told(depth: usize, oldest_us: Option<u64>, position: i64, last: i64) -> String {
-    let waits = match oldest_us {
-        None => "The broker has got every row".to_owned(),
+/// How many of all rows wait, and for how long the oldest of them.
+pub fn told(depth: usize, oldest_us: Option<u64>, all: usize) -> String {
+    match oldest_us {
+        None => format!("The broker has got every row: {all} of {all}."),
         Some(oldest_us) => format!(
-            "{} to be sent, the oldest for {}",
+            "{} to be sent, the oldest for {}. The broker has got {} of {all}.",
             count(depth as u64, "row waits", "rows wait"),
-            duration(oldest_us)
+            duration(oldest_us),
+            all.saturating_sub(depth)
         ),
-    };
-    format!("{waits}. The relay has come to row {position} of {last}.")
+    }
 }
 
 /// What the slot of whoever reads the database's log costs the disk, if there is one.
@@ -37,11 +38,22 @@ pub fn after(rows: usize) -> String {
     format!("{} after these.", count(rows as u64, "row", "rows"))
 }
 
+/// That somebody was given rows, and whether it has claimed them for a time; to follow its name.
+pub fn given(rows: &[Record], is_claim: bool) -> String {
+    let keys: Vec<&str> = rows.iter().map(|row| row.row.key.as_str()).collect();
+    let (many, keys) = (count(rows.len() as u64, "row", "rows"), keys.join(", "));
+    match rows.first().filter(|_| is_claim).map(|row| row.number("until_us").unsigned_abs()) {
+        Some(until_us) => format!("claims {many} until the run time is {}: {keys}.", duration(until_us)),
+        None => format!("finds {many} waiting: {keys}."),
+    }
+}
+
 /// Where a row stands.
 pub fn standing(standing: &Standing) -> String {
     match standing {
         Standing::Waits => "waits".to_owned(),
         Standing::Claimed(by) => format!("claimed by {by}"),
+        Standing::Locked(by) => format!("locked by {by}"),
         Standing::Parked => "parked: cannot be read".to_owned(),
         Standing::Held(front) => format!("held behind {front}"),
         Standing::Unmarked => "sent, not marked".to_owned(),

@@ -55,6 +55,7 @@ pub fn of(entry: &Entry) -> String {
         Event::Verdict(verdict) if verdict.holds() => "The verdict: every invariant holds.".into(),
         Event::Verdict(verdict) if verdict.is_broken() => "The verdict: not every invariant holds.".into(),
         Event::Verdict(_) => "The verdict: the journal does not say enough.".into(),
+        Event::LoadSet(load) => super::load::set(load),
         Event::Interrupted { reason } => format!("The run was cut off: {reason}"),
         Event::Deadlocked { actors } => {
             format!("{} wait for each other: nothing can move.", actors.join(" and "))
@@ -184,10 +185,7 @@ fn mailed(entry: &Entry) -> String {
         Event::Tray(moved) => super::hand::on_tray(moved),
         Event::NothingThere => "looks for work: nothing there.".into(),
         Event::Unreachable { port } => format!("does not reach the {port}."),
-        Event::Claimed { rows } => {
-            let keys: Vec<&str> = rows.iter().map(|row| row.row.key.as_str()).collect();
-            format!("finds {} waiting: {}.", count(rows.len() as u64, "row", "rows"), keys.join(", "))
-        }
+        Event::Claimed { rows } => super::outbox::given(rows, entry.claims_rows()),
         Event::Marked(Marked { state, rows }) => {
             format!("marks {} as {state}, in one statement.", count(rows.len() as u64, "row", "rows"))
         }

@@ -44,6 +44,14 @@ pub fn comes_back(actor: &str, words: &str) -> String {
     format!("{actor}'s prompt comes back: {words}")
 }
 
+/// Before the end of a machine that went without a word.
+pub fn noticed(actor: &str) -> String {
+    format!(
+        "Leave the shell of {actor} untouched for a while: what it has locked stays locked, and whoever needs that waits. \
+         The next step stands for the moment at which the database notices."
+    )
+}
+
 /// Of an actor that starts again.
 pub fn new_shell(words: &str) -> String {
     format!("open a new shell. {words}")

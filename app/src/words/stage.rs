@@ -134,7 +134,7 @@ pub fn mark(kind: MarkKind, has_messages: bool) -> Option<&'static str> {
         MarkKind::Nack => "given back",
         MarkKind::PutAside => "not handed out any more",
         MarkKind::Lost => "never arrived",
-        MarkKind::Unreached => "no answer: cut off, or no majority",
+        MarkKind::Unreached => "not reached",
         MarkKind::Crash => "crash",
         MarkKind::Stall => "stood still",
         MarkKind::Idle => "nothing to do",
@@ -147,7 +147,7 @@ pub fn mark(kind: MarkKind, has_messages: bool) -> Option<&'static str> {
 pub const LASTING: [&str; 3] = [
     "lease: until the lock service may grant it to somebody else, by its own clock; nobody tells the holder",
     "hatched on a row: written, not committed yet",
-    "solid below a row: whose lock is on it, until that transaction ends; SQLite has one lock for all rows",
+    "solid below a row: whose lock is on it, until that transaction ends or, in PostgreSQL, fails; SQLite has one lock for all rows",
 ];
 
 /// Above columns: how much of the axis each stands for, in microseconds or entries, and what the highest counts.

@@ -26,6 +26,22 @@ pub fn size(spec: &Spec, catalog: &Catalog) -> Vec<(String, String)> {
     lines
 }
 
+/// What one needs to know to say what will happen: of [`spec`], the database, the size, and all that is not as usual.
+pub fn facts(spec: &Spec, catalog: &Catalog) -> Vec<(String, String)> {
+    let knobs = catalog.scenario(&spec.lab, &spec.scenario).map_or(&[][..], |card| &card.knobs);
+    let mut plain = Spec { hardships: Vec::new(), ..spec.clone() };
+    for knob in knobs {
+        plain.workload.insert(knob.name.clone(), knob.default);
+    }
+    let (plain, size) = (self::spec(&plain, catalog), size(spec, catalog));
+    // A scenario with one knob has no usual value of it.
+    let is_all = |label: &str| matches!(knobs, [only] if only.label == label);
+    let mut facts = self::spec(spec, catalog);
+    facts
+        .retain(|line| line.0 == DATABASE || is_all(&line.0) || size.contains(line) || !plain.contains(line));
+    facts
+}
+
 /// A spec as names and values, in the order in which a reader asks.
 pub fn spec(spec: &Spec, catalog: &Catalog) -> Vec<(String, String)> {
     let card = catalog.scenario(&spec.lab, &spec.scenario);

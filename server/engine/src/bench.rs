@@ -23,6 +23,7 @@ mod records;
 mod redrive;
 mod requests;
 mod rows;
+mod seat;
 mod stages;
 mod told;
 mod units;
@@ -40,7 +41,7 @@ use smol_str::format_smolstr;
 
 use crate::Error;
 use crate::broker::network::Network;
-use crate::live::Crashes;
+use crate::live::{Crashes, Work};
 use crate::locks::{LockClient, LockService};
 use crate::outages::Outages;
 use crate::provider::Account;
@@ -77,6 +78,7 @@ pub use own::{Own, Writing};
 pub(crate) use records::{PROGRESS_TABLE, fields, integer};
 pub(crate) use requests::Reply;
 pub use requests::{Asked, REQUESTS_TABLE, Requests};
+pub use seat::Seat;
 pub(crate) use stages::{HANDED_ON_KNOB, QUEUE_KNOB, RECEIPT_KNOB, REQUEST_KNOB, SEQUENCE_KNOB};
 pub use stages::{HandsOn, Recognises};
 pub use told::Told;
@@ -91,37 +93,6 @@ pub struct Purchase {
     pub row: RowRef,
     /// Units wanted.
     pub quantity: i64,
-}
-
-/// Where an actor sits: what all actors of a run share, and its own number.
-#[derive(Clone)]
-pub struct Seat {
-    /// The actor's number, from 0.
-    pub number: usize,
-    /// What is asked.
-    pub spec: Arc<Spec>,
-    /// The run's database.
-    pub ground: Arc<dyn Ground>,
-    /// The way to the run's broker.
-    pub network: Arc<Network>,
-    /// The run's outages.
-    pub outages: Arc<Outages>,
-    /// Who crashes because a hand said so.
-    pub doomed: Crashes,
-    /// The run's lock service, if it has one.
-    pub locks: Option<Arc<dyn LockService>>,
-    /// The run's account at the payment provider, if it has one.
-    pub account: Option<Account>,
-    /// What the journal tells so far.
-    pub told: Told,
-    /// Answers on their way.
-    pub replies: Replies,
-    /// Requests on their way to services, and their answers.
-    pub requests: Requests,
-    /// Whether anybody in the run takes messages.
-    pub takes_messages: bool,
-    /// Whether messages are acknowledged before they are handled.
-    pub acks_first: bool,
 }
 
 /// What lies on one actor's [`Bench`] during a run.
@@ -265,10 +236,21 @@ impl Tools {
     }
 
     async fn take_on(&mut self, operation: Text, event: Event) -> Result<(), Error> {
+        self.rest_before(Work::Operation).await;
         self.operation = operation;
         self.attempt = 1;
         self.reads.clear();
         self.turn.note(self.draft(event)).await.map(drop)
+    }
+
+    /// Rests as long as the load of a live run asks for, if this is the work that the actor rests before.
+    async fn rest_before(&mut self, work: Work) {
+        // Within a transaction it would keep its locks meanwhile: it rests before the next one.
+        if !self.session.in_transaction()
+            && let Some(now_us) = self.turn.rest_before(work).await
+        {
+            self.now_us = now_us;
+        }
     }
 
     /// Tells that the actor is done.

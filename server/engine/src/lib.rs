@@ -35,6 +35,7 @@ use std::path::PathBuf;
 use lab::spec::Fault;
 
 pub use journal::{CutShort, Feed, Lines, PINNED_BYTES_MAX};
+pub use runner::header::actors;
 pub use runs::{Forgetting, LOCK_FILE, Lab};
 pub use schedule::listener::{HandRefusal, Patience};
 

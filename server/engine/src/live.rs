@@ -3,6 +3,7 @@
 
 mod clock;
 mod crashes;
+mod loads;
 mod outage;
 
 use std::sync::{Arc, Mutex, PoisonError};
@@ -15,6 +16,7 @@ use crate::recorder::{Draft, Recorder};
 use crate::store::{LockWatch, Waiting};
 pub use clock::Clock;
 pub use crashes::Crashes;
+pub use loads::{Duty, Loads, Work};
 pub use outage::OutageClock;
 
 /// How often the engine is asked, and how long a statement must have been out before it is asked about.

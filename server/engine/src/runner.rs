@@ -17,7 +17,7 @@ use tokio_util::sync::CancellationToken;
 use crate::Error;
 use crate::bench::{ACKNOWLEDGED_KNOB, Bench, INBOX_TABLE, LEASE_TABLE, Replies, Requests, Seat, Told};
 use crate::broker::Broker;
-use crate::live::{Crashes, Flights, OutageClock};
+use crate::live::{Crashes, Flights, Loads, OutageClock, Work};
 use crate::locks::LockService;
 use crate::outages::Outages;
 use crate::provider::{self, Account};
@@ -29,7 +29,7 @@ use crate::schedule::chooser::Chooser;
 use crate::schedule::director::{Director, GONE, Plan};
 use crate::schedule::listener::Listener;
 use crate::store::{Contents, Ground, Layout, LockWatch, Logged, PortError, Session, Table};
-use crate::strategies::{self, Beside, Strategy};
+use crate::strategies::{self, Beside, Play, Strategy};
 use crate::turn::Turn;
 pub(crate) use messages::terms;
 use messages::{dead_letter, network};
@@ -182,7 +182,11 @@ impl Run {
         let seat = self.seat(strategy, &outages, &doomed);
         let hand = if chooser.is_none() { listener.take() } else { None };
         let (recorder, broker) = (self.recorder.clone(), self.broker.clone());
-        let mut clock = OutageClock::new(&self.spec, outages.clone(), doomed, recorder, broker, hand);
+        let loads = Loads::new(
+            actors.iter().filter(|actor| work(actor, strategy).is_some()).map(|actor| &actor.name),
+        );
+        let mut clock =
+            OutageClock::new(&self.spec, outages.clone(), doomed, loads.clone(), recorder, broker, hand);
         let sessions = self.connect(&names).await?;
         // Everybody is connected before anything is cut.
         if chooser.is_none() {
@@ -199,6 +203,8 @@ impl Run {
                     flights: flights.clone(),
                     pace: self.spec.pace,
                     quiet: quiet.clone(),
+                    duty: work(actor, strategy)
+                        .and_then(|work| loads.duty(&actor.name, work, self.recorder.clock())),
                 },
             };
             let bench = Bench::new(&actor.name, session, turn, Seat { number, ..seat.clone() });
@@ -326,6 +332,19 @@ pub(crate) fn cast(scenario: &Scenario, strategy: &Strategy, spec: &Spec) -> Vec
     let has_slot = strategy.beside() == Beside::Slot;
     actors.retain(|actor| has_slot || actor.role != Role::Administrator);
     actors
+}
+
+/// The work before which an actor rests when a hand lowers its load; none where that would be a hardship: for a relay whose lease
+/// runs out meanwhile, and for a service whose customer waits.
+fn work(actor: &Actor, strategy: &Strategy) -> Option<Work> {
+    match actor.role {
+        Role::Buyer(_) | Role::Teller(_) | Role::Coordinator(_) | Role::Customer(_) => Some(Work::Operation),
+        Role::Service(_) if !matches!(strategy.play, Play::Serve { .. }) => Some(Work::Operation),
+        Role::Publisher => Some(Work::Publication),
+        Role::Relay if !strategy.about.leases && !strategy.about.claims => Some(Work::Publication),
+        Role::Consumer(_) | Role::Forwarder => Some(Work::Delivery),
+        _ => None,
+    }
 }
 
 /// Lets the director direct until everybody is done.

@@ -7,7 +7,7 @@ use lab::spec::Pace;
 use tokio::sync::{mpsc, oneshot};
 
 use crate::Error;
-use crate::live::Flights;
+use crate::live::{Duty, Flights, Work};
 use crate::quiet::Quiet;
 use crate::recorder::{Draft, Recorder};
 use crate::schedule::message::{Held, Message, Woken};
@@ -28,6 +28,8 @@ pub enum Turn {
         pace: Pace,
         /// Who rests.
         quiet: Quiet,
+        /// What it keeps to, where a hand may set its load.
+        duty: Option<Duty>,
     },
     /// Granted by the director; waits are virtual.
     Directed {
@@ -119,6 +121,12 @@ impl Turn {
         matches!(self, Self::Directed { .. })
     }
 
+    /// The run time of a live run, in microseconds; virtual time is known only from the director's answers.
+    pub fn live_us(&self) -> Option<u64> {
+        let Self::Live { recorder, .. } = self else { return None };
+        Some(recorder.elapsed_us())
+    }
+
     /// By how much waits are stretched: the pace of a live run, whose time is real. Virtual time needs no stretching.
     pub fn stretch(&self) -> u64 {
         match self {
@@ -141,16 +149,23 @@ impl Turn {
         }
     }
 
+    /// Rests before a piece of work, as long as the actor's load asks for. Returns the run time after that, where it has a load.
+    pub async fn rest_before(&mut self, work: Work) -> Option<u64> {
+        let Self::Live { duty: Some(duty), .. } = self else { return None };
+        duty.rest_before(work).await
+    }
+
     /// Waits until somebody else has done something, or until this run time. `now_us` is where the actor stands;
     /// `has_work` says whether something has come in the meantime.
     pub async fn wait(
-        &self,
+        &mut self,
         now_us: u64,
         until_us: Option<u64>,
         has_work: impl Fn() -> bool + Send,
     ) -> Result<Woken, Error> {
         match self {
-            Self::Live { actor, recorder, quiet, .. } => {
+            Self::Live { actor, recorder, quiet, duty, .. } => {
+                let since_us = recorder.elapsed_us();
                 let clock = recorder.clock();
                 let alone = match until_us.map(|until_us| until_us.saturating_sub(now_us).max(1)) {
                     None => Some(quiet.wait(*actor, None, has_work).await),
@@ -159,6 +174,7 @@ impl Turn {
                     }
                 };
                 clock.goes_on().await;
+                duty.iter_mut().for_each(|duty| duty.has_waited(since_us));
                 let alone = alone.unwrap_or_else(|| quiet.is_disturbed(*actor));
                 Ok(Woken { at_us: recorder.elapsed_us(), alone })
             }
@@ -171,12 +187,14 @@ impl Turn {
     }
 
     /// Waits for so much run time before it looks for work again.
-    pub async fn poll(&self, now_us: u64, every_us: u64) -> Result<Woken, Error> {
+    pub async fn poll(&mut self, now_us: u64, every_us: u64) -> Result<Woken, Error> {
         match self {
-            Self::Live { actor, recorder, quiet, .. } => {
+            Self::Live { actor, recorder, quiet, duty, .. } => {
+                let since_us = recorder.elapsed_us();
                 let clock = recorder.clock();
                 let alone = clock.within(every_us, |every| quiet.poll(*actor, every)).await;
                 clock.goes_on().await;
+                duty.iter_mut().for_each(|duty| duty.has_waited(since_us));
                 let alone = alone.unwrap_or_else(|| quiet.is_disturbed(*actor));
                 Ok(Woken { at_us: recorder.elapsed_us(), alone })
             }
@@ -191,17 +209,19 @@ impl Turn {
     /// Waits until this run time before it looks for work again, or until something may have been said to it. In a live run it
     /// knows whether something was, or that the listener's connection broke; the listener has forgotten that by then.
     pub async fn poll_or_hear(
-        &self,
+        &mut self,
         now_us: u64,
         until_us: u64,
         listener: &mut dyn Listener,
     ) -> Result<(Woken, Result<bool, PortError>), Error> {
         match self {
-            Self::Live { actor, recorder, quiet, .. } => {
+            Self::Live { actor, recorder, quiet, duty, .. } => {
+                let since_us = recorder.elapsed_us();
                 let (clock, every_us) = (recorder.clock(), until_us.saturating_sub(now_us));
                 let polled =
                     clock.within(every_us, |every| quiet.poll_or(*actor, every, listener.wait())).await;
                 clock.goes_on().await;
+                duty.iter_mut().for_each(|duty| duty.has_waited(since_us));
                 let (alone, was_heard) = match polled {
                     Some(Ok((alone, was_heard))) => (alone, Ok(was_heard)),
                     Some(Err(lost)) => (false, Err(lost)),

@@ -42,6 +42,8 @@ mod lessons;
 mod lines;
 #[path = "engine/live.rs"]
 mod live;
+#[path = "engine/loads.rs"]
+mod loads;
 #[path = "engine/lock_contract.rs"]
 mod lock_contract;
 #[path = "engine/lock_timeout.rs"]

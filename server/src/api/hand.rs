@@ -48,7 +48,9 @@ pub const MOVE: Call = Call {
            goes no slower than it was started. It knows `inject` and `lift`: an outage of its `port`, \
            `database` or `broker`, of the manner `cut` or `stall`, for this run alone. Its journal says when it began and \
            ended; its spec does not, so the spec does not bring such a run back. It knows `crash`, too: the process of this \
-           `actor` dies before its next step, and starts again. A database of SQLite is a file in the \
+           `actor` dies before its next step, and starts again; and `load`: all \
+           `actors` of a kind that the offer names are at work for this `percent` of their time, and rest between two \
+           operations or messages. A database of SQLite is a file in the \
            server's process and cannot be cut. Answered with the offer that follows, once the engine has settled. While \
            the run goes on, the same move sent twice acts once and is answered the same. An actor is chosen only in a \
            run by hand: the order of any other follows from its spec. A run by hand has its moves in \

@@ -67,8 +67,20 @@ pub fn document() -> Value {
             "license": { "name": "MIT OR Apache-2.0" },
         },
         "paths": paths(),
-        "components": { "schemas": schemas() },
+        // A lab that is not shared asks for nothing.
+        "security": [{}, { "joinCode": [] }, { "teacherKey": [] }],
+        "components": {
+            "schemas": schemas(),
+            "securitySchemes": {
+                "joinCode": key(share::JOIN, "The join code of a shared lab."),
+                "teacherKey": key(share::TEACHER, "The key in the teacher's link to a shared lab."),
+            },
+        },
     })
+}
+
+fn key(header: &str, about: &str) -> Value {
+    json!({ "type": "apiKey", "in": "header", "name": header, "description": about })
 }
 
 fn paths() -> Map<String, Value> {

@@ -137,7 +137,10 @@ pub fn lead(state: &AppState, headers: &HeaderMap, RunSummary { id, spec, .. }: 
         // Runs side by side are one thing to look at, and their page tells which.
         let from = headers.get(REFERER).and_then(|from| from.to_str().ok()).unwrap_or_default();
         if !from.contains(COMPARE) {
-            state.lead.set(format!("{RUNS}{id}"), Look::default());
+            state.lead.set(
+                format!("{RUNS}{id}"),
+                Look { picture: super::vote::picture_of(from), ..Look::default() },
+            );
         }
         state.ballot.started(spec, id);
     }

@@ -112,7 +112,10 @@ async fn asked(
         let voter = cookies::cookie(headers, VOTER).unwrap_or_default();
         let (said, to) = (question.vote(voter), address(query));
         let asked = paper::voters_part(&question, said, run.as_ref(), &catalog, &to);
-        format!("{about}{asked}{}", before(state, voter).await?)
+        match follows(query) {
+            true => format!("<div class=\"wall follows\">{asked}{about}</div>"),
+            false => format!("{about}{asked}{}", before(state, voter).await?),
+        }
     };
     Ok(page(nonce, TITLE, Some(LOOK_AGAIN_S), &body))
 }

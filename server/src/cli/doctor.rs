@@ -124,7 +124,21 @@ async fn talk(file: &Path, engines: &Engines) -> Vec<Finding> {
     problems.into_iter().map(|problem| Err(Failure::usage(problem))).collect()
 }
 
-async fn given(engines: &Engines) -> Vec<Finding> {
+/// Each engine by itself: one that cannot be reached says nothing of the others.
+async fn given(Engines { postgres, nats, zookeeper }: &Engines) -> Vec<Finding> {
+    let each = [
+        Engines { postgres: postgres.clone(), ..Engines::default() },
+        Engines { nats: nats.clone(), ..Engines::default() },
+        Engines { zookeeper: zookeeper.clone(), ..Engines::default() },
+    ];
+    let mut findings = Vec::new();
+    for engine in &each {
+        findings.extend(one(engine).await);
+    }
+    findings
+}
+
+async fn one(engines: &Engines) -> Vec<Finding> {
     if *engines == Engines::default() {
         return Vec::new();
     }

@@ -52,6 +52,13 @@ impl Engines {
                 engines.name_zookeeper(url)?;
                 continue;
             }
+            // Whoever read such a URL would take a part of the password for something else, and might show it.
+            if password(url).is_some_and(is_misread) {
+                return Err(Failure::usage(format!(
+                    "--engine {name} is {:?}; in its password write / as %2F, ? as %3F and # as %23.",
+                    masked(url)
+                )));
+            }
             if name == "nats" {
                 engines.name_nats(url)?;
                 continue;
@@ -163,6 +170,14 @@ fn password(url: &str) -> Option<&str> {
     credentials.split_once(':').map(|(_, password)| password)
 }
 
+/// Whether a password has a sign that ends a URL's host. A port, a path and a query with an @ in it look alike, and are none.
+fn is_misread(password: &str) -> bool {
+    let is_port = password
+        .split_once('/')
+        .is_some_and(|(port, rest)| port.parse::<u16>().is_ok() && rest.contains('='));
+    password.contains(['/', '?', '#']) && !is_port
+}
+
 fn clip(text: &str) -> String {
     text.chars().take(60).collect()
 }
@@ -203,6 +218,13 @@ mod tests {
                 "{failure:?}"
             );
         }
+    }
+
+    #[test]
+    fn a_password_that_would_be_read_as_something_else_is_refused_unseen() {
+        let failure = read("postgres=postgres://u:123?secret@host/db").unwrap_err();
+        assert!(failure.sentence.contains("%3F") && !failure.sentence.contains("secret"), "{failure:?}");
+        assert!(read("postgres=postgres://host:5432/db?user=a@b").is_ok());
     }
 
     #[test]

@@ -54,7 +54,8 @@ fn table(strategy: &str, explored: &Explored) -> String {
     let mut text = format!("{strategy}: fine in {fine} of {count} {orders}{rest}\n");
     for order in &explored.orders {
         let turns = order.turns("; ");
-        text += &format!("  {turns}: {}\n", matrix::told(&order.broken, &order.undecided));
+        text +=
+            &format!("  {turns}: {}\n", matrix::told(&order.broken, &order.undecided, order.needs_a_person));
     }
     text + "\n"
 }

@@ -22,7 +22,7 @@ pub(super) fn read(path: &Path, mut each: impl FnMut(Entry)) -> Result<(), Failu
     };
     let opened = opened.map_err(|error| Failure::usage(format!("{shown} cannot be read: {error}.")))?;
     let mut reader = BufReader::new(opened);
-    let mut line = Vec::new();
+    let (mut line, mut is_judged) = (Vec::new(), false);
     for number in 1_u64.. {
         line.clear();
         let read = reader.by_ref().take(LINE_BYTES_MAX).read_until(b'\n', &mut line);
@@ -46,10 +46,12 @@ pub(super) fn read(path: &Path, mut each: impl FnMut(Entry)) -> Result<(), Failu
             ));
             return Ok(());
         }
-        each(
-            entry(&line, number)
-                .map_err(|fault| Failure::usage(format!("{shown}, line {number}: {fault}")))?,
-        );
+        let fault = |fault: String| Failure::usage(format!("{shown}, line {number}: {fault}"));
+        let entry = entry(&line, number).map_err(fault)?;
+        if std::mem::replace(&mut is_judged, matches!(entry.event, Event::Verdict(_))) {
+            return Err(fault("a journal ends with its verdict, and this entry comes after it.".into()));
+        }
+        each(entry);
     }
     Ok(())
 }
@@ -88,10 +90,12 @@ fn entry(line: &[u8], number: u64) -> Result<Entry, String> {
             format!("this is no entry of a journal: {}.", error.to_string().replace("line 1 ", ""))
         })?;
     if entry.seq != number {
-        return Err(format!(
-            "the entry has the seq {}, but {number} comes next; something is missing.",
-            entry.seq
-        ));
+        let why = if entry.seq < number {
+            "a file holds one journal, each entry once"
+        } else {
+            "something is missing"
+        };
+        return Err(format!("the entry has the seq {}, but {number} comes next; {why}.", entry.seq));
     }
     if number == 1 && !matches!(entry.event, Event::Header(_)) {
         return Err(format!("a journal begins with its header, not with {}.", entry.event.name()));

@@ -6,6 +6,8 @@ use lab::verdict::{Judgement, Verdict};
 
 use super::arguments::JudgeArguments;
 use super::exit::{Exit, Failure};
+use super::soundness::Soundness;
+use super::table::Beside;
 use super::{journal, table, warn};
 
 /// Judges the journal. The verdict that is written in it counts for nothing.
@@ -14,8 +16,13 @@ pub(super) fn judge(arguments: JudgeArguments) -> Result<Exit, Failure> {
     let mut header: Option<Header> = None;
     let mut written: Option<Verdict> = None;
     let mut cut: Option<String> = None;
-    journal::read(&arguments.journal, |entry| {
+    let mut soundness = Soundness::default();
+    journal::read(&arguments.journal, |mut entry| {
+        if let Event::Header(header) = &mut entry.event {
+            complete(header);
+        }
         judge.see(&entry);
+        soundness.see(&entry);
         match entry.event {
             Event::Header(found) => header = header.take().or(Some(*found)),
             Event::Interrupted { reason } => cut = Some(reason),
@@ -26,18 +33,32 @@ pub(super) fn judge(arguments: JudgeArguments) -> Result<Exit, Failure> {
     let header = header.ok_or_else(|| Failure::usage("The journal has no header."))?;
     check_version(&header)?;
     let verdict = judge.verdict();
-    match written {
-        None => {
-            cut.get_or_insert_with(|| "the journal ends before its verdict".into());
-        }
-        Some(written) if !is_same(&written, &verdict) => {
-            warn(
-                "The verdict that is written in this journal is another one: its entries do not bear it out.",
-            );
-        }
-        Some(_) => {}
+    // A breach is proved by its own entries; that nothing broke, only by a journal that can be believed as a whole.
+    if let Some(contradiction) = soundness.contradiction.filter(|_| !verdict.is_broken()) {
+        return Err(Failure::usage(format!("The journal contradicts itself: {contradiction}.")));
     }
-    table::report(&header, &verdict, cut.as_deref(), None, &arguments.verdict)
+    let agrees = written.map(|written| is_same(&written, &verdict));
+    match agrees {
+        None => drop(cut.get_or_insert_with(|| "the journal ends before its verdict".into())),
+        Some(false) => warn(
+            "The verdict that is written in this journal is another one: its entries do not bear it out.",
+        ),
+        Some(true) => {}
+    }
+    let beside = Beside { cut: cut.as_deref(), story: None, written_agrees: agrees };
+    table::report(&header, &verdict, beside, &arguments.verdict)
+}
+
+/// A journal does not choose what it is judged by: what this catalog has for its scenario is judged, too.
+fn complete(header: &mut Header) {
+    let scenario =
+        engine::scenarios::find(&header.spec.scenario).filter(|_| header.catalog == engine::catalog::VERSION);
+    for name in scenario.map(|scenario| (scenario.about)().invariants).unwrap_or_default() {
+        if !header.invariants.iter().any(|named| named == name) {
+            warn(&format!("The journal's header leaves out {name}; it is judged all the same."));
+            header.invariants.push(name.to_owned());
+        }
+    }
 }
 
 /// Whether two verdicts say the same of every invariant, in whatever words.

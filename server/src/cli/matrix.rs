@@ -62,15 +62,20 @@ fn table(strategy: &str, points: &[Point]) -> String {
     let width = points.iter().map(|point| point.at.len()).max().unwrap_or_default();
     let mut text = format!("{strategy}: a crash before ...\n");
     for point in points {
-        text += &format!("  {:<width$}  {}\n", point.at, told(&point.broken, &point.undecided));
+        text += &format!(
+            "  {:<width$}  {}\n",
+            point.at,
+            told(&point.broken, &point.undecided, point.needs_a_person)
+        );
     }
     text + "\n"
 }
 
 /// What is not fine in a run, on one line.
-pub(super) fn told(broken: &[(String, String)], undecided: &[String]) -> String {
+pub(super) fn told(broken: &[(String, String)], undecided: &[String], needs_a_person: bool) -> String {
     let broken = broken.iter().map(|(invariant, found)| format!("{invariant} BROKEN: {found}"));
     let undecided = undecided.iter().map(|invariant| format!("{invariant} undecided"));
-    let told: Vec<String> = broken.chain(undecided).collect();
+    let told: Vec<String> =
+        broken.chain(undecided).chain(needs_a_person.then(|| "needs a person".to_owned())).collect();
     if told.is_empty() { "fine".to_owned() } else { told.join("; ") }
 }

@@ -29,10 +29,9 @@ pub(super) async fn replay(arguments: ReplayArguments) -> Result<Exit, Failure> 
     journal::read(&arguments.journal, |entry| recorded.push(entry))?;
     let header = header(&recorded)?;
     if header.spec.schedule == Schedule::Live {
-        say(
-            "does not fit: the run was live, so the machine decided its order, which cannot be replayed exactly\n",
-        );
-        return Ok(Exit::Not);
+        return Err(Failure::usage(
+            "The run was live, so the machine decided its order, which cannot be replayed exactly; `interleave judge` takes such a journal.",
+        ));
     }
     let headless = Headless::open(&arguments.engines).await?;
     let asked = Spec {

@@ -13,7 +13,7 @@ use super::arguments::RunArguments;
 use super::exit::{Exit, Failure};
 use super::expectation::Expectation;
 use super::headless::Headless;
-use super::table::report;
+use super::table::{Beside, report};
 use super::{is_stdin, shown, warn};
 use crate::{bounded, written};
 
@@ -62,7 +62,8 @@ pub(super) async fn run(arguments: RunArguments) -> Result<Exit, Failure> {
         _ => None,
     });
     let story = lab::story::tell(&entries, &catalog);
-    report(header, &lab::checks::judge(&entries), cut, story.as_ref(), &arguments.verdict)
+    let beside = Beside { cut, story: story.as_ref(), written_agrees: None };
+    report(header, &lab::checks::judge(&entries), beside, &arguments.verdict)
 }
 
 /// Whether the spec itself says how fast it is played: a page's default is for eyes, and nobody watches here.

@@ -11,13 +11,21 @@ use super::exit::{Exit, Failure};
 use super::expectation::{Expectation, Outcome};
 use super::{say, say_to_programs, warn};
 
-/// Shows a verdict on stdout, and measures it. `cut` is why the run did not come to its end, if it did not; `story` is
-/// told where there is a catalog to tell it with.
+/// What is known of a run beside its verdict.
+pub(super) struct Beside<'a> {
+    /// Why it did not come to its end, if it did not.
+    pub cut: Option<&'a str>,
+    /// Its story, where there is a catalog to tell it with.
+    pub story: Option<&'a Story>,
+    /// Of a journal that is judged again: whether the verdict in it says the same.
+    pub written_agrees: Option<bool>,
+}
+
+/// Shows a verdict on stdout, and measures it.
 pub(super) fn report(
     header: &Header,
     verdict: &Verdict,
-    cut: Option<&str>,
-    story: Option<&Story>,
+    Beside { cut, story, written_agrees }: Beside<'_>,
     arguments: &VerdictArguments,
 ) -> Result<Exit, Failure> {
     let is_cut = cut.is_some();
@@ -31,6 +39,9 @@ pub(super) fn report(
             json!({ "outcome": outcome, "as_expected": is_expected, "interrupted": cut, "verdict": verdict });
         if let Some(story) = story {
             json["story"] = json!(story);
+        }
+        if let Some(agrees) = written_agrees {
+            json["written_verdict_agrees"] = json!(agrees);
         }
         say_to_programs(&format!("{json:#}\n"));
     } else {

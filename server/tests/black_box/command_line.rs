@@ -158,7 +158,7 @@ fn a_run_is_judged_again_from_its_journal_alone() {
     check(&["judge", show(&journal)], 0, &["verdict: holds"]);
     check(&["judge", show(&journal), "--expect", "breaks:no-oversell"], 1, &[]);
     check(&["judge", show(&journal), "--expect", "breaks:no-idea"], 2, &["no-idea", "no-oversell"]);
-    check(&["replay", show(&journal)], 1, &["live", "cannot be replayed exactly"]);
+    check(&["replay", show(&journal)], 2, &["live", "cannot be replayed exactly"]);
     let output = check(&["judge", show(&journal), "--json"], 0, &[]);
     let json: serde_json::Value = serde_json::from_slice(&output.stdout).unwrap();
     assert_eq!((&json["outcome"], &json["as_expected"]), (&"holds".into(), &true.into()));

@@ -1,5 +1,7 @@
 //! Journals in files, as people and other programs leave them.
 
+use serde_json::{Value, json};
+
 use super::client::Folder;
 use super::command_line::{SPEC, check, show};
 
@@ -32,4 +34,47 @@ fn a_line_that_is_too_long_is_not_taken_for_one_that_was_cut_off() {
         2,
         &["line 2", "longer than 16777216 bytes"],
     );
+}
+
+/// The journal of a seeded run of a strategy, entry by entry.
+fn entries_of(folder: &Folder, strategy: &str, exit: i32) -> Vec<Value> {
+    let spec = json!({ "strategy": strategy, "schedule": { "kind": "seeded" } });
+    let (spec, journal) = (folder.file("spec.json", &spec.to_string()), folder.0.join("run.jsonl"));
+    check(&["run", show(&spec), "--journal", show(&journal)], exit, &[]);
+    std::fs::read_to_string(&journal).unwrap().lines().map(|line| line.parse().unwrap()).collect()
+}
+
+fn judge(folder: &Folder, entries: &[Value], exit: i32, words: &[&str]) {
+    let text: String = entries.iter().map(|entry| format!("{entry}\n")).collect();
+    check(&["judge", "--json", show(&folder.file("doctored.jsonl", &text))], exit, words);
+}
+
+#[test]
+fn a_journal_does_not_choose_what_it_is_judged_by() {
+    let folder = Folder::new();
+    let mut entries = entries_of(&folder, "unprotected", 1);
+    entries[0]["event"]["invariants"] = json!(["no-wrong-refusal"]);
+    judge(&folder, &entries, 1, &["leaves out no-lost-update", "\"written_verdict_agrees\": false"]);
+}
+
+#[test]
+fn a_journal_that_contradicts_itself_does_not_hold() {
+    let folder = Folder::new();
+    let whole = entries_of(&folder, "optimistic", 0);
+    judge(&folder, &whole, 0, &["\"written_verdict_agrees\": true"]);
+    let read = whole.len() - 2;
+    let mut entries = whole.clone();
+    entries[read]["event"]["rows"][0]["amount"] = json!(77);
+    judge(&folder, &entries, 2, &["contradicts itself", "has 77 in stock sku-001"]);
+    entries[read]["event"]["rows"] = json!([]);
+    judge(&folder, &entries, 2, &["lacks stock sku-001"]);
+    let mut entries = whole.clone();
+    entries.push(whole[read].clone());
+    entries[whole.len()]["seq"] = json!(whole.len() + 1);
+    judge(&folder, &entries, 2, &["ends with its verdict"]);
+}
+
+#[test]
+fn a_url_in_the_wrong_place_is_repeated_without_its_password() {
+    check(&["serve", "postgres://u:secret@host/db"], 2, &["postgres://u:***@host/db"]);
 }

@@ -7,7 +7,7 @@ use super::{
 };
 use crate::event::{Effect, Fields, Record, Value};
 use crate::near::HashMap;
-use crate::verdict::{EVIDENCE_MAX, Evidence};
+use crate::verdict::{EVIDENCE_MAX, Evidence, NOT_RESOLVED};
 
 /// The request for the order and what is left in the end are always told.
 const ROOM: usize = EVIDENCE_MAX - 2;
@@ -53,7 +53,7 @@ pub(super) fn finding(history: &History, expected: &str, breaks: impl Fn(&Checko
         None => format!("no breach in {}", counted(all.len() - waiting, "order")),
     };
     if waiting > 0 {
-        found += &format!("; {} not resolved: needs a person", counted(waiting, "order"));
+        found += &format!("; {} {NOT_RESOLVED}", counted(waiting, "order"));
     }
     Finding {
         expected: expected.to_owned(),

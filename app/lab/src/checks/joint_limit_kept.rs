@@ -44,9 +44,15 @@ fn judge(history: &History) -> Finding {
         ),
         Some((accounts, None)) => {
             let sum = by_record(accounts);
+            // After a lost update the accounts hold something else than they should.
+            let by = if total(accounts.iter().map(|account| account.end)) == sum {
+                ""
+            } else {
+                " by their postings"
+            };
             (
-                format!("{} have {sum} together", keys(accounts)),
-                evidence(history, accounts, &format!("together {sum}")),
+                format!("{} have {sum} together{by}", keys(accounts)),
+                evidence(history, accounts, &format!("together {sum}{by}")),
             )
         }
         None => (format!("{} never below 0 together", counted(joint.len(), "pair")), Vec::new()),

@@ -157,7 +157,8 @@ fn on_the_way(mail: &Mail, overtaken: &Overtaken<'_>) -> Vec<Evidence> {
     let mut pieces: Vec<Evidence> = happened(late, revision).into_iter().collect();
     // Where its row could not be read, the later ones may have gone on without it.
     let parked = mail.publication(late.text(EVENT)).and_then(|published| {
-        mail.parked(&published.message.key).filter(|parked| parked.seq < published.seq)
+        let first = mail.publication(newer.text(EVENT))?.seq.min(published.seq);
+        mail.parked(&published.message.key).filter(|parked| parked.seq < first)
     });
     if parked.is_some() {
         pieces.extend(parked);

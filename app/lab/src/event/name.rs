@@ -53,6 +53,7 @@ impl Event {
             Self::Unreachable { .. } => "unreachable",
             Self::OutageBegan(_) => "outage-began",
             Self::OutageEnded(_) => "outage-ended",
+            Self::LoadSet(_) => "load-set",
             Self::CutOff(_) => "cut-off",
             Self::Reconnected(_) => "reconnected",
             Self::Claimed { .. } => "claimed",

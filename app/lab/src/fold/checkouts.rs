@@ -21,7 +21,12 @@ impl Stage {
     }
 }
 
-/// The words at a write that leaves this state in a table. What the log says is yet to be done, and must not read like a deed.
+/// Whether a table is a service's: a row in it may as well say that something was declined or cancelled.
+pub(super) fn is_service(table: &str) -> bool {
+    SERVICES.iter().any(|(service, _)| *service == table)
+}
+
+/// The words at a step that leaves or finds this state in a table. What the log says is yet to be done, and must not read like a deed.
 pub(super) fn label(table: &str, state: String) -> String {
     match SERVICES.iter().find(|(service, _)| *service == table) {
         Some((_, done)) if state == TAKEN => (*done).to_owned(),

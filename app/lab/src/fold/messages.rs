@@ -18,7 +18,7 @@ const OUTBOX: &str = "outbox";
 /// The lane of the partition of what is tried again beside the others.
 pub const RETRY_TOPIC: &str = "retry topic";
 /// What the lanes of a second topic's partitions begin with.
-pub const SECOND_TOPIC: &str = "second topic ";
+pub const SECOND_TOPIC: &str = "topic 2, partition ";
 
 /// The partition of what is tried again beside the others: behind the one that may be added in the middle of a run. A
 /// second topic's lie behind it. `None` where a topic's partitions are nobody's choice.
@@ -31,6 +31,7 @@ pub fn partition_name(partition: u64, retry: Option<u64>) -> String {
     match retry.and_then(|retry| partition.checked_sub(retry)) {
         Some(0) => RETRY_TOPIC.to_owned(),
         Some(behind) => format!("{SECOND_TOPIC}{}", behind - 1),
+        None if retry == Some(partition + 1) => format!("partition {partition}, added"),
         None => format!("partition {partition}"),
     }
 }
@@ -99,7 +100,8 @@ impl Stage {
                 let table = rows.first().map(|row| self.lane_of(&row.row.table));
                 self.goes_on(lane, entry, rows);
                 self.send_again(entry, rows);
-                self.mark(lane, table, entry, MarkKind::Read, &rows.len().to_string());
+                let kind = if entry.claims_rows() { MarkKind::Write } else { MarkKind::Read };
+                self.mark(lane, table, entry, kind, &rows.len().to_string());
             }
             Event::Looked { row, found } => self.looked(lane, entry, row, found.as_ref()),
             Event::Stored { row, effect, now, committed } => {
@@ -114,7 +116,9 @@ impl Stage {
         let own = self.lane(&row.to_string());
         let name = if row.table == VIEW { row.to_string() } else { row.table.to_string() };
         let table = own.unwrap_or_else(|| self.lane_of(&name));
-        let version = found.filter(|_| row.table == VIEW).map(version_label);
+        let is_telling = row.table == VIEW || checkouts::is_service(&row.table);
+        let version =
+            found.filter(|_| is_telling).map(|found| checkouts::label(&row.table, version_label(found)));
         let label = if found.is_some() { "there" } else { "not there" };
         self.mark(lane, Some(table), entry, MarkKind::Read, version.as_deref().unwrap_or(label));
     }
@@ -202,7 +206,7 @@ impl Stage {
             }
             Event::Rebalanced(Rebalanced { partition, .. }) => {
                 let queue = self.lane_of(&partition_name(*partition, self.retry));
-                self.mark(lane, Some(queue), entry, MarkKind::Begin, "takes over");
+                self.mark(lane, Some(queue), entry, MarkKind::Note, "takes over");
             }
             _ => return false,
         }

@@ -1,4 +1,4 @@
-//! The outbox in the picture: its rows, where each stands, and how far the relays have come.
+//! The outbox in the picture: its rows, and where each stands.
 
 use std::collections::{BTreeMap, HashMap};
 
@@ -8,6 +8,8 @@ use crate::event::{Effect, Entry, Event, Fields, Marked, Record, Text, Value};
 
 /// What an entry tells beside itself when a slot was moved: how much of the log lies behind it.
 const KEPT_BYTES: &str = "kept_bytes_of_log";
+/// The step in which a relay reads the log.
+const PEEK: &str = "peek";
 /// The step in which a relay moves its slot behind all that it has sent.
 const ADVANCE: &str = "advance";
 
@@ -18,8 +20,12 @@ pub struct Outbox {
     rows: BTreeMap<Text, OutboxRow>,
     /// By actor: what its open transaction wrote.
     open: HashMap<Text, Vec<(Text, OutboxRow)>>,
-    /// The highest number of a row that was sent and removed.
-    removed: i64,
+    /// By row: the relay that has locked it.
+    locked: BTreeMap<Text, Text>,
+    /// How many rows were sent and removed.
+    pub removed: usize,
+    /// Whether it is read from the database's log, where a parked row holds up all that were committed after it.
+    is_log: bool,
     /// Whether a parked row holds up the later ones of its key.
     pub holds_keys: bool,
     /// How many bytes of its log the database keeps for whoever reads it from a slot, when that was told last.
@@ -41,6 +47,8 @@ pub struct OutboxRow {
     pub claimed_by: Text,
     /// Since when it is there, in run time.
     pub since_us: u64,
+    /// The entry by which it is known to be committed.
+    committed: u64,
     /// Since when the broker has its event.
     pub published_us: Option<u64>,
 }
@@ -52,9 +60,11 @@ pub enum Standing {
     Waits,
     /// Somebody has put his name on it.
     Claimed(Text),
+    /// Somebody has locked it until the end of a transaction.
+    Locked(Text),
     /// It cannot be read and waits for somebody to mend it.
     Parked,
-    /// It waits behind this parked row of its key.
+    /// It waits behind this parked row.
     Held(Text),
     /// The broker has it, and the row does not say so.
     Unmarked,
@@ -80,12 +90,6 @@ impl Outbox {
         self.unsent().map(|row| row.since_us).min()
     }
 
-    /// The highest number of a row that the broker has; 0 before the first.
-    pub fn position(&self) -> i64 {
-        let sent = self.rows.values().filter(|row| row.published_us.is_some()).map(|row| row.place);
-        sent.max().unwrap_or(0).max(self.removed)
-    }
-
     /// Where a row stands.
     pub fn standing(&self, row: &OutboxRow) -> Standing {
         if row.state == SENT {
@@ -97,14 +101,16 @@ impl Outbox {
         if row.state == PARKED {
             return Standing::Parked;
         }
-        let in_front = |front: &&OutboxRow| {
-            front.key == row.key && front.state == PARKED && front.place < row.place && self.holds_keys
+        let in_front = |front: &&OutboxRow| match self.is_log {
+            _ if front.state != PARKED => false,
+            true => front.committed < row.committed,
+            false => front.key == row.key && front.place < row.place && self.holds_keys,
         };
         if let Some(front) = self.rows.values().find(in_front) {
             return Standing::Held(front.id.clone());
         }
         match row.claimed_by.as_str() {
-            "" => Standing::Waits,
+            "" => self.locked.get(&row.id).cloned().map_or(Standing::Waits, Standing::Locked),
             by => Standing::Claimed(by.into()),
         }
     }
@@ -113,11 +119,27 @@ impl Outbox {
         self.rows.values().filter(|row| row.published_us.is_none() && row.state != SENT)
     }
 
+    /// Somebody was given these rows; in a transaction, with their locks.
+    fn given(&mut self, entry: &Entry, rows: &[Record], is_open: bool) {
+        let is_peek = is_step(entry, PEEK);
+        self.is_log |= is_peek;
+        for Record { row, fields } in rows.iter().filter(|record| record.row.table == OUTBOX) {
+            // A commit whose answer was lost shows here at the latest. The log has a row as it was made, not as it is.
+            if !is_peek || !self.rows.contains_key(&row.key) {
+                self.put(row.key.clone(), read(&row.key, fields, entry));
+            }
+            if let Some(actor) = entry.actor.clone().filter(|_| is_open) {
+                self.locked.insert(row.key.clone(), actor);
+            }
+        }
+    }
+
     fn put(&mut self, id: Text, row: OutboxRow) {
         let before = self.rows.get(&id);
-        let since_us = before.map_or(row.since_us, |before| before.since_us);
+        let (since_us, committed) =
+            before.map_or((row.since_us, row.committed), |before| (before.since_us, before.committed));
         let published_us = before.and_then(|before| before.published_us);
-        self.rows.insert(id, OutboxRow { since_us, published_us, ..row });
+        self.rows.insert(id, OutboxRow { since_us, committed, published_us, ..row });
     }
 }
 
@@ -133,7 +155,7 @@ impl Stage {
         match &entry.event {
             Event::Header(header) => outbox.holds_keys = header.spec.knob("park_row_only") == 0,
             Event::Stored { row, now, committed, .. } if row.table == OUTBOX && !now.is_empty() => {
-                let told = read(&row.key, now, entry.at_us);
+                let told = read(&row.key, now, entry);
                 if *committed {
                     outbox.put(row.key.clone(), told);
                 } else {
@@ -141,15 +163,9 @@ impl Stage {
                 }
             }
             Event::Stored { row, effect: Effect::Removed, .. } if row.table == OUTBOX => {
-                let place = outbox.rows.remove(&row.key).map_or(0, |row| row.place);
-                outbox.removed = outbox.removed.max(place);
+                outbox.removed += usize::from(outbox.rows.remove(&row.key).is_some());
             }
-            Event::Claimed { rows } => {
-                for Record { row, fields } in rows.iter().filter(|record| record.row.table == OUTBOX) {
-                    // A commit whose answer was lost shows here at the latest.
-                    outbox.put(row.key.clone(), read(&row.key, fields, entry.at_us));
-                }
-            }
+            Event::Claimed { rows } => outbox.given(entry, rows, is_open),
             Event::Marked(Marked { state, rows }) => {
                 for id in rows {
                     let Some(row) = outbox.rows.get(id) else { continue };
@@ -162,7 +178,7 @@ impl Stage {
                 }
             }
             // No row of a log is marked: what the slot stands behind is not read again.
-            Event::Note { .. } if entry.step.as_deref().is_some_and(|step| step.starts_with(ADVANCE)) => {
+            Event::Note { .. } if is_step(entry, ADVANCE) => {
                 let last = entry.operation.as_ref().and_then(|id| outbox.rows.get(id)?.published_us);
                 let sent = outbox
                     .rows
@@ -171,13 +187,15 @@ impl Stage {
                 sent.for_each(|row| row.state = SENT.into());
             }
             Event::Committed => {
+                outbox.locked.retain(|_, by| *by != actor);
                 for (id, mut row) in outbox.open.remove(&actor).unwrap_or_default() {
-                    row.since_us = entry.at_us;
+                    (row.since_us, row.committed) = (entry.at_us, entry.seq);
                     outbox.put(id, row);
                 }
             }
             Event::RolledBack | Event::EngineRefused { .. } | Event::Crashed | Event::CutOff(_) => {
-                drop(outbox.open.remove(&actor))
+                outbox.locked.retain(|_, by| *by != actor);
+                outbox.open.remove(&actor);
             }
             Event::Published { message, .. } => {
                 if let Some(row) = outbox.rows.get_mut(&message.id) {
@@ -189,7 +207,11 @@ impl Stage {
     }
 }
 
-fn read(id: &str, fields: &Fields, at_us: u64) -> OutboxRow {
+fn is_step(entry: &Entry, label: &str) -> bool {
+    entry.step.as_deref().is_some_and(|step| step.starts_with(label))
+}
+
+fn read(id: &str, fields: &Fields, entry: &Entry) -> OutboxRow {
     let text = |column: &str| match fields.get(column) {
         Some(Value::Text(text)) => text.clone(),
         _ => Text::default(),
@@ -204,7 +226,8 @@ fn read(id: &str, fields: &Fields, at_us: u64) -> OutboxRow {
         key: text("key"),
         state: text("state"),
         claimed_by: text("claimed_by"),
-        since_us: at_us,
+        since_us: entry.at_us,
+        committed: entry.seq,
         published_us: None,
     }
 }

@@ -59,7 +59,9 @@ impl Stage {
             let is_in_vain = self.leases.answered(span.seq) && !self.waits.has(&self.lanes[lane].name);
             return (Doing::Waits, if is_in_vain { "waits to ask again" } else { &span.label }.to_owned());
         }
-        let work = open(&[SpanKind::Operation]).map(|span| span.label.to_string());
+        let work = open(&[SpanKind::Operation])
+            .or_else(|| open(&[SpanKind::Lease]))
+            .map(|span| span.label.to_string());
         match (open(&[SpanKind::Transaction]), work) {
             (Some(_), work) => (Doing::InTransaction, work.unwrap_or_default()),
             (None, Some(work)) => (Doing::Works, work),

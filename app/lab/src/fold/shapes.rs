@@ -1,6 +1,7 @@
 //! What an entry looks like by itself, whatever came before it.
 
 use super::{MarkKind, SpanKind, leases};
+use crate::checks::mail::is_relay;
 use crate::event::{Asked, Entry, Event, Lock, Outcome, Refusal};
 
 /// What an entry begins that lasts, and the words for it.
@@ -19,7 +20,10 @@ pub(super) fn lasting(entry: &Entry) -> Option<(SpanKind, String)> {
         }
         Event::Thought { .. } => (SpanKind::Pause, "thinks".into()),
         Event::Paused { .. } => (SpanKind::Stall, "stands still".into()),
-        Event::LeaseRefused { lease, .. } => (SpanKind::Wait, format!("waits for the lease of {lease}")),
+        // A relay does not wait: it goes on to the next order.
+        Event::LeaseRefused { lease, .. } if !is_relay(entry) => {
+            (SpanKind::Wait, format!("waits for the lease of {lease}"))
+        }
         Event::RetryPlanned { .. } => (SpanKind::Pause, "waits before the next attempt".into()),
         _ => return None,
     })
@@ -70,6 +74,9 @@ pub(super) fn shape(entry: &Entry) -> Option<(MarkKind, String, Option<String>)>
                 Outcome::Unknown(_) => MarkKind::Unknown,
             };
             (kind, outcome.words(Asked::of(entry.operation.as_deref())).into(), None)
+        }
+        Event::LeaseRefused { no_majority: None, .. } if is_relay(entry) => {
+            (MarkKind::Insufficient, "taken".into(), None)
         }
         Event::Note { text } => (MarkKind::Note, text.clone(), None),
         Event::Departed { choice, .. } => (MarkKind::Note, format!("departed from {choice}"), None),

@@ -1,6 +1,7 @@
 //! Who waits for whom at a moment: the wait-for graph, as the journal tells it.
 
 use super::{SpanKind, Stage};
+use crate::checks::mail::is_relay;
 use crate::event::{Entry, Event, Lock, Refusal, Text};
 use crate::sorted::Sorted;
 
@@ -162,7 +163,7 @@ impl Stage {
                 let wait = (Awaited::Lock(lock.clone()), vec![behind.clone()], true);
                 self.waits.by_waiter.insert(actor.into(), wait);
             }
-            Event::LeaseRefused { lease, no_majority: None } => {
+            Event::LeaseRefused { lease, no_majority: None } if !is_relay(entry) => {
                 let holder = self.leases.ends.get(lease).map(|(lane, _)| Text::from(&self.lanes[*lane].name));
                 let wait = (Awaited::Lease(lease.clone()), holder.into_iter().collect(), false);
                 self.waits.by_waiter.insert(actor.into(), wait);

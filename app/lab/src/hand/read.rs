@@ -2,7 +2,7 @@
 
 use serde_json::{Map, Value};
 
-use super::{Deed, HandMove, MOVE_ID_BYTES_MAX, TrayAct, TrayMove};
+use super::{Deed, HandMove, LOAD_FULL, LOAD_MIN, MOVE_ID_BYTES_MAX, TrayAct, TrayMove};
 use crate::dice::SEED_MAX;
 use crate::event::{Manner, Port};
 use crate::spec::{Fault, Faults, Pace, clip, echo};
@@ -51,6 +51,7 @@ impl Reader {
             "choose" | "crash" => &["actor"],
             "tray" => &["act", "card", "before"],
             "pace" => &["pace"],
+            "load" => &["actors", "percent"],
             "inject" => &["port", "manner"],
             "lift" => &["port"],
             _ => &[],
@@ -85,6 +86,7 @@ impl Reader {
             "choose" => self.actor().map(|actor| Deed::Choose { actor }),
             "crash" => self.actor().map(|actor| Deed::Crash { actor }),
             "tray" => self.tray_move().map(Deed::Tray),
+            "load" => self.load(),
             "step" => Some(Deed::Step),
             "resume" => Some(Deed::Resume),
             "pause" => Some(Deed::Pause),
@@ -121,6 +123,25 @@ impl Reader {
             self.fault("actor", message);
         }
         actor
+    }
+
+    fn load(&mut self) -> Option<Deed> {
+        let actors = self.map.get("actors").and_then(Value::as_str).filter(|name| !name.is_empty()).map(clip);
+        if actors.is_none() {
+            let shown = self.shown("actors");
+            let message =
+                format!("actors is {shown}; it must be a name without its number, such as \"buyer\".");
+            self.fault("actors", message);
+        }
+        let percent = self.map.get("percent").and_then(Value::as_u64);
+        let percent = percent.filter(|percent| (LOAD_MIN..=LOAD_FULL).contains(percent));
+        if percent.is_none() {
+            let shown = self.shown("percent");
+            let message =
+                format!("percent is {shown}; it must be a whole number from {LOAD_MIN} to {LOAD_FULL}.");
+            self.fault("percent", message);
+        }
+        Some(Deed::Load { actors: actors?, percent: percent? })
     }
 
     /// One of these, by its name; or what it is where nothing is said.

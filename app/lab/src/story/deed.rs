@@ -11,7 +11,7 @@ use crate::hand::TrayAct;
 /// From this status on a service has refused.
 const REFUSED_FROM: u16 = 400;
 /// Why a message is given back, or goes to the dead letters, that nobody can read: then its consumer is not to blame.
-const UNREADABLE: &str = "cannot be read";
+pub(super) const UNREADABLE: &str = "cannot be read";
 
 /// Who did it.
 pub(super) fn who(entry: &Entry) -> &str {
@@ -144,7 +144,7 @@ pub(super) fn mishap_words(entry: &Entry) -> Option<String> {
             format!("the call of {actor} was refused with {status}")
         }
         Event::DeadLettered(DeadLettered { message, deliveries, reason, .. }) => {
-            format!("{message} went to the dead letters{} after delivery {deliveries}", as_unreadable(reason))
+            format!("{message} went to the dead letters{} after delivery {deliveries}", put_aside_as(reason))
         }
         Event::Stuck(Stuck { message, deliveries, behind: 0, .. }) => {
             format!("{message} was handed out {deliveries} times and never handled")
@@ -173,7 +173,7 @@ pub(super) fn mishap_words(entry: &Entry) -> Option<String> {
 /// That somebody gave a message back, which is called by this name, without its entry.
 pub(super) fn gave_back(entry: &Entry, name: &str) -> Option<String> {
     let Event::Nacked { reason, .. } = &entry.event else { return None };
-    Some(format!("{} gave {name} back{}", who(entry), as_unreadable(reason)))
+    Some(format!("{} gave {name} back{}", who(entry), put_aside_as(reason)))
 }
 
 /// That somebody gave a message back that nobody can read, without its entry.
@@ -184,9 +184,14 @@ pub(super) fn unread(entry: &Entry) -> Option<String> {
     }
 }
 
-/// Why a message was put aside, where it is the message's own fault.
-fn as_unreadable(reason: &str) -> &'static str {
-    if reason == UNREADABLE { " as unreadable" } else { "" }
+/// Why a message was put aside, where the reason lies with the message.
+pub(super) fn put_aside_as(reason: &str) -> &'static str {
+    match reason {
+        UNREADABLE => " as unreadable",
+        "too far ahead for the buffer" => " as too far ahead for the buffer",
+        "its predecessor has not been applied" => " for lack of its predecessor",
+        _ => "",
+    }
 }
 
 /// What came of a commit whose answer was lost, to follow that: it is told of what is there in the end.

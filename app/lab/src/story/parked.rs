@@ -75,6 +75,10 @@ impl Behind {
                     self.mended.push(entry.clone());
                 }
                 let parked = self.unsent.remove(&message.id)?.held_by?;
+                // It has waited for nothing if it goes first after all.
+                if self.unsent.keys().any(|id| is_row(&parked, id)) {
+                    return None;
+                }
                 self.was_found = true;
                 return Some((Counted::HeldInOutbox, vec![parked, entry.clone()]));
             }

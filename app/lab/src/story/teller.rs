@@ -212,8 +212,15 @@ impl<'a> Teller<'a> {
     /// The story of all that was seen.
     pub fn story(mut self) -> Story {
         if !self.catalog.is_partitioned(self.spec) {
-            self.seen.forget(Counted::WaitedBehind);
+            // Where the number of consumers is nobody's choice, the one that there is reads in order.
+            if self.spec.workload.contains_key("consumers") {
+                self.seen.forget(Counted::WaitedBehind);
+            }
             self.seen.forget(Counted::OneConsumer);
+        }
+        // That one row waited is no protection where another one of them went ahead.
+        if self.background.claims.passed_over.is_some() {
+            self.seen.forget(Counted::HeldInOutbox);
         }
         let mut why = self.causes();
         let told_causes = why.len();

@@ -8,7 +8,7 @@ use leptos::task::spawn_local;
 use super::board::Board;
 use crate::browser;
 use crate::client;
-use crate::live::{piece, piece_when, press, text};
+use crate::live::{effect, piece, piece_when, press, text};
 use crate::parts::Shelf;
 use crate::stage::plot::{Line, plot};
 use crate::stage::svg::PictureSvg;
@@ -30,6 +30,14 @@ pub fn SweepPanel(
     let measured = RwSignal::new(Measured::new());
     let going = RwSignal::new(None::<String>);
     let problem = RwSignal::new(None::<String>);
+    // What was measured is of these runs alone, and so is what is still to come of them.
+    let of = StoredValue::new(Vec::<Spec>::new());
+    effect(move || {
+        if board.specs().is_ok_and(|specs| of.with_value(|of| *of != specs)) {
+            of.set_value(Vec::new());
+            measured.set(Measured::new());
+        }
+    });
     let label = Memo::new(move |_| {
         let scenario = board.form.value("scenario");
         shelf.with_value(|catalog| {
@@ -42,7 +50,10 @@ pub fn SweepPanel(
             return;
         }
         match untrack(|| board.specs()) {
-            Ok(specs) => spawn_local(measure_all(specs, shelf, measured, going, problem)),
+            Ok(specs) => {
+                of.set_value(specs);
+                spawn_local(measure_all(of, shelf, measured, going, problem));
+            }
             Err(sentence) => problem.set(Some(sentence)),
         }
     };
@@ -73,12 +84,13 @@ pub fn SweepPanel(
 }
 
 async fn measure_all(
-    specs: Vec<Spec>,
+    of: StoredValue<Vec<Spec>>,
     shelf: Shelf,
     measured: RwSignal<Measured>,
     going: RwSignal<Option<String>>,
     problem: RwSignal<Option<String>>,
 ) {
+    let specs = of.get_value();
     problem.set(None);
     measured.set(Measured::new());
     for (number, spec) in (1..).zip(&specs) {
@@ -88,6 +100,7 @@ async fn measure_all(
         });
         going.set(Some(words::measuring(&title, number, specs.len())));
         match client::sweep(spec).await {
+            _ if of.with_value(Vec::is_empty) => break,
             Ok(sweep) => measured.update(|measured| measured.push((title, sweep.points))),
             // The others may well be measured.
             Err(refused) => problem.set(Some(format!("{title}: {}", refused.detail))),
@@ -106,6 +119,8 @@ fn drawn(measured: &Measured, label: &str) -> Vec<AnyView> {
     };
     let mut breaches = lines(measured, |point| point.breaches as f64);
     breaches.retain(|line| line.dashed);
+    let mut gave_up = lines(measured, |point| point.gave_up as f64);
+    gave_up.retain(|line| line.heights.iter().any(|height| *height > 0.0));
     let figures = [
         figure(testids::SWEEP_PLOT, words::SWEEP_UP, lines(measured, |point| point.per_second)),
         figure(
@@ -114,6 +129,7 @@ fn drawn(measured: &Measured, label: &str) -> Vec<AnyView> {
             lines(measured, |point| point.p95_us.div_ceil(1_000) as f64),
         ),
         figure(testids::SWEEP_BREACHES, words::SWEEP_BREACHES, breaches),
+        figure(testids::SWEEP_GAVE_UP, words::SWEEP_GAVE_UP, gave_up),
     ];
     figures.into_iter().flatten().collect()
 }

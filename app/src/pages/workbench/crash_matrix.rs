@@ -116,8 +116,8 @@ fn table(columns: &[Column], bench: Bench, tried_with: String) -> AnyView {
 /// What a crash can do to a design: shares of steps alone would praise whoever takes more of them.
 fn sum(column: &Column, bench: Bench) -> String {
     let mut harm: Vec<(String, usize)> = Vec::new();
-    for point in column.points.iter().filter(|point| !point.is_fine()) {
-        let word = bench.form.shelf.with_value(|catalog| word(&point.broken, &point.undecided, catalog));
+    for point in column.points.iter().filter(|point| !point.is_fine() || point.needs_a_person) {
+        let word = bench.form.shelf.with_value(|catalog| word(point, catalog));
         match harm.iter_mut().find(|(known, _)| *known == word) {
             Some((_, times)) => *times += 1,
             None => harm.push((word, 1)),

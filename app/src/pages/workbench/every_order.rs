@@ -73,7 +73,7 @@ fn told(spec: &Spec, catalog: &Catalog) -> String {
 fn point(order: Order, form: &Spec) -> Point {
     let at = order.turns(words::THEN);
     let spec = Spec { pace: form.pace, ..order.spec };
-    Point { at, spec, broken: order.broken, undecided: order.undecided }
+    Point { at, spec, broken: order.broken, undecided: order.undecided, needs_a_person: order.needs_a_person }
 }
 
 /// A line for each time that orders were tried in the form's scenario, and the orders of the last time.

@@ -85,7 +85,8 @@ fn told_about(form: Form, replay: Replay) -> (String, String) {
 fn Size(form: Form, presenting: RwSignal<bool>) -> impl IntoView {
     piece(move || {
         let spec = form.spec.get().ok().filter(|_| presenting.get())?;
-        let told = form.shelf.with_value(|catalog| summary::size(&spec, catalog));
+        let told =
+            form.shelf.with_value(|catalog| summary::facts(&Spec { hardships: Vec::new(), ..spec }, catalog));
         let told = told.into_iter().map(|(label, value)| format!("{label}: {value}"));
         Some(view! { <p class="run-size">{told.collect::<Vec<_>>().join(" \u{b7} ")}</p> })
     })

@@ -109,13 +109,12 @@ pub fn TryPanel(
 
 /// What came of a run, as a link that plays it on this page, so that what was found stays where it is.
 pub fn outcome(bench: Bench, point: &Point, testid: String) -> AnyView {
-    let Point { broken, undecided, .. } = point;
-    let (icon, class) = match (broken.is_empty(), undecided.is_empty()) {
+    let (icon, class) = match (point.broken.is_empty(), point.undecided.is_empty() && !point.needs_a_person) {
         (true, true) => (Icon::Tick, "glance-cell is-good"),
         (true, false) => (Icon::Question, "glance-cell"),
         _ => (Icon::Cross, "glance-cell is-bad"),
     };
-    let word = bench.form.shelf.with_value(|catalog| word(broken, undecided, catalog));
+    let word = bench.form.shelf.with_value(|catalog| word(point, catalog));
     let spec = point.spec.clone();
     let href = workbench_of(&spec, bench.form.shelf);
     let play = move |event: web_sys::MouseEvent| {
@@ -132,7 +131,7 @@ pub fn outcome(bench: Bench, point: &Point, testid: String) -> AnyView {
 }
 
 /// What is the matter with a run, in a few words.
-pub fn word(broken: &[(String, String)], undecided: &[String], catalog: &Catalog) -> String {
+pub fn word(Point { broken, undecided, needs_a_person, .. }: &Point, catalog: &Catalog) -> String {
     let mut said: Vec<&str> = Vec::new();
     for (invariant, _) in broken {
         let breach = catalog.invariant(invariant).map_or(invariant.as_str(), |card| card.breach.as_str());
@@ -141,6 +140,7 @@ pub fn word(broken: &[(String, String)], undecided: &[String], catalog: &Catalog
         }
     }
     match (said.is_empty(), undecided.is_empty()) {
+        (true, true) if *needs_a_person => words::NEEDS_A_PERSON.to_owned(),
         (true, true) => words::FINE.to_owned(),
         (true, false) => words::UNDECIDED.to_owned(),
         _ => said.join(", "),

@@ -322,10 +322,9 @@ pub fn watch(
         let view = view();
         let (selected, lit) = (replay.selected.get(), replay.lit.get());
         let mut shown = replay.shown();
-        // A map shows one moment: that of the proof, and below the lanes, which show all of it, that which is picked.
+        // A map shows one moment: that of the proof, or that which is picked.
         if view == View::Map {
-            let picked = selected.filter(|_| replay.view.get() == View::Both);
-            let looked_at = lit.last().copied().or(picked).and_then(|seq| usize::try_from(seq).ok());
+            let looked_at = lit.last().copied().or(selected).and_then(|seq| usize::try_from(seq).ok());
             shown = looked_at.map_or(shown, |seq| seq.min(shown));
         }
         let zoom = replay.zoom.get();

@@ -46,15 +46,20 @@ pub fn Legend(
             }
             let lasts = |kind| stage.lanes.iter().flat_map(|lane| &lane.spans).any(|span| span.kind == kind);
             let has_outbox = !stage.outbox.rows().is_empty();
-            (kinds, stage.has_messages(), LASTING.map(lasts), has_outbox)
+            (
+                kinds,
+                stage.has_messages(),
+                LASTING.map(lasts),
+                (stage.count(MarkKind::Publish) > 0, has_outbox),
+            )
         });
         kinds.unwrap_or_default()
     });
     let items = piece(move || {
-        let (kinds, has_messages, lasting, has_outbox) = kinds.get();
+        let (kinds, has_messages, lasting, (has_broker, has_outbox)) = kinds.get();
         let view = replay.view.get();
         let has_map = matches!(view, View::Map | View::Both);
-        let key = if has_map { map::key(MIDDLE, has_messages, has_outbox) } else { Vec::new() };
+        let key = if has_map { map::key(MIDDLE, has_broker, has_outbox) } else { Vec::new() };
         let key = key.into_iter().map(|(shapes, meaning)| sign(picture(shapes), meaning)).each();
         let about_map = has_map.then(|| view! { <li>{words::MAP_KEY}</li> });
         // A map says in words what it shows; the marks are those of the lanes.

@@ -175,7 +175,7 @@ fn row_sign(standing: &Standing, at: Point) -> Vec<Shape> {
         Standing::Sent => square(Ink::Done, Fill::Solid),
         Standing::Unmarked => square(Ink::Message, Fill::Solid),
         Standing::Parked | Standing::Held(_) => Shape::cross(at, SIGN, Ink::Trouble).into_iter().collect(),
-        Standing::Waits | Standing::Claimed(_) => square(Ink::Wait, Fill::Outline),
+        Standing::Waits | Standing::Claimed(_) | Standing::Locked(_) => square(Ink::Wait, Fill::Outline),
     }
 }
 

@@ -1,12 +1,14 @@
-//! Outages: bands behind everything, because everybody is concerned.
+//! Outages: bands behind everything, because everybody is concerned; and a line where a load was set.
 
 use super::{LETTER_PX, Pen};
 use crate::stage::shape::{Anchor, Fill, Ink, Shape};
-use crate::words::outages as words;
+use crate::words::{load, outages as words};
 
 /// Where the words stand, from the top, and how far below them those of another outage that begins beside them.
 const WORDS_Y: f64 = 11.0;
 const LINE_PX: f64 = 13.0;
+/// More lines of such words would lie on the marks of the second lane.
+const LINES_MAX: usize = 3;
 /// A band is at least this wide, so that an outage between two entries is seen.
 const WIDTH_MIN: f64 = 3.0;
 
@@ -32,12 +34,31 @@ impl Pen<'_> {
                 fill: Fill::Solid,
             });
             self.shapes.push(Shape::rule((from, self.top), (from, h), Ink::Trouble));
-            let words = words::is_down(&words::port(outage.port), outage.manner);
-            let line = lines.iter().position(|reach| *reach < from).unwrap_or(lines.len());
-            lines.resize(lines.len().max(line + 1), 0.0);
-            lines[line] = from + words.chars().count() as f64 * LETTER_PX;
-            let (at, anchor) = ((from + 4.0, self.top + WORDS_Y + line as f64 * LINE_PX), Anchor::Start);
-            self.shapes.push(Shape::Text { at, words, ink: Ink::Trouble, anchor, large: false });
+            self.headline(
+                &mut lines,
+                from,
+                words::is_down(&words::port(outage.port), outage.manner),
+                Ink::Trouble,
+            );
         }
+        for ((seq, at_us), load) in &self.stage.loads {
+            let x = self.scale.at(*seq, *at_us);
+            if (self.scale.left..=self.scale.right).contains(&x) {
+                self.shapes.push(Shape::rule((x, self.top), (x, self.places.height), Ink::Faint));
+                self.headline(&mut lines, x, load::mark(load), Ink::Faint);
+            }
+        }
+    }
+
+    /// Words at the top, in the first line where there is room for them; nowhere if that is none of the first few.
+    fn headline(&mut self, lines: &mut Vec<f64>, from: f64, words: String, ink: Ink) {
+        let line = lines.iter().position(|reach| *reach < from).unwrap_or(lines.len());
+        if line >= LINES_MAX {
+            return;
+        }
+        lines.resize(lines.len().max(line + 1), 0.0);
+        lines[line] = from + words.chars().count() as f64 * LETTER_PX;
+        let (at, anchor) = ((from + 4.0, self.top + WORDS_Y + line as f64 * LINE_PX), Anchor::Start);
+        self.shapes.push(Shape::Text { at, words, ink, anchor, large: false });
     }
 }

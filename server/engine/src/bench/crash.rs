@@ -83,6 +83,9 @@ impl Tools {
             None => PAUSE_LEASES * self.longest_lease_us(),
         };
         let began_us = self.be_silent(for_us).await?;
+        // A lock service may take longer to notice than the standstill was to last.
+        let late_us = self.turn.live_us().filter(|_| self.lock_client.is_some() && for_us >= self.lease_us());
+        let for_us = late_us.map_or(for_us, |now_us| for_us.max(now_us.saturating_sub(began_us)));
         let mut draft = self.draft(Event::Paused { for_us });
         draft.began_us = Some(began_us);
         self.turn.note(draft).await.map(drop)
@@ -116,14 +119,16 @@ impl Tools {
         let Some(client) = self.lock_client.as_mut().filter(|_| for_us >= lease_us) else {
             return self.turn.sleep(for_us).await;
         };
-        let (began_us, left_us) = match self.turn.is_directed() {
-            true => (Some(self.turn.sleep(lease_us).await?), for_us - lease_us),
-            false => (None, for_us),
+        let (began_us, passed_us) = match self.turn.live_us() {
+            None => (self.turn.sleep(lease_us).await?, lease_us),
+            Some(now_us) => (now_us, 0),
         };
         client.stand_still().await?;
-        let rest_began_us = self.turn.sleep(left_us).await?;
+        // In a live run the wait for the service is a part of the silence.
+        let passed_us = self.turn.live_us().map_or(passed_us, |now_us| now_us.saturating_sub(began_us));
+        self.turn.sleep(for_us.saturating_sub(passed_us)).await?;
         client.go_on();
-        Ok(began_us.unwrap_or(rest_began_us))
+        Ok(began_us)
     }
 
     /// A lease of the lock service or of the broker; where there are none, what counts as silence all the same.

@@ -11,6 +11,7 @@ use super::{Delivery, Halt, Tools};
 use crate::Error;
 use crate::broker::network::{Arrived, GivenBack};
 use crate::broker::{DeadLetter, Place, Prospect, Refused, Taken};
+use crate::live::Work;
 use crate::recorder::Draft;
 use crate::schedule::message::Held;
 
@@ -59,6 +60,7 @@ impl Tools {
     /// # Errors
     /// When the process dies, or the broker is full.
     pub async fn publish(&mut self, message: &Message) -> Result<bool, Halt> {
+        self.rest_before(Work::Publication).await;
         self.about = Some(message.id.clone());
         let mut draft = self.come_to("publish", None).await?;
         let step = draft.step.clone().unwrap_or_default();
@@ -142,6 +144,7 @@ impl Tools {
         self.operation = Text::default();
         self.attempt = 1;
         self.drop_batch();
+        self.rest_before(Work::Delivery).await;
         loop {
             let seen = self.network.prospect(consumer, self.now_us);
             let until_us = match seen {

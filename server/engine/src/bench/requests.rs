@@ -19,6 +19,7 @@ use super::records::fields;
 use super::told::sender_heard;
 use super::{Halt, Tools};
 use crate::Error;
+use crate::live::Work;
 use crate::schedule::message::Held;
 use crate::store::{Column, Table, WhenThere};
 
@@ -201,6 +202,9 @@ impl Tools {
     /// # Errors
     /// When the process dies.
     pub(crate) async fn request(&mut self, asked: Asked, to: &str) -> Result<Reply, Halt> {
+        if asked.attempt == 1 {
+            self.rest_before(Work::Operation).await;
+        }
         self.operation = Asked::wish(&asked.order, asked.change);
         self.attempt = asked.attempt;
         let mut draft = self.come_to("request", None).await?;

@@ -4,6 +4,7 @@ use lab::event::{Basis, Counter, Event, Lock, RowRef, Sale};
 use smol_str::format_smolstr;
 
 use super::{Halt, Purchase, Tools};
+use crate::live::Work;
 use crate::store::{Answer, Guard, Isolation, Locking, Statement};
 
 /// The knob for writes that are opened into their parts.
@@ -30,6 +31,8 @@ impl Tools {
     /// # Errors
     /// When the engine refuses, or the connection is lost.
     pub async fn begin(&mut self, isolation: Isolation) -> Result<(), Halt> {
+        // A relay that publishes within transactions has no other place for it.
+        self.rest_before(Work::Publication).await;
         self.note_isolation(isolation);
         let mode = self.session.begin_mode(isolation).to_owned();
         let event = |_: &Self, _: &Answer| (Event::TransactionBegan { mode }, Vec::new());

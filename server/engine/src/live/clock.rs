@@ -150,6 +150,11 @@ impl Clock {
         }
     }
 
+    /// Waits until a hand stops it, lets it go on, or changes the pace.
+    pub async fn touched(&self) {
+        drop(self.gait.subscribe().changed().await);
+    }
+
     /// Waits until the clock does not stand.
     pub async fn goes_on(&self) {
         if self.is_paused() {

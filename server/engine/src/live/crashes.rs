@@ -5,6 +5,8 @@ use std::sync::atomic::{AtomicU8, Ordering};
 
 use lab::event::Text;
 
+use super::loads::kind_of;
+
 /// It goes on.
 const LIVES: u8 = 0;
 /// It dies before its next step.
@@ -28,10 +30,9 @@ impl Crashes {
 
     /// The actors to offer: the first ones of each kind.
     pub fn offered(&self) -> Vec<Text> {
-        let kind = |name: &str| name.trim_end_matches(|letter: char| letter.is_ascii_digit()).to_owned();
         let mut offered: Vec<Text> = Vec::new();
         for (name, _) in self.actors.iter() {
-            let alike = offered.iter().filter(|other| kind(other) == kind(name)).count();
+            let alike = offered.iter().filter(|other| kind_of(other) == kind_of(name)).count();
             if alike < OFFERED_OF_A_KIND {
                 offered.push(name.clone());
             }

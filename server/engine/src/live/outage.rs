@@ -1,5 +1,5 @@
 //! Outages in a live run: each begins and ends when the clock says so, or when a hand does; and a real broker that goes away
-//! by itself is noticed. The hand may also let an actor crash, stop the run and let it go on, and say how fast.
+//! by itself is noticed. The hand may also let an actor crash, set a load, stop the run and let it go on, and say how fast.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -9,7 +9,7 @@ use lab::hand::{BY_HAND_OUTAGE_S_MAX, Deed, Down, HandMove, Mover, Offer};
 use lab::spec::{Engines, Pace, Spec};
 use tokio::time::Instant;
 
-use super::Crashes;
+use super::{Crashes, Loads};
 use crate::Error;
 use crate::bench::{EFFECT, PROVIDER_CALL};
 use crate::broker::Broker;
@@ -28,6 +28,7 @@ pub struct OutageClock {
     may_cut: Vec<Port>,
     crashes: Crashes,
     may_crash: Vec<Text>,
+    loads: Loads,
     /// What the run's time-outs were made for.
     pace: Pace,
     /// When a run that a hand stopped goes on by itself.
@@ -50,6 +51,7 @@ impl OutageClock {
         spec: &Spec,
         outages: Arc<Outages>,
         crashes: Crashes,
+        loads: Loads,
         recorder: Recorder,
         broker: Arc<dyn Broker>,
         listener: Option<Listener>,
@@ -74,6 +76,7 @@ impl OutageClock {
             may_cut,
             crashes,
             may_crash,
+            loads,
             pace,
             stands_until,
             patience,
@@ -206,12 +209,13 @@ impl OutageClock {
                 Ok(self.outages.lift(*port, true).await?)
             }
             Deed::Crash { actor } => self.doom(actor).map(|()| None),
+            Deed::Load { actors, percent } => self.set_load(actors, *percent),
             Deed::Pause => Ok(self.stand_still(true)),
             Deed::Resume => Ok(self.stand_still(false)),
             Deed::Pace { pace } => self.go_at(*pace).map(|()| None),
             Deed::Choose { .. } | Deed::Tray(_) | Deed::Step => Err(HandRefusal::NoHand(
                 "This run is live: nobody decides who moves next; a hand may only pause it and let it go on, say how fast, \
-                 inject an outage and lift it, and let an actor crash."
+                 set a load, inject an outage and lift it, and let an actor crash."
                     .into(),
             )),
         };
@@ -256,6 +260,11 @@ impl OutageClock {
         let started_at = if self.has_other_clocks { pace } else { self.pace };
         self.recorder.clock().go_at(pace, started_at);
         Ok(())
+    }
+
+    fn set_load(&self, actors: &str, percent: u64) -> Result<Option<Draft>, HandRefusal> {
+        let load = self.loads.set(actors, percent).map_err(HandRefusal::NotNow)?;
+        Ok(load.map(|load| Draft::of_run(self.recorder.elapsed_us(), Event::LoadSet(load))))
     }
 
     fn doom(&self, actor: &str) -> Result<(), HandRefusal> {
@@ -308,6 +317,7 @@ impl OutageClock {
             tray: None,
             may_cut: self.may_cut.clone(),
             may_crash: self.may_crash.clone(),
+            loads: self.loads.offered(),
             down: down.collect(),
         }
     }

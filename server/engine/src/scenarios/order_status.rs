@@ -23,8 +23,8 @@ const STEPS: [&str; 5] = ["placed", "paid", "packed", "shipped", "delivered"];
 const OTHERS_EVERY: u64 = 4;
 /// What a source puts in front of its numbers each time that it begins anew.
 const EPOCH: u64 = 1_000;
-/// How many countries there are.
-const COUNTRIES: u64 = 2;
+/// The countries. Their names lie in two partitions wherever there are two: a collision would be another lesson.
+const COUNTRIES: [&str; 2] = ["spain", "germany"];
 
 /// The view. `previous_version` keeps, by the engine's own hand, which version the latest write replaced.
 static VIEW_TABLE: Table = Table {
@@ -147,7 +147,7 @@ fn route(order: u64, routed_by: u64) -> Option<String> {
     match routed_by {
         1 if order.is_multiple_of(OTHERS_EVERY) => Some(format!("customer-{}", 1 + order / OTHERS_EVERY)),
         1 => Some("customer-1".into()),
-        2 => Some(format!("country-{}", 1 + order % COUNTRIES)),
+        2 => Some(COUNTRIES[usize::from(order.is_multiple_of(2))].into()),
         _ => None,
     }
 }

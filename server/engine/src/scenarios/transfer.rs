@@ -40,7 +40,8 @@ fn about() -> About {
         story: "A bank moves money between accounts. Some people have two accounts, a and b: one of them may be below \
                 zero as long as the other one covers it. That two changes, each right by what it had read, break such a \
                 rule together is called write skew. Each change of an account is a posting, written in the \
-                transaction of its write, so in the end balances and postings must agree.",
+                transaction of its write, so in the end balances and postings must agree. A teller takes one and a half times \
+                the first balance from an account that another one covers.",
         knobs: knobs(),
         invariants: vec![
             "money-conserved",

@@ -20,8 +20,8 @@ use crate::broker::tray::TrayRefused;
 /// The label of a choice that only let somebody's time come.
 pub(super) const WAKE: &str = "wake";
 /// Why a hand cuts nothing off here.
-const NOT_LIVE: &str = "A hand cuts something off, or lets an actor crash, in a live run only: what happens in this one \
-                        follows from its spec, so ask for it there.";
+const NOT_LIVE: &str = "A hand cuts something off, lets an actor crash or sets a load in a live run only: what happens in \
+                        this one follows from its spec, so ask for it there.";
 
 /// When the director waits for the hand.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -102,7 +102,7 @@ impl Director {
                 self.keep_pace().await;
                 return Ok(Some(Decided::Again));
             }
-            Deed::Inject { .. } | Deed::Lift { .. } | Deed::Crash { .. } => {
+            Deed::Inject { .. } | Deed::Lift { .. } | Deed::Crash { .. } | Deed::Load { .. } => {
                 self.listener.answer(Err(HandRefusal::NotNow(NOT_LIVE.into())));
             }
             // It is paused already.
@@ -233,7 +233,7 @@ impl Director {
                 self.pace = *pace;
                 self.listener.tell(self.offer(Mover::Schedule));
             }
-            Deed::Inject { .. } | Deed::Lift { .. } | Deed::Crash { .. } => {
+            Deed::Inject { .. } | Deed::Lift { .. } | Deed::Crash { .. } | Deed::Load { .. } => {
                 self.listener.answer(Err(HandRefusal::NotNow(NOT_LIVE.into())));
             }
             Deed::Choose { .. } | Deed::Tray(_) | Deed::Step => {
@@ -280,6 +280,7 @@ impl Director {
             actors: if is_still { self.actors.iter().map(standing).collect() } else { Vec::new() },
             may_cut: Vec::new(),
             may_crash: Vec::new(),
+            loads: Vec::new(),
             down: Vec::new(),
         }
     }

@@ -34,6 +34,8 @@ pub struct About {
     pub gives_back: bool,
     /// Whether it asks a lock service for leases.
     pub leases: bool,
+    /// Whether its relays claim rows for a time.
+    pub claims: bool,
     /// Whether its connections to SQLite share one cache: then they may see what others have not committed.
     pub shares_cache: bool,
     /// Whether it remembers messages in a transaction, which may be asked to see one snapshot.
@@ -62,6 +64,7 @@ impl About {
         buffers: false,
         gives_back: false,
         leases: false,
+        claims: false,
         shares_cache: false,
         has_inbox: false,
         trial: &[],

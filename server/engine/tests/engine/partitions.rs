@@ -43,7 +43,7 @@ async fn a_key_of_low_cardinality_leaves_most_partitions_empty_and_their_consume
     let by_order = events(&lab, "partitioned", workload("order"), 42).await;
     let by_country = events(&lab, "partitioned", workload("country"), 42).await;
     assert!(spread(&by_order).len() > 4 && busy(&by_order) > 4, "{:?}", spread(&by_order));
-    assert!(spread(&by_country).len() <= 2 && busy(&by_country) <= 2, "{:?}", spread(&by_country));
+    assert!(spread(&by_country).len() == 2 && busy(&by_country) == 2, "{:?}", spread(&by_country));
     for entries in [&by_order, &by_country] {
         assert!(verdict(entries).holds(), "{:?}", verdict(entries));
     }

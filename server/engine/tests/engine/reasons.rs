@@ -1,9 +1,10 @@
 //! A story names the reason that was at work, and what it offers next can be played.
 
 use lab::event::Event;
+use lab::spec::{Pace, Spec};
 use lab::story::{Kind, Story};
 
-use crate::harness::{open_lab, run_at, verdict};
+use crate::harness::{open_lab, run, run_at, verdict};
 use crate::stories::check;
 
 /// The first buyer has the lease of three Raft nodes.
@@ -190,4 +191,52 @@ async fn a_look_that_lost_a_delta_is_no_protection() {
     let trouble = "steps=3&consumers=1&deltas=1&late-message=order-1/event#1";
     let (holds, story) = told(&format!("messages?strategy=version-read-first&{trouble}")).await;
     assert!(!holds && !says(&story, Kind::Protection, "without a write"), "{:#?}", story.why);
+}
+
+#[tokio::test]
+async fn one_relay_that_passes_over_its_own_claim_is_told_so() {
+    let address = "outbox?strategy=outbox-competing-leases&changes=3&schedule=seeded&seed=1";
+    let (holds, story) = told(&format!("{address}&crash=relay/publish#1")).await;
+    assert!(!holds && says(&story, Kind::Trouble, "holds against its own relay"), "{:#?}", story.why);
+    let (holds, story) = told(&format!("{address}&poison=1")).await;
+    assert!(!holds && !says(&story, Kind::Protection, "waited behind it"), "{:#?}", story.why);
+}
+
+#[tokio::test]
+async fn a_row_that_two_relays_sent_had_a_claim_that_ran_out() {
+    let (holds, story) = told(
+        "outbox?strategy=outbox-competing-leases&relays=2&keeps_inbox=0&pause=relay-1/publish#1&schedule=recorded\
+         &choices=service-1/begin#1,service-1/order#1,service-1/outbox#1,service-1/commit#1,relay-1/claim#1",
+    )
+    .await;
+    assert!(!holds && says(&story, Kind::Trouble, "it had run out when relay-2 claimed"), "{:#?}", story.why);
+}
+
+#[tokio::test]
+async fn a_relay_that_died_with_its_claim_is_not_blamed_for_it() {
+    let address = "outbox?strategy=outbox-competing-leases&relays=2&keeps_inbox=0&lost_confirms=100";
+    let (holds, story) =
+        told(&format!("{address}&crash=relay-1/publish#1&lease_ms=40&schedule=seeded&seed=7")).await;
+    assert!(!holds && !says(&story, Kind::Trouble, "nobody told"), "{:#?}", story.why);
+}
+
+#[tokio::test]
+async fn what_every_witness_of_a_second_hop_or_of_an_early_event_shows_is_named() {
+    let (lab, _folder) = open_lab().await;
+    let catalog = lab.catalog();
+    for (premises, kind, words) in [
+        ("a hop in between", Kind::Trouble, "by their step, not by their order"),
+        ("further ahead than the buffer", Kind::Cause, "too far ahead for the buffer"),
+        ("fewer attempts than", Kind::Cause, "for lack of its predecessor"),
+    ] {
+        let cells = catalog.strategies.iter().flat_map(|card| &card.promises);
+        let cells = cells.filter(|cell| cell.engine == "sqlite" && cell.premises.contains(premises));
+        let witnesses: Vec<_> = cells.filter_map(|cell| cell.witness.clone()).collect();
+        assert!(!witnesses.is_empty(), "{premises}");
+        for witness in witnesses {
+            let entries = run(&lab, Spec { pace: Pace::Instant, ..witness }).await;
+            let story = check(premises, &entries, &catalog);
+            assert!(says(&story, kind, words), "{:#?}", story.why);
+        }
+    }
 }

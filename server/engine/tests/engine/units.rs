@@ -52,6 +52,7 @@ async fn bench(ground: &Arc<dyn Ground>, number: usize) -> (Bench, mpsc::Receive
     let spec = Arc::new(spec(&lab, "postgres", json!({ "workload": { "think_ms": 0 } })));
     let (sender, entries) = mpsc::channel(QUEUE_MAX);
     let turn = Turn::Live {
+        duty: None,
         actor: number,
         recorder: Recorder::new(sender, true),
         flights: Flights::new(number + 1),

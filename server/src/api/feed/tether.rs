@@ -33,6 +33,9 @@ pub(super) enum Cut {
     Silent,
 }
 
+/// Why a client is sent away whose message was not read.
+const UNHEARD: &str = "a message from the client was too long, or could not be read";
+
 /// How a client wants to be told.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Manner {
@@ -108,7 +111,12 @@ impl Tether {
                 // What a client says has no meaning here, but that it speaks does. Who is owed entries and asks for none is as
                 // good as gone, though its library answers pings: its feed would never end.
                 Some(Ok(Message::Close(_))) => Err(Cut::Closed),
-                Some(Err(_)) | None => Err(Cut::Gone),
+                Some(Err(_)) => {
+                    // If it was no break, the client sent what is not taken: too much, or no websocket at all.
+                    let frame = CloseFrame { code: close_code::POLICY, reason: UNHEARD.into() };
+                    self.post(Message::Close(Some(frame))).await.and(Err(Cut::Gone))
+                }
+                None => Err(Cut::Gone),
                 Some(Ok(message)) => {
                     self.is_ready |= matches!(message, Message::Text(_) | Message::Binary(_));
                     if self.may_send() {

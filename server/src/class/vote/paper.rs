@@ -1,14 +1,12 @@
 //! What the vote's pages say.
 
-use std::collections::BTreeMap;
-
 use app::draft::{PICTURE_KEY, PRESENTED, START_KEY};
 use app::parts::predict::Guess;
 use app::words::{ORDER, summary};
 use lab::catalog::Catalog;
 use lab::query::workbench_address;
 use lab::schedule::Choice;
-use lab::spec::Spec;
+use lab::spec::{HardshipKind, Spec};
 use lab::verdict::Verdict;
 use lab::wire::{RunSummary, View};
 
@@ -35,14 +33,11 @@ pub(super) fn about(spec: &Spec, catalog: &Catalog) -> String {
 
 /// What one needs to know to say what will happen: the run's size, its troubles, its order of steps.
 fn facts(spec: &Spec, catalog: &Catalog) -> Vec<(String, String)> {
-    let knobs = catalog.scenario(&spec.lab, &spec.scenario).map_or(&[][..], |card| &card.knobs);
-    let defaults: BTreeMap<String, u64> =
-        knobs.iter().map(|knob| (knob.name.clone(), knob.default)).collect();
-    let plain = Spec { workload: defaults, hardships: Vec::new(), ..spec.clone() };
-    let plain = summary::spec(&plain, catalog);
-    let size = summary::size(spec, catalog);
-    let mut facts = summary::spec(spec, catalog);
-    facts.retain(|line| size.contains(line) || !plain.contains(line));
+    // A crash of the relay is there for the cure's sake where this strategy has none.
+    let (mut spec, actors) = (spec.clone(), engine::actors(spec));
+    spec.hardships
+        .retain(|hardship| hardship.kind != HardshipKind::Crash || actors.contains(&hardship.at.actor));
+    let mut facts = summary::facts(&spec, catalog);
     let choices = spec.schedule.choices().iter().take(CHOICES_MAX);
     let order: Vec<String> = choices.map(|Choice { actor, label, .. }| format!("{actor} {label}")).collect();
     if !order.is_empty() {
@@ -61,7 +56,7 @@ pub(super) fn voters_part(
 ) -> String {
     if !question.is_open() {
         let yours = said.map_or_else(|| "You did not vote.".to_owned(), |said| told(said, run));
-        return format!("{}<p>{yours}</p>{}", came_out(run, catalog), bars(question, run));
+        return format!("{}<p class=\"yours\">{yours}</p>{}", came_out(run, catalog), bars(question, run));
     }
     let buttons = Guess::ALL.map(|(guess, name, words)| {
         let class = if said == Some(guess) { " class=\"first\" aria-pressed=\"true\"" } else { "" };

@@ -11,7 +11,7 @@ use super::Proof;
 use super::view::{begun_anew, goes_by_stamps};
 use crate::checks::mail::is_relay;
 use crate::checks::{EVENT, ORDERS, OUTBOX, PROGRESS, SHIPMENTS, STAMP, VIEW};
-use crate::event::{Effect, Entry, Event, Message};
+use crate::event::{DeadLettered, Effect, Entry, Event, Message};
 use crate::story::deed::{
     self, came_again, field, gap, listed, mishap, number, operation, sidetrack, stored, who,
 };
@@ -168,7 +168,14 @@ fn why_left(proof: &Proof<'_>, message: &Message) -> String {
     let ahead = proof
         .first(|entry| is_in(entry, VIEW) && stored(entry).is_some_and(|s| s.effect != Effect::Unchanged));
     let Some((seq, now)) = ahead.and_then(|entry| Some((entry.seq, stored(entry)?.now))) else {
-        let is_early = proof.first(|entry| is_in(entry, crate::checks::BUFFER)).is_some();
+        // What could not be read never came to the view.
+        let says_so = |entry: &Entry| match &entry.event {
+            Event::Nacked { reason, .. } | Event::DeadLettered(DeadLettered { reason, .. }) => {
+                !deed::put_aside_as(reason).is_empty() && reason != deed::UNREADABLE
+            }
+            _ => is_in(entry, crate::checks::BUFFER),
+        };
+        let is_early = proof.first(says_so).is_some();
         return if is_early { "found it too early" } else { "took it for too old or too early" }.to_owned();
     };
     let version = number(now, "version").unwrap_or_default();

@@ -4,6 +4,7 @@ use super::super::deed::{field, gave_back, mishap, operation, refused_because, s
 use super::super::seen::{Seen, Sight, holder};
 use super::super::{Counted, Kind, Sentence};
 use super::{DOUBLES, saga, told};
+use crate::checks::mail::is_relay;
 use crate::event::{Effect, Entry, Event, Refusal};
 
 /// The modes of a transaction in which each statement has a snapshot of its own, or none.
@@ -93,9 +94,8 @@ fn of_writes(of: Counted, entry: &Entry, example: &[Entry]) -> Option<String> {
             format!("{actor} had to wait for {lock} [{seq}]: only one at a time can hold it")
         }
         (Counted::LeasesRefused, Event::LeaseRefused { lease, .. }) => {
-            format!(
-                "{actor} asked for the lease of {lease}, and somebody stood before it [{seq}]: it had to wait"
-            )
+            let then = if is_relay(entry) { "it left that order alone" } else { "it had to wait" };
+            format!("{actor} asked for the lease of {lease}, and somebody stood before it [{seq}]: {then}")
         }
         (Counted::NoMajority, Event::LeaseRefused { lease, no_majority: Some(node) }) => {
             format!(

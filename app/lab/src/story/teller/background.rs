@@ -4,10 +4,11 @@
 use super::Teller;
 use super::aside::PARTITIONS_KNOB;
 use crate::checks::history::request_of;
-use crate::checks::{every_event_acted_upon, every_request_answered, order_kept_per_key};
-use crate::event::{Entry, Event, Port, Text};
+use crate::checks::{every_event_acted_upon, every_request_answered, no_double_effect, order_kept_per_key};
+use crate::event::{Entry, Event, Message, Port, Text};
 use crate::near::HashMap;
-use crate::story::deed::{operation, who};
+use crate::story::claims::Claims;
+use crate::story::deed::{operation, step, who};
 use crate::story::seen::INBOX;
 use crate::story::{Counted, Sentence};
 use crate::verdict::Ruling;
@@ -19,6 +20,13 @@ const APART_KNOBS: [(&str, &str); 2] = [
     ("wrong_key", "some events are published under another key than their order's"),
     ("grows_at_ms", "a partition had been added in between, and the same key leads elsewhere since"),
 ];
+/// The knob for a forwarder between two topics, its value for one who goes by another key, and what that one does.
+const SECOND_HOP_KNOB: &str = "second_hop";
+const BY_STEP: u64 = 2;
+const REKEYED: &str = "the forwarder publishes events on by their step, not by their order";
+/// The step in which it does, and how many of the first such steps are kept.
+const FORWARD: &str = "forward";
+const FORWARDED_MAX: usize = 250;
 /// What a move of a scheduled run takes, in microseconds of run time.
 const MOVE_US: u64 = 1_000;
 
@@ -47,12 +55,17 @@ pub(super) struct Background {
     written: Option<(Entry, Option<Entry>)>,
     /// Whether that request was handed out again before any such crash.
     was_back: bool,
+    /// The first publications into a second topic.
+    forwarded: Vec<Entry>,
+    /// What relays had for themselves.
+    pub claims: Claims,
 }
 
 impl Background {
     /// Takes one entry into account, which the verdict cites or not.
     pub fn see(&mut self, entry: &Entry, is_cited: bool) {
         self.outage(entry);
+        self.claims.see(entry);
         let Some(actor) = &entry.actor else { return };
         match (&entry.event, &mut self.written) {
             (Event::Wrote { .. }, None) if is_cited => self.written = Some((entry.clone(), None)),
@@ -68,6 +81,9 @@ impl Background {
         }
         match &entry.event {
             Event::Published { message, .. } => {
+                if self.forwarded.len() < FORWARDED_MAX && step(entry) == FORWARD {
+                    self.forwarded.push(entry.clone());
+                }
                 let before = self.published.insert(message.id.clone(), (entry.seq, entry.at_us));
                 let first = self.versions.entry((message.key.clone(), message.version));
                 let (id, seq) = first.or_insert_with(|| (message.id.clone(), entry.seq));
@@ -119,8 +135,9 @@ impl Teller<'_> {
         let texts = [
             self.expired(),
             self.twin(),
+            self.claimed(),
             self.database_out(),
-            self.apart(),
+            self.apart().or_else(|| self.forwarded_apart()),
             self.came_again(),
             self.dilemma(),
         ];
@@ -165,6 +182,15 @@ impl Teller<'_> {
         ))
     }
 
+    /// What the claims or locks of relays had to do with it.
+    fn claimed(&self) -> Option<String> {
+        let broke = |name| self.verdict.on(name).is_some_and(|judgement| judgement.count > 0);
+        let Claims { passed_over, taken_over, .. } = &self.background.claims;
+        let is_order = broke(order_kept_per_key::CHECK.name) || broke(every_event_acted_upon::CHECK.name);
+        let twice = taken_over.clone().filter(|_| broke(no_double_effect::CHECK.name));
+        twice.or_else(|| passed_over.clone().filter(|_| is_order))
+    }
+
     /// Why two events of one order that the verdict cites came out of different partitions.
     fn apart(&self) -> Option<String> {
         // Beyond the one that may be added lie those of other topics.
@@ -175,14 +201,21 @@ impl Teller<'_> {
             }
             _ => None,
         });
-        let ((seq, one, _), (other_seq, other, _)) = handed.clone().find_map(|one| {
-            let other = handed.clone().find(|other| other.1.key == one.1.key && other.2 != one.2)?;
-            Some((one, other))
-        })?;
         let whys: Vec<&str> =
             APART_KNOBS.iter().filter(|(knob, _)| self.spec.knob(knob) > 0).map(|(_, why)| *why).collect();
-        let why = Some(whys.join(", or ")).filter(|why| !why.is_empty())?;
-        Some(format!("{} [{seq}] and {} [{other_seq}] lay in different partitions: {why}.", one.id, other.id))
+        lay_apart(handed, &whys.join(", or ")).filter(|_| !whys.is_empty())
+    }
+
+    /// The same of a second topic.
+    fn forwarded_apart(&self) -> Option<String> {
+        let is_cited = |id: &str| self.cited.values().any(|cited| operation(cited) == id);
+        let forwarded = self.background.forwarded.iter().filter_map(|entry| match &entry.event {
+            Event::Published { message, partition, .. } if is_cited(&message.id) => {
+                Some((entry.seq, message, *partition))
+            }
+            _ => None,
+        });
+        lay_apart(forwarded, REKEYED).filter(|_| self.spec.knob(SECOND_HOP_KNOB) == BY_STEP)
     }
 
     /// Why a request that was carried out twice had come again.
@@ -226,6 +259,15 @@ impl Teller<'_> {
             format!("The database did not answer for a while [{}]: whoever needed it was late, or had to begin again.", began.seq)
         })
     }
+}
+
+/// That two of these messages, each with its entry and its partition, are of one order and lay apart, and why.
+fn lay_apart<'a>(all: impl Iterator<Item = (u64, &'a Message, u64)> + Clone, why: &str) -> Option<String> {
+    let ((seq, one, _), (other_seq, other, _)) = all.clone().find_map(|one| {
+        let other = all.clone().find(|other| other.1.key == one.1.key && other.2 != one.2)?;
+        Some((one, other))
+    })?;
+    Some(format!("{} [{seq}] and {} [{other_seq}] lay in different partitions: {why}.", one.id, other.id))
 }
 
 /// Whether the same actor did both for one request.

@@ -175,8 +175,8 @@ impl Ledger {
             if let Some(passed) = passed.find(|other| self.kept[*other].place.partition == partition) {
                 return Err(TrayRefused::NotNow(format!(
                     "{KEEPS_ORDER}: {name} and {} both lie in partition {partition}, and \
-                     neither overtakes the other on the way to a consumer. On other hops it can happen: with a second hop by \
-                     another key, a retry topic, a wrong key, or a lost confirmation and several events in flight.",
+                     neither overtakes the other on the way to a consumer. On other hops it can happen, as the lab on messages \
+                     out of order shows: with a second hop by another key, a retry topic, a wrong key, or a lost confirmation and several events in flight.",
                     self.kept[passed].name()
                 )));
             }

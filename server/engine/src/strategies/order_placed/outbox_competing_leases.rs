@@ -5,7 +5,8 @@
 //! What it promises: no event is lost and none is announced in vain, without row locks and without a transaction that
 //! stays open.
 //! How it still fails: two events of one order may be in the hands of two relays, and the second may be the faster one.
-//! A relay that stands still past its lease sends what another has sent meanwhile.
+//! Even one relay passes over what it has claimed and could not send, and sends what lies behind it. A relay that stands still
+//! past its lease sends what another has sent meanwhile.
 
 use lab::event::{Message, Outcome, Reason};
 
@@ -43,14 +44,27 @@ const OVERTAKEN: &[&str] = &[
     "relay-2/publish#1",
 ];
 
+/// The only relay dies with the first event claimed, and comes back before its claim has run out.
+const LEFT_CLAIMED: &[&str] = &[
+    "changes=1",
+    "crash relay/publish#1",
+    "service-1/begin#1",
+    "service-1/order#1",
+    "service-1/outbox#1",
+    "service-1/commit#1",
+    "relay/claim#1",
+    "relay/publish#1",
+];
+
 /// What it says of itself.
 pub const ABOUT: About = About {
     name: "outbox-competing-leases",
     title: "Outbox, claims with leases",
     idea: "Several relays; each writes its name and a time into the oldest waiting rows, and sends them meanwhile.",
     costs: "A write more for each row. After a crash its rows wait until the lease has run out.",
-    fails: "Two events of one order may be in two hands at once, and be sent in the wrong order.",
+    fails: "Two events of one order may be in two hands at once, and be sent in the wrong order. Even one relay passes over what it has claimed and could not send.",
     by_key: true,
+    claims: true,
     trial: &[
         "lost_acks=20",
         "lost_confirms=20",
@@ -66,6 +80,12 @@ pub const ABOUT: About = About {
     ],
     promises: &[
         Cell::breaks("order-kept-per-key", EVERY_STORE, "two relays, and two events of one order", OVERTAKEN),
+        Cell::breaks(
+            "order-kept-per-key",
+            EVERY_STORE,
+            "one relay, which dies with a row claimed",
+            LEFT_CLAIMED,
+        ),
         Cell::holds("no-event-lost", EVERY_STORE, EVENT_BESIDE_CHANGE),
         Cell::breaks("no-event-lost", EVERY_STORE, NOTHING_BESIDE, WRITES_ALONE),
         Cell::holds("no-phantom", EVERY_STORE, PREMISES),

@@ -1,0 +1,18 @@
+//! How hard the actors of a live run work.
+
+use serde::Deserialize;
+
+use super::Text;
+
+/// For what share of their time all actors of one kind are at work. They rest between two pieces of work.
+#[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
+#[cfg_attr(not(feature = "page"), derive(serde::Serialize))]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
+pub struct Load {
+    /// Their name without a number: `buyer`, `relay`.
+    pub actors: Text,
+    /// How many they are.
+    pub count: u64,
+    /// The share, in per cent; at 100 nobody rests.
+    pub percent: u64,
+}

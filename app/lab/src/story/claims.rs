@@ -1,0 +1,122 @@
+//! Rows of the outbox that a relay had for itself, by a claim or by a lock: who passed them over, and who took them over.
+
+use super::deed::who;
+use crate::checks::PLACE;
+use crate::checks::mail::is_relay;
+use crate::event::{Entry, Event, Record, Text};
+use crate::near::{HashMap, HashSet};
+
+/// Follows the rows in relays' hands, until there is an example of each.
+#[derive(Debug, Default)]
+pub(super) struct Claims {
+    /// The relays that are in a transaction: what they read there they have locked.
+    open: HashSet<Text>,
+    /// By id: the rows that somebody has taken and not published.
+    in_hand: HashMap<Text, InHand>,
+    /// By id: a row that was taken while an earlier one of its order was in a hand. That one's id, and the sentence.
+    ahead: HashMap<Text, (Text, String)>,
+    /// By id and relay: that a row which this one believes to be its own was claimed by another.
+    twice: HashMap<(Text, Text), String>,
+    /// The first row that was passed over and then overtaken.
+    pub passed_over: Option<String>,
+    /// The first row that a relay published after another one had taken it over.
+    pub taken_over: Option<String>,
+}
+
+/// A row in a relay's hand.
+#[derive(Debug)]
+struct InHand {
+    order: Text,
+    place: i64,
+    by: Text,
+    /// The entry in which it was taken.
+    seq: u64,
+    /// Whether it is claimed for a time; else it is locked until the transaction ends.
+    is_claimed: bool,
+    /// Whether its relay still means to send it.
+    is_in_mind: bool,
+}
+
+impl Claims {
+    /// Takes one entry into account.
+    pub fn see(&mut self, entry: &Entry) {
+        let Some(actor) = entry.actor.as_ref().filter(|_| is_relay(entry)) else { return };
+        // Whoever looks again, or begins anew, has let go of what it had.
+        if matches!(
+            entry.event,
+            Event::Claimed { .. } | Event::NothingThere | Event::Crashed | Event::CutOff(_)
+        ) {
+            self.twice.retain(|(_, by), _| by != actor);
+            self.in_hand.values_mut().filter(|row| row.by == *actor).for_each(|row| row.is_in_mind = false);
+        }
+        match &entry.event {
+            Event::TransactionBegan { .. } => drop(self.open.insert(actor.clone())),
+            Event::Committed | Event::RolledBack | Event::Crashed | Event::CutOff(_) => {
+                self.open.remove(actor);
+                self.in_hand.retain(|_, row| row.is_claimed || row.by != *actor);
+            }
+            Event::Claimed { rows } if entry.claims_rows() || self.open.contains(actor) => {
+                self.take(entry, actor, rows)
+            }
+            Event::Published { message, .. } => self.publish(&message.id, actor),
+            _ => {}
+        }
+    }
+
+    fn take(&mut self, entry: &Entry, actor: &Text, rows: &[Record]) {
+        let (seq, is_claimed) = (entry.seq, entry.claims_rows());
+        for row in rows {
+            let id = &row.row.key;
+            let (order, place) = (Text::from(row.text("key")), row.number(PLACE));
+            let taken = InHand { order, place, by: actor.clone(), seq, is_claimed, is_in_mind: true };
+            if let Some(before) =
+                self.in_hand.insert(id.clone(), taken).filter(|before| is_claimed && before.is_in_mind)
+            {
+                let text = format!(
+                    "{} had claimed {id} [{}], but a claim lasts for a while only: it had run out when {actor} claimed the same row [{seq}], and nobody told {0}.",
+                    before.by, before.seq
+                );
+                self.twice.insert((id.clone(), before.by), text);
+            }
+        }
+        if self.passed_over.is_some() {
+            return;
+        }
+        for row in rows {
+            let is_before = |(_, other): &(&Text, &InHand)| {
+                other.seq < seq && other.order == row.text("key") && other.place < row.number(PLACE)
+            };
+            if let Some((id, earlier)) =
+                self.in_hand.iter().filter(is_before).min_by_key(|(_, other)| other.place)
+            {
+                self.ahead
+                    .insert(row.row.key.clone(), (id.clone(), passed(id, earlier, &row.row.key, entry)));
+            }
+        }
+    }
+
+    fn publish(&mut self, id: &Text, actor: &Text) {
+        self.in_hand.remove(id);
+        self.ahead.retain(|_, (earlier, _)| earlier != id);
+        if let Some((_, text)) = self.ahead.remove(id) {
+            self.passed_over.get_or_insert(text);
+        }
+        self.taken_over = self.taken_over.take().or(self.twice.remove(&(id.clone(), actor.clone())));
+    }
+}
+
+fn passed(id: &str, earlier: &InHand, later: &str, entry: &Entry) -> String {
+    let (by, actor) = (&earlier.by, who(entry));
+    let (had, and) = match (earlier.is_claimed, by == actor) {
+        (true, true) => (
+            "claimed",
+            "and could not send it. Until a claim has run out it holds against its own relay, too: so",
+        ),
+        (true, false) => ("claimed", "and not sent it yet, so"),
+        (false, _) => ("locked", "and not sent it yet, so"),
+    };
+    format!(
+        "{by} had {had} {id} [{}] {and} {actor} passed that row over and took {later}, a later one of the same order [{}].",
+        earlier.seq, entry.seq
+    )
+}

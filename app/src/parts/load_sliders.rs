@@ -1,0 +1,83 @@
+//! The load of a live run: a slider for each kind of actor, which acts at once.
+
+use lab::event::{Load, Text};
+use lab::hand::{Deed, LOAD_FULL, LOAD_MIN};
+use leptos::prelude::*;
+
+use crate::hand::Hand;
+use crate::live::{Each, effect, piece, text};
+use crate::words::load as words;
+
+/// A slider goes in steps of so many per cent.
+const STEP: u64 = 10;
+
+/// The sliders of a live run that goes on; nothing where no load can be set.
+#[component]
+pub fn LoadSliders(
+    /// The hand.
+    hand: Hand,
+) -> impl IntoView {
+    // A slider stays the same element while it is moved.
+    let kinds = Memo::new(move |_| {
+        let kind = |load: &Load| (load.actors.clone(), load.count);
+        hand.replay
+            .offer
+            .with(|offer| offer.iter().flat_map(|offer| &offer.loads).map(kind).collect::<Vec<_>>())
+    });
+    piece(move || {
+        let kinds = kinds.get();
+        (!kinds.is_empty()).then(|| {
+            let sliders = kinds.into_iter().map(|(actors, count)| slider(hand, actors, count)).each();
+            view! {
+                <div class="loads" role="group" aria-labelledby="loads-title" title=words::ABOUT>
+                    <h2 id="loads-title">{words::TITLE}</h2>
+                    {sliders}
+                    <p class="quiet">{words::ABOUT}</p>
+                </div>
+            }
+        })
+    })
+}
+
+fn slider(hand: Hand, actors: Text, count: u64) -> AnyView {
+    let (name, testid) = (words::who(&actors, count), format!("load-{actors}"));
+    let actors = StoredValue::new(actors);
+    // Where it is held, and whether it was let go there: only then is the move made, as soon as no other is on its way.
+    let held: RwSignal<Option<(u64, bool)>> = RwSignal::new(None);
+    let is_sent = StoredValue::new(false);
+    effect(move || match (held.get(), hand.is_moving.get()) {
+        (Some((percent, true)), false) if !is_sent.get_value() => {
+            is_sent.set_value(true);
+            hand.make(Deed::Load { actors: actors.get_value().to_string(), percent });
+        }
+        // The offer says what came of it.
+        (Some((_, true)), false) => held.set(None),
+        _ => {}
+    });
+    let percent = move || {
+        let mine = |load: &&Load| actors.with_value(|actors| load.actors == *actors);
+        let offered = hand.replay.offer.with(|offer| Some(offer.as_ref()?.loads.iter().find(mine)?.percent));
+        held.get().map(|(percent, _)| percent).or(offered).unwrap_or(LOAD_FULL)
+    };
+    let hold = move |value: String, is_let_go: bool| {
+        is_sent.set_value(false);
+        held.set(value.parse().ok().map(|percent| (percent, is_let_go)));
+    };
+    view! {
+        <label class="load">
+            <span>{name}</span>
+            <input
+                type="range"
+                min=LOAD_MIN.to_string()
+                max=LOAD_FULL.to_string()
+                step=STEP.to_string()
+                data-testid=testid
+                prop:value=text(move || percent().to_string())
+                on:input=move |event| hold(event_target_value(&event), false)
+                on:change=move |event| hold(event_target_value(&event), true)
+            />
+            <span class="load-share" aria-hidden="true">{text(move || words::share(percent()))}</span>
+        </label>
+    }
+    .into_any()
+}

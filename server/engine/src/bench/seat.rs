@@ -1,0 +1,44 @@
+//! What an actor is given when it sits down at its bench.
+
+use std::sync::Arc;
+
+use lab::spec::Spec;
+
+use super::{Replies, Requests, Told};
+use crate::broker::network::Network;
+use crate::live::Crashes;
+use crate::locks::LockService;
+use crate::outages::Outages;
+use crate::provider::Account;
+use crate::store::Ground;
+
+/// Where an actor sits: what all actors of a run share, and its own number.
+#[derive(Clone)]
+pub struct Seat {
+    /// The actor's number, from 0.
+    pub number: usize,
+    /// What is asked.
+    pub spec: Arc<Spec>,
+    /// The run's database.
+    pub ground: Arc<dyn Ground>,
+    /// The way to the run's broker.
+    pub network: Arc<Network>,
+    /// The run's outages.
+    pub outages: Arc<Outages>,
+    /// Who crashes because a hand said so.
+    pub doomed: Crashes,
+    /// The run's lock service, if it has one.
+    pub locks: Option<Arc<dyn LockService>>,
+    /// The run's account at the payment provider, if it has one.
+    pub account: Option<Account>,
+    /// What the journal tells so far.
+    pub told: Told,
+    /// Answers on their way.
+    pub replies: Replies,
+    /// Requests on their way to services, and their answers.
+    pub requests: Requests,
+    /// Whether anybody in the run takes messages.
+    pub takes_messages: bool,
+    /// Whether messages are acknowledged before they are handled.
+    pub acks_first: bool,
+}

@@ -1,0 +1,71 @@
+//! Whether a journal's final read fits its other entries. No run writes one that does not; somebody's file may say anything.
+
+use std::collections::{HashMap, HashSet};
+
+use lab::checks::history::request_of;
+use lab::event::{CounterRow, Entry, Event, RowRef, Sale, Text};
+
+/// Follows what rows were said to hold, and who was asked for something.
+#[derive(Debug, Default)]
+pub(super) struct Soundness {
+    /// The rows that were set up and have not been read in the end.
+    unread: Vec<RowRef>,
+    /// By row and by the operation that stamped it: the amounts that it was left with.
+    amounts: HashMap<(RowRef, Text), Vec<i64>>,
+    operations: HashSet<Text>,
+    was_set_up: bool,
+    /// The first contradiction, in a sentence.
+    pub contradiction: Option<String>,
+}
+
+impl Soundness {
+    /// Takes one entry into account.
+    pub fn see(&mut self, entry: &Entry) {
+        self.operations.extend(entry.operation.clone());
+        match &entry.event {
+            Event::Setup { rows } => {
+                self.was_set_up = true;
+                for CounterRow { row, counter, .. } in rows {
+                    self.unread.push(row.clone());
+                    self.amounts
+                        .entry((row.clone(), counter.last_op.clone()))
+                        .or_default()
+                        .push(counter.amount);
+                }
+            }
+            Event::Wrote { row, now, .. } => {
+                self.amounts.entry((row.clone(), now.last_op.clone())).or_default().push(now.amount);
+            }
+            Event::FinalRead { rows, sales, .. } if self.contradiction.is_none() => {
+                let found = self.misfit(rows, sales);
+                self.contradiction =
+                    found.map(|words| format!("its final read, entry {}, {words}", entry.seq));
+            }
+            _ => {}
+        }
+    }
+
+    fn misfit(&mut self, rows: &[CounterRow], sales: &[Sale]) -> Option<String> {
+        if !self.was_set_up {
+            return Some("comes without a setup".into());
+        }
+        let read: HashSet<&RowRef> = rows.iter().map(|found| &found.row).collect();
+        if let Some(row) = std::mem::take(&mut self.unread).iter().find(|row| !read.contains(row)) {
+            return Some(format!("lacks {row}, which was set up"));
+        }
+        // A write whose answer was lost has no entry that says what it left.
+        let is_other = |CounterRow { row, counter, .. }: &&CounterRow| {
+            let told = self.amounts.get(&(row.clone(), counter.last_op.clone()));
+            told.is_some_and(|amounts| !amounts.contains(&counter.amount))
+        };
+        if let Some(CounterRow { row, counter, .. }) = rows.iter().find(is_other) {
+            return Some(format!(
+                "has {} in {row}, which is not what {} left there",
+                counter.amount, counter.last_op
+            ));
+        }
+        let is_asked = |sale: &&Sale| self.operations.contains(request_of(&sale.operation));
+        let unasked = sales.iter().find(|sale| !is_asked(sale))?;
+        Some(format!("has a sale by {}, which nobody took up", unasked.operation))
+    }
+}
