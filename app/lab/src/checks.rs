@@ -124,6 +124,8 @@ pub const TAKEN_UP_AGAIN: &str = "~";
 pub const BUFFER: &str = "buffer";
 /// The table of charges.
 pub const LEDGER: &str = "ledger";
+/// Who is named as the writer of what was there before the run.
+pub const SETUP: &str = "setup";
 /// The table of payments, where each is one row that says what became of it.
 pub const PAYMENTS: &str = "payments";
 /// The payment provider's ledger.

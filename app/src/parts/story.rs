@@ -50,8 +50,9 @@ pub fn Headline(
 ) -> impl IntoView {
     let told = text(move || cause_of_proven(replay).or_else(|| part(replay, 0)).unwrap_or_default());
     let is_proven = flag(move || !replay.lit.with(Vec::is_empty));
+    let is_stepped = flag(move || replay.position.get().is_some());
     view! {
-        <div class="headline" class:is-proven=is_proven data-testid=testids::HEADLINE on:click=pick(replay) inner_html=told></div>
+        <div class="headline" class:is-proven=is_proven class:is-stepped=is_stepped data-testid=testids::HEADLINE on:click=pick(replay) inner_html=told></div>
     }
 }
 

@@ -107,12 +107,8 @@ pub fn stand(stand: &Stand) -> String {
         Stand::Waits { lock, by, .. } if by.is_empty() => format!("waits for {lock}"),
         Stand::Waits { lock, by, .. } => format!("waits for {lock}, held by {}", by.join(", ")),
         Stand::Queued { lock, behind, .. } => format!("queued behind {behind} for {lock}"),
-        Stand::Asleep { until_us } => {
-            format!("thinks until {}; press to let it go on now", duration(*until_us))
-        }
-        Stand::Resting { until_us: Some(until_us) } => {
-            format!("rests until {}; press to let it go on now", duration(*until_us))
-        }
+        Stand::Asleep { .. } => "takes its time; press for its next step".to_owned(),
+        Stand::Resting { until_us: Some(_) } => "rests; press to let it look for work now".to_owned(),
         Stand::Resting { until_us: None } => "has nothing to do yet".to_owned(),
         Stand::Done => "is done".to_owned(),
     }

@@ -6,7 +6,7 @@ mod contents;
 mod outage;
 mod refusal;
 
-use lab::checks::{ACCOUNTS, ORDERS, OUTBOX, SENT, STAMP, TEST};
+use lab::checks::{ACCOUNTS, LEDGER, ORDERS, OUTBOX, SENT, SETUP, STAMP, TEST};
 use lab::event::{
     Asked, Basis, Counter, CounterRow, DeadLettered, Effect, Entry, Event, Fields, Marked, Rebalanced,
     Record, Redriven, RowRef, Stuck, Text, Value,
@@ -19,9 +19,6 @@ use super::units::{count, duration};
 const UNSAID: [&str; 4] = ["claimed_by", "handled_by", "handled_us", "place"];
 /// The table of what was handled.
 pub(super) const INBOX: &str = "inbox";
-
-/// Who is named as the writer of what was there before the run.
-const SETUP: &str = "setup";
 
 /// A final read tells so many records one by one; of more it tells how many each table has.
 const RECORDS_TOLD: usize = 4;
@@ -327,6 +324,11 @@ fn stored(row: &RowRef, effect: Effect, now: &Fields, committed: bool) -> String
         }
         (OUTBOX, Effect::Updated, SENT) => return format!("marks {key} in the outbox as sent{when}."),
         (OUTBOX, Effect::Removed, _) => return format!("removes {key} from the outbox{when}."),
+        (LEDGER, Effect::Inserted, _)
+            if let (Some(amount), Some(Value::Text(payment))) = (now.get("amount"), now.get("payment")) =>
+        {
+            return format!("writes a charge of {amount} cents for {payment} into the ledger{when}.");
+        }
         (INBOX, Effect::Inserted, _) => {
             return format!("remembers in the inbox that it has handled {key}{when}.");
         }
@@ -366,7 +368,9 @@ fn told(fields: &Fields) -> String {
     let is_said = |(name, value): &(&Text, &Value)| {
         let is_unset = matches!(value, Value::Text(text) if text.is_empty())
             || ["until_us", "stamp_us"].contains(&name.as_str()) && **value == Value::Integer(0);
-        !name.starts_with("previous_") && !is_unset && !UNSAID.contains(&name.as_str())
+        // The first request of a payment adds all of it.
+        let says_again = *name == "adds" && fields.get("amount") == Some(*value);
+        !name.starts_with("previous_") && !is_unset && !says_again && !UNSAID.contains(&name.as_str())
     };
     let fields = fields.iter().filter(is_said);
     let fields: Vec<String> = fields

@@ -24,8 +24,7 @@ use crate::outages;
 use crate::store::Table;
 use crate::strategies::{self, Strategy};
 
-/// Who wrote the rows before anybody moved.
-pub const SETUP: &str = "setup";
+pub use lab::checks::SETUP;
 
 /// A scenario as the registry holds it.
 pub struct Scenario {

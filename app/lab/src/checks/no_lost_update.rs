@@ -4,7 +4,8 @@
 //! had read another stamp than the one it replaced has destroyed a write unseen.
 
 use super::history::{History, Write};
-use super::{Check, Finding, counted};
+use super::{Check, Finding, SETUP, counted};
+use crate::event::Counter;
 use crate::verdict::Evidence;
 
 /// The check.
@@ -53,7 +54,7 @@ fn evidence(history: &History, loser: &Write) -> Vec<Evidence> {
         pieces.push(Evidence { seq: victim.seq, sentence });
     }
     let sentence = format!(
-        "{} wrote {}: {} left, and replaced the write of {}, which it had never read.",
+        "{} wrote {}: {} left, and replaced the write stamped {}, which it had never read.",
         loser.actor, loser.row, loser.now.amount, loser.overwrote
     );
     pieces.push(Evidence { seq: loser.seq, sentence });
@@ -65,10 +66,10 @@ fn read_of(write: &Write) -> Vec<Evidence> {
     let Some(read) = &write.read else {
         return Vec::new();
     };
-    let sentence = format!(
-        "{} read {}: {} left, last written by {}.",
-        write.actor, write.row, read.counter.amount, read.counter.last_op
-    );
+    let Counter { amount, last_op, .. } = &read.counter;
+    let since =
+        if last_op == SETUP { "as at the start".to_owned() } else { format!("last written by {last_op}") };
+    let sentence = format!("{} read {}: {amount} left, {since}.", write.actor, write.row);
     vec![Evidence { seq: read.seq, sentence }]
 }
 

@@ -18,7 +18,7 @@ const OUTBOX: &str = "outbox";
 /// The lane of the partition of what is tried again beside the others.
 pub const RETRY_TOPIC: &str = "retry topic";
 /// What the lanes of a second topic's partitions begin with.
-pub const SECOND_TOPIC: &str = "topic 2, partition ";
+pub const SECOND_TOPIC: &str = "topic-2 partition ";
 
 /// The partition of what is tried again beside the others: behind the one that may be added in the middle of a run. A
 /// second topic's lie behind it. `None` where a topic's partitions are nobody's choice.

@@ -216,7 +216,7 @@ impl Asked<'_> {
                 *consumers = (*consumers).max(2);
             }
             self.step(
-                "Let one outsider in".to_owned(),
+                "Add an outsider without the protection".to_owned(),
                 "One writer who takes no part in the protection. Most protections hold only if everybody takes part.".to_owned(),
                 &spec,
             )

@@ -83,6 +83,7 @@ pub(super) fn Caption(
         <div
             class="stage-told"
             class:is-proof=flag(is_proof)
+            class:is-stepped=flag(move || replay.position.get().is_some() && !is_picked() && !is_proof())
             id=PICKED
             tabindex="0"
             role="group"

@@ -98,10 +98,14 @@ impl Tools {
                     wait_us = (wait_us * 2).min(AGAIN_MAX_US);
                 }
                 Err(Halt::Crashed) => {
+                    self.alive_since_us = self.now_us;
                     self.turn.note(self.draft(Event::Restarted)).await?;
                     if self.is_connected {
                         return Ok(());
                     }
+                    // Or whoever is killed every millisecond would use its tries up within a second.
+                    self.turn.sleep(wait_us * self.turn.stretch()).await?;
+                    wait_us = (wait_us * 2).min(AGAIN_MAX_US);
                 }
                 Err(halt) => return Err(halt.into_error()),
             }

@@ -240,3 +240,12 @@ async fn what_every_witness_of_a_second_hop_or_of_an_early_event_shows_is_named(
         }
     }
 }
+
+#[tokio::test]
+async fn a_relay_that_is_killed_while_the_database_is_out_lives_its_time_again() {
+    let (lab, _folder) = open_lab().await;
+    let address = "/labs/outbox?strategy=outbox-polling&engine.store=postgres&schedule=seeded";
+    let entries = run_at(&lab, &format!("{address}&relay_killed_ms=200&database_ms=2000")).await;
+    let crashes = entries.iter().filter(|entry| entry.event == Event::Crashed).count();
+    assert!(verdict(&entries).holds() && (1..=10).contains(&crashes), "{crashes} {:?}", verdict(&entries));
+}

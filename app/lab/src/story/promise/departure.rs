@@ -22,6 +22,8 @@ const CRASHES_KNOB: &str = "crashes";
 const TROUBLE_KNOBS: [&str; 2] = ["poison", "relays"];
 /// The name of a knob's value that leaves it to the seed.
 const DRAWN_WORD: &str = "drawn";
+/// The knob for a relay that is killed whenever it has lived so long.
+const KILL_KNOB: &str = "relay_killed_ms";
 /// The knob for messages that no consumer can read, and the hardship.
 const POISON_KNOB: &str = "poisoned";
 const POISON: &str = "poison";
@@ -182,6 +184,9 @@ impl<'a> Circumstances<'a> {
     fn came(&self, knob: &Knob) -> bool {
         let kinds: Vec<&str> =
             DRAWN.iter().filter(|(_, drawn)| *drawn == knob.name).map(|(kind, _)| *kind).collect();
+        if knob.name == KILL_KNOB {
+            return self.struck("crash");
+        }
         kinds.is_empty() || kinds.iter().any(|kind| self.struck(kind))
     }
 

@@ -35,7 +35,7 @@ pub const ABOUT: About = About {
         Cell::breaks(
             "no-double-charge",
             EVERY_STORE,
-            "ids are kept for less long than a message may come again",
+            "ids are forgotten too early",
             COMES_AFTER_ITS_ID,
         ),
         Cell::holds("no-missing-charge", EVERY_STORE, PREMISES),

@@ -69,6 +69,19 @@ const OVERTAKEN: &[&str] = &[
     "consumer-2/commit#1",
 ];
 
+/// The second service has the order, and stands still after its commit. The first one changes the order, and says so first.
+const PUBLISHED_LATE: &[&str] = &[
+    "services=2",
+    "changes=1",
+    "request=3",
+    "receipt=1",
+    "crash service-1/begin#1",
+    "pause service-2/publish#1",
+];
+
+/// A change is published and never committed. The next try has the same version.
+const VERSION_TAKEN: &[&str] = &["changes=1", "request=3", "receipt=1", "crash service-1/commit#2"];
+
 /// The relay publishes again, and nobody behind it notices.
 const SENT_TWICE: &[&str] = &["request=3", "handed_on=2", "queue=1", "crash relay/mark#1"];
 
@@ -165,8 +178,48 @@ pub const SETTINGS: &[Setting] = &[
             breaks("every-event-acted-upon", "two consumers: what is late is dropped", OVERTAKEN),
         ],
     ),
-    in_line(&["queue=1", "sequence=0"]),
-    in_line(&["queue=1", "sequence=1"]),
+    about(
+        &["queue=1", "handed_on=0", "sequence=0"],
+        &[
+            breaks(
+                "order-kept-per-key",
+                "two services, each of which publishes after its own commit",
+                PUBLISHED_LATE,
+            ),
+            holds("every-event-acted-upon", "everything is acted upon, in whatever order"),
+        ],
+    ),
+    about(
+        &["queue=1", "handed_on=0", "sequence=1"],
+        &[
+            holds("order-kept-per-key", "whatever is late is left aside"),
+            breaks(
+                "every-event-acted-upon",
+                "two services: what is published late is dropped",
+                PUBLISHED_LATE,
+            ),
+        ],
+    ),
+    about(
+        &["queue=1", "handed_on=1", "sequence=0"],
+        &[
+            holds("order-kept-per-key", "the order's row is locked while its event is published"),
+            holds("every-event-acted-upon", "everything is acted upon, in whatever order"),
+        ],
+    ),
+    about(
+        &["queue=1", "handed_on=1", "sequence=1"],
+        &[
+            holds("order-kept-per-key", "whatever is late is left aside"),
+            breaks(
+                "every-event-acted-upon",
+                "a phantom has taken the version of the real event",
+                VERSION_TAKEN,
+            ),
+        ],
+    ),
+    in_line(&["queue=1", "handed_on=2", "sequence=0"]),
+    in_line(&["queue=1", "handed_on=2", "sequence=1"]),
     about(
         &["receipt=0", "sequence=0"],
         &[breaks("no-double-effect", "a relay that dies before its mark", SENT_TWICE)],
