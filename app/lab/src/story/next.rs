@@ -3,6 +3,7 @@
 mod attempts;
 mod choices;
 mod cures;
+mod levels;
 mod luck;
 
 use super::promise::Circumstances;
@@ -104,6 +105,10 @@ impl Asked<'_> {
         if let Some(cure) = self.cure_of_the_classic() {
             steps.retain(|step| step.text != cure.text);
             steps.insert(0, cure);
+        }
+        if let Some(level) = asked.weakest_level(broken) {
+            steps.retain(|step| step.title != level.title);
+            steps.insert(0, level);
         }
         steps
     }

@@ -249,3 +249,13 @@ async fn a_relay_that_is_killed_while_the_database_is_out_lives_its_time_again()
     let crashes = entries.iter().filter(|entry| entry.event == Event::Crashed).count();
     assert!(verdict(&entries).holds() && (1..=10).contains(&crashes), "{crashes} {:?}", verdict(&entries));
 }
+
+#[tokio::test]
+async fn a_lost_update_is_offered_the_weakest_level_that_keeps_it_out() {
+    let (holds, story) = told(
+        "concurrency?scenario=anomalies&strategy=read-committed&anomaly=p4&engine.store=postgres\
+         &schedule=recorded&choices=session-1/read#1,session-2/read#1",
+    )
+    .await;
+    assert!(!holds && story.next[0].address.contains("strategy=repeatable-read"), "{:#?}", story.next);
+}

@@ -25,7 +25,13 @@ pub(super) fn sentence(kinds: &[Counted], seen: &Seen, about: &[String], is_met:
         })
         .collect();
     let parts = if parts.len() > 1 { parts.join("; ") } else { listed(&parts) };
-    let end = if is_met { "" } else { " No invariant broke by it." };
+    let is_unnoticed = matches!(found.as_slice(), [(Counted::Outages, ..)])
+        && seen.times(Counted::Losses) + seen.times(Counted::Unanswered) == 0;
+    let end = match (is_met, is_unnoticed) {
+        (true, _) => "",
+        (false, true) => " No step failed by it.",
+        (false, false) => " No invariant broke by it.",
+    };
     let told = Sentence::new(Kind::Trouble, format!("Trouble came: {parts}.{end}"), about.to_vec());
     let many = found.iter().filter(|(_, sight, _)| sight.times > 1);
     Some(many.fold(told, |told, (of, sight, _)| told.counting(*of, sight.times)))
