@@ -4,6 +4,7 @@
 //! [`ALL`].
 
 mod accounts;
+mod acts;
 pub mod charges;
 mod checkouts;
 pub mod dependencies;

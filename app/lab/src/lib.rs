@@ -31,6 +31,7 @@ pub mod hand;
 // Stories alone ask for it.
 #[cfg(not(feature = "page"))]
 mod handed;
+pub mod knobs;
 pub mod lesson;
 mod long;
 pub mod matrix;

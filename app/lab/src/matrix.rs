@@ -8,12 +8,10 @@ use std::collections::HashSet;
 use serde::{Deserialize, Serialize};
 
 use crate::event::Entry;
+use crate::knobs;
 use crate::schedule::{Choice, Schedule};
 use crate::spec::{Hardship, HardshipKind, Selector, Spec};
 use crate::verdict::Verdict;
-
-/// The knob for crashes that the seed decides: in a matrix nobody else crashes.
-const CRASHES: &str = "crashes";
 
 /// What came of a crash at each point of a run.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -64,7 +62,7 @@ impl Point {
 pub fn calm(spec: &Spec) -> Spec {
     let mut spec = spec.clone();
     spec.hardships.retain(|hardship| hardship.kind != HardshipKind::Crash);
-    if let Some(crashes) = spec.workload.get_mut(CRASHES) {
+    if let Some(crashes) = spec.workload.get_mut(knobs::CRASHES) {
         *crashes = 0;
     }
     spec.schedule = match spec.schedule {

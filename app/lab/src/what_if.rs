@@ -1,14 +1,13 @@
 //! What if? The same run once more, with trouble at one of its entries.
 
 use crate::event::{Entry, Event, Message};
+use crate::knobs;
 use crate::schedule::{self, CHOICES_IN_ADDRESS_MAX, Choice, Schedule};
 use crate::sorted::Sorted;
 use crate::spec::{EVENT, Hardship, HardshipKind, Selector, Spec};
 
 /// The database whose clients are elsewhere.
 const POSTGRES: &str = "postgres";
-/// The knob for a second topic behind the first.
-const SECOND_HOP_KNOB: &str = "second_hop";
 /// For how long a machine is gone, in milliseconds of run time.
 const GONE_MS: u64 = 3_000;
 /// Who calls the services of a checkout, and the steps in which they do their part.
@@ -21,7 +20,7 @@ pub fn hardships_at(entry: &Entry, spec: &Spec, strikes: &Sorted<String, String>
     let Some(step) = step_of(entry) else { return Vec::new() };
     let message = match &entry.event {
         // The name of a message does not say on which of two ways it is struck.
-        Event::Delivered { message, .. } if spec.knob(SECOND_HOP_KNOB) == 0 => Some(name_of(message)),
+        Event::Delivered { message, .. } if spec.knob(knobs::SECOND_HOP) == 0 => Some(name_of(message)),
         _ => None,
     };
     let struck = Hardship::KINDS.into_iter().filter_map(|name| {

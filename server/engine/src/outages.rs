@@ -20,7 +20,7 @@ use crate::store::cable::Cable;
 /// The knob for when the database's outage begins, in milliseconds of run time.
 pub(crate) const DATABASE_AT_KNOB: &str = "database_at_ms";
 /// The knob for its manner.
-pub(crate) const DATABASE_MANNER_KNOB: &str = "database_manner";
+pub(crate) const DATABASE_MANNER_KNOB: &str = lab::knobs::DATABASE_MANNER;
 /// The hardship that cuts the database off.
 pub(crate) const CUT_DATABASE: &str = "cut-database";
 /// The hardship that cuts the broker off.

@@ -1,12 +1,8 @@
 //! Whether a run's consumers own partitions, or share one queue.
 
 use super::Catalog;
+use crate::knobs;
 use crate::spec::Spec;
-
-/// The knob of strategies that have partitions.
-const PARTITIONS: &str = "partitions";
-/// The knob by which a spec chooses whether there are any: 0 for a queue that all consumers share.
-const QUEUE: &str = "queue";
 
 impl Catalog {
     /// Whether each partition of a run is read in order, by one consumer.
@@ -18,7 +14,7 @@ impl Catalog {
             scenario.knobs.iter().any(|knob| knob.name == name)
                 && !card.unused.iter().any(|knob| knob == name)
         };
-        is_used(PARTITIONS) && (!is_used(QUEUE) || spec.knob(QUEUE) > 0)
+        is_used(knobs::PARTITIONS) && (!is_used(knobs::QUEUE) || spec.knob(knobs::QUEUE) > 0)
     }
 
     /// Whether several consumers compete for the messages of one queue, which the journal calls partition 0.

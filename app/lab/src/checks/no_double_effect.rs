@@ -1,8 +1,8 @@
 //! No double effect: an event that is delivered twice is acted upon once.
 
+use super::acts::acts;
 use super::history::History;
 use super::mail::{Published, Stored};
-use super::order_kept_per_key::acts;
 use super::{Check, EVENT, Finding, SHIPMENTS, counted};
 use crate::event::Effect;
 use crate::near::HashMap;

@@ -4,10 +4,10 @@
 //! that the consumer leaves aside, does no harm. The order of events is that of the orders' table, where the engine
 //! numbered them; what the sender of an event believed does not count.
 
+use super::acts::acts;
 use super::history::History;
 use super::mail::{Mail, Stored, Trouble};
-use super::{Check, EVENT, Finding, SHIPMENTS, counted};
-use crate::event::Effect;
+use super::{Check, EVENT, Finding, counted};
 use crate::near::HashMap;
 use crate::verdict::Evidence;
 
@@ -43,25 +43,6 @@ fn judge(history: &History) -> Finding {
         count: overtaken.len() as u64,
         evidence: overtaken.first().map(|first| evidence(&history.mail, &acts, first)).unwrap_or_default(),
     }
-}
-
-fn is_act(stored: &Stored) -> bool {
-    stored.row.table == SHIPMENTS && stored.effect != Effect::Unchanged
-}
-
-/// What was acted upon, commit by commit. A commit whose answer was lost counts where the final read has its row; in a live run
-/// nobody knows when it went through.
-pub(super) fn acts(history: &History) -> Vec<&Stored> {
-    let mail = &history.mail;
-    let mut acts: Vec<&Stored> = mail.stored.iter().filter(|stored| is_act(stored)).collect();
-    for act in mail.unanswered.iter().filter(|stored| history.ordered && is_act(stored)) {
-        if mail.table(SHIPMENTS).any(|record| record.row == act.row)
-            && acts.iter().all(|other| other.row != act.row)
-        {
-            acts.insert(acts.partition_point(|other| other.committed <= act.committed), act);
-        }
-    }
-    acts
 }
 
 /// One pass over what was acted upon, with the newest event of each key so far.

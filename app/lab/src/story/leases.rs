@@ -4,9 +4,8 @@ use std::collections::BTreeMap;
 
 use super::deed::who;
 use crate::event::{Entry, Event, Text};
+use crate::knobs;
 
-/// The knob for how long a lease lasts, in milliseconds.
-const LEASE_KNOB: &str = "lease_ms";
 /// Why it matters that somebody wrote without its lease.
 const LUCK: &str = "That nothing broke was luck: a lease that has run out keeps nobody away.";
 
@@ -43,7 +42,7 @@ impl Leases {
             self.held.values_mut().for_each(silence);
         }
         if let Event::Header(header) = &entry.event {
-            self.lease_us = header.spec.knob(LEASE_KNOB) * 1_000 * header.spec.stretch();
+            self.lease_us = header.spec.knob(knobs::LEASE_MS) * 1_000 * header.spec.stretch();
         }
         let Some(actor) = &entry.actor else { return };
         match &entry.event {

@@ -10,15 +10,12 @@ use super::promise::Circumstances;
 use super::seen::{OUTSIDER, Seen};
 use super::{Kind, STEPS_MAX, Sentence, Step};
 use crate::catalog::{Catalog, Knob, ScenarioCard};
+use crate::knobs;
 use crate::query;
 use crate::schedule::{Choice, Schedule};
 use crate::spec::{HardshipKind, Spec};
 use crate::verdict::{Ruling, Verdict};
 
-/// The knob that adds somebody who takes no part.
-const OUTSIDER_KNOB: &str = "outsider";
-/// The knob for how many take messages.
-const CONSUMERS_KNOB: &str = "consumers";
 /// Servers refuse longer addresses, ours too.
 const ADDRESS_MAX: usize = 8_000;
 /// Knobs for how many are at work at the same time, and how many are worth trying.
@@ -92,7 +89,7 @@ impl Asked<'_> {
         let mut came = self.spec.clone();
         came.hardships.retain(|hardship| self.circumstances.struck(hardship.name()));
         let asked = Asked { choices: self.choices.clone(), ..self.about(&came) };
-        if came.knob(OUTSIDER_KNOB) > 0 {
+        if came.knob(knobs::OUTSIDER) > 0 {
             // Whoever takes no part breaks the other strategies as well, and whoever did not come to it here may do so there.
             return asked.without_outsider(broken);
         }
@@ -213,11 +210,11 @@ impl Asked<'_> {
 
     /// Somebody who does not keep to the strategy.
     fn outsider(&self) -> Option<Step> {
-        let has = self.scenario.knobs.iter().any(|knob| knob.name == OUTSIDER_KNOB);
-        (has && self.spec.knob(OUTSIDER_KNOB) == 0).then(|| {
-            let mut spec = self.with(OUTSIDER_KNOB, 1);
+        let has = self.scenario.knobs.iter().any(|knob| knob.name == knobs::OUTSIDER);
+        (has && self.spec.knob(knobs::OUTSIDER) == 0).then(|| {
+            let mut spec = self.with(knobs::OUTSIDER, 1);
             // Among consumers it takes the place of one, and somebody must be left who takes part.
-            if let Some(consumers) = spec.workload.get_mut(CONSUMERS_KNOB).filter(|_| self.scenario.messages) {
+            if let Some(consumers) = spec.workload.get_mut(knobs::CONSUMERS).filter(|_| self.scenario.messages) {
                 *consumers = (*consumers).max(2);
             }
             self.step(
@@ -231,7 +228,7 @@ impl Asked<'_> {
     /// The same run with nobody in it who does not keep to the strategy; if that one protects from nothing, under others.
     fn without_outsider(&self, broken: &[&str]) -> Vec<Step> {
         let mut spec = Spec { schedule: self.again().0.schedule, ..self.spec.clone() };
-        spec.workload.insert(OUTSIDER_KNOB.to_owned(), 0);
+        spec.workload.insert(knobs::OUTSIDER.to_owned(), 0);
         spec.hardships.retain(|hardship| hardship.at.actor != OUTSIDER);
         if let Schedule::Recorded { choices } = &mut spec.schedule {
             choices.retain(|choice| choice.actor != OUTSIDER);

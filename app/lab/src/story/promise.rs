@@ -10,17 +10,13 @@ use crate::catalog::{Catalog, Knob, Promise, PromiseValue, ScenarioCard, Strateg
 use crate::checks::ACKNOWLEDGED;
 use crate::checks::mail::Slot;
 use crate::event::Entry;
+use crate::knobs;
 use crate::spec::{Hardship, HardshipKind, Spec};
 use crate::verdict::{Judgement, Ruling, Verdict};
-pub(super) use departure::{LIMIT_KNOB, REDRIVE_KNOB, is_remedy, is_tried_with_crashes};
+pub(super) use departure::{is_remedy, is_tried_with_crashes};
 
 /// The most titles that one sentence lists.
 const TITLES_MAX: usize = 4;
-/// The knobs by which a slot in the database's log is made late, and by which one is dropped.
-const SLOT_LATE_KNOB: &str = "slot_late";
-const SLOT_DROPPED_KNOB: &str = "slot_dropped_at_ms";
-/// The knob that says which statements the transactions of the anomalies send.
-pub(super) const SCRIPT_KNOB: &str = "anomaly";
 
 /// All promises about what the run was, each with its outcome; `cited` has the entries that the verdict cites.
 pub(super) fn pledges(
@@ -201,11 +197,11 @@ impl Circumstances<'_> {
     fn shown(&self, cell: &Promise, evidence: &[&Entry]) -> Option<bool> {
         let witness = cell.witness.as_ref().filter(|_| !evidence.is_empty())?;
         let has = |slot: Slot| evidence.iter().any(|entry| Slot::of(entry) == Some(slot));
-        if witness.knob(SLOT_DROPPED_KNOB) > 0 {
+        if witness.knob(knobs::SLOT_DROPPED_AT_MS) > 0 {
             return Some(has(Slot::Dropped));
         }
         // Whoever drops a slot has the next one made.
-        if witness.knob(SLOT_LATE_KNOB) > 0 {
+        if witness.knob(knobs::SLOT_LATE) > 0 {
             return Some(has(Slot::Made) && !has(Slot::Dropped));
         }
         // What an outsider spoils may show in what others do.
@@ -233,8 +229,8 @@ impl Circumstances<'_> {
     pub fn may_meet(&self, cell: &Promise) -> bool {
         let Some(witness) = &cell.witness else { return false };
         // What breaks because nobody sends the dead letters again does not where somebody does.
-        let is_left = witness.knob(LIMIT_KNOB) > 0 && witness.knob(REDRIVE_KNOB) == 0;
-        let is_sent_again = is_left && self.spec.knob(REDRIVE_KNOB) > 0;
+        let is_left = witness.knob(knobs::DELIVERIES_MAX) > 0 && witness.knob(knobs::REDRIVE) == 0;
+        let is_sent_again = is_left && self.spec.knob(knobs::REDRIVE) > 0;
         if is_sent_again || !self.spec.retry.gives_up_like(&witness.retry) {
             return false;
         }
@@ -260,7 +256,7 @@ impl Circumstances<'_> {
     fn takes_an_order_alone(&self, witness: &Spec) -> bool {
         let knobs = self.scenario.map_or(&[][..], |card| &card.knobs);
         let is_by_chance = |knob: &Knob| knob.unit == "%" && witness.knob(&knob.name) != knob.default;
-        self.spec.knob(SCRIPT_KNOB) == witness.knob(SCRIPT_KNOB) && !knobs.iter().any(is_by_chance)
+        self.spec.knob(knobs::ANOMALY) == witness.knob(knobs::ANOMALY) && !knobs.iter().any(is_by_chance)
     }
 
     /// Whether a hardship of this kind struck anybody.

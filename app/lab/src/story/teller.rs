@@ -213,7 +213,7 @@ impl<'a> Teller<'a> {
     pub fn story(mut self) -> Story {
         if !self.catalog.is_partitioned(self.spec) {
             // Where the number of consumers is nobody's choice, the one that there is reads in order.
-            if self.spec.workload.contains_key("consumers") {
+            if self.spec.workload.contains_key(crate::knobs::CONSUMERS) {
                 self.seen.forget(Counted::WaitedBehind);
             }
             self.seen.forget(Counted::OneConsumer);

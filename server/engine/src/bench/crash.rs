@@ -15,11 +15,11 @@ use crate::schedule::message::Held;
 use crate::store::{Answer, Isolation, Need, PortError, Session, Statement};
 
 /// The knob for crashes that the seed decides, in per cent of the steps.
-const KNOB: &str = "crashes";
+const KNOB: &str = lab::knobs::CRASHES;
 /// The seed lets an actor crash at most this often, so that every run ends.
 const CRASHES_MAX: u64 = 3;
 /// The knob for relays that are killed again and again.
-const KILL_KNOB: &str = "relay_killed_ms";
+const KILL_KNOB: &str = lab::knobs::RELAY_KILLED_MS;
 /// Whoever is killed again and again dies at most this often, so that every run ends.
 const KILLS_MAX: u64 = 1_000;
 /// The knob for standstills that the seed decides, in per cent of the steps.

@@ -27,7 +27,7 @@ pub const LEASE_TABLE: Table = Table {
 };
 
 /// The knob for the length of a lease.
-pub(crate) const LEASE_KNOB: &str = "lease_ms";
+pub(crate) const LEASE_KNOB: &str = lab::knobs::LEASE_MS;
 /// Whoever is refused asks again after this, and doubles it each time.
 const WAIT_MIN_US: u64 = 5_000;
 /// It never waits longer than this before it asks again.

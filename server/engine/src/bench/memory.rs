@@ -13,7 +13,7 @@ pub const INBOX: &str = "inbox";
 /// The column that says when, in run time.
 const HANDLED_US: &str = "handled_us";
 /// The knob that says for how long ids are kept, in milliseconds of run time; 0 is for ever.
-pub(crate) const KEPT: &str = "kept_ms";
+pub(crate) const KEPT: &str = lab::knobs::KEPT_MS;
 
 /// The inbox: the ids of handled messages.
 pub const INBOX_TABLE: Table = Table {

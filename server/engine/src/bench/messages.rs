@@ -20,7 +20,7 @@ pub(crate) use lab::checks::STAMP;
 /// The field of a poison message: what it says is written in a way that no consumer reads yet.
 const POISON: &str = "poison";
 /// The knob for messages that the seed poisons, in per cent.
-const POISON_KNOB: &str = "poisoned";
+const POISON_KNOB: &str = lab::knobs::POISONED;
 /// Why a poison message is given back.
 const UNREADABLE: &str = "cannot be read";
 /// The field of a message that decides its partition instead of its key.
@@ -30,7 +30,7 @@ const FAILURES_KNOB: &str = "failures";
 /// The knob for what becomes of them: 1 for a retry topic.
 const RETRY_TOPIC_KNOB: &str = "retry_topic";
 /// The knob for a forwarder between two topics; its values are no second hop, by the order, and this one: by the step.
-pub(crate) const SECOND_HOP_KNOB: &str = "second_hop";
+pub(crate) const SECOND_HOP_KNOB: &str = lab::knobs::SECOND_HOP;
 const BY_STEP: u64 = 2;
 /// Why a forwarder gives an event back.
 const NOT_FORWARDED: &str = "the second topic could not be reached";

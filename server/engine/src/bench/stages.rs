@@ -7,7 +7,7 @@ pub(crate) const REQUEST_KNOB: &str = "request";
 /// The knob for how an order's event gets to the broker; its values are in the order of [`HandsOn`].
 pub(crate) const HANDED_ON_KNOB: &str = "handed_on";
 /// The knob for queues: 0 one for all consumers, 1 a partition for the events of each order.
-pub(crate) const QUEUE_KNOB: &str = "queue";
+pub(crate) const QUEUE_KNOB: &str = lab::knobs::QUEUE;
 /// The knob for a consumer's duplicates: 0 nothing, 1 an inbox.
 pub(crate) const RECEIPT_KNOB: &str = "receipt";
 /// The knob for a consumer's order: 0 as events come, 1 by their versions.

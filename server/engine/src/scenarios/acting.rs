@@ -15,10 +15,10 @@ use crate::strategies::Relay;
 pub(super) use in_flight::InFlight;
 
 /// The knob for an operator who redrives dead letters.
-const REDRIVE_KNOB: &str = "redrive";
+const REDRIVE_KNOB: &str = lab::knobs::REDRIVE;
 
 /// The knob for somebody who takes no part in the strategy: here the last consumer.
-pub(super) const OUTSIDER_KNOB: &str = "outsider";
+pub(super) const OUTSIDER_KNOB: &str = lab::knobs::OUTSIDER;
 
 /// When consumers acknowledge.
 pub(super) fn acknowledged() -> Knob {

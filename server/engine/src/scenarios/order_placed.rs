@@ -73,9 +73,9 @@ const DROP_AGAIN_US: u64 = 5_000;
 /// The knob for a table that gives numbers again.
 pub(crate) const NUMBERS_AGAIN: &str = "numbers_again";
 /// The knob for a slot that is not there from the start.
-pub(crate) const SLOT_LATE: &str = "slot_late";
+pub(crate) const SLOT_LATE: &str = lab::knobs::SLOT_LATE;
 /// The knob for a slot that somebody drops.
-const SLOT_DROPPED: &str = "slot_dropped_at_ms";
+const SLOT_DROPPED: &str = lab::knobs::SLOT_DROPPED_AT_MS;
 
 /// The registry's entry.
 pub static SCENARIO: Scenario = Scenario {

@@ -259,3 +259,15 @@ async fn a_lost_update_is_offered_the_weakest_level_that_keeps_it_out() {
     .await;
     assert!(!holds && story.next[0].address.contains("strategy=repeatable-read"), "{:#?}", story.next);
 }
+
+#[tokio::test]
+async fn every_knob_that_a_story_looks_at_is_one_of_some_scenario() {
+    let (lab, _folder) = open_lab().await;
+    let catalog = lab.catalog();
+    for name in lab::knobs::ALL {
+        assert!(
+            catalog.scenarios.iter().flat_map(|card| &card.knobs).any(|knob| knob.name == name),
+            "{name}"
+        );
+    }
+}

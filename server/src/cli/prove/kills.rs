@@ -16,7 +16,7 @@ use super::super::headless::Headless;
 use super::super::say;
 
 /// The knob that says how long a relay lives.
-const LIVES_MS: &str = "relay_killed_ms";
+const LIVES_MS: &str = lab::knobs::RELAY_KILLED_MS;
 /// The knob that says how many there are.
 const RELAYS: &str = "relays";
 /// The load: services that place orders and change them, and a relay that publishes row by row.

@@ -2,12 +2,12 @@
 
 use super::super::deed::{read, refused_because, step, who, wrote};
 use super::super::overlap::Quiet;
-use super::super::promise::SCRIPT_KNOB;
 use super::super::seen::Seen;
 use super::super::{Counted, Kind, Sentence};
 use super::{Family, OVERLAP};
 use crate::checks::COMMIT;
 use crate::event::{Basis, Entry, Event, Outcome, Reason};
+use crate::knobs;
 use crate::spec::Spec;
 
 /// The place of the attempt among the entries of an overlap: after the look and the other one's write.
@@ -178,7 +178,7 @@ fn past(seen: &Seen, what: &str) -> String {
 pub(super) fn untested(spec: &Spec, seen: &Seen, titles: &str) -> String {
     let live = if spec.is_scheduled() { "" } else { ", as far as the order of the answers tells" };
     // Most anomalies need no write between a read and the reader's own write: that none came would say nothing.
-    if spec.workload.contains_key(SCRIPT_KNOB) {
+    if spec.workload.contains_key(knobs::ANOMALY) {
         let (end, _) = seen.end();
         return format!(
             "Up to the end [{end}] the engine made nobody wait, refused nobody, and was not seen to hide a write from anybody. So this order of steps shows nothing that protects {titles}."

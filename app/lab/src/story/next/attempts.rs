@@ -3,8 +3,9 @@
 use super::Asked;
 use super::luck::Same;
 use crate::catalog::PromiseValue;
+use crate::knobs;
 use crate::story::Step;
-use crate::story::promise::{LIMIT_KNOB, set};
+use crate::story::promise::set;
 
 /// How many deliveries are enough for whatever fails now and then.
 const ENOUGH: u64 = 6;
@@ -13,7 +14,7 @@ impl Asked<'_> {
     /// The same strategy with more attempts, where it promises to keep what broke and its messages ran out of them.
     pub(super) fn more_attempts(&self, broken: &[&str]) -> Option<Step> {
         let card = self.circumstances.card?;
-        let knob = self.scenario.knobs.iter().find(|knob| knob.name == LIMIT_KNOB)?;
+        let knob = self.scenario.knobs.iter().find(|knob| knob.name == knobs::DELIVERIES_MAX)?;
         let ran_out = |invariant: &&str| {
             self.cells(card).any(|cell| {
                 cell.invariant == **invariant
@@ -26,12 +27,12 @@ impl Asked<'_> {
             self.cells(card).any(|cell| {
                 cell.invariant == **invariant
                     && cell.value == PromiseValue::Breaks
-                    && cell.witness.as_ref().is_some_and(|witness| witness.knob(LIMIT_KNOB) == 0)
+                    && cell.witness.as_ref().is_some_and(|witness| witness.knob(knobs::DELIVERIES_MAX) == 0)
                     && self.circumstances.meets(cell)
             })
         };
         let may_help = broken.iter().all(ran_out) && !broken.iter().any(is_in_vain);
-        (self.spec.knob(LIMIT_KNOB) < ENOUGH && may_help).then(|| {
+        (self.spec.knob(knobs::DELIVERIES_MAX) < ENOUGH && may_help).then(|| {
             let (mut spec, same) = self.again();
             spec.workload.insert(knob.name.clone(), ENOUGH);
             // Its steps are those of the run, so whatever struck there strikes here.

@@ -6,9 +6,10 @@ use super::luck::Same;
 use super::{Asked, is_crowd};
 use crate::catalog::{Knob, Promise, PromiseValue, StrategyCard};
 use crate::checks::ACKNOWLEDGED;
+use crate::knobs;
 use crate::spec::{HardshipKind, Spec};
 use crate::story::Step;
-use crate::story::promise::{Circumstances, REDRIVE_KNOB, is_remedy, is_tried_with_crashes, set, titles};
+use crate::story::promise::{Circumstances, is_remedy, is_tried_with_crashes, set, titles};
 
 /// Knobs that say how a strategy protects; all others are what it must protect against.
 const OWN_KNOBS: [&str; 8] = [
@@ -203,10 +204,10 @@ impl Asked<'_> {
                     ));
                 }
             }
-            let redrive = self.scenario.knobs.iter().find(|knob| knob.name == REDRIVE_KNOB);
+            let redrive = self.scenario.knobs.iter().find(|knob| knob.name == knobs::REDRIVE);
             if circumstances.strange_letter(cell).is_some()
-                && self.spec.knob(REDRIVE_KNOB) == 0
-                && !settings.iter().any(|(known, _)| known.name == REDRIVE_KNOB)
+                && self.spec.knob(knobs::REDRIVE) == 0
+                && !settings.iter().any(|(known, _)| known.name == knobs::REDRIVE)
             {
                 settings.extend(redrive.map(|knob| (knob, 1)));
             }

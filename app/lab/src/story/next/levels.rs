@@ -14,12 +14,15 @@ impl Asked<'_> {
         self.scenario.invariants.iter().find(|name| *name == no_dirty_write::CHECK.name)?;
         let anomaly = broken.get(..1)?;
         let is_enough = |card: &&StrategyCard| {
-            card.name != self.spec.strategy && !card.is_missing_on(&self.spec.engine.store) && self.keeps(card, anomaly)
+            card.name != self.spec.strategy
+                && !card.is_missing_on(&self.spec.engine.store)
+                && self.keeps(card, anomaly)
         };
         let card = self.catalog.strategies_of(&self.spec.scenario).find(is_enough)?;
         let (again, same) = self.again();
         let kept = title(self.catalog, anomaly.first()?);
-        let text = format!("The weakest level of this database that keeps \u{201c}{kept}\u{201d}. {}", card.idea);
+        let text =
+            format!("The weakest level of this database that keeps \u{201c}{kept}\u{201d}. {}", card.idea);
         let spec = Spec { strategy: card.name.clone(), ..again };
         Some(self.step(format!("{} {}", card.title, self.words(same)), text, &spec))
     }

@@ -1,9 +1,10 @@
 //! The bad luck of a run, made ready for another strategy: its order of steps, and its trouble where it struck.
 
 use super::cures::is_own;
-use super::{Asked, CONSUMERS_KNOB, CROWD_KNOBS, OUTSIDER_KNOB};
+use super::{Asked, CROWD_KNOBS};
 use crate::catalog::{Knob, StrategyCard};
 use crate::checks::COMMIT;
+use crate::knobs;
 use crate::schedule::Schedule;
 use crate::spec::{EVENT, HARDSHIPS_MAX, Hardship, Spec};
 use crate::story::promise::Circumstances;
@@ -12,18 +13,15 @@ use crate::story::seen::{OUTSIDER, role};
 /// Knobs by which the seed lets processes die and stand still. It draws by the names of the steps, and another strategy has
 /// others: its processes would die elsewhere.
 const DRAWN_KNOBS: [&str; 2] = ["crashes", "pauses"];
-/// The knob by which relays die by the clock, under every strategy at the same times, and those who do.
-const KILL_KNOB: &str = "relay_killed_ms";
+/// Those who are killed by the clock, under every strategy at the same times.
 const RELAY: &str = "relay";
-/// Those who take messages, and the knob of strategies under which each has partitions of its own.
+/// Those who take messages.
 const CONSUMER: &str = "consumer";
-const PARTITIONS_KNOB: &str = "partitions";
 /// The step in which a consumer acknowledges.
 const ACK: &str = "ack";
-/// Those who buy, and the knobs for how much they want and how much there is.
+/// Those who buy, and the knobs for how much they want.
 const BUYER: &str = "buyer";
 const WANTED_KNOBS: [&str; 2] = ["buyers", "purchases"];
-const STOCK_KNOB: &str = "quantity";
 
 /// Steps in which actors do what is asked of them, or take it back. They come to these under every strategy that cures and
 /// leaves the work to them; all other steps belong to some strategies alone.
@@ -115,9 +113,9 @@ impl Asked<'_> {
     pub(super) fn under(&self, other: &StrategyCard, same: Same) -> Same {
         let own = self.catalog.strategy(&self.spec.scenario, &self.spec.strategy);
         let is_spread_alike =
-            own.is_some_and(|own| is_used(own, PARTITIONS_KNOB) == is_used(other, PARTITIONS_KNOB));
+            own.is_some_and(|own| is_used(own, knobs::PARTITIONS) == is_used(other, knobs::PARTITIONS));
         let is_consumer = |hardship: &Hardship| role(&hardship.at.actor) == CONSUMER;
-        let may_miss = self.spec.knob(CONSUMERS_KNOB) > 1 && self.spec.hardships.iter().any(is_consumer);
+        let may_miss = self.spec.knob(knobs::CONSUMERS) > 1 && self.spec.hardships.iter().any(is_consumer);
         let is_spared = self
             .circumstances
             .troubles()
@@ -190,8 +188,8 @@ impl Asked<'_> {
     /// Whether what struck somebody does not come by itself, and finds him there.
     fn is_to_come(&self, hardship: &Hardship) -> bool {
         let actor = hardship.at.actor.as_str();
-        let is_killed = role(actor) == RELAY && self.spec.knob(KILL_KNOB) > 0;
-        !is_killed && (actor != OUTSIDER || self.spec.knob(OUTSIDER_KNOB) > 0)
+        let is_killed = role(actor) == RELAY && self.spec.knob(knobs::RELAY_KILLED_MS) > 0;
+        !is_killed && (actor != OUTSIDER || self.spec.knob(knobs::OUTSIDER) > 0)
     }
 
     /// The classic bad luck is written for every strategy: where one of its steps was struck, its trouble for those who took
@@ -223,7 +221,7 @@ impl Asked<'_> {
         let wanted: u64 = WANTED_KNOBS.iter().map(|knob| self.spec.knob(knob)).product();
         let choices = self.choices.as_deref().unwrap_or_else(|| self.spec.schedule.choices());
         let is_first = choices.first().is_some_and(|choice| choice.actor == actor);
-        role(actor) != BUYER || is_first || wanted <= self.spec.knob(STOCK_KNOB)
+        role(actor) != BUYER || is_first || wanted <= self.spec.knob(knobs::QUANTITY)
     }
 }
 

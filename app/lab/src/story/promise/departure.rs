@@ -3,6 +3,7 @@
 use super::{Circumstances, set};
 use crate::catalog::{Knob, Promise, StrategyCard};
 use crate::event::{Entry, Event, Text};
+use crate::knobs;
 use crate::spec::{DATABASE_OUTAGE_KNOB, Spec};
 use crate::story::Counted;
 use crate::story::deed::{listed, unread};
@@ -10,28 +11,19 @@ use crate::story::seen::OUTSIDER;
 
 /// Knobs whose value is no trouble, though their unit is one of time: a time to think, and when an outage begins that
 /// another knob may leave out.
-const CALM_KNOBS: [&str; 5] = ["lock_timeout_ms", "think_ms", "poll_ms", "outage_at_ms", "database_at_ms"];
-/// How an outage of the database is, which says nothing where there is none.
-const MANNER_KNOB: &str = "database_manner";
-/// Outages that no trial has, and the knob for crashes, as which they count: whoever is cut off begins again, as after a crash, and
+const CALM_KNOBS: [&str; 4] = ["lock_timeout_ms", "think_ms", "outage_at_ms", "database_at_ms"];
+/// Outages that no trial has. They count as crashes: whoever is cut off begins again, as after a crash, and
 /// is handed its messages once more. `outages.rs` among the engine's tests tries them apart.
 const OUTAGES: [&str; 2] = ["cut-database", "cut-broker"];
-const CRASHES_KNOB: &str = "crashes";
 /// Knobs whose value is trouble, though their unit does not say so. More than one relay is what a promise for one does not
 /// cover.
 const TROUBLE_KNOBS: [&str; 2] = ["poison", "relays"];
 /// The name of a knob's value that leaves it to the seed.
 const DRAWN_WORD: &str = "drawn";
-/// The knob for a relay that is killed whenever it has lived so long.
-const KILL_KNOB: &str = "relay_killed_ms";
-/// The knob for messages that no consumer can read, and the hardship.
-const POISON_KNOB: &str = "poisoned";
+/// The hardship of a message that no consumer can read.
 const POISON: &str = "poison";
 /// What gets such a message out of the way, and back when it can be read.
-const REMEDY_KNOBS: [&str; 2] = [LIMIT_KNOB, REDRIVE_KNOB];
-/// After how many deliveries a message goes to the dead letters, and whether somebody sends those again.
-pub(in crate::story) const LIMIT_KNOB: &str = "deliveries_max";
-pub(in crate::story) const REDRIVE_KNOB: &str = "redrive";
+const REMEDY_KNOBS: [&str; 2] = [knobs::DELIVERIES_MAX, knobs::REDRIVE];
 
 /// Kinds of hardship, and the knobs by which the seed draws the same. Whoever is cut off from a lock service loses its
 /// lease as somebody does who stands still.
@@ -105,7 +97,7 @@ impl<'a> Circumstances<'a> {
     pub fn missing(&self, cell: &Promise) -> Option<String> {
         let missing: Vec<&Knob> = self.missing_remedies(cell).filter(|_| self.struck(POISON)).collect();
         let lacks = |name: &str| missing.iter().any(|knob| knob.name == name);
-        let remedy = match (lacks(LIMIT_KNOB), lacks(REDRIVE_KNOB)) {
+        let remedy = match (lacks(knobs::DELIVERIES_MAX), lacks(knobs::REDRIVE)) {
             (true, true) => "put aside and sent again later",
             (true, false) => "put aside",
             (false, true) => "sent again later",
@@ -128,7 +120,7 @@ impl<'a> Circumstances<'a> {
             let value = self.spec.knob(&knob.name);
             // Of a knob whose values have names, any but the first is something that a trial may lack.
             (is_trouble(knob) || !knob.words.is_empty())
-                && knob.name != MANNER_KNOB
+                && knob.name != knobs::DATABASE_MANNER
                 && !(knob.name == DATABASE_OUTAGE_KNOB && is_tried_with_crashes(cell))
                 && knob.name != OUTSIDER
                 && value != knob.default
@@ -184,7 +176,7 @@ impl<'a> Circumstances<'a> {
     fn came(&self, knob: &Knob) -> bool {
         let kinds: Vec<&str> =
             DRAWN.iter().filter(|(_, drawn)| *drawn == knob.name).map(|(kind, _)| *kind).collect();
-        if knob.name == KILL_KNOB {
+        if knob.name == knobs::RELAY_KILLED_MS {
             return self.struck("crash");
         }
         kinds.is_empty() || kinds.iter().any(|kind| self.struck(kind))
@@ -217,14 +209,15 @@ impl<'a> Circumstances<'a> {
     /// A message that everybody could read, and that lies with the dead letters because its attempts ended, where the promise
     /// was never tried with such.
     pub fn strange_letter(self, cell: &Promise) -> Option<(&'a Text, u64)> {
-        let left_some = |trial: &Spec| trial.knob(LIMIT_KNOB) > 0 && trial.knob(REDRIVE_KNOB) == 0;
+        let left_some =
+            |trial: &Spec| trial.knob(knobs::DELIVERIES_MAX) > 0 && trial.knob(knobs::REDRIVE) == 0;
         let was_tried = cell.trial.as_ref().is_some_and(left_some);
         self.seen.mishaps.left_letter().filter(|_| !was_tried && !self.has_poison())
     }
 
     /// Whether there may be messages that nobody can read.
     pub fn has_poison(&self) -> bool {
-        self.spec.knob(POISON_KNOB) > 0
+        self.spec.knob(knobs::POISONED) > 0
             || self.spec.hardships.iter().any(|hardship| hardship.name() == POISON)
     }
 
@@ -241,7 +234,7 @@ impl<'a> Circumstances<'a> {
 
 /// Whether a promise was tried with crashes, after which messages come again.
 pub(in crate::story) fn is_tried_with_crashes(cell: &Promise) -> bool {
-    cell.trial.as_ref().is_some_and(|trial| trial.knob(CRASHES_KNOB) > 0)
+    cell.trial.as_ref().is_some_and(|trial| trial.knob(knobs::CRASHES) > 0)
 }
 
 /// Whether a knob gets messages out of the way that nobody could handle, or brings them back.

@@ -7,6 +7,7 @@ use super::{HEADER, Teller};
 use crate::checks::COMMIT;
 use crate::checks::history::request_of;
 use crate::event::{Entry, Event, Text};
+use crate::knobs;
 use crate::spec::{Hardship, HardshipKind};
 use crate::story::seen::Seen;
 use crate::story::{Counted, Kind, Sentence, deed};
@@ -18,9 +19,6 @@ const ENOUGH: u64 = 3;
 const STANDSTILLS_MAX: usize = 2;
 /// So many moves may be passed over before the story says so.
 const DEPARTURES_UNTOLD: u64 = 10;
-/// The knobs for when the last consumer joins, and for how many partitions there are.
-const JOINS_KNOB: &str = "joins_at_ms";
-pub(super) const PARTITIONS_KNOB: &str = "partitions";
 /// The database that answers without a connection.
 const SQLITE: &str = "sqlite";
 
@@ -170,10 +168,10 @@ impl Teller<'_> {
             return None;
         }
         let were = if idle.len() == 1 { "was" } else { "were" };
-        let joins_us = self.spec.knob(JOINS_KNOB) * 1_000 * self.spec.stretch();
+        let joins_us = self.spec.knob(knobs::JOINS_AT_MS) * 1_000 * self.spec.stretch();
         let why = if joins_us > self.end_us && idle.len() == 1 {
             "it had not joined yet"
-        } else if self.spec.knob(PARTITIONS_KNOB) < consumers.len() as u64 {
+        } else if self.spec.knob(knobs::PARTITIONS) < consumers.len() as u64 {
             "a partition has one consumer, and there are more consumers than partitions with events in them"
         } else if self.first_handed_us.is_some_and(|first_us| first_us < joins_us)
             && idle.last() == consumers.last()

@@ -2,10 +2,10 @@
 //! that did not answer, an order that came to lie in two partitions, a request that came again.
 
 use super::Teller;
-use super::aside::PARTITIONS_KNOB;
 use crate::checks::history::request_of;
 use crate::checks::{every_event_acted_upon, every_request_answered, no_double_effect, order_kept_per_key};
 use crate::event::{Entry, Event, Message, Port, Text};
+use crate::knobs;
 use crate::near::HashMap;
 use crate::story::claims::Claims;
 use crate::story::deed::{operation, step, who};
@@ -13,15 +13,12 @@ use crate::story::seen::INBOX;
 use crate::story::{Counted, Sentence};
 use crate::verdict::Ruling;
 
-/// The knob for how long ids are kept, in milliseconds; 0 for ever.
-const KEPT_KNOB: &str = "kept_ms";
 /// The knobs by which the events of an order come to lie in two partitions, each with what it does.
 const APART_KNOBS: [(&str, &str); 2] = [
     ("wrong_key", "some events are published under another key than their order's"),
     ("grows_at_ms", "a partition had been added in between, and the same key leads elsewhere since"),
 ];
-/// The knob for a forwarder between two topics, its value for one who goes by another key, and what that one does.
-const SECOND_HOP_KNOB: &str = "second_hop";
+/// The second hop of a forwarder who goes by another key, and what that one does.
 const BY_STEP: u64 = 2;
 const REKEYED: &str = "the forwarder publishes events on by their step, not by their order";
 /// The step in which it does, and how many of the first such steps are kept.
@@ -150,8 +147,8 @@ impl Teller<'_> {
 
     fn expired(&self) -> Option<String> {
         let card = self.catalog.strategy(&self.spec.scenario, &self.spec.strategy)?;
-        let kept_us = self.spec.knob(KEPT_KNOB) * 1_000 * self.spec.stretch();
-        if kept_us == 0 || card.unused.iter().any(|knob| knob == KEPT_KNOB) {
+        let kept_us = self.spec.knob(knobs::KEPT_MS) * 1_000 * self.spec.stretch();
+        if kept_us == 0 || card.unused.iter().any(|knob| knob == knobs::KEPT_MS) {
             return None;
         }
         if let Some((look, since)) = &self.background.forgotten {
@@ -194,7 +191,7 @@ impl Teller<'_> {
     /// Why two events of one order that the verdict cites came out of different partitions.
     fn apart(&self) -> Option<String> {
         // Beyond the one that may be added lie those of other topics.
-        let last = self.spec.knob(PARTITIONS_KNOB);
+        let last = self.spec.knob(knobs::PARTITIONS);
         let handed = self.cited.values().filter_map(|entry| match &entry.event {
             Event::Delivered { message, partition, .. } if *partition <= last => {
                 Some((entry.seq, message, *partition))
@@ -215,7 +212,7 @@ impl Teller<'_> {
             }
             _ => None,
         });
-        lay_apart(forwarded, REKEYED).filter(|_| self.spec.knob(SECOND_HOP_KNOB) == BY_STEP)
+        lay_apart(forwarded, REKEYED).filter(|_| self.spec.knob(knobs::SECOND_HOP) == BY_STEP)
     }
 
     /// Why a request that was carried out twice had come again.

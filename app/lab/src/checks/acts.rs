@@ -1,0 +1,25 @@
+//! What consumers did about events: the shipments that were committed.
+
+use super::SHIPMENTS;
+use super::history::History;
+use super::mail::Stored;
+use crate::event::Effect;
+
+fn is_act(stored: &Stored) -> bool {
+    stored.row.table == SHIPMENTS && stored.effect != Effect::Unchanged
+}
+
+/// What was acted upon, commit by commit. A commit whose answer was lost counts where the final read has its row; in a live run
+/// nobody knows when it went through.
+pub(super) fn acts(history: &History) -> Vec<&Stored> {
+    let mail = &history.mail;
+    let mut acts: Vec<&Stored> = mail.stored.iter().filter(|stored| is_act(stored)).collect();
+    for act in mail.unanswered.iter().filter(|stored| history.ordered && is_act(stored)) {
+        if mail.table(SHIPMENTS).any(|record| record.row == act.row)
+            && acts.iter().all(|other| other.row != act.row)
+        {
+            acts.insert(acts.partition_point(|other| other.committed <= act.committed), act);
+        }
+    }
+    acts
+}

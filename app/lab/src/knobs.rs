@@ -1,0 +1,61 @@
+//! The names of knobs that mean something on both sides: a scenario offers them, and a story or a picture looks at them.
+//! Names that end in `_ms` are milliseconds of run time.
+
+/// Which anomaly the transactions are interleaved for.
+pub const ANOMALY: &str = "anomaly";
+/// How many take messages.
+pub const CONSUMERS: &str = "consumers";
+/// Crashes that the seed decides, in per cent of the steps.
+pub const CRASHES: &str = "crashes";
+/// Whether an outage of the database cuts or stalls.
+pub const DATABASE_MANNER: &str = "database_manner";
+/// After how many deliveries a message goes to the dead letters.
+pub const DELIVERIES_MAX: &str = "deliveries_max";
+/// When the last consumer joins.
+pub const JOINS_AT_MS: &str = "joins_at_ms";
+/// How long ids are kept; 0 for ever.
+pub const KEPT_MS: &str = "kept_ms";
+/// How long a lease lasts.
+pub const LEASE_MS: &str = "lease_ms";
+/// Whether somebody takes no part in the strategy.
+pub const OUTSIDER: &str = "outsider";
+/// How many partitions a strategy has that has any.
+pub const PARTITIONS: &str = "partitions";
+/// Messages that no consumer can read, in per cent.
+pub const POISONED: &str = "poisoned";
+/// How many units of each product there are at the start.
+pub const QUANTITY: &str = "quantity";
+/// Whether there are partitions, where a spec chooses that: 0 for a queue that all consumers share.
+pub const QUEUE: &str = "queue";
+/// Whether somebody sends dead letters again.
+pub const REDRIVE: &str = "redrive";
+/// After how long a life a relay is killed; 0 for never.
+pub const RELAY_KILLED_MS: &str = "relay_killed_ms";
+/// Whether a forwarder publishes on into a second topic, and by which key.
+pub const SECOND_HOP: &str = "second_hop";
+/// When somebody drops the slot in the database's log; 0 for never.
+pub const SLOT_DROPPED_AT_MS: &str = "slot_dropped_at_ms";
+/// Whether that slot is made only when the relay first looks.
+pub const SLOT_LATE: &str = "slot_late";
+
+/// All of them.
+pub const ALL: [&str; 18] = [
+    ANOMALY,
+    CONSUMERS,
+    CRASHES,
+    DATABASE_MANNER,
+    DELIVERIES_MAX,
+    JOINS_AT_MS,
+    KEPT_MS,
+    LEASE_MS,
+    OUTSIDER,
+    PARTITIONS,
+    POISONED,
+    QUANTITY,
+    QUEUE,
+    REDRIVE,
+    RELAY_KILLED_MS,
+    SECOND_HOP,
+    SLOT_DROPPED_AT_MS,
+    SLOT_LATE,
+];
