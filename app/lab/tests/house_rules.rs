@@ -259,6 +259,7 @@ fn every_strategy_scenario_and_check_is_registered() {
             "about",
             "registry",
             "accounts",
+            "acts",
             "charges",
             "checkouts",
             "dependencies",

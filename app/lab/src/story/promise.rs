@@ -7,8 +7,8 @@ use std::collections::BTreeMap;
 use super::seen::{OUTSIDER, Seen, role};
 use super::{Kept, Pledge};
 use crate::catalog::{Catalog, Knob, Promise, PromiseValue, ScenarioCard, StrategyCard};
-use crate::checks::ACKNOWLEDGED;
 use crate::checks::mail::Slot;
+use crate::checks::{ACKNOWLEDGED, no_oversell};
 use crate::event::Entry;
 use crate::knobs;
 use crate::spec::{Hardship, HardshipKind, Spec};
@@ -203,6 +203,10 @@ impl Circumstances<'_> {
         // Whoever drops a slot has the next one made.
         if witness.knob(knobs::SLOT_LATE) > 0 {
             return Some(has(Slot::Made) && !has(Slot::Dropped));
+        }
+        // Among the sales that were too many are innocent ones.
+        if cell.invariant == no_oversell::CHECK.name {
+            return None;
         }
         // What an outsider spoils may show in what others do.
         let (outsider, _) = self.seen.outsider.as_ref().filter(|_| witness.knob(OUTSIDER) > 0)?;

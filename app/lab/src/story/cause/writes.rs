@@ -121,9 +121,12 @@ pub(super) fn oversell(proof: &Proof<'_>) -> Option<String> {
         let how = if had_read { "from what they had read before" } else { "though each took units from it" };
         let others =
             if is_part(end, &write.row.key, &same) { ", and that is not all that was sold" } else { "" };
+        let is_below = matches!(&end.event, Event::FinalRead { rows, .. }
+            if rows.iter().any(|found| found.row == *write.row && found.counter.amount < 0));
+        let looks = if is_below { "Others took the row below zero" } else { "The row looks healthy" };
         let same: Vec<String> = same.iter().map(|entry| format!("{} [{}]", who(entry), entry.seq)).collect();
         return Some(format!(
-            "{start} {} each set {} to {}, {how}: they sold the same goods{others}. The row looks healthy, and all the sales are on record [{}].",
+            "{start} {} each set {} to {}, {how}: they sold the same goods{others}. {looks}, and all the sales are on record [{}].",
             listed(&same),
             write.row,
             write.amount,
@@ -132,7 +135,7 @@ pub(super) fn oversell(proof: &Proof<'_>) -> Option<String> {
     }
     let sold: Vec<String> = writes.iter().map(|entry| format!("{} [{}]", who(entry), entry.seq)).collect();
     Some(format!(
-        "{start} {} sold from it last, and what all together sold [{}] is more than there was: somewhere a write replaced another one unseen, and the goods of that one were sold again.",
+        "{start} {} sold from it, and what all together sold [{}] is more than there was: somewhere a write replaced another one unseen, and the goods of that one were sold again.",
         listed(&sold),
         end.seq
     ))

@@ -169,7 +169,21 @@ impl<'a> Circumstances<'a> {
             let is_drawn_by = |kind: &str| DRAWN.contains(&(kind, knob.name.as_str()));
             witness.hardships.iter().any(|hardship| is_drawn_by(hardship.name()))
         };
-        self.troubles().any(|knob| witness.knob(&knob.name) == knob.default && !is_listed(knob))
+        let is_other = |knob: &Knob| match witness.knob(&knob.name) {
+            needed if needed == knob.default => !is_listed(knob),
+            // What always strikes there may never have struck here.
+            needed => {
+                knob.unit == "%"
+                    && self.spec.knob(&knob.name) < needed
+                    && !DRAWN.iter().any(|(_, drawn)| *drawn == knob.name)
+            }
+        };
+        let has = |kind: &str| {
+            witness.hardships.iter().any(|hardship| hardship.name() == kind)
+                || DRAWN.iter().any(|(drawn, knob)| *drawn == kind && witness.knob(knob) > 0)
+        };
+        let mut named = self.spec.hardships.iter().map(|hardship| hardship.name());
+        self.troubles().any(is_other) || named.any(|kind| self.struck(kind) && !has(kind))
     }
 
     /// Whether what a knob may bring has come: a chance that never came true is no trouble.

@@ -47,7 +47,7 @@ pub const ABOUT: About = About {
         Cell::breaks(
             "money-conserved",
             POSTGRES,
-            "READ COMMITTED, two transfers from one account at the same time",
+            "READ COMMITTED, two transfers that change one account at the same time",
             BOTH_READ_FIRST,
         ),
         Cell::breaks(

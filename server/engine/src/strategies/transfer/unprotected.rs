@@ -36,7 +36,7 @@ pub const ABOUT: About = About {
         Cell::breaks(
             "money-conserved",
             EVERY_STORE,
-            "two transfers from one account at the same time",
+            "two transfers that change one account at the same time",
             BOTH_READ_FIRST,
         ),
         Cell::breaks("money-conserved", EVERY_STORE, "a crash between the two writes", DIES_HALF_WAY),
