@@ -99,6 +99,13 @@ pub fn focus(id: &str) {
     }
 }
 
+/// Moves the focus on from a button that is about to go, if the keyboard had brought it there.
+pub fn hand_focus_to(id: &str) {
+    if document().active_element().is_some_and(|element| element.matches(":focus-visible").unwrap_or(false)) {
+        focus(id);
+    }
+}
+
 /// Opens a dialog, or closes it when it is open.
 pub fn toggle_dialog(id: &str) {
     let Some(dialog) = element::<HtmlDialogElement>(id) else {
@@ -339,9 +346,12 @@ pub fn remember(what: Kept, name: &str) {
 pub fn is_typing(event: &web_sys::KeyboardEvent) -> bool {
     let target = event.target().and_then(|target| target.dyn_into::<HtmlElement>().ok());
     target.is_some_and(|target| match target.tag_name().as_str() {
-        "INPUT" => !target.class_list().contains("scrubber"),
+        "INPUT" if target.class_list().contains("scrubber") => false,
+        "INPUT" => event.key() != " " || target.get_attribute("type").as_deref() != Some("range"),
         "SELECT" | "TEXTAREA" => true,
         "BUTTON" | "A" | "SUMMARY" if matches!(event.key().as_str(), " " | "Enter") => true,
+        // Whoever reads something does not want it replaced by a new run.
+        _ if event.key() == "Enter" && target.has_attribute("tabindex") => true,
         _ => target.closest("dialog").ok().flatten().is_some(),
     })
 }

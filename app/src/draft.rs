@@ -155,10 +155,10 @@ impl Draft {
             "engine.store" => engines.store,
             "engine.broker" => engines.broker,
             "engine.locks" => engines.locks,
-            kind if Hardship::KINDS.contains(&kind) => String::new(),
             "schedule" => Schedule::default().kind().into(),
             "pace" => Pace::default().name().into(),
             "seed" => SEED_DEFAULT.to_string(),
+            // Of a kind of hardship there is none, unless a knob has its name.
             knob => {
                 let card = catalog.scenario(&self.lab, &self.get("scenario", catalog));
                 let knob = card.and_then(|card| card.knobs.iter().find(|other| other.name == knob));

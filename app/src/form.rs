@@ -124,7 +124,7 @@ impl Form {
             "engine.broker" => self.sends_messages(),
             "engine.locks" => self.takes_leases(),
             "choices" => self.draft.with(Draft::lists_choices),
-            kind if Hardship::KINDS.contains(&kind) => self.may_meet(kind),
+            kind if Hardship::KINDS.contains(&kind) && self.may_meet(kind) => true,
             "retry.policy" | "retry.attempts_max" | "retry.base_ms" => self.retries(),
             knob => self.knobs().iter().any(|other| other.name == knob),
         }

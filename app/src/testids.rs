@@ -91,6 +91,8 @@ pub const STAGE_SUMMARY: &str = "stage-summary";
 pub const STAGE_TIME: &str = "stage-time";
 /// The run as a spoken log.
 pub const STAGE_LOG: &str = "stage-log";
+/// What is read out of a run.
+pub const SPOKEN: &str = "spoken";
 /// The button above the stage that shows what proves the first broken invariant.
 pub const SHOW_FIRST: &str = "show-first";
 /// How many entries of a long run the page holds.

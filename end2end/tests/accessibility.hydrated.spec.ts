@@ -58,6 +58,30 @@ test('a finished run tells its verdict and its entries to those who cannot see i
   await expect(lab.at('stage-log')).toHaveAttribute('role', 'log');
 });
 
+test('what is read out is the entry that is shown, backwards and in a proof, too', async ({ lab }) => {
+  await lab.breaks();
+  await lab.at('show-first').click();
+  await expect(lab.at('spoken')).toContainText(/Lost update, \d of \d/);
+  // Enter starts no run from here.
+  await lab.page.keyboard.press('Enter');
+  await lab.page.keyboard.press('Escape');
+  await lab.page.keyboard.press('End');
+  await lab.page.keyboard.press('ArrowLeft');
+  await lab.page.keyboard.press('ArrowLeft');
+  await expect(lab.at('spoken')).toContainText('Entry 12:');
+});
+
+test('the button that cuts the broker keeps the focus, and lifts the outage', async ({ lab }) => {
+  await lab.open('/labs/outbox?strategy=outbox-polling&orders=3&schedule=live&pace=brisk');
+  await expect(lab.page.locator('#poison')).toHaveValue('0');
+  await lab.at('run').click();
+  await lab.at('cut-broker').press('Enter');
+  await expect(lab.at('lift-broker')).toBeFocused();
+  await lab.page.keyboard.press('Enter');
+  await expect(lab.at('cut-broker')).toBeFocused();
+  await lab.ends();
+});
+
 async function violations(lab: Lab): Promise<string[]> {
   const { violations } = await new AxeBuilder({ page: lab.page }).withTags(TAGS).analyze();
   return violations.flatMap(({ id, help, nodes }) =>

@@ -19,6 +19,7 @@ use crate::parts::connection::ConnectionState;
 use crate::parts::entries::EntriesPanel;
 use crate::parts::hand_panel::HandPanel;
 use crate::parts::inspector::Inspector;
+use crate::parts::outage_panel::OutagePanel;
 use crate::parts::outbox::OutboxPanel;
 use crate::parts::price::PricePanel;
 use crate::parts::promises::Promises;
@@ -84,6 +85,7 @@ pub fn Screen(
     let has_run = replay.run.with_untracked(Option::is_some);
     view! {
             <ConnectionState replay shelf />
+            {piece_when(move || hand.may_break(), move || view! { <OutagePanel hand /> })}
             // Above the picture, which grows while a run goes on: what is to be pressed must stand still.
             {soon(has_run, move || view! { <ReplayBar hand take_over /> }.into_any())}
             <StageView replay presenting shelf>

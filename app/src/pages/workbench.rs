@@ -7,6 +7,7 @@ use super::frame::entitle;
 use super::lost::Lost;
 use super::screen::run_state;
 use crate::address::{self, Pairs};
+use crate::browser;
 use crate::draft::{CHALLENGE_KEY, Draft, PRESENT_KEY, START_KEY};
 use crate::form::Form;
 use crate::later::{Later, WHOLE, later};
@@ -17,7 +18,7 @@ use crate::parts::challenge::Given;
 use crate::parts::controls::Controls;
 use crate::parts::predict::Predict;
 use crate::parts::story;
-use crate::replay::Replay;
+use crate::replay::{PICKED, Replay};
 use crate::testids;
 use crate::words::workbench as words;
 
@@ -158,7 +159,10 @@ pub fn OtherFaults(
 fn NextButton(bench: Bench, class: &'static str, testid: &'static str) -> impl IntoView {
     piece(move || {
         let (title, spec) = story::next(bench.replay).filter(|_| !bench.is_busy())?;
-        let start = press(move || bench.start(spec.clone()));
+        let start = press(move || {
+            browser::hand_focus_to(PICKED);
+            bench.start(spec.clone());
+        });
         Some(view! {
             <button type="button" class=class data-testid=testid on:click=start>
                 {words::next(&title)}
@@ -172,6 +176,10 @@ fn NextButton(bench: Bench, class: &'static str, testid: &'static str) -> impl I
 fn RunBar(bench: Bench, is_next_in_reach: bool) -> impl IntoView {
     let is_busy = move || bench.is_busy();
     let label = move || if is_busy() { crate::words::RUNNING } else { words::RUN };
+    let stop = move || {
+        browser::hand_focus_to(PICKED);
+        bench.stop();
+    };
     // On a phone the way on lies below the picture, and this bar is always there.
     let in_reach = is_next_in_reach.then(|| {
         view! { <NextButton bench class="button primary next-in-reach" testid=testids::NEXT_IN_REACH /> }
@@ -190,7 +198,7 @@ fn RunBar(bench: Bench, is_next_in_reach: bool) -> impl IntoView {
             </button>
             {piece_when(is_busy, move || {
                 view! {
-                <button type="button" class="button stop-button" data-testid=testids::STOP on:click=press(move || bench.stop())>
+                <button type="button" class="button stop-button" data-testid=testids::STOP on:click=press(stop)>
                     {words::STOP}
                 </button>
                 }

@@ -8,7 +8,6 @@ use leptos::prelude::*;
 use super::Shelf;
 use super::challenge;
 use super::icon::{Icon, Sign};
-use super::outage_panel::OutagePanel;
 use super::tray::Tray;
 use super::wait_graph::WaitGraph;
 use crate::address;
@@ -25,8 +24,7 @@ const BREACHES_MAX: usize = 2;
 /// Digits choose the first actors only.
 const DIGITS: usize = 9;
 
-/// The panel of a run that is not over: who moves next in a scheduled one that waits for it, what may be cut off in a live
-/// one.
+/// Who moves next in a scheduled run that waits for it.
 #[component]
 pub fn HandPanel(
     /// The hand.
@@ -38,16 +36,9 @@ pub fn HandPanel(
 ) -> impl IntoView {
     // A challenge has an aim of its own.
     let aims = address::said(CHALLENGE_KEY).is_none();
-    let is_live = Memo::new(move |_| hand.may_break());
     piece_when(
-        move || hand.turn().is_some(),
-        move || {
-            let panels = (
-                piece_when(move || is_live.get(), move || view! { <OutagePanel hand /> }),
-                piece_when(move || !is_live.get(), move || view! { <Panel hand on_anew shelf aims /> }),
-            );
-            view! { {panels.0} {panels.1} }
-        },
+        move || hand.turn().is_some() && !hand.may_break(),
+        move || view! { <Panel hand on_anew shelf aims /> },
     )
 }
 

@@ -1,12 +1,13 @@
 //! Trouble by hand in a live run: a button for whatever it may cut off, what is down now, and whom it may let crash.
 
 use lab::event::{Manner, Port, Text};
-use lab::hand::{Deed, Offer};
+use lab::hand::Deed;
 use leptos::prelude::*;
 
 use super::load_sliders::LoadSliders;
+use crate::browser;
 use crate::hand::Hand;
-use crate::live::{Each, piece, press};
+use crate::live::{Each, piece, piece_when, press, text};
 use crate::testids;
 use crate::words::outages as words;
 
@@ -17,10 +18,11 @@ pub fn OutagePanel(
     hand: Hand,
 ) -> impl IntoView {
     let offer = hand.replay.offer;
-    // Offers come with each move; only what may be cut and what is cut counts here.
-    let ports = Memo::new(move |_| offer.with(|offer| offer.as_ref().map(ports).unwrap_or_default()));
-    let buttons =
-        piece(move || ports.get().into_iter().map(|(port, down)| view! { <Switch hand port down /> }).each());
+    // Offers come with each move. A button stays the same element through its outage, and so keeps the focus.
+    let ports = Memo::new(move |_| {
+        offer.with(|offer| offer.as_ref().map(|offer| offer.may_cut.clone()).unwrap_or_default())
+    });
+    let buttons = piece(move || ports.get().into_iter().map(|port| view! { <Switch hand port /> }).each());
     let may_crash = Memo::new(move |_| {
         offer.with(|offer| offer.as_ref().map(|offer| offer.may_crash.clone()).unwrap_or_default())
     });
@@ -48,30 +50,36 @@ pub fn OutagePanel(
     }
 }
 
-fn ports(offer: &Offer) -> Vec<(Port, Option<Manner>)> {
-    let manner = |port| offer.down.iter().find(|down| down.port == port).map(|down| down.manner);
-    offer.may_cut.iter().map(|&port| (port, manner(port))).collect()
-}
-
 #[component]
-fn Switch(hand: Hand, port: Port, down: Option<Manner>) -> impl IntoView {
-    let name = port.name();
-    let what = words::port(port);
-    let button = |words: String, testid: String, deed: Deed| {
-        view! {
-            <button type="button" class="button" data-testid=testid on:click=press(move || hand.make(deed.clone()))>
-                {words}
-            </button>
+fn Switch(hand: Hand, port: Port) -> impl IntoView {
+    let is_down = move || {
+        hand.replay
+            .offer
+            .with(|offer| offer.iter().flat_map(|offer| &offer.down).any(|down| down.port == port))
+    };
+    let inject = move |manner| hand.make(Deed::Inject { port, manner });
+    let label =
+        text(
+            move || if is_down() { words::lift(&words::port(port)) } else { words::cut(&words::port(port)) },
+        );
+    let testid = text(move || format!("{}-{}", if is_down() { "lift" } else { "cut" }, port.name()));
+    let switch =
+        press(move || if untrack(is_down) { hand.make(Deed::Lift { port }) } else { inject(Manner::Cut) });
+    let id = format!("outage-{}", port.name());
+    let stall = {
+        let id = id.clone();
+        move || {
+            let id = id.clone();
+            let stall = press(move || {
+                browser::hand_focus_to(&id);
+                inject(Manner::Stall);
+            });
+            let (label, testid) = (words::stall(&words::port(port)), format!("stall-{}", port.name()));
+            view! { <button type="button" class="button" data-testid=testid on:click=stall>{label}</button> }
         }
     };
-    match down {
-        Some(_) => button(words::lift(&what), format!("lift-{name}"), Deed::Lift { port }).into_any(),
-        None => {
-            let inject = |manner| Deed::Inject { port, manner };
-            let cut = button(words::cut(&what), format!("cut-{name}"), inject(Manner::Cut));
-            let stall = (port == Port::Database)
-                .then(|| button(words::stall(&what), format!("stall-{name}"), inject(Manner::Stall)));
-            view! { {cut} {stall} }.into_any()
-        }
+    view! {
+        <button type="button" class="button" id=id data-testid=testid on:click=switch>{label}</button>
+        {piece_when(move || port == Port::Database && !is_down(), stall)}
     }
 }

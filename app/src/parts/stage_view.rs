@@ -6,13 +6,12 @@ mod code;
 mod flow;
 mod legend;
 mod room;
+mod spoken;
 mod transcript;
 
 use std::sync::Arc;
-use std::time::Duration;
 
 use lab::checks::SHIPMENTS;
-use lab::event::Entry;
 use lab::fold::Stage;
 use lab::spec::Spec;
 use lab::wire::State;
@@ -25,28 +24,26 @@ use self::caption::Caption;
 use self::code::Code;
 use self::flow::Flows;
 pub use self::legend::Legend;
+pub use self::spoken::Spoken;
+use self::spoken::SpokenLog;
 use self::transcript::Transcript;
 use super::Shelf;
 use super::switch::Switch;
 use crate::browser;
 use crate::following;
-use crate::live::{Live, Row, effect, flag, piece_when, press, rows, soon, text};
+use crate::live::{Live, effect, flag, piece_when, press, soon, text};
 use crate::replay::Replay;
 use crate::stage::axis::{Axis, SPACED_MAX, Zoom};
 use crate::stage::picture::{Look, Picture, View};
 use crate::stage::svg::still;
 use crate::testids;
 use crate::words::verdict::QUEUED;
-use crate::words::{sentence, stage as words, summary};
+use crate::words::{stage as words, summary};
 
 /// A run of at most so many entries is drawn as SVG for readers without scripts.
 const SVG_ENTRIES_MAX: usize = 60;
 /// The width of that drawing.
 const SVG_WIDTH: f64 = 900.0;
-/// The spoken log holds the latest entries only.
-const LOG_MAX: usize = 12;
-/// And it changes at most this often.
-const LOG_PAUSE: Duration = Duration::from_millis(400);
 /// One press of a zoom button magnifies by this.
 const ZOOM_STEP: f64 = 1.6;
 
@@ -132,6 +129,7 @@ pub fn StageView(
                 <Notes replay shelf painter />
                 <Legend replay painter />
                 <SpokenLog replay />
+                <Spoken replay shelf />
             }.into_any())}
         </section>
     }
@@ -279,36 +277,4 @@ fn Drawing(replay: Replay, shelf: Shelf) -> impl IntoView {
         replay.with_stage_at(count, drawn).unwrap_or_else(|| drawn(&Stage::default()))
     };
     still("still", draw)
-}
-
-/// The run as a log that is read out: the latest entries only, because speech is slower than a run.
-#[component]
-fn SpokenLog(replay: Replay) -> impl IntoView {
-    let spoken = RwSignal::new(replay.shown_now());
-    let is_due = StoredValue::new(false);
-    effect(move || {
-        replay.shown();
-        if is_due.try_update_value(|is_due| std::mem::replace(is_due, true)) == Some(false) {
-            let say = move || {
-                is_due.try_set_value(false);
-                spoken.try_set(replay.shown_now());
-            };
-            set_timeout(say, LOG_PAUSE);
-        }
-    });
-    let latest = move || {
-        let (shown, generation) = (spoken.get(), replay.generation.get());
-        let first = shown.saturating_sub(LOG_MAX) as u64 + 1;
-        (first..=shown as u64).map(|seq| Row { generation, seq, ..Row::default() }).collect()
-    };
-    let words = move |seq| replay.entry(seq).as_ref().map(line);
-    view! {
-        <div class="visually-hidden" role="log" aria-live="polite" aria-label=words::LOG data-testid=testids::STAGE_LOG>
-            {rows(Arc::new(latest), Arc::new(move |row| view! { <p>{words(row.seq)}</p> }.into_any()))}
-        </div>
-    }
-}
-
-fn line(entry: &Entry) -> String {
-    format!("{}. {}", entry.seq, sentence::of(entry))
 }

@@ -37,7 +37,7 @@ pub fn StoryPanel(
     view! {
         <section class="story panel" aria-labelledby="story-title">
             <h2 id="story-title">{words::STORY}</h2>
-            <div aria-live="polite" data-testid=testids::STORY on:click=pick(replay) inner_html=body></div>
+            <div data-testid=testids::STORY on:click=pick(replay) inner_html=body></div>
         </section>
     }
 }
@@ -52,7 +52,7 @@ pub fn Headline(
     let is_proven = flag(move || !replay.lit.with(Vec::is_empty));
     let is_stepped = flag(move || replay.position.get().is_some());
     view! {
-        <div class="headline" class:is-proven=is_proven class:is-stepped=is_stepped data-testid=testids::HEADLINE on:click=pick(replay) inner_html=told></div>
+        <div class="headline" aria-live="polite" class:is-proven=is_proven class:is-stepped=is_stepped data-testid=testids::HEADLINE on:click=pick(replay) inner_html=told></div>
     }
 }
 

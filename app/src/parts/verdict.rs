@@ -34,7 +34,7 @@ pub fn VerdictPanel(
             let judgements = judgements.map(|judgement| view! { <JudgementItem judgement replay shelf /> });
             view! {
                 <p class=kind>{head}</p>
-                <ul class="judgements">{judgements.each()}</ul>
+                <ul class="judgements" aria-live="off">{judgements.each()}</ul>
             }
             .into_any()
         }

@@ -13,7 +13,7 @@ use crate::client;
 use crate::live::{Each, attribute, effect, piece, piece_when, press, text};
 use crate::parts::Shelf;
 use crate::parts::icon::{Icon, Sign};
-use crate::parts::stage_view::{Legend, Painter, StageLanes};
+use crate::parts::stage_view::{Legend, Painter, Spoken, StageLanes};
 use crate::parts::verdict::VerdictLine;
 use crate::play::{Starting, workbench_of};
 use crate::replay::Replay;
@@ -263,6 +263,7 @@ fn Run(asked: Asked, told_id: String, shelf: Shelf) -> impl IntoView {
         <div class="stage">
             <StageLanes replay shelf presenting painter />
             <Legend replay painter />
+            <Spoken replay shelf />
         </div>
     }
 }

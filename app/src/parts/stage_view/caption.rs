@@ -29,15 +29,9 @@ pub(super) fn Caption(
     shelf: Shelf,
     children: Children,
 ) -> impl IntoView {
-    let seen = Memo::new(move |_| looked_at(replay, hover));
+    let seen = Memo::new(move |_| looked_at(replay, Some(hover)));
     let entry = move || replay.entry_as_soon_as_here(seen.get()?);
-    let told = move || {
-        if let Some((number, all, Evidence { seq, sentence })) = replay.lit_last() {
-            let about = replay.lit_for(shelf).or_else(|| replay.way_lit().as_deref().map(words::way));
-            return words::evidence(about, number, all, seq, &sentence);
-        }
-        entry().map(|entry| words::entry(entry.seq, &sentence::of(&entry))).unwrap_or_default()
-    };
+    let told = move || told(replay, shelf, seen.get());
     let is_picked = move || replay.selected.get().is_some();
     let is_proof = move || !replay.lit.with(Vec::is_empty);
     // What shows all of a run that is over waits for a press, and what goes too fast for being stopped.
@@ -117,10 +111,20 @@ fn ItsWay(replay: Replay) -> impl IntoView {
     })
 }
 
-/// The entry that is told (tracked).
-pub(super) fn looked_at(replay: Replay, hover: RwSignal<Option<u64>>) -> Option<u64> {
+/// What is said of an entry, or of the piece of a proof that is lit (tracked).
+pub(super) fn told(replay: Replay, shelf: Shelf, seq: Option<u64>) -> String {
+    if let Some((number, all, Evidence { seq, sentence })) = replay.lit_last() {
+        let about = replay.lit_for(shelf).or_else(|| replay.way_lit().as_deref().map(words::way));
+        return words::evidence(about, number, all, seq, &sentence);
+    }
+    let entry = seq.and_then(|seq| replay.entry_as_soon_as_here(seq));
+    entry.map(|entry| words::entry(entry.seq, &sentence::of(&entry))).unwrap_or_default()
+}
+
+/// The entry that is told, where the pointer may be over one (tracked).
+pub(super) fn looked_at(replay: Replay, hover: Option<RwSignal<Option<u64>>>) -> Option<u64> {
     let lit = replay.lit.with(|lit| lit.last().copied());
-    lit.or_else(|| hover.get()).or_else(|| replay.selected.get()).or_else(|| replay.happens_now())
+    lit.or_else(|| hover?.get()).or_else(|| replay.selected.get()).or_else(|| replay.happens_now())
 }
 
 /// Whether a crowd is at work, of which nobody can read each step (tracked).
@@ -128,7 +132,7 @@ pub(super) fn is_too_fast(replay: Replay, hover: RwSignal<Option<u64>>) -> bool 
     let stands = replay
         .offer
         .with(|offer| offer.as_ref().is_some_and(|offer| offer.paused || offer.mover == Mover::Hand));
-    replay.is_followed() && !stands && looked_at(replay, hover).is_none()
+    replay.is_followed() && !stands && looked_at(replay, Some(hover)).is_none()
 }
 
 /// How many entries have been told (tracked). A proof is told piece by piece: what comes after the piece has not happened yet.

@@ -25,7 +25,7 @@ const NOW: &str = "code-now";
 #[component]
 pub(super) fn Code(replay: Replay, shelf: Shelf, hover: RwSignal<Option<u64>>) -> impl IntoView {
     let moment = Memo::new(move |_| {
-        let seq = looked_at(replay, hover).map_or_else(|| replay.shown(), |seq| seq as usize);
+        let seq = looked_at(replay, Some(hover)).map_or_else(|| replay.shown(), |seq| seq as usize);
         seq.min(replay.count.get())
     });
     // Whoever chooses the next move wants to know what each would do, not what it did.

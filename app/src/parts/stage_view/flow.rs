@@ -53,7 +53,8 @@ pub(super) fn Flows(replay: Replay, shelf: Shelf, hover: RwSignal<Option<u64>>) 
         if is_too_fast.get() {
             return vec![view! { <p>{words::TOO_FAST}</p> }.into_any()];
         }
-        let (told, shown, breaches) = (looked_at(replay, hover), told_so_far(replay), replay.breaches(shelf));
+        let (told, shown, breaches) =
+            (looked_at(replay, Some(hover)), told_so_far(replay), replay.breaches(shelf));
         let (mut lit, all, chosen) = (replay.lit.get(), all.get(), chosen.get());
         // A proof leads to its own order.
         let is_proof = !lit.is_empty();
@@ -76,7 +77,7 @@ pub(super) fn Flows(replay: Replay, shelf: Shelf, hover: RwSignal<Option<u64>>) 
     effect(move || {
         // A tree that is simply there is read from its root.
         let is_at_rest = replay.is_over() && replay.position.get().is_none() && replay.focus().is_none();
-        if looked_at(replay, hover).is_some() && !is_at_rest {
+        if looked_at(replay, Some(hover)).is_some() && !is_at_rest {
             browser::reveal_within(BOX, NOW);
         }
     });

@@ -20,7 +20,7 @@ const NOW: &str = "transcript-now";
 /// The statements around the entry that is told above the picture.
 #[component]
 pub(super) fn Transcript(replay: Replay, hover: RwSignal<Option<u64>>) -> impl IntoView {
-    let told = Memo::new(move |_| looked_at(replay, hover));
+    let told = Memo::new(move |_| looked_at(replay, Some(hover)));
     let is_too_fast = Memo::new(move |_| is_too_fast(replay, hover));
     let window = move || if is_too_fast.get() { 0..0 } else { rows_around(told_so_far(replay), told.get()) };
     let listing = piece(move || {
