@@ -56,7 +56,8 @@ impl Soundness {
         // A write whose answer was lost has no entry that says what it left.
         let is_other = |CounterRow { row, counter, .. }: &&CounterRow| {
             let told = self.amounts.get(&(row.clone(), counter.last_op.clone()));
-            told.is_some_and(|amounts| !amounts.contains(&counter.amount))
+            let is_unknown = || !self.operations.contains(request_of(&counter.last_op));
+            told.map_or_else(is_unknown, |amounts| !amounts.contains(&counter.amount))
         };
         if let Some(CounterRow { row, counter, .. }) = rows.iter().find(is_other) {
             return Some(format!(

@@ -66,6 +66,8 @@ fn a_journal_that_contradicts_itself_does_not_hold() {
     let mut entries = whole.clone();
     entries[read]["event"]["rows"][0]["amount"] = json!(77);
     judge(&folder, &entries, 2, &["contradicts itself", "has 77 in stock sku-001"]);
+    entries[read]["event"]["rows"][0]["last_op"] = json!("nobody");
+    judge(&folder, &entries, 2, &["not what nobody left there"]);
     entries[read]["event"]["rows"] = json!([]);
     judge(&folder, &entries, 2, &["lacks stock sku-001"]);
     let mut entries = whole.clone();

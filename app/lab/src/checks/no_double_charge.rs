@@ -51,6 +51,12 @@ fn evidence(history: &History, payment: &Payment<'_>) -> Vec<Evidence> {
     if let ([asked], [first, second, ..]) = (asked.as_slice(), charges.as_slice()) {
         pieces.extend(why_again(mail, &asked.message.id, first, second));
     }
+    // A charge whose answer was lost has no entry but that.
+    if let ([asked], [only]) = (asked.as_slice(), charges.as_slice()) {
+        let broken_off =
+            mail.troubles_of(&asked.message.id).filter(|of| of.is_break && of.seq < only.piece.seq);
+        pieces.extend(broken_off.take(CHARGES_SHOWN).map(Trouble::evidence));
+    }
     pieces.truncate(EVIDENCE_MAX - 1);
     pieces.push(payment.at_the_end(history, format!("In the end {}.", told(payment))));
     pieces

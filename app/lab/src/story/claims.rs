@@ -6,21 +6,21 @@ use crate::checks::mail::is_relay;
 use crate::event::{Entry, Event, Record, Text};
 use crate::near::{HashMap, HashSet};
 
-/// Follows the rows in relays' hands, until there is an example of each.
+/// Follows the rows in relays' hands. It holds a sentence or two for each row at most.
 #[derive(Debug, Default)]
 pub(super) struct Claims {
     /// The relays that are in a transaction: what they read there they have locked.
     open: HashSet<Text>,
     /// By id: the rows that somebody has taken and not published.
     in_hand: HashMap<Text, InHand>,
-    /// By id: a row that was taken while an earlier one of its order was in a hand. That one's id, and the sentence.
-    ahead: HashMap<Text, (Text, String)>,
+    /// By id: a row that was taken while earlier ones of its order were in a hand. Their ids, each with its sentence.
+    ahead: HashMap<Text, Vec<(Text, String)>>,
     /// By id and relay: that a row which this one believes to be its own was claimed by another.
     twice: HashMap<(Text, Text), String>,
-    /// The first row that was passed over and then overtaken.
-    pub passed_over: Option<String>,
-    /// The first row that a relay published after another one had taken it over.
-    pub taken_over: Option<String>,
+    /// By id: that a row was passed over and then overtaken.
+    pub passed_over: HashMap<Text, String>,
+    /// By id: that a relay published a row after another one had taken it over.
+    pub taken_over: HashMap<Text, String>,
 }
 
 /// A row in a relay's hand.
@@ -79,29 +79,27 @@ impl Claims {
                 self.twice.insert((id.clone(), before.by), text);
             }
         }
-        if self.passed_over.is_some() {
-            return;
-        }
         for row in rows {
             let is_before = |(_, other): &(&Text, &InHand)| {
                 other.seq < seq && other.order == row.text("key") && other.place < row.number(PLACE)
             };
-            if let Some((id, earlier)) =
-                self.in_hand.iter().filter(is_before).min_by_key(|(_, other)| other.place)
-            {
-                self.ahead
-                    .insert(row.row.key.clone(), (id.clone(), passed(id, earlier, &row.row.key, entry)));
-            }
+            let told =
+                |(id, earlier): (&Text, &InHand)| (id.clone(), passed(id, earlier, &row.row.key, entry));
+            self.ahead.insert(row.row.key.clone(), self.in_hand.iter().filter(is_before).map(told).collect());
         }
     }
 
     fn publish(&mut self, id: &Text, actor: &Text) {
         self.in_hand.remove(id);
-        self.ahead.retain(|_, (earlier, _)| earlier != id);
-        if let Some((_, text)) = self.ahead.remove(id) {
-            self.passed_over.get_or_insert(text);
+        for (earlier, text) in self.ahead.remove(id).into_iter().flatten() {
+            // What was published in the meantime was not overtaken.
+            if self.in_hand.contains_key(&earlier) {
+                self.passed_over.entry(earlier).or_insert(text);
+            }
         }
-        self.taken_over = self.taken_over.take().or(self.twice.remove(&(id.clone(), actor.clone())));
+        if let Some(text) = self.twice.remove(&(id.clone(), actor.clone())) {
+            self.taken_over.entry(id.clone()).or_insert(text);
+        }
     }
 }
 
@@ -110,7 +108,7 @@ fn passed(id: &str, earlier: &InHand, later: &str, entry: &Entry) -> String {
     let (had, and) = match (earlier.is_claimed, by == actor) {
         (true, true) => (
             "claimed",
-            "and could not send it. Until a claim has run out it holds against its own relay, too: so",
+            "and had not sent it when it looked again. Until a claim has run out it holds against its own relay, too: so",
         ),
         (true, false) => ("claimed", "and not sent it yet, so"),
         (false, _) => ("locked", "and not sent it yet, so"),

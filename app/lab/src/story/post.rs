@@ -4,9 +4,10 @@
 use std::collections::{BTreeSet, HashMap};
 
 use super::Counted;
+use super::deed::field;
 use super::overlap::Find;
 use crate::checks::mail::is_relay;
-use crate::checks::{OUTBOX, VIEW};
+use crate::checks::{OUTBOX, PARKED, VIEW};
 use crate::event::{Effect, Entry, Event, Message, Text};
 use crate::handed::Handed;
 use crate::near;
@@ -117,6 +118,12 @@ impl Post {
                 if lies.is_committed && (lies.put.actor == entry.actor || is_relay(entry)) =>
             {
                 lies.trouble.get_or_insert_with(|| entry.clone());
+            }
+            // It waits for another reason.
+            (Event::Stored { row, now, .. }, Some(lies))
+                if is_row_of(&lies.put, &row.key) && field(now, "state").as_deref() == Some(PARKED) =>
+            {
+                self.lies = None;
             }
             (Event::Committed, Some(lies)) if lies.put.actor == entry.actor => lies.is_committed = true,
             (Event::RolledBack | Event::Crashed | Event::EngineRefused { .. }, Some(lies))

@@ -93,6 +93,8 @@ pub(super) struct Seen {
     pub cut: Option<(u64, String)>,
     /// Whether a hand made an outage: no spec says so.
     pub was_cut_by_hand: bool,
+    /// Whether any step was cut off, or did not reach what it needed.
+    pub has_failed_step: bool,
 }
 
 /// How often something was there, and the first time.
@@ -140,6 +142,8 @@ impl Seen {
             let wait = wait.filter(|wait| wait.step == entry.step);
             self.refused_insert = wait.into_iter().chain([entry]).cloned().collect();
         }
+        self.has_failed_step |=
+            matches!(entry.event, Event::CutOff(_) | Event::Unreachable { .. } | Event::AckLost { .. });
         self.glimpse.see(entry);
         self.notice.see(entry);
         self.caveats.see(entry, &self.post);

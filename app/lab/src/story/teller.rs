@@ -219,7 +219,7 @@ impl<'a> Teller<'a> {
             self.seen.forget(Counted::OneConsumer);
         }
         // That one row waited is no protection where another one of them went ahead.
-        if self.background.claims.passed_over.is_some() {
+        if !self.background.claims.passed_over.is_empty() {
             self.seen.forget(Counted::HeldInOutbox);
         }
         let mut why = self.causes();

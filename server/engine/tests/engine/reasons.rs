@@ -271,3 +271,12 @@ async fn every_knob_that_a_story_looks_at_is_one_of_some_scenario() {
         );
     }
 }
+
+#[tokio::test]
+async fn an_outage_made_no_step_fail_only_where_nobody_met_it() {
+    for (lasts_ms, words) in [(1, "No step failed by it"), (20, "No invariant broke by it")] {
+        let address = "outbox?strategy=publish-after-commit&schedule=seeded";
+        let (holds, story) = told(&format!("{address}&outage_ms={lasts_ms}")).await;
+        assert!(holds && says(&story, Kind::Trouble, words), "{:#?}", story.why);
+    }
+}

@@ -36,7 +36,10 @@ pub(super) fn doubled(proof: &Proof<'_>) -> Option<String> {
     let between: Vec<String> = between.filter_map(told).collect();
     let then = if between.is_empty() { String::new() } else { format!(" Then {}.", listed(&between)) };
     let again = second.and_then(|second| charged_again(proof, first, second, late.as_deref()));
-    let again = again.unwrap_or_default();
+    let is_unheard = |entry: &Entry| second.is_none() && matches!(entry.event, Event::CutOff(_));
+    let unheard =
+        proof.first(is_unheard).map(|_| " What was cut off had been charged all the same.".to_owned());
+    let again = again.or(unheard).unwrap_or_default();
     let end = in_the_end(proof, " In the end more is charged than was asked for");
     let end = if end.is_empty() { end } else { format!("{end}.") };
     // Both copies may have been there before anybody charged.

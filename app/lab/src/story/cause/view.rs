@@ -36,7 +36,12 @@ pub(super) fn went_back(proof: &Proof<'_>) -> Option<String> {
     let handed = delivery(proof, operation(older));
     let newer_handed = newer.and_then(|newer| delivery(proof, operation(newer)));
     let was_first = handed.zip(newer_handed).is_some_and(|(older, newer)| older.seq < newer.seq);
-    let late = if was_first { "had come first but took longer" } else { "came late" };
+    let late = match (was_first, newer) {
+        (true, _) => "had come first but took longer",
+        (false, Some(_)) => "came late",
+        // In a live run the newer write may be written down after this one: then nothing shows which came first.
+        (false, None) => "was older than that",
+    };
     let handed = handed.map(|entry| format!("handed to {} [{}]", who(entry), entry.seq));
     let way: Vec<String> = way(proof, operation(older)).into_iter().chain(handed).collect();
     let way = if way.is_empty() { String::new() } else { format!(", {},", way.join(", ")) };

@@ -25,8 +25,7 @@ pub(super) fn sentence(kinds: &[Counted], seen: &Seen, about: &[String], is_met:
         })
         .collect();
     let parts = if parts.len() > 1 { parts.join("; ") } else { listed(&parts) };
-    let is_unnoticed = matches!(found.as_slice(), [(Counted::Outages, ..)])
-        && seen.times(Counted::Losses) + seen.times(Counted::Unanswered) == 0;
+    let is_unnoticed = matches!(found.as_slice(), [(Counted::Outages, ..)]) && !seen.has_failed_step;
     let end = match (is_met, is_unnoticed) {
         (true, _) => "",
         (false, true) => " No step failed by it.",

@@ -77,6 +77,11 @@ impl<'a> Circumstances<'a> {
         found.extend(self.strange_letter(cell).map(|(message, seq)| {
             format!("a message that was put aside and that nobody sent again (\u{201c}{message}\u{201d}, entry {seq})")
         }));
+        // It counts as a crash, like the outages that a spec asks for.
+        found.extend(
+            (self.seen.was_cut_by_hand && !is_tried_with_crashes(cell))
+                .then(|| "an outage by hand".to_owned()),
+        );
         // Where nothing brought that about, an order of steps did: it held somebody for longer than the broker waits.
         let again = found.is_empty().then(|| self.handed_again(cell)).flatten();
         found.extend(again.map(|(message, seq)| {

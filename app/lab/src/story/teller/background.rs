@@ -181,11 +181,14 @@ impl Teller<'_> {
 
     /// What the claims or locks of relays had to do with it.
     fn claimed(&self) -> Option<String> {
-        let broke = |name| self.verdict.on(name).is_some_and(|judgement| judgement.count > 0);
+        let about = |name: &str, told: &HashMap<Text, String>| {
+            let mut cited = self.cited_by(self.verdict.on(name)?);
+            cited.find_map(|entry| told.get(operation(entry)).cloned())
+        };
         let Claims { passed_over, taken_over, .. } = &self.background.claims;
-        let is_order = broke(order_kept_per_key::CHECK.name) || broke(every_event_acted_upon::CHECK.name);
-        let twice = taken_over.clone().filter(|_| broke(no_double_effect::CHECK.name));
-        twice.or_else(|| passed_over.clone().filter(|_| is_order))
+        about(no_double_effect::CHECK.name, taken_over)
+            .or_else(|| about(order_kept_per_key::CHECK.name, passed_over))
+            .or_else(|| about(every_event_acted_upon::CHECK.name, passed_over))
     }
 
     /// Why two events of one order that the verdict cites came out of different partitions.

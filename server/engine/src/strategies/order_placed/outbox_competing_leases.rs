@@ -5,7 +5,7 @@
 //! What it promises: no event is lost and none is announced in vain, without row locks and without a transaction that
 //! stays open.
 //! How it still fails: two events of one order may be in the hands of two relays, and the second may be the faster one.
-//! Even one relay passes over what it has claimed and could not send, and sends what lies behind it. A relay that stands still
+//! Even one relay passes over what it has claimed and not sent, and sends what lies behind it. A relay that stands still
 //! past its lease sends what another has sent meanwhile.
 
 use lab::event::{Message, Outcome, Reason};
@@ -62,7 +62,7 @@ pub const ABOUT: About = About {
     title: "Outbox, claims with leases",
     idea: "Several relays; each writes its name and a time into the oldest waiting rows, and sends them meanwhile.",
     costs: "A write more for each row. After a crash its rows wait until the lease has run out.",
-    fails: "Two events of one order may be in two hands at once, and be sent in the wrong order. Even one relay passes over what it has claimed and could not send.",
+    fails: "Two events of one order may be in two hands at once, and be sent in the wrong order. Even one relay passes over what it has claimed and not sent.",
     by_key: true,
     claims: true,
     trial: &[
