@@ -32,12 +32,7 @@ pub const ABOUT: About = About {
     trial: TROUBLE,
     promises: &[
         Cell::holds("no-double-charge", EVERY_STORE, PREMISES),
-        Cell::breaks(
-            "no-double-charge",
-            EVERY_STORE,
-            "ids are forgotten too early",
-            COMES_AFTER_ITS_ID,
-        ),
+        Cell::breaks("no-double-charge", EVERY_STORE, "ids are forgotten too early", COMES_AFTER_ITS_ID),
         Cell::holds("no-missing-charge", EVERY_STORE, PREMISES),
         Cell::breaks("no-missing-charge", EVERY_STORE, ACKNOWLEDGED_FIRST, DIES_ACKNOWLEDGED),
     ],
