@@ -142,6 +142,7 @@ impl Alone {
             acks_first: false,
         };
         let turn = Turn::Live {
+            duty: None,
             actor: number,
             recorder: recorder.clone(),
             flights: Flights::new(self.relays.max(number + 1)),
