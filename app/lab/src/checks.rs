@@ -218,7 +218,8 @@ impl Judge {
     /// The verdict on all that was seen.
     pub fn verdict(self) -> Verdict {
         let judgements = self.invariants.iter().map(|name| judgement(name, &self.history)).collect();
-        Verdict { judgements, price: self.meter.price(self.history.mail) }
+        let needs_a_person = checkouts::needs_a_person(&self.history);
+        Verdict { judgements, price: self.meter.price(self.history.mail), needs_a_person }
     }
 }
 

@@ -15,13 +15,13 @@ mod text;
 mod tray;
 
 use crate::verdict::Verdict;
-pub use broker::{DeadLettered, Rebalanced, Redriven, Stuck};
+pub use broker::{DeadLettered, Rebalanced, Redriven, Stuck, TOO_EARLY, TOO_FAR_AHEAD, UNREADABLE};
 pub use call::{NoAnswer, Request};
 pub use data::{Asked, Basis, Counter, CounterRow, Lock, Outcome, Reason, Refusal, RowRef, Sale, Sql, Value};
 pub use entry::{ENTRIES_MAX, Entry, SOURCE_BYTES};
 pub use header::Header;
 pub use load::Load;
-pub use message::{Effect, Fields, Message, Record};
+pub use message::{Effect, Fields, Message, Pruned, Record};
 pub use outage::{CutOff, Manner, OutageBegan, OutageEnded, Port, Reconnected};
 pub use outbox::Marked;
 use serde::Deserialize;
@@ -272,14 +272,7 @@ pub enum Event {
     /// No answer came: whoever asked does not know whether the request was served.
     NoAnswer(NoAnswer),
     /// Rows that are older than the retention were removed.
-    Pruned {
-        /// The table.
-        table: Text,
-        /// Their keys.
-        rows: Vec<Text>,
-        /// Whether the statement was its own transaction.
-        committed: bool,
-    },
+    Pruned(Pruned),
     /// What a service's ledger holds when everybody is done, asked for over HTTP.
     ServiceRead {
         /// The request.
@@ -327,6 +320,9 @@ pub enum Event {
     Claimed {
         /// The rows.
         rows: Vec<Record>,
+        /// Whether the statement wrote its actor's name into them, for the time of a lease, and did not only read them.
+        #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+        leased: bool,
     },
     /// Rows of the outbox were marked together.
     Marked(Marked),

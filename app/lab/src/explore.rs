@@ -51,7 +51,7 @@ impl Order {
             spec,
             broken: verdict.broken(),
             undecided: verdict.undecided(),
-            needs_a_person: verdict.needs_a_person(),
+            needs_a_person: verdict.needs_a_person,
         }
     }
 

@@ -109,7 +109,7 @@ impl<'a> Flow<'a> {
         for entry in entries.iter().filter(|entry| entry.actor.is_some()) {
             flow.follow_actor(entry);
             match &entry.event {
-                Event::Claimed { rows } if is_relay(entry) || rows.iter().any(is_saga) => {
+                Event::Claimed { rows, .. } if is_relay(entry) || rows.iter().any(is_saga) => {
                     // The log shows everybody's sagas, and each takes up its own.
                     let is_own = |found: &&Record| {
                         subject_of(&found.row.key) == of

@@ -135,7 +135,7 @@ mod tests {
             count: 0,
             evidence: Vec::new(),
         };
-        Verdict { judgements: vec![judgement], price: crate::price::Price::default() }
+        Verdict { judgements: vec![judgement], ..Verdict::default() }
     }
 
     #[test]

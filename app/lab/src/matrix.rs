@@ -47,7 +47,7 @@ impl Point {
             spec,
             broken: verdict.broken(),
             undecided: verdict.undecided(),
-            needs_a_person: verdict.needs_a_person(),
+            needs_a_person: verdict.needs_a_person,
         }
     }
 

@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::checks::OUTBOX;
 use crate::checks::mail::{Mail, is_relay};
-use crate::event::{Effect, Entry, Event, Outcome, Reason, Text};
+use crate::event::{Effect, Entry, Event, Outcome, Pruned, Reason, Text};
 use ids::Ids;
 use partitions::Partitions;
 use taken_up::TakenUp;
@@ -162,7 +162,7 @@ impl Meter {
                 }
             }
             Event::CallAnswered { status, .. } if *status < SERVER_FAILED => self.answered(entry),
-            Event::Pruned { rows, .. } => self.price.forgotten += rows.len() as u64,
+            Event::Pruned(Pruned { rows, .. }) => self.price.forgotten += rows.len() as u64,
             Event::Acked { .. }
             | Event::AckLost { .. }
             | Event::Nacked { .. }

@@ -111,7 +111,7 @@ mod tests {
     #[test]
     fn who_gives_up_fast_is_not_taken_for_fast() {
         let price = Price { operations: 100, done: 5, gave_up: 95, elapsed_us: 500_000, ..Price::default() };
-        let swept = Swept::of(16, &Verdict { judgements: Vec::new(), price });
+        let swept = Swept::of(16, &Verdict { price, ..Verdict::default() });
         assert!((swept.per_second - 10.0).abs() < 1e-9, "{swept:?}");
     }
 }

@@ -9,7 +9,7 @@ use crate::checks::history::request_of;
 use crate::checks::{ACCOUNTS, OUTBOX};
 use crate::counters::{ACCOUNTS as ACCOUNTS_TABLE, Counters, STOCK, TEST};
 use crate::event::{
-    Counter, DeadLettered, Effect, Entry, Event, Fields, Marked, Redriven, RowRef, Text, Value,
+    Counter, DeadLettered, Effect, Entry, Event, Fields, Marked, Pruned, Redriven, RowRef, Text, Value,
 };
 
 /// What there is at a moment.
@@ -90,7 +90,7 @@ impl Tables {
                 let now = (*effect != Effect::Removed).then(|| now.clone());
                 self.write(actor, row.clone(), now, *committed);
             }
-            Event::Pruned { table, rows, committed } => {
+            Event::Pruned(Pruned { table, rows, committed }) => {
                 for key in rows {
                     let row = RowRef { table: table.clone(), key: key.clone() };
                     self.write(actor.clone(), row, None, *committed);

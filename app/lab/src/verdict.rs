@@ -7,9 +7,6 @@ use crate::price::Price;
 /// The most entries that one judgement cites.
 pub const EVIDENCE_MAX: usize = 6;
 
-/// What a judgement's finding ends with where an order is on record as needing a person, and is not judged for that.
-pub(crate) const NOT_RESOLVED: &str = "not resolved: needs a person";
-
 /// What a run's journal proves.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
@@ -18,6 +15,9 @@ pub struct Verdict {
     pub judgements: Vec<Judgement>,
     /// What it cost.
     pub price: Price,
+    /// Whether an order is on record as needing a person: that breaks no invariant, and is not well either.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub needs_a_person: bool,
 }
 
 impl Verdict {
@@ -41,11 +41,6 @@ impl Verdict {
     /// The invariants on which the journal did not say enough.
     pub fn undecided(&self) -> Vec<String> {
         self.ruled(Ruling::Undecided).map(|judgement| judgement.invariant.clone()).collect()
-    }
-
-    /// Whether something is left to a person: that breaks no invariant, and is not well either.
-    pub fn needs_a_person(&self) -> bool {
-        self.judgements.iter().any(|judgement| judgement.found.ends_with(NOT_RESOLVED))
     }
 
     fn ruled(&self, ruling: Ruling) -> impl Iterator<Item = &Judgement> {

@@ -118,7 +118,7 @@ mod tests {
             count: 1,
             evidence,
         };
-        Verdict { judgements: vec![judgement], price: lab::price::Price::default() }
+        Verdict { judgements: vec![judgement], ..Verdict::default() }
     }
 
     #[test]

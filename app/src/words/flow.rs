@@ -101,7 +101,7 @@ fn done(entry: &Entry) -> Option<String> {
             Some(Some(Value::Text(state))) => format!("looks into {}: {state}", row.table),
             found => format!("looks into {}: {}there", row.table, if found.is_some() { "" } else { "not " }),
         },
-        Event::Claimed { rows } => claimed(rows)?,
+        Event::Claimed { rows, .. } => claimed(rows)?,
         Event::Published { .. } if step(entry) == RETRY => "fails, and puts it on the retry topic".into(),
         Event::Published { .. } => "publishes it".into(),
         Event::Redriven(_) => "publishes it anew".into(),

@@ -182,7 +182,7 @@ fn mailed(entry: &Entry) -> String {
         Event::Tray(moved) => super::hand::on_tray(moved),
         Event::NothingThere => "looks for work: nothing there.".into(),
         Event::Unreachable { port } => format!("does not reach the {port}."),
-        Event::Claimed { rows } => super::outbox::given(rows, entry.claims_rows()),
+        Event::Claimed { rows, leased } => super::outbox::given(rows, *leased),
         Event::Marked(Marked { state, rows }) => {
             format!("marks {} as {state}, in one statement.", count(rows.len() as u64, "row", "rows"))
         }
@@ -195,7 +195,7 @@ fn mailed(entry: &Entry) -> String {
         | Event::KnownAlready { .. }
         | Event::Recalled { .. }
         | Event::Memorised { .. }
-        | Event::Pruned { .. } => call::of(entry),
+        | Event::Pruned(_) => call::of(entry),
         Event::Stored { row, effect, now, committed } => stored(row, *effect, now, *committed),
         Event::Crashed => crashed(entry),
         Event::Restarted => "starts again, and knows only what is stored.".into(),

@@ -99,8 +99,6 @@ impl Outcome {
 
 #[cfg(test)]
 mod tests {
-    use lab::price::Price;
-
     use super::*;
 
     fn verdict(rulings: &[Ruling]) -> Verdict {
@@ -112,7 +110,7 @@ mod tests {
             count: 0,
             evidence: Vec::new(),
         };
-        Verdict { judgements: rulings.iter().enumerate().map(judgement).collect(), price: Price::default() }
+        Verdict { judgements: rulings.iter().enumerate().map(judgement).collect(), ..Verdict::default() }
     }
 
     fn check(expect: &str, rulings: &[Ruling], is_cut: bool, exit: Exit) {

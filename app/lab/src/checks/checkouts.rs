@@ -7,7 +7,7 @@ use super::{
 };
 use crate::event::{Effect, Fields, Record, Value};
 use crate::near::HashMap;
-use crate::verdict::{EVIDENCE_MAX, Evidence, NOT_RESOLVED};
+use crate::verdict::{EVIDENCE_MAX, Evidence};
 
 /// The request for the order and what is left in the end are always told.
 const ROOM: usize = EVIDENCE_MAX - 2;
@@ -53,7 +53,7 @@ pub(super) fn finding(history: &History, expected: &str, breaks: impl Fn(&Checko
         None => format!("no breach in {}", counted(all.len() - waiting, "order")),
     };
     if waiting > 0 {
-        found += &format!("; {} {NOT_RESOLVED}", counted(waiting, "order"));
+        found += &format!("; {} not resolved: {NEEDS_A_PERSON}", counted(waiting, "order"));
     }
     Finding {
         expected: expected.to_owned(),
@@ -61,6 +61,11 @@ pub(super) fn finding(history: &History, expected: &str, breaks: impl Fn(&Checko
         count: broken.len() as u64,
         evidence: broken.first().map(|first| evidence(history, first)).unwrap_or_default(),
     }
+}
+
+/// Whether an order is on record as needing a person, once everybody is done.
+pub(super) fn needs_a_person(history: &History) -> bool {
+    history.mail.table(ORDERS).any(|order| order.text("status") == NEEDS_A_PERSON)
 }
 
 fn checkouts(history: &History) -> Vec<Checkout<'_>> {

@@ -4,6 +4,13 @@ use serde::Deserialize;
 
 use super::Text;
 
+/// Why a message is given back that nobody can read: then its consumer is not to blame.
+pub const UNREADABLE: &str = "cannot be read";
+/// Why an event is given back that is further ahead of the view than the buffer reaches.
+pub const TOO_FAR_AHEAD: &str = "too far ahead for the buffer";
+/// Why an event is given back that came before the one that it follows.
+pub const TOO_EARLY: &str = "its predecessor has not been applied";
+
 /// The broker will not hand this message out any more: it lies with the dead letters.
 #[derive(Debug, Clone, PartialEq, Deserialize)]
 #[cfg_attr(not(feature = "page"), derive(serde::Serialize))]

@@ -174,3 +174,16 @@ pub enum Effect {
     /// The row was there, and is gone.
     Removed,
 }
+
+/// Rows that are older than the retention were removed.
+#[derive(Debug, Clone, PartialEq, Deserialize)]
+#[cfg_attr(not(feature = "page"), derive(serde::Serialize))]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
+pub struct Pruned {
+    /// The table.
+    pub table: Text,
+    /// Their keys.
+    pub rows: Vec<Text>,
+    /// Whether the statement was its own transaction.
+    pub committed: bool,
+}

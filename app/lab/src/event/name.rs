@@ -41,7 +41,7 @@ impl Event {
             Self::Called { .. } => "called",
             Self::CallAnswered { .. } => "call-answered",
             Self::NoAnswer { .. } => "no-answer",
-            Self::Pruned { .. } => "pruned",
+            Self::Pruned(_) => "pruned",
             Self::ServiceRead { .. } => "service-read",
             Self::Nacked { .. } => "nacked",
             Self::DeadLettered(_) => "dead-lettered",

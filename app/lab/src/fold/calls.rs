@@ -2,7 +2,7 @@
 
 use super::levels::Change;
 use super::{MarkKind, Stage};
-use crate::event::{Entry, Event, NoAnswer, Text};
+use crate::event::{Entry, Event, NoAnswer, Pruned, Text};
 
 /// The lane of the payment provider.
 pub const PROVIDER: &str = "provider";
@@ -52,7 +52,7 @@ impl Stage {
             Event::Memorised { .. } => {
                 self.mark(lane, None, entry, MarkKind::Note, "keeps in mind");
             }
-            Event::Pruned { table, rows, committed } => {
+            Event::Pruned(Pruned { table, rows, committed }) => {
                 let table = self.lane_of(table);
                 let change = Change::Add(-i64::try_from(rows.len()).unwrap_or_default());
                 if *committed {

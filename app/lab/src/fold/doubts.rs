@@ -44,7 +44,7 @@ impl Stage {
                 }
             }
             Event::Stored { row, .. } | Event::Looked { row, found: Some(_) } => self.found(row, entry),
-            Event::Claimed { rows } => rows.iter().for_each(|record| self.found(&record.row, entry)),
+            Event::Claimed { rows, .. } => rows.iter().for_each(|record| self.found(&record.row, entry)),
             Event::CutOff(_) => {
                 doubts.came = true;
                 let rows = doubts

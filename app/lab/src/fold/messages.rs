@@ -96,11 +96,11 @@ impl Stage {
             Event::Crashed | Event::CutOff(_) | Event::Restarted | Event::Reconnected(_) => {
                 self.see_break(lane, entry);
             }
-            Event::Claimed { rows } => {
+            Event::Claimed { rows, leased } => {
                 let table = rows.first().map(|row| self.lane_of(&row.row.table));
                 self.goes_on(lane, entry, rows);
                 self.send_again(entry, rows);
-                let kind = if entry.claims_rows() { MarkKind::Write } else { MarkKind::Read };
+                let kind = if *leased { MarkKind::Write } else { MarkKind::Read };
                 self.mark(lane, table, entry, kind, &rows.len().to_string());
             }
             Event::Looked { row, found } => self.looked(lane, entry, row, found.as_ref()),

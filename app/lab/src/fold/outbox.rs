@@ -165,7 +165,7 @@ impl Stage {
             Event::Stored { row, effect: Effect::Removed, .. } if row.table == OUTBOX => {
                 outbox.removed += usize::from(outbox.rows.remove(&row.key).is_some());
             }
-            Event::Claimed { rows } => outbox.given(entry, rows, is_open),
+            Event::Claimed { rows, .. } => outbox.given(entry, rows, is_open),
             Event::Marked(Marked { state, rows }) => {
                 for id in rows {
                     let Some(row) = outbox.rows.get(id) else { continue };

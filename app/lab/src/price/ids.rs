@@ -1,6 +1,6 @@
 //! How many ids of handled messages a table remembers.
 
-use crate::event::{Effect, Entry, Event, Text};
+use crate::event::{Effect, Entry, Event, Pruned, Text};
 use crate::near::HashMap;
 
 /// The table of them.
@@ -22,7 +22,7 @@ impl Ids {
             Event::Stored { row, effect: Effect::Inserted, committed, .. } if row.table == INBOX => {
                 (1, *committed)
             }
-            Event::Pruned { rows, committed, .. } => (-(rows.len() as i64), *committed),
+            Event::Pruned(Pruned { rows, committed, .. }) => (-(rows.len() as i64), *committed),
             Event::Committed => (self.open.remove(actor).unwrap_or_default(), true),
             Event::RolledBack | Event::EngineRefused { .. } | Event::Crashed | Event::CutOff(_) => {
                 self.open.remove(actor);

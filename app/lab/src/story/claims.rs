@@ -55,16 +55,16 @@ impl Claims {
                 self.open.remove(actor);
                 self.in_hand.retain(|_, row| row.is_claimed || row.by != *actor);
             }
-            Event::Claimed { rows } if entry.claims_rows() || self.open.contains(actor) => {
-                self.take(entry, actor, rows)
+            Event::Claimed { rows, leased } if *leased || self.open.contains(actor) => {
+                self.take(entry, actor, rows, *leased)
             }
             Event::Published { message, .. } => self.publish(&message.id, actor),
             _ => {}
         }
     }
 
-    fn take(&mut self, entry: &Entry, actor: &Text, rows: &[Record]) {
-        let (seq, is_claimed) = (entry.seq, entry.claims_rows());
+    fn take(&mut self, entry: &Entry, actor: &Text, rows: &[Record], is_claimed: bool) {
+        let seq = entry.seq;
         for row in rows {
             let id = &row.row.key;
             let (order, place) = (Text::from(row.text("key")), row.number(PLACE));

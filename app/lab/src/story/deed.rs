@@ -4,14 +4,13 @@ use crate::checks::mail::Slot;
 use crate::checks::mail::is_relay;
 use crate::checks::{BUFFER, COMMIT, EVENT, OUTBOX, PARKED, VIEW, WAITS};
 use crate::event::{
-    Counter, DeadLettered, Effect, Entry, Event, Fields, Refusal, RowRef, Stuck, Tray, Value,
+    Counter, DeadLettered, Effect, Entry, Event, Fields, Pruned, Refusal, RowRef, Stuck, TOO_EARLY,
+    TOO_FAR_AHEAD, Tray, UNREADABLE, Value,
 };
 use crate::hand::TrayAct;
 
 /// From this status on a service has refused.
 const REFUSED_FROM: u16 = 400;
-/// Why a message is given back, or goes to the dead letters, that nobody can read: then its consumer is not to blame.
-pub(super) const UNREADABLE: &str = "cannot be read";
 
 /// Who did it.
 pub(super) fn who(entry: &Entry) -> &str {
@@ -188,8 +187,8 @@ pub(super) fn unread(entry: &Entry) -> Option<String> {
 pub(super) fn put_aside_as(reason: &str) -> &'static str {
     match reason {
         UNREADABLE => " as unreadable",
-        "too far ahead for the buffer" => " as too far ahead for the buffer",
-        "its predecessor has not been applied" => " for lack of its predecessor",
+        TOO_FAR_AHEAD => " as too far ahead for the buffer",
+        TOO_EARLY => " for lack of its predecessor",
         _ => "",
     }
 }
@@ -282,7 +281,7 @@ pub(super) fn then_again(parts: &[(u64, String)], id: &str) -> String {
 pub(super) fn lapse(entry: &Entry, message: &str) -> Option<String> {
     let (actor, seq) = (who(entry), entry.seq);
     Some(match &entry.event {
-        Event::Pruned { table, .. } => {
+        Event::Pruned(Pruned { table, .. }) => {
             format!("{actor} removed {message} from the {table}, because it was too old [{seq}]")
         }
         Event::Recalled { known: false, .. } => {

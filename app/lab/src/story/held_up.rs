@@ -27,7 +27,7 @@ impl HeldUp {
             return;
         }
         match &entry.event {
-            Event::Claimed { rows } if self.mended.is_none() && is_peek(entry) => {
+            Event::Claimed { rows, .. } if self.mended.is_none() && is_peek(entry) => {
                 self.given = rows.iter().map(|row| row.row.key.clone()).collect();
             }
             Event::Stored { row, effect: Effect::Updated, now, .. } if row.table == OUTBOX => {

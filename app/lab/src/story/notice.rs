@@ -44,7 +44,7 @@ impl Notice {
                 self.unheard =
                     put.filter(|_| is_unheard).map(|put| [put, entry.clone()]).or(self.unheard.take());
             }
-            Event::Claimed { rows } => {
+            Event::Claimed { rows, .. } => {
                 let is_there = |[put, _]: &mut [Entry; 2]| {
                     stored(put).is_some_and(|put| rows.iter().any(|row| row.row == *put.row))
                 };

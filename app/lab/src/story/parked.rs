@@ -68,7 +68,7 @@ impl Behind {
             Event::RolledBack | Event::EngineRefused { .. } | Event::Crashed | Event::CutOff(_) => {
                 self.open.remove(&actor);
             }
-            Event::Claimed { rows } if is_relay(entry) => self.passed_over(rows),
+            Event::Claimed { rows, .. } if is_relay(entry) => self.passed_over(rows),
             Event::NothingThere if is_claim(entry) => self.passed_over(&[]),
             Event::Published { message, .. } => {
                 if matches!(self.mended.as_slice(), [parked, _] if is_row(parked, &message.id)) {

@@ -26,7 +26,7 @@ impl Saga {
     /// Takes one entry into account.
     pub fn see(&mut self, entry: &Entry) -> Option<Find> {
         let (of, before) = match &entry.event {
-            Event::Claimed { rows } if rows.first().is_some_and(|saga| saga.row.table == SAGAS) => {
+            Event::Claimed { rows, .. } if rows.first().is_some_and(|saga| saga.row.table == SAGAS) => {
                 self.looks.insert(entry.actor.clone()?, entry.clone());
                 return None;
             }
@@ -44,7 +44,7 @@ impl Saga {
     fn taken_up(&self, entry: &Entry) -> Option<(Counted, Entry)> {
         let look =
             self.looks.get(entry.actor.as_ref()?).filter(|_| !self.found.contains(&Counted::TakenUp))?;
-        let Event::Claimed { rows } = &look.event else { return None };
+        let Event::Claimed { rows, .. } = &look.event else { return None };
         let is_listed = rows.iter().any(|saga| Some(&saga.row.key) == entry.operation.as_ref());
         is_listed.then(|| (Counted::TakenUp, look.clone()))
     }

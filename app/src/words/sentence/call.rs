@@ -1,6 +1,6 @@
 //! Sentences about calls, memories and what the broker knows.
 
-use lab::event::{Entry, Event, NoAnswer};
+use lab::event::{Entry, Event, NoAnswer, Pruned};
 
 use super::told;
 use crate::words::units::count;
@@ -35,7 +35,7 @@ pub(super) fn of(entry: &Entry) -> String {
         Event::Recalled { message, known: true } => format!("has {message} in its own memory."),
         Event::Recalled { message, .. } => format!("does not have {message} in its own memory."),
         Event::Memorised { message } => format!("keeps {message} in its own memory."),
-        Event::Pruned { table, rows, .. } => {
+        Event::Pruned(Pruned { table, rows, .. }) => {
             format!(
                 "removes {} from {table}, older than the ids are kept.",
                 count(rows.len() as u64, "row", "rows")

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use lab::event::{Effect, Event, Message, RowRef, Text, Value};
+use lab::event::{Effect, Event, Message, Pruned, RowRef, Text, Value};
 
 use super::records::fields;
 use super::{Halt, Tools};
@@ -71,7 +71,7 @@ impl Tools {
         let event = |bench: &Self, answer: &Answer| {
             let rows = answer.records.iter().map(|record| record.row.key.clone()).collect();
             let committed = !bench.session.in_transaction();
-            (Event::Pruned { table: INBOX.into(), rows, committed }, Vec::new())
+            (Event::Pruned(Pruned { table: INBOX.into(), rows, committed }), Vec::new())
         };
         self.step("prune", &statement, event).await.map(drop)
     }

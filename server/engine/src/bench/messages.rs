@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use lab::event::{DeadLettered, Event, Message, Rebalanced, Stuck, Text, Tray, Value};
+use lab::event::{DeadLettered, Event, Message, Rebalanced, Stuck, Text, Tray, UNREADABLE, Value};
 use lab::hand::{NETWORK, TrayAct};
 use lab::spec::HardshipKind;
 
@@ -21,8 +21,6 @@ pub(crate) use lab::checks::STAMP;
 const POISON: &str = "poison";
 /// The knob for messages that the seed poisons, in per cent.
 const POISON_KNOB: &str = lab::knobs::POISONED;
-/// Why a poison message is given back.
-const UNREADABLE: &str = "cannot be read";
 /// The field of a message that decides its partition instead of its key.
 pub(crate) const ROUTE: &str = "routed_by";
 /// The knob for events whose first handling fails, in per cent.

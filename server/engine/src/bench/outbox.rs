@@ -194,7 +194,7 @@ impl Tools {
         let need = self.session.need(&statement(self));
         // The claim begins when the turn is granted: those who claim have one clock here.
         let draft = self.come_to_database("claim", need.clone()).await?;
-        let (answer, _) = self.carry_out(draft, need, &statement(self), claimed).await?;
+        let (answer, _) = self.carry_out(draft, need, &statement(self), leased).await?;
         Ok(answer.records)
     }
 
@@ -337,8 +337,16 @@ impl Tools {
 }
 
 pub(super) fn claimed(_: &Tools, answer: &Answer) -> (Event, Vec<u64>) {
+    given(answer, false)
+}
+
+fn leased(_: &Tools, answer: &Answer) -> (Event, Vec<u64>) {
+    given(answer, true)
+}
+
+fn given(answer: &Answer, leased: bool) -> (Event, Vec<u64>) {
     let rows = answer.records.clone();
-    (if rows.is_empty() { Event::NothingThere } else { Event::Claimed { rows } }, Vec::new())
+    (if rows.is_empty() { Event::NothingThere } else { Event::Claimed { rows, leased } }, Vec::new())
 }
 
 /// The event that a row of the outbox holds.

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use crate::checks::{PARCELS, PAYMENTS, RESERVATIONS};
-use crate::event::{Entry, Event, Redriven, Text, Tray};
+use crate::event::{Entry, Event, Pruned, Redriven, Text, Tray};
 use crate::hand::TrayAct;
 use crate::near::{HashMap, HashSet};
 use crate::verdict::Evidence;
@@ -77,7 +77,7 @@ impl Passage {
                 let words = format!("{actor} publishes {} on the retry topic.", message.id);
                 self.delay(remark(&message.id, words));
             }
-            Event::Pruned { table, rows, .. } => {
+            Event::Pruned(Pruned { table, rows, .. }) => {
                 let words = |id: &str| format!("{actor} removes {id} from the {table}: it is too old.");
                 self.lapses.extend(rows.iter().map(|id| remark(id, words(id))));
             }

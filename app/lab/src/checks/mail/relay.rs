@@ -64,7 +64,7 @@ impl Relays {
     pub fn see(&mut self, entry: &Entry) {
         let rows = match &entry.event {
             Event::Note { .. } | Event::EngineRefused { .. } => return self.see_slot(entry),
-            Event::Claimed { rows } => rows.as_slice(),
+            Event::Claimed { rows, .. } => rows.as_slice(),
             Event::NothingThere => &[],
             Event::Crashed | Event::CutOff(_) | Event::Unreachable { .. } | Event::ConfirmLost { .. } => {
                 if is_relay(entry) {

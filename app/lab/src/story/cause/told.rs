@@ -11,7 +11,7 @@ use super::Proof;
 use super::view::{begun_anew, goes_by_stamps};
 use crate::checks::mail::is_relay;
 use crate::checks::{EVENT, ORDERS, OUTBOX, PROGRESS, SHIPMENTS, STAMP, VIEW};
-use crate::event::{DeadLettered, Effect, Entry, Event, Message};
+use crate::event::{DeadLettered, Effect, Entry, Event, Message, UNREADABLE};
 use crate::story::deed::{
     self, came_again, field, gap, listed, mishap, number, operation, sidetrack, stored, who,
 };
@@ -171,7 +171,7 @@ fn why_left(proof: &Proof<'_>, message: &Message) -> String {
         // What could not be read never came to the view.
         let says_so = |entry: &Entry| match &entry.event {
             Event::Nacked { reason, .. } | Event::DeadLettered(DeadLettered { reason, .. }) => {
-                !deed::put_aside_as(reason).is_empty() && reason != deed::UNREADABLE
+                !deed::put_aside_as(reason).is_empty() && reason != UNREADABLE
             }
             _ => is_in(entry, crate::checks::BUFFER),
         };

@@ -9,7 +9,7 @@ pub(super) fn words(of: Counted, example: &[Entry]) -> Option<String> {
     let (first, entry) = (example.first()?, example.last()?);
     let (actor, seq, order) = (who(entry), entry.seq, operation(entry));
     Some(match (of, &first.event) {
-        (Counted::TakenUp, Event::Claimed { rows }) => {
+        (Counted::TakenUp, Event::Claimed { rows, .. }) => {
             let saga = rows.iter().find(|saga| saga.row.key == order)?;
             let owner = field(&saga.fields, "coordinator").filter(|owner| owner != actor);
             match owner {

@@ -8,7 +8,7 @@
 //! How it still fails: a predecessor that never comes holds up its order. With a time-out the gap is given up, and what
 //! comes later than that is too old: a delta is lost. Beyond the bound nothing is stored, and events are given back.
 
-use lab::event::{Effect, Message};
+use lab::event::{Effect, Message, TOO_FAR_AHEAD};
 
 use super::{
     ANEW, ANEW_AND_LATE, About, Cell, EPOCH, EVERY_STORE, NO_PREDECESSOR, NUMBERED_ANEW, OLDER_LOOKS_NEWER,
@@ -123,7 +123,7 @@ pub async fn handle(bench: &mut Bench, delivery: &Delivery) -> Result<(), Halt> 
     if bench.apply_if_next(event).await? == Effect::Unchanged {
         let shown = bench.shown_version(event).await?;
         if event.source_version() > shown + bench.buffer_span() {
-            return bench.nack(delivery, "too far ahead for the buffer").await;
+            return bench.nack(delivery, TOO_FAR_AHEAD).await;
         }
         if event.source_version() > shown {
             bench.put_into_buffer(event).await?;

@@ -7,7 +7,7 @@
 //! How it still fails: attempts have a limit. An event whose predecessor takes longer than they last goes to the dead
 //! letters, and the view stays incomplete until somebody redrives it, after its predecessor.
 
-use lab::event::Effect;
+use lab::event::{Effect, TOO_EARLY};
 
 use super::{
     ANEW, ANEW_AND_LATE, About, Cell, EPOCH, EVERY_STORE, NO_PREDECESSOR, NUMBERED_ANEW, OLDER_LOOKS_NEWER,
@@ -85,7 +85,7 @@ pub async fn handle(bench: &mut Bench, delivery: &Delivery) -> Result<(), Halt> 
     if bench.apply_if_next(event).await? == Effect::Unchanged
         && event.source_version() > bench.shown_version(event).await?
     {
-        return bench.nack(delivery, "its predecessor has not been applied").await;
+        return bench.nack(delivery, TOO_EARLY).await;
     }
     bench.ack(delivery).await
 }
