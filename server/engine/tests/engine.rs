@@ -30,6 +30,8 @@ mod explore;
 mod flows;
 #[path = "engine/gone.rs"]
 mod gone;
+#[path = "engine/guest.rs"]
+mod guest;
 #[path = "engine/harness.rs"]
 mod harness;
 #[path = "engine/journal.rs"]

@@ -3,6 +3,7 @@
 use std::path::Path;
 use std::process::Command;
 
+use engine::store::postgres::Database;
 use engine::{Config, Lab};
 use lab::catalog::Catalog;
 
@@ -151,8 +152,16 @@ async fn one(engines: &Engines) -> Vec<Finding> {
                     false => format!("what needs {} is {}", card.name, card.remedy),
                 })
             });
-            std::iter::once(shown).chain(log).collect()
+            let log: Vec<Finding> = log.collect();
+            std::iter::once(shown).chain(room(engines).await.map(Ok)).chain(log).collect()
         }
         Err(failure) => vec![Err(failure)],
     }
+}
+
+/// How many actors a run on this PostgreSQL can have.
+async fn room(engines: &Engines) -> Option<String> {
+    let database = Database::reach(engines.postgres.as_ref()?).await.ok()?;
+    let [most, by_hand] = [false, true].map(|is_by_hand| database.connections_of_actors_max(is_by_hand));
+    Some(format!("connections for the actors of one run: {most}; of a run by hand: {by_hand}"))
 }

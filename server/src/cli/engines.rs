@@ -167,7 +167,11 @@ pub fn masked(url: &str) -> String {
 fn password(url: &str) -> Option<&str> {
     let start = url.find("://").map_or(0, |at| at + "://".len());
     let (credentials, _) = url[start..].rsplit_once('@')?;
-    credentials.split_once(':').map(|(_, password)| password)
+    // What stands alone before the host of a NATS is a token.
+    credentials
+        .split_once(':')
+        .map(|(_, password)| password)
+        .or(url.starts_with(NATS_SCHEME).then_some(credentials))
 }
 
 /// Whether a password has a sign that ends a URL's host. A port, a path and a query with an @ in it look alike, and are none.
@@ -197,6 +201,7 @@ mod tests {
             "postgres://u:secret@with:odd/signs@host/db",
             "postgres://host/db?user=u&password=secret",
             "u:secret@host",
+            "nats://secret@host",
         ] {
             assert!(!masked(url).contains("secret"), "{}", masked(url));
         }

@@ -22,8 +22,9 @@ use async_nats::jetstream::context::{
 };
 use async_nats::jetstream::stream::{Config, Stream};
 use async_nats::jetstream::{self, Context, ErrorCode};
-use async_nats::{Client, ConnectOptions, ServerAddr, Subscriber};
+use async_nats::{Client, ConnectErrorKind, ConnectOptions, ServerAddr, Subscriber};
 use futures::TryStreamExt;
+use percent_encoding::percent_decode_str;
 use uuid::Uuid;
 
 use super::Terms;
@@ -64,14 +65,19 @@ impl Nats {
     /// A sentence that names the address, never a password.
     pub async fn reach(url: &str) -> Result<Self, PortError> {
         let address = address(url);
-        let connecting = options().connect(url);
-        let client = tokio::time::timeout(ANSWER_MAX, connecting).await.ok().and_then(Result::ok);
-        let missing = || {
-            PortError::Lost(format!(
-                "No NATS answers at {address}. Start it, or name another with --engine nats=nats://HOST:PORT."
-            ))
+        let client = match tokio::time::timeout(ANSWER_MAX, options(url).connect(url)).await {
+            Ok(Ok(client)) => client,
+            Ok(Err(error)) if error.kind() == ConnectErrorKind::AuthorizationViolation => {
+                return Err(PortError::Lost(format!(
+                    "NATS at {address} answers, and refuses; write nats://USER:PASSWORD@HOST:PORT or nats://TOKEN@HOST:PORT with what it knows."
+                )));
+            }
+            _ => {
+                return Err(PortError::Lost(format!(
+                    "No NATS answers at {address}. Start it, or name another with --engine nats=nats://HOST:PORT."
+                )));
+            }
         };
-        let client = client.ok_or_else(missing)?;
         let version = format!("NATS {}", client.server_info().version);
         let maker = Uuid::now_v7().simple().to_string();
         let sign_of_life = client.subscribe(alive(&maker)).await.map_err(|error| lost(&address, error))?;
@@ -168,8 +174,18 @@ impl Nats {
     }
 }
 
-fn options() -> ConnectOptions {
-    ConnectOptions::new()
+fn options(url: &str) -> ConnectOptions {
+    // The client does not take them from the URL by itself.
+    let at: Option<ServerAddr> = url.parse().ok();
+    let plain = |part: &str| percent_decode_str(part).decode_utf8_lossy().into_owned();
+    let known = match at.as_ref().map(|at| (at.username(), at.password())) {
+        Some((Some(user), Some(password))) => {
+            ConnectOptions::with_user_and_password(plain(user), plain(password))
+        }
+        Some((Some(token), None)) => ConnectOptions::with_token(plain(token)),
+        _ => ConnectOptions::new(),
+    };
+    known
         .connection_timeout(ANSWER_MAX)
         .request_timeout(Some(ANSWER_MAX))
         .reconnect_delay_callback(|_| RECONNECT)

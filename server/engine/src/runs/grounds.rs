@@ -125,9 +125,10 @@ impl Grounds {
         let is_by_hand = spec.schedule.is_by_hand();
         let (wanted, most) = (connections(spec), u64::from(database.connections_of_actors_max(is_by_hand)));
         if wanted > most {
-            let kind = if is_by_hand { " of runs by hand" } else { "" };
+            let kind = if is_by_hand { "a run by hand" } else { "a run" };
             let sentence = format!(
-                "This PostgreSQL has {most} connections for the actors of a run{kind}, and {wanted} were asked for."
+                "The actors of this run need {wanted} of PostgreSQL's connections, and {kind} can have {most} here. \
+                 Ask for fewer actors, or raise max_connections, or the limit of the role or the database."
             );
             return Err(StartError::missing(STORE, sentence));
         }

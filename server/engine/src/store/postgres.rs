@@ -16,6 +16,7 @@ mod proxy;
 mod session;
 mod slot;
 mod sql;
+mod unusable;
 mod watch;
 
 use std::sync::Arc;
@@ -29,7 +30,8 @@ use tokio::sync::{Mutex, OwnedSemaphorePermit};
 
 use super::cable::Cable;
 use super::{Contents, Ground, Layout, Listener, LockWatch, PortError, Session};
-pub use database::{Database, DatabaseError};
+pub use database::Database;
+pub use unusable::DatabaseError;
 
 /// The deadlock time-out of scheduled runs, in milliseconds.
 const DEADLOCK_TIMEOUT_MS: u64 = 20;
@@ -182,8 +184,9 @@ impl PostgresGround {
         ];
         // Whoever decides who moves next, or stops a live run, may take minutes; no clock of the server's may end a wait meanwhile.
         settings.extend(NO_TIMEOUTS.map(|name| format!("set {name} to 0")));
-        if self.has_own_database {
-            // The log is read as far as it was written out; nobody's commit may be answered before that.
+        if self.has_own_database || self.cable.is_some() {
+            // Nobody's commit may be answered before it is written out: the log is read no further, and a run that waits for
+            // its database would go on after a real crash of it, which lost such commits.
             settings.push("set synchronous_commit to on".to_owned());
         }
         if self.scheduled && self.remarks.is_empty() {

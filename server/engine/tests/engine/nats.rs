@@ -176,11 +176,15 @@ struct Own {
 
 impl Own {
     async fn start() -> Self {
+        Self::start_with(&[]).await
+    }
+
+    async fn start_with(more: &[&str]) -> Self {
         let listener = TcpListener::bind("127.0.0.1:0").expect("a port");
         let port = listener.local_addr().expect("an address").port();
         drop(listener);
         let folder = Folder::new();
-        let mut own = Self { child: Self::spawn(port, &folder), port, folder };
+        let mut own = Self { child: Self::spawn(port, &folder, more), port, folder };
         while std::net::TcpStream::connect(("127.0.0.1", port)).is_err() {
             assert!(own.child.try_wait().expect("it is a child").is_none(), "it ended at once");
             tokio::task::yield_now().await;
@@ -188,10 +192,10 @@ impl Own {
         own
     }
 
-    fn spawn(port: u16, folder: &Folder) -> Child {
+    fn spawn(port: u16, folder: &Folder, more: &[&str]) -> Child {
         let program = std::env::var("INTERLEAVE_TEST_NATS_SERVER").expect("the test command names it");
         let mut command = Command::new(program);
-        command.args(["-a", "127.0.0.1", "-p", &port.to_string(), "-js", "-sd"]).arg(&folder.0);
+        command.args(["-a", "127.0.0.1", "-p", &port.to_string(), "-js", "-sd"]).arg(&folder.0).args(more);
         command.stderr(std::process::Stdio::null()).spawn().expect("it starts")
     }
 
@@ -205,7 +209,7 @@ impl Own {
     }
 
     fn start_again(&mut self) {
-        self.child = Self::spawn(self.port, &self.folder);
+        self.child = Self::spawn(self.port, &self.folder, &[]);
     }
 }
 
@@ -281,4 +285,17 @@ async fn a_live_run_tells_that_its_nats_was_gone_for_a_while() {
     let began = entries.iter().position(|entry| matches!(entry.event, Event::OutageBegan(_)));
     let ended = entries.iter().position(|entry| matches!(entry.event, Event::OutageEnded(_)));
     assert!(began.expect("it began") < ended.expect("it ended"));
+}
+
+#[tokio::test]
+async fn a_server_that_wants_a_password_or_a_token_gets_it_from_the_url() {
+    for (wants, given) in
+        [(&["--user", "u", "--pass", "se/cret"][..], "u:se%2Fcret"), (&["--auth", "secret"], "secret")]
+    {
+        let own = Own::start_with(wants).await;
+        let with = |given: &str| own.url().replace("://", &format!("://{given}@"));
+        Nats::reach(&with(given)).await.expect("it lets us in");
+        let said = Nats::reach(&with("u:cret")).await.expect_err("it refuses").to_string();
+        assert!(said.contains("answers, and refuses") && !said.contains("cret"), "{said}");
+    }
 }

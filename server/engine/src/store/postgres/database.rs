@@ -10,6 +10,7 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
 use super::idle::{Idle, Lent};
 use super::logical::{self, Slots};
+use super::unusable::{DatabaseError, address, in_time};
 use crate::store::PortError;
 
 /// The mark: a schema of this name with this comment.
@@ -19,10 +20,10 @@ const MARK: &str = "Interleave's mark: runs may make and drop schemas in this da
 pub(super) const RUN_PREFIX: &str = "interleave_run_";
 /// The oldest server that has what the watch reads (`pg_locks.waitstart` came with 14).
 const VERSION_MIN: i64 = 140_000;
-/// How long a server may take to take a connection before it counts as unreachable.
-const ANSWER_MAX: Duration = Duration::from_secs(5);
 /// Connections that are left to others.
-const CONNECTIONS_LEFT: u32 = 8;
+const CONNECTIONS_LEFT: i64 = 8;
+/// Ours beside those of runs: one drops leftovers, one asks whether the server answers.
+const CONNECTIONS_OF_NO_RUN: i64 = 2;
 /// The most connections that all runs together take, however many the server offers.
 const CONNECTIONS_MAX: u32 = 200;
 /// Connections of a run beside its actors': owner, watch, and one that sets up and reads.
@@ -46,40 +47,6 @@ pub struct Database {
     slots: Result<Slots, String>,
 }
 
-/// Why a database is not used: one sentence with the remedy. No password is ever in it.
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-pub enum DatabaseError {
-    /// The URL cannot be read.
-    #[error("The PostgreSQL URL cannot be read ({0}); write postgres://user@host:port/database.")]
-    Url(String),
-    /// Nobody answers, or not us.
-    #[error("PostgreSQL at {at} cannot be reached ({why}); start it or correct --engine postgres=URL.")]
-    Unreachable {
-        /// Host, port and database.
-        at: String,
-        /// The driver's words.
-        why: String,
-    },
-    /// It holds somebody else's tables.
-    #[error(
-        "The database {at} is neither empty nor marked as Interleave's ({found} is there); give it an empty database of its own."
-    )]
-    NotOurs {
-        /// Host, port and database.
-        at: String,
-        /// A table that was found.
-        found: String,
-    },
-    /// It is too old.
-    #[error("PostgreSQL at {at} is version {found}; Interleave needs 14 or newer.")]
-    TooOld {
-        /// Host, port and database.
-        at: String,
-        /// Its version.
-        found: String,
-    },
-}
-
 impl Database {
     /// Reaches a database, checks that it is ours to use, marks it, and drops what dead runs left.
     ///
@@ -91,9 +58,8 @@ impl Database {
         // The journal has every statement already.
         let options = options.application_name("interleave").disable_statement_logging();
         let at = address(&options);
-        let unreachable =
-            |error: sqlx::Error| DatabaseError::Unreachable { at: at.clone(), why: error.to_string() };
-        let mut connection = PgConnection::connect_with(&options).await.map_err(unreachable)?;
+        let unreachable = |error| DatabaseError::of(&options, &error);
+        let mut connection = in_time(&options, PgConnection::connect_with(&options)).await?;
         let version = server_version(&mut connection).await.map_err(unreachable)?;
         if version.0 < VERSION_MIN {
             return Err(DatabaseError::TooOld { at, found: version.1 });
@@ -127,14 +93,11 @@ impl Database {
     /// Drops what dead runs left, and closes what connections live ones left for the next.
     ///
     /// # Errors
-    /// [`DatabaseError::Unreachable`].
+    /// [`DatabaseError::Unreachable`], [`DatabaseError::Refuses`].
     pub async fn drop_leftovers(&self) -> Result<(), DatabaseError> {
         self.idle.close();
-        let unreachable = |error: sqlx::Error| DatabaseError::Unreachable {
-            at: address(&self.options),
-            why: error.to_string(),
-        };
-        let mut connection = PgConnection::connect_with(&self.options).await.map_err(unreachable)?;
+        let unreachable = |error| DatabaseError::of(&self.options, &error);
+        let mut connection = in_time(&self.options, PgConnection::connect_with(&self.options)).await?;
         drop_leftovers(&mut connection).await.map_err(unreachable)?;
         connection.close().await.map_err(unreachable)
     }
@@ -142,20 +105,9 @@ impl Database {
     /// Whether the server answers now.
     ///
     /// # Errors
-    /// [`DatabaseError::Unreachable`].
+    /// [`DatabaseError::Unreachable`], [`DatabaseError::Refuses`].
     pub async fn answers(&self) -> Result<(), DatabaseError> {
-        let unreachable = |error: sqlx::Error| DatabaseError::Unreachable {
-            at: address(&self.options),
-            why: error.to_string(),
-        };
-        let silent = || DatabaseError::Unreachable {
-            at: address(&self.options),
-            why: format!("no answer within {} s", ANSWER_MAX.as_secs()),
-        };
-        let asking = self.lend();
-        let mut connection =
-            tokio::time::timeout(ANSWER_MAX, asking).await.map_err(|_| silent())?.map_err(unreachable)?;
-        connection.rest();
+        in_time(&self.options, self.lend()).await?.rest();
         Ok(())
     }
 
@@ -255,11 +207,6 @@ pub(super) async fn drop_schema(connection: &mut PgConnection, schema: &str) -> 
     sqlx::raw_sql(AssertSqlSafe(text)).execute(connection).await.map(drop)
 }
 
-fn address(options: &PgConnectOptions) -> String {
-    let database = options.get_database().unwrap_or_else(|| options.get_username());
-    format!("{}:{}/{database}", options.get_host(), options.get_port())
-}
-
 async fn server_version(connection: &mut PgConnection) -> Result<(i64, String), sqlx::Error> {
     let text = "select current_setting('server_version_num')::bigint as number, \
                 split_part(current_setting('server_version'), ' ', 1) as words";
@@ -267,12 +214,17 @@ async fn server_version(connection: &mut PgConnection) -> Result<(i64, String), 
     Ok((row.try_get("number")?, row.try_get("words")?))
 }
 
-/// Connections that this server can give to runs.
+/// Connections that this server can give to runs: by its own limit, and by those of the role and the database, which are -1 where
+/// there is none and bind no superuser.
 async fn connections_max(connection: &mut PgConnection) -> Result<u32, sqlx::Error> {
-    let text = "select current_setting('max_connections')::bigint \
-                - current_setting('superuser_reserved_connections')::bigint as most";
-    let most: i64 = sqlx::query(text).fetch_one(connection).await?.try_get("most")?;
-    Ok(u32::try_from(most).unwrap_or_default().saturating_sub(CONNECTIONS_LEFT).min(CONNECTIONS_MAX))
+    let text = "select least(current_setting('max_connections')::bigint \
+                - current_setting('superuser_reserved_connections')::bigint - $1, \
+                case when not rolsuper then nullif(rolconnlimit, -1) - $2 end, \
+                case when not rolsuper then nullif(datconnlimit, -1) - $2 end) as most \
+                from pg_roles, pg_database where rolname = session_user and datname = current_database()";
+    let asked = sqlx::query(text).bind(CONNECTIONS_LEFT).bind(CONNECTIONS_OF_NO_RUN);
+    let most: i64 = asked.fetch_one(connection).await?.try_get("most")?;
+    Ok(u32::try_from(most).unwrap_or_default().min(CONNECTIONS_MAX))
 }
 
 /// The first table that is not ours; none in a database that carries our mark.

@@ -7,8 +7,12 @@ use crate::store::PortError;
 /// What a backend says as it goes, when there is time for words: ended by a colleague, or with its server.
 const ENDED: [&str; 3] = ["57P01", "57P02", "57P03"];
 
+/// The server, the role or the database has as many connections as it may.
+pub(super) const TOO_MANY_CONNECTIONS: &str = "53300";
+
 /// What some errors mean to whoever runs the server.
-const SAYINGS: [(&str, &str); 4] = [
+const SAYINGS: [(&str, &str); 5] = [
+    (TOO_MANY_CONNECTIONS, ". Close other connections to it, or ask for fewer actors."),
     ("25006", ". It takes no writes: make it writable again, or name another with --engine."),
     ("42P01", ". The run's tables are gone: the database came back without them."),
     ("3F000", ". The run's schema is gone: the database came back without it."),
@@ -20,7 +24,7 @@ pub(super) fn lost(error: sqlx::Error) -> PortError {
     match error {
         sqlx::Error::Io(error) => PortError::Lost(error.to_string()),
         sqlx::Error::Database(error) if error.code().is_some_and(|code| ENDED.contains(&code.as_ref())) => {
-            PortError::Lost(error.to_string())
+            PortError::Lost(error.message().to_owned())
         }
         sqlx::Error::Database(error) => {
             let code = error.code().unwrap_or_default();
@@ -29,6 +33,11 @@ pub(super) fn lost(error: sqlx::Error) -> PortError {
         }
         error => PortError::Broken(format!("PostgreSQL: {error}")),
     }
+}
+
+/// What the server said. The driver adds a line of the server's source to that, which would be read as one of the statement.
+pub(super) fn words(error: &sqlx::Error) -> String {
+    error.as_database_error().map_or_else(|| error.to_string(), |error| error.message().to_owned())
 }
 
 /// What is asked for is there, and in no state to do it.
@@ -53,6 +62,6 @@ pub(super) fn refused(error: sqlx::Error, ran: &[Sql]) -> PortError {
         "55006" => Refusal::Busy,
         _ => return lost(error),
     };
-    let (code, message) = (code.into_owned(), error.to_string());
+    let (code, message) = (code.into_owned(), words(&error));
     PortError::Refused { refusal, code, message, may_wait: false, sql: ran.to_vec() }
 }

@@ -1,0 +1,64 @@
+//! The lab as a guest on somebody's PostgreSQL: with a role that may do little, or a server that says nothing.
+
+use std::net::TcpListener;
+
+use engine::store::postgres::{Database, DatabaseError};
+use engine::{Config, Lab};
+use serde_json::json;
+use sqlx::{AssertSqlSafe, Connection, PgConnection};
+
+use crate::harness::{Folder, postgres_url, run, spec, unused_name, verdict};
+
+/// The URL of a new role, with a new and empty database; both go with the cluster.
+async fn guest(role_options: &str, is_owner: bool) -> String {
+    let (ours, name) = (postgres_url(), format!("guest_{}", unused_name().replace('-', "_")));
+    let mut connection = PgConnection::connect(&ours).await.expect("it answers");
+    let owner = if is_owner { format!("owner {name}") } else { String::new() };
+    for text in [
+        format!("create role {name} login password 'right' {role_options}"),
+        format!("create database {name} {owner}"),
+    ] {
+        sqlx::raw_sql(AssertSqlSafe(text)).execute(&mut connection).await.expect("it is made");
+    }
+    let (_, rest) = ours.rsplit_once('@').expect("a host");
+    let (host, _) = rest.split_once('/').expect("a database");
+    format!("postgres://{name}:right@{host}/{name}")
+}
+
+#[tokio::test]
+async fn a_run_that_the_limit_of_the_role_has_no_room_for_is_refused_before_it_starts() {
+    let (url, folder) = (guest("connection limit 8", true).await, Folder::new());
+    let config = Config { data: folder.0.clone(), postgres: Some(url), nats: None, zookeeper: None };
+    let lab = Lab::open(config).await.expect("the lab opens");
+    let with = |buyers: u64| {
+        let fields = json!({ "strategy": "row-lock", "schedule": { "kind": "seeded" }, "workload": { "buyers": buyers } });
+        spec(&lab, "postgres", fields)
+    };
+    assert!(verdict(&run(&lab, with(3)).await).holds());
+    let refusal = lab.start(with(4)).await.expect_err("one is too many").to_string();
+    assert!(refusal.contains("need 4") && refusal.contains("can have 3"), "{refusal}");
+}
+
+#[tokio::test]
+async fn a_server_that_refuses_is_not_said_to_be_out_of_reach() {
+    let url = guest("", false).await;
+    for (url, remedy) in [
+        (url.clone(), "grant the role"),
+        (url.replace(":right@", ":wrong@"), "its password"),
+        (format!("{url}_is_not_there"), "make that database"),
+    ] {
+        let said = Database::reach(&url).await.expect_err("it refuses").to_string();
+        assert!(said.contains(remedy) && !said.contains("reached") && !said.contains(" at line "), "{said}");
+    }
+}
+
+#[tokio::test]
+async fn a_server_that_takes_the_connection_and_says_nothing_is_out_of_reach() {
+    let silent = TcpListener::bind("127.0.0.1:0").expect("a port");
+    let url = format!("postgres://lab@{}/lab", silent.local_addr().expect("an address"));
+    let error = Database::reach(&url).await.expect_err("nobody answers");
+    assert!(
+        matches!(&error, DatabaseError::Unreachable { why, .. } if why.starts_with("no answer")),
+        "{error}"
+    );
+}
