@@ -14,6 +14,7 @@ mod cause;
 mod caveat;
 mod claims;
 mod deed;
+mod gate;
 mod glimpse;
 mod held;
 mod held_up;
@@ -225,6 +226,8 @@ pub enum Counted {
     KnownToProvider,
     /// The row of a payment was left as it was, or set to the same, for a message that had been applied before, the first time.
     KnownToRow,
+    /// A correction changed nothing because its payment was not there yet, and was written after that, the first time.
+    Gated,
     /// A service of a checkout was asked for a step that it had answered before, the first time.
     KnownToService,
     /// A service of a checkout was asked for a step that was cancelled already, the first time.

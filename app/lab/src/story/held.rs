@@ -78,6 +78,7 @@ const DOUBLES: Family = Family {
         Counted::KnownToProvider,
         Counted::KnownToMemory,
         Counted::KnownToRow,
+        Counted::Gated,
     ],
 };
 

@@ -9,6 +9,7 @@ use super::Counted;
 use super::apart::Apart;
 use super::caveat::Caveats;
 use super::deed::{self, step};
+use super::gate::Gate;
 use super::glimpse::Glimpse;
 use super::held_up::HeldUp;
 use super::lasting::Lasting;
@@ -52,6 +53,7 @@ pub(super) struct Seen {
     pub behind: Behind,
     saga: Saga,
     looked: Looked,
+    gate: Gate,
     snapshot: Snapshot,
     undone: Undone,
     lasting: Lasting,
@@ -127,6 +129,7 @@ impl Seen {
             .chain(self.apart.see(entry))
             .chain(self.saga.see(entry))
             .chain(self.looked.see(entry))
+            .chain(self.gate.see(entry))
             .chain(self.snapshot.see(entry))
             .chain(self.undone.see(entry))
             .chain(self.behind.see(entry))

@@ -280,3 +280,13 @@ async fn an_outage_made_no_step_fail_only_where_nobody_met_it() {
         assert!(holds && says(&story, Kind::Trouble, words), "{:#?}", story.why);
     }
 }
+
+#[tokio::test]
+async fn a_version_gate_gets_credit_for_a_correction_that_came_before_its_payment() {
+    let address = "duplicates?strategy=version-gate&corrections=100&held_back=50&schedule=seeded";
+    for (seed, came_early) in [(3, true), (2, false)] {
+        let (holds, story) = told(&format!("{address}&payments=1&seed={seed}")).await;
+        let is_told = says(&story, Kind::Protection, "payment-1.raised came before payment-1");
+        assert!(holds && is_told == came_early, "{:#?}", story.why);
+    }
+}

@@ -78,7 +78,7 @@ pub fn recount(of: Counted, entries: &[Entry]) -> u64 {
         Counted::AtOnce => at_once(entries),
         // Of these the first example is told, and no number.
         Counted::Glances | Counted::KeptInOutbox | Counted::HeldInOutbox | Counted::RolledBack => 1,
-        Counted::WaitedBehind | Counted::OneConsumer | Counted::KnownToRow => 1,
+        Counted::WaitedBehind | Counted::OneConsumer | Counted::KnownToRow | Counted::Gated => 1,
         Counted::TakenUp | Counted::KnownToService | Counted::TooLate | Counted::LookedFirst => 1,
         Counted::PassedOver => passed_over(entries),
         Counted::Overtaken => overtaken(entries),

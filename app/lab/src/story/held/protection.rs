@@ -292,6 +292,17 @@ fn of_waiting(of: Counted, entry: &Entry, example: &[Entry]) -> Option<String> {
                 message.id
             )
         }
+        (Counted::Gated, _) => {
+            let [early, before, _] = example else { return None };
+            format!(
+                "{} came before {}: the write of {} asks for the version before its own, and changed nothing [{}]. It came again, and was written [{seq}] after that one [{}]",
+                operation(entry),
+                operation(before),
+                who(early),
+                early.seq,
+                before.seq
+            )
+        }
         (Counted::LookedFirst, _) => format!(
             "{actor} looked at the view first, found the version of {} or a higher one there [{}], and acknowledged it without a write [{seq}]",
             operation(entry),
