@@ -70,8 +70,15 @@ pub fn Screen(
         move || replay.run.with(|run| run.as_ref().is_some_and(|run| run.spec.schedule.is_by_hand()));
     // Whoever chose the last move looks at the panel below the picture, and the verdict comes above it.
     effect(move || {
-        if replay.is_over() && untrack(is_by_hand) && browser::is_above(browser::OUTCOME) {
+        if !replay.is_over() || !untrack(is_by_hand) {
+            return;
+        }
+        if browser::is_above(browser::OUTCOME) {
             browser::scroll_to_stage();
+        }
+        // The button goes with the run, and whoever pressed it must not lose the place.
+        if hand.pressed.try_update_value(Option::take).flatten().is_some() {
+            browser::focus(browser::OUTCOME);
         }
     });
     following::lead(move || replay.seen());

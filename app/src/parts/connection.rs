@@ -41,7 +41,10 @@ pub fn ConnectionState(
         Connection::GivenUp => words::GIVEN_UP.to_owned(),
         Connection::OtherVersion => words::OTHER_VERSION.to_owned(),
         Connection::Forgotten => words::FORGOTTEN.to_owned(),
-        Connection::Over if replay.state.get() == Some(State::Interrupted) => words::cut(&replay.cut()),
+        Connection::Over if replay.state.get() == Some(State::Interrupted) => match replay.part() {
+            Some(_) => words::CUT_LATER.to_owned(),
+            None => words::cut(&replay.cut()),
+        },
         // On a phone the verdict's own panel is out of sight.
         Connection::Over => replay.verdict.with(|verdict| match verdict {
             Some(verdict) => words::judged(&shelf.with_value(|catalog| summary::verdict(verdict, catalog))),
@@ -78,7 +81,7 @@ pub fn ConnectionState(
         })
     });
     view! {
-        <div class="connection-row" id=browser::OUTCOME data-ruling=ruling>
+        <div class="connection-row" id=browser::OUTCOME tabindex="-1" data-ruling=ruling>
             <div class="connection-words">
                 <p class="went-wrong">{went_wrong}</p>
                 <Headline replay />

@@ -97,6 +97,7 @@ pub fn StageView(
                 let said = move || match (replay.run.with(Option::is_some), replay.state.get()) {
                     (false, _) => words::EMPTY,
                     (true, Some(State::Queued)) => QUEUED,
+                    (true, Some(State::Interrupted)) => words::NO_ENTRIES,
                     (true, _) => words::BEGINS,
                 };
                 view! { <p class="stage-empty">{text(said)}</p> }

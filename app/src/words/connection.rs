@@ -22,9 +22,13 @@ pub const OTHER_VERSION: &str = "This page and its server are of different versi
 pub const FORGOTTEN: &str = "The run was forgotten meanwhile. Its entries up to here are all that is left.";
 /// When a run that was cut off is here.
 pub fn cut(reason: &str) -> String {
-    let reason = reason.trim_end_matches('.');
+    // Why is an entry like the others.
+    let unkept = "its entries could not be kept; the server\u{2019}s disk may be full";
+    let reason = if reason.is_empty() { unkept } else { reason.trim_end_matches('.') };
     format!("Cut off: {reason}. All entries up to there are here.")
 }
+/// The same where only its beginning is here.
+pub const CUT_LATER: &str = "Cut off: its last entries say why.";
 /// When a run is here.
 pub const OVER: &str = "All entries are here.";
 

@@ -15,14 +15,15 @@ pub const PRESS_A_MARK: &str = "Press a mark to read what happened there, and th
 pub const PRESS_A_COLUMN: &str =
     "Too many steps to draw each, so they are counted. Press a column to see single steps there.";
 /// The same on the map.
-pub const PRESS_A_BOX: &str =
-    "Press a box to read what happened there last, or play the run to see what moves.";
+pub const PRESS_A_BOX: &str = "The boxes show the end of the run. Press one to read what happened there last; play the run to see what moves.";
 /// While so much happens at once that no step is told.
 pub const TOO_FAST: &str = "Too much at once to tell each step: pause the run to read, or press the picture.";
 /// Under SQL that was picked.
 pub const SMALL_PRINT: &str = "The small print is the lab\u{2019}s bookkeeping: the verdict comes from it.";
 /// Before the first entry of a run.
 pub const BEGINS: &str = "The run begins.";
+/// Of a run that was cut off before its first entry was kept.
+pub const NO_ENTRIES: &str = "No entry of this run is here.";
 /// Shows stage and verdict alone, in large type.
 pub const PRESENT: &str = "Present";
 /// Shows everything again.
