@@ -231,6 +231,8 @@ pub const CLOCK_ON: &str = "clock-on";
 pub const SCALE: &str = "scale";
 /// The table of what came out, a row for each strategy.
 pub const OUTCOMES: &str = "outcomes";
+/// That the price is of a run whose load was turned down.
+pub const PRICE_SLOWED: &str = "price-slowed";
 /// Opens the list of keys.
 pub const KEYS_OPEN: &str = "keys-open";
 /// Who moves next: carries `data-mover` (`hand`, in a live run `everybody`) and `data-offer`, the offer's number.

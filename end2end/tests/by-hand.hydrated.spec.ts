@@ -105,6 +105,17 @@ test('the keyboard keeps its place while moves are made and taken back', async (
   await lab.at('stop').click();
 });
 
+test('after the last move the keyboard is at the outcome', async ({ lab }) => {
+  await begins(lab, UNPROTECTED);
+  for (const actor of ['buyer-1', 'buyer-2', 'buyer-1']) {
+    await moves(lab, () => lab.at(`choose-${actor}`).press('Enter'));
+  }
+  await lab.at('choose-buyer-2').press('Enter');
+  await lab.ends();
+  await expect(lab.page.locator('#outcome')).toBeFocused();
+  await expect(lab.page.locator('.stage-caption')).toContainText('It had not seen that write.');
+});
+
 test('a finished run is taken over from a moment, and its moves are played under another strategy', async ({ lab }) => {
   const run = await lab.breaks();
   const journal = await lab.api.journal(run.id);

@@ -82,6 +82,19 @@ test('a hand lets the relay of a live run crash, and nothing is lost', async ({ 
   await expect(lab.at('verdict')).toContainText('Every invariant holds');
 });
 
+test('whoever is to crash in a paused run says so until it has', async ({ lab }) => {
+  await lab.open('/labs/concurrency?strategy=optimistic&buyers=3&purchases=20&quantity=100&schedule=live&pace=watch');
+  await lab.at('run').click();
+  await expect(lab.at('crash-buyer-3')).toBeVisible();
+  await lab.at('play-pause').click();
+  await expect(lab.at('connection')).toContainText('Paused');
+  await lab.at('crash-buyer-3').click();
+  await expect(lab.at('crash-buyer-3')).toHaveText('buyer-3 will crash');
+  await lab.at('play-pause').click();
+  await expect(lab.at('crash-buyer-3')).toHaveText('Crash buyer-3');
+  await lab.at('stop').click();
+});
+
 test('a slider sets the load of the relay while the run goes on, by keyboard, too', async ({ lab }) => {
   await lab.open('/labs/outbox?strategy=outbox-polling&orders=6&schedule=live&pace=brisk');
   await lab.at('run').click();
@@ -92,5 +105,6 @@ test('a slider sets the load of the relay while the run goes on, by keyboard, to
   const run = await lab.ends();
   const set = (await lab.api.journal(run.id)).filter(({ event }) => event.type === 'load-set');
   expect(set.at(-1)?.event).toMatchObject({ actors: 'relay', percent: 70 });
+  await expect(lab.at('price-slowed')).toBeVisible();
   await expect(lab.at('verdict')).toContainText('Every invariant holds');
 });

@@ -5,6 +5,7 @@ mod partitions;
 mod taken_up;
 mod wasted;
 
+use crate::hand::LOAD_FULL;
 use crate::near::{HashMap, HashSet};
 
 use serde::{Deserialize, Serialize};
@@ -92,6 +93,9 @@ pub struct Price {
     pub p95_us: u64,
     /// 99 of 100 were.
     pub p99_us: u64,
+    /// Whether a hand turned the load down for some time: then the rates hold its rests.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub was_slowed: bool,
 }
 
 /// Counts entry by entry.
@@ -162,6 +166,7 @@ impl Meter {
                 }
             }
             Event::CallAnswered { status, .. } if *status < SERVER_FAILED => self.answered(entry),
+            Event::LoadSet(load) => self.price.was_slowed |= load.percent < LOAD_FULL,
             Event::Pruned(Pruned { rows, .. }) => self.price.forgotten += rows.len() as u64,
             Event::Acked { .. }
             | Event::AckLost { .. }

@@ -131,5 +131,10 @@ fn ShowNext(replay: Replay, shelf: Shelf) -> impl IntoView {
 fn going_on(replay: Replay) -> &'static str {
     let stands = |offer: &Offer| offer.paused || offer.mover == Mover::Hand && !offer.may_choose;
     let is_paused = replay.offer.with(|offer| offer.as_ref().is_some_and(stands));
-    if is_paused { words::PAUSED } else { words::LIVE }
+    match is_paused {
+        // What breaks something in a live run takes the room beside it.
+        true if replay.is_live() => words::PAUSED_BRIEFLY,
+        true => words::PAUSED,
+        false => words::LIVE,
+    }
 }

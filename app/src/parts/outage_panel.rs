@@ -1,13 +1,13 @@
 //! Trouble by hand in a live run: a button for whatever it may cut off, what is down now, and whom it may let crash.
 
-use lab::event::{Manner, Port, Text};
+use lab::event::{Entry, Event, Manner, Port, Text};
 use lab::hand::Deed;
 use leptos::prelude::*;
 
 use super::load_sliders::LoadSliders;
 use crate::browser;
 use crate::hand::Hand;
-use crate::live::{Each, piece, piece_when, press, text};
+use crate::live::{Each, effect, piece, piece_when, press, text};
 use crate::testids;
 use crate::words::outages as words;
 
@@ -26,14 +26,7 @@ pub fn OutagePanel(
     let may_crash = Memo::new(move |_| {
         offer.with(|offer| offer.as_ref().map(|offer| offer.may_crash.clone()).unwrap_or_default())
     });
-    let crashes = piece(move || {
-        let button = |actor: Text| {
-            let (words, testid) = (words::crash(&actor), format!("crash-{actor}"));
-            let crash = press(move || hand.make(Deed::Crash { actor: actor.to_string() }));
-            view! { <button type="button" class="button" data-testid=testid on:click=crash>{words}</button> }
-        };
-        may_crash.get().into_iter().map(button).each()
-    });
+    let crashes = piece(move || may_crash.get().into_iter().map(|actor| crash_button(hand, actor)).each());
     view! {
         <section
             class="hand outages panel"
@@ -43,11 +36,35 @@ pub fn OutagePanel(
         >
             <LoadSliders hand />
             <h2 id="outages-title">{words::TITLE}</h2>
-            <div class="hand-tools" role="group" aria-label=words::BUTTONS>{buttons}{crashes}</div>
+            <div class="hand-tools" role="group" aria-label=words::BUTTONS title=words::ABOUT>{buttons}{crashes}</div>
             <p class="quiet">{words::ABOUT}</p>
             <p class="fault" role="alert">{piece(move || hand.problem.get())}</p>
         </section>
     }
+}
+
+/// An actor dies before its next step. That may take a while, so until then its button says so.
+fn crash_button(hand: Hand, actor: Text) -> AnyView {
+    let (replay, testid, actor) = (hand.replay, format!("crash-{actor}"), StoredValue::new(actor));
+    // While it is to crash: so many entries do not tell of that.
+    let looked = RwSignal::new(None::<usize>);
+    effect(move || {
+        let (count, is_refused) = (replay.count.get(), hand.problem.with(Option::is_some));
+        let Some(from) = looked.get_untracked() else { return };
+        let is_it =
+            |entry: &Entry| matches!(entry.event, Event::Crashed) && entry.actor == actor.try_get_value();
+        let has_crashed = replay.with_entries(|entries| entries.iter().skip(from).any(is_it));
+        looked.set((!has_crashed && !is_refused).then_some(count));
+    });
+    let crash = press(move || {
+        if !hand.is_moving.get_untracked() {
+            hand.make(Deed::Crash { actor: actor.get_value().to_string() });
+            looked.set(Some(replay.count.get_untracked()));
+        }
+    });
+    let said = text(move || actor.with_value(|actor| words::crash(actor, looked.get().is_some())));
+    view! { <button type="button" class="button" data-testid=testid on:click=crash>{said}</button> }
+        .into_any()
 }
 
 #[component]

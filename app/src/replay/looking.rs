@@ -1,6 +1,7 @@
 //! What is seen of a run, told to other screens and to the address, and taken over from them.
 
 use lab::event::{Entry, Event, Refusal};
+use lab::fold::{MarkKind, Stage};
 use lab::verdict::{Ruling, Verdict};
 use lab::wire::Look;
 use leptos::prelude::*;
@@ -10,6 +11,7 @@ use crate::address::{self, Pairs};
 use crate::parts::story;
 use crate::stage::axis::{Axis, BY_ENTRY_MAX};
 use crate::stage::picture::decisive;
+use crate::words::sentence;
 
 /// A live run of more actors is shown by time from the start: it will have more entries than can be read one by one.
 const READABLE_ACTORS_MAX: usize = 8;
@@ -78,6 +80,15 @@ impl Replay {
         let is_step = |entry: Entry| entry.step.is_some() && !matches!(entry.event, Event::Departed { .. });
         let mut recent = (1..=latest).rev().take(ASIDE_MAX);
         recent.find(|seq| self.entry(*seq).is_some_and(is_step)).or(Some(latest))
+    }
+
+    /// What an entry says, with what the picture knows of it (tracked).
+    pub fn said(&self, entry: &Entry) -> String {
+        let is_blind =
+            |stage: &Stage| stage.mark_of(entry.seq).is_some_and(|mark| mark.kind == MarkKind::BlindWrite);
+        let loses =
+            matches!(entry.event, Event::Wrote { .. }) && self.with_stage(is_blind).unwrap_or_default();
+        sentence::of(entry) + if loses { sentence::UNSEEN } else { "" }
     }
 
     /// The refusal that has just ended a deadlock in a run that is followed (tracked). The survivor's answer comes with it, and

@@ -221,7 +221,7 @@ fn found_in_the_end(stage: &Stage, look: &Look) -> Option<usize> {
 fn looked_at(stage: &Stage, look: &Look) -> Option<Mark> {
     // In the end the last step is seldom the one that matters.
     let broke = look.breaches.first().filter(|_| stage.is_over).map(|breach| breach.seq);
-    let pointed = look.selected.or(look.lit.last().copied()).or(broke).or(look.now.filter(|_| stage.is_over));
+    let pointed = look.selected.or(look.lit.last().copied()).or(broke).or(look.now);
     let shown = pointed.and_then(|seq| stage.mark_of(seq)).or(stage.marks.last())?;
     if !matches!(shown.kind, MarkKind::Done | MarkKind::NotDone) {
         return Some(Mark { row_lane: other_end(stage, shown), ..shown.clone() });

@@ -77,6 +77,11 @@ pub const PARTINGS: &str = "Where they part";
 /// What such a place is.
 pub const PARTINGS_ABOUT: &str = "The first deed in which two runs differ. Before it both had written the same rows and given the same answers, though perhaps to other actors.";
 
+/// For whoever does not see beside which strategy something stands.
+pub fn named(what: &str, strategy: &str) -> String {
+    format!("{what}: {strategy}")
+}
+
 /// Puts rings around these two entries.
 pub const MARK_IT: &str = "Mark it in the pictures";
 /// How far the axis of each picture reaches.

@@ -7,6 +7,8 @@ pub const RECEIVING: &str = "Receiving";
 /// While entries come of a run that goes on.
 pub const LIVE: &str = "Running";
 /// While a live run stands still.
+pub const PAUSED_BRIEFLY: &str = "Paused";
+/// While a scheduled one does.
 pub const PAUSED: &str = "Paused: everybody waits before the next step, and the run\u{2019}s clock stands";
 
 /// The banner of a lost connection.

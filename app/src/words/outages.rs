@@ -22,9 +22,9 @@ pub fn is_down(port: &str, manner: Manner) -> String {
     }
 }
 
-/// The button that lets an actor crash.
-pub fn crash(actor: &str) -> String {
-    format!("Crash {actor}")
+/// The button that lets an actor crash, and the same until it has.
+pub fn crash(actor: &str, is_doomed: bool) -> String {
+    if is_doomed { format!("{actor} will crash") } else { format!("Crash {actor}") }
 }
 
 /// The button that ends an outage.

@@ -89,6 +89,10 @@ pub const WAITS_SEEN: &str = "Lock waits that were seen";
 /// Below the figures of a live run.
 pub const SAMPLED: &str = "In a live run the lab only looks now and then who waits for a lock: most short waits are not counted, though the durations hold them.";
 
+/// Below them where a hand set the load.
+pub const SLOWED: &str =
+    "The load was turned down by hand in this run: its rates are no speed of the strategy.";
+
 /// What the durations are.
 pub fn time(is_scheduled: bool, pace: Pace) -> &'static str {
     match (is_scheduled, pace) {

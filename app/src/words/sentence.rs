@@ -8,8 +8,8 @@ mod refusal;
 
 use lab::checks::{ACCOUNTS, LEDGER, ORDERS, OUTBOX, SENT, SETUP, STAMP, TEST};
 use lab::event::{
-    Asked, Basis, Counter, CounterRow, DeadLettered, Effect, Entry, Event, Fields, Marked, Rebalanced,
-    Record, Redriven, RowRef, Stuck, Text, Value,
+    Asked, Counter, CounterRow, DeadLettered, Effect, Entry, Event, Fields, Marked, Rebalanced, Record,
+    Redriven, RowRef, Stuck, Text, Value,
 };
 
 use self::answer::answered;
@@ -22,6 +22,9 @@ pub(super) const INBOX: &str = "inbox";
 
 /// A final read tells so many records one by one; of more it tells how many each table has.
 const RECORDS_TOLD: usize = 4;
+
+/// After the sentence of a write that replaced one which it had not seen: its entry alone does not say so.
+pub const UNSEEN: &str = " It had not seen that write.";
 
 /// What an entry says, in one sentence without its actor's name at the front of the run's own entries.
 pub fn of(entry: &Entry) -> String {
@@ -83,13 +86,12 @@ pub(super) fn deed(entry: &Entry) -> String {
             format!("looks for {what}: {told}.")
         }
         Event::Thought { for_us } => format!("thinks for {}.", duration(*for_us)),
-        Event::Wrote { row, now, overwrote, committed, basis } => {
+        Event::Wrote { row, now, overwrote, committed, .. } => {
             let when = if *committed { "" } else { ", not committed yet" };
             if overwrote.is_empty() {
                 return format!("inserts {row}: {}{when}.", now.amount);
             }
-            let how = if *basis == Basis::EarlierRead { "over the write of" } else { "after the write of" };
-            let over = writer(how, overwrote);
+            let over = writer("after the write of", overwrote);
             format!("writes {row}: {}{}{over}{when}.", now.amount, left(row))
         }
         Event::Conflict { row, expected, found, found_op } => {

@@ -17,7 +17,7 @@ use crate::parts::switch::Switch;
 use crate::parts::verdict::VerdictLine;
 use crate::stage::axis::Axis;
 use crate::testids;
-use crate::words::{compare as words, sentence};
+use crate::words::compare as words;
 
 /// The id of what holds the pictures.
 pub(super) const PICTURES: &str = "pictures";
@@ -67,6 +67,7 @@ pub fn ClockBar(
                 prop:max=text(end)
                 prop:value=text(move || at_us().to_string())
                 aria-label=words::MOMENT
+                aria-valuetext=text(move || words::clock(at_us(), board.end_us()))
                 data-testid=testids::CLOCK
                 on:input=move |event| board.set_clock(event_target_value(&event).parse().unwrap_or_default())
             />
@@ -129,7 +130,7 @@ fn Card(contender: Contender, shelf: Shelf, presenting: RwSignal<bool>, painter:
     let latest = text(move || {
         let entry = replay
             .entry(replay.selected.get().or_else(|| replay.happens_now()).unwrap_or(replay.shown() as u64));
-        entry.map(|entry| sentence::of(&entry)).unwrap_or_default()
+        entry.map(|entry| replay.said(&entry)).unwrap_or_default()
     });
     // Pictures by entry have no clock, and beside each other their widths would be read as durations.
     let extent = text(move || {
@@ -152,7 +153,7 @@ fn Card(contender: Contender, shelf: Shelf, presenting: RwSignal<bool>, painter:
         <section class="contender stage panel" aria-label=title.clone() data-testid=format!("contender-{strategy}")>
             <div class="stage-head">
                 <h2>{title.clone()}</h2>
-                <a href=href>{words::OWN_PAGE}</a>
+                <a href=href aria-label=words::named(words::OWN_PAGE, &title)>{words::OWN_PAGE}</a>
             </div>
             <VerdictLine replay shelf />
             <StageLanes replay shelf presenting painter />

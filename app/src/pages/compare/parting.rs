@@ -32,7 +32,7 @@ pub fn Partings(
                 other.selected.set(here);
                 browser::scroll_soon(PICTURES, true);
             });
-            Some(view! { <li><dl>{sides}</dl><button type="button" class="link-button" on:click=mark>{words::MARK_IT}</button></li> })
+            Some(view! { <li><dl>{sides}</dl><button type="button" class="link-button" aria-label=words::named(words::MARK_IT, title) on:click=mark>{words::MARK_IT}</button></li> })
         };
         others.iter().filter_map(parting).each()
     });

@@ -19,7 +19,7 @@ use crate::play::{Starting, workbench_of};
 use crate::replay::Replay;
 use crate::stage::axis::Zoom;
 use crate::testids;
-use crate::words::{lesson as words, sentence};
+use crate::words::lesson as words;
 
 /// What the reader said, and the run that came of it. Copies are the same.
 #[derive(Clone, Copy)]
@@ -230,7 +230,7 @@ fn Run(asked: Asked, told_id: String, shelf: Shelf) -> impl IntoView {
     let is_told = |entry: &Entry| !matches!(entry.event, Event::Departed { .. });
     let latest = move || {
         let mut recent = (1..=replay.shown() as u64).rev().filter_map(|seq| replay.entry(seq));
-        recent.find(is_told).map(|entry| sentence::of(&entry)).unwrap_or_default()
+        recent.find(is_told).map(|entry| replay.said(&entry)).unwrap_or_default()
     };
     let goes_on = Memo::new(move |_| replay.position.get().is_some());
     // What is said to the reader stands right below the picture.

@@ -17,7 +17,7 @@ use crate::replay::{PICKED, Replay};
 use crate::stage::picture::View;
 use crate::testids;
 use crate::words::sql::{Weight, weighed};
-use crate::words::{PAUSE, replay_bar, sentence, stage as words};
+use crate::words::{PAUSE, replay_bar, stage as words};
 
 /// One sentence: the piece of evidence that was lit last, else what is under the pointer, else what was picked, else what
 /// happens now. And what was sent to the engine there.
@@ -118,7 +118,7 @@ pub(super) fn told(replay: Replay, shelf: Shelf, seq: Option<u64>) -> String {
         return words::evidence(about, number, all, seq, &sentence);
     }
     let entry = seq.and_then(|seq| replay.entry_as_soon_as_here(seq));
-    entry.map(|entry| words::entry(entry.seq, &sentence::of(&entry))).unwrap_or_default()
+    entry.map(|entry| words::entry(entry.seq, &replay.said(&entry))).unwrap_or_default()
 }
 
 /// The entry that is told, where the pointer may be over one (tracked).

@@ -15,6 +15,8 @@ const IS_DOOMED: u8 = 1;
 const IS_DONE: u8 = 2;
 /// Of many alike, so many are offered to the hand; any other may be named all the same.
 const OFFERED_OF_A_KIND: usize = 2;
+/// Of so few, all are offered: any of them may hold the lease.
+const FEW: usize = 4;
 
 /// Who is to die, shared by the hand and all actors of a run.
 #[derive(Debug, Clone)]
@@ -33,7 +35,7 @@ impl Crashes {
         let mut offered: Vec<Text> = Vec::new();
         for (name, _) in self.actors.iter() {
             let alike = offered.iter().filter(|other| kind_of(other) == kind_of(name)).count();
-            if alike < OFFERED_OF_A_KIND {
+            if alike < OFFERED_OF_A_KIND || self.actors.len() <= FEW {
                 offered.push(name.clone());
             }
         }
@@ -77,9 +79,10 @@ mod tests {
 
     #[test]
     fn whoever_is_doomed_dies_once_and_whoever_is_done_dies_no_more() {
-        let names = ["service-1", "service-2", "service-3", "relay"].map(Text::from);
+        let names = ["service-1", "service-2", "service-3", "relay", "warehouse"].map(Text::from);
+        assert_eq!(Crashes::new(&names[..FEW]).offered(), names[..FEW]);
         let crashes = Crashes::new(&names);
-        assert_eq!(crashes.offered(), ["service-1", "service-2", "relay"].map(Text::from));
+        assert_eq!(crashes.offered(), ["service-1", "service-2", "relay", "warehouse"].map(Text::from));
         assert_eq!((crashes.doom("relay"), crashes.strikes(0)), (Ok(()), false));
         assert_eq!((crashes.strikes(3), crashes.strikes(3)), (true, false));
         crashes.is_done(2);

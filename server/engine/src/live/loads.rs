@@ -13,6 +13,8 @@ use super::Clock;
 /// Nobody rests for longer at a time, in microseconds at the pace *instant*; it is stretched like every wait. A piece of work may
 /// have lasted as long as an outage.
 const REST_US_MAX: u64 = 1_500_000;
+/// Nor longer than this at any pace: whoever watches would think that the run hangs.
+const STRETCHED_REST_US_MAX: u64 = 8_000_000;
 
 /// The piece of work before which an actor rests.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -121,7 +123,7 @@ impl Duty {
         let (worked_us, mut now_us) = (since_us.saturating_sub(self.works_since_us), since_us);
         let mut is_as_planned = true;
         loop {
-            let most_us = REST_US_MAX * self.clock.pace().stretch();
+            let most_us = (REST_US_MAX * self.clock.pace().stretch()).min(STRETCHED_REST_US_MAX);
             let due_us = rest_us(worked_us, *self.percent.borrow_and_update()).min(most_us);
             let rested_us = self.ahead_us + now_us.saturating_sub(since_us);
             if rested_us >= due_us {
