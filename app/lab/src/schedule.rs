@@ -107,6 +107,9 @@ impl From<Choice> for String {
     }
 }
 
+/// No actor or step has a longer name, nor a message on its way.
+const NAME_BYTES_MAX: usize = 200;
+
 /// A choice that cannot be read.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("a choice is written actor/step#occurrence, such as buyer-1/read#1")]
@@ -127,7 +130,11 @@ impl std::str::FromStr for Choice {
         let (actor, step) = text.split_once('/').ok_or(ChoiceError)?;
         let (label, occurrence) = step.split_once('#').ok_or(ChoiceError)?;
         let occurrence: u64 = occurrence.parse().map_err(|_| ChoiceError)?;
-        if actor.is_empty() || label.is_empty() || occurrence == 0 {
+        // Who cannot be followed is told by name: in pages, in terminals, and in what is typed into a shell.
+        let is_name = |name: &str| {
+            (1..=NAME_BYTES_MAX).contains(&name.len()) && name.bytes().all(|sign| sign.is_ascii_graphic())
+        };
+        if !is_name(actor) || !is_name(label) || occurrence == 0 {
             return Err(ChoiceError);
         }
         Ok(Self { actor: actor.to_owned(), label: label.to_owned(), occurrence })
@@ -208,7 +215,16 @@ mod tests {
 
     #[test]
     fn a_malformed_choice_is_refused() {
-        for text in ["", "buyer-1", "buyer-1/read", "buyer-1/read#0", "/read#1", "a/#1", "a/b#x"] {
+        for text in [
+            "",
+            "buyer-1",
+            "buyer-1/read",
+            "buyer-1/read#0",
+            "/read#1",
+            "a/#1",
+            "a/b#x",
+            "\u{15}.shell/read#1",
+        ] {
             assert_eq!(text.parse::<Choice>(), Err(ChoiceError), "{text}");
         }
     }

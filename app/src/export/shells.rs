@@ -217,7 +217,8 @@ impl Script {
 
     /// A line that the shells skip. A step's own lines follow its remark at once.
     fn remark(&mut self, words: &str) {
-        let words = words.replace(['\n', '\r'], " ");
+        // In a terminal other control characters end a remark, too: one erases what was typed.
+        let words = words.replace(char::is_control, " ");
         self.line("");
         self.line(&format!("-- {words}"));
     }
