@@ -38,6 +38,8 @@ const WELCOME: Duration = Duration::from_secs(1);
 const LAST_QUESTION: Duration = Duration::from_millis(100);
 /// How long the body of a question may still take then. Forms and specs come with their heads, or soon after them.
 const LAST_BODY: Duration = Duration::from_secs(2);
+/// For how long in all the last answer may wait for its reader. Whoever asks and reads nothing would else keep a place for ever.
+const LAST_READING: Duration = Duration::from_secs(10);
 /// When no connection can be taken, the machine has run out of something; it may have some again soon.
 const ACCEPT_AGAIN: Duration = Duration::from_secs(1);
 
@@ -165,14 +167,16 @@ fn counted(
 }
 
 /// Returns once nothing is under way, and nothing waits to be sent, when as much time has passed as a last question may take.
-/// Whoever sends the beginning of a body, and then nothing, is not waited for.
+/// Whoever sends the beginning of a body, and then nothing, is not waited for, nor whoever does not read.
 async fn silence(under_way: &UnderWay, is_full: &AtomicBool) {
-    let asked = Instant::now();
+    let (asked, mut unread) = (Instant::now(), Duration::ZERO);
     loop {
         sleep(LAST_QUESTION).await;
-        let is_done = under_way.answers.is_empty() && !is_full.load(Ordering::Relaxed);
+        let is_full = is_full.load(Ordering::Relaxed);
+        unread += if is_full { LAST_QUESTION } else { Duration::ZERO };
+        let is_done = under_way.answers.is_empty() && !is_full;
         let is_half = !under_way.bodies.is_empty() && asked.elapsed() >= LAST_BODY;
-        if is_done || is_half {
+        if is_done || is_half || unread >= LAST_READING {
             return;
         }
     }
@@ -195,10 +199,14 @@ mod tests {
     /// Nothing here takes longer on a loaded machine.
     const PATIENCE: Duration = Duration::from_secs(60);
 
+    /// More than a connection takes while nobody reads.
+    const LONG: usize = 32 * 1024 * 1024;
+
     async fn open(bounds: Bounds) -> (SocketAddr, CancellationToken) {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let (address, stop) = (listener.local_addr().unwrap(), CancellationToken::new());
         let router = Router::new().route("/", get(async || "here").post(|text: String| async move { text }));
+        let router = router.route("/long", get(async || "a".repeat(LONG)));
         tokio::spawn(answer(listener, router, bounds, stop.clone()));
         (address, stop)
     }
@@ -253,6 +261,13 @@ mod tests {
     }
 
     #[tokio::test]
+    async fn whoever_asks_and_reads_nothing_makes_room() {
+        let (address, _stop) = open(Bounds { connections: 1, ..Bounds::default() }).await;
+        let _reads_no_more = ask(address, "GET /long HTTP/1.1\r\nHost: here\r\n\r\n").await;
+        assert_eq!(ask(address, WHOLE).await.1, "HTTP/1.1 200 OK");
+    }
+
+    #[tokio::test]
     async fn a_body_that_does_not_come_to_its_end_is_refused() {
         let (address, _stop) = open(Bounds { body: Duration::from_millis(20), ..Bounds::default() }).await;
         assert_eq!(ask(address, HALF).await.1, "HTTP/1.1 400 Ba");
@@ -285,13 +300,12 @@ mod tests {
 
     #[tokio::test]
     async fn whoever_is_asked_to_leave_and_reads_slowly_hears_all_of_a_long_answer() {
-        const LENGTH: usize = 32 * 1024 * 1024;
-        let (mut stream, _) = ask(leave_while_answering(Duration::ZERO, LENGTH).await, WHOLE).await;
+        let (mut stream, _) = ask(leave_while_answering(Duration::ZERO, LONG).await, WHOLE).await;
         // It is this client that is slow.
         sleep(LAST_QUESTION * 3).await;
         let mut rest = Vec::new();
         timeout(PATIENCE, stream.read_to_end(&mut rest)).await.expect("an end").unwrap();
-        assert!(rest.len() >= LENGTH, "{} bytes came", rest.len());
+        assert!(rest.len() >= LONG, "{} bytes came", rest.len());
     }
 
     #[tokio::test]
