@@ -157,6 +157,10 @@ impl Keeper {
             self.reopen();
         }
         self.shelves.close(run);
+        // Where that fails it is done after the next run.
+        if kept.is_ok() && self.file.commit(|file| file::make_room(file, self.room)).is_err() {
+            self.reopen();
+        }
         kept
     }
 
