@@ -4,6 +4,7 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use std::sync::atomic::AtomicUsize;
 
+use axum::http::HeaderMap;
 use engine::Lab;
 use tokio::sync::Semaphore;
 use tokio_util::sync::CancellationToken;
@@ -17,11 +18,13 @@ use crate::class::talk::Talk;
 use crate::guard::Hosts;
 use crate::metrics::Metrics;
 use crate::samples::Samples;
-use crate::share::Share;
+use crate::share::{Guest, Share};
 use crate::site::Site;
 
 /// The most websockets that are open at once: each holds a task and a buffer.
 pub const FEEDS_MAX: usize = 512;
+/// So many more are the teacher's: twice the runs that stand side by side.
+const TEACHERS_FEEDS_MAX: usize = 12;
 /// The most who wait for the end of a run at once: each holds a connection, and most of those are for others.
 pub const WAITING_MAX: usize = 64;
 
@@ -52,6 +55,8 @@ pub struct AppState {
     pub trials: Arc<Turns>,
     /// One permit for each websocket that may still be opened.
     pub feeds: Arc<Semaphore>,
+    /// Those that are left to the teacher when all others are taken.
+    pub teachers_feeds: Arc<Semaphore>,
     /// One permit for each who may still wait for the end of a run.
     pub waiting: Arc<Semaphore>,
     /// What is counted.
@@ -79,10 +84,16 @@ impl AppState {
             flood: Arc::default(),
             trials: Arc::default(),
             feeds: Arc::new(Semaphore::new(FEEDS_MAX)),
+            teachers_feeds: Arc::new(Semaphore::new(TEACHERS_FEEDS_MAX)),
             waiting: Arc::new(Semaphore::new(WAITING_MAX)),
             metrics: Arc::default(),
             samples: Arc::default(),
             stop,
         }
+    }
+
+    /// Whether the lab is shared, and it is its teacher who asks.
+    pub fn is_teacher(&self, shown: &HeaderMap) -> bool {
+        self.share.as_ref().is_some_and(|share| share.guest(shown) == Guest::Teacher)
     }
 }

@@ -36,7 +36,7 @@ use lab::spec::Fault;
 
 pub use journal::{CutShort, Feed, Lines, PINNED_BYTES_MAX};
 pub use runner::header::actors;
-pub use runs::{Forgetting, LOCK_FILE, Lab};
+pub use runs::{Forgetting, LOCK_FILE, Lab, Rank};
 pub use schedule::listener::{HandRefusal, Patience};
 
 /// What the lab is opened with.

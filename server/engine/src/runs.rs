@@ -29,6 +29,7 @@ use crate::runner::Run;
 use crate::schedule::listener::Patience;
 use crate::{Config, Error, OpenError, StartError, catalog};
 pub(crate) use admission::RUNS_OPEN_MAX;
+pub use admission::Rank;
 use admission::{Admitted, Open};
 pub use grounds::LOCK_FILE;
 use grounds::{ByHand, Grounds, Reserved};
@@ -129,16 +130,24 @@ impl Lab {
     /// # Errors
     /// When its engine is missing or does not answer, or too many runs wait.
     pub async fn start(&self, spec: Spec) -> Result<RunSummary, StartError> {
+        self.start_as(Rank::InTurn, spec).await
+    }
+
+    /// The same with a rank.
+    ///
+    /// # Errors
+    /// As [`Lab::start`].
+    pub async fn start_as(&self, rank: Rank, spec: Spec) -> Result<RunSummary, StartError> {
         self.check(&spec).await?;
         let lab = self.clone();
         // A task of its own: a client that hangs up meanwhile must not leave a run admitted that nobody carries out.
-        let admitted = self.inner.tasks.spawn(async move { lab.open_run(spec).await });
+        let admitted = self.inner.tasks.spawn(async move { lab.open_run(rank, spec).await });
         admitted.await.map_err(|error| StartError::Broken(error.to_string()))?
     }
 
-    async fn open_run(&self, spec: Spec) -> Result<RunSummary, StartError> {
+    async fn open_run(&self, rank: Rank, spec: Spec) -> Result<RunSummary, StartError> {
         let id = Uuid::now_v7().to_string();
-        let (admitted, state) = self.admit(&id, &spec)?;
+        let (admitted, state) = self.admit(&id, &spec, rank)?;
         let run = RunSummary {
             id: id.clone(),
             state,
@@ -313,7 +322,7 @@ impl Lab {
     ) -> Result<(Run, (OwnedSemaphorePermit, ByHand)), StartError> {
         let by_hand = self.inner.grounds.reserve_by_hand(&run.spec).await?;
         let reserved = self.inner.grounds.reserve(&run.spec).await?;
-        let Turn { queue, weight } = Turn::of(&run.spec);
+        let Turn { queue, weight } = self.turn_of(run);
         let turn = self.inner.turns.of(queue).clone().acquire_many_owned(weight).await;
         let turn = turn.map_err(|error| StartError::Broken(error.to_string()))?;
         self.has_its_turn(&run.id);

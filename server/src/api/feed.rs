@@ -14,7 +14,7 @@ use std::time::Duration;
 use axum::extract::State;
 use axum::extract::ws::WebSocketUpgrade;
 use axum::extract::ws::rejection::WebSocketUpgradeRejection;
-use axum::http::Method;
+use axum::http::{HeaderMap, Method};
 use axum::response::Response;
 use axum::routing::get;
 use engine::{CutShort, Feed, Lines};
@@ -125,6 +125,7 @@ pub async fn open(
     State(state): State<AppState>,
     RunId(id): RunId,
     mut query: Pairs,
+    shown: HeaderMap,
     upgrade: Result<WebSocketUpgrade, WebSocketUpgradeRejection>,
 ) -> Result<Response, ApiError> {
     let after = query.number("after", 0..=SEQ_MAX, 0);
@@ -135,7 +136,11 @@ pub async fn open(
     let upgrade = upgrade.map_err(|rejection| ApiError::NotAWebsocket(rejection.body_text()))?;
     let run = runs::find(&state, id).await?;
     runs::check_after(&state, &run, after).await?;
-    let permit = Arc::clone(&state.feeds).try_acquire_owned().map_err(|_| ApiError::FeedsTaken(FEEDS_MAX))?;
+    let mut places =
+        std::iter::once(&state.feeds).chain(state.is_teacher(&shown).then_some(&state.teachers_feeds));
+    let permit = places
+        .find_map(|feeds| Arc::clone(feeds).try_acquire_owned().ok())
+        .ok_or(ApiError::FeedsTaken(FEEDS_MAX))?;
     let feed = state.lab.feed(&run.id, after).await?.ok_or_else(|| ApiError::NoSuchRun(run.id.clone()))?;
     let offers = state.lab.offers(&run.id).filter(|_| tells_all || run.spec.is_scheduled());
     let offers = Offers::new(offers);

@@ -8,7 +8,7 @@ use axum::Json;
 use axum::extract::State;
 use axum::http::{HeaderMap, StatusCode, header};
 use axum::response::{IntoResponse, Response};
-use engine::Forgetting;
+use engine::{Forgetting, Rank};
 use lab::wire::{RunSummary, State as RunState};
 use serde::Serialize;
 use tokio::time::{Instant, sleep};
@@ -53,7 +53,8 @@ pub async fn create(
     // What stands in the address would be lost without a word.
     query.end()?;
     let place = session.place(&state)?;
-    let summary = state.lab.start(spec).await?;
+    let rank = if state.is_teacher(&shown) { Rank::First } else { Rank::InTurn };
+    let summary = state.lab.start_as(rank, spec).await?;
     place.taken_by(&summary.id);
     follow::lead(&state, &shown, &summary);
     let status = if summary.state == RunState::Queued { StatusCode::ACCEPTED } else { StatusCode::CREATED };

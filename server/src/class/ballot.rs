@@ -75,11 +75,12 @@ pub struct Ballot {
 
 impl Ballot {
     /// Asks the room about a run. A question that is open keeps its votes, and one that was answered its answer, unless it is
-    /// asked `anew`.
+    /// asked `anew`. One that somebody has filled with votes begins again.
     pub fn ask(&self, spec: Spec, picture: View, anew: bool) {
         let mut questions = self.questions();
         let known = questions.iter().position(|question| is_same(&question.spec, &spec));
         let known = known.and_then(|place| questions.remove(place)).filter(|known| known.is_open() || !anew);
+        let known = known.filter(|known| !known.is_open() || known.votes() < VOTES_MAX);
         let known = known.map(|known| Question { picture, ..known });
         let question = known.unwrap_or_else(|| Question {
             number: self.asked.fetch_add(1, Ordering::Relaxed) + 1,

@@ -65,7 +65,8 @@ pub fn routes(share: Option<&Arc<Share>>) -> Router {
 pub async fn check(State(state): State<AppState>, request: Request, next: Next) -> Response {
     let Some(share) = &state.share else { return next.run(request).await };
     let path = request.uri().path();
-    let is_open = OPEN.contains(&path) || path.starts_with(TEACH);
+    let is_open = OPEN.contains(&path)
+        || path.strip_prefix(TEACH).is_some_and(|key| !key.is_empty() && !key.contains('/'));
     if is_open || share.guest(request.headers()) != Guest::Stranger {
         return next.run(request).await;
     }

@@ -105,3 +105,20 @@ async fn figures_are_the_teachers() {
     let wrong = server.get("/teach/guess").await;
     assert_eq!((wrong.status, wrong.header("location")), (303, "/join"));
 }
+
+#[tokio::test]
+async fn the_teachers_run_goes_on_where_those_of_a_guest_have_taken_all_turns() {
+    let (server, code, teacher) = shared().await;
+    let crowd = br#"{"workload": {"buyers": 64}, "schedule": {"kind": "by-hand"}}"#;
+    let mut answers = Vec::new();
+    for key in [(JOIN, &code), (JOIN, &code), (JOIN, &code), (TEACHER, &teacher)] {
+        answers.push(server.send("POST /api/v1/runs", &[JSON, (key.0, key.1)], crowd).await.status);
+    }
+    assert_eq!(answers, [201, 201, 202, 201]);
+}
+
+#[tokio::test]
+async fn only_the_teachers_link_itself_leads_past_the_door() {
+    let (server, ..) = shared().await;
+    assert_eq!(server.get("/teach/a/b").await.status, 401);
+}

@@ -15,9 +15,21 @@ use crate::schedule::listener::{Hand, Listener};
 /// How many runs may go on or wait; one more is refused. A class of thirty may each have some.
 pub(crate) const RUNS_OPEN_MAX: usize = 256;
 
+/// So many more are taken of those that come first.
+const FIRST_OPEN_MAX: usize = 16;
+
 /// What the specs of all these runs may take together, in bytes of JSON: only a long recorded schedule takes any, and in memory
 /// it takes six times as much, twice while its run goes on.
 const SPECS_BYTES_MAX: usize = 32 * 1024 * 1024;
+
+/// Whom a run waits for.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Rank {
+    /// For all that were asked for before it.
+    InTurn,
+    /// A teacher's: where it would have to wait, it has one of the turns that are held back for that.
+    First,
+}
 
 /// A run that goes on or waits, as the outside reaches it.
 pub(super) struct Open {
@@ -57,6 +69,11 @@ impl Lab {
         RunSummary { position, ..run }
     }
 
+    /// What a run that was taken waits for.
+    pub(super) fn turn_of(&self, run: &RunSummary) -> Turn {
+        self.lock_open().get(&run.id).map_or_else(|| Turn::of(&run.spec), |open| open.turn)
+    }
+
     /// A run's turn has come.
     pub(super) fn has_its_turn(&self, id: &str) {
         if let Some(open) = self.lock_open().get_mut(id) {
@@ -65,10 +82,10 @@ impl Lab {
     }
 
     /// Takes a run. It is queued if no turn is left behind those who wait already.
-    pub(super) fn admit(&self, id: &str, spec: &Spec) -> Result<(Admitted, State), StartError> {
+    pub(super) fn admit(&self, id: &str, spec: &Spec, rank: Rank) -> Result<(Admitted, State), StartError> {
         let spec_bytes = serde_json::to_string(spec).map_or(0, |json| json.len());
         let mut open = self.lock_open();
-        if open.len() >= RUNS_OPEN_MAX {
+        if open.len() >= RUNS_OPEN_MAX + if rank == Rank::First { FIRST_OPEN_MAX } else { 0 } {
             let sentence = format!(
                 "{} runs go on or wait, the most that are taken; try again when one is over.",
                 open.len()
@@ -86,11 +103,14 @@ impl Lab {
         // A run that is admitted while the lab closes ends with it, too.
         let cancel = self.inner.closing.token().child_token();
         let (hand, listener) = Hand::new(self.inner.patience);
-        let turn = Turn::of(spec);
-        let before = open.values().filter(|other| other.waits && other.turn.queue == turn.queue);
-        let wanted = before.map(|other| other.turn.weight).sum::<u32>() + turn.weight;
-        let free = self.inner.turns.of(turn.queue).available_permits();
-        let state = if wanted as usize <= free { State::Running } else { State::Queued };
+        let is_free = |turn: &Turn| {
+            let before = open.values().filter(|other| other.waits && other.turn.queue == turn.queue);
+            let wanted = before.map(|other| other.turn.weight).sum::<u32>() + turn.weight;
+            wanted as usize <= self.inner.turns.of(turn.queue).available_permits()
+        };
+        let ahead = (rank == Rank::First).then(|| Turn::ahead(spec));
+        let free = std::iter::once(Turn::of(spec)).chain(ahead).find(is_free);
+        let (turn, state) = free.map_or((Turn::of(spec), State::Queued), |turn| (turn, State::Running));
         open.insert(id.to_owned(), Open { cancel: cancel.clone(), hand, turn, spec_bytes, waits: true });
         Ok((Admitted { cancel, listener }, state))
     }
@@ -124,13 +144,15 @@ mod tests {
         let choices = vec![Choice { actor, label: "read".into(), occurrence: 1 }];
         let long = Spec { schedule: Schedule::Recorded { choices }, ..short.clone() };
         for id in ["a", "b", "c"] {
-            assert!(lab.admit(id, &long).is_ok(), "{id}");
+            assert!(lab.admit(id, &long, Rank::InTurn).is_ok(), "{id}");
         }
-        let Err(StartError::Full(refused)) = lab.admit("d", &long) else { panic!("it was taken") };
+        let Err(StartError::Full(refused)) = lab.admit("d", &long, Rank::InTurn) else {
+            panic!("it was taken")
+        };
         assert!(refused.contains("33554432"), "{refused}");
-        assert!(lab.admit("e", &short).is_ok(), "others are taken");
+        assert!(lab.admit("e", &short, Rank::InTurn).is_ok(), "others are taken");
         lab.dismiss("a");
-        assert!(lab.admit("d", &long).is_ok(), "there is room again");
+        assert!(lab.admit("d", &long, Rank::InTurn).is_ok(), "there is room again");
         drop(lab);
         let _ = std::fs::remove_dir_all(data);
     }

@@ -14,6 +14,8 @@ use super::grounds::connections;
 const WATCHED_ACTORS_MAX: u32 = 128;
 /// How many runs go on that are as fast as their engine.
 const QUICK_MAX: u32 = 4;
+/// How many actors all runs together have that go ahead of a queue: as many as one run can have.
+const AHEAD_ACTORS_MAX: u32 = 64;
 
 /// The runs among which one waits for its turn.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -24,6 +26,8 @@ pub(super) enum Queue {
     Watched,
     /// All others.
     Quick,
+    /// Runs of any kind that must not wait behind those of others.
+    Ahead,
 }
 
 /// What a run waits for.
@@ -38,7 +42,7 @@ pub(super) struct Turn {
 impl Turn {
     /// What a run of this spec waits for.
     pub fn of(spec: &Spec) -> Self {
-        let actors = |most: u32| u32::try_from(connections(spec)).unwrap_or(most).clamp(1, most);
+        let actors = |most: u32| actors(spec, most);
         match spec.pace {
             _ if spec.schedule.is_by_hand() => {
                 Self { queue: Queue::ByHand, weight: actors(Lab::BY_HAND_ACTORS_MAX) }
@@ -47,6 +51,15 @@ impl Turn {
             Pace::Watch | Pace::Brisk => Self { queue: Queue::Watched, weight: actors(WATCHED_ACTORS_MAX) },
         }
     }
+
+    /// The same if it goes ahead.
+    pub fn ahead(spec: &Spec) -> Self {
+        Self { queue: Queue::Ahead, weight: actors(spec, AHEAD_ACTORS_MAX) }
+    }
+}
+
+fn actors(spec: &Spec, most: u32) -> u32 {
+    u32::try_from(connections(spec)).unwrap_or(most).clamp(1, most)
 }
 
 /// The turns of all queues.
@@ -55,6 +68,7 @@ pub(super) struct Turns {
     by_hand: Arc<Semaphore>,
     watched: Arc<Semaphore>,
     quick: Arc<Semaphore>,
+    ahead: Arc<Semaphore>,
 }
 
 impl Turns {
@@ -65,6 +79,7 @@ impl Turns {
             by_hand: free(Lab::BY_HAND_ACTORS_MAX),
             watched: free(WATCHED_ACTORS_MAX),
             quick: free(QUICK_MAX),
+            ahead: free(AHEAD_ACTORS_MAX),
         }
     }
 
@@ -74,6 +89,7 @@ impl Turns {
             Queue::ByHand => &self.by_hand,
             Queue::Watched => &self.watched,
             Queue::Quick => &self.quick,
+            Queue::Ahead => &self.ahead,
         }
     }
 }
