@@ -2,7 +2,8 @@
 //!
 //! `style/main.css` is a list of `@import "part.css";` lines. A browser would fetch the parts one after the
 //! other, so we put each part's text in place of its line, in order. `@import "part.css" layer(name);` puts
-//! it into that cascade layer. Everything else is plain CSS and is left as it was written.
+//! it into that cascade layer. Indentation, empty lines and comments on lines of their own are left out: compressed, they
+//! were a third of it. Everything else is plain CSS and is left as it was written.
 
 use std::fs;
 use std::path::Path;
@@ -18,17 +19,43 @@ const IMPORT_DEPTH_MAX: usize = 8;
 pub fn bundle(path: &Path) -> Result<String> {
     let mut out = String::new();
     append(&mut out, path, 0)?;
-    Ok(out)
+    let light = light_alone(&out);
+    Ok(out + &light)
+}
+
+/// The light colours once more, for browsers that do not know `light-dark()`, such as Safari before 17.5: they would have none.
+fn light_alone(sheet: &str) -> String {
+    let light = |line: &str| {
+        let (name, colours) = line.strip_prefix("--")?.split_once(": light-dark(")?;
+        Some(format!("--{name}: {};\n", colours.split_once(", ")?.0))
+    };
+    let colours: String = sheet.lines().filter_map(light).collect();
+    if colours.is_empty() {
+        return colours;
+    }
+    format!(
+        "@supports not (color: light-dark(red, red)) {{\n:root {{\ncolor-scheme: light;\n{colours}}}\n}}\n"
+    )
 }
 
 fn append(out: &mut String, path: &Path, depth: usize) -> Result<()> {
     ensure!(depth <= IMPORT_DEPTH_MAX, "{}: imports are nested too deep; a circle?", path.display());
     let text = fs::read_to_string(path).with_context(|| format!("reading stylesheet {}", path.display()))?;
-    for (index, line) in text.lines().enumerate() {
-        if line.trim_start().starts_with("@import") {
-            append_import(out, path, line.trim(), depth)
+    let mut is_in_comment = false;
+    for (index, line) in text.lines().map(str::trim).enumerate() {
+        if is_in_comment || line.starts_with("/*") {
+            let rest = line.split_once("*/").map(|(_, rest)| rest);
+            ensure!(
+                rest.is_none_or(str::is_empty),
+                "{}, line {}: something follows a comment; give it a line of its own",
+                path.display(),
+                index + 1
+            );
+            is_in_comment = rest.is_none();
+        } else if line.starts_with("@import") {
+            append_import(out, path, line, depth)
                 .with_context(|| format!("{}, line {}", path.display(), index + 1))?;
-        } else {
+        } else if !line.is_empty() {
             out.push_str(line);
             out.push('\n');
         }
@@ -112,6 +139,20 @@ mod tests {
         let folder = Folder::with("order", &[("main.css", main), ("one.css", "a {}"), ("two.css", "b {}\n")]);
         let expected = "@layer base, parts;\na {}\n@layer parts {\nb {}\n}\np { margin: 0 }\n";
         assert_eq!(folder.bundle().unwrap(), expected);
+    }
+
+    #[test]
+    fn what_is_for_people_alone_is_left_out_and_no_rule_with_it() {
+        let main = "/* Why,\n   at length. */\na {\n    /* Why. */\n    margin: 0;\n}\n\n";
+        assert_eq!(Folder::with("plain", &[("main.css", main)]).bundle().unwrap(), "a {\nmargin: 0;\n}\n");
+        assert!(Folder::with("beside", &[("main.css", "/* Why. */ a {}\n")]).bundle().is_err());
+    }
+
+    #[test]
+    fn a_browser_that_cannot_choose_between_light_and_dark_gets_the_light() {
+        let said =
+            light_alone(":root {\n--veil: light-dark(rgb(255 255 255 / 72%), #000);\n--round: 4px;\n}\n");
+        assert!(said.contains("--veil: rgb(255 255 255 / 72%);") && !said.contains("--round"), "{said}");
     }
 
     #[test]
