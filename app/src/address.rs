@@ -72,9 +72,7 @@ pub fn pairs(look: &Look, is_presented: bool) -> Pairs {
 pub fn keep(what: Says, how: Says) {
     let again = RwSignal::new(());
     let is_due = StoredValue::new(false);
-    let looked = Arc::clone(&how);
-    effect(move || {
-        looked();
+    let in_a_while = move || {
         if !is_due.get_value() {
             is_due.set_value(true);
             let change = move || {
@@ -83,14 +81,20 @@ pub fn keep(what: Says, how: Says) {
             };
             set_timeout(change, CHANGES_AGAIN);
         }
+    };
+    let looked = Arc::clone(&how);
+    effect(move || {
+        looked();
+        in_a_while();
     });
     Effect::new(move |before: Option<String>| {
         again.track();
         let mut pairs = what();
         pairs.extend(untrack(|| how()));
         let address = [browser::path(), encode(&pairs)].concat();
-        if before.as_ref() != Some(&address) {
-            browser::replace_address(&address);
+        if before.as_ref() != Some(&address) && !browser::replace_address(&address) {
+            in_a_while();
+            return String::new();
         }
         address
     });

@@ -41,10 +41,11 @@ pub fn prefers_less_motion() -> bool {
     query.ok().flatten().is_some_and(|query| query.matches())
 }
 
-/// Puts another address into the address bar, without loading anything.
-pub fn replace_address(path_and_query: &str) {
-    let Ok(history) = window().history() else { return };
-    let _ = history.replace_state_with_url(&wasm_bindgen::JsValue::NULL, "", Some(path_and_query));
+/// Puts another address into the address bar, without loading anything. Whether that was allowed: Safari refuses after a
+/// hundred in ten seconds.
+pub fn replace_address(path_and_query: &str) -> bool {
+    let Ok(history) = window().history() else { return true };
+    history.replace_state_with_url(&wasm_bindgen::JsValue::NULL, "", Some(path_and_query)).is_ok()
 }
 
 /// The path of this page, without the query.
@@ -181,6 +182,15 @@ pub fn hold_still(id: &'static str) {
     }
 }
 
+/// Keeps an element under the finger, whatever grows or shrinks above it by what `act` does.
+pub fn hold_in_place(id: &'static str, act: impl FnOnce()) {
+    let top =
+        move || element::<HtmlElement>(id).map_or(0.0, |element| element.get_bounding_client_rect().top());
+    let before = top();
+    act();
+    request_animation_frame(move || window().scroll_by_with_x_and_y(0.0, top() - before));
+}
+
 /// Whether the reader has scrolled past an element that lies in the page itself.
 pub fn is_above(id: &str) -> bool {
     let scrolled = document().document_element().map_or(0, |page| page.scroll_top());
@@ -209,7 +219,11 @@ pub fn follow_history(is_here: impl Fn(&str) -> bool + 'static) {
 /// Whether the reader came from another page of this server.
 pub fn came_from_here() -> bool {
     let origin = window().location().origin().unwrap_or_default();
-    document().referrer().strip_prefix(&origin).is_some_and(|rest| rest.starts_with('/'))
+    // The door of a shared lab leads wherever a link from elsewhere says.
+    document()
+        .referrer()
+        .strip_prefix(&origin)
+        .is_some_and(|rest| rest.starts_with('/') && !rest.starts_with("/join"))
 }
 
 /// The element that says that the page's program is not there, or has stopped.

@@ -235,6 +235,23 @@ test('the map shows the same moment as the lanes: who stands where, and the late
   await expect(lab.at('axis')).toBeVisible();
 });
 
+test('in a presentation, where the picture is enlarged, a press picks what is under the pointer', async ({ lab }) => {
+  await lab.page.setViewportSize({ width: 1920, height: 1080 });
+  await lab.breaks();
+  await lab.at('view-1').click();
+  await lab.at('present').click();
+  const stage = lab.at('stage');
+  const drawn = () => stage.evaluate((canvas) => canvas.getBoundingClientRect().width / canvas.clientWidth);
+  await expect.poll(drawn).toBeGreaterThan(1.2);
+  await expect(async () => {
+    const box = (await stage.boundingBox())!;
+    // Low in the box of the first buyer: taken as it is on the screen, that is the box of the second.
+    await lab.page.mouse.click(box.x + 80, box.y + box.height * 0.45);
+    await expect(lab.page.locator('.stage-caption')).toContainText(/^Entry \d+: buyer-1/, { timeout: 1000 });
+    await expect(lab.page).toHaveURL(/picked=/, { timeout: 1000 });
+  }).toPass();
+});
+
 test('of a long run the page holds the first entries, says so, and loads more when asked', async ({ lab }) => {
   const workload = { buyers: 16, purchases: 240, quantity: 1_000_000, think_ms: 0 };
   const run = await lab.api.finished({ strategy: 'atomic-update', pace: 'instant', workload });

@@ -17,6 +17,8 @@ use crate::replay::Replay;
 use crate::testids;
 use crate::words::{entries as words, sentence, units::duration};
 
+/// The id of the panel's title.
+const TITLE: &str = "entries-title";
 /// The list's panel. Arrow keys move the pick when the list has the focus.
 #[component]
 pub fn EntriesPanel(
@@ -73,15 +75,15 @@ pub fn EntriesPanel(
     };
     let active = attribute(move || picked().and(replay.selected.get()).map(row_id));
     view! {
-        <section class="entries panel" aria-labelledby="entries-title">
-            <h2 id="entries-title">{words::TITLE}</h2>
+        <section class="entries panel" aria-labelledby=TITLE>
+            <h2 id=TITLE>{words::TITLE}</h2>
             {piece_when(move || replay.count.get() > 0, move || view! { <FilterFields filter replay /> })}
             <Pager range page listed shown />
             <div
                 class="entry-rows"
                 role="listbox"
                 tabindex="0"
-                aria-labelledby="entries-title"
+                aria-labelledby=TITLE
                 aria-activedescendant=active
                 data-testid=testids::ENTRIES
                 on:keydown=on_key
@@ -148,7 +150,7 @@ fn row(Row { seq, is_picked, is_lit, .. }: Row, replay: Replay) -> AnyView {
             data-testid=format!("entry-{seq}")
             data-event=entry.event.name()
             aria-selected=if is_picked { "true" } else { "false" }
-            on:click=press(move || replay.select(seq))
+            on:click=press(move || browser::hold_in_place(TITLE, || replay.select(seq)))
         >
             <span class="seq">{seq}</span>
             <span class="sentence">{sentence::of(&entry)}</span>

@@ -1,11 +1,12 @@
 //! Numbers: a field to type into, and a slider where the range is small enough for one.
 
 use lab::catalog::Knob;
+use leptos::html::Input;
 use leptos::prelude::*;
 
 use super::field::{Frame, Pick, SelectField, described_by};
 use crate::form::Form;
-use crate::live::{attribute, text};
+use crate::live::{attribute, effect, text};
 use crate::words::controls as words;
 
 /// One knob of the scenario.
@@ -77,6 +78,12 @@ fn Number(
     };
     let store = StoredValue::new(key.clone());
     let set = move |event| store.with_value(|key| form.set(key, &event_target_value(&event)));
+    let field = NodeRef::<Input>::new();
+    // Firefox lets any letter in and then calls the field empty: written back, that would wipe what was typed.
+    effect(move || {
+        let value = value.get();
+        field.get().filter(|field| field.value() != value).inspect(|field| field.set_value(&value));
+    });
     let slider = has_slider.then(|| {
         view! {
             <input
@@ -104,7 +111,7 @@ fn Number(
                     max=max.to_string()
                     step="1"
                     value=value.get_untracked()
-                    prop:value=text(move || value.get())
+                    node_ref=field
                     data-testid=testid
                     aria-describedby=described_by(&key)
                     aria-invalid=attribute(is_wrong)

@@ -151,7 +151,12 @@ impl Painter {
 
     /// The entry under the pointer.
     pub fn hit(&self, event: &MouseEvent) -> Option<u64> {
-        let at = (f64::from(event.offset_x()), f64::from(event.offset_y()));
+        let canvas: HtmlElement = event.target()?.dyn_into().ok()?;
+        // In a presentation it is larger on the screen than it is drawn.
+        let on_screen = canvas.get_bounding_client_rect();
+        let times = f64::from(canvas.client_width()) / on_screen.width();
+        let (x, y) = (f64::from(event.client_x()), f64::from(event.client_y()));
+        let at = ((x - on_screen.left()) * times, (y - on_screen.top()) * times);
         self.picture.with_value(|picture| picture.as_ref()?.hit(at))
     }
 
