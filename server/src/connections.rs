@@ -7,7 +7,7 @@ use std::convert::Infallible;
 use std::io::{self, ErrorKind};
 use std::pin::pin;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use axum::Router;
@@ -27,7 +27,7 @@ use tokio_util::task::TaskTracker;
 use tower::{ServiceExt, service_fn};
 
 use inlet::Inlet;
-use outlet::Outlet;
+use outlet::{Flow, Outlet};
 
 /// After so long without a place those who ask for nothing are asked to leave, and again each time.
 const CROWDED: Duration = Duration::from_millis(50);
@@ -38,8 +38,10 @@ const WELCOME: Duration = Duration::from_secs(1);
 const LAST_QUESTION: Duration = Duration::from_millis(100);
 /// How long the body of a question may still take then. Forms and specs come with their heads, or soon after them.
 const LAST_BODY: Duration = Duration::from_secs(2);
-/// For how long in all the last answer may wait for its reader. Whoever asks and reads nothing would else keep a place for ever.
+/// How long the last answer may wait for its reader. Whoever asks and reads nothing would else keep a place for ever.
 const LAST_READING: Duration = Duration::from_secs(10);
+/// Whoever takes so many bytes in that time does read.
+const READING_BYTES_MIN: usize = 64 * 1024;
 /// When no connection can be taken, the machine has run out of something; it may have some again soon.
 const ACCEPT_AGAIN: Duration = Duration::from_secs(1);
 
@@ -120,8 +122,8 @@ async fn attend(stream: TcpStream, router: Router, bounds: Bounds, leaves: impl 
     http.timer(TokioTimer::new()).header_read_timeout(bounds.head);
     let under_way = UnderWay::default();
     let service = TowerToHyperService::new(counted(router, bounds.body, under_way.clone()));
-    let is_full = Arc::new(AtomicBool::new(false));
-    let stream = Outlet { stream, is_full: is_full.clone() };
+    let flow = Arc::new(Flow::default());
+    let stream = Outlet { stream, flow: flow.clone() };
     let mut connection = pin!(http.serve_connection(TokioIo::new(stream), service).with_upgrades());
     let served = tokio::select! {
         served = connection.as_mut() => Some(served),
@@ -129,7 +131,7 @@ async fn attend(stream: TcpStream, router: Router, bounds: Bounds, leaves: impl 
             connection.as_mut().graceful_shutdown();
             tokio::select! {
                 served = connection => Some(served),
-                () = silence(&under_way, &is_full) => None,
+                () = silence(&under_way, &flow) => None,
             }
         }
     };
@@ -168,11 +170,15 @@ fn counted(
 
 /// Returns once nothing is under way, and nothing waits to be sent, when as much time has passed as a last question may take.
 /// Whoever sends the beginning of a body, and then nothing, is not waited for, nor whoever does not read.
-async fn silence(under_way: &UnderWay, is_full: &AtomicBool) {
+async fn silence(under_way: &UnderWay, flow: &Flow) {
     let (asked, mut unread) = (Instant::now(), Duration::ZERO);
     loop {
         sleep(LAST_QUESTION).await;
-        let is_full = is_full.load(Ordering::Relaxed);
+        let is_full = flow.is_full.load(Ordering::Relaxed);
+        if flow.taken.load(Ordering::Relaxed) >= READING_BYTES_MIN {
+            flow.taken.store(0, Ordering::Relaxed);
+            unread = Duration::ZERO;
+        }
         unread += if is_full { LAST_QUESTION } else { Duration::ZERO };
         let is_done = under_way.answers.is_empty() && !is_full;
         let is_half = !under_way.bodies.is_empty() && asked.elapsed() >= LAST_BODY;

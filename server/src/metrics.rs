@@ -18,7 +18,7 @@ use lab::wire::State as RunState;
 use crate::calls::{Answer, Call, Content, Limit};
 use crate::problem::ApiError;
 use crate::share::Guest;
-use crate::state::{AppState, FEEDS_MAX};
+use crate::state::{AppState, FEEDS_MAX, TEACHERS_FEEDS_MAX};
 
 /// The format that Prometheus reads.
 const EXPOSITION: &str = "text/plain; version=0.0.4; charset=utf-8";
@@ -113,7 +113,8 @@ async fn tell(State(state): State<AppState>, headers: HeaderMap) -> Result<Respo
     }
     let mut text = Families(String::new());
     write_runs(&state, &mut text).await?;
-    let clients = FEEDS_MAX - state.feeds.available_permits().min(FEEDS_MAX);
+    let clients = (FEEDS_MAX + TEACHERS_FEEDS_MAX)
+        .saturating_sub(state.feeds.available_permits() + state.teachers_feeds.available_permits());
     text.only("interleave_feed_clients", "gauge", "Live feeds that are open.", clients as u64);
     let (frames, bytes) = (&state.metrics.feed_frames, &state.metrics.feed_bytes);
     let (frames, bytes) = (frames.load(Ordering::Relaxed), bytes.load(Ordering::Relaxed));

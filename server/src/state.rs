@@ -24,7 +24,7 @@ use crate::site::Site;
 /// The most websockets that are open at once: each holds a task and a buffer.
 pub const FEEDS_MAX: usize = 512;
 /// So many more are the teacher's: twice the runs that stand side by side.
-const TEACHERS_FEEDS_MAX: usize = 12;
+pub const TEACHERS_FEEDS_MAX: usize = 12;
 /// The most who wait for the end of a run at once: each holds a connection, and most of those are for others.
 pub const WAITING_MAX: usize = 64;
 

@@ -7,7 +7,7 @@ use leptos::prelude::*;
 use crate::live::{Each, piece, press};
 use crate::replay::Replay;
 use crate::testids;
-use crate::words::{inspector as words, sentence, units::duration};
+use crate::words::{inspector as words, units::duration};
 
 /// The id of the panel's title.
 pub const INSPECTOR: &str = "inspector-title";
@@ -86,7 +86,7 @@ fn EntryDetails(entry: Entry, replay: Replay) -> impl IntoView {
             {words::ENTRY}{entry.seq}" "
             <code>{entry.event.name()}</code>
         </h3>
-        <p>{sentence::of(&entry)}</p>
+        <p>{untrack(|| replay.said(&entry))}</p>
         <div data-testid=testids::INSPECTOR_SQL>{sent(&entry)}</div>
         {causes}
         {effects}

@@ -167,11 +167,9 @@ pub fn masked(url: &str) -> String {
 fn password(url: &str) -> Option<&str> {
     let start = url.find("://").map_or(0, |at| at + "://".len());
     let (credentials, _) = url[start..].rsplit_once('@')?;
-    // What stands alone before the host of a NATS is a token.
-    credentials
-        .split_once(':')
-        .map(|(_, password)| password)
-        .or(url.starts_with(NATS_SCHEME).then_some(credentials))
+    // What stands alone before the host is a role's name for PostgreSQL, and else a token.
+    let is_postgres = POSTGRES_SCHEMES.iter().any(|scheme| url.contains(scheme));
+    credentials.split_once(':').map(|(_, password)| password).or((!is_postgres).then_some(credentials))
 }
 
 /// Whether a password has a sign that ends a URL's host. A port, a path and a query with an @ in it look alike, and are none.
@@ -202,6 +200,8 @@ mod tests {
             "postgres://host/db?user=u&password=secret",
             "u:secret@host",
             "nats://secret@host",
+            "tls://secret@host",
+            "secret@host",
         ] {
             assert!(!masked(url).contains("secret"), "{}", masked(url));
         }

@@ -3,23 +3,35 @@
 use std::io::{self, IoSlice};
 use std::pin::Pin;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::task::{Context, Poll};
 
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::net::TcpStream;
 
-/// The stream, and whether it took everything the last time that it was given something.
+/// How a connection takes what it is given.
+#[derive(Default)]
+pub(super) struct Flow {
+    /// Whether it took nothing more the last time.
+    pub is_full: AtomicBool,
+    /// How many bytes it has taken since somebody last looked.
+    pub taken: AtomicUsize,
+}
+
+/// The stream, and how it flows.
 pub(super) struct Outlet {
     /// The connection itself.
     pub stream: TcpStream,
-    /// Whether it took nothing more.
-    pub is_full: Arc<AtomicBool>,
+    /// What is told of it.
+    pub flow: Arc<Flow>,
 }
 
 impl Outlet {
-    fn note<T>(&self, written: Poll<T>) -> Poll<T> {
-        self.is_full.store(written.is_pending(), Ordering::Relaxed);
+    fn note(&self, written: Poll<io::Result<usize>>) -> Poll<io::Result<usize>> {
+        self.flow.is_full.store(written.is_pending(), Ordering::Relaxed);
+        if let Poll::Ready(Ok(bytes)) = written {
+            self.flow.taken.fetch_add(bytes, Ordering::Relaxed);
+        }
         written
     }
 }

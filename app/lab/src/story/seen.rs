@@ -123,19 +123,7 @@ impl Seen {
             };
             self.add(of, || example);
         }
-        let finds =
-            self.overlap.see(entry).into_iter().chain(self.post.see(entry)).chain(self.queue.see(entry));
-        for (of, example) in finds
-            .chain(self.apart.see(entry))
-            .chain(self.saga.see(entry))
-            .chain(self.looked.see(entry))
-            .chain(self.gate.see(entry))
-            .chain(self.snapshot.see(entry))
-            .chain(self.undone.see(entry))
-            .chain(self.behind.see(entry))
-        {
-            self.add(of, || example);
-        }
+        self.follow(entry);
         self.lasting.see(entry);
         self.held_up.see(entry);
         self.answered(entry);
@@ -179,6 +167,23 @@ impl Seen {
                 self.outsider.get_or_insert((self.stranger.clone(), entry.seq));
             }
             _ => {}
+        }
+    }
+
+    /// What takes several entries to be seen.
+    fn follow(&mut self, entry: &Entry) {
+        let finds =
+            self.overlap.see(entry).into_iter().chain(self.post.see(entry)).chain(self.queue.see(entry));
+        for (of, example) in finds
+            .chain(self.apart.see(entry))
+            .chain(self.saga.see(entry))
+            .chain(self.looked.see(entry))
+            .chain(self.gate.see(entry))
+            .chain(self.snapshot.see(entry))
+            .chain(self.undone.see(entry))
+            .chain(self.behind.see(entry))
+        {
+            self.add(of, || example);
         }
     }
 

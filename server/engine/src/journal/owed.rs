@@ -4,10 +4,10 @@
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use crate::runs::RUNS_OPEN_MAX;
+use crate::runs::{FIRST_OPEN_MAX, RUNS_OPEN_MAX};
 
 /// How many are remembered: as many as may go on or wait. A restart would find them all.
-const RUNS_MAX: usize = RUNS_OPEN_MAX;
+const RUNS_MAX: usize = RUNS_OPEN_MAX + FIRST_OPEN_MAX;
 
 /// These runs.
 #[derive(Debug, Clone, Default)]

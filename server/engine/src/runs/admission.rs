@@ -16,7 +16,7 @@ use crate::schedule::listener::{Hand, Listener};
 pub(crate) const RUNS_OPEN_MAX: usize = 256;
 
 /// So many more are taken of those that come first.
-const FIRST_OPEN_MAX: usize = 16;
+pub(crate) const FIRST_OPEN_MAX: usize = 16;
 
 /// What the specs of all these runs may take together, in bytes of JSON: only a long recorded schedule takes any, and in memory
 /// it takes six times as much, twice while its run goes on.

@@ -52,9 +52,10 @@ impl Turn {
         }
     }
 
-    /// The same if it goes ahead.
+    /// The same if it goes ahead. Of those that share the processor no more do than go on anyway.
     pub fn ahead(spec: &Spec) -> Self {
-        Self { queue: Queue::Ahead, weight: actors(spec, AHEAD_ACTORS_MAX) }
+        let least = if Self::of(spec).queue == Queue::Quick { AHEAD_ACTORS_MAX / QUICK_MAX } else { 1 };
+        Self { queue: Queue::Ahead, weight: actors(spec, AHEAD_ACTORS_MAX).max(least) }
     }
 }
 

@@ -295,7 +295,7 @@ async fn a_server_that_wants_a_password_or_a_token_gets_it_from_the_url() {
         let own = Own::start_with(wants).await;
         let with = |given: &str| own.url().replace("://", &format!("://{given}@"));
         Nats::reach(&with(given)).await.expect("it lets us in");
-        let said = Nats::reach(&with("u:cret")).await.expect_err("it refuses").to_string();
+        let said = Nats::reach(&with("u:cret")).await.map(drop).expect_err("it refuses").to_string();
         assert!(said.contains("answers, and refuses") && !said.contains("cret"), "{said}");
     }
 }

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use sqlx::postgres::PgConnectOptions;
 use sqlx::{AssertSqlSafe, ConnectOptions, Connection, PgConnection, Row};
-use tokio::sync::{OwnedSemaphorePermit, Semaphore};
+use tokio::sync::{Mutex, OwnedSemaphorePermit, Semaphore};
 
 use super::idle::{Idle, Lent};
 use super::logical::{self, Slots};
@@ -40,6 +40,8 @@ pub struct Database {
     connections: Arc<Semaphore>,
     connections_max: u32,
     idle: Arc<Idle>,
+    /// Held by whoever asks whether the server answers: there is one connection for that.
+    asks: Arc<Mutex<()>>,
     /// Those that runs by hand may have.
     by_hand: Arc<Semaphore>,
     by_hand_max: u32,
@@ -77,6 +79,7 @@ impl Database {
             options,
             version: format!("PostgreSQL {}", version.1),
             idle: Arc::new(Idle::new(connections.clone())),
+            asks: Arc::default(),
             connections,
             connections_max,
             by_hand: Arc::new(Semaphore::new(by_hand_max as usize)),
@@ -107,8 +110,11 @@ impl Database {
     /// # Errors
     /// [`DatabaseError::Unreachable`], [`DatabaseError::Refuses`].
     pub async fn answers(&self) -> Result<(), DatabaseError> {
-        in_time(&self.options, self.lend()).await?.rest();
-        Ok(())
+        let asking = async {
+            let _alone = self.asks.lock().await;
+            self.lend().await.map(|mut connection| connection.rest())
+        };
+        in_time(&self.options, asking).await
     }
 
     /// Waits until a run can have so many connections beside the lab's own. They are free again when the permit is
