@@ -231,6 +231,8 @@ pub const CLOCK_ON: &str = "clock-on";
 pub const SCALE: &str = "scale";
 /// The table of what came out, a row for each strategy.
 pub const OUTCOMES: &str = "outcomes";
+/// That the runs side by side are not what the form says.
+pub const OLD_RUNS: &str = "old-runs";
 /// That the price is of a run whose load was turned down.
 pub const PRICE_SLOWED: &str = "price-slowed";
 /// Opens the list of keys.

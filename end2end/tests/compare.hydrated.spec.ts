@@ -147,3 +147,12 @@ test('a strategy without an outbox is not ticked for draining one, and the wides
     expect(await table.evaluate((box) => box.scrollWidth - box.clientWidth)).toBe(0);
   }
 });
+
+test('runs name their engine, and say so when the form asks for others by now', async ({ lab }) => {
+  await compare(lab);
+  await expect(lab.at('contender-optimistic')).toContainText('On SQLite');
+  await lab.open(lab.page.url());
+  await expect(lab.at('old-runs')).toBeHidden();
+  await lab.at('seed').fill('7');
+  await expect(lab.at('old-runs')).toBeVisible();
+});

@@ -60,11 +60,14 @@ pub const EMPTY: &str = "Choose strategies and press \u{201c}Run all on this see
 /// To the page of one of the runs.
 pub const OWN_PAGE: &str = "Its own page";
 
-/// Below a run's picture: how long it took, and whether the picture shows that.
-pub fn extent(elapsed_us: u64, is_by_entry: bool) -> String {
+/// Below a run's picture: on which database it ran, how long it took, and whether the picture shows that.
+pub fn extent(store: &str, elapsed_us: u64, is_by_entry: bool) -> String {
     let width = if is_by_entry { " The picture\u{2019}s width counts entries, not time." } else { "" };
-    format!("{} from first to last.{width}", duration(elapsed_us))
+    format!("On {store}, {} from first to last.{width}", duration(elapsed_us))
 }
+
+/// Above the pictures, where the form says something else by now.
+pub const OLD_RUNS: &str = "These runs are of earlier settings. Run again to see what the form says now.";
 
 /// Over the table of outcomes.
 pub const CAME_OUT: &str = "What came out";

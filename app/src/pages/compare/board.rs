@@ -167,8 +167,8 @@ impl Board {
         self.problem.set(None);
         self.form.told.set(Vec::new());
         self.is_starting.set(true);
-        self.stop_clock();
         self.contenders.set(Vec::new());
+        self.stop_clock();
         spawn_local(async move {
             // All at once: whoever is shown already would be drawn anew with each that comes.
             let mut contenders = Vec::new();

@@ -115,7 +115,18 @@ pub fn Contenders(
             .map(|contender| view! { <Card contender shelf presenting painter=painter() /> });
         view! { <div class=class id=PICTURES>{cards.each()}</div> }.into_any()
     });
-    view! { <div aria-live="off">{cards}</div> }
+    // Another engine in the form would else be read as the one on which they held.
+    let are_old = move || {
+        let specs = board.specs().unwrap_or_default();
+        let is_asked = |run: &Option<RunSummary>| run.as_ref().is_none_or(|run| specs.contains(&run.spec));
+        board.contenders.with(|all| !all.iter().all(|one| one.replay.run.with(is_asked)))
+    };
+    view! {
+        <div aria-live="off">
+            {piece_when(are_old, || view! { <p class="fault" data-testid=testids::OLD_RUNS>{words::OLD_RUNS}</p> })}
+            {cards}
+        </div>
+    }
 }
 
 #[component]
@@ -134,8 +145,15 @@ fn Card(contender: Contender, shelf: Shelf, presenting: RwSignal<bool>, painter:
     });
     // Pictures by entry have no clock, and beside each other their widths would be read as durations.
     let extent = text(move || {
+        replay.count.track();
         let elapsed_us = replay.verdict.with(|verdict| Some(verdict.as_ref()?.price.elapsed_us));
-        elapsed_us.map(|us| words::extent(us, replay.axis_now() == Axis::Entries)).unwrap_or_default()
+        let Some((elapsed_us, Event::Header(header))) =
+            elapsed_us.zip(replay.entry(1).map(|entry| entry.event))
+        else {
+            return String::new();
+        };
+        let store = header.engines.get("store").map_or("", String::as_str);
+        words::extent(store, elapsed_us, replay.axis_now() == Axis::Entries)
     });
     // Its verdict would be read as that of somebody who has come through it.
     let spared = piece(move || {
