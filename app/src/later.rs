@@ -72,6 +72,8 @@ mod arriving {
     use crate::browser;
     use crate::live::{as_drawn, effect, piece};
 
+    /// The event that tells `waking.js` that the fields of the page are listened to.
+    const LISTENING: &str = "listening";
     /// So often the rest is asked for; the wait between doubles each time.
     const TRIES_MAX: u32 = 6;
     /// The first wait, in milliseconds.
@@ -137,6 +139,9 @@ mod arriving {
     /// the next one finds the rest in the browser's cache.
     async fn fetch(rest: Rest) {
         tick().await;
+        if let Ok(listening) = web_sys::Event::new(LISTENING) {
+            let _ = window().dispatch_event(&listening);
+        }
         let waiting = rest.waiting.try_update_value(std::mem::take).unwrap_or_default();
         if waiting.is_empty() {
             browser::lives();

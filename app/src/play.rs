@@ -59,6 +59,10 @@ pub fn Play(
                     let mut pairs = shelf.with_value(|catalog| lab::query::pairs(&spec, catalog));
                     pairs.push((RUN_KEY.to_owned(), run.id));
                     pairs.extend(challenge.map(|name| (CHALLENGE_KEY.to_owned(), name)));
+                    // Whoever comes back may find this page as it was left.
+                    window_event_listener_untyped("pageshow", move |_| {
+                        is_on.try_set(false);
+                    });
                     browser::go(&format!("/labs/{}{}#{}", spec.lab, encode(&pairs), browser::OUTCOME));
                 }
                 Err(refused) => {

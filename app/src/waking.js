@@ -6,6 +6,19 @@
     const isOurs = (error) => error instanceof WebAssembly.RuntimeError;
     addEventListener("error", (event) => isOurs(event.error) && fallen());
     addEventListener("unhandledrejection", (event) => isOurs(event.reason) && fallen());
+    // The program begins with what the server wrote into the fields: what was chosen before it came is chosen once more.
+    const early = new Map();
+    const note = ({ target }) => target.id && target.name && early.set(target.id, target.value);
+    addEventListener("input", note);
+    addEventListener("listening", () => {
+        removeEventListener("input", note);
+        for (const [id, value] of early) {
+            const field = document.getElementById(id);
+            if (!field) continue;
+            field.value = value;
+            for (const kind of ["input", "change"]) field.dispatchEvent(new Event(kind, { bubbles: true }));
+        }
+    });
     const wake = () => {
         // Both come at once, not one after the other.
         const program = fetch("WASM", { credentials: "same-origin" });

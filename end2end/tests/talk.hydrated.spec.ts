@@ -56,3 +56,14 @@ test('a presentation asks the room before its run, and goes on as one', async ({
   await lab.page.keyboard.press('n');
   await asked;
 });
+
+test('in a presented run by hand the picture and the moves are on one screen', async ({ lab }) => {
+  await lab.page.setViewportSize({ width: 1280, height: 720 });
+  await lab.open('/labs/messages?strategy=arrival-order&schedule=by-hand&present=1');
+  await lab.page.keyboard.press('r');
+  await lab.at('choose-publisher').click();
+  await expect(lab.at('stage')).toBeInViewport({ ratio: 0.9 });
+  await expect(lab.at('hand')).toBeInViewport({ ratio: 0.9 });
+  await lab.page.keyboard.press('Escape');
+  await lab.at('stop').click();
+});

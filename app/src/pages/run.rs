@@ -1,6 +1,7 @@
 //! One run for good: the link to share.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use leptos::prelude::*;
 use leptos::task::spawn_local;
@@ -22,6 +23,11 @@ use crate::parts::keys::RunKeys;
 use crate::replay::{Connection, Replay};
 use crate::testids;
 use crate::words::{run as words, summary, units};
+
+/// A story that did not come is asked for again after so long, and each time after twice as long.
+const STORY_AGAIN: Duration = Duration::from_millis(500);
+/// So often at most: for about two minutes.
+const STORY_FAILURES_MAX: u32 = 8;
 
 /// The run that was read, or why there is none.
 pub fn show(parcel: Parcel) -> AnyView {
@@ -173,15 +179,25 @@ pub fn start_story(replay: Replay) {
         let Some(id) = id.filter(|_| is_judged && replay.story.with_untracked(Option::is_none)) else {
             return;
         };
-        let generation = replay.generation.get_untracked();
-        spawn_local(async move {
-            // Whoever has opened another run meanwhile waits for that one's story.
-            if let Ok(story) = client::story(&id).await
-                && replay.generation.get_untracked() == generation
-            {
-                replay.story.set(Some(story));
+        ask_for_story(replay, id, replay.generation.get_untracked(), 0);
+    });
+}
+
+fn ask_for_story(replay: Replay, id: String, generation: u64, failures: u32) {
+    spawn_local(async move {
+        let story = client::story(&id).await;
+        // Whoever has opened another run meanwhile waits for that one's story.
+        if replay.generation.try_get_untracked() != Some(generation) {
+            return;
+        }
+        match story {
+            Ok(story) => replay.story.set(Some(story)),
+            Err(_) if failures < STORY_FAILURES_MAX => {
+                let again = move || ask_for_story(replay, id, generation, failures + 1);
+                set_timeout(again, STORY_AGAIN * (1 << failures));
             }
-        });
+            Err(_) => {}
+        }
     });
 }
 

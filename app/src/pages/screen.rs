@@ -76,8 +76,10 @@ pub fn Screen(
         if browser::is_above(browser::OUTCOME) {
             browser::scroll_to_stage();
         }
-        // The button goes with the run, and whoever pressed it must not lose the place.
-        if hand.pressed.try_update_value(Option::take).flatten().is_some() {
+        // The button goes with the run, and whoever pressed it must not lose the place. One that is cut off may make room for
+        // the next, which has that button again.
+        let is_finished = replay.state.get_untracked() == Some(State::Finished);
+        if is_finished && hand.pressed.try_update_value(Option::take).flatten().is_some() {
             browser::focus(browser::OUTCOME);
         }
     });

@@ -79,6 +79,9 @@ fn WorkbenchBody(
     // All strategies at a glance would give the answer away, too.
     let tables = (!is_challenge).then(|| later(Later::Tables(Box::new(bench), is_open), WHOLE));
     let played = Played { challenge: challenge.clone(), presenting };
+    // For whoever presses Run before the page lives.
+    let sent_along =
+        challenge.clone().map(|name| view! { <input type="hidden" name=CHALLENGE_KEY value=name /> });
     let given = challenge.map(|name| view! { <Given name shelf /> });
     entitle(|| crate::words::titled(&title));
     view! {
@@ -121,6 +124,7 @@ fn WorkbenchBody(
                 <Controls form />
                 <Predict guess=bench.guess replay />
                 <RunBar bench is_next_in_reach=!is_challenge />
+                {sent_along}
             </form>
             {later(Later::Played(Box::new(bench), played), "screen")}
         </div>
@@ -180,12 +184,19 @@ fn RunBar(bench: Bench, is_next_in_reach: bool) -> impl IntoView {
         browser::hand_focus_to(PICKED);
         bench.stop();
     };
+    // Run and Stop take each other's place: the second half of a double click would undo the first.
+    let once = |event: web_sys::MouseEvent| {
+        if event.detail() > 1 {
+            event.prevent_default();
+            event.stop_propagation();
+        }
+    };
     // On a phone the way on lies below the picture, and this bar is always there.
     let in_reach = is_next_in_reach.then(|| {
         view! { <NextButton bench class="button primary next-in-reach" testid=testids::NEXT_IN_REACH /> }
     });
     view! {
-        <div class="run-bar">
+        <div class="run-bar" on:click:capture=once>
             {in_reach}
             <button
                 class="button primary run-button"

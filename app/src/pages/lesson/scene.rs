@@ -16,10 +16,10 @@ use crate::parts::icon::{Icon, Sign};
 use crate::parts::stage_view::{Legend, Painter, Spoken, StageLanes};
 use crate::parts::verdict::VerdictLine;
 use crate::play::{Starting, workbench_of};
-use crate::replay::Replay;
+use crate::replay::{Connection, Replay};
 use crate::stage::axis::Zoom;
 use crate::testids;
-use crate::words::lesson as words;
+use crate::words::{connection, lesson as words};
 
 /// What the reader said, and the run that came of it. Copies are the same.
 #[derive(Clone, Copy)]
@@ -175,9 +175,14 @@ fn Foretelling(asked: Asked, answers: Vec<String>, spec: Spec, id: String, shelf
         move || replay.count.get() > 0,
         move || view! { <Run asked told_id=told_id.clone() shelf /> },
     );
+    let lost = move || match replay.connection.get() {
+        Connection::Lost => Some(connection::lost(replay.last_seq())),
+        Connection::GivenUp => Some(connection::GIVEN_UP.to_owned()),
+        _ => None,
+    };
     view! {
         <Answers asked answers=answers.clone() spec />
-        <p class="fault" role="alert">{piece(move || asked.starting.problem.get())}</p>
+        <p class="fault" role="alert">{piece(move || asked.starting.problem.get().or_else(lost))}</p>
         {run}
         <Told asked answers id />
     }

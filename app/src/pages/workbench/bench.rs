@@ -12,7 +12,7 @@ use leptos::task::spawn_local;
 use crate::address;
 use crate::browser;
 use crate::client;
-use crate::draft::{CHALLENGE_KEY, Draft, RUN_KEY, START_KEY};
+use crate::draft::{CHALLENGE_KEY, Draft, RUN_KEY, START_KEY, encode};
 use crate::form::Form;
 use crate::hand::Hand;
 use crate::later::once_alive;
@@ -37,6 +37,8 @@ pub struct Bench {
     /// What was said before the run on the screen.
     pub said: RwSignal<Option<Guess>>,
     is_starting: RwSignal<bool>,
+    /// Whether Stop was pressed while a run was being started.
+    is_stopped: StoredValue<bool>,
 }
 
 impl Bench {
@@ -50,6 +52,7 @@ impl Bench {
             guess: RwSignal::new(None),
             said: RwSignal::new(None),
             is_starting: RwSignal::new(false),
+            is_stopped: StoredValue::new(false),
         }
     }
 
@@ -82,10 +85,8 @@ impl Bench {
             return;
         }
         let bench = *self;
-        // The run that was seen before can be gone back to.
-        if self.replay.run.with_untracked(Option::is_some) {
-            browser::leave_behind();
-        }
+        let left = self.address_of_run();
+        self.is_stopped.set_value(false);
         let draft = self.form.shelf.with_value(|catalog| Draft::of(&spec, catalog));
         self.form.draft.set(draft);
         self.form.told.set(Vec::new());
@@ -96,7 +97,14 @@ impl Bench {
         spawn_local(async move {
             match client::start(&spec).await {
                 Ok(run) => {
+                    // The run that was seen before can be gone back to.
+                    if left.is_some_and(|left| browser::replace_address(&left)) {
+                        browser::leave_behind();
+                    }
                     bench.replay.open(run);
+                    if bench.is_stopped.get_value() {
+                        bench.cancel();
+                    }
                     bench.said.set(bench.guess.get_untracked());
                     bench.guess.set(None);
                     match spec.pace {
@@ -119,8 +127,25 @@ impl Bench {
         });
     }
 
-    /// Stops the run that goes on.
+    /// The address with the settings of the run on the screen: the form may have others by now.
+    fn address_of_run(&self) -> Option<String> {
+        let spec = self.replay.run.with_untracked(|run| Some(run.as_ref()?.spec.clone()))?;
+        let asked = self.form.shelf.with_value(|catalog| encode(&Draft::of(&spec, catalog).query(catalog)));
+        let now = browser::address();
+        let (_, looked_at) = now.split_once(&format!("&{RUN_KEY}="))?;
+        Some(format!("{}{asked}&{RUN_KEY}={looked_at}", browser::path()))
+    }
+
+    /// Stops the run that goes on, or the one that is being started as soon as it is there.
     pub fn stop(&self) {
+        if self.is_starting.get_untracked() {
+            self.is_stopped.set_value(true);
+        } else {
+            self.cancel();
+        }
+    }
+
+    fn cancel(&self) {
         let bench = *self;
         let Some(id) = self.replay.run.with_untracked(|run| run.as_ref().map(|run| run.id.clone())) else {
             return;
@@ -157,7 +182,7 @@ impl Bench {
     /// Runs a spec; a run that goes on makes room.
     pub fn start_instead(&self, spec: Spec) {
         if matches!(self.replay.state.get_untracked(), Some(State::Queued | State::Running)) {
-            self.stop();
+            self.cancel();
         }
         self.start(spec);
     }

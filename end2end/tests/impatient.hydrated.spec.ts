@@ -1,0 +1,63 @@
+// Whoever is quicker than the page or the line loses nothing by it.
+import { expect, test, type Lab } from './lab.js';
+
+const QUICK = '/labs/concurrency?strategy=unprotected&schedule=seeded&seed=1&pace=instant';
+const SLOW = '/labs/concurrency?strategy=unprotected&schedule=seeded&purchases=50&pace=watch';
+
+/** Holds requests back until what it answers with is called. */
+async function holdBack(lab: Lab, address: string): Promise<() => void> {
+  let letGo = () => {};
+  const held = new Promise<void>((resolve) => (letGo = resolve));
+  await lab.page.route(address, (route) => held.then(() => route.continue()));
+  return letGo;
+}
+
+test('what is chosen before the page lives stays chosen', async ({ lab }) => {
+  const letGo = await holdBack(lab, '**/*.wasm');
+  await lab.page.goto(QUICK);
+  await lab.at('strategy').selectOption('optimistic');
+  await lab.at('knob-buyers').fill('3');
+  letGo();
+  await expect(lab.page.locator('body')).toHaveAttribute('data-hydrated', 'true');
+  await lab.at('run').click();
+  expect((await lab.ends()).spec).toMatchObject({ strategy: 'optimistic', workload: { buyers: 3 } });
+});
+
+test('a stop that comes before its run is there stops it', async ({ lab }) => {
+  await lab.open(SLOW);
+  const letGo = await holdBack(lab, '**/api/v1/runs');
+  await lab.at('run').click();
+  await lab.at('stop').click();
+  letGo();
+  await expect(lab.state).toHaveAttribute('data-run-state', 'interrupted');
+});
+
+test('the second half of a double click on stop starts nothing', async ({ lab }) => {
+  await lab.open(SLOW);
+  await lab.at('run').click();
+  await expect(lab.state).toHaveAttribute('data-run-state', 'running');
+  await lab.at('stop').click();
+  await expect(lab.state).toHaveAttribute('data-run-state', 'interrupted');
+  await lab.at('run').dispatchEvent('click', { detail: 2 });
+  await expect(lab.at('stop')).toBeHidden({ timeout: 1 });
+});
+
+test('a story that was lost on its way is asked for again', async ({ lab }) => {
+  await lab.open(QUICK);
+  lab.watch.allow(/ERR_FAILED/);
+  await lab.page.route('**/story*', (route) => route.abort(), { times: 1 });
+  await lab.at('run').click();
+  await expect(lab.page.locator('#outcome')).toContainText('that write is lost');
+});
+
+test('back leads to the run before with its own settings', async ({ lab }) => {
+  await lab.open(QUICK);
+  await lab.at('run').click();
+  const first = await lab.ends();
+  await lab.at('strategy').selectOption('optimistic');
+  await lab.at('run').click();
+  await expect.poll(() => lab.runId()).not.toBe(first.id);
+  await lab.page.goBack();
+  await expect(lab.at('strategy')).toHaveValue('unprotected');
+  expect(lab.runId()).toBe(first.id);
+});
