@@ -8,15 +8,22 @@
     addEventListener("unhandledrejection", (event) => isOurs(event.reason) && fallen());
     // The program begins with what the server wrote into the fields: what was chosen before it came is chosen once more.
     const early = new Map();
-    const note = ({ target }) => target.id && target.name && early.set(target.id, target.value);
+    const note = ({ target }) => {
+        // A slider stands for the field beside it.
+        const field = target.closest(".number")?.querySelector("[name]") ?? target;
+        early.delete(field.id);
+        if (field.id && field.name) early.set(field.id, target.value);
+    };
     addEventListener("input", note);
-    addEventListener("listening", () => {
+    addEventListener("listening", async () => {
         removeEventListener("input", note);
         for (const [id, value] of early) {
             const field = document.getElementById(id);
-            if (!field) continue;
+            // Another scenario has other fields and other strategies.
+            if (!field || (field.options && ![...field.options].some((option) => option.value === value))) continue;
             field.value = value;
             for (const kind of ["input", "change"]) field.dispatchEvent(new Event(kind, { bubbles: true }));
+            await new Promise((drawn) => setTimeout(drawn));
         }
     });
     const wake = () => {

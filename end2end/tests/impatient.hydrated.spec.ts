@@ -16,11 +16,22 @@ test('what is chosen before the page lives stays chosen', async ({ lab }) => {
   const letGo = await holdBack(lab, '**/*.wasm');
   await lab.page.goto(QUICK);
   await lab.at('strategy').selectOption('optimistic');
-  await lab.at('knob-buyers').fill('3');
+  await lab.page.locator('#buyers ~ [type=range]').fill('3');
   letGo();
-  await expect(lab.page.locator('body')).toHaveAttribute('data-hydrated', 'true');
+  await lab.isAwake();
   await lab.at('run').click();
   expect((await lab.ends()).spec).toMatchObject({ strategy: 'optimistic', workload: { buyers: 3 } });
+});
+
+test('what was typed for a scenario that is gone by then does not stand in the way', async ({ lab }) => {
+  const letGo = await holdBack(lab, '**/*.wasm');
+  await lab.page.goto(QUICK);
+  await lab.at('scenario').selectOption('transfer');
+  await lab.at('knob-buyers').fill('3');
+  await lab.at('strategy').selectOption('optimistic');
+  letGo();
+  await lab.isAwake();
+  expect((await lab.run()).spec).toMatchObject({ scenario: 'transfer' });
 });
 
 test('a stop that comes before its run is there stops it', async ({ lab }) => {

@@ -119,7 +119,9 @@ pub fn Contenders(
     let are_old = move || {
         let specs = board.specs().unwrap_or_default();
         let is_asked = |run: &Option<RunSummary>| run.as_ref().is_none_or(|run| specs.contains(&run.spec));
-        board.contenders.with(|all| !all.iter().all(|one| one.replay.run.with(is_asked)))
+        // A presentation shows no form.
+        !board.presenting.get()
+            && board.contenders.with(|all| !all.iter().all(|one| one.replay.run.with(is_asked)))
     };
     view! {
         <div aria-live="off">

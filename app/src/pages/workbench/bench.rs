@@ -21,6 +21,9 @@ use crate::parts::predict::Guess;
 use crate::replay::{Anew, Replay};
 use crate::words::not_started;
 
+/// The answer to a cancel that came after the end: what was wanted is so.
+const OVER_ALREADY: u16 = 409;
+
 /// The workbench's state. Copies are the same workbench.
 #[derive(Debug, Clone, Copy)]
 pub struct Bench {
@@ -151,7 +154,9 @@ impl Bench {
             return;
         };
         spawn_local(async move {
-            if let Err(problem) = client::cancel(&id).await {
+            if let Err(problem) = client::cancel(&id).await
+                && problem.status != OVER_ALREADY
+            {
                 bench.problem.set(Some(problem.detail));
             }
         });
