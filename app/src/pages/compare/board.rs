@@ -222,7 +222,9 @@ impl Board {
             });
         });
         Effect::new(move |was_busy: Option<bool>| {
-            let is_busy = board.is_busy();
+            // A feed may say that its run is over before any entry of it is here.
+            let is_empty = || was_busy == Some(true) && board.end_us() == 0;
+            let is_busy = board.is_busy() || is_empty();
             if was_busy == Some(true) && !is_busy && !browser::prefers_less_motion() {
                 board.toggle_clock();
             }
