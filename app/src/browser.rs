@@ -10,6 +10,10 @@ use web_sys::{HtmlDialogElement, HtmlElement};
 
 use crate::draft::PRESENTED;
 
+mod focus;
+
+pub use focus::{focus, focused, hand_focus_to, is_typing, let_go_of_button};
+
 /// Told to the window when the theme changes.
 pub const THEME_EVENT: &str = "themechange";
 
@@ -91,20 +95,6 @@ pub fn roll_seed() -> u64 {
 pub fn draw_id() -> String {
     let draw = || (js_sys::Math::random() * (1_u64 << 52) as f64) as u64;
     format!("{:x}-{:x}", draw(), draw())
-}
-
-/// Puts the keyboard's focus on an element.
-pub fn focus(id: &str) {
-    if let Some(element) = element::<HtmlElement>(id) {
-        let _ = element.focus();
-    }
-}
-
-/// Moves the focus on from a button that is about to go, if the keyboard had brought it there.
-pub fn hand_focus_to(id: &str) {
-    if document().active_element().is_some_and(|element| element.matches(":focus-visible").unwrap_or(false)) {
-        focus(id);
-    }
 }
 
 /// Opens a dialog, or closes it when it is open.
@@ -292,11 +282,6 @@ pub fn lives() {
     }
 }
 
-/// The id of the element that has the focus, if it has one.
-pub fn focused() -> Option<String> {
-    document().active_element().map(|element| element.id()).filter(|id| !id.is_empty())
-}
-
 /// Waits for so many milliseconds.
 #[cfg(feature = "hydrate")]
 pub async fn sleep(ms: u32) {
@@ -352,29 +337,6 @@ pub fn remember(what: Kept, name: &str) {
     if !names.iter().any(|known| known == name) {
         names.push(name.to_owned());
         keep(what, &names);
-    }
-}
-
-/// Whether a key belongs to what has the focus: every key to a field or an open dialog, Space and Enter to a button
-/// or a link. None to the slider of a run: what it does by itself, the page's keys do as well.
-pub fn is_typing(event: &web_sys::KeyboardEvent) -> bool {
-    let target = event.target().and_then(|target| target.dyn_into::<HtmlElement>().ok());
-    target.is_some_and(|target| match target.tag_name().as_str() {
-        "INPUT" if target.class_list().contains("scrubber") => false,
-        "INPUT" => event.key() != " " || target.get_attribute("type").as_deref() != Some("range"),
-        "SELECT" | "TEXTAREA" => true,
-        "BUTTON" | "A" | "SUMMARY" if matches!(event.key().as_str(), " " | "Enter") => true,
-        // Whoever reads something does not want it replaced by a new run.
-        _ if event.key() == "Enter" && target.has_attribute("tabindex") => true,
-        _ => target.closest("dialog").ok().flatten().is_some(),
-    })
-}
-
-/// Takes the focus from a button that has it.
-pub fn let_go_of_button() {
-    let focused = document().active_element().and_then(|element| element.dyn_into::<HtmlElement>().ok());
-    if let Some(button) = focused.filter(|element| element.tag_name() == "BUTTON") {
-        let _ = button.blur();
     }
 }
 

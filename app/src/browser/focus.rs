@@ -1,0 +1,49 @@
+//! The keyboard's focus: who has it, who gets it, and which keys are theirs.
+
+use leptos::prelude::*;
+use wasm_bindgen::JsCast;
+use web_sys::HtmlElement;
+
+use super::element;
+
+/// Puts the keyboard's focus on an element.
+pub fn focus(id: &str) {
+    if let Some(element) = element::<HtmlElement>(id) {
+        let _ = element.focus();
+    }
+}
+
+/// Moves the focus on from a button that is about to go, if the keyboard had brought it there.
+pub fn hand_focus_to(id: &str) {
+    if document().active_element().is_some_and(|element| element.matches(":focus-visible").unwrap_or(false)) {
+        focus(id);
+    }
+}
+
+/// The id of the element that has the focus, if it has one.
+pub fn focused() -> Option<String> {
+    document().active_element().map(|element| element.id()).filter(|id| !id.is_empty())
+}
+
+/// Whether a key belongs to what has the focus: every key to a field or an open dialog, Space and Enter to a button
+/// or a link. None to the slider of a run: what it does by itself, the page's keys do as well.
+pub fn is_typing(event: &web_sys::KeyboardEvent) -> bool {
+    let target = event.target().and_then(|target| target.dyn_into::<HtmlElement>().ok());
+    target.is_some_and(|target| match target.tag_name().as_str() {
+        "INPUT" if target.class_list().contains("scrubber") => false,
+        "INPUT" => event.key() != " " || target.get_attribute("type").as_deref() != Some("range"),
+        "SELECT" | "TEXTAREA" => true,
+        "BUTTON" | "A" | "SUMMARY" if matches!(event.key().as_str(), " " | "Enter") => true,
+        // Whoever reads something does not want it replaced by a new run.
+        _ if event.key() == "Enter" && target.has_attribute("tabindex") => true,
+        _ => target.closest("dialog").ok().flatten().is_some(),
+    })
+}
+
+/// Takes the focus from a button that has it.
+pub fn let_go_of_button() {
+    let focused = document().active_element().and_then(|element| element.dyn_into::<HtmlElement>().ok());
+    if let Some(button) = focused.filter(|element| element.tag_name() == "BUTTON") {
+        let _ = button.blur();
+    }
+}
