@@ -2,7 +2,7 @@
 
 use lab::hand::{Deed, HandMove, Mover, Offer};
 use leptos::prelude::*;
-use leptos::task::spawn_local;
+use leptos::task::{spawn_local, tick};
 
 use crate::browser;
 use crate::client;
@@ -26,6 +26,8 @@ pub struct Hand {
     /// The id of the button that was pressed last: buttons are built anew with each offer, and the keyboard's place among them
     /// stays.
     pub pressed: StoredValue<Option<String>>,
+    /// The number of the offer that the latest move was made on, if it names one.
+    answers: StoredValue<Option<u64>>,
     /// How many entries there were when a live run was let go on for one step.
     steps_from: StoredValue<Option<usize>>,
 }
@@ -39,6 +41,7 @@ impl Hand {
             is_moving: RwSignal::new(false),
             kills: RwSignal::new(false),
             pressed: StoredValue::new(None),
+            answers: StoredValue::new(None),
             steps_from: StoredValue::new(None),
         }
     }
@@ -51,11 +54,11 @@ impl Hand {
                 .replay
                 .offer
                 .with(|offer| offer.as_ref().is_some_and(|offer| offer.mover == Mover::Hand));
-            if is_asked {
-                request_animation_frame(move || {
-                    if let Some(id) = hand.pressed.try_update_value(Option::take).flatten() {
-                        browser::focus(&id);
-                    }
+            if is_asked && let Some(id) = hand.pressed.try_update_value(Option::take).flatten() {
+                // As soon as the buttons are built: by the next frame another one may have been pressed.
+                spawn_local(async move {
+                    tick().await;
+                    browser::focus(&id);
                 });
             }
         });
@@ -66,17 +69,20 @@ impl Hand {
         let Some(id) = self.replay.run.with_untracked(|run| run.as_ref().map(|run| run.id.clone())) else {
             return;
         };
-        if self.is_moving.get_untracked() {
-            return;
-        }
         let needs_offer = matches!(deed, Deed::Choose { .. } | Deed::Tray(_) | Deed::Step);
         let expect = self.replay.offer.with_untracked(|offer| offer.as_ref().map(|offer| offer.number));
+        // The feed may bring the next offer before the answer does: what is offered on the screen can be taken.
+        let has_arrived = self.answers.get_value().is_some_and(|before| expect > Some(before));
+        if self.is_moving.get_untracked() && !has_arrived {
+            return;
+        }
         let asked = HandMove {
             move_id: browser::draw_id(),
             expect: expect.filter(|_| needs_offer),
             expect_seq: None,
             deed,
         };
+        self.answers.set_value(asked.expect);
         self.is_moving.set(true);
         self.problem.set(None);
         // Whoever moves wants to see what comes of it.
@@ -95,7 +101,9 @@ impl Hand {
                 Err(problem) if is_shown => hand.problem.set(Some(problem.detail)),
                 _ => {}
             }
-            hand.is_moving.set(false);
+            if hand.answers.try_get_value() == Some(asked.expect) {
+                hand.is_moving.set(false);
+            }
         });
     }
 

@@ -116,6 +116,38 @@ test('after the last move the keyboard is at the outcome', async ({ lab }) => {
   await expect(lab.page.locator('.stage-caption')).toContainText('It had not seen that write.');
 });
 
+test('the keyboard keeps its place where moves are quicker than frames', async ({ lab }) => {
+  await begins(lab, UNPROTECTED);
+  // As on a busy machine: no frame comes, until one comes at once after the last press.
+  await lab.page.evaluate(() => {
+    const [real, due] = [window.requestAnimationFrame, [] as FrameRequestCallback[]];
+    window.requestAnimationFrame = (act) => due.push(act);
+    let presses = 0;
+    window.addEventListener('click', () => {
+      if (++presses < 4) return;
+      window.requestAnimationFrame = real;
+      due.splice(0).forEach((act) => act(performance.now()));
+    });
+  });
+  for (const actor of ['buyer-1', 'buyer-2', 'buyer-1']) {
+    await moves(lab, () => lab.at(`choose-${actor}`).press('Enter'));
+  }
+  await lab.at('choose-buyer-2').press('Enter');
+  await lab.ends();
+  await expect(lab.page.locator('#outcome')).toBeFocused();
+});
+
+test('a move is made on the offer that is shown, though the answer to the move before is still on its way', async ({ lab }) => {
+  await begins(lab, UNPROTECTED);
+  await lab.page.route('**/hand', (route) => void route.fetch().catch(() => {}), { times: 1 });
+  for (const actor of ['buyer-1', 'buyer-2', 'buyer-1']) {
+    await choose(lab, actor);
+  }
+  await lab.at('choose-buyer-2').click();
+  await lab.ends();
+  await lab.rules('no-lost-update', 'broken');
+});
+
 test('a finished run is taken over from a moment, and its moves are played under another strategy', async ({ lab }) => {
   const run = await lab.breaks();
   const journal = await lab.api.journal(run.id);
