@@ -35,7 +35,7 @@ pub static STOCK: Counters = Counters {
 
 /// A bank's accounts: how much is in each, and what every transfer took out of it; what it put in is below zero.
 pub static ACCOUNTS: Counters = Counters {
-    table: crate::checks::ACCOUNTS,
+    table: crate::names::ACCOUNTS,
     key: "account",
     group: "owner",
     amount: "balance",
@@ -46,7 +46,7 @@ pub static ACCOUNTS: Counters = Counters {
 
 /// A few plain values, as the literature has them. Nobody keeps a record of their changes.
 pub static TEST: Counters = Counters {
-    table: crate::checks::TEST,
+    table: crate::names::TEST,
     key: "id",
     group: "part_of",
     amount: "value",

@@ -8,9 +8,9 @@ mod hop;
 mod tests;
 
 use crate::checks::mail::is_relay;
-use crate::checks::{COMMIT, OUTBOX, SAGAS, WAITS};
 use crate::event::{Effect, Entry, Event, Record, Redriven, Tray, Value};
 use crate::hand::TrayAct;
+use crate::names::{COMMIT, OUTBOX, SAGAS, WAITS};
 
 /// A flow holds no more deeds; a message that fails again and again would have thousands.
 pub const DEEDS_MAX: usize = 150;

@@ -23,8 +23,9 @@ mod waits;
 use std::collections::{HashMap, HashSet, VecDeque};
 use std::ops::Range;
 
-use crate::checks::{ACKNOWLEDGED, DEAD_LETTERS};
 use crate::event::{Basis, Counter, Entry, Event, Load, RowRef, Text};
+use crate::knobs::ACKNOWLEDGED;
+use crate::names::DEAD_LETTERS;
 use crate::sorted::Sorted;
 pub use calls::PROVIDER;
 pub use leases::Leases;

@@ -59,3 +59,5 @@ pub const ALL: [&str; 18] = [
     SLOT_DROPPED_AT_MS,
     SLOT_LATE,
 ];
+/// The knob for when a consumer acknowledges what it was handed: 0 after it has handled it, 1 before.
+pub const ACKNOWLEDGED: &str = "acknowledged";

@@ -35,6 +35,7 @@ pub mod knobs;
 pub mod lesson;
 mod long;
 pub mod matrix;
+pub mod names;
 mod near;
 pub mod price;
 pub mod proof;

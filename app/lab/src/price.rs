@@ -10,9 +10,9 @@ use crate::near::{HashMap, HashSet};
 
 use serde::{Deserialize, Serialize};
 
-use crate::checks::OUTBOX;
 use crate::checks::mail::{Mail, is_relay};
 use crate::event::{Effect, Entry, Event, Outcome, Pruned, Reason, Text};
+use crate::names::OUTBOX;
 use ids::Ids;
 use partitions::Partitions;
 use taken_up::TakenUp;

@@ -6,11 +6,11 @@
 use std::collections::{BTreeMap, HashMap};
 
 use crate::checks::history::request_of;
-use crate::checks::{ACCOUNTS, OUTBOX};
 use crate::counters::{ACCOUNTS as ACCOUNTS_TABLE, Counters, STOCK, TEST};
 use crate::event::{
     Counter, DeadLettered, Effect, Entry, Event, Fields, Marked, Pruned, Redriven, RowRef, Text, Value,
 };
+use crate::names::{ACCOUNTS, OUTBOX};
 
 /// What there is at a moment.
 #[derive(Debug, Clone, Default, PartialEq)]

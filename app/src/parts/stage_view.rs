@@ -11,8 +11,8 @@ mod transcript;
 
 use std::sync::Arc;
 
-use lab::checks::SHIPMENTS;
 use lab::fold::Stage;
+use lab::names::SHIPMENTS;
 use lab::spec::Spec;
 use lab::wire::State;
 use leptos::html::Canvas;

@@ -1,8 +1,8 @@
 //! What the tables and partitions hold at the moment that is shown, as a shell beside the run would write it.
 
-use lab::checks::OUTBOX;
 use lab::event::{Fields, RowRef, Text, Value};
 use lab::fold::partition_name;
+use lab::names::OUTBOX;
 use lab::tables::{Partition, Tables, key_of};
 use leptos::prelude::*;
 use web_sys::MouseEvent;

@@ -11,8 +11,8 @@ mod signs;
 
 pub(super) use boxes::is_partition;
 
-use lab::checks::OUTBOX;
 use lab::fold::{Lane, LaneKind, Mark, MarkKind, SpanKind, Stage};
+use lab::names::OUTBOX;
 
 pub use self::boxes::key;
 use self::columns::{Column, grouped};

@@ -10,8 +10,8 @@ mod rings;
 mod rows;
 mod spans;
 
-use lab::checks::{ACCOUNTS, BUFFER, OUTBOX, PARCELS, PAYMENTS, RESERVATIONS, STOCK};
 use lab::fold::{LaneKind, PROVIDER, Stage};
+use lab::names::{ACCOUNTS, BUFFER, OUTBOX, PARCELS, PAYMENTS, RESERVATIONS, STOCK};
 
 pub use breaches::{Breach, Sign, decisive};
 pub use columns::{Reach, stands_alone};

@@ -1,9 +1,9 @@
 //! What became of one order, payment or purchase.
 
 use lab::checks::history::request_of;
-use lab::checks::{OUTBOX, SAGAS, TEST, VIEW, WAITS};
 use lab::event::{Effect, Entry, Event, Fields, Record, RowRef, Value};
 use lab::flow::{DEEDS_MAX, Fate, Flow, Hop, Way};
+use lab::names::{OUTBOX, SAGAS, TEST, VIEW, WAITS};
 
 use super::sentence;
 use super::units::count;
@@ -165,7 +165,7 @@ fn stored(row: &RowRef, effect: Effect, now: &Fields) -> String {
         Effect::Inserted => format!("inserts into {table}{state}"),
         Effect::Updated => format!("updates {table}{state}"),
         Effect::Removed => format!("deletes from {table}"),
-        Effect::Unchanged if table == sentence::INBOX => "finds it in the inbox".into(),
+        Effect::Unchanged if table == lab::names::INBOX => "finds it in the inbox".into(),
         Effect::Unchanged => format!("changes nothing in {table}"),
     }
 }

@@ -6,19 +6,17 @@ mod contents;
 mod outage;
 mod refusal;
 
-use lab::checks::{ACCOUNTS, LEDGER, ORDERS, OUTBOX, SENT, SETUP, STAMP, TEST};
 use lab::event::{
     Asked, Counter, CounterRow, DeadLettered, Effect, Entry, Event, Fields, Marked, Rebalanced, Record,
     Redriven, RowRef, Stuck, Text, Value,
 };
+use lab::names::{ACCOUNTS, INBOX, LEDGER, ORDERS, OUTBOX, SENT, SETUP, STAMP, TEST};
 
 use self::answer::answered;
 use super::units::{count, duration};
 
 /// What a row keeps for the engine or for the checks, and says nothing to whoever reads along.
 const UNSAID: [&str; 4] = ["claimed_by", "handled_by", "handled_us", "place"];
-/// The table of what was handled.
-pub(super) const INBOX: &str = "inbox";
 
 /// A final read tells so many records one by one; of more it tells how many each table has.
 const RECORDS_TOLD: usize = 4;

@@ -194,7 +194,7 @@ fn network(outages: &Arc<Outages>) -> Arc<Network> {
 }
 
 fn outbox(scenario: &scenarios::Scenario) -> Result<&'static engine::store::Table, Failure> {
-    let found = scenario.tables.iter().find(|table| table.name == lab::checks::OUTBOX);
+    let found = scenario.tables.iter().find(|table| table.name == lab::names::OUTBOX);
     Ok(found.ok_or("no outbox")?)
 }
 

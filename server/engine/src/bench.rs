@@ -33,9 +33,9 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use hashbrown::HashMap;
-use lab::checks::VIEW;
 use lab::dice::Dice;
 use lab::event::{Event, RowRef, Text};
+use lab::names::VIEW;
 use lab::spec::Spec;
 use smol_str::format_smolstr;
 

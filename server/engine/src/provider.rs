@@ -98,7 +98,7 @@ impl Account {
                 Some(Value::Text(id)) => id,
                 _ => Text::default(),
             };
-            Record { row: RowRef { table: lab::checks::CHARGES.into(), key }, fields }
+            Record { row: RowRef { table: lab::names::CHARGES.into(), key }, fields }
         };
         Ok((request, told.into_values().flatten().map(record).collect()))
     }

@@ -24,7 +24,7 @@ use crate::outages;
 use crate::store::Table;
 use crate::strategies::{self, Strategy};
 
-pub use lab::checks::SETUP;
+pub use lab::names::SETUP;
 
 /// A scenario as the registry holds it.
 pub struct Scenario {
@@ -136,9 +136,6 @@ impl About {
         unused.flat_map(|only| only.knobs).map(|name| (*name).to_owned()).collect()
     }
 }
-
-/// The name of a relay; of several each has a number behind it.
-pub(crate) const RELAY: &str = "relay";
 
 /// A knob of a workload: name, label, help, unit, and its smallest, largest and default value.
 fn knob(name: &str, label: &str, help: &str, unit: &str, [min, max, default]: [u64; 3]) -> Knob {

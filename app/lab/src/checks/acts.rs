@@ -1,9 +1,9 @@
 //! What consumers did about events: the shipments that were committed.
 
-use super::SHIPMENTS;
 use super::history::History;
 use super::mail::Stored;
 use crate::event::Effect;
+use crate::names::SHIPMENTS;
 
 fn is_act(stored: &Stored) -> bool {
     stored.row.table == SHIPMENTS && stored.effect != Effect::Unchanged

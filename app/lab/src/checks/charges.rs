@@ -4,8 +4,9 @@ use std::collections::BTreeMap;
 
 use super::history::History;
 use super::mail::{Call, Mail, Published, Stored, Trouble};
-use super::{CHARGES, LEDGER, PAYMENTS, total};
+use super::total;
 use crate::event::{Effect, Record, Text, Value};
+use crate::names::{CHARGES, LEDGER, PAYMENTS};
 use crate::near::HashSet;
 use crate::verdict::Evidence;
 

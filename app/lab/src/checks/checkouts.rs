@@ -2,10 +2,9 @@
 
 use super::history::{History, Operation};
 use super::mail::{Stored, Trouble};
-use super::{
-    CANCELLED, CONFIRMED, Finding, NEEDS_A_PERSON, ORDERS, PARCELS, PAYMENTS, RESERVATIONS, TAKEN, counted,
-};
+use super::{Finding, counted};
 use crate::event::{Effect, Fields, Record, Value};
+use crate::names::{CANCELLED, CONFIRMED, NEEDS_A_PERSON, ORDERS, PARCELS, PAYMENTS, RESERVATIONS, TAKEN};
 use crate::near::HashMap;
 use crate::verdict::{EVIDENCE_MAX, Evidence};
 

@@ -5,9 +5,10 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
+use super::Finding;
 use super::history::History;
-use super::{Finding, TEST};
 use crate::event::{CounterRow, Entry, Event, RowRef, Text};
+use crate::names::TEST;
 use crate::near::{HashMap, HashSet};
 use crate::verdict::Evidence;
 

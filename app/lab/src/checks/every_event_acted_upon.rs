@@ -4,8 +4,9 @@
 
 use super::history::History;
 use super::mail::{Published, Stored, Trouble};
-use super::{Check, DEAD_LETTERS, EVENT, Finding, PROGRESS, SHIPMENTS, counted};
+use super::{Check, Finding, counted};
 use crate::event::Effect;
+use crate::names::{DEAD_LETTERS, EVENT, PROGRESS, SHIPMENTS};
 use crate::near::HashSet;
 use crate::verdict::Evidence;
 

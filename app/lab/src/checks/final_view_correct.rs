@@ -2,8 +2,9 @@
 
 use super::history::History;
 use super::mail::{Delivery, Mail, Published, Stored, Trouble};
-use super::{Check, Finding, VIEW, counted};
+use super::{Check, Finding, counted};
 use crate::event::{Effect, Message, Record};
+use crate::names::VIEW;
 use crate::near::HashMap;
 use crate::verdict::Evidence;
 

@@ -3,11 +3,12 @@
 //! A write counts as committed when its statement was its own transaction, or when the engine confirmed the commit
 //! of the transaction it stood in. What an actor read counts until it begins its next operation.
 
+use super::add;
 use super::dependencies::Dependencies;
 use super::mail::Mail;
-use super::{TAKEN_UP_AGAIN, add};
 use crate::event::{Basis, Counter, Entry, Event, Outcome, Record, RowRef, Sale, Text};
 use crate::long::Long;
+use crate::names::TAKEN_UP_AGAIN;
 use crate::near::{HashMap, HashSet};
 
 /// The history of a run.

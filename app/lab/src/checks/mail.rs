@@ -15,10 +15,11 @@ use self::relay::Relays;
 pub use self::relay::{Slot, is_relay};
 use self::traces::Traces;
 pub use self::trouble::Trouble;
-use super::{ACKNOWLEDGED, EVENT, ORDERS, OUTBOX, PARKED, PREVIOUS_EVENT, REVISION, SENT, VIEW};
 use crate::event::{Effect, Entry, Event, Fields, Message, NoAnswer, Record, Request, RowRef, Text, Value};
 use crate::fold::retry_partition;
+use crate::knobs::ACKNOWLEDGED;
 use crate::long::Long;
+use crate::names::{EVENT, ORDERS, OUTBOX, PARKED, PREVIOUS_EVENT, REVISION, SENT, VIEW};
 use crate::near::{HashMap, HashSet};
 use crate::verdict::Evidence;
 

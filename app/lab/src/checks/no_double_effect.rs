@@ -3,8 +3,9 @@
 use super::acts::acts;
 use super::history::History;
 use super::mail::{Published, Stored};
-use super::{Check, EVENT, Finding, SHIPMENTS, counted};
+use super::{Check, Finding, counted};
 use crate::event::Effect;
+use crate::names::{EVENT, SHIPMENTS};
 use crate::near::HashMap;
 use crate::verdict::Evidence;
 

@@ -2,8 +2,9 @@
 
 use super::history::History;
 use super::mail::{Call, Happened, Mail, Stored, Trouble};
-use super::{Check, Finding, ORDERS, TAKEN_UP_AGAIN, counted};
+use super::{Check, Finding, counted};
 use crate::event::{Text, Value};
+use crate::names::{ORDERS, TAKEN_UP_AGAIN};
 use crate::near::{HashMap, HashSet};
 use crate::verdict::Evidence;
 

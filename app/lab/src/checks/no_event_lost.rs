@@ -7,8 +7,9 @@
 
 use super::history::History;
 use super::mail::{Delivery, Happened, Mail, Published, Stored, Trouble};
-use super::{BUFFER, Check, DEAD_LETTERS, EVENT, Finding, ORDERS, STAMP, VIEW, counted};
+use super::{Check, Finding, counted};
 use crate::event::{Effect, Message};
+use crate::names::{BUFFER, DEAD_LETTERS, EVENT, ORDERS, STAMP, VIEW};
 use crate::near::{HashMap, HashSet};
 use crate::verdict::Evidence;
 

@@ -4,8 +4,9 @@
 //! had read another stamp than the one it replaced has destroyed a write unseen.
 
 use super::history::{History, Write};
-use super::{Check, Finding, SETUP, counted};
+use super::{Check, Finding, counted};
 use crate::event::Counter;
+use crate::names::SETUP;
 use crate::verdict::Evidence;
 
 /// The check.

@@ -2,7 +2,8 @@
 
 use super::history::History;
 use super::mail::{Published, Trouble};
-use super::{Check, Finding, ORDERS};
+use super::{Check, Finding};
+use crate::names::ORDERS;
 use crate::near::HashSet;
 use crate::verdict::Evidence;
 

@@ -2,7 +2,8 @@
 
 use super::history::History;
 use super::mail::{Published, Stored};
-use super::{Check, Finding, VIEW, counted};
+use super::{Check, Finding, counted};
+use crate::names::VIEW;
 use crate::verdict::Evidence;
 
 /// The check.

@@ -7,7 +7,8 @@
 use super::acts::acts;
 use super::history::History;
 use super::mail::{Mail, Stored, Trouble};
-use super::{Check, EVENT, Finding, counted};
+use super::{Check, Finding, counted};
+use crate::names::EVENT;
 use crate::near::HashMap;
 use crate::verdict::Evidence;
 

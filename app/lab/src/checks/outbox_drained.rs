@@ -1,8 +1,9 @@
 //! Outbox drained: when everything is quiet, no row waits to be sent. What counts is the broker, not the mark on the row.
 
 use super::history::History;
-use super::{Check, Finding, OUTBOX, PARKED};
+use super::{Check, Finding};
 use crate::event::Record;
+use crate::names::{OUTBOX, PARKED};
 use crate::verdict::Evidence;
 
 /// The check.

@@ -6,8 +6,9 @@ use hashbrown::hash_map::Entry;
 
 use super::history::History;
 use super::mail::{Delivery, Mail, Published, Stored};
-use super::{Check, EVIDENCE_MAX, Finding, VIEW, counted};
+use super::{Check, EVIDENCE_MAX, Finding, counted};
 use crate::event::{Effect, RowRef};
+use crate::names::VIEW;
 use crate::near::HashMap;
 use crate::verdict::Evidence;
 

@@ -7,7 +7,7 @@ use litemap::LiteMap;
 use serde::{Deserialize, Serialize};
 
 use super::{RowRef, Text, Value};
-use crate::checks::SOURCE_VERSION;
+use crate::names::SOURCE_VERSION;
 
 /// Values by column, or by a message's field: a sorted list, because there are few, and a tree's node is ten times larger. It is
 /// shared by its copies: what a message says lies with the broker, in several entries and with the checks.

@@ -1,8 +1,8 @@
 //! A checkout in the picture: its three services, and its coordinator's log.
 
 use super::Stage;
-use crate::checks::{PARCELS, PAYMENTS, RESERVATIONS, SAGAS, TAKEN};
 use crate::event::Entry;
+use crate::names::{PARCELS, PAYMENTS, RESERVATIONS, SAGAS, TAKEN};
 
 /// The services' tables, each with the word for its step.
 const SERVICES: [(&str, &str); 3] = [(RESERVATIONS, "reserved"), (PAYMENTS, "paid"), (PARCELS, "shipped")];

@@ -5,8 +5,8 @@ use std::collections::HashMap;
 use super::Stage;
 use super::levels::Change;
 use super::locks::is_commit;
-use crate::checks::{CANCELLED, DECLINED, OUTBOX, RESERVATIONS, SAGAS, VIEW};
 use crate::event::{Effect, Entry, Event, Record, RowRef};
+use crate::names::{CANCELLED, DECLINED, OUTBOX, RESERVATIONS, SAGAS, VIEW};
 
 /// Of so many commits it may be open at once whether they went through; the final read tells of all others.
 const OPEN_MAX: usize = 64;

@@ -139,8 +139,8 @@ mod tests {
     use serde_json::json;
 
     use super::*;
-    use crate::checks::VIEW;
     use crate::fold::LaneKind;
+    use crate::names::VIEW;
 
     /// Two buyers read, the first one writes, the second one writes in a transaction that ends like this.
     fn ended_by(last: &str) -> Stage {

@@ -3,17 +3,13 @@
 
 use super::levels::Change;
 use super::{Arc, LaneKind, Mark, MarkKind, SpanKind, Stage, checkouts};
-use crate::checks::{CANCELLED, DEAD_LETTERS, DECLINED, PREVIOUS_STATE, SENT, TAKEN, VIEW};
 use crate::event::{
     CutOff, DeadLettered, Effect, Entry, Event, Fields, Marked, Rebalanced, Record, Redriven, RowRef, Stuck,
     Tray, Value,
 };
 use crate::hand::TrayAct;
+use crate::names::{CANCELLED, DEAD_LETTERS, DECLINED, OUTBOX, PREVIOUS_STATE, SENT, TAKEN, VIEW};
 use crate::spec::Spec;
-
-/// A table whose rows wait to be sent: its lane counts those that nobody has done with. A row whose event is at the broker
-/// counts until it is marked, because a relay that crashes before that sends it again.
-const OUTBOX: &str = "outbox";
 
 /// The lane of the partition of what is tried again beside the others.
 pub const RETRY_TOPIC: &str = "retry topic";
@@ -272,6 +268,8 @@ impl Stage {
             Some(own) if effect == Effect::Unchanged => own,
             _ => self.lane_of(&name),
         };
+        // The outbox's lane counts a row until it is marked, though the broker has its event: a relay that crashes before
+        // that sends it again.
         if row.table == OUTBOX && effect == Effect::Inserted {
             self.outboxed.insert(row.key.clone());
         }

@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, HashMap};
 
 use super::{SpanKind, Stage};
-use crate::checks::{OUTBOX, PARKED, PLACE, SENT};
 use crate::event::{Effect, Entry, Event, Fields, Marked, Record, Text, Value};
+use crate::names::{OUTBOX, PARKED, PLACE, SENT};
 
 /// What an entry tells beside itself when a slot was moved: how much of the log lies behind it.
 const KEPT_BYTES: &str = "kept_bytes_of_log";

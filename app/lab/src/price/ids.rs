@@ -1,10 +1,8 @@
 //! How many ids of handled messages a table remembers.
 
 use crate::event::{Effect, Entry, Event, Pruned, Text};
+use crate::names::INBOX;
 use crate::near::HashMap;
-
-/// The table of them.
-const INBOX: &str = "inbox";
 
 /// Counts what is committed.
 #[derive(Debug, Default)]

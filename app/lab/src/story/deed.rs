@@ -2,12 +2,12 @@
 
 use crate::checks::mail::Slot;
 use crate::checks::mail::is_relay;
-use crate::checks::{BUFFER, COMMIT, EVENT, OUTBOX, PARKED, VIEW, WAITS};
 use crate::event::{
     Counter, DeadLettered, Effect, Entry, Event, Fields, Pruned, Refusal, RowRef, Stuck, TOO_EARLY,
     TOO_FAR_AHEAD, Tray, UNREADABLE, Value,
 };
 use crate::hand::TrayAct;
+use crate::names::{BUFFER, COMMIT, EVENT, OUTBOX, PARKED, VIEW, WAITS};
 
 /// From this status on a service has refused.
 const REFUSED_FROM: u16 = 400;

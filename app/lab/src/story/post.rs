@@ -7,9 +7,9 @@ use super::Counted;
 use super::deed::field;
 use super::overlap::Find;
 use crate::checks::mail::is_relay;
-use crate::checks::{OUTBOX, PARKED, VIEW};
 use crate::event::{Effect, Entry, Event, Message, Text};
 use crate::handed::Handed;
+use crate::names::{OUTBOX, PARKED, VIEW};
 use crate::near;
 
 /// Follows the deliveries.

@@ -24,7 +24,6 @@ use super::snapshot::Snapshot;
 use super::turns::Turns;
 use super::undone::Undone;
 use crate::event::{Effect, Entry, Event, Header, Port, Refusal, Text};
-pub(super) use kinds::INBOX;
 use kinds::{counted, hardship};
 use mishaps::Mishaps;
 

@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 
 use super::Counted;
 use super::overlap::Find;
-use crate::checks::TEST;
 use crate::event::{Entry, Event};
+use crate::names::TEST;
 
 /// Follows the transactions until there is an example.
 #[derive(Debug, Default)]

@@ -1,7 +1,7 @@
 //! The boxes of the map: an actor and what it is about, a partition and what lies in it, a row and what it holds.
 
-use lab::checks::{OUTBOX, VIEW};
 use lab::fold::{Doing, LaneKind, MarkKind, PROVIDER, RETRY_TOPIC, SECOND_TOPIC, Stage, Standing};
+use lab::names::{OUTBOX, VIEW};
 
 use super::Frame;
 use crate::stage::marks::{lock, lock_width};

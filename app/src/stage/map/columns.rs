@@ -1,8 +1,8 @@
 //! The columns of the map: who and what belongs into which, and what stands over each.
 
-use lab::checks::{DEAD_LETTERS, OUTBOX};
 use lab::event::Port;
 use lab::fold::{Lane, LaneKind, PROVIDER, Stage};
+use lab::names::{DEAD_LETTERS, OUTBOX};
 
 use super::{boxes, lock_service};
 use crate::stage::picture::Look;

@@ -2,14 +2,13 @@
 
 use lab::event::Port;
 use lab::fold::Stage;
+use lab::spec::RAFT;
 
 use super::Frame;
 use super::boxes::{said, title};
 use crate::stage::shape::{Fill, Ink, Shape};
 use crate::words::stage as words;
 
-/// The lock service that has nodes of the run's own, by its name in a spec.
-const RAFT: &str = "raft";
 /// The radius of a node, and the way from one to the next.
 const NODE_R: f64 = 5.0;
 const NODE_PX: f64 = 16.0;

@@ -1,7 +1,7 @@
 //! The amount of each row, as a stepped band.
 
-use lab::checks::{LEDGER, STOCK};
 use lab::fold::{LaneKind, Level, PROVIDER, Span, Stage};
+use lab::names::{LEDGER, STOCK};
 
 use super::Pen;
 use crate::stage::lanes::Place;

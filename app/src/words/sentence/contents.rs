@@ -1,7 +1,7 @@
 //! What is there when everybody is done. A long final read comes in pages, and only the first one has the counters.
 
-use lab::checks::TEST;
 use lab::event::{CounterRow, Record, Sale};
+use lab::names::TEST;
 
 use super::{accounts, tables};
 use crate::words::units::count;

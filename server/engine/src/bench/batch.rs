@@ -12,7 +12,7 @@ use super::{Delivery, Halt, Isolation, Tools};
 /// The knob for how many messages a consumer takes at once.
 pub(crate) const TOGETHER_KNOB: &str = "together";
 /// The knob for when a consumer acknowledges a message: 1 for before it handles it.
-pub(crate) const ACKNOWLEDGED_KNOB: &str = lab::checks::ACKNOWLEDGED;
+pub(crate) const ACKNOWLEDGED_KNOB: &str = lab::knobs::ACKNOWLEDGED;
 /// Why a message is given back that nobody tried to handle.
 const BEHIND: &str = "one before it in its batch was given back";
 

@@ -1,8 +1,8 @@
 //! The words for events that come too early: the view is advanced one version at a time, and what cannot be applied yet
 //! waits in a table.
 
-use lab::checks::{BUFFER, VIEW};
 use lab::event::{Effect, Message, Record, RowRef, Value};
+use lab::names::{BUFFER, VIEW};
 
 use super::outbox::claimed;
 use super::records::{fields, on_view, version};

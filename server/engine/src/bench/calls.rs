@@ -5,8 +5,8 @@
 
 use std::time::Duration;
 
-use lab::checks::{LEDGER, PAYMENTS};
 use lab::event::{Effect, Event, Fields, Message, NoAnswer, Record, Refusal, Request, RowRef, Text, Value};
+use lab::names::{LEDGER, PAYMENTS};
 use lab::spec::HardshipKind;
 
 use super::records::fields;

@@ -3,11 +3,11 @@
 //! Every call carries the order's id as its key, so that asking again is the same as having asked. A cancelled row stays:
 //! it is the tombstone that refuses a step which arrives late.
 
-use lab::checks::{
+use lab::event::{Effect, Event, Fields, NoAnswer, Record, RowRef, Text, Value};
+use lab::names::{
     CANCELLED, CONFIRMED, DECLINED, NEEDS_A_PERSON, ORDERS, PARCELS, PAYMENTS, PREVIOUS_STATE, RESERVATIONS,
     SAGAS, TAKEN,
 };
-use lab::event::{Effect, Event, Fields, NoAnswer, Record, RowRef, Text, Value};
 use lab::spec::HardshipKind;
 
 use super::calls::LOST_KNOB;

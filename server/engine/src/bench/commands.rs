@@ -5,8 +5,8 @@
 use std::sync::{Arc, Mutex, PoisonError};
 
 use hashbrown::HashMap;
-use lab::checks::TAKEN_UP_AGAIN;
 use lab::event::{Counter, Message, Outcome, RowRef, Text, Value};
+use lab::names::TAKEN_UP_AGAIN;
 
 use super::{Delivery, Halt, Purchase, Tools, Written, fields};
 use crate::Error;

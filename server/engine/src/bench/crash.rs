@@ -4,13 +4,13 @@
 
 use futures::future::BoxFuture;
 use lab::event::{Event, Text};
+use lab::names::RELAY;
 use lab::spec::{Hardship, HardshipKind};
 
 use super::Tools;
 use crate::Error;
 use crate::broker::LEASE_US;
 use crate::recorder::Draft;
-use crate::scenarios::RELAY;
 use crate::schedule::message::Held;
 use crate::store::{Answer, Isolation, Need, PortError, Session, Statement};
 

@@ -1,7 +1,7 @@
 //! The words for the database's log: a slot in it, what was committed behind the slot, and how the slot moves on.
 
-use lab::checks::OUTBOX;
 use lab::event::{Event, Message, Record, RowRef};
+use lab::names::OUTBOX;
 
 use super::outbox::claimed;
 use super::{Halt, Tools};

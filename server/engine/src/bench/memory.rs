@@ -3,13 +3,12 @@
 use std::collections::BTreeMap;
 
 use lab::event::{Effect, Event, Message, Pruned, RowRef, Text, Value};
+use lab::names::INBOX;
 
 use super::records::fields;
 use super::{Halt, Tools};
 use crate::store::{Answer, Column, Isolation, Statement, Table, WhenThere};
 
-/// The table of messages that were handled.
-pub const INBOX: &str = "inbox";
 /// The column that says when, in run time.
 const HANDLED_US: &str = "handled_us";
 /// The knob that says for how long ids are kept, in milliseconds of run time; 0 is for ever.

@@ -16,7 +16,7 @@ use crate::recorder::Draft;
 use crate::schedule::message::Held;
 
 /// The field of a message that holds its sender's time; before it is sent, by how much the sender's clock is ahead.
-pub(crate) use lab::checks::STAMP;
+pub(crate) use lab::names::STAMP;
 /// The field of a poison message: what it says is written in a way that no consumer reads yet.
 const POISON: &str = "poison";
 /// The knob for messages that the seed poisons, in per cent.

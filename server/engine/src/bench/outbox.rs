@@ -1,7 +1,7 @@
 //! The words for orders and the outbox: write what happened, put it into the outbox, take what waits, send it.
 
-use lab::checks::{EVENT, ORDERS, OUTBOX, PARKED, PREVIOUS_EVENT, REVISION, SENT, WAITS};
 use lab::event::{Effect, Event, Marked, Message, Record, RowRef, Text, Value};
+use lab::names::{EVENT, ORDERS, OUTBOX, PARKED, PREVIOUS_EVENT, REVISION, SENT, WAITS};
 
 use super::records::{fields, integer};
 use super::{Halt, Tools};

@@ -1,7 +1,7 @@
 //! The words for records: the view, the shipments.
 
-use lab::checks::{EVENT, PROGRESS, REVISION, SHIPMENTS, VIEW};
 use lab::event::{Effect, Event, Fields, Message, Record, RowRef, Value};
+use lab::names::{EVENT, PROGRESS, REVISION, SHIPMENTS, VIEW};
 
 use super::{Delivery, Halt, STAMP, Tools};
 use crate::store::table::Overwrite;

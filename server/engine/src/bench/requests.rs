@@ -9,8 +9,8 @@ use std::collections::{BTreeMap, VecDeque};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use hashbrown::HashMap;
-use lab::checks::{ORDERS, TAKEN_UP_AGAIN};
 use lab::event::{Event, Message, NoAnswer, Outcome, Reason, Request, RowRef, Text, Value};
+use lab::names::{ORDERS, TAKEN_UP_AGAIN};
 use lab::spec::HardshipKind;
 use smol_str::format_smolstr;
 

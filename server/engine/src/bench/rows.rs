@@ -1,7 +1,7 @@
 //! The words for plain rows: read by a condition, set, inserted. What a transaction of the anomalies is written in.
 
-use lab::checks::TEST;
 use lab::event::{CounterRow, Event, RowRef};
+use lab::names::TEST;
 
 use super::{Halt, Purchase, Tools};
 use crate::store::{Answer, Guard, Statement};

@@ -2,9 +2,9 @@
 
 use std::sync::Arc;
 
-use lab::checks::DEAD_LETTERS;
 use lab::dice::Dice;
 use lab::event::{Record, RowRef, Value};
+use lab::names::DEAD_LETTERS;
 use lab::spec::Spec;
 
 use crate::bench::{SECOND_HOP_KNOB, TOGETHER_KNOB, fields, kept_us};

@@ -6,9 +6,9 @@
 //! promises on a real engine, and by which means: somebody waits, somebody is refused, or everybody reads a snapshot.
 
 use lab::catalog::Knob;
-use lab::checks::TEST;
 use lab::dice::Dice;
 use lab::event::{Counter, CounterRow, RowRef};
+use lab::names::TEST;
 use lab::spec::Spec;
 
 use super::{About, Actor, Life, Role, SETUP, Scenario, named};

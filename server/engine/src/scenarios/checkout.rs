@@ -7,8 +7,8 @@
 //! is isolated: an auditor sees what is half way.
 
 use lab::catalog::Knob;
-use lab::checks::{ORDERS, PARCELS, PAYMENTS, PREVIOUS_STATE, RESERVATIONS};
 use lab::event::RowRef;
+use lab::names::{ORDERS, PARCELS, PAYMENTS, PREVIOUS_STATE, RESERVATIONS};
 use lab::spec::Spec;
 use smol_str::format_smolstr;
 

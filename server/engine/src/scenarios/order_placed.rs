@@ -9,13 +9,13 @@ mod knobs;
 
 pub(super) use self::knobs::outsider as outsider_knob;
 
-use lab::checks::{EVENT, ORDERS, OUTBOX, PREVIOUS_EVENT, REVISION, SHIPMENTS};
 use lab::event::{Message, Outcome, Reason, Refusal, RowRef, Value};
+use lab::names::{EVENT, ORDERS, OUTBOX, PREVIOUS_EVENT, RELAY, REVISION, SHIPMENTS};
 use lab::spec::Spec;
 use smol_str::format_smolstr;
 
 use super::acting::OUTSIDER_KNOB;
-use super::{About, Actor, Life, Only, RELAY, Role, Scenario, acting, no_rows};
+use super::{About, Actor, Life, Only, Role, Scenario, acting, no_rows};
 use crate::Error;
 use crate::bench::{
     Bench, Delivery, Halt, INBOX_TABLE, Isolation, PROGRESS_TABLE, REMOVES_SENT_KNOB, UNASKED_KNOB, event_of,

@@ -7,8 +7,8 @@
 
 mod knobs;
 
-use lab::checks::{SOURCE_VERSION, VIEW};
 use lab::event::{Message, Value};
+use lab::names::{SOURCE_VERSION, VIEW};
 
 use super::{About, Actor, Life, Only, Role, Scenario, acting, no_rows};
 use crate::Error;

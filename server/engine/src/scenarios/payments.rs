@@ -7,9 +7,9 @@
 //! its keys.
 
 use lab::catalog::Knob;
-use lab::checks::{LEDGER, PAYMENTS};
 use lab::dice::Dice;
 use lab::event::{Message, Value};
+use lab::names::{LEDGER, PAYMENTS};
 use smol_str::format_smolstr;
 
 use super::acting::OUTSIDER_KNOB;

@@ -9,11 +9,12 @@ mod knobs;
 use futures::future::BoxFuture;
 use lab::event::Reason::EngineRefused;
 use lab::event::{Outcome, Text};
+use lab::names::RELAY;
 use lab::spec::Spec;
 use smol_str::format_smolstr;
 
 use super::order_placed::{ORDERS_TABLE, OUTBOX_TABLE, SHIPMENTS_TABLE};
-use super::{About, Actor, Life, Only, RELAY, Role, Scenario, acting, no_rows, order_placed};
+use super::{About, Actor, Life, Only, Role, Scenario, acting, no_rows, order_placed};
 use crate::Error;
 use crate::bench::{
     Asked, Bench, HANDED_ON_KNOB, Halt, INBOX_TABLE, PROGRESS_TABLE, QUEUE_KNOB, RECEIPT_KNOB, REQUEST_KNOB,

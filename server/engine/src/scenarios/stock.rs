@@ -5,9 +5,9 @@
 //! What it shows: a lost update and an oversell, and what each way to prevent them costs.
 
 use lab::catalog::Knob;
-use lab::checks::STOCK;
 use lab::dice::Dice;
 use lab::event::{Counter, CounterRow, RowRef};
+use lab::names::STOCK;
 use lab::spec::Spec;
 use smol_str::format_smolstr;
 

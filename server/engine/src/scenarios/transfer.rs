@@ -6,9 +6,9 @@
 //! different orders.
 
 use lab::catalog::Knob;
-use lab::checks::ACCOUNTS;
 use lab::dice::Dice;
 use lab::event::{Counter, CounterRow, RowRef};
+use lab::names::ACCOUNTS;
 use lab::spec::Spec;
 use smol_str::format_smolstr;
 

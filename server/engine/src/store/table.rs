@@ -1,7 +1,7 @@
 //! Tables of records: their shape, and the ways to write one. A scenario names its tables; an adapter makes them.
 
-pub use lab::checks::PLACE;
 use lab::event::{Fields, RowRef, Text, Value};
+pub use lab::names::PLACE;
 
 /// The column of a table's key, a text.
 pub const KEY: &str = "id";

@@ -1,7 +1,7 @@
 //! Checkouts: what a crash leaves behind, and what cannot be resolved is said and not hidden.
 
-use lab::checks::{NEEDS_A_PERSON, ORDERS};
 use lab::event::{Effect, Entry, Event};
+use lab::names::{NEEDS_A_PERSON, ORDERS};
 use lab::spec::Spec;
 use lab::verdict::Ruling;
 use serde_json::{Value, json};

@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use crate::checks::{PARCELS, PAYMENTS, RESERVATIONS};
 use crate::event::{Entry, Event, Pruned, Redriven, Text, Tray};
 use crate::hand::TrayAct;
+use crate::names::{PARCELS, PAYMENTS, RESERVATIONS};
 use crate::near::{HashMap, HashSet};
 use crate::verdict::Evidence;
 

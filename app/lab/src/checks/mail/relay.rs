@@ -1,12 +1,10 @@
 //! What relays did about the outbox, and why a row was left there.
 
 use super::{Mail, Stored, Trouble};
-use crate::checks::{OUTBOX, PARKED, PLACE, WAITS};
 use crate::event::{Entry, Event, Refusal, Text};
+use crate::names::{OUTBOX, PARKED, PLACE, RELAY, WAITS};
 use crate::verdict::Evidence;
 
-/// How the actors are called that empty an outbox: `relay`, or `relay-2` where there are several.
-const RELAY: &str = "relay";
 /// The most interruptions that are told of one row.
 const STOPS_MAX: usize = 2;
 /// The steps in which a relay makes a slot in the database's log, and in which somebody drops it.

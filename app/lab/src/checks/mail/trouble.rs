@@ -1,9 +1,9 @@
 //! What went wrong on the way of messages, in words.
 
 use super::{Mail, Stored, passage};
-use crate::checks::COMMIT;
 use crate::event::{CutOff, DeadLettered, Entry, Event, Redriven, Refusal, Stuck, Text, Tray};
 use crate::hand::TrayAct;
+use crate::names::COMMIT;
 use crate::verdict::Evidence;
 
 /// How those are called who ask services, before their numbers.

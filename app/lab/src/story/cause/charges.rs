@@ -1,9 +1,9 @@
 //! Charges that were made twice, or never.
 
 use super::Proof;
-use crate::checks::{LEDGER, PAYMENTS};
 use crate::event::{Effect, Entry, Event, Record};
 use crate::hand::TrayAct;
+use crate::names::{LEDGER, PAYMENTS};
 use crate::near::HashSet;
 use crate::story::deed::{
     capitalised, detour, field, had_it_too, in_hand, lapse, listed, mishap, mishap_words, operation, stored,

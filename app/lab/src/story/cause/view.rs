@@ -5,8 +5,8 @@ mod order;
 use std::cmp::{Ordering, Reverse};
 
 use super::Proof;
-use crate::checks::{BUFFER, STAMP, VIEW};
 use crate::event::{Effect, Entry, Event, Message, Record};
+use crate::names::{BUFFER, STAMP, VIEW};
 use crate::story::deed::{
     came_again, detour, field, gap, listed, mishap, mishap_words, number, operation, stored, unread, who,
 };

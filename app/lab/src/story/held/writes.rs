@@ -5,9 +5,9 @@ use super::super::overlap::Quiet;
 use super::super::seen::Seen;
 use super::super::{Counted, Kind, Sentence};
 use super::{Family, OVERLAP};
-use crate::checks::COMMIT;
 use crate::event::{Basis, Entry, Event, Outcome, Reason};
 use crate::knobs;
+use crate::names::COMMIT;
 use crate::spec::Spec;
 
 /// The place of the attempt among the entries of an overlap: after the look and the other one's write.

@@ -3,8 +3,8 @@
 use super::cures::is_own;
 use super::{Asked, CROWD_KNOBS};
 use crate::catalog::{Knob, StrategyCard};
-use crate::checks::COMMIT;
 use crate::knobs;
+use crate::names::{COMMIT, RELAY};
 use crate::schedule::Schedule;
 use crate::spec::{EVENT, HARDSHIPS_MAX, Hardship, Spec};
 use crate::story::promise::Circumstances;
@@ -13,8 +13,6 @@ use crate::story::seen::{OUTSIDER, role};
 /// Knobs by which the seed lets processes die and stand still. It draws by the names of the steps, and another strategy has
 /// others: its processes would die elsewhere.
 const DRAWN_KNOBS: [&str; 2] = ["crashes", "pauses"];
-/// Those who are killed by the clock, under every strategy at the same times.
-const RELAY: &str = "relay";
 /// Those who take messages.
 const CONSUMER: &str = "consumer";
 /// The step in which a consumer acknowledges.

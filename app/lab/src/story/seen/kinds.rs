@@ -1,17 +1,14 @@
 //! What an entry is by itself, whatever came before it.
 
-use crate::checks::{
-    BUFFER, CANCELLED, DECLINED, NEEDS_A_PERSON, ORDERS, PARCELS, PAYMENTS, PREVIOUS_STATE, PROGRESS,
-    RESERVATIONS, TAKEN, VIEW,
-};
 use crate::event::{Effect, Entry, Event, Fields, Outcome, Port, Reason, Refusal, RowRef, Value};
 use crate::hand::{KEEPS_ORDER, TrayAct};
+use crate::names::{
+    BUFFER, CANCELLED, DECLINED, INBOX, NEEDS_A_PERSON, ORDERS, PARCELS, PAYMENTS, PREVIOUS_STATE, PROGRESS,
+    RESERVATIONS, TAKEN, VIEW,
+};
 use crate::story::Counted;
 use crate::story::deed::step;
 use crate::story::saga::CALLS;
-
-/// The table of ids of handled messages.
-pub(in crate::story) const INBOX: &str = "inbox";
 
 /// What an entry counts as, by itself.
 pub(super) fn counted(entry: &Entry) -> Option<Counted> {

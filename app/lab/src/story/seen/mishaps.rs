@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::role;
-use crate::checks::{LEDGER, PAYMENTS, SHIPMENTS, VIEW};
 use crate::event::{Effect, Entry, Event, Text};
+use crate::names::{LEDGER, PAYMENTS, SHIPMENTS, VIEW};
 use crate::near::HashSet;
 use crate::schedule::Choice;
 use crate::spec::{HARDSHIPS_MAX, Hardship, HardshipKind};

@@ -4,10 +4,10 @@ use std::collections::BTreeSet;
 
 use super::returned::Waited;
 use super::{HEADER, Teller};
-use crate::checks::COMMIT;
 use crate::checks::history::request_of;
 use crate::event::{Entry, Event, Text};
 use crate::knobs;
+use crate::names::COMMIT;
 use crate::spec::{Hardship, HardshipKind};
 use crate::story::seen::Seen;
 use crate::story::{Counted, Kind, Sentence, deed};

@@ -6,10 +6,10 @@ use crate::checks::history::request_of;
 use crate::checks::{every_event_acted_upon, every_request_answered, no_double_effect, order_kept_per_key};
 use crate::event::{Entry, Event, Message, Port, Text};
 use crate::knobs;
+use crate::names::INBOX;
 use crate::near::HashMap;
 use crate::story::claims::Claims;
 use crate::story::deed::{operation, step, who};
-use crate::story::seen::INBOX;
 use crate::story::{Counted, Sentence};
 use crate::verdict::Ruling;
 

@@ -1,7 +1,7 @@
 //! The SQL that runs on PostgreSQL.
 
-use lab::checks::{PARKED, WAITS};
 use lab::event::{Sql, Value};
+use lab::names::{PARKED, WAITS};
 
 use crate::store::changes::{insert_row, plain};
 use crate::store::counters::STOCK;

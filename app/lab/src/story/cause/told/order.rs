@@ -1,8 +1,8 @@
 //! Events of one order that were acted upon in another order than they happened in.
 
 use super::{Proof, event_of, is_in};
-use crate::checks::{ORDERS, SHIPMENTS};
 use crate::event::{Entry, Event};
+use crate::names::{ORDERS, SHIPMENTS};
 use crate::story::deed::{self, comings, detour, first_of_all, listed, then_again, who};
 
 /// Somebody acted upon an older event after a newer one of the same order.

@@ -1,0 +1,87 @@
+//! The names that a journal uses: the engine writes them, and checks, stories and pictures look for them.
+
+// Tables.
+
+/// The table of products, by what is left of each.
+pub const STOCK: &str = "stock";
+/// The table of accounts.
+pub const ACCOUNTS: &str = "accounts";
+/// The table in which the anomalies are shown.
+pub const TEST: &str = "test";
+/// The table of orders as they were placed and changed.
+pub const ORDERS: &str = "orders";
+/// The table of goods that a warehouse keeps for orders.
+pub const RESERVATIONS: &str = "reservations";
+/// The table of parcels.
+pub const PARCELS: &str = "parcels";
+/// The table of a coordinator's log.
+pub const SAGAS: &str = "sagas";
+/// The table of orders as readers see them.
+pub const VIEW: &str = "order_view";
+/// The table of events that wait for their predecessors.
+pub const BUFFER: &str = "buffer";
+/// The table of how far each order has come, as its consumer knows.
+pub const PROGRESS: &str = "progress";
+/// The messages that the broker does not hand out any more, as the final read shows them.
+pub const DEAD_LETTERS: &str = "dead_letters";
+/// The table of charges.
+pub const LEDGER: &str = "ledger";
+/// The table of payments, where each is one row that says what became of it.
+pub const PAYMENTS: &str = "payments";
+/// The payment provider's ledger.
+pub const CHARGES: &str = "charges";
+/// The table of messages and commands that were handled.
+pub const INBOX: &str = "inbox";
+/// The table of messages that wait to be sent.
+pub const OUTBOX: &str = "outbox";
+/// The table of shipments.
+pub const SHIPMENTS: &str = "shipments";
+
+// Columns, and fields of events.
+
+/// The column of an order that holds the id of its latest event, and of a shipment that holds the id of its event.
+pub const EVENT: &str = "event";
+/// The column of an order in which the engine itself keeps which event the latest one replaced.
+pub const PREVIOUS_EVENT: &str = "previous_event";
+/// The column of an order, and of its row in the outbox, that counts the order's events.
+pub const REVISION: &str = "revision";
+/// The column that numbers the rows of a numbered table, in the order in which the engine handed the numbers out.
+pub const PLACE: &str = "place";
+/// The column of the view, and the field of an event, that holds the time by its sender's clock, in microseconds.
+pub const STAMP: &str = "stamp_us";
+/// The field of an event that holds the version that its source gave it, where that is not its place: the source has begun
+/// to number anew.
+pub const SOURCE_VERSION: &str = "source_version";
+/// The column that keeps what a service's row said before.
+pub const PREVIOUS_STATE: &str = "previous_state";
+
+// What rows say.
+
+/// What an unsent row of the outbox says in its column `state`.
+pub const WAITS: &str = "waits";
+/// What a sent row says there.
+pub const SENT: &str = "sent";
+/// What a row of the outbox says there that cannot be sent until somebody mends it.
+pub const PARKED: &str = "parked";
+/// What a service's row says of a step that was taken.
+pub const TAKEN: &str = "taken";
+/// What it says of a step that the service refused.
+pub const DECLINED: &str = "declined";
+/// What a service's row says of a step that was taken back or must not be taken, and an order that came to nothing.
+pub const CANCELLED: &str = "cancelled";
+/// What an order says that was carried out.
+pub const CONFIRMED: &str = "confirmed";
+/// What an order says that nobody could finish.
+pub const NEEDS_A_PERSON: &str = "needs a person";
+
+// Actors, steps and operations.
+
+/// Who is named as the writer of what was there before the run.
+pub const SETUP: &str = "setup";
+/// What the names of relays begin with.
+pub const RELAY: &str = "relay";
+/// The step that commits a transaction.
+pub const COMMIT: &str = "commit";
+/// What stands between a request and the number of its delivery, where a request came again and was written down as
+/// another sale.
+pub const TAKEN_UP_AGAIN: &str = "~";
