@@ -6,7 +6,7 @@ mod grounds;
 mod hands;
 mod headless;
 mod keeping;
-mod sweep;
+mod leftovers;
 mod turns;
 
 use std::collections::HashMap;
@@ -95,7 +95,7 @@ impl Lab {
         let journal = Journal::open(&config.data, Durability::default()).await?;
         let (tasks, closing) = (TaskTracker::new(), CancellationToken::new());
         if let Some(database) = grounds.to_sweep() {
-            tasks.spawn(sweep::sweep(database, closing.clone()));
+            tasks.spawn(leftovers::clear_away(database, closing.clone()));
         }
         let inner = Inner {
             catalog: Arc::new(catalog::catalog(grounds.missing())),

@@ -8,13 +8,13 @@ use tokio_util::sync::CancellationToken;
 use crate::store::postgres::Database;
 
 /// How often to look for what dead runs left at a server.
-const SWEEP_EVERY: Duration = Duration::from_secs(60);
+const LOOK_EVERY: Duration = Duration::from_secs(60);
 
 /// Drops every minute what dead runs left at a server: a slot that nobody reads fills its disk.
-pub(super) async fn sweep(database: Arc<Database>, closing: CancellationToken) {
+pub(super) async fn clear_away(database: Arc<Database>, closing: CancellationToken) {
     loop {
         tokio::select! {
-            () = tokio::time::sleep(SWEEP_EVERY) => {}
+            () = tokio::time::sleep(LOOK_EVERY) => {}
             () = closing.cancelled() => return,
         }
         if let Err(error) = database.drop_leftovers().await {
