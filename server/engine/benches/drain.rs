@@ -59,7 +59,7 @@ async fn main() -> Result<(), Failure> {
         [strategy, rows, sent] => drain(&url, strategy, rows.parse()?, sent.parse()?).await,
         // Whoever runs every benchmark means those that need nothing beside them.
         [] => {
-            println!("nothing to do: see server/engine/bench/against-queues.sh");
+            println!("nothing to do: see server/engine/benches/against-queues.sh");
             Ok(())
         }
         _ => {

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # What a delivery costs: our feed against Node's `ws`, with a hundred clients, round by round in one run.
 #
-#   server/bench/feed.sh [ROUNDS]     Linux only: reads /proc; needs Node and npm, which fetches `ws`
+#   server/benches/feed.sh [ROUNDS]     Linux only: reads /proc; needs Node and npm, which fetches `ws`
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.."
 
@@ -13,5 +13,5 @@ target=$(cargo metadata --no-deps --format-version 1 | sed 's/.*"target_director
 folder=$(mktemp -d)
 trap 'rm -rf "$folder"' EXIT
 npm install --silent --no-audit --no-fund --prefix "$folder" "ws@$WS_VERSION"
-cp server/bench/feed-rival.mjs "$folder"
-node server/bench/feed.mjs "$target/release/interleave" "$folder" "$ROUNDS"
+cp server/benches/feed-rival.mjs "$folder"
+node server/benches/feed.mjs "$target/release/interleave" "$folder" "$ROUNDS"

@@ -35,7 +35,7 @@ async fn main() -> Result<(), Failure> {
         }
         // Whoever runs every benchmark means those that need nothing beside them.
         [] => {
-            println!("nothing to do: see server/engine/bench/through-brokers.sh");
+            println!("nothing to do: see server/engine/benches/through-brokers.sh");
             Ok(())
         }
         _ => Err("usage: broker STORE BROKER MESSAGES PARTITIONS TOGETHER | broker bare MESSAGES".into()),

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # What a server costs that nobody uses: resident memory and share of a core.
 #
-#   server/bench/idle.sh [SECONDS]     Linux only: reads /proc
+#   server/benches/idle.sh [SECONDS]     Linux only: reads /proc
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.."
 

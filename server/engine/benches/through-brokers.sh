@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # How many messages a second go through the lab's brokers, everything recorded, and through NATS with a bare client.
 #
-#   server/engine/bench/through-brokers.sh [ROUNDS] [MESSAGES] [PARTITIONS] [TOGETHER]     needs nats-server
+#   server/engine/benches/through-brokers.sh [ROUNDS] [MESSAGES] [PARTITIONS] [TOGETHER]     needs nats-server
 #
 # Each partition has a consumer, who takes up to TOGETHER messages at once.
 #

@@ -2,8 +2,8 @@
 # Live runs with everything recorded, against pgbench and against our own driver with nothing recorded (unrecorded.rs): the
 # same SQL on the same PostgreSQL, round by round.
 #
-#   server/engine/bench/against-pgbench.sh [ROUNDS]     prints a table; needs PostgreSQL with pgbench
-#   PG_FSYNC=on server/engine/bench/against-pgbench.sh  the same with commits that are flushed to disk
+#   server/engine/benches/against-pgbench.sh [ROUNDS]     prints a table; needs PostgreSQL with pgbench
+#   PG_FSYNC=on server/engine/benches/against-pgbench.sh  the same with commits that are flushed to disk
 #
 # Only the ratio means anything: both sides share the machine and whatever else it does. The operations of a live run
 # are counted from its own journal, from the first to the last; pgbench leaves its connection time out too.
@@ -23,7 +23,7 @@ fi
 program=$(cargo metadata --no-deps --format-version 1 | sed 's/.*"target_directory":"\([^"]*\)".*/\1/')/release/interleave
 bare=$(cargo bench -p engine --bench unrecorded --no-run 2>&1 | sed -n 's/.*(\(.*\/unrecorded-[^)]*\))/\1/p')
 url=$INTERLEAVE_TEST_POSTGRES
-here=server/engine/bench
+here=server/engine/benches
 command -v pgbench >/dev/null || { echo "pgbench is missing; it comes with PostgreSQL's contrib programs" >&2; exit 1; }
 
 # pgbench gets a database of its own: the lab refuses one that holds somebody else's tables.
