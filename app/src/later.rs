@@ -9,15 +9,15 @@
 use leptos::prelude::*;
 
 use crate::page_data::Parcel;
-use crate::pages::workbench::{Bench, Played};
+use crate::pages::workbench::{Played, Workbench};
 use crate::pages::{challenges, compare, lesson, lessons, run, workbench};
 
 /// A part of a page whose code comes later.
 pub enum Later {
     /// What the workbench shows of a scenario above its form, unfolded or not.
-    Tables(Box<Bench>, bool),
+    Tables(Box<Workbench>, bool),
     /// The run on the workbench, and what can be done about it.
-    Played(Box<Bench>, Played),
+    Played(Box<Workbench>, Played),
     /// The page of one run.
     Run(Parcel),
     /// Several runs side by side.
@@ -38,8 +38,8 @@ pub type Show = fn(Later) -> AnyView;
 
 fn show(part: Later) -> AnyView {
     match part {
-        Later::Tables(bench, is_open) => workbench::tables(*bench, is_open),
-        Later::Played(bench, played) => played.show(*bench),
+        Later::Tables(workbench, is_open) => workbench::tables(*workbench, is_open),
+        Later::Played(workbench, played) => played.show(*workbench),
         Later::Run(parcel) => run::show(parcel),
         Later::Compare(parcel) => compare::show(parcel),
         Later::Lessons(parcel) => lessons::show(parcel),

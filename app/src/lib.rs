@@ -33,6 +33,7 @@ pub mod parts;
 pub mod play;
 pub mod reading;
 pub mod replay;
+pub mod sql;
 pub mod stage;
 pub mod testids;
 #[cfg(feature = "ssr")]

@@ -36,7 +36,6 @@ pub mod run;
 pub mod runs;
 pub mod sentence;
 pub mod shells;
-pub mod sql;
 pub mod stage;
 pub mod story;
 pub mod strategy;

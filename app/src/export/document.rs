@@ -11,10 +11,10 @@ use lab::wire::RunSummary;
 use leptos::prelude::*;
 
 use crate::parts::story::told::pieces;
+use crate::sql::filled;
 use crate::stage::axis::Axis;
 use crate::stage::picture::{Breach, Look, Picture};
 use crate::stage::svg::PictureSvg;
-use crate::words::sql::filled;
 use crate::words::{self, document as own, sentence, stage, summary, units};
 
 /// The most entries that are listed.

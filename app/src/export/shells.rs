@@ -9,7 +9,7 @@ use std::fmt::Write;
 use lab::event::{Entry, Event, Header, Refusal, Sql};
 use lab::spec::{Hardship, HardshipKind};
 
-use crate::words::sql::filled;
+use crate::sql::filled;
 use crate::words::{ruling, sentence, shells as words};
 
 /// The most entries that are made into steps: nobody types more.

@@ -22,18 +22,18 @@ use crate::replay::{PICKED, Replay};
 use crate::testids;
 use crate::words::workbench as words;
 
-mod bench;
 mod crash_matrix;
 mod every_order;
 mod glance;
 mod played;
 mod settings;
 mod solving;
+mod state;
 mod trying;
 
-pub use self::bench::Bench;
 pub use self::played::{Played, tables};
 use self::settings::SettingsSwitch;
+pub use self::state::Workbench;
 
 /// The workbench of this lab, or why there is none.
 pub fn show(parcel: Parcel, lab: String) -> AnyView {
@@ -72,12 +72,12 @@ fn WorkbenchBody(
     let form = Form::new(shelf, draft, told);
     // Read here, and not by the first field that asks: that is in the longest task of a page that comes to life.
     form.spec.with_untracked(|_| ());
-    let bench = Bench::new(form, replay);
-    bench.keep_address(challenge.clone(), presenting);
-    bench.comes_to_life();
+    let workbench = Workbench::new(form, replay);
+    workbench.keep_address(challenge.clone(), presenting);
+    workbench.comes_to_life();
     let is_challenge = challenge.is_some();
     // All strategies at a glance would give the answer away, too.
-    let tables = (!is_challenge).then(|| later(Later::Tables(Box::new(bench), is_open), WHOLE));
+    let tables = (!is_challenge).then(|| later(Later::Tables(Box::new(workbench), is_open), WHOLE));
     let played = Played { challenge: challenge.clone(), presenting };
     // For whoever presses Run before the page lives.
     let sent_along =
@@ -89,19 +89,19 @@ fn WorkbenchBody(
             class="workbench" class:solving=is_challenge
             class:presenting=flag(move || presenting.get())
             // Classes, and not the attributes below: with each change of those the whole page's style would be worked out anew.
-            class:is-choosing=flag(move || bench.hand.chooses())
+            class:is-choosing=flag(move || workbench.hand.chooses())
             class:is-announcing=flag(move || presenting.get() && replay.state.get().is_none())
             class:has-matrix=flag(move || !is_challenge && has_matrix(form))
             data-testid="workbench"
             data-run-state=text(move || run_state(replay))
-            data-hand=attribute(move || bench.hand.turn())
+            data-hand=attribute(move || workbench.hand.turn())
         >
             <div class="page-head">
                 <h1>{title.clone()}</h1>
                 <a
                     class="button"
                     data-testid=testids::COMPARE
-                    href=attribute(move || bench.to_compare().map(|spec| shelf.with_value(|catalog| compare::address_of(&spec, catalog))))
+                    href=attribute(move || workbench.to_compare().map(|spec| shelf.with_value(|catalog| compare::address_of(&spec, catalog))))
                 >
                     {words::SIDE_BY_SIDE}
                 </a>
@@ -116,17 +116,17 @@ fn WorkbenchBody(
                 aria-label=words::FORM
                 on:submit=move |event| {
                     event.prevent_default();
-                    bench.run();
+                    workbench.run();
                 }
             >
                 <OtherFaults form />
                 <SettingsSwitch form is_open=is_challenge />
                 <Controls form />
-                <Predict guess=bench.guess replay />
-                <RunBar bench is_next_in_reach=!is_challenge />
+                <Predict guess=workbench.guess replay />
+                <RunBar workbench is_next_in_reach=!is_challenge />
                 {sent_along}
             </form>
-            {later(Later::Played(Box::new(bench), played), "screen")}
+            {later(Later::Played(Box::new(workbench), played), "screen")}
         </div>
     }
 }
@@ -160,12 +160,12 @@ pub fn OtherFaults(
 
 /// Runs what the story would try next, once it is told.
 #[component]
-fn NextButton(bench: Bench, class: &'static str, testid: &'static str) -> impl IntoView {
+fn NextButton(workbench: Workbench, class: &'static str, testid: &'static str) -> impl IntoView {
     piece(move || {
-        let (title, spec) = story::next(bench.replay).filter(|_| !bench.is_busy())?;
+        let (title, spec) = story::next(workbench.replay).filter(|_| !workbench.is_busy())?;
         let start = press(move || {
             browser::hand_focus_to(PICKED);
-            bench.start(spec.clone());
+            workbench.start(spec.clone());
         });
         Some(view! {
             <button type="button" class=class data-testid=testid on:click=start>
@@ -177,12 +177,12 @@ fn NextButton(bench: Bench, class: &'static str, testid: &'static str) -> impl I
 
 /// The one big button; on a phone it stays in reach at the bottom.
 #[component]
-fn RunBar(bench: Bench, is_next_in_reach: bool) -> impl IntoView {
-    let is_busy = move || bench.is_busy();
+fn RunBar(workbench: Workbench, is_next_in_reach: bool) -> impl IntoView {
+    let is_busy = move || workbench.is_busy();
     let label = move || if is_busy() { crate::words::RUNNING } else { words::RUN };
     let stop = move || {
         browser::hand_focus_to(PICKED);
-        bench.stop();
+        workbench.stop();
     };
     // Run and Stop take each other's place: the second half of a double click would undo the first.
     let once = |event: web_sys::MouseEvent| {
@@ -193,7 +193,7 @@ fn RunBar(bench: Bench, is_next_in_reach: bool) -> impl IntoView {
     };
     // On a phone the way on lies below the picture, and this bar is always there.
     let in_reach = is_next_in_reach.then(|| {
-        view! { <NextButton bench class="button primary next-in-reach" testid=testids::NEXT_IN_REACH /> }
+        view! { <NextButton workbench class="button primary next-in-reach" testid=testids::NEXT_IN_REACH /> }
     });
     view! {
         <div class="run-bar" on:click:capture=once>
@@ -214,7 +214,7 @@ fn RunBar(bench: Bench, is_next_in_reach: bool) -> impl IntoView {
                 </button>
                 }
             })}
-            <div class="run-problem" role="alert" data-testid=testids::RUN_PROBLEM>{piece(move || bench.problem.get())}</div>
+            <div class="run-problem" role="alert" data-testid=testids::RUN_PROBLEM>{piece(move || workbench.problem.get())}</div>
             <noscript>
                 <p class="quiet">{crate::words::NO_SCRIPT}</p>
             </noscript>

@@ -6,7 +6,7 @@ use lab::spec::Spec;
 use leptos::prelude::*;
 use leptos::task::spawn_local;
 
-use super::bench::Bench;
+use super::state::Workbench;
 use super::trying::{Column, TryPanel, Trying, outcome, settings, word};
 use crate::client;
 use crate::live::piece;
@@ -16,8 +16,8 @@ use crate::words::sentence::failure_point;
 
 /// The matrix's panel; nothing where crashes are not what the scenario is about.
 #[component]
-pub fn CrashMatrix(bench: Bench) -> impl IntoView {
-    let form = bench.form;
+pub fn CrashMatrix(workbench: Workbench) -> impl IntoView {
+    let form = workbench.form;
     let scenario = Memo::new(move |_| form.value("scenario"));
     let trying = Trying::default();
     // The form may have changed since.
@@ -30,20 +30,20 @@ pub fn CrashMatrix(bench: Bench) -> impl IntoView {
         if designs.is_empty() {
             return ().into_any();
         }
-        let on_try = Callback::new(move |()| try_all(trying, bench, designs.clone(), tried_with));
-        let found =
-            piece(move || trying.columns.with(|columns| table(columns, bench, tried_with.get()))).into_any();
+        let on_try = Callback::new(move |()| try_all(trying, workbench, designs.clone(), tried_with));
+        let found = piece(move || trying.columns.with(|columns| table(columns, workbench, tried_with.get())))
+            .into_any();
         let words = [words::TITLE, words::ABOUT, words::TRY];
         view! { <TryPanel words testid=testids::TRY_CRASHES trying on_try found /> }.into_any()
     })
 }
 
 /// Tries design after design, and shows each as soon as it is tried.
-fn try_all(trying: Trying, bench: Bench, designs: Vec<Design>, tried_with: RwSignal<String>) {
-    let Some(mut spec) = trying.begin(bench) else { return };
+fn try_all(trying: Trying, workbench: Workbench, designs: Vec<Design>, tried_with: RwSignal<String>) {
+    let Some(mut spec) = trying.begin(workbench) else { return };
     // What the form lets strike elsewhere would be blamed on the crash.
     spec.hardships.clear();
-    tried_with.set(words::tried_with(&bench.form.shelf.with_value(|catalog| settings(&spec, catalog))));
+    tried_with.set(words::tried_with(&workbench.form.shelf.with_value(|catalog| settings(&spec, catalog))));
     trying.columns.set(Vec::new());
     spawn_local(async move {
         for design in designs {
@@ -76,17 +76,17 @@ fn designs(scenario: &str, catalog: &Catalog) -> Vec<Design> {
 /// Pieces of the table, of one type for all of them.
 type Pieces = Vec<AnyView>;
 
-fn table(columns: &[Column], bench: Bench, tried_with: String) -> AnyView {
+fn table(columns: &[Column], workbench: Workbench, tried_with: String) -> AnyView {
     if columns.is_empty() {
         return ().into_any();
     }
     let titles = columns.iter().map(|column| column.title.clone());
     let heads: Pieces = titles.map(|title| view! { <th scope="col">{title}</th> }.into_any()).collect();
     let sums: Pieces =
-        columns.iter().map(|column| view! { <li>{sum(column, bench)}</li> }.into_any()).collect();
+        columns.iter().map(|column| view! { <li>{sum(column, workbench)}</li> }.into_any()).collect();
     let places = columns.iter().map(|column| column.points.iter().map(|point| point.at.as_str()).collect());
     let groups = steps_by_actor(places).into_iter().map(|(actor, steps)| {
-        let rows = steps.into_iter().map(|step| row(columns, actor, step, bench));
+        let rows = steps.into_iter().map(|step| row(columns, actor, step, workbench));
         let head = view! {
             <tr class="matrix-actor">
                 <th scope="rowgroup" colspan=(columns.len() + 1).to_string()>{actor}</th>
@@ -114,10 +114,10 @@ fn table(columns: &[Column], bench: Bench, tried_with: String) -> AnyView {
 }
 
 /// What a crash can do to a design: shares of steps alone would praise whoever takes more of them.
-fn sum(column: &Column, bench: Bench) -> String {
+fn sum(column: &Column, workbench: Workbench) -> String {
     let mut harm: Vec<(String, usize)> = Vec::new();
     for point in column.points.iter().filter(|point| !point.is_fine() || point.needs_a_person) {
-        let word = bench.form.shelf.with_value(|catalog| word(point, catalog));
+        let word = workbench.form.shelf.with_value(|catalog| word(point, catalog));
         match harm.iter_mut().find(|(known, _)| *known == word) {
             Some((_, times)) => *times += 1,
             None => harm.push((word, 1)),
@@ -126,11 +126,11 @@ fn sum(column: &Column, bench: Bench) -> String {
     words::came_of(&column.title, &harm, column.points.len())
 }
 
-fn row(columns: &[Column], actor: &str, step: &str, bench: Bench) -> AnyView {
+fn row(columns: &[Column], actor: &str, step: &str, workbench: Workbench) -> AnyView {
     let at = format!("{actor}/{step}");
     let point =
         step.split('#').next().and_then(|step| failure_point(actor, step)).map_or("", |point| point.name);
-    let cells: Pieces = columns.iter().map(|column| cell(column, &at, bench)).collect();
+    let cells: Pieces = columns.iter().map(|column| cell(column, &at, workbench)).collect();
     let step = step.to_owned();
     view! {
         <tr>
@@ -144,7 +144,7 @@ fn row(columns: &[Column], actor: &str, step: &str, bench: Bench) -> AnyView {
     .into_any()
 }
 
-fn cell(column: &Column, at: &str, bench: Bench) -> AnyView {
+fn cell(column: &Column, at: &str, workbench: Workbench) -> AnyView {
     let label = column.title.clone();
     let Some(point) = column.points.iter().find(|point| point.at == at) else {
         return view! { <td class="matrix-absent quiet">{words::NO_STEP}</td> }.into_any();
@@ -152,7 +152,7 @@ fn cell(column: &Column, at: &str, bench: Bench) -> AnyView {
     let found: Vec<&str> = point.broken.iter().map(|(_, found)| found.as_str()).collect();
     let testid = format!("matrix-{}-{at}", column.title);
     view! {
-        <td data-label=label title=found.join("; ")>{outcome(bench, point, testid)}</td>
+        <td data-label=label title=found.join("; ")>{outcome(workbench, point, testid)}</td>
     }
     .into_any()
 }

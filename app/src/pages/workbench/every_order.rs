@@ -7,7 +7,7 @@ use lab::spec::Spec;
 use leptos::prelude::*;
 use leptos::task::spawn_local;
 
-use super::bench::Bench;
+use super::state::Workbench;
 use super::trying::{Column, TryPanel, Trying, outcome, settings};
 use crate::client;
 use crate::live::piece;
@@ -19,21 +19,21 @@ const ROWS_MAX: usize = 30;
 
 /// The panel.
 #[component]
-pub fn EveryOrder(bench: Bench) -> impl IntoView {
+pub fn EveryOrder(workbench: Workbench) -> impl IntoView {
     let trying = Trying::default();
-    let on_try = Callback::new(move |()| try_all(trying, bench));
-    let found = piece(move || trying.columns.with(|columns| found(columns, bench))).into_any();
+    let on_try = Callback::new(move |()| try_all(trying, workbench));
+    let found = piece(move || trying.columns.with(|columns| found(columns, workbench))).into_any();
     let words = [words::TITLE, words::ABOUT, words::TRY];
     view! { <TryPanel words testid=testids::TRY_ORDERS trying on_try found /> }
 }
 
-fn try_all(trying: Trying, bench: Bench) {
-    let Some(spec) = trying.begin(bench) else { return };
+fn try_all(trying: Trying, workbench: Workbench) {
+    let Some(spec) = trying.begin(workbench) else { return };
     trying.said.set(words::TRYING.to_owned());
     spawn_local(async move {
         match client::explore(&spec).await {
             Ok(explored) => {
-                let column = column(bench, &spec, explored);
+                let column = column(workbench, &spec, explored);
                 trying.columns.update(|columns| {
                     // The same outcome again is the same line, last.
                     columns.retain(|before| before.title != column.title);
@@ -47,9 +47,9 @@ fn try_all(trying: Trying, bench: Bench) {
 }
 
 /// How many orders the run survives, and the orders: what broke comes first.
-fn column(bench: Bench, spec: &Spec, Explored { orders, is_all }: Explored) -> Column {
+fn column(workbench: Workbench, spec: &Spec, Explored { orders, is_all }: Explored) -> Column {
     let (fine, broken): (Vec<_>, Vec<_>) = orders.into_iter().partition(Order::is_fine);
-    let run = bench.form.shelf.with_value(|catalog| told(spec, catalog));
+    let run = workbench.form.shelf.with_value(|catalog| told(spec, catalog));
     let title = words::survived(&run, fine.len(), fine.len() + broken.len(), is_all);
     Column { title, points: broken.into_iter().chain(fine).map(|order| point(order, spec)).collect() }
 }
@@ -77,8 +77,8 @@ fn point(order: Order, form: &Spec) -> Point {
 }
 
 /// A line for each time that orders were tried in the form's scenario, and the orders of the last time.
-fn found(columns: &[Column], bench: Bench) -> AnyView {
-    let scenario = bench.form.value("scenario");
+fn found(columns: &[Column], workbench: Workbench) -> AnyView {
+    let scenario = workbench.form.value("scenario");
     let is_of_form =
         |column: &&Column| column.points.first().is_some_and(|point| point.spec.scenario == scenario);
     let columns: Vec<&Column> = columns.iter().filter(is_of_form).collect();
@@ -86,7 +86,7 @@ fn found(columns: &[Column], bench: Bench) -> AnyView {
     let line = |text: String| view! { <li>{text}</li> }.into_any();
     let sums: Vec<AnyView> = columns.iter().map(|column| line(column.title.clone())).collect();
     let rows = last.points.iter().take(ROWS_MAX).enumerate().map(|(place, point)| {
-        let link = outcome(bench, point, format!("order-{}", place + 1));
+        let link = outcome(workbench, point, format!("order-{}", place + 1));
         view! { <li>{link} <span>{point.at.clone()}</span></li> }.into_any()
     });
     let mut rows: Vec<AnyView> = rows.collect();

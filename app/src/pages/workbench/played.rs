@@ -5,11 +5,11 @@ use lab::verdict::{Judgement, Ruling, Verdict};
 use leptos::prelude::*;
 
 use super::NextButton;
-use super::bench::Bench;
 use super::crash_matrix::CrashMatrix;
 use super::every_order::EveryOrder;
 use super::glance::Glance;
 use super::solving::ChallengeOutcome;
+use super::state::Workbench;
 use crate::form::Form;
 use crate::live::{Each, piece, press};
 use crate::pages::run::{start_feed, start_story};
@@ -33,20 +33,20 @@ pub struct Played {
 
 impl Played {
     /// The run on the screen, and what to try next.
-    pub fn show(self, bench: Bench) -> AnyView {
+    pub fn show(self, workbench: Workbench) -> AnyView {
         let Self { challenge, presenting } = self;
-        let (form, replay, shelf) = (bench.form, bench.replay, bench.form.shelf);
+        let (form, replay, shelf) = (workbench.form, workbench.replay, workbench.form.shelf);
         let is_challenge = challenge.is_some();
-        let every_order = (!is_challenge).then(|| view! { <EveryOrder bench /> }.into_any());
+        let every_order = (!is_challenge).then(|| view! { <EveryOrder workbench /> }.into_any());
         let outcome = challenge.map(|name| view! { <ChallengeOutcome name replay shelf /> });
         start_feed(replay);
         start_story(replay);
         view! {
-            <RunKeys hand=bench.hand presenting on_run=Some(Callback::new(move |()| bench.run())) />
+            <RunKeys hand=workbench.hand presenting on_run=Some(Callback::new(move |()| workbench.run())) />
             <Screen
-                hand=bench.hand
-                take_over=Callback::new(move |()| bench.take_over())
-                on_anew=Some(Callback::new(move |anew| bench.play_anew(&anew)))
+                hand=workbench.hand
+                take_over=Callback::new(move |()| workbench.take_over())
+                on_anew=Some(Callback::new(move |anew| workbench.play_anew(&anew)))
                 shelf
                 names=Signal::derive(move || told_about(form, replay))
                 presenting
@@ -54,9 +54,9 @@ impl Played {
             >
                 <Size form presenting />
                 {outcome}
-                <Answer said=bench.said replay />
-                {(!is_challenge).then(|| view! { <Reached bench /> })}
-                <NextSteps bench is_challenge />
+                <Answer said=workbench.said replay />
+                {(!is_challenge).then(|| view! { <Reached workbench /> })}
+                <NextSteps workbench is_challenge />
             </Screen>
         }
         .into_any()
@@ -64,11 +64,11 @@ impl Played {
 }
 
 /// What can be seen of a scenario before anything is run: all strategies at a glance, and every crash point.
-pub fn tables(bench: Bench, is_open: bool) -> AnyView {
-    let scenario = Signal::derive(move || bench.form.value("scenario"));
+pub fn tables(workbench: Workbench, is_open: bool) -> AnyView {
+    let scenario = Signal::derive(move || workbench.form.value("scenario"));
     view! {
-        <Glance scenario shelf=bench.form.shelf is_open />
-        <CrashMatrix bench />
+        <Glance scenario shelf=workbench.form.shelf is_open />
+        <CrashMatrix workbench />
     }
     .into_any()
 }
@@ -94,15 +94,16 @@ fn Size(form: Form, presenting: RwSignal<bool>) -> impl IntoView {
 
 /// After a run by hand: whether its aim was reached, which is to break something.
 #[component]
-fn Reached(bench: Bench) -> impl IntoView {
-    let is_by_hand =
-        move || bench.replay.run.with(|run| run.as_ref().is_some_and(|run| run.spec.schedule.is_by_hand()));
+fn Reached(workbench: Workbench) -> impl IntoView {
+    let is_by_hand = move || {
+        workbench.replay.run.with(|run| run.as_ref().is_some_and(|run| run.spec.schedule.is_by_hand()))
+    };
     let told = piece(move || {
         // A run that was stopped has a verdict that says neither.
         let is_told = |verdict: &Verdict| is_by_hand() && (verdict.is_broken() || verdict.holds());
-        let verdict = bench.replay.verdict.get().filter(is_told)?;
+        let verdict = workbench.replay.verdict.get().filter(is_told)?;
         let broken = verdict.judgements.iter().filter(|judgement| judgement.ruling == Ruling::Broken);
-        let title = |judgement: &Judgement| titled(&judgement.invariant, bench.form.shelf);
+        let title = |judgement: &Judgement| titled(&judgement.invariant, workbench.form.shelf);
         let broken: Vec<String> = broken.map(title).collect();
         Some(view! { <p class="panel aim" data-testid=testids::REACHED>{reached(&broken)}</p> })
     });
@@ -111,9 +112,9 @@ fn Reached(bench: Bench) -> impl IntoView {
 
 /// After a run: its own link, and what the story would try next; where that is a challenge, the answer is not given away.
 #[component]
-fn NextSteps(bench: Bench, is_challenge: bool) -> impl IntoView {
+fn NextSteps(workbench: Workbench, is_challenge: bool) -> impl IntoView {
     let link = piece(move || {
-        bench.replay.run.with(|run| run.as_ref().map(|run| format!("/runs/{}", run.id))).map(|href| {
+        workbench.replay.run.with(|run| run.as_ref().map(|run| format!("/runs/{}", run.id))).map(|href| {
             view! {
                 <a class="button" href=href data-testid=testids::RUN_LINK>{words::OWN_PAGE}</a>
             }
@@ -124,20 +125,20 @@ fn NextSteps(bench: Bench, is_challenge: bool) -> impl IntoView {
     }
     view! {
         <div class="next-steps">
-            <NextButton bench class="button primary" testid=testids::TRY_NEXT />
+            <NextButton workbench class="button primary" testid=testids::TRY_NEXT />
             " "
             {link}
         </div>
-        <SameMoves bench />
+        <SameMoves workbench />
     }
     .into_any()
 }
 
 /// After a run: the same moves under any other strategy that is on this engine.
 #[component]
-fn SameMoves(bench: Bench) -> impl IntoView {
+fn SameMoves(workbench: Workbench) -> impl IntoView {
     let chosen = RwSignal::new(String::new());
-    let offered = Memo::new(move |_| bench.same_moves());
+    let offered = Memo::new(move |_| workbench.same_moves());
     piece(move || {
         let (spec, others) = offered.get()?;
         chosen.set(others.first().map(|card| card.name.clone()).unwrap_or_default());
@@ -157,7 +158,7 @@ fn SameMoves(bench: Bench) -> impl IntoView {
                     class="button"
                     data-testid=testids::SAME_MOVES
                     on:click=press(move || {
-                        bench.start(Spec { strategy: chosen.get_untracked(), ..spec.clone() });
+                        workbench.start(Spec { strategy: chosen.get_untracked(), ..spec.clone() });
                     })
                 >
                     {words::PLAY_IT}

@@ -6,7 +6,7 @@ use lab::matrix::Point;
 use lab::spec::Spec;
 use leptos::prelude::*;
 
-use super::bench::Bench;
+use super::state::Workbench;
 use crate::live::{piece, press, text};
 use crate::parts::icon::{Icon, Sign};
 use crate::play::workbench_of;
@@ -44,11 +44,11 @@ impl Default for Trying {
 
 impl Trying {
     /// The spec of the form, to be tried now; nothing while something is being tried, or when the form is wrong.
-    pub fn begin(self, bench: Bench) -> Option<Spec> {
+    pub fn begin(self, workbench: Workbench) -> Option<Spec> {
         if !self.said.with_untracked(String::is_empty) {
             return None;
         }
-        match bench.form.spec.get_untracked() {
+        match workbench.form.spec.get_untracked() {
             Ok(spec) => {
                 self.problem.set(None);
                 Some(spec)
@@ -108,18 +108,18 @@ pub fn TryPanel(
 }
 
 /// What came of a run, as a link that plays it on this page, so that what was found stays where it is.
-pub fn outcome(bench: Bench, point: &Point, testid: String) -> AnyView {
+pub fn outcome(workbench: Workbench, point: &Point, testid: String) -> AnyView {
     let (icon, class) = match (point.broken.is_empty(), point.undecided.is_empty() && !point.needs_a_person) {
         (true, true) => (Icon::Tick, "glance-cell is-good"),
         (true, false) => (Icon::Question, "glance-cell"),
         _ => (Icon::Cross, "glance-cell is-bad"),
     };
-    let word = bench.form.shelf.with_value(|catalog| word(point, catalog));
+    let word = workbench.form.shelf.with_value(|catalog| word(point, catalog));
     let spec = point.spec.clone();
-    let href = workbench_of(&spec, bench.form.shelf);
+    let href = workbench_of(&spec, workbench.form.shelf);
     let play = move |event: web_sys::MouseEvent| {
         event.prevent_default();
-        bench.start_instead(spec.clone());
+        workbench.start_instead(spec.clone());
     };
     view! {
         <a class=class href=href data-testid=testid on:click=play>

@@ -14,9 +14,9 @@ use crate::parts::icon::{Icon, Sign};
 use crate::parts::inspector::{INSPECTOR, has_sent, sent};
 use crate::parts::replay_bar::StepButton;
 use crate::replay::{PICKED, Replay};
+use crate::sql::{Weight, weighed};
 use crate::stage::picture::View;
 use crate::testids;
-use crate::words::sql::{Weight, weighed};
 use crate::words::{PAUSE, replay_bar, stage as words};
 
 /// One sentence: the piece of evidence that was lit last, else what is under the pointer, else what was picked, else what

@@ -8,8 +8,8 @@ use crate::browser;
 use crate::live::{Each, effect, piece, press, text};
 use crate::parts::entries::rows::rows_around;
 use crate::replay::Replay;
+use crate::sql::{shortened, weighed};
 use crate::testids;
-use crate::words::sql::{shortened, weighed};
 use crate::words::{sentence, transcript as words};
 
 /// With more actors the columns begin anew from the left (`transcript.css`); each line names its actor anyway.

@@ -26,7 +26,7 @@ const OVER_ALREADY: u16 = 409;
 
 /// The workbench's state. Copies are the same workbench.
 #[derive(Debug, Clone, Copy)]
-pub struct Bench {
+pub struct Workbench {
     /// The form.
     pub form: Form,
     /// The run on the screen.
@@ -44,7 +44,7 @@ pub struct Bench {
     is_stopped: StoredValue<bool>,
 }
 
-impl Bench {
+impl Workbench {
     /// A workbench.
     pub fn new(form: Form, replay: Replay) -> Self {
         Self {
@@ -87,7 +87,7 @@ impl Bench {
         if self.is_starting.get_untracked() {
             return;
         }
-        let bench = *self;
+        let workbench = *self;
         let left = self.address_of_run();
         self.is_stopped.set_value(false);
         let draft = self.form.shelf.with_value(|catalog| Draft::of(&spec, catalog));
@@ -104,12 +104,12 @@ impl Bench {
                     if left.is_some_and(|left| browser::replace_address(&left)) {
                         browser::leave_behind();
                     }
-                    bench.replay.open(run);
-                    if bench.is_stopped.get_value() {
-                        bench.cancel();
+                    workbench.replay.open(run);
+                    if workbench.is_stopped.get_value() {
+                        workbench.cancel();
                     }
-                    bench.said.set(bench.guess.get_untracked());
-                    bench.guess.set(None);
+                    workbench.said.set(workbench.guess.get_untracked());
+                    workbench.guess.set(None);
                     match spec.pace {
                         // A run by hand brings its own panel into view.
                         _ if is_by_hand => {}
@@ -122,11 +122,11 @@ impl Bench {
                     faults.first().inspect(|fault| browser::focus(crate::draft::key_of(fault)));
                     // Beside Run, too: the fields may be folded away, or hidden by a presentation.
                     let first = || faults.first().map(|fault| not_started(&fault.message));
-                    bench.problem.set(sentence.or_else(first));
-                    bench.form.told.set(faults);
+                    workbench.problem.set(sentence.or_else(first));
+                    workbench.form.told.set(faults);
                 }
             }
-            bench.is_starting.set(false);
+            workbench.is_starting.set(false);
         });
     }
 
@@ -149,7 +149,7 @@ impl Bench {
     }
 
     fn cancel(&self) {
-        let bench = *self;
+        let workbench = *self;
         let Some(id) = self.replay.run.with_untracked(|run| run.as_ref().map(|run| run.id.clone())) else {
             return;
         };
@@ -157,7 +157,7 @@ impl Bench {
             if let Err(problem) = client::cancel(&id).await
                 && problem.status != OVER_ALREADY
             {
-                bench.problem.set(Some(problem.detail));
+                workbench.problem.set(Some(problem.detail));
             }
         });
     }
@@ -236,13 +236,13 @@ impl Bench {
     /// When the page opens with a run, the run is what the reader came for: on a phone it lies below the controls. If Run was
     /// pressed before the page lived, the form's own starts now; no other site can ask for that by a link.
     pub fn comes_to_life(&self) {
-        let bench = *self;
+        let workbench = *self;
         let is_sent = address::said(START_KEY).is_some();
         once_alive(move || {
-            if bench.replay.run.with_untracked(Option::is_some) {
+            if workbench.replay.run.with_untracked(Option::is_some) {
                 browser::scroll_to_stage();
             } else if is_sent && browser::came_from_here() {
-                bench.run();
+                workbench.run();
             }
         });
     }
