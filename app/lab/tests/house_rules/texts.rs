@@ -151,7 +151,9 @@ fn no_page_holds_a_text_of_its_own() {
     let mut broken = Vec::new();
     let mut met = Vec::new();
     for (path, source) in files("app/src", ".rs") {
-        if path == "app/src/words.rs" || path.starts_with("app/src/words/") || path.ends_with("tests.rs") {
+        let is_words = path == "app/src/words.rs" || path.starts_with("app/src/words/");
+        // SQL is the same in every language.
+        if is_words || path == "app/src/sql.rs" || path.ends_with("tests.rs") {
             continue;
         }
         for (line, text) in texts(&source) {
