@@ -1,6 +1,7 @@
 // The lab as a visitor sees it, and the tests' own `test`: a server for each worker, a watched page for each test.
 import { test as base, expect, type Locator, type Page } from '@playwright/test';
 import { Api, type Run } from './api.js';
+import { roughen } from './rough.js';
 import { Server } from './server.js';
 import { Watch } from './watch.js';
 
@@ -125,6 +126,7 @@ export const test = base.extend<Fixtures, { server: Server }>({
     const watch = new Watch(page, server.host);
     // Without scripts a page does not use what it loads ahead for those who have them.
     if (!javaScriptEnabled) watch.allow(/was preloaded using link preload but not used/);
+    if (process.env.INTERLEAVE_ROUGH) await roughen(page);
     const panics = server.panics.length;
     await use(new Lab(page, api, watch));
     watch.check();
