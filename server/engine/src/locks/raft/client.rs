@@ -86,7 +86,7 @@ impl LockClient for RaftClient {
             let deed = Deed::GiveBack { name, client: self.actor.clone() };
             match self.cluster.propose(self.node(), &deed).await {
                 // The answer to an earlier try may have been lost.
-                Ok((Answer::GivenBack(was_held), tries)) if was_held || tries > 1 => Ok(GivenBack::Held),
+                Ok((Answer::GivenBack(was_held), handed)) if was_held || handed > 1 => Ok(GivenBack::Held),
                 Ok(_) => Ok(GivenBack::Gone),
                 Err(_) => Ok(GivenBack::NoMajority(self.node())),
             }

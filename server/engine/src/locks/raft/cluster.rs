@@ -1,7 +1,7 @@
 //! The three nodes of one run, from their start to their end, and the way of a command to the leader.
 
 use std::collections::BTreeMap;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
@@ -124,15 +124,14 @@ impl Cluster {
         presence.is_some_and(|it| it.wants && it.goes_on && self.wires.together().contains(&it.node))
     }
 
-    /// Has a command committed by way of this node. Also returns how many tries it took: one that was not answered may
-    /// have been carried out all the same.
+    /// Has a command committed by way of this node. Also returns how often it was handed to a log: a try that got so far
+    /// and was not answered may have been carried out all the same.
     pub(super) async fn propose(&self, node: u64, deed: &Deed) -> Result<(Answer, u32), NoMajority> {
         let deadline = Instant::now() + ANSWER_MAX;
-        let mut tries = 0;
+        let handed = AtomicU32::new(0);
         loop {
-            tries += 1;
-            if let Tried::Answered(answer) = self.try_once(node, deed).await {
-                return Ok((answer, tries));
+            if let Tried::Answered(answer) = self.try_once(node, deed, &handed).await {
+                return Ok((answer, handed.into_inner()));
             }
             if self.wires.is_alone(node) || Instant::now() >= deadline {
                 return Err(NoMajority);
@@ -141,14 +140,14 @@ impl Cluster {
         }
     }
 
-    async fn try_once(&self, node: u64, deed: &Deed) -> Tried {
+    async fn try_once(&self, node: u64, deed: &Deed, handed: &AtomicU32) -> Tried {
         let trying = async {
-            match self.commit(node, deed).await {
+            match self.commit(node, deed, handed).await {
                 Ok(answer) => Tried::Answered(answer),
                 // What openraft answers everybody who asks another than the leader, with the leader if it knows one.
                 Err(Some(leader)) if leader != node => {
                     let passed_on =
-                        self.wires.call([node, leader], async |_| self.commit(leader, deed).await);
+                        self.wires.call([node, leader], async |_| self.commit(leader, deed, handed).await);
                     match passed_on.await {
                         Ok(Ok(answer)) => Tried::Answered(answer),
                         _ => Tried::NotNow,
@@ -161,7 +160,7 @@ impl Cluster {
     }
 
     /// Has a command committed by this node; or who leads, as far as it knows.
-    async fn commit(&self, number: u64, deed: &Deed) -> Result<Answer, Option<u64>> {
+    async fn commit(&self, number: u64, deed: &Deed, handed: &AtomicU32) -> Result<Answer, Option<u64>> {
         let node = self.wires.node(number).ok_or(None)?;
         // A leader that has lost its majority does not know it, and would keep the command for later. So it first asks
         // the others whether it still leads.
@@ -174,6 +173,7 @@ impl Cluster {
             lease_ms: milliseconds(self.lease),
             deed: deed.clone(),
         };
+        handed.fetch_add(1, Ordering::Relaxed);
         let written = node.client_write(command).await;
         written.map(|written| written.data).map_err(|error| {
             error
@@ -192,7 +192,8 @@ impl Cluster {
         let settling = async {
             loop {
                 if let Some((leader, term)) = self.leader_of(&together)
-                    && let Tried::Answered(Answer::Askers(askers)) = self.try_once(leader, &Deed::Look).await
+                    && let Tried::Answered(Answer::Askers(askers)) =
+                        self.try_once(leader, &Deed::Look, &AtomicU32::new(0)).await
                     && askers.iter().all(|client| self.is_heard(client))
                 {
                     return [("leader", leader), ("term", term)];
