@@ -265,6 +265,7 @@ async fn a_live_run_stands_still_and_goes_on_faster_and_a_run_that_is_over_has_n
     live.offers.wait_for(Option::is_some).await.expect("it tells that it goes on");
     let paused = live.deed(Deed::Pause, None).await.expect("it stops");
     assert_eq!((paused.mover, paused.paused), (Mover::Everybody, true));
+    let since = std::time::Instant::now();
     let later = live.deed(Deed::Pause, None).await.expect("it is paused already");
     assert_eq!(later.at_us, paused.at_us, "its time stands still");
     let chosen = live.deed(Deed::Choose { actor: "buyer-1".into() }, None).await;
@@ -273,14 +274,15 @@ async fn a_live_run_stands_still_and_goes_on_faster_and_a_run_that_is_over_has_n
     assert!(matches!(&slower, Err(HandRefusal::NotNow(why)) if why.contains("brisk")), "{slower:?}");
     let faster = live.deed(Deed::Pace { pace: Pace::Instant }, None).await.expect("faster");
     assert_eq!((faster.pace, faster.paused), (Pace::Instant, true));
+    let stood_us = u64::try_from(since.elapsed().as_micros()).expect("no ages");
     assert!(!live.deed(Deed::Resume, None).await.expect("it goes on").paused);
     let id = live.run.id.clone();
     let (journal, state) = live.journal().await;
     assert_eq!(state, State::Finished);
-    assert!(
-        journal.iter().any(|entry| entry.wall_us > entry.at_us),
-        "the time for which it stood does not count"
-    );
+    // Since then its clock has gone eight times as fast. Each reading is rounded down.
+    let last = journal.last().expect("the verdict");
+    let went_us = paused.at_us + (last.at_us - paused.at_us) / 8;
+    assert!(last.wall_us + 2 >= went_us + stood_us, "the time for which it stood does not count");
     let late = HandMove { move_id: "late".into(), expect: None, expect_seq: None, deed: Deed::Pause };
     assert_eq!(lab.move_by_hand(&id, late).await, Err(HandRefusal::Over));
 }

@@ -220,6 +220,9 @@ async fn a_run_leaves_no_slot_and_no_database_and_a_dead_runs_are_dropped() {
     let comment = format!("comment on database {name} is '{mark}'");
     sqlx::query(AssertSqlSafe(comment)).execute(&mut connection).await.expect("it is marked");
     Database::reach(&postgres_url()).await.expect("ours").drop_leftovers().await.expect("they are dropped");
+    // Another test's lab may have come first, and be dropping it still.
+    let waits = sqlx::query("select pg_advisory_lock(hashtextextended($1, 0))").bind(&name);
+    waits.execute(&mut connection).await.expect("nobody is at it");
     for (left, text) in [
         ("slot", "select count(*) from pg_replication_slots where slot_name = $1"),
         ("database", "select count(*) from pg_database where datname = $1"),

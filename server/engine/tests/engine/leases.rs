@@ -75,7 +75,7 @@ async fn a_real_lease_runs_out_in_a_live_run_while_its_holder_stands_still() {
         asked["schedule"] = json!({ "kind": "live" });
         // Whichever buyer is first stands still; whoever comes second, too, but it holds no lease that matters by then.
         asked["hardships"] = json!([
-            { "kind": "pause", "at": "buyer-1/write#1" }, { "kind": "pause", "at": "buyer-2/write#1" },
+            { "kind": "pause", "at": "buyer-1/write#1@3000" }, { "kind": "pause", "at": "buyer-2/write#1@3000" },
         ]);
         let entries = run(&lab, spec(&lab, store, asked)).await;
         assert_eq!(tokens(&entries), [1, 2], "on {store}");

@@ -108,13 +108,13 @@ async fn in_a_live_run_the_clock_of_postgres_decides() {
 async fn in_a_line_that_moves_a_buyer_is_served_after_longer_than_its_timeout() {
     let (lab, _folder) = open_lab().await;
     for kind in ["live", "seeded"] {
-        let workload = json!({ "buyers": 16, "quantity": 16, "think_ms": 100, "lock_timeout_ms": 700 });
+        let workload = json!({ "buyers": 16, "quantity": 16, "think_ms": 100, "lock_timeout_ms": 1000 });
         let fields =
             json!({ "schedule": { "kind": kind }, "workload": workload, "retry": { "policy": "none" } });
         let entries = check(&lab, fields).await;
         let last =
             |is_it: fn(&Event) -> bool| entries.iter().rfind(|entry| is_it(&entry.event)).expect("one").at_us;
         let asked_us = last(|event| matches!(event, Event::TransactionBegan { .. }));
-        assert!(last(|event| matches!(event, Event::Read { .. })) > asked_us + 700_000, "{kind}");
+        assert!(last(|event| matches!(event, Event::Read { .. })) > asked_us + 1_000_000, "{kind}");
     }
 }

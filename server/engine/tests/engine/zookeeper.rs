@@ -1,5 +1,7 @@
 //! Locks from a real ZooKeeper: the contract of the port, and what happens when a session ends.
 
+use std::time::Duration;
+
 use engine::locks::zookeeper::{ZooKeeper, ZooKeeperRun};
 use engine::{Config, Lab, OpenError};
 use lab::canon;
@@ -13,6 +15,9 @@ use crate::lock_contract;
 
 /// Seeds that the fenced lock must survive here; each standstill waits for a real session to end.
 const SEEDS: u64 = 10;
+/// A client gives its connection up after two fifths of its session, and asks anew under another number: where tokens are
+/// counted, a slow machine must not come to that.
+const LONG_LEASE: Duration = Duration::from_secs(4);
 
 /// The ZooKeeper that the test command started.
 fn cluster() -> String {
@@ -39,6 +44,11 @@ fn asked(lab: &Lab, strategy: &str, fields: Value) -> Spec {
     spec
 }
 
+fn with_long_lease(mut spec: Spec) -> Spec {
+    spec.workload.insert("lease_ms".into(), LONG_LEASE.as_secs() * 1_000);
+    spec
+}
+
 fn stands_still(place: &str) -> Value {
     json!([{ "kind": "pause", "at": place }])
 }
@@ -52,33 +62,33 @@ fn tokens(entries: &[Entry]) -> Vec<i64> {
 }
 
 /// A place of its own in the ZooKeeper that the test command started.
-async fn place(name: &str) -> ZooKeeperRun {
+async fn place(name: &str, lease: Duration) -> ZooKeeperRun {
     let service = ZooKeeper::reach(&cluster()).await.expect("it answers");
-    service.open(name, lock_contract::LEASE).await.expect("it opens")
+    service.open(name, lease).await.expect("it opens")
 }
 
 #[tokio::test]
 async fn a_name_is_granted_in_the_order_of_asking_with_rising_tokens() {
-    let place = place("contract-order").await;
+    let place = place("contract-order", LONG_LEASE).await;
     lock_contract::a_name_is_granted_in_the_order_of_asking_with_rising_tokens(&place).await;
 }
 
 #[tokio::test]
 async fn whoever_stands_still_loses_its_session_and_learns_it_when_it_goes_on() {
-    let place = place("contract-expiry").await;
+    let place = place("contract-expiry", lock_contract::LEASE).await;
     lock_contract::whoever_stands_still_loses_what_it_has_and_learns_it_when_it_goes_on(&place).await;
 }
 
 #[tokio::test]
 async fn whoever_leaves_the_line_is_passed_over() {
-    lock_contract::whoever_leaves_the_line_is_passed_over(&place("contract-line").await).await;
+    lock_contract::whoever_leaves_the_line_is_passed_over(&place("contract-line", LONG_LEASE).await).await;
 }
 
 #[tokio::test]
 async fn the_stale_write_of_a_holder_whose_session_ended_really_corrupts_the_row() {
     let (lab, _folder) = open_lab().await;
     let spec = asked(&lab, "distributed-lock", json!({ "hardships": stands_still("buyer-1/write#1") }));
-    let entries = run(&lab, spec).await;
+    let entries = run(&lab, with_long_lease(spec)).await;
     assert_eq!(tokens(&entries), [1, 2]);
     let lost = verdict(&entries).on("no-lost-update").expect("it is judged");
     assert_eq!(lost.ruling, Ruling::Broken, "{lost:?}");
@@ -101,6 +111,7 @@ async fn the_stale_write_is_refused_when_the_row_is_fenced_before_the_read() {
     let (lab, _folder) = open_lab().await;
     let spec =
         asked(&lab, "distributed-lock-fenced", json!({ "hardships": stands_still("buyer-1/write#1") }));
+    let spec = with_long_lease(spec);
     let entries = run(&lab, spec.clone()).await;
     assert!(entries.iter().any(|entry| matches!(entry.event, Event::Fenced { token: 1, .. })));
     assert!(verdict(&entries).holds());
