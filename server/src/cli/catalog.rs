@@ -1,6 +1,6 @@
 //! `interleave catalog`: what a spec may name.
 
-use lab::catalog::{Catalog, ScenarioCard};
+use lab::catalog::{Catalog, Knob, ScenarioCard};
 
 use super::arguments::CatalogArguments;
 use super::exit::{Exit, Failure};
@@ -44,14 +44,23 @@ fn list(catalog: &Catalog) -> String {
 fn scenario(catalog: &Catalog, card: &ScenarioCard) -> String {
     let mut text = format!("  scenario {}: {}\n", card.name, card.title);
     for knob in &card.knobs {
-        let unit = if knob.unit.is_empty() { String::new() } else { format!(" {}", knob.unit) };
-        text += &format!(
-            "    knob {}: {} to {}{unit}, default {}\n",
-            knob.name, knob.min, knob.max, knob.default
-        );
+        text += &format!("    knob {}: {}. {}\n", knob.name, values(knob), knob.help);
+    }
+    for (kind, at) in card.strikes.iter() {
+        text += &format!("    hardship {kind}: at {at}, for instance\n");
     }
     for strategy in catalog.strategies_of(&card.name) {
         text += &format!("    strategy {}: {}\n", strategy.name, strategy.idea);
     }
     text + &format!("    judged by {}\n", card.invariants.join(", "))
+}
+
+/// What a knob may be, and what it is where a spec says nothing.
+fn values(knob: &Knob) -> String {
+    if let Some(default) = knob.word(knob.default) {
+        let names: Vec<&str> = knob.words.iter().map(|word| word.name.as_str()).collect();
+        return format!("{}, default {}", names.join(" | "), default.name);
+    }
+    let unit = if knob.unit.is_empty() { String::new() } else { format!(" {}", knob.unit) };
+    format!("{} to {}{unit}, default {}", knob.min, knob.max, knob.default)
 }

@@ -266,11 +266,8 @@ fn the_help_of_a_verdict_says_what_the_exit_code_means() {
 
 #[test]
 fn the_catalog_is_listed_for_people_and_for_programs() {
-    check(
-        &["catalog"],
-        0,
-        &["scenario stock", "strategy optimistic", "knob buyers", "invariants", "store sqlite"],
-    );
+    let of_stock = ["scenario stock", "strategy optimistic", "knob buyers", "hardship crash: at buyer-1"];
+    check(&["catalog"], 0, &[&of_stock[..], &["| provider-call", "invariants", "store sqlite"]].concat());
     let output = check(&["catalog", "--json"], 0, &[]);
     let catalog: lab::catalog::Catalog = serde_json::from_slice(&output.stdout).unwrap();
     assert!(catalog.strategy("stock", "optimistic").is_some());
