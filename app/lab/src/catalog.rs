@@ -139,6 +139,9 @@ pub struct StrategyCard {
     /// Whether it asks a lock service for leases.
     #[serde(default)]
     pub leases: bool,
+    /// Whether somebody takes messages under it, also in a scenario that has none otherwise.
+    #[serde(default)]
+    pub messages: bool,
     /// The scenario's knobs that change nothing under it: a form need not show them.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub unused: Vec<String>,

@@ -12,8 +12,6 @@ use crate::verdict::Verdict;
 
 /// How often an operation is attempted in a smallest run: each further attempt multiplies the orders.
 const ATTEMPTS: u64 = 2;
-/// How the names of strategies begin whose writers take commands from a broker.
-const SINGLE_WRITER: &str = "single-writer";
 
 /// What came of each order.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -100,8 +98,7 @@ pub fn by_hand(spec: &Spec) -> Spec {
 /// The smallest run of a scenario that is worth it: as in its classic failure, with one more attempt after the first, on this
 /// engine. `None` where messages or leases are looked for: those orders are too many.
 pub fn smallest(scenario: &ScenarioCard, card: &StrategyCard, engine: &str) -> Option<Spec> {
-    let takes_messages = scenario.messages || card.name.starts_with(SINGLE_WRITER);
-    if takes_messages || card.leases {
+    if card.messages || card.leases {
         return None;
     }
     let mut spec = Spec { strategy: card.name.clone(), hardships: Vec::new(), ..by_hand(&scenario.classic) };

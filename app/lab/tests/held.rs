@@ -26,6 +26,7 @@ fn catalog() -> Catalog {
         retries: false,
         units_max: None,
         leases: true,
+        messages: false,
         unused: Vec::new(),
         promises: Vec::new(),
         source: String::new(),

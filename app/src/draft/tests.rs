@@ -30,6 +30,7 @@ fn catalog() -> Catalog {
         retries: false,
         units_max: None,
         leases: false,
+        messages: false,
         unused: Vec::new(),
         promises: Vec::new(),
         source: String::new(),

@@ -283,6 +283,7 @@ impl Strategy {
             mistake: about.mistake,
             retries: about.retries,
             leases: about.leases,
+            messages: self.takes_messages(),
             unused,
             units_max: self.has_unit_rows().then_some(UNITS_MAX),
             promises,
