@@ -177,12 +177,13 @@ impl Board {
                     Ok(run) => {
                         let (id, replay) = (run.id.clone(), Replay::default());
                         replay.open(run);
-                        let strategy = spec.strategy.clone();
-                        contenders.push(Contender { strategy, replay });
+                        contenders.push(Contender { strategy: spec.strategy, replay });
                         client::follow(replay, id);
                     }
+                    // Some of them would pass for the whole comparison.
                     Err(refused) => {
-                        board.problem.set(Some(format!("{}: {}", spec.strategy, refused.detail)));
+                        board.problem.set(Some(words::not_started(&refused.detail)));
+                        return board.is_starting.set(false);
                     }
                 }
             }
