@@ -35,3 +35,10 @@ test('of the orders of two events those in which the view goes back come first, 
   await lab.another(() => lab.at('order-1').click());
   await lab.rules('final-view-correct', 'broken');
 });
+
+test('a line names the seed where that draws trouble, and retries that are not the usual ones', async ({ lab }) => {
+  await lab.open('/labs/concurrency?strategy=optimistic&crashes=1&seed=7&retry.policy=none&pace=instant');
+  await lab.page.getByText('Every order of steps').click();
+  await lab.at('try-orders').click();
+  await expect(lab.at('order-sums')).toContainText(/SQLite \(embedded\), Retries none, .*Crashes 1, Seed 7: /);
+});

@@ -8,6 +8,7 @@ test('the matrix says where each design loses, invents or doubles, and a cell pl
   await lab.at('try-crashes').click();
   const sums = lab.at('matrix-sums').locator('li');
   await expect(sums).toHaveCount(4);
+  await expect(lab.page.getByText('Tried with SQLite (embedded)')).toBeVisible();
   await expect(sums.last()).toHaveText(/^Outbox \+ inbox: fine at all of \d+ points$/);
   await expect(lab.at('matrix-Publish before commit-service-1/commit#1')).toHaveText('phantom');
   await expect(lab.at('matrix-Outbox, no inbox-relay/mark#1')).toHaveText('doubled');

@@ -14,10 +14,10 @@ pub fn trying(design: &str) -> String {
     format!("Crashing at every point of: {design}")
 }
 
-/// The settings of the form that were not as usual; nothing if there were none.
+/// The database, and behind it the settings of the form that were not as usual.
 pub fn tried_with(settings: &[String]) -> String {
-    if settings.is_empty() {
-        return String::new();
+    if let [database] = settings {
+        return format!("Tried with {database}.");
     }
     format!(
         "Tried with {}. What a setting breaks without any crash stands in these cells, too.",

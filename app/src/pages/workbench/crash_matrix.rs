@@ -20,12 +20,13 @@ pub fn CrashMatrix(workbench: Workbench) -> impl IntoView {
     let form = workbench.form;
     let scenario = Memo::new(move |_| form.value("scenario"));
     let trying = Trying::default();
-    // The form may have changed since.
+    // The form may have changed since. Empty while there is no table.
     let tried_with = RwSignal::new(String::new());
     piece(move || {
         let scenario = scenario.get();
         // What was tried in another scenario is no answer here.
         trying.columns.set(Vec::new());
+        tried_with.set(String::new());
         let designs = form.shelf.with_value(|catalog| designs(&scenario, catalog));
         if designs.is_empty() {
             return ().into_any();
@@ -49,6 +50,8 @@ fn try_all(trying: Trying, workbench: Workbench, designs: Vec<Design>, tried_wit
         for design in designs {
             trying.said.set(words::trying(&design.title));
             match client::matrix(&design.of(&spec)).await {
+                // The table was cleared meanwhile: its last columns would pass for all of it.
+                _ if tried_with.with_untracked(String::is_empty) => break,
                 Ok(matrix) => {
                     let points = matrix.points.into_iter().map(|point| watched(point, &spec)).collect();
                     trying.columns.update(|columns| columns.push(Column { title: design.title, points }));

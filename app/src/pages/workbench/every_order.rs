@@ -54,14 +54,10 @@ fn column(workbench: Workbench, spec: &Spec, Explored { orders, is_all }: Explor
     Column { title, points: broken.into_iter().chain(fine).map(|order| point(order, spec)).collect() }
 }
 
-/// The strategy, the database, the knobs that are not at their defaults, and the hardships.
+/// The strategy, the settings and the hardships.
 fn told(spec: &Spec, catalog: &Catalog) -> String {
     let card = catalog.strategy(&spec.scenario, &spec.strategy);
-    let engine = catalog.engines.iter().find(|engine| engine.name == spec.engine.store);
     let mut told = card.map(|card| card.title.clone()).unwrap_or_default();
-    if let Some(engine) = engine {
-        told = told + words::AND + &engine.title;
-    }
     let hardships = spec.hardships.iter().map(|hardship| [hardship.name(), &hardship.place()].join(" "));
     for setting in settings(spec, catalog).into_iter().chain(hardships) {
         told = told + words::AND + &setting;

@@ -3,6 +3,7 @@
 
 use lab::catalog::Catalog;
 use lab::matrix::Point;
+use lab::retry::Retry;
 use lab::spec::Spec;
 use leptos::prelude::*;
 
@@ -10,7 +11,7 @@ use super::state::Workbench;
 use crate::live::{piece, press, text};
 use crate::parts::icon::{Icon, Sign};
 use crate::play::workbench_of;
-use crate::words::matrix as words;
+use crate::words::{DATABASE, RETRIES, SEED, matrix as words, summary};
 
 /// Runs that were tried together, and what came of each.
 #[derive(Debug, Clone, PartialEq)]
@@ -61,15 +62,27 @@ impl Trying {
     }
 }
 
-/// The knobs of a spec that are not at their defaults, each with its value.
+/// What else than its strategy decides what comes of a spec in any order: the database, the knobs and the retries that are not
+/// at their defaults, and the seed if it draws trouble.
 pub fn settings(spec: &Spec, catalog: &Catalog) -> Vec<String> {
-    let knobs = catalog.scenario(&spec.lab, &spec.scenario).into_iter().flat_map(|card| &card.knobs);
-    let told = knobs.filter(|knob| spec.knob(&knob.name) != knob.default).map(|knob| {
+    let knobs = catalog.scenario(&spec.lab, &spec.scenario).map_or(&[][..], |card| &card.knobs);
+    let draws = knobs.iter().any(|knob| knob.unit == "%" && (1..100).contains(&spec.knob(&knob.name)));
+    let (mut told, is_usual) = (Vec::new(), spec.retry == Retry::default());
+    for (label, value) in summary::spec(spec, catalog) {
+        match label.as_str() {
+            DATABASE => told.push(value),
+            RETRIES if !is_usual => told.push([label, value].join(" ")),
+            _ => {}
+        }
+    }
+    let set = knobs.iter().filter(|knob| spec.knob(&knob.name) != knob.default).map(|knob| {
         let value = spec.knob(&knob.name);
         [knob.label.clone(), knob.word(value).map_or_else(|| value.to_string(), |word| word.title.clone())]
             .join(" ")
     });
-    told.collect()
+    told.extend(set);
+    told.extend(draws.then(|| [SEED, &spec.seed.to_string()].join(" ")));
+    told
 }
 
 /// A panel that opens on demand.
