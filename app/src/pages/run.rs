@@ -149,6 +149,7 @@ fn Pin(replay: Replay) -> impl IntoView {
         let Some(id) = replay.run.with_untracked(|run| run.as_ref().map(|run| run.id.clone())) else {
             return;
         };
+        problem.set(None);
         spawn_local(async move {
             match client::pin(&id, !pinned.get_untracked()).await {
                 Ok(now) => pinned.set(now),

@@ -214,7 +214,9 @@ fn RunBar(workbench: Workbench, is_next_in_reach: bool) -> impl IntoView {
                 </button>
                 }
             })}
-            <div class="run-problem" role="alert" data-testid=testids::RUN_PROBLEM>{piece(move || workbench.problem.get())}</div>
+            <div class="run-problem" id=testids::RUN_PROBLEM role="alert" data-testid=testids::RUN_PROBLEM>
+                {piece(move || workbench.problem.get())}
+            </div>
             <noscript>
                 <p class="quiet">{crate::words::NO_SCRIPT}</p>
             </noscript>

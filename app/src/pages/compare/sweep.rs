@@ -33,7 +33,9 @@ pub fn SweepPanel(
     // What was measured is of these runs alone, and so is what is still to come of them.
     let of = StoredValue::new(Vec::<Spec>::new());
     effect(move || {
-        if board.specs().is_ok_and(|specs| of.with_value(|of| *of != specs)) {
+        let specs = board.specs().unwrap_or_default();
+        if of.with_value(|of| *of != specs) {
+            problem.set(None);
             of.set_value(Vec::new());
             measured.set(Measured::new());
         }

@@ -19,6 +19,7 @@ use crate::later::once_alive;
 use crate::live::effect;
 use crate::parts::predict::Guess;
 use crate::replay::{Anew, Replay};
+use crate::testids;
 use crate::words::not_started;
 
 /// The answer to a cancel that came after the end: what was wanted is so.
@@ -123,6 +124,10 @@ impl Workbench {
                     // Beside Run, too: the fields may be folded away, or hidden by a presentation.
                     let first = || faults.first().map(|fault| not_started(&fault.message));
                     workbench.problem.set(sentence.or_else(first));
+                    if faults.is_empty() {
+                        // What was pressed may stand far from there.
+                        browser::scroll_soon(testids::RUN_PROBLEM, false);
+                    }
                     workbench.form.told.set(faults);
                 }
             }
