@@ -275,6 +275,21 @@ pub fn toggle_theme() {
     }
 }
 
+/// Whether the document is about to be printed: no frame comes before that.
+pub fn prints() -> bool {
+    says("data-printed")
+}
+
+/// Whether the reader came back to this page, or loaded it again.
+pub fn is_revisited() -> bool {
+    says("data-revisited")
+}
+
+/// What `theme.js` has noted on the document.
+fn says(attribute: &str) -> bool {
+    document().document_element().is_some_and(|root| root.has_attribute(attribute))
+}
+
 /// Says in the document that all of it has come to life: browser tests wait for that.
 pub fn lives() {
     if let Some(body) = document().body() {

@@ -83,7 +83,7 @@ pub fn lead(seen: impl Fn() -> Option<(String, Look)> + Copy + Send + Sync + 'st
     effect(move || {
         let now = seen();
         // What is there at first is no news, and whatever changes after that is, however soon.
-        if told.with_value(Option::is_none) {
+        if told.with_value(Option::is_none) && !browser::is_revisited() {
             told.set_value(Some(now));
             return;
         }

@@ -16,3 +16,19 @@ addEventListener("resize", function () {
         dispatchEvent(new Event("themechange"));
     }
 });
+
+// Paper is light, and a canvas does not follow the style sheet.
+(function () {
+    var root = document.documentElement;
+    addEventListener("beforeprint", function () {
+        root.setAttribute("data-printed", "");
+        dispatchEvent(new Event("themechange"));
+    });
+    addEventListener("afterprint", function () {
+        root.removeAttribute("data-printed");
+        dispatchEvent(new Event("themechange"));
+    });
+    // Whoever goes back, on, or loads a page again has touched it, though it is new (`following.rs`).
+    var way = performance.getEntriesByType("navigation")[0];
+    if (way && way.type !== "navigate") root.setAttribute("data-revisited", "");
+})();

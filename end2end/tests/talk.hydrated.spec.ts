@@ -20,6 +20,16 @@ test('a screen that follows goes along when another run is started', async ({ la
   await expect(screen.locator('[data-run-state]')).toHaveAttribute('data-run-state', 'finished');
 });
 
+test('a screen that follows goes back with whoever leads', async ({ lab, context }) => {
+  const first = await lab.breaks();
+  const second = await lab.another(() => lab.at('run').click());
+  const screen = await context.newPage();
+  await screen.goto('/follow');
+  await expect(screen).toHaveURL(new RegExp(`/runs/${second.id}\\?follow=1`));
+  await lab.page.goBack();
+  await expect(screen).toHaveURL(new RegExp(`/runs/${first.id}\\?follow=1`));
+});
+
 test('a screen that follows sees the same moment, the same entry and the same picture', async ({ lab, context }) => {
   await lab.breaks();
   const screen = await context.newPage();

@@ -9,7 +9,7 @@ use wasm_bindgen::closure::Closure;
 use web_sys::{HtmlElement, MouseEvent, PointerEvent, ResizeObserver};
 
 use super::room;
-use crate::browser::THEME_EVENT;
+use crate::browser::{self, THEME_EVENT};
 use crate::parts::Shelf;
 use crate::replay::Replay;
 use crate::stage::axis::Zoom;
@@ -233,6 +233,10 @@ impl Painter {
             look.focus = self.next.with_value(|next| next.as_ref().and_then(|(_, before)| before.focus));
         }
         self.next.set_value(Some((shown, look)));
+        if browser::prints() {
+            untrack(|| self.draw(canvas, replay));
+            return;
+        }
         if self.is_due.get_value() {
             return;
         }
