@@ -5,8 +5,8 @@
 #                               that route, so it may ask for a password: call it in the foreground
 #   wasm-toolchain.sh prepare   makes the Debian toolchain when it is not there yet (about a minute, once)
 #
-# Most people have rustup and a network, and `rustup target add` is all it takes. Machines that reach
-# package registries only have Debian's `rustc-web` instead: its packages carry the sources of the standard
+# Most people have rustup and a network, and `rustup target add` is all it takes. Where that
+# fails, the fallback is Debian's `rustc-web`: its packages carry the sources of the standard
 # library, and we compile those for wasm ourselves. Debian's compiler must then build the page as well,
 # because a compiler refuses a standard library of any other version.
 #

@@ -209,7 +209,8 @@ fn only_adapters_know_the_drivers() {
 #[test]
 fn tasks_and_threads_begin_only_where_the_architecture_says() {
     let document = fs::read_to_string(root().join("ARCHITECTURE.md")).expect("the document");
-    let told = document.lines().find(|line| line.starts_with("- Tasks are spawned in")).expect("the rule");
+    let (_, table) = document.split_once("| spawned in |").expect("the rule");
+    let told = table.split("\n\n").next().expect("its table");
     let begins = [".spawn(", "::spawn(", "spawn_blocking(", "thread::Builder"];
     let files =
         ["server/engine/src", "server/provider/src"].map(|folder| imports_none(folder, &begins)).concat();
