@@ -158,14 +158,14 @@ test('runs name their engine, and say so when the form asks for others by now', 
 });
 
 test('a comparison of which one run is refused shows none, and says why, also in a presentation', async ({ lab }) => {
-  lab.watch.allow(/429/);
+  lab.watch.allow(/429|409/);
   await lab.open(`/compare?${WORKLOAD}&strategies=${STRATEGIES.join(',')}&present=1`);
   const refusal = { type: 'about:blank', title: 'Too many', status: 429, detail: 'Wait a second.' };
   await lab.page.route('**/api/v1/runs', (route) =>
     route.request().postData()?.includes('optimistic') ? route.fulfill({ status: 429, json: refusal }) : route.continue(),
   );
   await lab.at('run').click();
-  await expect(lab.at('run-problem')).toContainText('Wait a second.');
+  await expect(lab.at('run-problem')).toContainText('optimistic: Wait a second.');
   await expect(lab.at('run-problem')).toBeInViewport();
   await expect(lab.state).toHaveAttribute('data-run-state', 'idle');
 });

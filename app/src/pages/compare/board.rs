@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use lab::catalog::Catalog;
 use lab::spec::{Pace, Spec};
-use lab::wire::{Look, State};
+use lab::wire::{Look, RunSummary, State};
 use leptos::prelude::*;
 use leptos::task::spawn_local;
 
@@ -158,23 +158,29 @@ impl Board {
         self.stop_clock();
         spawn_local(async move {
             // All at once: whoever is shown already would be drawn anew with each that comes.
-            let mut contenders = Vec::new();
+            let mut started: Vec<(String, RunSummary)> = Vec::new();
             for spec in specs {
                 match client::start(&spec).await {
-                    Ok(run) => {
-                        let (id, replay) = (run.id.clone(), Replay::default());
-                        replay.open(run);
-                        contenders.push(Contender { strategy: spec.strategy, replay });
-                        client::follow(replay, id);
-                    }
+                    Ok(run) => started.push((spec.strategy, run)),
                     // Some of them would pass for the whole comparison.
                     Err(refused) => {
-                        board.problem.set(Some(words::not_started(&refused.detail)));
+                        let why = [spec.strategy, refused.detail].join(": ");
+                        board.problem.set(Some(words::not_started(&why)));
+                        for (_, run) in started {
+                            // It may be over already.
+                            let _ = client::cancel(&run.id).await;
+                        }
                         return board.is_starting.set(false);
                     }
                 }
             }
-            board.contenders.set(contenders);
+            let shown = |(strategy, run): (String, RunSummary)| {
+                let (id, replay) = (run.id.clone(), Replay::default());
+                replay.open(run);
+                client::follow(replay, id);
+                Contender { strategy, replay }
+            };
+            board.contenders.set(started.into_iter().map(shown).collect());
             board.is_starting.set(false);
             browser::scroll_soon(CLOCK, true);
         });
