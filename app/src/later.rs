@@ -68,7 +68,7 @@ mod arriving {
     use leptos::task::tick;
     use leptos::wasm_split::{SplitLoaderError, wasm_split};
 
-    use super::{Later, Show, show};
+    use super::{Later, Show, WHOLE, show};
     use crate::browser;
     use crate::live::{as_drawn, effect, piece};
 
@@ -139,8 +139,10 @@ mod arriving {
     /// the next one finds the rest in the browser's cache.
     async fn fetch(rest: Rest) {
         tick().await;
-        if let Ok(listening) = web_sys::Event::new(LISTENING) {
-            let _ = window().dispatch_event(&listening);
+        // The fields of a page that comes later as a whole are made anew then.
+        let is_whole = document().query_selector(&[".", WHOLE].concat()).is_ok_and(|found| found.is_some());
+        if !is_whole {
+            listen();
         }
         let waiting = rest.waiting.try_update_value(std::mem::take).unwrap_or_default();
         if waiting.is_empty() {
@@ -163,10 +165,19 @@ mod arriving {
                 }
                 // What is out of sight has asked for a task of its own by now (`live::soon`), and comes before this one.
                 browser::sleep(0).await;
+                if is_whole {
+                    listen();
+                }
                 browser::lives();
             }
             None if !waiting.is_empty() => browser::fell(),
             None => {}
+        }
+    }
+
+    fn listen() {
+        if let Ok(listening) = web_sys::Event::new(LISTENING) {
+            let _ = window().dispatch_event(&listening);
         }
     }
 

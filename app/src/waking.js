@@ -12,7 +12,8 @@
         // A slider stands for the field beside it.
         const field = target.closest(".number")?.querySelector("[name]") ?? target;
         early.delete(field.id);
-        if (field.id && field.name) early.set(field.id, target.value);
+        if (field.id && field.type === "checkbox" && !field.name) early.set(field.id, field.checked);
+        else if (field.id && field.name) early.set(field.id, target.value);
     };
     addEventListener("input", note);
     addEventListener("listening", async () => {
@@ -21,6 +22,10 @@
             const field = document.getElementById(id);
             // Another scenario has other fields and other strategies.
             if (!field || (field.options && ![...field.options].some((option) => option.value === value))) continue;
+            if (typeof value === "boolean") {
+                if (field.checked !== value) field.click();
+                continue;
+            }
             field.value = value;
             for (const kind of ["input", "change"]) field.dispatchEvent(new Event(kind, { bubbles: true }));
             await new Promise((drawn) => setTimeout(drawn));

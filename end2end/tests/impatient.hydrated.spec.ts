@@ -23,6 +23,16 @@ test('what is chosen before the page lives stays chosen', async ({ lab }) => {
   expect((await lab.ends()).spec).toMatchObject({ strategy: 'optimistic', workload: { buyers: 3 } });
 });
 
+test('strategies that are ticked before the comparison lives stay ticked', async ({ lab }) => {
+  const letGo = await holdBack(lab, '**/*-later.wasm');
+  await lab.page.goto('/compare?lab=concurrency&strategies=unprotected,optimistic&seed=1');
+  await lab.at('choose-optimistic').uncheck();
+  await lab.at('choose-row-lock').check();
+  await lab.at('seed').fill('5');
+  letGo();
+  await expect(lab.page).toHaveURL(/seed=5.*strategies=unprotected(,|%2C)row-lock/);
+});
+
 test('what was typed for a scenario that is gone by then does not stand in the way', async ({ lab }) => {
   const letGo = await holdBack(lab, '**/*.wasm');
   await lab.page.goto(QUICK);

@@ -231,6 +231,7 @@ fn StrategyBox(board: Board, name: String, title: String, is_missing: bool) -> i
         <label class="choice">
             <input
                 type="checkbox"
+                id=format!("choose-{name}")
                 data-testid=format!("choose-{name}")
                 checked=untrack(first)
                 prop:checked=flag(is_chosen)
