@@ -117,3 +117,10 @@ test('of an anomaly that the script could not bring about nobody says that the o
   // The table of all anomalies stands above the picture, and Run far below it.
   await expect(lab.at('connection')).toBeInViewport();
 });
+
+test('the list of entries tells the write that lost an update from a sound one', async ({ lab }) => {
+  await lab.breaks();
+  const writes = lab.at('entries').locator('[data-event=wrote]');
+  await expect(writes.last()).toContainText('It had not seen that write.');
+  await expect(writes.first()).not.toContainText('It had not seen');
+});

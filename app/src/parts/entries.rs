@@ -15,7 +15,7 @@ use crate::browser;
 use crate::live::{self, Row, attribute, effect, piece_when, press, text};
 use crate::replay::Replay;
 use crate::testids;
-use crate::words::{entries as words, sentence, units::duration};
+use crate::words::{entries as words, units::duration};
 
 /// The id of the panel's title.
 const TITLE: &str = "entries-title";
@@ -153,7 +153,7 @@ fn row(Row { seq, is_picked, is_lit, .. }: Row, replay: Replay) -> AnyView {
             on:click=press(move || browser::hold_in_place(TITLE, || replay.select(seq)))
         >
             <span class="seq">{seq}</span>
-            <span class="sentence">{sentence::of(&entry)}</span>
+            <span class="sentence">{untrack(|| replay.said(&entry))}</span>
             <span class="time">{duration(entry.at_us)}</span>
         </div>
     }

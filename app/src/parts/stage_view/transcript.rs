@@ -10,7 +10,7 @@ use crate::parts::entries::rows::rows_around;
 use crate::replay::Replay;
 use crate::sql::{shortened, weighed};
 use crate::testids;
-use crate::words::{sentence, transcript as words};
+use crate::words::transcript as words;
 
 /// With more actors the columns begin anew from the left (`transcript.css`); each line names its actor anyway.
 const COLUMNS_MAX: usize = 4;
@@ -72,7 +72,7 @@ fn line(entry: &Entry, (column, of): (usize, usize), is_lit: bool, is_now: bool,
             on:click=press(move || replay.select(seq))
         >
             <code>{pieces.each()}</code>
-            <p>{format!("{seq}. {}", sentence::of(entry))}</p>
+            <p>{format!("{seq}. {}", replay.said(entry))}</p>
         </div>
     }
     .into_any()
