@@ -280,7 +280,7 @@ pub fn prints() -> bool {
     says("data-printed")
 }
 
-/// Whether the reader came back to this page, or loaded it again.
+/// Whether the reader came to this page by going back or on.
 pub fn is_revisited() -> bool {
     says("data-revisited")
 }

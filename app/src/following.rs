@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use lab::wire::Look;
+use leptos::ev::Custom;
 use leptos::prelude::*;
 use leptos::task::spawn_local;
 
@@ -80,6 +81,14 @@ pub fn lead(seen: impl Fn() -> Option<(String, Look)> + Copy + Send + Sync + 'st
             }
         });
     };
+    effect(move || {
+        // A page that the browser had kept is shown again.
+        let handle = window_event_listener(Custom::<web_sys::Event>::new("pageshow"), move |_| {
+            told.set_value(None);
+            tell();
+        });
+        on_cleanup(move || handle.remove());
+    });
     effect(move || {
         let now = seen();
         // What is there at first is no news, and whatever changes after that is, however soon.

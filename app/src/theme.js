@@ -28,7 +28,21 @@ addEventListener("resize", function () {
         root.removeAttribute("data-printed");
         dispatchEvent(new Event("themechange"));
     });
-    // Whoever goes back, on, or loads a page again has touched it, though it is new (`following.rs`).
+})();
+
+// Whoever goes back or on to a page has touched it, though it is loaded anew for that (`following.rs`).
+(function () {
     var way = performance.getEntriesByType("navigation")[0];
-    if (way && way.type !== "navigate") root.setAttribute("data-revisited", "");
+    var went = way && way.type === "back_forward";
+    try {
+        went = sessionStorage.getItem("went") === location.href || went;
+        sessionStorage.removeItem("went");
+        // Within one document the page answers with a reload, which alone would not tell.
+        addEventListener("popstate", function () {
+            sessionStorage.setItem("went", location.href);
+        });
+    } catch (_) {
+        // Storage may be forbidden; then screens follow with the next change.
+    }
+    if (went) document.documentElement.setAttribute("data-revisited", "");
 })();
