@@ -77,3 +77,13 @@ test('in a presented run by hand the picture and the moves are on one screen', a
   await lab.page.keyboard.press('Escape');
   await lab.at('stop').click();
 });
+
+test('a presentation says why the next run was not started', async ({ lab }) => {
+  lab.watch.allow(/429/);
+  await lab.breaks();
+  await lab.page.keyboard.press('p');
+  const refusal = { type: 'about:blank', title: 'Too many', status: 429, detail: 'Wait a second.' };
+  await lab.page.route('**/api/v1/runs', (route) => route.fulfill({ status: 429, json: refusal }));
+  await lab.at('try-next').click();
+  await expect(lab.page.getByRole('alert').filter({ hasText: 'Wait a second.' })).toBeInViewport();
+});

@@ -128,6 +128,8 @@ fn NextSteps(workbench: Workbench, is_challenge: bool) -> impl IntoView {
             <NextButton workbench class="button primary" testid=testids::TRY_NEXT />
             " "
             {link}
+            // A presentation hides the form, where a refusal stands otherwise.
+            <p class="fault when-presented" role="alert">{piece(move || workbench.problem.get())}</p>
         </div>
         <SameMoves workbench />
     }
