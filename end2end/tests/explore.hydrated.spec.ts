@@ -3,11 +3,11 @@ import AxeBuilder from '@axe-core/playwright';
 import { expect, test } from './lab.js';
 
 test('four of six orders lose an update without protection, none under the cure, and each plays', async ({ lab }) => {
-  await lab.open('/labs/concurrency?strategy=unprotected&pace=instant');
+  await lab.open('/labs/concurrency?strategy=unprotected&seed=1&pace=instant');
   await lab.page.getByText('Every order of steps').click();
   await lab.at('try-orders').click();
   const sums = lab.at('order-sums').locator('li');
-  await expect(sums).toHaveText(['Unprotected, SQLite (embedded): fine in 2 of 6 orders']);
+  await expect(sums).toHaveText(['Unprotected, SQLite (embedded), Seed 1: fine in 2 of 6 orders']);
   await expect(lab.at('orders').locator('li')).toHaveCount(6);
   await expect(lab.at('orders').locator('li').first()).toContainText('buyer-1 read · buyer-2 read');
   const { violations } = await new AxeBuilder({ page: lab.page }).analyze();
@@ -16,7 +16,7 @@ test('four of six orders lose an update without protection, none under the cure,
   await lab.rules('no-lost-update', 'broken');
   await lab.at('strategy').selectOption('atomic-update');
   await lab.at('try-orders').click();
-  await expect(sums.last()).toHaveText('Atomic update, SQLite (embedded): fine in 2 of 2 orders');
+  await expect(sums.last()).toHaveText('Atomic update, SQLite (embedded), Seed 1: fine in 2 of 2 orders');
   // What was found before stays beside it.
   await expect(sums).toHaveCount(2);
   await lab.another(() => lab.at('order-2').click());
@@ -36,7 +36,7 @@ test('of the orders of two events those in which the view goes back come first, 
   await lab.rules('final-view-correct', 'broken');
 });
 
-test('a line names the seed where that draws trouble, and retries that are not the usual ones', async ({ lab }) => {
+test('a line names knobs and retries that are not the usual ones', async ({ lab }) => {
   await lab.open('/labs/concurrency?strategy=optimistic&crashes=1&seed=7&retry.policy=none&pace=instant');
   await lab.page.getByText('Every order of steps').click();
   await lab.at('try-orders').click();

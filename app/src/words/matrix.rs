@@ -14,11 +14,8 @@ pub fn trying(design: &str) -> String {
     format!("Crashing at every point of: {design}")
 }
 
-/// The database, and behind it the settings of the form that were not as usual.
+/// The engines, the settings of the form that were not as usual, and the seed.
 pub fn tried_with(settings: &[String]) -> String {
-    if let [database] = settings {
-        return format!("Tried with {database}.");
-    }
     format!(
         "Tried with {}. What a setting breaks without any crash stands in these cells, too.",
         settings.join(", ")

@@ -27,6 +27,7 @@ pub fn CrashMatrix(workbench: Workbench) -> impl IntoView {
         // What was tried in another scenario is no answer here.
         trying.columns.set(Vec::new());
         tried_with.set(String::new());
+        trying.problem.set(None);
         let designs = form.shelf.with_value(|catalog| designs(&scenario, catalog));
         if designs.is_empty() {
             return ().into_any();

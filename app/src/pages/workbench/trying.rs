@@ -11,7 +11,7 @@ use super::state::Workbench;
 use crate::live::{piece, press, text};
 use crate::parts::icon::{Icon, Sign};
 use crate::play::workbench_of;
-use crate::words::{DATABASE, RETRIES, SEED, matrix as words, summary};
+use crate::words::{BROKER, DATABASE, LOCK_SERVICE, RETRIES, SEED, matrix as words, summary};
 
 /// Runs that were tried together, and what came of each.
 #[derive(Debug, Clone, PartialEq)]
@@ -62,15 +62,14 @@ impl Trying {
     }
 }
 
-/// What else than its strategy decides what comes of a spec in any order: the database, the knobs and the retries that are not
-/// at their defaults, and the seed if it draws trouble.
+/// What else than its strategy decides what comes of a spec in any order: the engines, the knobs and the retries that are not
+/// at their defaults, and the seed, which draws rows and trouble.
 pub fn settings(spec: &Spec, catalog: &Catalog) -> Vec<String> {
     let knobs = catalog.scenario(&spec.lab, &spec.scenario).map_or(&[][..], |card| &card.knobs);
-    let draws = knobs.iter().any(|knob| knob.unit == "%" && (1..100).contains(&spec.knob(&knob.name)));
     let (mut told, is_usual) = (Vec::new(), spec.retry == Retry::default());
     for (label, value) in summary::spec(spec, catalog) {
         match label.as_str() {
-            DATABASE => told.push(value),
+            DATABASE | BROKER | LOCK_SERVICE => told.push(value),
             RETRIES if !is_usual => told.push([label, value].join(" ")),
             _ => {}
         }
@@ -81,7 +80,7 @@ pub fn settings(spec: &Spec, catalog: &Catalog) -> Vec<String> {
             .join(" ")
     });
     told.extend(set);
-    told.extend(draws.then(|| [SEED, &spec.seed.to_string()].join(" ")));
+    told.push([SEED, &spec.seed.to_string()].join(" "));
     told
 }
 
