@@ -29,3 +29,21 @@ test('a run is saved as steps for the shells of its own database', async ({ lab 
   const steps = await readFile(await (await waiting).path(), 'utf8');
   expect(steps).toMatch(/-- Step 3 in buyer-1: buyer-1 reads/);
 });
+
+test('the picture of a dark page is light on paper, and dark again afterwards', async ({ lab }) => {
+  await lab.page.emulateMedia({ colorScheme: 'dark' });
+  await lab.breaks();
+  const canvas = lab.page.locator('.stage canvas');
+  /** How bright its pixels are on average, from 0 to 255, as soon as the event has been answered. */
+  const after = (event: string) =>
+    canvas.evaluate(async (element: HTMLCanvasElement, event) => {
+      window.dispatchEvent(new Event(event));
+      await new Promise((go) => setTimeout(go));
+      const { data } = element.getContext('2d')!.getImageData(0, 0, element.width, element.height);
+      const green = data.filter((_, at) => at % 4 === 1 && data[at + 2] === 255);
+      return green.reduce((sum, value) => sum + value, 0) / green.length;
+    }, event);
+  lab.watch.allow(/willReadFrequently/);
+  expect(await after('beforeprint')).toBeGreaterThan(128);
+  await expect.poll(() => after('afterprint')).toBeLessThan(128);
+});

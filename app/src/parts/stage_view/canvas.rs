@@ -234,6 +234,7 @@ impl Painter {
         }
         self.next.set_value(Some((shown, look)));
         if browser::prints() {
+            self.colours.set_value(None);
             untrack(|| self.draw(canvas, replay));
             return;
         }
