@@ -92,6 +92,10 @@ impl Hand {
         spawn_local(async move {
             let answer = client::move_by_hand(&id, &asked).await;
             let is_shown = hand.replay.run.with_untracked(|run| run.as_ref().is_some_and(|run| run.id == id));
+            // A later move on a later offer shows that this one was made, whatever became of its answer.
+            if hand.answers.try_get_value() != Some(asked.expect) {
+                return;
+            }
             match answer {
                 Ok(offer) if is_shown => hand.replay.take_offer(offer),
                 // Whoever only watches pauses the picture: the run is somebody else's.
@@ -101,9 +105,7 @@ impl Hand {
                 Err(problem) if is_shown => hand.problem.set(Some(problem.detail)),
                 _ => {}
             }
-            if hand.answers.try_get_value() == Some(asked.expect) {
-                hand.is_moving.set(false);
-            }
+            hand.is_moving.set(false);
         });
     }
 
