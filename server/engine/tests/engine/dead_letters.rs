@@ -130,6 +130,9 @@ async fn the_operator_stays_for_what_a_slow_relay_has_yet_to_publish() {
         let entries = run(&lab, spec(&lab, "sqlite", fields)).await;
         let (dead, redriven) = (count(&entries, "dead-lettered"), count(&entries, "redriven"));
         // Where time is real, a consumer that is held up may leave a letter more.
-        assert!((dead, redriven) == (1, 1) || kind == "live" && dead > 1 && redriven > 0, "{kind} {seed}");
+        assert!(
+            (dead, redriven) == (1, 1) || kind == "live" && dead > 1 && redriven > 0,
+            "{kind} {seed}: {dead} dead, {redriven} back"
+        );
     }
 }
