@@ -15,7 +15,7 @@ mod text;
 mod tray;
 
 use crate::verdict::Verdict;
-pub use broker::{DeadLettered, Rebalanced, Redriven, Stuck, TOO_EARLY, TOO_FAR_AHEAD, UNREADABLE};
+pub use broker::{DeadLettered, FAILED, Rebalanced, Redriven, Stuck, TOO_EARLY, TOO_FAR_AHEAD, UNREADABLE};
 pub use call::{NoAnswer, Request};
 pub use data::{Asked, Basis, Counter, CounterRow, Lock, Outcome, Reason, Refusal, RowRef, Sale, Sql, Value};
 pub use entry::{ENTRIES_MAX, Entry, SOURCE_BYTES};

@@ -61,12 +61,12 @@ fn a_delivery_that_was_lost_explains_the_next_one_and_none_after_that() {
     check(
         "lost-once-and-not-acknowledged",
         "view-never-goes-back",
-        "consumer-1 wrote order-1.paid into the view of order-1, version 2 [11]. Then order-1.placed, whose acknowledgement had been lost on its way [8], handed to consumer-1 [13], came late, and consumer-1 wrote its version 1 over it [14]: the view went back to what was true before.",
+        "consumer-1 wrote order-1.paid into the view of order-1, version 2 [11]. Then order-1.placed, whose acknowledgement had been lost on its way [8] and which was handed to consumer-1 [13], came late, and consumer-1 wrote its version 1 over it [14]: the view went back to what was true before.",
     );
     check(
         "lost-once-and-redriven",
         "view-never-goes-back",
-        "consumer-1 wrote order-1.paid into the view of order-1, version 2 [14]. Then order-1.placed, which had been sent again from the dead letters [19], handed to consumer-1 [20], came late, and consumer-1 wrote its version 1 over it [21]: the view went back to what was true before.",
+        "consumer-1 wrote order-1.paid into the view of order-1, version 2 [14]. Then order-1.placed, which had been sent again from the dead letters [19] and which was handed to consumer-1 [20], came late, and consumer-1 wrote its version 1 over it [21]: the view went back to what was true before.",
     );
 }
 
@@ -281,7 +281,7 @@ fn whoever_hands_on_what_it_is_handed_twice_is_not_the_one_who_sent_it_again() {
     check(
         "sent-twice-and-handed-on-late",
         "view-never-goes-back",
-        "consumer-1 wrote order-1.paid into the view of order-1, version 2 [20]. Then order-1.placed, which publisher had sent again [6], handed to consumer-1 [22], came late, and consumer-1 wrote its version 1 over it [23]: the view went back to what was true before.",
+        "consumer-1 wrote order-1.paid into the view of order-1, version 2 [20]. Then order-1.placed, which publisher had sent again [6] and which was handed to consumer-1 [22], came late, and consumer-1 wrote its version 1 over it [23]: the view went back to what was true before.",
     );
 }
 

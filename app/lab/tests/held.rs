@@ -183,7 +183,7 @@ fn whoever_never_heard_of_its_commit_had_trouble() {
 #[test]
 fn an_event_that_was_handled_at_the_second_try_put_to_the_test_that_none_is_lost() {
     let told = told("failed-and-handled-again");
-    let back = told.iter().find(|told| told.text.starts_with("consumer-1 gave order-1.placed back [6]"));
+    let back = told.iter().find(|told| told.text.contains("back because its handling failed [6]"));
     let about = back.map(|told| told.about.as_slice()).unwrap_or_default();
     assert!(about.iter().any(|name| name == "no-event-lost"), "{told:#?}");
     check_never("failed-and-handled-again", "nobody crashed");

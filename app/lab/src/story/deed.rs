@@ -3,7 +3,7 @@
 use crate::checks::mail::Slot;
 use crate::checks::mail::is_relay;
 use crate::event::{
-    Counter, DeadLettered, Effect, Entry, Event, Fields, Pruned, Refusal, RowRef, Stuck, TOO_EARLY,
+    Counter, DeadLettered, Effect, Entry, Event, FAILED, Fields, Pruned, Refusal, RowRef, Stuck, TOO_EARLY,
     TOO_FAR_AHEAD, Tray, UNREADABLE, Value,
 };
 use crate::hand::TrayAct;
@@ -118,7 +118,7 @@ pub(super) fn mishap_words(entry: &Entry) -> Option<String> {
         Event::AckLost { message } => format!("the acknowledgement of {message} was lost on its way"),
         Event::ConfirmLost { message } => format!("{actor} never learned that the broker had {message}"),
         Event::Tray(Tray { act: TrayAct::Drop, message, .. }) => {
-            format!("the network lost {message} on its way")
+            format!("the network lost {message}")
         }
         Event::Tray(Tray { act: TrayAct::Double, message, .. }) => {
             format!("the network delivered {message} twice")
@@ -172,7 +172,8 @@ pub(super) fn mishap_words(entry: &Entry) -> Option<String> {
 /// That somebody gave a message back, which is called by this name, without its entry.
 pub(super) fn gave_back(entry: &Entry, name: &str) -> Option<String> {
     let Event::Nacked { reason, .. } = &entry.event else { return None };
-    Some(format!("{} gave {name} back{}", who(entry), put_aside_as(reason)))
+    let why = if reason == FAILED { " because its handling failed" } else { put_aside_as(reason) };
+    Some(format!("{} gave {name} back{why}", who(entry)))
 }
 
 /// That somebody gave a message back that nobody can read, without its entry.

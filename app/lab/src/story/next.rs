@@ -178,12 +178,16 @@ impl Asked<'_> {
     /// The order that breaks the scenario's classic failure, under this strategy.
     fn classic(&self) -> Option<Step> {
         let classic = &self.scenario.classic;
-        let spec = Spec {
+        let mut spec = Spec {
             strategy: self.spec.strategy.clone(),
             engine: self.spec.engine.clone(),
             pace: self.spec.pace,
             ..classic.clone()
         };
+        // The knobs that its promises tell apart make it the strategy that it is.
+        for (knob, _) in self.circumstances.card?.promises.iter().flat_map(|cell| cell.knobs.iter()) {
+            spec.workload.insert(knob.clone(), self.spec.knob(knob));
+        }
         let other = self.catalog.strategy(&self.spec.scenario, &classic.strategy)?;
         (classic.strategy != self.spec.strategy && *self.spec != spec).then(|| {
             self.step(

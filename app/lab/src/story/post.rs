@@ -113,9 +113,12 @@ impl Post {
                 self.lies = Some(Lies { put: entry.clone(), is_committed, trouble: None });
             }
             // Without the outbox the event would have died with whoever wrote it, or was about to send it. Whoever wrote
-            // the row may die in the same transaction: then there is no row.
+            // the row may die in the same transaction: then there is no row. Or over its next order: then this one is out
+            // of its hands in any design.
             (Event::Crashed | Event::Unreachable { .. }, Some(lies))
-                if lies.is_committed && (lies.put.actor == entry.actor || is_relay(entry)) =>
+                if lies.is_committed
+                    && (lies.put.actor == entry.actor && lies.put.operation == entry.operation
+                        || is_relay(entry)) =>
             {
                 lies.trouble.get_or_insert_with(|| entry.clone());
             }

@@ -304,8 +304,8 @@ impl<'a> Teller<'a> {
         causes.into_iter().map(|(_, told)| told).collect()
     }
 
-    /// That somebody who takes no part in the strategy had a hand in a breach, where the strategy relies on everybody: it keeps
-    /// all who take part from that, or is known to break by whoever does not.
+    /// That somebody who takes no part in the strategy had a hand in a breach, and whether the strategy relies on everybody: it
+    /// keeps all who take part from that, or is known to break by whoever does not.
     fn by_outsider(&self, judgement: &Judgement, entries: &[&Entry]) -> Option<String> {
         let (outsider, _) = self.seen.outsider.as_ref()?;
         let did = entries.iter().rfind(|entry| entry.actor.as_ref() == Some(outsider))?;
@@ -318,8 +318,11 @@ impl<'a> Teller<'a> {
                 && (matches!(cell.value, PromiseValue::Holds | PromiseValue::Refused)
                     || breaks_by_outsider(cell))
         };
-        let words = " takes no part in the strategy, which relies on everybody";
-        card.promises.iter().any(relies).then(|| format!(" {outsider}{words} [{}].", did.seq))
+        let relying = if card.promises.iter().any(relies) { ", which relies on everybody" } else { "" };
+        // Under the classic failure's strategy nobody does otherwise than the outsider.
+        let classic = &self.catalog.scenario(&self.spec.lab, &self.spec.scenario)?.classic;
+        (!relying.is_empty() || classic.strategy != card.name)
+            .then(|| format!(" {outsider} takes no part in the strategy{relying} [{}].", did.seq))
     }
 
     /// Trouble that is told where something broke, and always where somebody may have lost a lease by it.

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use lab::event::{DeadLettered, Event, Message, Rebalanced, Stuck, Text, Tray, UNREADABLE, Value};
+use lab::event::{DeadLettered, Event, FAILED, Message, Rebalanced, Stuck, Text, Tray, UNREADABLE, Value};
 use lab::hand::{NETWORK, TrayAct};
 use lab::spec::HardshipKind;
 
@@ -35,8 +35,6 @@ const NOT_FORWARDED: &str = "the second topic could not be reached";
 /// Whoever finds the broker down waits twice as long before each further try, up to this, in microseconds of run time: an
 /// outage is no reason to knock a hundred times.
 const BETWEEN_TRIES_MAX_US: u64 = 80_000;
-/// Why such an event is given back.
-const FAILED: &str = "something that its handling needs did not answer";
 /// The knob for confirmations that are lost, in per cent of the messages.
 const CONFIRMS_KNOB: &str = "lost_confirms";
 

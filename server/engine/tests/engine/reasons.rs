@@ -290,3 +290,31 @@ async fn a_version_gate_gets_credit_for_a_correction_that_came_before_its_paymen
         assert!(holds && is_told == came_early, "{:#?}", story.why);
     }
 }
+
+#[tokio::test]
+async fn the_classic_bad_luck_leaves_a_charge_at_the_provider() {
+    let (_, story) = told("duplicates?strategy=idempotency-key&effect=1&schedule=seeded&seed=1").await;
+    let classic = story.next.iter().find(|step| step.address.contains("crash=consumer-1/ack"));
+    assert!(classic.is_some_and(|step| step.address.contains("effect=provider-call")), "{:?}", story.next);
+}
+
+#[tokio::test]
+async fn an_outsider_is_named_where_the_strategy_is_known_to_break_otherwise() {
+    let (_, story) =
+        told("duplicates?strategy=memory-cache&outsider=1&lost_acks=50&schedule=seeded&seed=26").await;
+    assert!(says(&story, Kind::Cause, "consumer-1 takes no part in the strategy"), "{:#?}", story.why);
+}
+
+#[tokio::test]
+async fn the_outbox_gets_no_credit_for_a_crash_over_the_next_order() {
+    let (holds, story) =
+        told("outbox?strategy=outbox-polling&orders=2&schedule=seeded&crash=service-1/begin#2").await;
+    assert!(holds && !says(&story, Kind::Protection, "lay in the outbox"), "{:#?}", story.why);
+}
+
+#[tokio::test]
+async fn an_early_acknowledgement_is_no_cause_where_the_message_was_handled() {
+    let skewed = "messages?strategy=newest-timestamp&clock_skew_ms=400&orders=2&deliveries_max=3";
+    let (holds, story) = told(&format!("{skewed}&acknowledged=1&schedule=seeded&seed=9")).await;
+    assert!(!holds && !says(&story, Kind::Cause, "acknowledged"), "{:#?}", story.why);
+}

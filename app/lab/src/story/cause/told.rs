@@ -131,7 +131,11 @@ fn never_arrived(proof: &Proof<'_>) -> Option<String> {
             )
         };
         let gap = || Some(format!("{} [{}]", gap(entry, &proof.entries)?, entry.seq));
+        // An early acknowledgement did no harm where the message was handled after it all the same.
+        let is_handled =
+            |left: &Entry| left.actor == entry.actor && left.seq > entry.seq && operation(left) == message.id;
         mishap(entry)
+            .filter(|_| !(matches!(entry.event, Event::Acked { .. }) && left.is_some_and(is_handled)))
             .or_else(|| sidetrack(entry, &message.id))
             .or_else(gap)
             .or_else(|| found_late(entry))

@@ -44,7 +44,7 @@ pub(super) fn went_back(proof: &Proof<'_>) -> Option<String> {
     };
     let handed = handed.map(|entry| format!("handed to {} [{}]", who(entry), entry.seq));
     let way: Vec<String> = way(proof, operation(older)).into_iter().chain(handed).collect();
-    let way = if way.is_empty() { String::new() } else { format!(", {},", way.join(", ")) };
+    let way = if way.is_empty() { String::new() } else { format!(", {},", way.join(" and which was ")) };
     // Who looks before it writes had it in hand all the time.
     let is_own_look =
         |entry: &Entry| entry.actor == older.actor && matches!(entry.event, Event::Looked { .. });

@@ -70,6 +70,7 @@ fn came(of: Counted) -> &'static str {
     match of {
         Counted::Crashes => "times that somebody crashed",
         Counted::Standstills => "times that somebody stood still",
+        Counted::Losses => "times that a message or an answer was lost",
         _ => "times that such a thing came",
     }
 }

@@ -227,6 +227,11 @@ impl Asked<'_> {
             let given_up = titles(self.catalog, cure.given_up.iter().copied(), "break under it");
             text += &format!(" But it can break {given_up}, which \u{201c}{}\u{201d} keeps.", own.title);
         }
+        if cure.card.name != self.spec.strategy
+            && cure.settings.iter().any(|(knob, _)| knob.name == knobs::POISONED)
+        {
+            text += " No strategy reads what cannot be read: to take that away may be all that helps here.";
+        }
         if self.circumstances.seen.was_cut_by_hand {
             text +=
                 " The outage that a hand made is not repeated: without one, nothing may be put to the test.";
