@@ -9,6 +9,10 @@ use crate::wire::RunSummary;
 /// The latest of these runs that was asked for with one hardship less and with all else the same, and how the verdicts differ.
 /// `others` are runs that were asked for before, the latest first.
 pub fn beside(run: &RunSummary, verdict: &Verdict, others: &[RunSummary], catalog: &Catalog) -> Option<Step> {
+    // The moves of a hand are in no spec: they may be what differs.
+    if run.spec.schedule.is_by_hand() {
+        return None;
+    }
     // What was cut off has neither held nor broken.
     let is_decided = |verdict: &&Verdict| verdict.undecided().is_empty();
     let (other, before, hardship) = others.iter().filter(|_| is_decided(&verdict)).find_map(|other| {

@@ -24,11 +24,14 @@ fn run(id: &str, hardships: &Value, ruling: &str) -> RunSummary {
     serde_json::from_value(run).expect("a run")
 }
 
+fn catalog() -> Catalog {
+    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/excerpts/promises.json");
+    serde_json::from_str(&std::fs::read_to_string(path).expect("the catalog")).expect("a catalog")
+}
+
 #[test]
 fn a_run_leads_to_the_one_that_had_all_but_its_last_trouble() {
-    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/excerpts/promises.json");
-    let catalog = std::fs::read_to_string(path).expect("the catalog");
-    let catalog: Catalog = serde_json::from_str(&catalog).expect("a catalog");
+    let catalog = catalog();
     let crash = |at: &str| json!({ "kind": "crash", "at": { "actor": "consumer-1", "step": at, "nth": 1 } });
     let (none, one) = (json!([]), json!([crash("ack")]));
     let now = run("now", &one, "broken");
@@ -45,4 +48,19 @@ fn a_run_leads_to_the_one_that_had_all_but_its_last_trouble() {
         None,
         "nobody knows what that one would have shown"
     );
+}
+
+#[test]
+fn runs_by_hand_are_not_compared_because_their_moves_are_in_no_spec() {
+    let crash = json!([{ "kind": "crash", "at": { "actor": "consumer-1", "step": "ack", "nth": 1 } }]);
+    let [mut now, mut before] = [run("2", &crash, "holds"), run("1", &json!([]), "broken")];
+    let is_compared = |now: &RunSummary, before: &RunSummary| {
+        let verdict = now.verdict.as_ref().expect("a verdict");
+        beside(now, verdict, std::slice::from_ref(before), &catalog()).is_some()
+    };
+    assert!(is_compared(&now, &before));
+    for run in [&mut now, &mut before] {
+        run.spec = lab::explore::by_hand(&run.spec);
+    }
+    assert!(!is_compared(&now, &before));
 }
