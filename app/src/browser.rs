@@ -97,6 +97,14 @@ pub fn draw_id() -> String {
     format!("{:x}-{:x}", draw(), draw())
 }
 
+/// Keeps the second click of a double one from its button: the first may have put another one under the pointer.
+pub fn once(event: web_sys::MouseEvent) {
+    if event.detail() > 1 {
+        event.prevent_default();
+        event.stop_propagation();
+    }
+}
+
 /// Opens a dialog, or closes it when it is open.
 pub fn toggle_dialog(id: &str) {
     let Some(dialog) = element::<HtmlDialogElement>(id) else {

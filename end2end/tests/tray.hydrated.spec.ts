@@ -50,3 +50,13 @@ test('what may not overtake is refused with the reason, and what is held, double
   await lab.at('hand-back').click();
   await expect(lab.at('tray-card').first()).toContainText('may be received');
 });
+
+test('a double click holds a message, and does not release it again', async ({ lab }) => {
+  await begins(lab, TRAY_ADDRESS);
+  await lab.at('tray-hold-order-1.placed').click();
+  await lab.at('tray-release-order-1.placed').dispatchEvent('click', { detail: 2 });
+  await lab.at('tray-double-order-1.paid').click();
+  await expect(lab.at('tray-card')).toHaveCount(3);
+  await expect(lab.at('tray-release-order-1.placed')).toBeVisible();
+  await lab.at('stop').click();
+});

@@ -184,19 +184,12 @@ fn RunBar(workbench: Workbench, is_next_in_reach: bool) -> impl IntoView {
         browser::hand_focus_to(PICKED);
         workbench.stop();
     };
-    // Run and Stop take each other's place: the second half of a double click would undo the first.
-    let once = |event: web_sys::MouseEvent| {
-        if event.detail() > 1 {
-            event.prevent_default();
-            event.stop_propagation();
-        }
-    };
     // On a phone the way on lies below the picture, and this bar is always there.
     let in_reach = is_next_in_reach.then(|| {
         view! { <NextButton workbench class="button primary next-in-reach" testid=testids::NEXT_IN_REACH /> }
     });
     view! {
-        <div class="run-bar" on:click:capture=once>
+        <div class="run-bar" on:click:capture=browser::once>
             {in_reach}
             <button
                 class="button primary run-button"

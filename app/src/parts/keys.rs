@@ -82,7 +82,8 @@ fn press(
             None => return false,
         },
         digit @ ("1" | "2" | "3" | "4" | "5" | "6" | "7" | "8" | "9") => {
-            return hand.choose_nth(usize::from(digit.as_bytes()[0] - b'0'));
+            // A key that is held would make move after move.
+            return !event.repeat() && hand.choose_nth(usize::from(digit.as_bytes()[0] - b'0'));
         }
         " " => hand.play_or_pause(),
         "ArrowLeft" if event.shift_key() => replay.step_along(false),

@@ -5,6 +5,7 @@ use leptos::prelude::*;
 use wasm_bindgen::JsCast;
 use web_sys::{Element, PointerEvent};
 
+use crate::browser;
 use crate::hand::Hand;
 use crate::live::{Each, piece, piece_when, press};
 use crate::testids;
@@ -65,6 +66,7 @@ fn Cards(hand: Hand, cards: Memo<Option<Vec<Card>>>) -> impl IntoView {
             {piece_when(move || is_stuck() && !any_moves(), || view! { <p class="aim">{words::LETTERS_ALONE}</p> })}
             <ol
                 aria-labelledby="tray-title"
+                on:click:capture=browser::once
                 on:pointerdown=lift_card
                 on:pointerup=drop
                 on:pointercancel=move |_| { lifted().inspect(put_down); }
