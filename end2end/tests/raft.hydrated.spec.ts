@@ -42,3 +42,16 @@ test('a hand cuts a node of a live run off, and links it again', async ({ lab })
   ]);
   await expect(lab.at('verdict')).toContainText('Every invariant holds');
 });
+
+test('by hand the aim says that a holder must stand still, and one who does is told from one who thinks', async ({ lab }) => {
+  const address = '/labs/concurrency?strategy=distributed-lock&engine.locks=raft&schedule=by-hand&choices=buyer-1/acquire%231';
+  await lab.open(address);
+  await lab.at('run').click();
+  await expect(lab.at('aim')).toContainText('a holder that is not chosen keeps its lease');
+  await lab.at('stop').click();
+  await lab.open(`${address}&pause=buyer-1/read%231`);
+  await lab.at('run').click();
+  await expect(lab.at('choose-buyer-1')).toContainText('stands still');
+  await expect(lab.at('aim')).not.toContainText('keeps its lease');
+  await lab.at('stop').click();
+});

@@ -143,6 +143,9 @@ pub enum Stand {
     Asleep {
         /// Until this run time, in microseconds.
         until_us: u64,
+        /// Whether it stands still, or its machine is gone, instead.
+        #[serde(default)]
+        is_silent: bool,
     },
     /// Without anything to do until somebody else has done something. With a time it may be chosen, as a sleeper may.
     Resting {

@@ -1,6 +1,8 @@
 //! The names of knobs that mean something on both sides: a scenario offers them, and a story or a picture looks at them.
 //! Names that end in `_ms` are milliseconds of run time.
 
+/// When a consumer acknowledges what it was handed: 0 after it has handled it, 1 before.
+pub const ACKNOWLEDGED: &str = "acknowledged";
 /// Which anomaly the transactions are interleaved for.
 pub const ANOMALY: &str = "anomaly";
 /// How many take messages.
@@ -21,6 +23,8 @@ pub const LEASE_MS: &str = "lease_ms";
 pub const OUTSIDER: &str = "outsider";
 /// How many partitions a strategy has that has any.
 pub const PARTITIONS: &str = "partitions";
+/// Standstills that the seed decides, in per cent of the steps.
+pub const PAUSES: &str = "pauses";
 /// Messages that no consumer can read, in per cent.
 pub const POISONED: &str = "poisoned";
 /// How many units of each product there are at the start.
@@ -39,7 +43,8 @@ pub const SLOT_DROPPED_AT_MS: &str = "slot_dropped_at_ms";
 pub const SLOT_LATE: &str = "slot_late";
 
 /// All of them.
-pub const ALL: [&str; 18] = [
+pub const ALL: [&str; 20] = [
+    ACKNOWLEDGED,
     ANOMALY,
     CONSUMERS,
     CRASHES,
@@ -50,6 +55,7 @@ pub const ALL: [&str; 18] = [
     LEASE_MS,
     OUTSIDER,
     PARTITIONS,
+    PAUSES,
     POISONED,
     QUANTITY,
     QUEUE,
@@ -59,5 +65,3 @@ pub const ALL: [&str; 18] = [
     SLOT_DROPPED_AT_MS,
     SLOT_LATE,
 ];
-/// The knob for when a consumer acknowledges what it was handed: 0 after it has handled it, 1 before.
-pub const ACKNOWLEDGED: &str = "acknowledged";

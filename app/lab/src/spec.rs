@@ -70,7 +70,7 @@ pub struct Engines {
 
 impl Default for Engines {
     fn default() -> Self {
-        Self { store: "sqlite".into(), broker: "embedded".into(), locks: "lease-table".into() }
+        Self { store: "sqlite".into(), broker: "embedded".into(), locks: LEASE_TABLE.into() }
     }
 }
 
@@ -138,6 +138,8 @@ pub struct Faults(pub Vec<Fault>);
 
 /// The knob for how long the run's database is cut off, in milliseconds; 0 for no outage.
 pub const DATABASE_OUTAGE_KNOB: &str = "database_ms";
+/// The lock service that is a table of the run's database.
+pub const LEASE_TABLE: &str = "lease-table";
 /// The lock service whose nodes are in the lab's process.
 pub const RAFT: &str = "raft";
 /// The lock service that is an ensemble of ZooKeeper servers.

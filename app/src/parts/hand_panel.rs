@@ -2,7 +2,9 @@
 
 use lab::catalog::{Catalog, Promise, PromiseValue, ScenarioCard};
 use lab::hand::{Deed, Offer, Stand, Standing};
-use lab::spec::{Hardship, HardshipKind, Spec};
+use lab::knobs;
+use lab::spec::{Hardship, HardshipKind, LEASE_TABLE, Spec};
+use lab::wire::RunSummary;
 use leptos::prelude::*;
 
 use super::Shelf;
@@ -64,9 +66,12 @@ fn Panel(hand: Hand, on_anew: Option<Callback<Anew>>, shelf: Shelf, aims: bool) 
         let spec = run.as_ref().map(|run| &run.spec).filter(|spec| aims && spec.schedule.is_by_hand())?;
         Some(shelf.with_value(|catalog| {
             words::aim(&breaches(spec, catalog, true), &breaches(spec, catalog, false))
+                + if holders_live_on(spec, catalog) { words::LIVES_ON } else { "" }
         }))
     });
     let aim = aim.or_else(|| challenge::aim(shelf));
+    let may_take_long = |run: &RunSummary| shelf.with_value(|catalog| has_lock_service(&run.spec, catalog));
+    let awaited = hand.replay.run.with_untracked(|run| run.as_ref().is_some_and(may_take_long));
     hand.keep_place();
     hand.kills.set(false);
     let may_kill = on_anew.filter(|_| aims && may_crash(hand.replay, shelf));
@@ -99,6 +104,7 @@ fn Panel(hand: Hand, on_anew: Option<Callback<Anew>>, shelf: Shelf, aims: bool) 
             <div class="hand-body">
                 <div class="hand-actors">
                     <ol class:is-moving=flag(move || hand.is_moving.get())>{list}</ol>
+                    {awaited.then(|| view! { <p class="awaited">{words::AWAITED}</p> })}
                     <div class="hand-tools" role="group" aria-label=words::TOOLS>
                         <PausedTools hand on_anew may_kill=may_kill.is_some() />
                     </div>
@@ -138,6 +144,17 @@ fn breaches(spec: &Spec, catalog: &Catalog, is_set: bool) -> Vec<(String, String
     titled.take(BREACHES_MAX).collect()
 }
 
+/// Whether no order of moves takes a lease away: it is a lock service's, and nobody stands still or is cut off.
+fn holders_live_on(spec: &Spec, catalog: &Catalog) -> bool {
+    let silences = |hardship: &Hardship| matches!(hardship.kind, HardshipKind::Pause | HardshipKind::CutNode);
+    has_lock_service(spec, catalog) && spec.knob(knobs::PAUSES) == 0 && !spec.hardships.iter().any(silences)
+}
+
+fn has_lock_service(spec: &Spec, catalog: &Catalog) -> bool {
+    let leases = catalog.strategy(&spec.scenario, &spec.strategy).is_some_and(|card| card.leases);
+    leases && spec.engine.locks != LEASE_TABLE
+}
+
 fn title(offer: &Offer) -> String {
     let words = if offer.may_choose { words::TITLE } else { words::PAUSED };
     words.to_owned()
@@ -170,7 +187,7 @@ fn ActorChoice(
     let told = text(move || {
         let waits = hand.replay.with_stage_at(hand.replay.count.get(), |stage| stage.waits.of(&sleeper));
         match (&stand, waits.flatten()) {
-            (Stand::Asleep { until_us }, Some(wait)) => words::asks_again(&wait, *until_us),
+            (Stand::Asleep { until_us, is_silent: false }, Some(wait)) => words::asks_again(&wait, *until_us),
             _ => words::stand(&stand) + &trouble,
         }
     });

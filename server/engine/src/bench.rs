@@ -273,6 +273,7 @@ impl Tools {
             _ if !self.turn.is_directed() => None,
             // Of several who write one row of the view, what tells them apart is the event that each brings.
             Statement::Put(put) if put.row.table == VIEW => Some(self.operation.clone()),
+            Statement::Put(put) if put.row.table == LEASE_TABLE.name => Some(put.row.key.clone()),
             _ => statement.subject(),
         };
         let draft = self.come_to_database(label, need.clone()).await?;

@@ -137,6 +137,15 @@ impl Turn {
 
     /// Sleeps for this much run time. Returns when it began, in run time.
     pub async fn sleep(&self, for_us: u64) -> Result<u64, Error> {
+        self.pass(for_us, false).await
+    }
+
+    /// The same against the actor's will: a hand is told that it stands still.
+    pub async fn be_silent(&self, for_us: u64) -> Result<u64, Error> {
+        self.pass(for_us, true).await
+    }
+
+    async fn pass(&self, for_us: u64, is_silent: bool) -> Result<u64, Error> {
         match self {
             Self::Live { recorder, .. } => {
                 let began_us = recorder.elapsed_us();
@@ -144,7 +153,7 @@ impl Turn {
                 Ok(began_us)
             }
             Self::Directed { actor, director } => {
-                request(director, |reply| Message::Sleep { actor: *actor, for_us, reply }).await
+                request(director, |reply| Message::Sleep { actor: *actor, for_us, is_silent, reply }).await
             }
         }
     }

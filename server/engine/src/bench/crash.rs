@@ -23,7 +23,7 @@ const KILL_KNOB: &str = lab::knobs::RELAY_KILLED_MS;
 /// Whoever is killed again and again dies at most this often, so that every run ends.
 const KILLS_MAX: u64 = 1_000;
 /// The knob for standstills that the seed decides, in per cent of the steps.
-const PAUSE_KNOB: &str = "pauses";
+const PAUSE_KNOB: &str = lab::knobs::PAUSES;
 /// The seed lets an actor stand still at most this often, so that every run ends.
 const PAUSES_MAX: u64 = 3;
 /// What is written down when a machine is gone and the database has not noticed.
@@ -117,16 +117,16 @@ impl Tools {
     async fn be_silent(&mut self, for_us: u64) -> Result<u64, Error> {
         let lease_us = self.lease_us();
         let Some(client) = self.lock_client.as_mut().filter(|_| for_us >= lease_us) else {
-            return self.turn.sleep(for_us).await;
+            return self.turn.be_silent(for_us).await;
         };
         let (began_us, passed_us) = match self.turn.live_us() {
-            None => (self.turn.sleep(lease_us).await?, lease_us),
+            None => (self.turn.be_silent(lease_us).await?, lease_us),
             Some(now_us) => (now_us, 0),
         };
         client.stand_still().await?;
         // In a live run the wait for the service is a part of the silence.
         let passed_us = self.turn.live_us().map_or(passed_us, |now_us| now_us.saturating_sub(began_us));
-        self.turn.sleep(for_us.saturating_sub(passed_us)).await?;
+        self.turn.be_silent(for_us.saturating_sub(passed_us)).await?;
         client.go_on();
         Ok(began_us)
     }

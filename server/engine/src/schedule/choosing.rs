@@ -100,7 +100,7 @@ impl Director {
         // Time goes from one waking to the next, as it did when the choice was made.
         for _ in 0..WAKINGS_MAX {
             let actor = &self.actors[number];
-            let rests = matches!(actor.place, Place::Asleep(..) | Place::Resting(_));
+            let rests = matches!(actor.place, Place::Asleep { .. } | Place::Resting(_));
             if !rests && !actor.is_held_up() && !self.waits_for_its_timeout(number) {
                 break;
             }

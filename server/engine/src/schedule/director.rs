@@ -193,7 +193,7 @@ impl Director {
         if let Some(until_us) = self.next_us() {
             // Waiting for a message is not worth a look; a sleeper's waking is.
             let is_shown = self.waits == Waits::Never;
-            if is_shown && self.actors.iter().any(|actor| matches!(actor.place, Place::Asleep(..))) {
+            if is_shown && self.actors.iter().any(|actor| matches!(actor.place, Place::Asleep { .. })) {
                 self.keep_pace().await;
             }
             self.clock_us = self.clock_us.max(until_us);
@@ -241,7 +241,7 @@ impl Director {
                 continue;
             }
             match self.actors[number].leave() {
-                Place::Asleep(_, since_us, wake) => {
+                Place::Asleep { since_us, wake, .. } => {
                     let _ = wake.send(since_us);
                 }
                 Place::Resting(rest) => {
@@ -316,8 +316,13 @@ impl Director {
             Message::Answered { actor, draft, held, reply } => {
                 self.actors[actor].place = Place::Answered(draft, held, reply);
             }
-            Message::Sleep { actor, for_us, reply } => {
-                self.actors[actor].place = Place::Asleep(self.clock_us + for_us, self.clock_us, reply);
+            Message::Sleep { actor, for_us, is_silent, reply } => {
+                self.actors[actor].place = Place::Asleep {
+                    until_us: self.clock_us + for_us,
+                    since_us: self.clock_us,
+                    is_silent,
+                    wake: reply,
+                };
             }
             Message::Rest { actor, until_us, polls, listens, reply } => {
                 self.actors[actor].place = Place::Resting(Rest { until_us, polls, listens, wake: reply });

@@ -291,7 +291,7 @@ impl Director {
         match &actor.place {
             Place::Finished => Stand::Done,
             Place::Gate(_) => Stand::AtStep { step, about: actor.about.clone(), lock: actor.lock.clone() },
-            Place::Asleep(until_us, ..) => Stand::Asleep { until_us: *until_us },
+            &Place::Asleep { until_us, is_silent, .. } => Stand::Asleep { until_us, is_silent },
             Place::Resting(rest) => Stand::Resting { until_us: rest.until_us },
             Place::Queued(_) => {
                 let behind = actor.waits_for.first().cloned().unwrap_or_default();

@@ -64,6 +64,8 @@ pub enum Message {
         actor: usize,
         /// For this much run time.
         for_us: u64,
+        /// Whether that is a hardship, and no will of its own.
+        is_silent: bool,
         /// Awake; it slept from this run time on.
         reply: oneshot::Sender<u64>,
     },

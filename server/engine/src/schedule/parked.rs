@@ -68,8 +68,8 @@ pub(super) enum Place {
     Parked(oneshot::Sender<()>),
     /// Answered; what it says is not written down yet.
     Answered(Box<Draft>, Held, oneshot::Sender<u64>),
-    /// Asleep until this run time; since when; how to wake it.
-    Asleep(u64, u64, oneshot::Sender<u64>),
+    /// Asleep for a stretch of run time, by its own will or silenced.
+    Asleep { until_us: u64, since_us: u64, is_silent: bool, wake: oneshot::Sender<u64> },
     /// Without anything to do until somebody else has done something, or until this run time.
     Resting(Rest),
     /// Done.
@@ -149,7 +149,7 @@ impl Actor {
     /// When it wakes by itself, if it sleeps, rests or waits until some time.
     pub fn wakes_at(&self) -> Option<u64> {
         match &self.place {
-            Place::Asleep(until_us, ..) => Some(*until_us),
+            Place::Asleep { until_us, .. } => Some(*until_us),
             Place::Resting(rest) => rest.until_us,
             _ => self.times_out_at(),
         }

@@ -95,7 +95,9 @@ async fn a_hand_loses_an_update_and_the_list_of_its_moves_gives_the_journal_back
         let Stand::AtStep { step, about, .. } = stand(&first, "buyer-2") else { panic!("{first:?}") };
         assert_eq!((step.as_str(), about.as_deref()), ("read#1", Some("stock sku-001")), "{store}");
         let read = played.plays(&["buyer-1"]).await;
-        assert!(matches!(stand(&read, "buyer-1"), Stand::Asleep { until_us } if *until_us > read.at_us));
+        assert!(
+            matches!(stand(&read, "buyer-1"), Stand::Asleep { until_us, is_silent: false } if *until_us > read.at_us)
+        );
         // Buyer-1 thinks; choosing buyer-1 now would let its time come.
         let last = played.plays(&["buyer-2", "buyer-1", "buyer-2"]).await;
         assert_eq!(last.mover, Mover::Nobody, "{store}");
