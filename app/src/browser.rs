@@ -72,11 +72,16 @@ pub fn leaves() -> bool {
     LEAVES.load(Ordering::Relaxed)
 }
 
+/// This page is not being left, or not any more.
+pub fn stay() {
+    LEAVES.store(false, Ordering::Relaxed);
+}
+
 /// Loads another page of ours.
 pub fn go(path_and_query: &str) {
     LEAVES.store(true, Ordering::Relaxed);
     // Where nothing comes, as beyond the end of a talk, the page stays.
-    set_timeout(|| LEAVES.store(false, Ordering::Relaxed), LEAVING_MAX);
+    set_timeout(stay, LEAVING_MAX);
     let _ = window().location().set_href(path_and_query);
 }
 

@@ -84,6 +84,7 @@ pub fn lead(seen: impl Fn() -> Option<(String, Look)> + Copy + Send + Sync + 'st
     effect(move || {
         // A page that the browser had kept is shown again.
         let handle = window_event_listener(Custom::<web_sys::Event>::new("pageshow"), move |_| {
+            browser::stay();
             told.set_value(None);
             tell();
         });

@@ -44,6 +44,7 @@ test('the picture of a dark page is light on paper, and dark again afterwards', 
       return green.reduce((sum, value) => sum + value, 0) / green.length;
     }, event);
   lab.watch.allow(/willReadFrequently/);
+  await expect.poll(() => after('themechange')).toBeLessThan(128);
   expect(await after('beforeprint')).toBeGreaterThan(128);
   await expect.poll(() => after('afterprint')).toBeLessThan(128);
 });

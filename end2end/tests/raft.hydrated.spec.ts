@@ -49,9 +49,11 @@ test('by hand the aim says that a holder must stand still, and one who does is t
   await lab.at('run').click();
   await expect(lab.at('aim')).toContainText('a holder that is not chosen keeps its lease');
   await lab.at('stop').click();
+  await expect(lab.state).toHaveAttribute('data-run-state', 'interrupted');
   await lab.open(`${address}&pause=buyer-1/read%231`);
   await lab.at('run').click();
   await expect(lab.at('choose-buyer-1')).toContainText('stands still');
   await expect(lab.at('aim')).not.toContainText('keeps its lease');
   await lab.at('stop').click();
+  await expect(lab.state).toHaveAttribute('data-run-state', 'interrupted');
 });

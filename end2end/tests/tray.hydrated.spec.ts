@@ -59,4 +59,5 @@ test('a double click holds a message, and does not release it again', async ({ l
   await expect(lab.at('tray-card')).toHaveCount(3);
   await expect(lab.at('tray-release-order-1.placed')).toBeVisible();
   await lab.at('stop').click();
+  await expect(lab.state).toHaveAttribute('data-run-state', 'interrupted');
 });

@@ -144,9 +144,11 @@ fn breaches(spec: &Spec, catalog: &Catalog, is_set: bool) -> Vec<(String, String
     titled.take(BREACHES_MAX).collect()
 }
 
-/// Whether no order of moves takes a lease away: it is a lock service's, and nobody stands still or is cut off.
+/// Whether no order of moves takes a lease away: it is a lock service's, and nobody stands still, dies or is cut off.
 fn holders_live_on(spec: &Spec, catalog: &Catalog) -> bool {
-    let silences = |hardship: &Hardship| matches!(hardship.kind, HardshipKind::Pause | HardshipKind::CutNode);
+    let silences = |hardship: &Hardship| {
+        matches!(hardship.kind, HardshipKind::Pause | HardshipKind::Crash | HardshipKind::CutNode)
+    };
     has_lock_service(spec, catalog) && spec.knob(knobs::PAUSES) == 0 && !spec.hardships.iter().any(silences)
 }
 

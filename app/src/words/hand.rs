@@ -44,7 +44,7 @@ pub fn aim(here: &[(String, String)], elsewhere: &[(String, String)]) -> String 
 
 /// After the aim, where leases come from a lock service and nothing is to strike their holders.
 pub const LIVES_ON: &str = " Here a holder that is not chosen keeps its lease: its client goes on sending signs of life. \
-    To lose it, it must stand still: write buyer-1/write#1 under \u{201c}Standstills\u{201d} in the form.";
+    To lose it, it must stand still: name one of its steps in the form's list of standstills.";
 /// While a move takes long.
 pub const AWAITED: &str =
     "The move is being made. A lock service may take a whole lease to notice a silence.";
@@ -116,7 +116,9 @@ pub fn stand(stand: &Stand) -> String {
         Stand::Waits { lock, by, .. } if by.is_empty() => format!("waits for {lock}"),
         Stand::Waits { lock, by, .. } => format!("waits for {lock}, held by {}", by.join(", ")),
         Stand::Queued { lock, behind, .. } => format!("queued behind {behind} for {lock}"),
-        Stand::Asleep { is_silent: true, .. } => "stands still; press to let it come back".to_owned(),
+        Stand::Asleep { is_silent: true, .. } => {
+            "stands still, or is gone; press to let it come back".to_owned()
+        }
         Stand::Asleep { .. } => "takes its time; press for its next step".to_owned(),
         Stand::Resting { until_us: Some(_) } => "rests; press to let it look for work now".to_owned(),
         Stand::Resting { until_us: None } => "has nothing to do yet".to_owned(),
