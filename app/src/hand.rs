@@ -1,6 +1,7 @@
 //! The user's hand at the run on the screen: one move at a time, and why one was not made.
 
 use lab::hand::{Deed, HandMove, Mover, Offer};
+use lab::spec::{Pace, Spec};
 use leptos::prelude::*;
 use leptos::task::{spawn_local, tick};
 
@@ -26,8 +27,10 @@ pub struct Hand {
     /// The id of the button that was pressed last: buttons are built anew with each offer, and the keyboard's place among them
     /// stays.
     pub pressed: StoredValue<Option<String>>,
-    /// The number of the offer that the latest move was made on, if it names one.
+    /// The number of the offer that was shown when the latest move was made.
     answers: StoredValue<Option<u64>>,
+    /// A move that came before the first offer of its run, with that run's id: the server would refuse it.
+    early: StoredValue<Option<(String, Deed)>>,
     /// How many entries there were when a live run was let go on for one step.
     steps_from: StoredValue<Option<usize>>,
 }
@@ -42,6 +45,7 @@ impl Hand {
             kills: RwSignal::new(false),
             pressed: StoredValue::new(None),
             answers: StoredValue::new(None),
+            early: StoredValue::new(None),
             steps_from: StoredValue::new(None),
         }
     }
@@ -64,17 +68,28 @@ impl Hand {
         });
     }
 
+    /// Whether no move is on its way. The feed may bring the next offer before the answer does, and then it has arrived.
+    pub fn is_free(&self) -> bool {
+        !self.is_moving.get_untracked()
+            || self.answers.get_value().is_some_and(|made| self.shown_offer() > Some(made))
+    }
+
+    fn shown_offer(&self) -> Option<u64> {
+        self.replay.offer.with_untracked(|offer| offer.as_ref().map(|offer| offer.number))
+    }
+
     /// Makes a move; nothing while another one is on its way.
     pub fn make(&self, deed: Deed) {
         let Some(id) = self.replay.run.with_untracked(|run| run.as_ref().map(|run| run.id.clone())) else {
             return;
         };
-        let needs_offer = matches!(deed, Deed::Choose { .. } | Deed::Tray(_) | Deed::Step);
-        let expect = self.replay.offer.with_untracked(|offer| offer.as_ref().map(|offer| offer.number));
-        // The feed may bring the next offer before the answer does: what is offered on the screen can be taken.
-        let has_arrived = self.answers.get_value().is_some_and(|before| expect > Some(before));
-        if self.is_moving.get_untracked() && !has_arrived {
+        if !self.is_free() {
             return;
+        }
+        let needs_offer = matches!(deed, Deed::Choose { .. } | Deed::Tray(_) | Deed::Step);
+        let expect = self.shown_offer();
+        if expect.is_none() {
+            return self.early.set_value(Some((id, deed)));
         }
         let asked = HandMove {
             move_id: browser::draw_id(),
@@ -82,7 +97,7 @@ impl Hand {
             expect_seq: None,
             deed,
         };
-        self.answers.set_value(asked.expect);
+        self.answers.set_value(expect);
         self.is_moving.set(true);
         self.problem.set(None);
         // Whoever moves wants to see what comes of it.
@@ -93,7 +108,7 @@ impl Hand {
             let answer = client::move_by_hand(&id, &asked).await;
             let is_shown = hand.replay.run.with_untracked(|run| run.as_ref().is_some_and(|run| run.id == id));
             // A later move on a later offer shows that this one was made, whatever became of its answer.
-            if hand.answers.try_get_value() != Some(asked.expect) {
+            if hand.answers.try_get_value() != Some(expect) {
                 return;
             }
             match answer {
@@ -160,8 +175,16 @@ impl Hand {
             Some((Mover::Schedule, ..) | (Mover::Everybody, _, false)) => self.make(Deed::Pause),
             Some((Mover::Hand, false, _) | (Mover::Everybody, _, true)) => self.make(Deed::Resume),
             Some((Mover::Hand, true, _)) => self.replay.toggle(),
+            // Its first offer is still on its way.
+            None if self.is_paced() => self.make(Deed::Pause),
             _ => self.replay.hold(),
         }
+    }
+
+    /// Whether the run goes on by itself, and slowly.
+    fn is_paced(&self) -> bool {
+        let is_paced = |spec: &Spec| spec.pace != Pace::Instant && !spec.schedule.is_by_hand();
+        self.replay.run.with_untracked(|run| run.as_ref().is_some_and(|run| is_paced(&run.spec)))
     }
 
     /// Who moves, whether the hand may choose, and whether a live run is paused.
@@ -184,6 +207,19 @@ impl Hand {
             }
             _ => replay.step(1),
         }
+    }
+
+    /// Makes the move that came too early, as soon as its run offers one.
+    pub fn makes_early_move(&self) {
+        let hand = *self;
+        effect(move || {
+            if hand.replay.offer.with(Option::is_some)
+                && let Some((id, deed)) = hand.early.try_update_value(Option::take).flatten()
+                && hand.replay.run.with_untracked(|run| run.as_ref().is_some_and(|run| run.id == id))
+            {
+                hand.make(deed);
+            }
+        });
     }
 
     /// A live run knows no steps: it goes on until something is told, and is paused again.

@@ -91,6 +91,23 @@ test('digits choose, and a step back is the same run again without its last move
   await lab.rules('no-lost-update', 'holds');
 });
 
+test('a step back takes one move back, though the entries of that move are still on their way', async ({ lab }) => {
+  let letGo = () => {};
+  let held = Promise.resolve();
+  await lab.page.routeWebSocket(/.*/, (page) => {
+    page.connectToServer().onMessage((message) => void held.then(() => page.send(message)));
+  });
+  await begins(lab, UNPROTECTED);
+  await choose(lab, 'buyer-1');
+  held = new Promise((resolve) => (letGo = resolve));
+  await choose(lab, 'buyer-2');
+  await lab.at('hand-back').click();
+  letGo();
+  await expect(lab.at('hand')).toContainText('its first move was replayed');
+  await lab.at('stop').click();
+  await expect(lab.state).toHaveAttribute('data-run-state', 'interrupted');
+});
+
 test('the keyboard keeps its place while moves are made and taken back', async ({ lab }) => {
   await begins(lab, UNPROTECTED);
   await lab.at('choose-buyer-2').focus();
@@ -184,6 +201,25 @@ test('a seeded run is paused, stepped and let go on, and stays what its seed say
   const run = await lab.ends();
   const alone = await lab.api.finished({ ...run.spec, pace: 'instant' });
   expect(alone.entries).toBe(run.entries);
+});
+
+test('a pause that is pressed before the run has offered anything pauses it', async ({ lab }) => {
+  let letGo = () => {};
+  const held = new Promise<void>((resolve) => (letGo = resolve));
+  await lab.page.routeWebSocket(/.*/, (page) => {
+    page.connectToServer().onMessage((message) => {
+      if (String(message).includes('"kind":"offer"')) void held.then(() => page.send(message));
+      else page.send(message);
+    });
+  });
+  await lab.open(workbench({ strategy: 'optimistic', purchases: 50, quantity: 100, schedule: 'seeded', pace: 'watch' }));
+  await lab.at('run').click();
+  await expect(lab.at('paces')).toBeVisible();
+  await lab.at('play-pause').click();
+  letGo();
+  await waits(lab);
+  await lab.at('stop').click();
+  await expect(lab.state).toHaveAttribute('data-run-state', 'interrupted');
 });
 
 test('home offers to choose the order', async ({ lab }) => {

@@ -43,6 +43,7 @@ test('what may not overtake is refused with the reason, and what is held, double
   await lab.at('tray-hold-order-1.placed').click();
   await expect(lab.at('tray-card').first()).toContainText('held');
   await lab.at('tray-release-order-1.placed').click();
+  await expect(lab.at('tray-hold-order-1.placed')).toBeVisible();
   await lab.at('tray-double-order-1.placed').click();
   await expect(lab.at('tray-card')).toHaveCount(3);
   await lab.at('tray-drop-order-1.placed').click();

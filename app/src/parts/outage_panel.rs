@@ -57,7 +57,7 @@ fn crash_button(hand: Hand, actor: Text) -> AnyView {
         looked.set((!has_crashed && !is_refused).then_some(count));
     });
     let crash = press(move || {
-        if !hand.is_moving.get_untracked() {
+        if hand.is_free() {
             hand.make(Deed::Crash { actor: actor.get_value().to_string() });
             looked.set(Some(replay.count.get_untracked()));
         }

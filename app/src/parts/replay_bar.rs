@@ -22,6 +22,7 @@ pub fn ReplayBar(
     let replay = hand.replay;
     let moves_on = Memo::new(move |_| hand.moves_on());
     hand.stops_after_steps();
+    hand.makes_early_move();
     // Whoever is to choose the next move would take a play button for one.
     let is_asked = Memo::new(move |_| hand.is_asked());
     let play = move || match (moves_on.get(), is_asked.get()) {

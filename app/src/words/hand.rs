@@ -45,6 +45,9 @@ pub fn aim(here: &[(String, String)], elsewhere: &[(String, String)]) -> String 
 /// After the aim, where leases come from a lock service and nothing is to strike their holders.
 pub const LIVES_ON: &str = " Here a holder that is not chosen keeps its lease: its client goes on sending signs of life. \
     To lose it, it must stand still: name one of its steps in the form's list of standstills.";
+/// Why a run was not played anew.
+pub const NOT_HEARD: &str =
+    "The last moves have not reached this page yet. Try again when they are in the picture.";
 /// While a move takes long.
 pub const AWAITED: &str =
     "The move is being made. A lock service may take a whole lease to notice a silence.";

@@ -46,7 +46,7 @@ impl Played {
             <Screen
                 hand=workbench.hand
                 take_over=Callback::new(move |()| workbench.take_over())
-                on_anew=Some(Callback::new(move |anew| workbench.play_anew(&anew)))
+                on_anew=Some(Callback::new(move |anew| workbench.play_anew(anew)))
                 shelf
                 names=Signal::derive(move || told_about(form, replay))
                 presenting

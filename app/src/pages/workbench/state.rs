@@ -1,6 +1,7 @@
 //! What the workbench does: start a run, stop it, try the cure, keep the address true.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use lab::catalog::{PromiseValue, StrategyCard};
 use lab::schedule::{self, Schedule};
@@ -24,6 +25,10 @@ use crate::words::not_started;
 
 /// The answer to a cancel that came after the end: what was wanted is so.
 const OVER_ALREADY: u16 = 409;
+/// How soon to look again for entries that are on their way.
+const LOOK_AGAIN: Duration = Duration::from_millis(25);
+/// And how often: after ten seconds the feed is lost, not slow.
+const LOOKS_MAX: u32 = 400;
 
 /// The workbench's state. Copies are the same workbench.
 #[derive(Debug, Clone, Copy)]
@@ -173,8 +178,28 @@ impl Workbench {
     }
 
     /// Starts the run by hand again, changed in one thing.
-    pub fn play_anew(&self, anew: &Anew) {
-        self.start_by_hand(self.replay.played_anew(anew));
+    pub fn play_anew(&self, anew: Anew) {
+        self.play_anew_within(anew, LOOKS_MAX);
+    }
+
+    /// The moves so far are read off the entries, and those of the last one may come later than the offer that followed it.
+    fn play_anew_within(self, anew: Anew, looks: u32) {
+        let replay = self.replay;
+        replay.take_waiting();
+        let offered = replay.offer.with_untracked(|offer| offer.as_ref().map_or(0, |offer| offer.seq));
+        if replay.last_seq() >= offered {
+            return self.start_by_hand(replay.played_anew(&anew));
+        }
+        let Some(looks) = looks.checked_sub(1) else {
+            return self.hand.problem.set(Some(crate::words::hand::NOT_HEARD.to_owned()));
+        };
+        let generation = replay.generation.get_untracked();
+        let again = move || {
+            if replay.generation.try_get_untracked() == Some(generation) {
+                self.play_anew_within(anew, looks);
+            }
+        };
+        set_timeout(again, LOOK_AGAIN);
     }
 
     /// The run on the screen makes room: nobody would move it any more.
