@@ -141,6 +141,7 @@ fn evidence(history: &History, source: &Source<'_>, view: Option<&Record>) -> Ve
     let has_reason = earlier.is_some() || trouble.is_some() || detour.is_some() || !gap.is_empty();
     pieces.extend(earlier);
     pieces.extend(trouble.and_then(|trouble| mail.passage.detour(trouble.seq)));
+    pieces.extend(trouble.and_then(|trouble| acked_before(mail, trouble)).map(Trouble::evidence));
     pieces.extend(trouble.map(Trouble::evidence));
     pieces.extend(gap);
     pieces.extend(detour);
@@ -257,6 +258,13 @@ fn trouble<'a>(mail: &'a Mail, latest: &Message, decisive: Option<&Stored>) -> O
         }
     };
     last_of(mail, latest, is_it)
+}
+
+/// That whoever broke off had acknowledged the event already: else it would have come again.
+fn acked_before<'a>(mail: &'a Mail, broken_off: &'a Trouble) -> Option<&'a Trouble> {
+    let is_it =
+        |ack: &&Trouble| ack.is_early_ack && ack.actor == broken_off.actor && ack.seq < broken_off.seq;
+    mail.troubles_of(&broken_off.operation).filter(is_it).last().filter(|_| broken_off.is_break)
 }
 
 /// The last trouble that is so: one of the latest event, if it had any, for the view would be right with that alone.

@@ -83,7 +83,7 @@ fn evidence(history: &History, wish: &str, all: &[Happened<'_>]) -> Vec<Evidence
             && (calls.iter().any(|call| has_part(&call.actor))
                 || writes.iter().any(|write| has_part(&write.actor)))
     };
-    let trouble = mail.troubles_of(wish).find(is_of_it);
+    let trouble = calls.first().and_then(|call| mail.troubles_of(&call.operation).find(is_of_it));
     let trouble = trouble.map(Trouble::evidence);
     // Whoever wrote last may have looked for the key before it was there.
     let looked = writes.first().zip(writes.get(1)).and_then(|(first, last)| {
@@ -111,7 +111,7 @@ fn evidence(history: &History, wish: &str, all: &[Happened<'_>]) -> Vec<Evidence
 
 /// The requests that these writes carry out; others may have come to nothing. If the journal does not tell, the first two.
 fn answered<'a>(mail: &'a Mail, wish: &str, writes: &[&Stored]) -> Vec<&'a Call> {
-    let calls = || mail.calls.iter().filter(|call| call.operation == wish);
+    let calls = || mail.calls.iter().filter(|call| wish_of(&call.operation) == wish);
     let is_asked = |call: &&Call| writes.iter().any(|write| attempt_in(&write.operation) == attempt_of(call));
     let asked: Vec<&Call> = calls().filter(is_asked).collect();
     if asked.len() < 2 { calls().take(2).collect() } else { asked }

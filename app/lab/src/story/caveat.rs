@@ -99,7 +99,8 @@ pub(super) fn sentences(
     // Where a view is kept and no event is lost, one that nobody applied was superseded, or lies with the dead letters.
     let is_covered =
         [final_view_correct::CHECK.name, no_event_lost::CHECK.name].iter().all(|name| kept.contains(name));
-    let covered = [dropped(seen), turned_away(seen)].into_iter().flatten().filter(|_| is_covered);
+    let covered =
+        [dropped(seen), turned_away(seen), never_handled(seen)].into_iter().flatten().filter(|_| is_covered);
     // In a live run an entry is written after its statement, and the lease may have run out in between.
     // Whoever is alone needs no luck.
     let overrun = seen
@@ -146,6 +147,13 @@ fn dropped(seen: &Seen) -> Option<String> {
         ack.seq,
         crash.seq
     ))
+}
+
+fn never_handled(seen: &Seen) -> Option<String> {
+    let entry = seen.sight(Counted::Stuck)?.first.last()?;
+    let Event::Stuck(stuck) = &entry.event else { return None };
+    let message = Some(&stuck.message).filter(|message| seen.mishaps.is_nowhere(message))?;
+    Some(format!("Nobody ever applied {message} [{}]. {COVERED}", entry.seq))
 }
 
 /// The first event that was taken for an old one, if nobody applied it later: what the view showed, and that it was left so.

@@ -218,6 +218,10 @@ impl<'a> Teller<'a> {
             }
             self.seen.forget(Counted::OneConsumer);
         }
+        let card = self.catalog.strategy(&self.spec.scenario, &self.spec.strategy);
+        if card.is_some_and(|card| card.unused.iter().any(|knob| knob == OUTSIDER)) {
+            self.seen.outsider = None;
+        }
         // That one row waited is no protection where another one of them went ahead.
         if !self.background.claims.passed_over.is_empty() {
             self.seen.forget(Counted::HeldInOutbox);
@@ -235,7 +239,6 @@ impl<'a> Teller<'a> {
             self.ruled(Ruling::Broken).map(|judgement| judgement.invariant.as_str()).collect();
         let all_hold = self.verdict.holds();
         if all_hold {
-            let card = self.catalog.strategy(&self.spec.scenario, &self.spec.strategy);
             why.extend(caveat::sentences(self.spec, card, &self.seen, &kept));
         }
         let outlived = self.seen.caveats.leases.outlived(self.spec.is_scheduled()).filter(|_| all_hold);

@@ -79,7 +79,11 @@ fn about() -> About {
             (CUT_DATABASE, "consumer-1/charge#1"),
             (CUT_BROKER, "publisher/publish#1"),
         ],
-        only: &[Only { by: |strategy| strategy.about.has_inbox, knobs: &[ONE_SNAPSHOT_KNOB] }],
+        only: &[
+            Only { by: |strategy| strategy.about.has_inbox, knobs: &[ONE_SNAPSHOT_KNOB] },
+            // Where the broker protects, consumers have nothing to take part in.
+            Only { by: |strategy| !strategy.has_broker_window(), knobs: &[OUTSIDER_KNOB] },
+        ],
     }
 }
 

@@ -318,3 +318,51 @@ async fn an_early_acknowledgement_is_no_cause_where_the_message_was_handled() {
     let (holds, story) = told(&format!("{skewed}&acknowledged=1&schedule=seeded&seed=9")).await;
     assert!(!holds && !says(&story, Kind::Cause, "acknowledged"), "{:#?}", story.why);
 }
+
+#[tokio::test]
+async fn no_outsider_is_blamed_where_the_broker_alone_protects() {
+    let (holds, story) = told("duplicates?strategy=broker-window&lost_acks=20&outsider=1&seed=85").await;
+    assert!(!holds && !format!("{:?}{:?}", story.why, story.promise).contains("no part"), "{story:#?}");
+}
+
+#[tokio::test]
+async fn a_memory_that_a_crash_wiped_is_told_beside_a_lost_acknowledgement() {
+    let (_, story) = told("duplicates?strategy=memory-cache&lost_acks=50&crashes=30&seed=12").await;
+    assert!(says(&story, Kind::Trouble, "its memory was gone"), "{:#?}", story.why);
+}
+
+#[tokio::test]
+async fn a_crash_loses_an_event_by_its_early_acknowledgement_and_a_cure_says_that_it_moves_that() {
+    let address = "messages?strategy=version-ignore-stale&acknowledged=1&orders=3&crashes=50&seed=65";
+    let (_, story) = told(address).await;
+    assert!(says(&story, Kind::Cause, "acknowledged order-2.paid before"), "{:#?}", story.why);
+    let buffer = story.next.iter().find(|step| step.title.starts_with("Version, buffer"));
+    assert!(buffer.is_none_or(|step| step.title.contains("Acknowledged")), "{:#?}", story.next);
+}
+
+#[tokio::test]
+async fn trouble_that_changes_nothing_for_a_cure_is_not_taken_away() {
+    let (_, story) = told("concurrency?strategy=relative-update&buyers=3&pauses=30&seed=90").await;
+    assert!(!story.next[0].address.contains("distributed-lock"), "{:#?}", story.next);
+    let address = "outbox?strategy=outbox-last-id&keeps_inbox=0&orders=2&relay_killed_ms=20&engine.store=postgres&seed=49";
+    let (_, story) = told(address).await;
+    assert!(story.next[0].address.contains("relay_killed_ms=20"), "{:#?}", story.next);
+}
+
+#[tokio::test]
+async fn an_event_that_nobody_applied_is_no_loss_for_a_reason_that_is_told() {
+    let (_, story) = told("messages?strategy=version-buffer&deliveries_max=2&numbering=2&seed=1").await;
+    assert!(story.promise.iter().any(|pledge| pledge.text.contains("dead letters")), "{:#?}", story.promise);
+    let address =
+        "messages?strategy=arrival-order&lost_messages=30&failures=20&poisoned=50&crashes=20&seed=54";
+    let (_, story) = told(address).await;
+    assert!(says(&story, Kind::Caveat, "Nobody ever applied"), "{:#?}", story.why);
+}
+
+#[tokio::test]
+async fn a_double_change_of_a_double_order_is_told_with_its_requests() {
+    let address =
+        "whole?strategy=stage-by-stage&handed_on=2&customers=2&lost_acks=20&changes=3&crashes=20&seed=9";
+    let (_, story) = told(address).await;
+    assert!(says(&story, Kind::Cause, "customer-1 crashed"), "{:#?}", story.why);
+}

@@ -58,7 +58,8 @@ pub(super) fn went_back(proof: &Proof<'_>) -> Option<String> {
         ));
     }
     let apart = newer.and_then(|newer| apart(proof, operation(newer), operation(older))).unwrap_or_default();
-    let has_higher = published(proof).is_some_and(|(_, message)| !begun_anew(proof, message).is_empty());
+    let has_higher = version > previous
+        && published(proof).is_some_and(|(_, message)| !begun_anew(proof, message).is_empty());
     let anew = if has_higher { BEGUN_ANEW } else { "" };
     let clocks =
         newer.filter(|_| goes_by_stamps(proof)).and_then(|newer| clocks(newer, older)).unwrap_or_default();
@@ -95,7 +96,8 @@ pub(super) fn wrong_in_the_end(proof: &Proof<'_>) -> Option<String> {
     let is_of_latest = |entry: &Entry| operation(entry) == message.id;
     let has_come = proof.last(is_view).is_some_and(is_of_latest);
     let is_break = |entry: &Entry| matches!(entry.event, Event::Crashed | Event::CutOff(_));
-    let is_why = |entry: &Entry| is_put_aside(entry) || !has_come && is_break(entry) && is_of_latest(entry);
+    let is_loss = |entry: &Entry| is_break(entry) || matches!(entry.event, Event::Acked { .. });
+    let is_why = |entry: &Entry| is_put_aside(entry) || !has_come && is_loss(entry) && is_of_latest(entry);
     let aside = proof.told(|entry| mishap_words(entry).filter(|_| is_why(entry)).or_else(|| unread(entry)));
     let but = if aside.is_empty() { "But what" } else { "What" };
     // What was put aside is reason enough where the latest event is there.

@@ -204,6 +204,15 @@ impl Asked<'_> {
                     ));
                 }
             }
+            // A strategy that always acknowledges last cures an early acknowledgement by that, and the offer must say so.
+            let acknowledged = self.scenario.knobs.iter().find(|knob| knob.name == ACKNOWLEDGED);
+            if let Some(knob) = acknowledged.filter(|knob| self.spec.knob(ACKNOWLEDGED) != knob.default)
+                && circumstances.is_unused(ACKNOWLEDGED)
+                && !self.circumstances.is_unused(ACKNOWLEDGED)
+                && !settings.iter().any(|(known, _)| known.name == ACKNOWLEDGED)
+            {
+                settings.push((knob, knob.default));
+            }
             let redrive = self.scenario.knobs.iter().find(|knob| knob.name == knobs::REDRIVE);
             if circumstances.strange_letter(cell).is_some()
                 && self.spec.knob(knobs::REDRIVE) == 0
@@ -228,6 +237,7 @@ impl Asked<'_> {
             text += &format!(" But it can break {given_up}, which \u{201c}{}\u{201d} keeps.", own.title);
         }
         if cure.card.name != self.spec.strategy
+            && self.circumstances.struck("poison")
             && cure.settings.iter().any(|(knob, _)| knob.name == knobs::POISONED)
         {
             text += " No strategy reads what cannot be read: to take that away may be all that helps here.";

@@ -15,6 +15,8 @@ const CALM_KNOBS: [&str; 4] = ["lock_timeout_ms", "think_ms", "outage_at_ms", "d
 /// Outages that no trial has. They count as crashes: whoever is cut off begins again, as after a crash, and
 /// is handed its messages once more. `outages.rs` among the engine's tests tries them apart.
 const OUTAGES: [&str; 2] = ["cut-database", "cut-broker"];
+/// Knobs that bring a crash at a moment, or an outage that counts as one.
+const CRASH_KNOBS: [&str; 2] = [DATABASE_OUTAGE_KNOB, knobs::RELAY_KILLED_MS];
 /// Knobs whose value is trouble, though their unit does not say so. More than one relay is what a promise for one does not
 /// cover.
 const TROUBLE_KNOBS: [&str; 2] = ["poison", "relays"];
@@ -126,8 +128,10 @@ impl<'a> Circumstances<'a> {
             // Of a knob whose values have names, any but the first is something that a trial may lack.
             (is_trouble(knob) || !knob.words.is_empty())
                 && knob.name != knobs::DATABASE_MANNER
-                && !(knob.name == DATABASE_OUTAGE_KNOB && is_tried_with_crashes(cell))
+                && !(CRASH_KNOBS.contains(&knob.name.as_str()) && is_tried_with_crashes(cell))
                 && knob.name != OUTSIDER
+                // Where no lease runs out and no message comes again, a standstill is one more order of steps.
+                && (knob.name != knobs::PAUSES || self.card.is_none_or(|card| card.leases || card.messages))
                 && value != knob.default
                 && value != tried(&knob.name)
                 // Tried with more or less of it, the promise was still tried with it.
@@ -208,7 +212,7 @@ impl<'a> Circumstances<'a> {
     }
 
     /// Whether a knob changes nothing under the strategy.
-    pub(super) fn is_unused(&self, knob: &str) -> bool {
+    pub fn is_unused(&self, knob: &str) -> bool {
         self.card.is_some_and(|card| card.unused.iter().any(|unused| unused == knob))
     }
 

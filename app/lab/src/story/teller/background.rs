@@ -42,6 +42,10 @@ pub(super) struct Background {
     again: Option<(Entry, u64, u64)>,
     /// A cited look into a memory that had held the message, and the entry since which it had.
     forgotten: Option<(Entry, u64)>,
+    /// By actor, then by message: the entry since which a process of its that is dead had the message in mind, and its crash.
+    wiped: HashMap<Text, HashMap<Text, (u64, u64)>>,
+    /// A cited look into the memory of a new process, and these two entries.
+    blank: Option<(Entry, (u64, u64))>,
     /// A cited publication with a version that another message had already: that one, and its entry.
     twin: Option<(Entry, Text, u64)>,
     /// The run time at which the database's first outage ended; the end of time while it lasts.
@@ -94,12 +98,19 @@ impl Background {
             Event::Memorised { message } => {
                 self.minds.entry(actor.clone()).or_default().insert(message.clone(), entry.seq);
             }
-            Event::Crashed | Event::Restarted => drop(self.minds.remove(actor)),
+            Event::Crashed | Event::Restarted => {
+                for (message, since) in self.minds.remove(actor).into_iter().flatten() {
+                    self.wiped.entry(actor.clone()).or_default().insert(message, (since, entry.seq));
+                }
+            }
             Event::Recalled { message, known } => {
                 self.others_remember = true;
                 let since = self.minds.get(actor).and_then(|mind| mind.get(message));
+                let wiped = self.wiped.get(actor).and_then(|mind| mind.get(message));
                 if let Some(since) = since.filter(|_| is_cited && !known) {
                     self.forgotten = Some((entry.clone(), *since));
+                } else if let Some(had) = wiped.filter(|_| is_cited && !known) {
+                    self.blank = Some((entry.clone(), *had));
                 }
             }
             Event::Called { request, .. } => self.others_remember |= request.key.is_some(),
@@ -130,7 +141,7 @@ impl Teller<'_> {
     /// All of it, where something broke.
     pub(super) fn background(&self) -> impl Iterator<Item = Sentence> {
         let texts = [
-            self.expired(),
+            self.wiped().or_else(|| self.expired()),
             self.twin(),
             self.claimed(),
             self.database_out(),
@@ -143,6 +154,19 @@ impl Teller<'_> {
             .flatten()
             .filter(|_| self.verdict.is_broken())
             .filter_map(|text| self.where_it_matters(text))
+    }
+
+    /// A crash that is among the evidence is told there.
+    fn wiped(&self) -> Option<String> {
+        let (look, (since, crash)) = self.background.blank.as_ref()?;
+        (!self.cited.contains_key(crash)).then(|| {
+            format!(
+                "{} had kept {} in mind [{since}], but it crashed [{crash}], and its memory was gone when it looked [{}].",
+                who(look),
+                operation(look),
+                look.seq
+            )
+        })
     }
 
     fn expired(&self) -> Option<String> {
