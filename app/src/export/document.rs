@@ -53,7 +53,8 @@ fn page(
     let story = story.map(|story| told(story, entries.len()));
     let left_out = usize::try_from(run.entries).unwrap_or(usize::MAX).saturating_sub(entries.len());
     let left_out = (left_out > 0).then(|| own::left_out(entries.len(), left_out));
-    let items = entries.iter().map(item).each();
+    let drawn_from = Stage::of(entries);
+    let items = entries.iter().map(|entry| item(entry, &drawn_from)).each();
     let time = if run.spec.is_scheduled() { stage::TIME_VIRTUAL } else { stage::TIME_REAL };
     view! {
         <html lang="en">
@@ -74,7 +75,7 @@ fn page(
                 {story}
                 <h2>{own::PICTURE}</h2>
                 <p class="quiet">{time}</p>
-                <figure>{drawn(run, entries, catalog)}</figure>
+                <figure>{drawn(run, entries, &drawn_from, catalog)}</figure>
                 <h2>{words::ASKED}</h2>
                 <dl class="facts">{facts}</dl>
                 <h2>{own::HAPPENED}</h2>
@@ -85,13 +86,12 @@ fn page(
     }
 }
 
-fn drawn(run: &RunSummary, entries: &[Entry], catalog: &Catalog) -> AnyView {
-    let stage = Stage::of(entries);
+fn drawn(run: &RunSummary, entries: &[Entry], stage: &Stage, catalog: &Catalog) -> AnyView {
     let width = PICTURE_WIDTHS[usize::from(entries.len() > PICTURE_WIDE)];
     let breaches = run.verdict.as_ref().map(|verdict| Breach::of(verdict, catalog, entries));
     let look = Look::still(width, Axis::best_for(entries.len()), breaches.unwrap_or_default());
-    let label = summary::stage(&stage);
-    view! { <PictureSvg picture=Picture::of(&stage, &look) label /> }.into_any()
+    let label = summary::stage(stage);
+    view! { <PictureSvg picture=Picture::of(stage, &look) label /> }.into_any()
 }
 
 fn judged(verdict: &Verdict, catalog: &Catalog) -> AnyView {
@@ -157,7 +157,7 @@ fn judgement_item(judgement: &Judgement, catalog: &Catalog) -> AnyView {
     .into_any()
 }
 
-fn item(entry: &Entry) -> AnyView {
+fn item(entry: &Entry, stage: &Stage) -> AnyView {
     let sql: Vec<String> = entry.sql.iter().map(|sql| filled(sql) + ";").collect();
     let sql = (!sql.is_empty()).then(|| view! { <pre>{sql.join("\n")}</pre> });
     view! {
@@ -165,7 +165,7 @@ fn item(entry: &Entry) -> AnyView {
             <span class="seq">{entry.seq}</span>
             <time>{units::duration(entry.at_us)}</time>
             <div>
-                {sentence::of(entry)}
+                {sentence::on(stage, entry)}
                 {sql}
             </div>
         </li>
@@ -199,6 +199,7 @@ mod tests {
         for entry in &entries {
             assert!(html.contains(&format!("id=\"entry-{}\"", entry.seq)), "{}", entry.seq);
         }
+        assert_eq!(html.matches("It had not seen that write.").count(), 1, "the write that loses another");
         assert!(!html.contains("<script") && !html.contains("http://") && !html.contains("url("), "{html}");
     }
 }

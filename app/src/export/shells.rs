@@ -7,6 +7,7 @@ use std::collections::{BTreeMap, HashSet};
 use std::fmt::Write;
 
 use lab::event::{Entry, Event, Header, Refusal, Sql};
+use lab::fold::Stage;
 use lab::spec::{Hardship, HardshipKind};
 
 use crate::sql::filled;
@@ -78,6 +79,7 @@ pub fn script(entries: &[Entry], shell: Shell) -> Result<String, String> {
     }
     let mut script = Script {
         shell,
+        stage: Stage::of(entries),
         text: String::new(),
         steps: 0,
         waits: waits(entries),
@@ -127,6 +129,7 @@ fn waits(entries: &[Entry]) -> BTreeMap<u64, Entry> {
 
 struct Script {
     shell: Shell,
+    stage: Stage,
     text: String,
     steps: usize,
     waits: BTreeMap<u64, Entry>,
@@ -163,7 +166,7 @@ impl Script {
 
     fn entry(&mut self, entry: &Entry) {
         let Some(actor) = entry.actor.as_deref() else { return self.of_run(entry) };
-        let told = sentence::of(entry);
+        let told = sentence::on(&self.stage, entry);
         if let Some(later) = self.waits.remove(&entry.seq) {
             self.typed.insert(later.seq);
             self.step(actor, &words::waits(&told), &later.sql);

@@ -1,7 +1,6 @@
 //! What is seen of a run, told to other screens and to the address, and taken over from them.
 
 use lab::event::{Entry, Event, Refusal};
-use lab::fold::{MarkKind, Stage};
 use lab::verdict::{Ruling, Verdict};
 use lab::wire::Look;
 use leptos::prelude::*;
@@ -82,13 +81,9 @@ impl Replay {
         recent.find(|seq| self.entry(*seq).is_some_and(is_step)).or(Some(latest))
     }
 
-    /// What an entry says, with what the picture knows of it (tracked).
+    /// What an entry says, with what the picture knows of it.
     pub fn said(&self, entry: &Entry) -> String {
-        let is_blind =
-            |stage: &Stage| stage.mark_of(entry.seq).is_some_and(|mark| mark.kind == MarkKind::BlindWrite);
-        let loses =
-            matches!(entry.event, Event::Wrote { .. }) && self.with_stage(is_blind).unwrap_or_default();
-        sentence::of(entry) + if loses { sentence::UNSEEN } else { "" }
+        self.with_stage_at(usize::MAX, |stage| sentence::on(stage, entry)).unwrap_or_default()
     }
 
     /// The refusal that has just ended a deadlock in a run that is followed (tracked). The survivor's answer comes with it, and

@@ -10,6 +10,7 @@ use lab::event::{
     Asked, Counter, CounterRow, DeadLettered, Effect, Entry, Event, Fields, Marked, Rebalanced, Record,
     Redriven, RowRef, Stuck, Text, Value,
 };
+use lab::fold::{MarkKind, Stage};
 use lab::names::{ACCOUNTS, INBOX, LEDGER, ORDERS, OUTBOX, SENT, SETUP, STAMP, TEST};
 
 use self::answer::answered;
@@ -22,7 +23,14 @@ const UNSAID: [&str; 4] = ["claimed_by", "handled_by", "handled_us", "place"];
 const RECORDS_TOLD: usize = 4;
 
 /// After the sentence of a write that replaced one which it had not seen: its entry alone does not say so.
-pub const UNSEEN: &str = " It had not seen that write.";
+const UNSEEN: &str = " It had not seen that write.";
+
+/// What an entry says, with what the picture of its run knows of it.
+pub fn on(stage: &Stage, entry: &Entry) -> String {
+    let loses = matches!(entry.event, Event::Wrote { .. })
+        && stage.mark_of(entry.seq).is_some_and(|mark| mark.kind == MarkKind::BlindWrite);
+    of(entry) + if loses { UNSEEN } else { "" }
+}
 
 /// What an entry says, in one sentence without its actor's name at the front of the run's own entries.
 pub fn of(entry: &Entry) -> String {

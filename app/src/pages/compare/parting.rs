@@ -8,7 +8,7 @@ use super::board::Contender;
 use super::cards::PICTURES;
 use crate::browser;
 use crate::live::{Each, press};
-use crate::words::{compare as words, sentence};
+use crate::words::compare as words;
 
 /// For each run but the first: the first deed that is not the same as in that one, beside what was done there.
 #[component]
@@ -21,7 +21,7 @@ pub fn Partings(
         let parting = |(title, other): &(String, Contender)| {
             let (there, here) = parting(one, other)?;
             let told = |run: &Contender, seq: Option<u64>| {
-                seq.and_then(|seq| run.replay.entry(seq)).as_ref().map_or_else(|| words::NOTHING_MORE.to_owned(), sentence::of)
+                seq.and_then(|seq| run.replay.entry(seq)).map_or_else(|| words::NOTHING_MORE.to_owned(), |entry| run.replay.said(&entry))
             };
             let sides = [(first, told(one, there)), (title, told(other, here))];
             let sides = sides.map(|(title, told)| view! { <dt>{title.clone()}</dt><dd>{told}</dd> }).each();

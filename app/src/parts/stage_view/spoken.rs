@@ -3,7 +3,6 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use lab::event::Entry;
 use leptos::prelude::*;
 
 use super::caption::{looked_at, told};
@@ -11,7 +10,7 @@ use crate::live::{Row, effect, rows, text};
 use crate::parts::Shelf;
 use crate::replay::Replay;
 use crate::testids;
-use crate::words::{sentence, stage as words};
+use crate::words::stage as words;
 
 /// The log holds the latest entries only.
 const LOG_MAX: usize = 12;
@@ -48,16 +47,12 @@ pub(super) fn SpokenLog(replay: Replay) -> impl IntoView {
         let first = shown.saturating_sub(LOG_MAX) as u64 + 1;
         (first..=shown as u64).map(|seq| Row { generation, seq, ..Row::default() }).collect()
     };
-    let words = move |seq| replay.entry(seq).as_ref().map(line);
+    let words = move |seq| replay.entry(seq).map(|entry| format!("{seq}. {}", replay.said(&entry)));
     view! {
         <div class="visually-hidden" role="log" aria-live="off" aria-label=words::LOG data-testid=testids::STAGE_LOG>
             {rows(Arc::new(latest), Arc::new(move |row| view! { <p>{words(row.seq)}</p> }.into_any()))}
         </div>
     }
-}
-
-fn line(entry: &Entry) -> String {
-    format!("{}. {}", entry.seq, sentence::of(entry))
 }
 
 /// Reads out what stands above the picture: the step, the entry that is picked, the piece of a proof.
