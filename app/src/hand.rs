@@ -27,6 +27,8 @@ pub struct Hand {
     /// The id of the button that was pressed last: buttons are built anew with each offer, and the keyboard's place among them
     /// stays.
     pub pressed: StoredValue<Option<String>>,
+    /// Which of the page's runs is being played anew, until the next one asks for a move: the page stands still meanwhile.
+    pub replaced: RwSignal<Option<u64>>,
     /// The number of the offer that was shown when the latest move was made.
     answers: StoredValue<Option<u64>>,
     /// A move that came before the first offer of its run, with that run's id: the server would refuse it.
@@ -44,6 +46,7 @@ impl Hand {
             is_moving: RwSignal::new(false),
             kills: RwSignal::new(false),
             pressed: StoredValue::new(None),
+            replaced: RwSignal::new(None),
             answers: StoredValue::new(None),
             early: StoredValue::new(None),
             steps_from: StoredValue::new(None),
@@ -58,7 +61,10 @@ impl Hand {
                 .replay
                 .offer
                 .with(|offer| offer.as_ref().is_some_and(|offer| offer.mover == Mover::Hand));
-            if is_asked && let Some(id) = hand.pressed.try_update_value(Option::take).flatten() {
+            if is_asked
+                && !hand.is_replaced()
+                && let Some(id) = hand.pressed.try_update_value(Option::take).flatten()
+            {
                 // As soon as the buttons are built: by the next frame another one may have been pressed.
                 spawn_local(async move {
                     tick().await;
@@ -83,7 +89,7 @@ impl Hand {
         let Some(id) = self.replay.run.with_untracked(|run| run.as_ref().map(|run| run.id.clone())) else {
             return;
         };
-        if !self.is_free() {
+        if !self.is_free() || self.replaced.get_untracked().is_some() {
             return;
         }
         let needs_offer = matches!(deed, Deed::Choose { .. } | Deed::Tray(_) | Deed::Step);
@@ -148,9 +154,25 @@ impl Hand {
         self.replay.offer.with(asked).filter(|_| !is_over)
     }
 
-    /// Whether the next move is to be chosen now (tracked).
+    /// Whether the next move is to be chosen now, or in a moment (tracked).
     pub fn chooses(&self) -> bool {
-        self.turn() == Some("choose")
+        self.turn() == Some("choose") || self.is_replaced()
+    }
+
+    /// Whether the run is being played anew, and the moves on the screen are those of the one before (tracked).
+    pub fn is_replaced(&self) -> bool {
+        self.replaced.get().is_some()
+    }
+
+    /// Notices when the run that is played anew has come to where the hand goes on, or to its end.
+    pub fn awaits_replacement(&self) {
+        let hand = *self;
+        effect(move || {
+            let is_next = hand.replaced.get().is_some_and(|old| old != hand.replay.generation.get());
+            if is_next && (hand.turn().is_some() || hand.replay.is_over()) {
+                hand.replaced.set(None);
+            }
+        });
     }
 
     /// Whether what is on the screen moves on by itself: a replay, or a run that is followed (tracked).

@@ -108,6 +108,23 @@ test('a step back takes one move back, though the entries of that move are still
   await expect(lab.state).toHaveAttribute('data-run-state', 'interrupted');
 });
 
+test('the moves stay where they are while a step back plays the run anew', async ({ lab }) => {
+  await begins(lab, UNPROTECTED);
+  await choose(lab, 'buyer-1');
+  await choose(lab, 'buyer-2');
+  await lab.page.evaluate(() => {
+    const bench = document.querySelector('[data-testid="workbench"]')!;
+    const look = () => {
+      if (!bench.matches('.is-choosing:has([data-testid="hand-back"])')) document.body.dataset.gone = 'true';
+    };
+    new MutationObserver(look).observe(bench, { attributes: true, childList: true, subtree: true });
+  });
+  await lab.at('hand-back').click();
+  await expect(lab.at('hand')).toContainText('its first move was replayed');
+  await expect(lab.page.locator('body')).not.toHaveAttribute('data-gone');
+  await lab.at('stop').click();
+});
+
 test('the keyboard keeps its place while moves are made and taken back', async ({ lab }) => {
   await begins(lab, UNPROTECTED);
   await lab.at('choose-buyer-2').focus();

@@ -22,6 +22,13 @@ test('the matrix says where each design loses, invents or doubles, and a cell pl
   await expect(lost).toBeVisible();
   await lab.another(() => lab.at('matrix-Outbox, no inbox-relay/mark#1').click());
   await lab.rules('no-double-effect', 'broken');
+  // Of two cells in a row the second one counts, though the first has not been answered yet.
+  await lab.page.evaluate(() => {
+    for (const cell of ['Publish before commit-service-1/commit#1', 'Publish after commit-service-1/publish#1']) {
+      document.querySelector<HTMLElement>(`[data-testid="matrix-${cell}"]`)!.click();
+    }
+  });
+  await lab.rules('no-event-lost', 'broken');
 });
 
 test('a form that is wrong is told about instead of a matrix', async ({ lab }) => {

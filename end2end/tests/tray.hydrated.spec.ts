@@ -28,6 +28,10 @@ test('two cards swapped with the pointer turn the view back', async ({ lab }) =>
     await lab.page.mouse.down();
     await expect(lab.at('tray-card').nth(1)).toHaveClass(/is-dragged/);
     await grip(0).hover();
+    // A hand goes too far.
+    const first = (await lab.at('tray-card').first().boundingBox())!;
+    await lab.page.mouse.move(first.x + 20, first.y - 10);
+    await expect(lab.at('tray-card').first()).toHaveClass(/is-target/);
     await lab.page.mouse.up();
   });
   await goesBack(lab);

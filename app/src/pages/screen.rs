@@ -70,7 +70,7 @@ pub fn Screen(
         move || replay.run.with(|run| run.as_ref().is_some_and(|run| run.spec.schedule.is_by_hand()));
     // Whoever chose the last move looks at the panel below the picture, and the verdict comes above it.
     effect(move || {
-        if !replay.is_over() || !untrack(is_by_hand) {
+        if !replay.is_over() || !untrack(|| is_by_hand() && !hand.is_replaced()) {
             return;
         }
         if browser::is_above(browser::OUTCOME) {
@@ -97,7 +97,7 @@ pub fn Screen(
             {piece_when(move || hand.may_break(), move || view! { <OutagePanel hand /> })}
             // Above the picture, which grows while a run goes on: what is to be pressed must stand still.
             {soon(has_run, move || view! { <ReplayBar hand take_over /> }.into_any())}
-            <StageView replay presenting shelf>
+            <StageView hand presenting shelf>
                 {(!is_challenge).then(|| view! { <WhatIf replay shelf /> })}
             </StageView>
             {piece_when(is_by_hand, move || view! { <HandPanel hand on_anew shelf /> })}

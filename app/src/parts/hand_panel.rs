@@ -16,7 +16,7 @@ use crate::address;
 use crate::browser;
 use crate::draft::CHALLENGE_KEY;
 use crate::hand::Hand;
-use crate::live::{Each, attribute, effect, flag, piece, piece_when, press, text};
+use crate::live::{Each, attribute, effect, flag, piece, press, text};
 use crate::replay::{Anew, Replay};
 use crate::testids;
 use crate::words::hand as words;
@@ -38,15 +38,20 @@ pub fn HandPanel(
 ) -> impl IntoView {
     // A challenge has an aim of its own.
     let aims = address::said(CHALLENGE_KEY).is_none();
-    piece_when(
-        move || hand.turn().is_some() && !hand.may_break(),
-        move || view! { <Panel hand on_anew shelf aims /> },
-    )
+    // For which of the page's runs it stands there.
+    let run = Memo::new(move |before: Option<&Option<u64>>| match before {
+        Some(before) if hand.is_replaced() => *before,
+        _ => (hand.turn().is_some() && !hand.may_break()).then(|| hand.replay.generation.get()),
+    });
+    piece(move || run.get().map(|_| view! { <Panel hand on_anew shelf aims /> }))
 }
 
 #[component]
 fn Panel(hand: Hand, on_anew: Option<Callback<Anew>>, shelf: Shelf, aims: bool) -> impl IntoView {
-    let offer = hand.replay.offer;
+    let offer = Memo::new(move |before: Option<&Option<Offer>>| match before {
+        Some(before) if hand.is_replaced() => before.clone(),
+        _ => hand.replay.offer.get(),
+    });
     let seen = move |look: fn(&Offer) -> String| {
         text(move || offer.with(|offer| offer.as_ref().map(look)).unwrap_or_default())
     };
@@ -94,26 +99,27 @@ fn Panel(hand: Hand, on_anew: Option<Callback<Anew>>, shelf: Shelf, aims: bool) 
             id="hand"
             aria-labelledby="hand-title"
             data-testid=testids::HAND
-            data-mover="hand"
+            data-mover=attribute(move || (!hand.is_replaced()).then_some("hand"))
+            inert=attribute(move || hand.is_replaced().then_some(""))
             data-may-choose=seen(|offer| offer.may_choose.to_string())
             data-offer=seen(|offer| offer.number.to_string())
         >
             <h2 id="hand-title">{seen(title)}</h2>
             {aim.map(|words| view! { <p class="aim" data-testid=testids::AIM>{words}</p> })}
-            {replayed.map(|words| view! { <p class="quiet">{words}</p> })}
             <div class="hand-body">
                 <div class="hand-actors">
-                    <ol class:is-moving=flag(move || hand.is_moving.get())>{list}</ol>
+                    <ol class:is-moving=flag(move || hand.is_moving.get() || hand.is_replaced())>{list}</ol>
                     {awaited.then(|| view! { <p class="awaited">{words::AWAITED}</p> })}
                     <div class="hand-tools" role="group" aria-label=words::TOOLS>
                         <PausedTools hand on_anew may_kill=may_kill.is_some() />
                     </div>
                     <p class="fault" role="alert" data-testid=testids::HAND_PROBLEM>{piece(move || hand.problem.get())}</p>
+                    {replayed.map(|words| view! { <p class="quiet">{words}</p> })}
                 </div>
                 <WaitGraph replay=hand.replay />
             </div>
         </section>
-        <Tray hand />
+        <Tray hand offer />
     }
 }
 

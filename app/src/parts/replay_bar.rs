@@ -23,6 +23,7 @@ pub fn ReplayBar(
     let moves_on = Memo::new(move |_| hand.moves_on());
     hand.stops_after_steps();
     hand.makes_early_move();
+    hand.awaits_replacement();
     // Whoever is to choose the next move would take a play button for one.
     let is_asked = Memo::new(move |_| hand.is_asked());
     let play = move || match (moves_on.get(), is_asked.get()) {
@@ -51,7 +52,7 @@ pub fn ReplayBar(
     view! {
         <div
             class="replay-bar"
-            class:is-empty=flag(move || replay.count.get() == 0)
+            class:is-empty=flag(move || replay.count.get() == 0 && !hand.is_replaced())
             class:is-proof=flag(move || !replay.lit.with(Vec::is_empty))
             role="group"
             aria-label=words::TITLE

@@ -31,6 +31,7 @@ use super::Shelf;
 use super::switch::Switch;
 use crate::browser;
 use crate::following;
+use crate::hand::Hand;
 use crate::live::{Live, effect, flag, piece_when, press, soon, text};
 use crate::replay::Replay;
 use crate::stage::axis::{Axis, SPACED_MAX, Zoom};
@@ -50,8 +51,8 @@ const ZOOM_STEP: f64 = 1.6;
 /// The stage's panel.
 #[component]
 pub fn StageView(
-    /// The run.
-    replay: Replay,
+    /// The hand at the run.
+    hand: Hand,
     /// Whether only stage and verdict are shown, in large type.
     presenting: RwSignal<bool>,
     /// The catalog.
@@ -59,6 +60,7 @@ pub fn StageView(
     /// What can be done with the entry that is picked.
     children: Children,
 ) -> impl IntoView {
+    let replay = hand.replay;
     let hover = RwSignal::new(None::<u64>);
     let painter = Painter::default();
     let scripted = RwSignal::new(false);
@@ -72,7 +74,7 @@ pub fn StageView(
     });
     let first = Memo::new(move |_| if replay.view.get() == View::Map { View::Map } else { View::Lanes });
     let story = move || replay.with_stage(summary::stage).unwrap_or_default();
-    let is_empty = move || replay.count.get() == 0;
+    let is_empty = move || replay.count.get() == 0 && !hand.is_replaced();
     let has_run = replay.run.with_untracked(Option::is_some);
     view! {
         <section

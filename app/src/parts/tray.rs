@@ -7,7 +7,7 @@ use web_sys::{Element, PointerEvent};
 
 use crate::browser;
 use crate::hand::Hand;
-use crate::live::{Each, piece, piece_when, press};
+use crate::live::{Each, attribute, piece, piece_when, press};
 use crate::testids;
 use crate::words::tray as words;
 use crate::words::{EARLIER, LATER};
@@ -16,14 +16,19 @@ use crate::words::{EARLIER, LATER};
 const CARD: &str = "data-card";
 /// The class of the card that is dragged.
 const DRAGGED: &str = "is-dragged";
+/// And of the one whose place it would take.
+const TARGET: &str = "is-target";
+/// A card that is let go further than this from all cards stays where it was.
+const REACH_PX: f64 = 64.0;
 
 /// The cards of a run by hand whose broker has a tray before it; nothing for any other.
 #[component]
 pub fn Tray(
     /// The hand.
     hand: Hand,
+    /// The offer that is on the screen.
+    offer: Memo<Option<Offer>>,
 ) -> impl IntoView {
-    let offer = hand.replay.offer;
     let cards = Memo::new(move |_| {
         offer.with(|offer| {
             let offer = offer.as_ref().filter(|offer| offer.mover == Mover::Hand)?;
@@ -58,7 +63,7 @@ fn Cards(hand: Hand, cards: Memo<Option<Vec<Card>>>) -> impl IntoView {
     let any_moves = move || cards.with(|cards| !in_flight(cards.as_deref().unwrap_or_default()).is_empty());
     let drop = move |event: PointerEvent| drop_card(hand, cards, &event);
     view! {
-        <section class="tray panel" aria-labelledby="tray-title" data-testid=testids::TRAY>
+        <section class="tray panel" aria-labelledby="tray-title" data-testid=testids::TRAY inert=attribute(move || hand.is_replaced().then_some(""))>
             <h2 id="tray-title">{words::TITLE}</h2>
             <p class="quiet">{words::ABOUT}</p>
             {piece_when(is_empty, || view! { <p class="quiet">{words::EMPTY}</p> })}
@@ -68,6 +73,7 @@ fn Cards(hand: Hand, cards: Memo<Option<Vec<Card>>>) -> impl IntoView {
                 aria-labelledby="tray-title"
                 on:click:capture=browser::once
                 on:pointerdown=lift_card
+                on:pointermove=move |event| { lifted().and_then(|card| aim(&card, Some(&event))); }
                 on:pointerup=drop
                 on:pointercancel=move |_| { lifted().inspect(put_down); }
             >
@@ -149,9 +155,9 @@ fn lift_card(event: PointerEvent) {
 /// Where the pointer lets go: on a card further up it comes before that one, further down behind it.
 fn drop_card(hand: Hand, cards: Memo<Option<Vec<Card>>>, event: &PointerEvent) {
     let Some(card) = lifted() else { return };
+    let target = aim(&card, Some(event));
     put_down(&card);
-    let under = document().element_from_point(event.client_x() as f32, event.client_y() as f32);
-    let Some(target) = under.as_ref().and_then(card_of) else { return };
+    let Some(target) = target else { return };
     let names = cards.with_untracked(|cards| in_flight(cards.as_deref().unwrap_or_default()));
     let place = |card: &Element| {
         let name = card.get_attribute(CARD)?;
@@ -162,6 +168,23 @@ fn drop_card(hand: Hand, cards: Memo<Option<Vec<Card>>>, event: &PointerEvent) {
         let before = names.get(if from < to { to + 1 } else { to }).cloned();
         hand.make(Deed::Tray(TrayMove { act: TrayAct::Put, card: names[from].clone(), before }));
     }
+}
+
+/// Marks the card that is nearest to the pointer, and no other one.
+fn aim(dragged: &Element, pointer: Option<&PointerEvent>) -> Option<Element> {
+    let first = dragged.parent_element()?.first_element_child();
+    let (mut nearest, mut least) = (None, REACH_PX);
+    for card in std::iter::successors(first, Element::next_element_sibling) {
+        let _ = card.class_list().remove_1(TARGET);
+        let Some(pointer) = pointer else { continue };
+        let (at, x, y) =
+            (card.get_bounding_client_rect(), f64::from(pointer.client_x()), f64::from(pointer.client_y()));
+        let away = (at.left() - x).max(x - at.right()).max(at.top() - y).max(y - at.bottom());
+        if away < least {
+            (nearest, least) = (Some(card), away);
+        }
+    }
+    nearest.inspect(|card| _ = card.class_list().add_1(TARGET))
 }
 
 /// The cards that can be moved: dead letters, which lie behind them, cannot.
@@ -180,4 +203,5 @@ fn lifted() -> Option<Element> {
 
 fn put_down(card: &Element) {
     let _ = card.class_list().remove_1(DRAGGED);
+    aim(card, None);
 }

@@ -48,6 +48,8 @@ pub struct Workbench {
     is_starting: RwSignal<bool>,
     /// Whether Stop was pressed while a run was being started.
     is_stopped: StoredValue<bool>,
+    /// What was asked for last while another run was being started, and takes its place.
+    instead: StoredValue<Option<Spec>>,
 }
 
 impl Workbench {
@@ -62,6 +64,7 @@ impl Workbench {
             said: RwSignal::new(None),
             is_starting: RwSignal::new(false),
             is_stopped: StoredValue::new(false),
+            instead: StoredValue::new(None),
         }
     }
 
@@ -124,6 +127,7 @@ impl Workbench {
                     }
                 }
                 Err(problem) => {
+                    workbench.hand.replaced.set(None);
                     let (faults, sentence) = client::told(problem);
                     faults.first().inspect(|fault| browser::focus(crate::draft::key_of(fault)));
                     // Beside Run, too: the fields may be folded away, or hidden by a presentation.
@@ -137,6 +141,9 @@ impl Workbench {
                 }
             }
             workbench.is_starting.set(false);
+            if let Some(spec) = workbench.instead.try_update_value(Option::take).flatten() {
+                workbench.start_instead(spec);
+            }
         });
     }
 
@@ -153,6 +160,7 @@ impl Workbench {
     pub fn stop(&self) {
         if self.is_starting.get_untracked() {
             self.is_stopped.set_value(true);
+            self.instead.set_value(None);
         } else {
             self.cancel();
         }
@@ -188,7 +196,9 @@ impl Workbench {
         replay.take_waiting();
         let offered = replay.offer.with_untracked(|offer| offer.as_ref().map_or(0, |offer| offer.seq));
         if replay.last_seq() >= offered {
-            return self.start_by_hand(replay.played_anew(&anew));
+            let spec = replay.played_anew(&anew);
+            self.hand.replaced.set(spec.is_ok().then(|| replay.generation.get_untracked()));
+            return self.start_by_hand(spec);
         }
         let Some(looks) = looks.checked_sub(1) else {
             return self.hand.problem.set(Some(crate::words::hand::NOT_HEARD.to_owned()));
@@ -216,6 +226,11 @@ impl Workbench {
 
     /// Runs a spec; a run that goes on makes room.
     pub fn start_instead(&self, spec: Spec) {
+        if self.is_starting.get_untracked() {
+            // The second click of a double one asks for nothing new.
+            let is_other = self.form.spec.with_untracked(|starts| starts.as_ref().ok() != Some(&spec));
+            return self.instead.set_value(is_other.then_some(spec));
+        }
         if matches!(self.replay.state.get_untracked(), Some(State::Queued | State::Running)) {
             self.cancel();
         }
@@ -270,7 +285,7 @@ impl Workbench {
         let is_sent = address::said(START_KEY).is_some();
         once_alive(move || {
             if workbench.replay.run.with_untracked(Option::is_some) {
-                browser::scroll_to_stage();
+                browser::jump_to_stage();
             } else if is_sent && browser::came_from_here() {
                 workbench.run();
             }
