@@ -157,11 +157,15 @@ mod arriving {
                     browser::sleep(0).await;
                     make(show);
                     browser::sleep(0).await;
-                    let focused = browser::focused();
+                    let (focused, scrolled) = (browser::focused(), window().scroll_y().unwrap_or_default());
                     is_due.set(true);
                     tick().await;
                     // Elements were made anew: whoever was at one of them still is.
                     focused.filter(|_| browser::focused().is_none()).inspect(|id| browser::focus(id));
+                    // And sees what was seen: a browser follows the element that it had in view, or the one with the focus.
+                    if window().scroll_y().is_ok_and(|now| now != scrolled) {
+                        window().scroll_to_with_x_and_y(0.0, scrolled);
+                    }
                 }
                 // What is out of sight has asked for a task of its own by now (`live::soon`), and comes before this one.
                 browser::sleep(0).await;

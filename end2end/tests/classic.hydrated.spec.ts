@@ -8,6 +8,10 @@ test('two clicks from home break a real row, and show the proof', async ({ lab }
   await lab.isAwake();
   await expect(lab.state).toHaveAttribute('data-run-state', 'running');
   await expect(lab.at('connection')).toHaveAttribute('data-state', 'live');
+  // The run has the window, and its room for the verdict says meanwhile what to look for.
+  await expect(lab.page.getByRole('heading', { level: 1 })).not.toBeInViewport();
+  await expect(lab.page.locator('#outcome')).toBeInViewport({ ratio: 1 });
+  await expect(lab.page.locator('#outcome')).toContainText('nothing holds them together');
   await expect(lab.at('entry-5')).toBeVisible();
   const run = await lab.ends();
   expect(run.entries).toBeLessThanOrEqual(14);

@@ -1,5 +1,6 @@
 //! Where the connection stands, in words; a banner when it is lost.
 
+use lab::catalog::Catalog;
 use lab::hand::{Mover, Offer};
 use lab::verdict::{Judgement, Ruling, Verdict};
 use lab::wire::State;
@@ -88,11 +89,22 @@ pub fn ConnectionState(
                 <p class="connection" role="status" data-testid=testids::CONNECTION data-state=state>
                     {told}
                 </p>
+                <p class="meanwhile">{text(move || meanwhile(replay, shelf).unwrap_or_default())}</p>
             </div>
             <ShowNext replay shelf />
         </div>
         {part}
     }
+}
+
+/// What to look for while a scheduled run goes on by itself: the idea of its strategy (tracked).
+fn meanwhile(replay: Replay, shelf: Shelf) -> Option<String> {
+    replay.run.with(|run| {
+        let spec = &run.as_ref().filter(|_| !replay.is_over())?.spec;
+        let is_watched = spec.is_scheduled() && !spec.schedule.is_by_hand();
+        let idea = |catalog: &Catalog| Some(catalog.strategy(&spec.scenario, &spec.strategy)?.idea.clone());
+        shelf.with_value(idea).filter(|_| is_watched)
+    })
 }
 
 /// The verdict, once all entries are here (tracked).
@@ -129,12 +141,18 @@ fn ShowNext(replay: Replay, shelf: Shelf) -> impl IntoView {
 
 /// What a run does that is not over.
 fn going_on(replay: Replay) -> &'static str {
+    if replay.state.get() == Some(State::Queued) && replay.count.get() == 0 {
+        return words::WAITS;
+    }
     let stands = |offer: &Offer| offer.paused || offer.mover == Mover::Hand && !offer.may_choose;
     let is_paused = replay.offer.with(|offer| offer.as_ref().is_some_and(stands));
     match is_paused {
         // What breaks something in a live run takes the room beside it.
         true if replay.is_live() => words::PAUSED_BRIEFLY,
         true => words::PAUSED,
+        false if replay.offer.with(|offer| offer.as_ref().is_some_and(|offer| offer.may_choose)) => {
+            words::YOUR_MOVE
+        }
         false => words::LIVE,
     }
 }

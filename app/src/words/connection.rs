@@ -6,6 +6,10 @@ pub const CONNECTING: &str = "Connecting";
 pub const RECEIVING: &str = "Receiving";
 /// While entries come of a run that goes on.
 pub const LIVE: &str = "Running";
+/// While it has not begun.
+pub const WAITS: &str = "Waiting for its turn";
+/// While it waits for a hand to choose.
+pub const YOUR_MOVE: &str = "Your move";
 /// While a live run stands still.
 pub const PAUSED_BRIEFLY: &str = "Paused";
 /// While a scheduled one does.
