@@ -43,6 +43,10 @@ pub fn show(Parcel { catalog, shown, .. }: Parcel) -> AnyView {
         let spec = scenario.classic.clone();
         view! { <div class="home-first"><PlayClassic spec shelf testid=testids::PLAY_FIRST /></div> }
     });
+    let index = labs
+        .iter()
+        .map(|(lab, ..)| view! { <li><a href=format!("#lab-{}", lab.name)>{lab.title.clone()}</a></li> });
+    let index = index.each();
     let mut cards = labs.into_iter().map(|(lab, scenario, others, shown)| {
         view! { <LabSection lab scenario others shown shelf /> }.into_any()
     });
@@ -51,6 +55,7 @@ pub fn show(Parcel { catalog, shown, .. }: Parcel) -> AnyView {
             <div class="home-head">
                 <h1>{words::PRODUCT}</h1>
                 <p>{words::PRODUCT_MORE}</p>
+                <ul class="home-ways home-labs" aria-label=words::LABS>{index}</ul>
             </div>
             {first}
             {cards.next()}

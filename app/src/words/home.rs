@@ -15,6 +15,8 @@ pub const PRODUCT: &str = still(
 pub const PRODUCT_MORE: &str = still(
     "Interleave starts real concurrent writers on real connections, writes down every step with the SQL that ran, and judges the outcome from that record alone. Every run has a seed and an address, so you can share it, watch it again, and try another strategy on it.",
 );
+/// The list of labs, for those who listen.
+pub const LABS: &str = still("The labs");
 /// To the lessons.
 pub const LESSONS: &str = still("Learn it step by step: say what will happen, and see it happen");
 /// To the challenges.
