@@ -70,7 +70,7 @@ pub fn ChallengeOutcome(
         }
         // The answer is not there before the next frame, and the stage is brought into view first.
         if judged.with(Option::is_some) {
-            browser::scroll_soon(OUTCOME, false);
+            browser::scroll_soon(OUTCOME, true);
         }
     });
     let told = piece(move || {
