@@ -27,7 +27,7 @@ pub const NO_ENTRIES: &str = "No entry of this run is here.";
 /// Shows stage and verdict alone, in large type.
 pub const PRESENT: &str = "Present";
 /// Shows everything again.
-pub const LEAVE: &str = "Back to all";
+pub const LEAVE: &str = "End presentation";
 /// The picture's frame.
 pub const LANES: &str = "Lanes of the run";
 /// Around the caption, and what was sent to the engine.

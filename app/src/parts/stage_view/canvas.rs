@@ -182,8 +182,9 @@ impl Painter {
     }
 
     fn take_hold(&self, event: &PointerEvent) {
-        if event.button() != 0 {
-            return;
+        // A second finger magnifies the page.
+        if event.button() != 0 || !event.is_primary() {
+            return self.held.set_value(None);
         }
         let canvas = event.current_target().and_then(|target| target.dyn_into::<HtmlElement>().ok());
         let width = canvas.map_or(1.0, |canvas| canvas.get_bounding_client_rect().width());
