@@ -64,7 +64,7 @@ test('one clock moves all pictures, and the verdict waits for its end', async ({
   }
   const end = await lab.at('clock').getAttribute('max');
   await lab.at('clock').fill(end!);
-  await expect(lab.at('contender-unprotected')).toContainText('Broken invariants: “No lost update”');
+  await expect(lab.at('contender-unprotected')).toContainText('Lost update');
 });
 
 test('keys move the clock from one moment to the next, also on its slider, and show the runs alone', async ({ lab }) => {

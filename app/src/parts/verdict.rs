@@ -62,7 +62,9 @@ pub fn VerdictLine(
         let verdict = replay.verdict.get().filter(|_| is_told);
         match verdict {
             Some(verdict) => {
-                let words = shelf.with_value(|catalog| summary::verdict(&verdict, catalog));
+                // Titles of invariants read as good news to whoever skims them.
+                let told = if verdict.is_broken() { summary::breaches } else { summary::verdict };
+                let words = shelf.with_value(|catalog| told(&verdict, catalog));
                 let icon = match (verdict.holds(), verdict.is_broken()) {
                     (true, _) => Icon::Tick,
                     (_, true) => Icon::Cross,
