@@ -48,6 +48,11 @@ impl Question {
         self.votes.len()
     }
 
+    /// Whether one more run could answer it.
+    pub fn takes_runs(&self) -> bool {
+        self.runs.len() < RUNS_MAX
+    }
+
     /// Whether votes count.
     pub fn is_open(&self) -> bool {
         self.runs.is_empty()
@@ -128,7 +133,7 @@ impl Ballot {
     pub fn started(&self, spec: &Spec, run: &str) {
         let mut questions = self.questions();
         let asked = questions.iter_mut().rev().find(|question| is_same(&question.spec, spec));
-        if let Some(question) = asked.filter(|question| question.runs.len() < RUNS_MAX) {
+        if let Some(question) = asked.filter(|question| question.takes_runs()) {
             question.runs.push(run.to_owned());
         }
     }

@@ -114,6 +114,10 @@ async fn asked(
         let asked = paper::voters_part(&question, said, run.as_ref(), &catalog, &to);
         match follows(query) {
             true => format!("<div class=\"wall follows\">{asked}{about}</div>"),
+            // A telephone begins at the top again: whoever has voted is answered there.
+            false if said.is_some() || !question.is_open() => {
+                format!("{asked}{about}{}", before(state, voter).await?)
+            }
             false => format!("{about}{asked}{}", before(state, voter).await?),
         }
     };

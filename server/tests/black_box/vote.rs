@@ -90,7 +90,9 @@ async fn the_room_votes_before_the_run_and_sees_afterwards_who_was_right() {
     let (_, right) = room.vote(1, "it-holds", "").await;
     let (_, again) = room.vote(1, "it-breaks", &right).await;
     assert_eq!(again, right, "a browser has one vote, and may change it");
-    assert!(room.paper(&right).await.contains("Your vote counts"));
+    let voted = room.paper(&right).await;
+    let place = |words: &str| voted.find(words).expect(words);
+    assert!(place("Your vote counts") < place("buyer-1 read"), "a telephone shows the top: {voted}");
     let before = room.teachers().await;
     assert!(
         before.contains("2 votes") && !before.contains("<meter"),
@@ -106,6 +108,22 @@ async fn the_room_votes_before_the_run_and_sees_afterwards_who_was_right() {
     assert!(told.contains("You said: It holds. It came out otherwise."), "{told}");
     let (late, _) = room.vote(1, "it-breaks", &wrong).await;
     assert!(late.body.contains("The run has begun"), "{late:?}");
+}
+
+#[tokio::test]
+async fn a_run_that_was_stopped_can_be_run_again_for_the_same_votes() {
+    let room = Room::open().await;
+    room.ask("/labs/concurrency?scenario=stock%26strategy=unprotected%26schedule=by-hand").await;
+    room.vote(1, "it-breaks", "").await;
+    let spec = r#"{ "lab": "concurrency", "scenario": "stock", "strategy": "unprotected", "schedule": { "kind": "by-hand" } }"#;
+    let headers = [JSON, (TEACHER, room.teacher.as_str())];
+    let started = room.server.send("POST /api/v1/runs", &headers, spec.as_bytes()).await;
+    let id = started.header("location").rsplit('/').next().unwrap();
+    assert!(!room.teachers().await.contains("Run it"), "it goes on");
+    room.server.send(&format!("POST /api/v1/runs/{id}/cancel"), &headers, b"{}").await;
+    room.server.feed_as(id, 0, Some((TEACHER, &room.teacher))).await.unwrap().entries().await;
+    let stopped = room.teachers().await;
+    assert!(stopped.contains("Run it again") && stopped.contains("value=\"1\"></meter>"), "{stopped}");
 }
 
 #[tokio::test]

@@ -98,17 +98,24 @@ pub(super) fn teachers_part(
     };
     // A spec's address has a query: it says at least which scenario it is.
     let address = escaped(&workbench_address(&question.spec, catalog)) + &picture;
+    let presented = PRESENTED.trim_start_matches('?');
+    let run_it = |words: &str| {
+        format!(
+            "<a class=\"button first\" id=\"run\" href=\"{address}&amp;{START_KEY}=1&amp;{presented}\">{words}</a>"
+        )
+    };
     if !question.is_open() {
+        // The votes stay, and the next run answers them.
+        let is_unanswered = run.is_none_or(|run| run.verdict.is_some() && outcome(run).is_none());
+        let again =
+            if is_unanswered && question.takes_runs() { run_it("Run it again") } else { String::new() };
         return format!(
-            "{}{}<form method=\"post\" action=\"{ASK}\"><button name=\"link\" value=\"{address}\">Ask it again</button>{others}</form>",
+            "{}{}<form method=\"post\" action=\"{ASK}\">{again}<button name=\"link\" value=\"{address}\">Ask it again</button>{others}</form>",
             came_out(run, catalog),
             bars(question, run)
         );
     }
-    let (count, presented) = (count(question), PRESENTED.trim_start_matches('?'));
-    format!(
-        "{count}<nav><a class=\"button first\" id=\"run\" href=\"{address}&amp;{START_KEY}=1&amp;{presented}\">Run it</a>{others}</nav>{way_in}"
-    )
+    format!("{}<nav>{}{others}</nav>{way_in}", count(question), run_it("Run it"))
 }
 
 /// How many have voted. Whoever sees what the others say, says the same: the count alone is shown before the run.
@@ -129,7 +136,7 @@ fn came_out(run: Option<&RunSummary>, catalog: &Catalog) -> String {
         _ if run.verdict.is_some() => {
             "The run does not tell: it was cut off, or its journal does not say enough.".into()
         }
-        _ => "The run goes on.".into(),
+        _ => "The run goes on. Its answer will show here.".into(),
     };
     format!(
         "<p role=\"status\"><strong>{}</strong> <a href=\"/runs/{}\">See it</a></p>",
