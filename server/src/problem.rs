@@ -56,7 +56,8 @@ pub enum ApiError {
     #[error("The run {0} is over already; there is nothing to cancel.")]
     AlreadyOver(String),
     #[error(
-        "Pinned runs may take {max} bytes together, and with this one they would take more; let another one go first."
+        "Pinned runs may take {} MiB together, and with this one they would take more; unpin another one, or save this one as a file.",
+        .max >> 20
     )]
     PinsFull { max: i64 },
     #[error("{0}")]
