@@ -112,11 +112,13 @@ fn held(
     met: Option<&Promise>,
     breaks: Option<&Promise>,
 ) -> (Kept, String) {
-    let is_put_aside = met.or(breaks).is_some_and(|cell| cell.invariant == no_event_lost::CHECK.name)
+    let is_put_aside = met.is_some_and(|cell| cell.invariant == no_event_lost::CHECK.name)
         && asked.seen.mishaps.left_letter().is_some();
     let why = match met.and_then(|cell| cell.witness.as_ref()) {
-        _ if is_put_aside => "what was not handled lies with the dead letters, and that counts as no loss",
         Some(witness) if !witness.hardships.is_empty() => "what came did no lasting harm",
+        Some(witness) if asked.takes_an_order_alone(witness) && is_put_aside => {
+            "an event that nobody handled lies with the dead letters, and that counts as no loss"
+        }
         Some(witness) if asked.takes_an_order_alone(witness) => {
             "the steps came in an order that does no harm"
         }

@@ -27,6 +27,16 @@ const FORWARDED_MAX: usize = 250;
 /// What a move of a scheduled run takes, in microseconds of run time.
 const MOVE_US: u64 = 1_000;
 
+/// An id that went with a process.
+#[derive(Debug, Clone, Copy)]
+struct Wiped {
+    /// The entry since which it was in mind, and that entry's time.
+    since: u64,
+    since_us: u64,
+    /// The entry of the crash.
+    crash: u64,
+}
+
 /// Follows ids and versions. It holds a few numbers for each message of the run.
 #[derive(Debug, Default)]
 pub(super) struct Background {
@@ -34,18 +44,18 @@ pub(super) struct Background {
     published: HashMap<Text, (u64, u64)>,
     /// By key and version: the message that had it first, and its entry.
     versions: HashMap<(Text, u64), (Text, u64)>,
-    /// By actor, then by message: the entry since which its process has the message in mind.
-    minds: HashMap<Text, HashMap<Text, u64>>,
+    /// By actor, then by message: the entry and the time since which its process has the message in mind.
+    minds: HashMap<Text, HashMap<Text, (u64, u64)>>,
     /// Whether anybody but the broker remembers ids.
     others_remember: bool,
     /// A cited publication of a message that had been published before: that earlier entry, and the time since.
     again: Option<(Entry, u64, u64)>,
     /// A cited look into a memory that had held the message, and the entry since which it had.
     forgotten: Option<(Entry, u64)>,
-    /// By actor, then by message: the entry since which a process of its that is dead had the message in mind, and its crash.
-    wiped: HashMap<Text, HashMap<Text, (u64, u64)>>,
-    /// A cited look into the memory of a new process, and these two entries.
-    blank: Option<(Entry, (u64, u64))>,
+    /// By actor, then by message: what a process of its that is dead had in mind.
+    wiped: HashMap<Text, HashMap<Text, Wiped>>,
+    /// A cited look into the memory of a new process, and what the old one had.
+    blank: Option<(Entry, Wiped)>,
     /// A cited publication with a version that another message had already: that one, and its entry.
     twin: Option<(Entry, Text, u64)>,
     /// The run time at which the database's first outage ended; the end of time while it lasts.
@@ -96,11 +106,17 @@ impl Background {
                 }
             }
             Event::Memorised { message } => {
-                self.minds.entry(actor.clone()).or_default().insert(message.clone(), entry.seq);
+                self.minds
+                    .entry(actor.clone())
+                    .or_default()
+                    .insert(message.clone(), (entry.seq, entry.at_us));
             }
             Event::Crashed | Event::Restarted => {
-                for (message, since) in self.minds.remove(actor).into_iter().flatten() {
-                    self.wiped.entry(actor.clone()).or_default().insert(message, (since, entry.seq));
+                for (message, (since, since_us)) in self.minds.remove(actor).into_iter().flatten() {
+                    self.wiped
+                        .entry(actor.clone())
+                        .or_default()
+                        .insert(message, Wiped { since, since_us, crash: entry.seq });
                 }
             }
             Event::Recalled { message, known } => {
@@ -108,7 +124,7 @@ impl Background {
                 let since = self.minds.get(actor).and_then(|mind| mind.get(message));
                 let wiped = self.wiped.get(actor).and_then(|mind| mind.get(message));
                 if let Some(since) = since.filter(|_| is_cited && !known) {
-                    self.forgotten = Some((entry.clone(), *since));
+                    self.forgotten = Some((entry.clone(), since.0));
                 } else if let Some(had) = wiped.filter(|_| is_cited && !known) {
                     self.blank = Some((entry.clone(), *had));
                 }
@@ -158,10 +174,16 @@ impl Teller<'_> {
 
     /// A crash that is among the evidence is told there.
     fn wiped(&self) -> Option<String> {
-        let (look, (since, crash)) = self.background.blank.as_ref()?;
-        (!self.cited.contains_key(crash)).then(|| {
+        let (look, Wiped { since, since_us, crash }) = self.background.blank.as_ref()?;
+        let is_over = (1..=look.at_us.saturating_sub(*since_us)).contains(&self.kept_us());
+        let anyway = if is_over {
+            " The id would have been forgotten by then anyway: ids are kept for a while only."
+        } else {
+            ""
+        };
+        (is_over || !self.cited.contains_key(crash)).then(|| {
             format!(
-                "{} had kept {} in mind [{since}], but it crashed [{crash}], and its memory was gone when it looked [{}].",
+                "{} had kept {} in mind [{since}], but it crashed [{crash}], and its memory was gone when it looked [{}].{anyway}",
                 who(look),
                 operation(look),
                 look.seq
@@ -169,9 +191,14 @@ impl Teller<'_> {
         })
     }
 
+    /// For how long ids are kept; 0 for ever.
+    fn kept_us(&self) -> u64 {
+        self.spec.knob(knobs::KEPT_MS) * 1_000 * self.spec.stretch()
+    }
+
     fn expired(&self) -> Option<String> {
         let card = self.catalog.strategy(&self.spec.scenario, &self.spec.strategy)?;
-        let kept_us = self.spec.knob(knobs::KEPT_MS) * 1_000 * self.spec.stretch();
+        let kept_us = self.kept_us();
         if kept_us == 0 || card.unused.iter().any(|knob| knob == knobs::KEPT_MS) {
             return None;
         }
