@@ -8,7 +8,7 @@ use leptos::task::{spawn_local, tick};
 use crate::browser;
 use crate::client;
 use crate::live::effect;
-use crate::replay::Replay;
+use crate::replay::{Connection, Replay};
 
 /// What a server answers to whoever may not move this run.
 const FORBIDDEN: u16 = 403;
@@ -169,7 +169,9 @@ impl Hand {
         let hand = *self;
         effect(move || {
             let is_next = hand.replaced.get().is_some_and(|old| old != hand.replay.generation.get());
-            if is_next && (hand.turn().is_some() || hand.replay.is_over()) {
+            let is_unheard =
+                || matches!(hand.replay.connection.get(), Connection::GivenUp | Connection::OtherVersion);
+            if is_next && (hand.turn().is_some() || hand.replay.is_over() || is_unheard()) {
                 hand.replaced.set(None);
             }
         });

@@ -22,7 +22,8 @@ test('the matrix says where each design loses, invents or doubles, and a cell pl
   await expect(lost).toBeVisible();
   await lab.another(() => lab.at('matrix-Outbox, no inbox-relay/mark#1').click());
   await lab.rules('no-double-effect', 'broken');
-  // Of two cells in a row the second one counts, though the first has not been answered yet.
+  // Of two cells in a row the second one counts, though the first has not been answered yet. It may be over when it is stopped.
+  lab.watch.allow(/status of 409/);
   await lab.page.evaluate(() => {
     for (const cell of ['Publish before commit-service-1/commit#1', 'Publish after commit-service-1/publish#1']) {
       document.querySelector<HTMLElement>(`[data-testid="matrix-${cell}"]`)!.click();

@@ -106,6 +106,9 @@ impl Workbench {
         self.is_starting.set(true);
         self.hand.problem.set(None);
         let is_by_hand = spec.schedule.is_by_hand();
+        if !is_by_hand {
+            self.hand.replaced.set(None);
+        }
         spawn_local(async move {
             match client::start(&spec).await {
                 Ok(run) => {
@@ -149,10 +152,14 @@ impl Workbench {
 
     /// The address with the settings of the run on the screen: the form may have others by now.
     fn address_of_run(&self) -> Option<String> {
-        let spec = self.replay.run.with_untracked(|run| Some(run.as_ref()?.spec.clone()))?;
+        let (id, spec) = self
+            .replay
+            .run
+            .with_untracked(|run| run.as_ref().map(|run| (run.id.clone(), run.spec.clone())))?;
         let asked = self.form.shelf.with_value(|catalog| encode(&Draft::of(&spec, catalog).query(catalog)));
         let now = browser::address();
-        let (_, looked_at) = now.split_once(&format!("&{RUN_KEY}="))?;
+        let (_, looked_at) =
+            now.split_once(&format!("&{RUN_KEY}=")).filter(|(_, shown)| shown.starts_with(&id))?;
         Some(format!("{}{asked}&{RUN_KEY}={looked_at}", browser::path()))
     }
 
