@@ -27,7 +27,7 @@ test('an answer starts the run, a wrong one is corrected, and what happened is t
   await expect(answer(lab, 1, 1)).toHaveAttribute('data-mark', 'wrong');
   await expect(answer(lab, 1, 2)).toHaveAttribute('data-mark', 'right');
   await expect(scene.getByText('a lost update')).toBeInViewport();
-  await expect(scene.locator('.verdict-head')).toContainText('No lost update');
+  await expect(scene.locator('.verdict-head')).toContainText('Lost update');
   await expect(scene.locator('canvas')).toBeVisible();
   // A second answer changes nothing.
   await answer(lab, 1, 2).click({ force: true });

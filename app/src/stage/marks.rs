@@ -235,6 +235,15 @@ pub fn words(mark: &Mark, entry_px: f64) -> Option<&str> {
     Some(mark.label.as_str()).filter(|label| has_words && entry_px >= WORDS_PX && !label.is_empty())
 }
 
+/// The same with what was done with an amount, `reads 1`, where there is room for that.
+pub fn spelled_out(mark: &Mark, entry_px: f64, large: bool) -> Option<String> {
+    let is_amount =
+        has_amount(mark.kind) && mark.label.bytes().all(|byte| byte.is_ascii_digit() || byte == b'-');
+    let words = words(mark, entry_px).filter(|_| is_amount)?;
+    let words = crate::words::stage::amount(mark.kind == MarkKind::Read, words);
+    (2.0 * half_width(&words, large) <= entry_px).then_some(words)
+}
+
 /// A lock that is held: a solid bar with a padlock, and its holder as far as there is room for it.
 pub fn lock((x, y): Point, w: f64, holder: &str, ink: Ink, large: bool, out: &mut Vec<Shape>) {
     out.push(Shape::Bar { x, y, w, h: LOCK_PX, ink, fill: Fill::Solid });
@@ -277,7 +286,7 @@ fn is_of_messages(kind: MarkKind) -> bool {
 fn beside(mark: &Mark, (x, y): Point, room: Room, words: Option<&str>, out: &mut Vec<Shape>) {
     if let Some(words) = words {
         // A crash goes through the whole lane, and its word stands on top of it.
-        let above = if mark.kind == MarkKind::Crash { room.half + CRASH_PX + 4.0 } else { R + 6.0 };
+        let above = if mark.kind == MarkKind::Crash { room.half + CRASH_PX + 4.0 } else { R + 8.0 };
         out.push(Shape::label((x, y - above - room.lift), words, Ink::Text));
     }
     // What is handed out again says so above.

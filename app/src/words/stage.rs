@@ -144,6 +144,14 @@ pub fn mark(kind: MarkKind, has_messages: bool) -> Option<&'static str> {
     })
 }
 
+/// Above the mark of a read or a write.
+pub fn amount(is_read: bool, amount: &str) -> String {
+    [if is_read { "reads " } else { "writes " }, amount].concat()
+}
+
+/// What the bars on an actor's lane mean: the filled one, and the frame.
+pub const WORK: [&str; 2] = ["at work on one operation", "open transaction"];
+
 /// What a lease's bar shows, what is hatched on a row, and what is solid below it.
 pub const LASTING: [&str; 3] = [
     "lease: until the lock service may grant it to somebody else, by its own clock; nobody tells the holder",

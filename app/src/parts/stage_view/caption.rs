@@ -14,7 +14,7 @@ use crate::parts::icon::{Icon, Sign};
 use crate::parts::inspector::{INSPECTOR, has_sent, sent};
 use crate::parts::replay_bar::StepButton;
 use crate::replay::{PICKED, Replay};
-use crate::sql::{Weight, weighed};
+use crate::sql::{Weight, shortened, weighed};
 use crate::stage::picture::View;
 use crate::testids;
 use crate::words::{PAUSE, replay_bar, stage as words};
@@ -64,7 +64,8 @@ pub(super) fn Caption(
         }
         if !entry.sql.is_empty() {
             // Easier to read than numbers and a list; the inspector has them apart, as they were sent.
-            let pieces = weighed(&entry.sql).into_iter();
+            // The lab's bookkeeping is for whoever asks.
+            let pieces = if is_picked() { weighed(&entry.sql) } else { shortened(&entry.sql) }.into_iter();
             let pieces = pieces.map(|(weight, piece)| view! { <span class=weight.class()>{piece}</span> });
             return Some(view! { <code>{pieces.each()}</code> }.into_any());
         }

@@ -9,12 +9,17 @@ use crate::replay::Replay;
 use crate::stage::map;
 use crate::stage::marks::{self, Room};
 use crate::stage::picture::{Picture, View, stands_alone};
-use crate::stage::shape::{Point, Shape};
+use crate::stage::shape::{Fill, Ink, Point, Shape};
 use crate::stage::svg::PictureSvg;
 use crate::words::stage as words;
 
 /// What lasts and is told in words.
 const LASTING: [SpanKind; 3] = [SpanKind::Lease, SpanKind::Uncommitted, SpanKind::Lock];
+/// What lasts and is drawn.
+const WORK: [(SpanKind, Ink, Fill); 2] = [
+    (SpanKind::Operation, Ink::Operation, Fill::Solid),
+    (SpanKind::Transaction, Ink::Transaction, Fill::Outline),
+];
 /// The size of one drawn mark, in CSS pixels.
 const WIDTH: f64 = 30.0;
 const HEIGHT: f64 = 30.0;
@@ -50,13 +55,14 @@ pub fn Legend(
                 kinds,
                 stage.has_messages(),
                 LASTING.map(lasts),
+                WORK.map(|(kind, ..)| !is_counted && lasts(kind)),
                 (stage.count(MarkKind::Publish) > 0, has_outbox),
             )
         });
         kinds.unwrap_or_default()
     });
     let items = piece(move || {
-        let (kinds, has_messages, lasting, (has_broker, has_outbox)) = kinds.get();
+        let (kinds, has_messages, lasting, work, (has_broker, has_outbox)) = kinds.get();
         let view = replay.view.get();
         let has_map = matches!(view, View::Map | View::Both);
         let key = if has_map { map::key(MIDDLE, has_broker, has_outbox) } else { Vec::new() };
@@ -66,7 +72,10 @@ pub fn Legend(
         let kinds = if view == View::Map { Vec::new() } else { kinds };
         let lasting = if view == View::Map { [false; 3] } else { lasting };
         let told = kinds.into_iter().filter_map(|kind| Some((kind, words::mark(kind, has_messages)?)));
-        let items = told.map(|(kind, meaning)| sign(of_mark(kind), meaning));
+        let bars = (0..WORK.len()).filter(|place| work[*place] && view != View::Map);
+        let bars = bars.map(|place| (of_bar(WORK[place].1, WORK[place].2), words::WORK[place]));
+        let items = told.map(|(kind, meaning)| (of_mark(kind), meaning)).chain(bars);
+        let items = items.map(|(picture, meaning)| sign(picture, meaning));
         let lasting = words::LASTING.into_iter().zip(lasting).filter(|(_, is_there)| *is_there);
         (items.each(), lasting.map(|(meaning, _)| view! { <li>{meaning}</li> }).each(), about_map, key)
     });
@@ -89,6 +98,11 @@ fn of_mark(kind: MarkKind) -> Picture {
     let mut shapes = Vec::new();
     marks::draw(&mark, MIDDLE, ROOM, None, &mut shapes);
     picture(shapes)
+}
+
+fn of_bar(ink: Ink, fill: Fill) -> Picture {
+    let (x, y) = (2.0, MIDDLE.1 - ROOM.half);
+    picture(vec![Shape::Bar { x, y, w: WIDTH - 2.0 * x, h: 2.0 * ROOM.half, ink, fill }])
 }
 
 fn picture(shapes: Vec<Shape>) -> Picture {

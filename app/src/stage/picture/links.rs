@@ -81,7 +81,9 @@ impl Pen<'_> {
             let is_high = self.places.lanes[mark.lane].height >= TWO_LINES_PX;
             let lines = if is_high && !is_on_row { 2 } else { 1 };
             // What is lit has its words above the veil.
-            let said = marks::words(mark, entry_px).filter(|_| !self.look.lit.contains(&mark.seq));
+            let spelled = self.spelled_out(mark, entry_px);
+            let said = spelled.as_deref().or_else(|| marks::words(mark, entry_px));
+            let said = said.filter(|_| !self.look.lit.contains(&mark.seq));
             let words = said.and_then(|words| {
                 let is_free = |line: &usize| {
                     // Flags stand as high as the first line.
@@ -100,6 +102,11 @@ impl Pen<'_> {
             };
             marks::draw(mark, at, Room { right, lift, ..room }, words, &mut self.shapes);
         }
+    }
+
+    /// Among messages a number is no amount.
+    fn spelled_out(&self, mark: &Mark, entry_px: f64) -> Option<String> {
+        marks::spelled_out(mark, entry_px, self.look.large).filter(|_| !self.stage.has_messages())
     }
 
     fn is_in_a_column(&self, mark: &Mark) -> bool {
@@ -129,7 +136,8 @@ impl Pen<'_> {
                 self.thread(mark, at, true);
                 marks::draw(mark, at, self.room(mark, entry_px), None, &mut self.shapes);
                 // Above the ring.
-                let words = marks::words(mark, entry_px).unwrap_or_default();
+                let spelled = self.spelled_out(mark, entry_px);
+                let words = spelled.as_deref().or_else(|| marks::words(mark, entry_px)).unwrap_or_default();
                 self.shapes.push(Shape::label((at.0, at.1 - RING_R - 5.0), words, Ink::Text));
             }
         }
