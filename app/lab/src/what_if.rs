@@ -14,6 +14,11 @@ const GONE_MS: u64 = 3_000;
 const COORDINATOR: &str = "coordinator";
 const SERVED: [&str; 3] = ["reserve", "pay", "ship"];
 
+/// Whether this is a step of a checkout's coordinator whose answer cannot be lost.
+pub fn is_always_answered(actor: &str, step: &str) -> bool {
+    actor.starts_with(COORDINATOR) && !SERVED.contains(&step)
+}
+
 /// The hardships that may strike where this entry was written: at the step of its actor, or to the message that it delivered.
 /// `strikes` are the kinds that the run's scenario knows, each with an example.
 pub fn hardships_at(entry: &Entry, spec: &Spec, strikes: &Sorted<String, String>) -> Vec<Hardship> {

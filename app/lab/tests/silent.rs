@@ -56,7 +56,7 @@ fn of_two_who_stood_still_each_is_told_who_did_harm_by_it() {
         Kind::Trouble,
         &[
             "buyer-2 stood still for a while [35]. Its lease ran out meanwhile [26], and it did not notice.",
-            "buyer-3 stood still for a while [29]. Its lease had run out, and buyer-1 was granted the next one [19], before buyer-3 went on [32]. It had not noticed. No write had come with the newer token yet: only a fence that is raised before the read would have turned buyer-3 away.",
+            "buyer-3 stood still for a while [29]. Its lease had run out, and buyer-1 was granted the next one [19], before buyer-3 came to the step write [32]. It had not noticed. No write had come with the newer token yet: only a fence that is raised before the read would have turned buyer-3 away.",
         ],
     );
 }

@@ -6,6 +6,8 @@ mod acknowledged;
 mod anomalies;
 #[path = "engine/batches.rs"]
 mod batches;
+#[path = "engine/blame.rs"]
+mod blame;
 #[path = "engine/broker_contract.rs"]
 mod broker_contract;
 #[path = "engine/by_hand.rs"]

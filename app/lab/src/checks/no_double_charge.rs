@@ -4,6 +4,7 @@ use super::charges::{Charge, Payment, asked_for, payments};
 use super::history::History;
 use super::mail::{Again, Mail, Trouble};
 use super::{Check, EVIDENCE_MAX, Finding, counted};
+use crate::names::INBOX;
 use crate::verdict::Evidence;
 
 /// How many charges the evidence lists.
@@ -97,6 +98,13 @@ fn why_again(mail: &Mail, id: &str, first: &Charge, second: &Charge) -> Vec<Evid
         let copy = again.copy.filter(|_| lapse.is_none());
         again = Again { mishap: Some(late), copy, delivery: None };
     }
+    // Why it came again is not enough where ids are remembered: something kept the first charge from that.
+    let remembers =
+        !looks.is_empty() || mail.stored.iter().any(|row| row.row.table == INBOX && row.row.key == id);
+    let is_why = |of: &&Trouble| (of.is_break || of.is_of_asker) && (first_seq..second_seq).contains(&of.seq);
+    let unkept = mail.troubles_of(id).find(is_why).filter(|_| remembers && lapse.is_none() && !is_race);
+    let unkept = unkept.map(Trouble::evidence).filter(|unkept| again.mishap.as_ref() != Some(unkept));
+    again.mishap = again.mishap.filter(|_| unkept.is_none() || again.copy.is_none());
     let last_look = looks.into_iter().next_back().filter(|look| look.seq > first_seq);
-    again.pieces().chain(lapse).chain(last_look).collect()
+    unkept.into_iter().chain(again.pieces()).chain(lapse).chain(last_look).collect()
 }

@@ -215,7 +215,7 @@ impl Asked<'_> {
     /// Somebody who does not keep to the strategy.
     fn outsider(&self) -> Option<Step> {
         let has = self.scenario.knobs.iter().any(|knob| knob.name == knobs::OUTSIDER);
-        (has && self.spec.knob(knobs::OUTSIDER) == 0).then(|| {
+        (has && self.spec.knob(knobs::OUTSIDER) == 0 && !self.circumstances.is_unused(knobs::OUTSIDER)).then(|| {
             let mut spec = self.with(knobs::OUTSIDER, 1);
             // Among consumers it takes the place of one, and somebody must be left who takes part.
             if let Some(consumers) = spec.workload.get_mut(knobs::CONSUMERS).filter(|_| self.scenario.messages) {

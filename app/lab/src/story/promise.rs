@@ -119,7 +119,8 @@ fn held(
         Some(witness) if asked.takes_an_order_alone(witness) && is_put_aside => {
             "an event that nobody handled lies with the dead letters, and that counts as no loss"
         }
-        Some(witness) if asked.takes_an_order_alone(witness) => {
+        // Whoever died may have been on the way to it.
+        Some(witness) if asked.takes_an_order_alone(witness) && !asked.struck("crash") => {
             "the steps came in an order that does no harm"
         }
         _ => "not all that it takes came together",

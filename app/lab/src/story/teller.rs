@@ -21,6 +21,7 @@ use crate::event::{Entry, Event, Text};
 use crate::schedule::Choices;
 use crate::spec::{Hardship, HardshipKind, Selector, Spec};
 use crate::verdict::{Judgement, Ruling, Verdict};
+use crate::what_if::is_always_answered;
 use background::Background;
 use losses::Losses;
 use returned::{Returned, Waited};
@@ -117,7 +118,9 @@ impl<'a> Teller<'a> {
                 // Only what is published can be made unreadable.
                 HardshipKind::Poison => matches!(entry.event, Event::Published { .. }),
                 // Whoever reads that it has committed has got the answer.
-                HardshipKind::LostAnswer => !matches!(entry.event, Event::Committed),
+                HardshipKind::LostAnswer => {
+                    !matches!(entry.event, Event::Committed) && !is_always_answered(actor, &hardship.at.step)
+                }
                 _ => true,
             };
             self.awaited.retain(|hardship| !(may_strike(hardship) && is_at(&hardship.at, actor, step)));

@@ -12,13 +12,13 @@ const RAFT: &str =
     "concurrency?strategy=distributed-lock&engine.locks=raft&schedule=recorded&choices=buyer-1/acquire#1";
 
 /// Whether every invariant holds in the run at an address, and its story.
-async fn told(address: &str) -> (bool, Story) {
+pub async fn told(address: &str) -> (bool, Story) {
     let (lab, _folder) = open_lab().await;
     let entries = run_at(&lab, &format!("/labs/{address}")).await;
     (verdict(&entries).holds(), check(address, &entries, &lab.catalog()))
 }
 
-fn says(story: &Story, kind: Kind, words: &str) -> bool {
+pub fn says(story: &Story, kind: Kind, words: &str) -> bool {
     story.why.iter().any(|sentence| sentence.kind == kind && sentence.text.contains(words))
 }
 

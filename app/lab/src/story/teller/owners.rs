@@ -57,8 +57,10 @@ impl Teller<'_> {
             String::new()
         };
         let text = format!(
-            "{lease} had run out, and {next_holder} was granted the next one [{}], before {holder} went on [{}]. It had not noticed.{late}",
-            next.seq, act.seq
+            "{lease} had run out, and {next_holder} was granted the next one [{}], before {holder} came to the step {} [{}]. It had not noticed.{late}",
+            next.seq,
+            deed::step(act),
+            act.seq
         );
         Some((act.actor.clone()?, self.where_it_matters(text)?))
     }

@@ -1,0 +1,35 @@
+//! Of two troubles a story blames the one that did the harm, and credits none that never came.
+
+use lab::story::Kind;
+
+use crate::reasons::{says, told};
+
+#[tokio::test]
+async fn a_copy_is_charged_for_because_the_first_charge_was_not_remembered() {
+    for (strategy, trouble, words) in [
+        (
+            "effect-then-dedup",
+            "crash=consumer-1/remember#1&lost-confirm=publisher/publish#1",
+            "consumer-1 crashed",
+        ),
+        ("inbox", "lost-answer=consumer-1/call#1&lost-confirm=publisher/publish#1", "got no answer"),
+        ("inbox", "crash=consumer-1/commit#1&double-message=payment-1/event#1", "consumer-1 crashed"),
+    ] {
+        let (_, story) = told(&format!("duplicates?effect=1&strategy={strategy}&seed=1&{trouble}")).await;
+        assert!(says(&story, Kind::Cause, words), "{trouble}: {:#?}", story.why);
+    }
+}
+
+#[tokio::test]
+async fn an_order_that_a_crash_cut_short_is_not_called_harmless() {
+    let (_, story) =
+        told("concurrency?scenario=transfer&strategy=versions-of-moved&seed=8&crash=teller-1/commit#1").await;
+    assert!(story.promise.iter().all(|pledge| !pledge.text.contains("does no harm")), "{:#?}", story.promise);
+}
+
+#[tokio::test]
+async fn an_answer_that_cannot_be_lost_is_said_to_have_changed_nothing() {
+    let checkout = "concurrency?scenario=checkout&strategy=compensation-in-memory&declined=100&seed=4";
+    let (_, story) = told(&format!("{checkout}&lost-answer=coordinator-1/release#1")).await;
+    assert!(story.why.iter().any(|sentence| sentence.text.contains("changed nothing")), "{:#?}", story.why);
+}
