@@ -17,6 +17,11 @@ async function says(lab: Lab, outcome: 'solved' | 'not-yet', words: RegExp): Pro
 /** Lets these actors move, one after the other, and the run end by itself. */
 async function moves(lab: Lab, actors: string[]): Promise<void> {
   await lab.at('run').click();
+  await goesOn(lab, actors);
+}
+
+/** The same in a run that has begun. */
+async function goesOn(lab: Lab, actors: string[]): Promise<void> {
   for (const actor of actors) {
     await expect(lab.at('hand')).toHaveAttribute('data-mover', 'hand');
     const offer = (await lab.at('hand').getAttribute('data-offer'))!;
@@ -33,7 +38,7 @@ test('an order that breaks the promise solves a challenge, and the browser remem
   await lab.page.getByRole('link', { name: 'Try again from the start' }).click();
   await expect(lab.at('challenge-outcome')).toHaveCount(0);
   await lab.isAwake();
-  await moves(lab, ['buyer-1', 'buyer-2', 'buyer-1', 'buyer-2']);
+  await goesOn(lab, ['buyer-1', 'buyer-2', 'buyer-1', 'buyer-2']);
   await says(lab, 'solved', /is broken: 1 write was replaced/);
   await lab.at('challenge-next').click();
   await expect(lab.at('challenge')).toContainText('Challenge 2');

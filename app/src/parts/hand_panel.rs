@@ -23,6 +23,8 @@ use crate::words::hand as words;
 
 /// How many things to break are named: more would be read by nobody who wants to begin.
 const BREACHES_MAX: usize = 2;
+/// In a window of this width the moves stand beside the picture (`workbench.css`).
+const BESIDE_PX: f64 = 992.0;
 /// Digits choose the first actors only.
 const DIGITS: usize = 9;
 
@@ -60,7 +62,8 @@ fn Panel(hand: Hand, on_anew: Option<Callback<Anew>>, shelf: Shelf, aims: bool) 
     {
         // With messages to move below the picture there is no room for what stands above it.
         let has_tray = offer.with_untracked(|offer| offer.as_ref().is_some_and(|offer| offer.tray.is_some()));
-        effect(move || browser::scroll_soon("hand", has_tray));
+        // Nor for a challenge's words, where the picture stands beside the moves.
+        effect(move || browser::scroll_soon("hand", has_tray || !aims && browser::width() >= BESIDE_PX));
     }
     let replayed = hand.replay.run.with_untracked(|run| {
         let spec = &run.as_ref()?.spec;

@@ -24,6 +24,8 @@ pub const TAKE: &str = "Take it";
 pub const TAKE_AGAIN: &str = "Once more";
 /// Forgets what was solved.
 pub const FORGET: &str = "Forget what I have solved";
+/// Leads to the field that is free.
+pub const ANOTHER_STRATEGY: &str = "Choose another strategy";
 /// Begins the same challenge anew.
 pub const ANEW: &str = "Try again from the start";
 /// The same where a crash is to be found.

@@ -6,7 +6,8 @@ use lab::spec::Spec;
 use leptos::prelude::*;
 
 use crate::browser::{self, Kept};
-use crate::live::{effect, piece};
+use crate::draft::START_KEY;
+use crate::live::{effect, piece, press};
 use crate::parts::Shelf;
 use crate::parts::challenge::{PAGE, address, titled};
 use crate::parts::icon::{Icon, Sign};
@@ -50,7 +51,9 @@ pub fn ChallengeOutcome(
         let mut later = catalog.challenges.iter().skip_while(|each| each.name != name).skip(1);
         later.next().map(|next| (words::next(&next.title), address(next, shelf)))
     });
-    let anew = address(&challenge, shelf);
+    // Where the order is all there is to choose, there is nothing to set before the next try.
+    let start = if challenge.means == Means::Order { format!("&{START_KEY}=1") } else { String::new() };
+    let anew = address(&challenge, shelf) + &start;
     let judged = {
         let challenge = challenge.clone();
         Memo::new(move |_| {
@@ -89,6 +92,12 @@ pub fn ChallengeOutcome(
             // The calm run lists the crashes to choose from, and one with a crash in it cannot.
             None if challenge.means == Means::Crash => {
                 view! { <AnotherCrash spec=challenge.spec.clone() replay shelf /> }.into_any()
+            }
+            None if challenge.means == Means::Strategy
+                && matches!(outcome, Outcome::Broke(_) | Outcome::Held) =>
+            {
+                let choose = press(|| browser::focus("strategy"));
+                view! { <button type="button" class="button" on:click=choose>{words::ANOTHER_STRATEGY}</button> }.into_any()
             }
             None => view! { <a class="button" href=anew.clone()>{words::ANEW}</a> }.into_any(),
         };
