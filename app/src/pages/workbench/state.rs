@@ -112,7 +112,8 @@ impl Workbench {
         spawn_local(async move {
             match client::start(&spec).await {
                 Ok(run) => {
-                    // The run that was seen before can be gone back to.
+                    // The run that was seen before can be gone back to, unless this is the same one played anew.
+                    let left = left.filter(|_| workbench.hand.replaced.get_untracked().is_none());
                     if left.is_some_and(|left| browser::replace_address(&left)) {
                         browser::leave_behind();
                     }
