@@ -3,6 +3,7 @@
 use lab::fold::{Mark, MarkKind};
 
 use super::shape::{Anchor, Fill, Ink, Point, Shape};
+use crate::words::stage::amount;
 
 /// Half the size of a mark.
 const R: f64 = 6.0;
@@ -240,8 +241,9 @@ pub fn spelled_out(mark: &Mark, entry_px: f64, large: bool) -> Option<String> {
     let is_amount =
         has_amount(mark.kind) && mark.label.bytes().all(|byte| byte.is_ascii_digit() || byte == b'-');
     let words = words(mark, entry_px).filter(|_| is_amount)?;
-    let words = crate::words::stage::amount(mark.kind == MarkKind::Read, words);
-    (2.0 * half_width(&words, large) <= entry_px).then_some(words)
+    // Reads and writes alike, or neither: the word for a write is the longer one.
+    let has_room = 2.0 * half_width(&amount(false, words), large) <= entry_px;
+    has_room.then(|| amount(mark.kind == MarkKind::Read, words))
 }
 
 /// A lock that is held: a solid bar with a padlock, and its holder as far as there is room for it.
