@@ -144,7 +144,8 @@ test('the SQL of what is picked, and before that of what broke, stands at the pi
   const picture = async () => (await lab.at('stage').boundingBox())!;
   const broke = async () => {
     await expect(lab.page.locator('.stage-caption')).toHaveText(new RegExp(`^Entry ${writes[1]!.seq}: buyer-2 writes`));
-    await expect(lab.at('stage-sql')).toContainText(`last_op = 'buyer-2.1'`);
+    // Its bookkeeping is for whoever picks it.
+    await expect(lab.at('stage-sql')).toContainText(`update stock set quantity = 0 … where sku = 'sku-001'`);
   };
   await broke();
   const before = await picture();
