@@ -337,7 +337,7 @@ async fn a_crash_loses_an_event_by_its_early_acknowledgement_and_a_cure_says_tha
     let (_, story) = told(address).await;
     assert!(says(&story, Kind::Cause, "acknowledged order-2.paid before"), "{:#?}", story.why);
     let buffer = story.next.iter().find(|step| step.title.starts_with("Version, buffer"));
-    assert!(buffer.is_none_or(|step| step.title.contains("Acknowledged")), "{:#?}", story.next);
+    assert!(buffer.is_some_and(|step| step.title.contains("Acknowledged")), "{:#?}", story.next);
 }
 
 #[tokio::test]
