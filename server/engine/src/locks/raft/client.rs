@@ -17,7 +17,8 @@ const SIGNS: u32 = 4;
 /// The client.
 pub(super) struct RaftClient {
     cluster: Arc<Cluster>,
-    actor: String,
+    /// By what the nodes know it. A process that starts again has another: else it would inherit lease and token.
+    session: String,
     /// The name that it asked for last and has not given back.
     name: Option<String>,
     /// What it does, for the task that tells that it is alive.
@@ -28,9 +29,10 @@ pub(super) struct RaftClient {
 impl RaftClient {
     pub(super) fn start(cluster: Arc<Cluster>, node: u64, actor: &str) -> Self {
         let (presence, seen) = watch::channel(Presence { node, wants: false, goes_on: true });
-        let alive = stay_alive(cluster.clone(), actor.to_owned(), seen);
+        let session = cluster.new_session(actor);
+        let alive = stay_alive(cluster.clone(), session.clone(), seen);
         let alive = AbortOnDropHandle::new(tokio::spawn(alive));
-        Self { cluster, actor: actor.to_owned(), name: None, presence, _alive: alive }
+        Self { cluster, session, name: None, presence, _alive: alive }
     }
 
     fn node(&self) -> u64 {
@@ -39,7 +41,7 @@ impl RaftClient {
 
     fn change(&self, change: impl FnOnce(&mut Presence)) {
         self.presence.send_modify(change);
-        self.cluster.note(&self.actor, *self.presence.borrow());
+        self.cluster.note(&self.session, *self.presence.borrow());
     }
 }
 
@@ -58,7 +60,7 @@ async fn stay_alive(cluster: Arc<Cluster>, client: String, mut presence: watch::
 /// Whoever is gone is not heard of any more.
 impl Drop for RaftClient {
     fn drop(&mut self) {
-        self.change(|presence| presence.goes_on = false);
+        self.cluster.forget(&self.session);
     }
 }
 
@@ -67,7 +69,7 @@ impl LockClient for RaftClient {
         Box::pin(async move {
             self.name = Some(name.to_owned());
             self.change(|presence| presence.wants = true);
-            let deed = Deed::Ask { name: name.to_owned(), client: self.actor.clone() };
+            let deed = Deed::Ask { name: name.to_owned(), client: self.session.clone() };
             match self.cluster.propose(self.node(), &deed).await {
                 Ok((Answer::Granted(token), _)) => Ok(Asked::Granted(token)),
                 Ok((Answer::InLine, _)) => Ok(Asked::InLine),
@@ -83,7 +85,7 @@ impl LockClient for RaftClient {
         Box::pin(async move {
             self.change(|presence| presence.wants = false);
             let Some(name) = self.name.take() else { return Ok(GivenBack::Gone) };
-            let deed = Deed::GiveBack { name, client: self.actor.clone() };
+            let deed = Deed::GiveBack { name, client: self.session.clone() };
             match self.cluster.propose(self.node(), &deed).await {
                 // The answer to an earlier try may have been lost.
                 Ok((Answer::GivenBack(was_held), handed)) if was_held || handed > 1 => Ok(GivenBack::Held),

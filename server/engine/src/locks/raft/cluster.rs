@@ -43,6 +43,8 @@ pub(super) struct Cluster {
     /// The nodes' clocks are one: they are in one process.
     began: Instant,
     clients: Mutex<BTreeMap<String, Presence>>,
+    /// How many sessions were begun.
+    sessions: AtomicU32,
     is_shut_down: AtomicBool,
 }
 
@@ -88,6 +90,7 @@ impl Cluster {
             lease,
             began: Instant::now(),
             clients: Mutex::default(),
+            sessions: AtomicU32::new(0),
             is_shut_down: AtomicBool::new(false),
         };
         for from in NODES {
@@ -110,6 +113,16 @@ impl Cluster {
         self.wires.join(Vec::new());
         self.is_shut_down.store(true, Ordering::Relaxed);
         Ok(())
+    }
+
+    /// A name for a client of this actor that no other client has had.
+    pub(super) fn new_session(&self, actor: &str) -> String {
+        format!("{actor}#{}", self.sessions.fetch_add(1, Ordering::Relaxed))
+    }
+
+    /// Notes that a client is gone.
+    pub(super) fn forget(&self, client: &str) {
+        self.clients.lock().unwrap_or_else(PoisonError::into_inner).remove(client);
     }
 
     /// Notes what a client does.

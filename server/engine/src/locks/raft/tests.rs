@@ -8,7 +8,8 @@ use openraft::testing::{StoreBuilder, Suite};
 use super::cluster::Cluster;
 use super::log::{Log, Machine};
 use super::table::{Answer, Command, Deed};
-use super::{LEASE_MIN, NODES, Types, VERSION};
+use super::{LEASE_MIN, NODES, RaftRun, Types, VERSION};
+use crate::locks::{Asked, Links, LockService};
 
 #[test]
 fn the_version_that_a_journal_names_is_the_one_that_is_built() {
@@ -54,4 +55,17 @@ async fn a_leader_that_is_cut_off_commits_nothing_and_what_it_wrote_down_is_neve
         assert_eq!(looked.0, Answer::Askers(Vec::new()), "by way of node {node}");
     }
     cluster.shut_down().await.expect("they end");
+}
+
+#[tokio::test]
+async fn a_process_that_starts_again_does_not_inherit_the_token_of_the_dead_one() {
+    let service = RaftRun::open(LEASE_MIN).await.expect("they start");
+    let mut dead = service.client(0, "buyer-1").await.expect("a client");
+    assert!(matches!(dead.ask("a row").await, Ok(Asked::Granted(1))));
+    drop(dead);
+    let mut again = service.client(0, "buyer-1").await.expect("a client");
+    assert!(matches!(again.ask("a row").await, Ok(Asked::InLine | Asked::Granted(2))));
+    service.settle().await.expect("the dead one's lease ends");
+    assert!(matches!(again.ask("a row").await, Ok(Asked::Granted(2))));
+    service.tear_down().await.expect("they end");
 }
