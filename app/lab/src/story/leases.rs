@@ -9,11 +9,19 @@ use crate::knobs;
 /// Why it matters that somebody wrote without its lease.
 const LUCK: &str = "That nothing broke was luck: a lease that has run out keeps nobody away.";
 
+/// Why a lease seems to run out at once in a scheduled run.
+const OWN_CLOCK: &str = " The lock service counts that time by its own clock, while the run's stands still.";
+
 /// Follows who believes to have a lease, until there is an example of each.
 #[derive(Debug, Default)]
 pub(super) struct Leases {
     /// How long a lease lasts, in microseconds of run time.
     lease_us: u64,
+    is_scheduled: bool,
+    /// The outages of the lock service's nodes that go on.
+    cuts: Vec<Entry>,
+    /// The first two of them that went on at the same time: of three nodes no majority was left.
+    pub no_majority: Option<[Entry; 2]>,
     /// By actor: the lease that it believes to have.
     held: BTreeMap<Text, Held>,
     /// The first write after the time of a lease was over: the grant, and the write.
@@ -30,33 +38,40 @@ struct Held {
     grant: Entry,
     /// Whether it may be gone: its holder stood still for as long as it lasts, a node was cut off, or another one has it.
     was_silent: bool,
-    /// The holder's write after the latest such thing.
+    /// Whether it is gone for certain.
+    is_gone: bool,
+    /// The holder's write after it was gone, or else after the latest thing by which it may be.
     write: Option<Entry>,
+}
+
+impl Held {
+    fn fall_silent(&mut self) {
+        self.was_silent = true;
+        self.write = self.write.take().filter(|_| self.is_gone);
+    }
 }
 
 impl Leases {
     /// Takes one entry into account.
     pub fn see(&mut self, entry: &Entry) {
-        let silence = |held: &mut Held| (held.was_silent, held.write) = (true, None);
-        if matches!(&entry.event, Event::OutageBegan(outage) if outage.port.node().is_some()) {
-            self.held.values_mut().for_each(silence);
-        }
-        if let Event::Header(header) = &entry.event {
-            self.lease_us = header.spec.knob(knobs::LEASE_MS) * 1_000 * header.spec.stretch();
-        }
+        self.see_run(entry);
         let Some(actor) = &entry.actor else { return };
         match &entry.event {
             Event::LeaseGranted { .. } => {
                 let others = self.held.values_mut().filter(|held| name(&held.grant) == name(entry));
-                others.for_each(|held| held.was_silent = true);
+                others.for_each(|held| (held.was_silent, held.is_gone) = (true, true));
                 if matches!(self.died.as_slice(), [grant, _] if name(grant) == name(entry)) {
                     self.died.push(entry.clone());
                 }
-                self.held
-                    .insert(actor.clone(), Held { grant: entry.clone(), was_silent: false, write: None });
+                let held = Held { grant: entry.clone(), was_silent: false, is_gone: false, write: None };
+                self.held.insert(actor.clone(), held);
             }
             Event::Paused { for_us } if *for_us >= self.lease_us => {
-                self.held.get_mut(actor).into_iter().for_each(silence)
+                if let Some(held) = self.held.get_mut(actor) {
+                    held.fall_silent();
+                    // A scheduled run waits until the service has ended it, which takes a majority.
+                    held.is_gone |= self.is_scheduled && self.cuts.len() < 2;
+                }
             }
             Event::Wrote { .. } => self.wrote(actor, entry),
             Event::LeaseReleased { was_held, .. } => {
@@ -66,6 +81,28 @@ impl Leases {
             Event::Crashed => {
                 let held = self.held.remove(actor).filter(|held| self.died.is_empty() && !held.was_silent);
                 self.died.extend(held.into_iter().flat_map(|held| [held.grant, entry.clone()]));
+            }
+            _ => {}
+        }
+    }
+
+    /// Takes what is no actor's doing into account.
+    fn see_run(&mut self, entry: &Entry) {
+        match &entry.event {
+            Event::Header(header) => {
+                self.lease_us = header.spec.knob(knobs::LEASE_MS) * 1_000 * header.spec.stretch();
+                self.is_scheduled = header.spec.is_scheduled();
+            }
+            Event::OutageBegan(outage) if outage.port.node().is_some() => {
+                if let ([other], None) = (self.cuts.as_slice(), &self.no_majority) {
+                    self.no_majority = Some([other.clone(), entry.clone()]);
+                }
+                self.cuts.push(entry.clone());
+                self.held.values_mut().for_each(Held::fall_silent);
+            }
+            Event::OutageEnded(ended) => {
+                self.cuts
+                    .retain(|cut| !matches!(&cut.event, Event::OutageBegan(it) if it.port == ended.port));
             }
             _ => {}
         }
@@ -84,7 +121,10 @@ impl Leases {
             Some(until_us) if until_us < write.at_us && self.overrun.is_none() => {
                 self.overrun = Some([held.grant.clone(), write.clone()]);
             }
-            None if held.was_silent => held.write = Some(write.clone()),
+            // Without a majority the service ends no lease.
+            None if held.is_gone || held.was_silent && self.cuts.len() < 2 => {
+                held.write = Some(write.clone())
+            }
             _ => {}
         }
     }
@@ -112,9 +152,7 @@ impl Leases {
         let [grant, crash, next] = self.died.as_slice() else { return None };
         let clock = match until_us(grant) {
             Some(until_us) if until_us <= crash.at_us => return None,
-            None if is_scheduled => {
-                " The lock service counts that time by its own clock, while the run's stands still."
-            }
+            None if is_scheduled => OWN_CLOCK,
             _ => "",
         };
         Some(format!(

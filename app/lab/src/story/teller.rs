@@ -157,8 +157,10 @@ impl<'a> Teller<'a> {
                 let grant = self.holders.remove(actor);
                 self.run_out.remove(actor);
                 let is_gone = !was_held && no_majority.is_none();
-                if let (Some(grant), Some(pause)) = (grant.filter(|_| is_gone), self.stood.get(actor))
-                    && pause.seq > grant.seq
+                let first = self.stood_holding.as_ref().filter(|pause| pause.actor == entry.actor);
+                let since = grant.filter(|_| is_gone).map_or(u64::MAX, |grant| grant.seq);
+                if let Some(pause) =
+                    first.into_iter().chain(self.stood.get(actor)).find(|pause| pause.seq > since)
                 {
                     self.slept_over.entry(pause.seq).or_insert(entry.seq);
                 }

@@ -33,3 +33,21 @@ async fn an_answer_that_cannot_be_lost_is_said_to_have_changed_nothing() {
     let (_, story) = told(&format!("{checkout}&lost-answer=coordinator-1/release#1")).await;
     assert!(story.why.iter().any(|sentence| sentence.text.contains("changed nothing")), "{:#?}", story.why);
 }
+
+const ON_RAFT: &str =
+    "concurrency?scenario=stock&strategy=distributed-lock&engine.locks=raft&schedule=recorded&choices=";
+
+#[tokio::test]
+async fn a_lock_service_without_a_majority_is_not_said_to_have_ended_a_lease() {
+    let (_, story) =
+        told(&format!("{ON_RAFT}&quantity=3&buyers=3&cut-node=buyer-2/acquire#1,buyer-1/write#1")).await;
+    let is_said = |words: &str| story.why.iter().any(|sentence| sentence.text.contains(words));
+    assert!(is_said("No majority was left") && !is_said("ended its lease"), "{:#?}", story.why);
+}
+
+#[tokio::test]
+async fn a_second_standstill_does_not_hide_the_lease_that_was_lost_in_the_first() {
+    let (_, story) = told(&format!("{ON_RAFT}&quantity=2&pause=buyer-2/write#1,buyer-2/release#1")).await;
+    assert!(says(&story, Kind::Caveat, "was luck"), "{:#?}", story.why);
+    assert!(story.why.iter().any(|sentence| sentence.text.contains("ran out meanwhile")), "{:#?}", story.why);
+}

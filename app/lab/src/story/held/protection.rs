@@ -99,7 +99,7 @@ fn of_writes(of: Counted, entry: &Entry, example: &[Entry]) -> Option<String> {
         }
         (Counted::NoMajority, Event::LeaseRefused { lease, no_majority: Some(node) }) => {
             format!(
-                "{actor} asked node {node} for the lease of {lease}, which was cut off from the majority and granted nothing [{seq}]"
+                "{actor} asked node {node} for the lease of {lease}, and that node reached no majority, so it granted nothing [{seq}]"
             )
         }
         (Counted::Busy, _) => turned_away(entry),

@@ -5,6 +5,10 @@ use crate::event::{Entry, Event, Rebalanced, Text};
 use crate::story::{Counted, Sentence, deed};
 use crate::verdict::Ruling;
 
+/// A lease is not taken away when a link breaks, though the times of a scheduled run make it seem so.
+const AFTER_A_LEASE: &str =
+    " They waited for as long as a lease lasts, by their own clock, while the run's stood still.";
+
 impl Teller<'_> {
     /// What came before the last thing that the first broken judgement cites.
     fn lapse_before_the_breach(&self, is_it: impl Fn(&Event) -> bool) -> Option<&Entry> {
@@ -77,13 +81,22 @@ impl Teller<'_> {
         let entry = self.seen.sight(Counted::Outages)?.first.last()?;
         let Event::OutageBegan(outage) = &entry.event else { return None };
         outage.port.node()?;
+        if let Some([one, other]) =
+            self.seen.caveats.leases.no_majority.as_ref().filter(|_| !self.verdict.is_broken())
+        {
+            return self.where_it_matters(format!(
+                "Two nodes of the lock service were cut off at the same time, one [{}] and then another [{}]. No majority was left: until one was back, no lease could be granted, and none ended.",
+                one.seq, other.seq
+            ));
+        }
         // It cites the next grant, and then what its old holder did.
         let came_after = |told: &Sentence| told.entries.iter().rev().take(2).all(|seq| *seq > entry.seq);
         if self.verdict.is_broken() && !ran_out.is_some_and(came_after) {
             return None;
         }
+        let clock = if self.spec.is_scheduled() && ran_out.is_some() { AFTER_A_LEASE } else { "" };
         let text = format!(
-            "{} of the lock service was cut off from the other two [{}]: they did not hear whoever talked to it any more.",
+            "{} of the lock service was cut off from the other two [{}]: they did not hear whoever talked to it any more.{clock}",
             outage.port.name(),
             entry.seq
         );
