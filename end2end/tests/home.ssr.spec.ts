@@ -19,7 +19,7 @@ test.describe('home', () => {
     await lab.page.goto('/');
     const card = lab.at('lab-concurrency');
     await expect(card.getByTestId('play-classic')).toHaveText('Break it');
-    for (const way of [/same order, other strategy/i, /you choose the order/i, /live with 16/i, /all about it/i]) {
+    for (const way of [/the cure on the same bad luck/i, /you choose the order/i, /live with 16/i, /the workbench/i]) {
       await expect(card.getByRole('link', { name: way })).toHaveAttribute('href', /^\/labs\/concurrency/);
     }
   });

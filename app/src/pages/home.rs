@@ -89,8 +89,7 @@ fn LabSection(
     let address = |spec: &Spec| workbench_of(spec, shelf);
     let cure = shelf.with_value(|catalog| catalog.strategy(&scenario.name, &scenario.cure).cloned());
     let cured = Spec { strategy: scenario.cure.clone(), ..scenario.classic.clone() };
-    let cure =
-        cure.map(|card| way(format!("{}{}", words::SAME_ORDER, card.title), cured, testids::PLAY_CURE));
+    let cure = cure.map(|card| way(format!("{}{}", words::CURE, card.title), cured, testids::PLAY_CURE));
     let by_hand = Spec { schedule: Schedule::ByHand { choices: Vec::new() }, ..scenario.classic.clone() };
     let crowd = scenario.crowd.as_ref().map(|crowd| {
         let mut spec = Spec { schedule: Schedule::Live, ..crowd.of(&scenario.classic) };

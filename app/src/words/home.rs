@@ -31,15 +31,15 @@ pub const STARTING: &str = "Starting";
 /// Beside the button.
 pub const CLASSIC: &str = still("Plays the classic failure on a real database, slowly enough to follow.");
 /// Before the cure's title.
-pub const SAME_ORDER: &str = "Same order, other strategy: ";
+pub const CURE: &str = "The cure on the same bad luck: ";
 /// Plays it by hand.
-pub const BY_HAND: &str = still("You choose the order: say who moves next");
+pub const BY_HAND: &str = still("You choose the order");
 /// Before how many are in a crowd, and who they are.
 pub const LIVE_WITH: &str = "Live with ";
 /// Over the lab's other scenarios.
 pub const OTHER_SITUATIONS: &str = still("Other situations in this lab");
 /// To the lab.
-pub const WORKBENCH: &str = still("All about it: the workbench");
+pub const WORKBENCH: &str = still("The workbench");
 
 /// What stands beneath the picture of the server's own run.
 pub const SAMPLE: &str =
