@@ -4,9 +4,18 @@ use leptos::prelude::{document, window};
 use web_sys::{Element, HtmlElement};
 
 use crate::browser::OUTCOME;
+use crate::replay::Replay;
+use crate::stage::lanes::Places;
+use crate::stage::picture::{Look, View};
 
 /// Where all parts stand below each other, as `style/pages/dock.css` and `style/pages/choosing.css` have it.
 const ONE_COLUMN: &str = "(max-width: 61.99rem)";
+/// A low window, as `style/parts/stage.css` has it.
+const LOW_WINDOW: &str = "(min-width: 62rem) and (max-height: 48rem)";
+/// What stands above the picture there, roughly: the verdict, the scrubber, the tools and the caption.
+const ABOVE_PX: f64 = 330.0;
+/// In lanes that are lower than this share of what they would be, the words over marks run into the lane above.
+const SHARE_MIN: f64 = 0.75;
 /// How much of the window a lesson's picture may take.
 const LESSON_SHARE: f64 = 0.6;
 /// What stays free below the lanes.
@@ -24,13 +33,21 @@ pub(super) fn presented(picture: &HtmlElement, with_legend: bool) -> Option<f64>
 
 /// While a proof is shown: its next piece may be in any lane.
 pub(super) fn for_proof(picture: &HtmlElement) -> Option<f64> {
-    Some(below_outcome(picture)? - if is_one_column() { height(".run-bar") } else { 0.0 })
+    Some(below_outcome(picture)? - if matches(ONE_COLUMN) { height(".run-bar") } else { 0.0 })
 }
 
 /// In a run by hand whose moves stand below the picture; nothing elsewhere.
 pub(super) fn by_hand(picture: &HtmlElement) -> Option<f64> {
     let frame = picture.closest(".is-choosing .stage-scroll").ok()??;
-    is_one_column().then(|| f64::from(frame.client_height()))
+    matches(ONE_COLUMN).then(|| f64::from(frame.client_height()))
+}
+
+/// On a laptop whose window is low: the last lanes are the rows, where the damage shows. Nothing is measured, because a run that
+/// goes on must not be laid out for each picture.
+pub(super) fn in_low_window(picture: &HtmlElement, replay: Replay, look: &Look) -> Option<f64> {
+    picture.closest(".screen").ok()?.filter(|_| look.view != View::Map && matches(LOW_WINDOW))?;
+    let wanted = replay.with_stage(|stage| Places::of(stage, false, false, None).height)?;
+    Some((window_height()? - ABOVE_PX).max(wanted * SHARE_MIN))
 }
 
 /// Down to the window's edge, with the line that says how the run ended at its top.
@@ -49,6 +66,6 @@ fn height(selector: &str) -> f64 {
     part.map_or(0.0, |part| part.get_bounding_client_rect().height())
 }
 
-fn is_one_column() -> bool {
-    window().match_media(ONE_COLUMN).ok().flatten().is_some_and(|query| query.matches())
+fn matches(query: &str) -> bool {
+    window().match_media(query).ok().flatten().is_some_and(|query| query.matches())
 }
