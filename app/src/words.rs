@@ -99,6 +99,11 @@ pub fn entry(seq: u64) -> String {
     format!("Entry {seq}")
 }
 
+/// The same as a sentence cites it.
+pub fn cited(seq: u64) -> String {
+    format!("#{seq}")
+}
+
 /// What is chosen: a situation.
 pub const SCENARIO: &str = "Scenario";
 /// What is chosen: how an actor goes about it.

@@ -56,9 +56,10 @@ pub fn Headline(
     }
 }
 
-/// The last entry that the first sentence cites (tracked).
-pub fn cited_in_headline(replay: Replay) -> Option<u64> {
-    part(replay, 0)?.split(SEQ).skip(1).last()?.split('"').nth(1)?.parse().ok()
+/// The entries that the first sentence cites (tracked).
+pub fn cited_in_headline(replay: Replay) -> Vec<u64> {
+    let first = part(replay, 0).unwrap_or_default();
+    first.split(SEQ).skip(1).filter_map(|rest| rest.split('"').nth(1)?.parse().ok()).collect()
 }
 
 /// What the story would run next, and what it calls that (tracked).

@@ -118,7 +118,7 @@ impl Replay {
         self.with_entries(|entries| {
             entries.iter().take(BY_ENTRY_MAX).find(|entry| keeps(&entry.event)).map(|entry| entry.seq)
         })
-        .or_else(|| story::cited_in_headline(*self).filter(|seq| *seq <= BY_ENTRY_MAX as u64))
+        .or_else(|| story::cited_in_headline(*self).pop().filter(|seq| *seq <= BY_ENTRY_MAX as u64))
     }
 
     /// What the page's own address says of it (tracked). No moment while the picture moves by itself: nobody chose one.

@@ -6,6 +6,7 @@ mod clock;
 mod columns;
 mod legible;
 mod links;
+mod numbers;
 mod rings;
 mod rows;
 mod spans;
@@ -67,6 +68,8 @@ pub struct Look {
     pub now: Option<u64>,
     /// The entries lit as evidence, in order.
     pub lit: Vec<u64>,
+    /// The entries that the sentence above the picture names by their numbers.
+    pub cited: Vec<u64>,
     /// What was broken, and where.
     pub breaches: Vec<Breach>,
     /// Whether its consumers share one queue.
@@ -89,6 +92,7 @@ impl Look {
             selected: None,
             now: None,
             lit: Vec::new(),
+            cited: Vec::new(),
             breaches,
             shares_queue: false,
             reach: Reach::default(),
@@ -172,6 +176,7 @@ impl Picture {
         pen.arcs();
         pen.breaches();
         pen.rings();
+        pen.numbers();
         pen.names();
         pen.beyond();
         pen.legible();

@@ -11,6 +11,7 @@ use web_sys::{HtmlElement, MouseEvent, PointerEvent, ResizeObserver};
 use super::room;
 use crate::browser::{self, THEME_EVENT};
 use crate::parts::Shelf;
+use crate::parts::story;
 use crate::replay::Replay;
 use crate::stage::axis::Zoom;
 use crate::stage::paint::{Colours, paint};
@@ -263,7 +264,7 @@ impl Painter {
         } else if look.view != View::Map && !look.lit.is_empty() {
             room::for_proof(&canvas)
         } else {
-            room::by_hand(&canvas)
+            room::by_hand(&canvas).or_else(|| room::in_low_window(&canvas, replay, &look))
         };
         look.room = room.map(|room| room / colours.times);
         let picture = replay.with_stage_at(shown, |stage| Picture::of(stage, &look))?;
@@ -322,10 +323,8 @@ pub fn watch(
     effect(move || {
         theme.track();
         replay.generation.track();
-        if presenting.get() {
-            // What is told above it takes room.
-            replay.story.track();
-        }
+        // What is told above it takes room, too.
+        let cited = story::cited_in_headline(replay);
         let width = width.get();
         if width <= 0.0 {
             return;
@@ -350,6 +349,7 @@ pub fn watch(
             selected,
             now: replay.happens_now(),
             lit,
+            cited,
             breaches: replay.breaches(shelf),
             shares_queue: replay.shares_queue(shelf),
             reach: painter.reach(),

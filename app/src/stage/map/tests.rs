@@ -9,21 +9,7 @@ use crate::stage::picture::View;
 use crate::stage::svg::travelling;
 
 fn look(width: f64) -> Look {
-    Look {
-        view: View::Map,
-        width,
-        large: false,
-        room: None,
-        axis: Axis::Entries,
-        zoom: Zoom::Whole,
-        focus: None,
-        selected: None,
-        now: None,
-        lit: Vec::new(),
-        breaches: Vec::new(),
-        shares_queue: false,
-        reach: Default::default(),
-    }
+    Look { view: View::Map, ..Look::still(width, Axis::Entries, Vec::new()) }
 }
 
 /// The first `count` entries of a golden journal.

@@ -84,21 +84,7 @@ pub(super) fn lost_update() -> Stage {
 }
 
 pub(super) fn look(width: f64) -> Look {
-    Look {
-        view: View::Lanes,
-        width,
-        large: false,
-        room: None,
-        axis: Axis::Entries,
-        zoom: Zoom::Auto,
-        focus: None,
-        selected: None,
-        now: None,
-        lit: Vec::new(),
-        breaches: Vec::new(),
-        shares_queue: false,
-        reach: Default::default(),
-    }
+    Look { zoom: Zoom::Auto, ..Look::still(width, Axis::Entries, Vec::new()) }
 }
 
 #[test]

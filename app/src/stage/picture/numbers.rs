@@ -1,0 +1,54 @@
+//! The numbers by which the sentence above the picture names entries, at their marks: the eye goes from one to the other.
+
+use super::Pen;
+use crate::stage::marks::WORDS_PX;
+use crate::stage::shape::{Anchor, Ink, Shape};
+use crate::words;
+
+/// From a mark to where its number ends, left of it and below: above it stands what it is about, right of it what follows.
+const LEFT_PX: f64 = 9.0;
+const BELOW_PX: f64 = 18.0;
+
+impl Pen<'_> {
+    /// Evidence that is lit has numbers of its own, and where marks stand close nobody could tell whose a number is.
+    pub(super) fn numbers(&mut self) {
+        if !self.look.lit.is_empty() || self.is_counted || self.scale.entry_px(self.stage) < WORDS_PX {
+            return;
+        }
+        for seq in &self.look.cited {
+            if let Some((_, (x, y))) = self.spots.iter().rev().find(|(spot, _)| spot == seq) {
+                let (at, words) = ((x - LEFT_PX, y + BELOW_PX), words::cited(*seq));
+                self.shapes.push(Shape::Text {
+                    at,
+                    words,
+                    ink: Ink::Read,
+                    anchor: Anchor::End,
+                    large: false,
+                });
+            }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::tests::{look, lost_update};
+    use super::super::{Look, Picture};
+    use super::*;
+
+    fn numbers(look: &Look) -> Vec<String> {
+        let shapes = Picture::of(&lost_update(), look).shapes.into_iter();
+        let words = shapes.filter_map(|shape| match shape {
+            Shape::Text { words, .. } => Some(words),
+            _ => None,
+        });
+        words.filter(|words| words.starts_with('#')).collect()
+    }
+
+    #[test]
+    fn cited_entries_bear_their_numbers_until_evidence_is_lit() {
+        let cited = Look { cited: vec![4, 6, 99], ..look(900.0) };
+        assert_eq!(numbers(&cited), ["#4", "#6"]);
+        assert!(numbers(&Look { lit: vec![4], ..cited }).is_empty());
+    }
+}
