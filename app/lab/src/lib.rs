@@ -44,6 +44,7 @@ pub mod retry;
 pub mod schedule;
 pub mod sorted;
 pub mod spec;
+pub mod step;
 // The page gets stories as they are shown.
 #[cfg(not(feature = "page"))]
 pub mod story;

@@ -84,7 +84,7 @@ fn a_payment_that_was_tried_twice_is_told_by_the_try_that_took_the_money() {
     check(
         "paid-at-the-first-try",
         "nobody-charged-for-nothing",
-        "coordinator-1 was asked for order-1 [3]. Then the warehouse kept the goods [4], the money was taken [5] and coordinator-1 crashed before the step ship [10]. Nobody gave the money back: it is paid, and no parcel was sent [13].",
+        "coordinator-1 was asked for order-1 [3]. Then the warehouse kept the goods [4], the money was taken [5] and coordinator-1 crashed before it could ship [10]. Nobody gave the money back: it is paid, and no parcel was sent [13].",
     );
 }
 
@@ -153,7 +153,7 @@ fn a_row_that_was_committed_after_the_relay_had_looked_was_not_passed_over() {
     check(
         name,
         "no-event-lost",
-        "service-1 wrote order-3 [28] and put its event order-3.placed into the outbox [29]. Then relay crashed before the step claim [36]. Nobody looked into the outbox after that, and nobody was ever told [55].",
+        "service-1 wrote order-3 [28] and put its event order-3.placed into the outbox [29]. Then relay crashed before its step “claim” [36]. Nobody looked into the outbox after that, and nobody was ever told [55].",
     );
 }
 
@@ -163,7 +163,7 @@ fn a_row_waits_in_the_outbox_for_what_stopped_a_relay_and_not_for_what_others_me
     check(
         "relay-crashed-before-it-looked",
         "outbox-drained",
-        "service-1 put order-3.placed into the outbox [29]. Then relay crashed before the step claim [36]. relay got as far as order-2.placed [31]. When everything was quiet it was still waiting there [55].",
+        "service-1 put order-3.placed into the outbox [29]. Then relay crashed before its step “claim” [36]. relay got as far as order-2.placed [31]. When everything was quiet it was still waiting there [55].",
     );
     // The service that crashes has nothing to do with the row.
     check(
@@ -340,7 +340,7 @@ fn a_call_without_an_answer_is_part_of_the_cause_only_where_a_later_one_had_none
     check(
         "crashed-before-it-saw-the-payment",
         invariant,
-        "coordinator-1 was asked for order-1 [3]. Then the warehouse kept the goods [4], the money was taken [5], coordinator-1 got no answer to its call [6] and coordinator-1 crashed before the step look [9]. Nobody gave the money back: it is paid, and no parcel was sent [12].",
+        "coordinator-1 was asked for order-1 [3]. Then the warehouse kept the goods [4], the money was taken [5], coordinator-1 got no answer to its call [6] and coordinator-1 crashed before its step “look” [9]. Nobody gave the money back: it is paid, and no parcel was sent [12].",
     );
 }
 

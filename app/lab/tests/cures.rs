@@ -57,7 +57,7 @@ fn a_broken_promise_that_was_never_tried_with_crashes_blames_the_outage() {
 #[test]
 fn no_cure_takes_the_trouble_away_where_another_lives_with_it() {
     // One relay instead of two would do, and nothing would be learnt of relays.
-    check("two-relays-and-a-lost-confirmation", &["Outbox, claims by key on the same bad luck"]);
+    check("two-relays-and-a-lost-confirmation", &["Outbox, claims by key, on the same bad luck"]);
 }
 
 #[test]
@@ -73,5 +73,5 @@ fn a_cure_says_what_it_can_break_that_the_run_s_own_strategy_keeps() {
 fn a_standstill_before_a_write_is_no_trouble_of_one_who_finds_all_sold() {
     // buyer-2 moves first. Under a lock buyer-1 then finds nothing left, and never comes to the write before which it is to
     // stand still.
-    check("stood-still-and-came-second", &["Distributed lock, fenced in the same order"]);
+    check("stood-still-and-came-second", &["Distributed lock, fenced, in the same order"]);
 }

@@ -109,7 +109,7 @@ fn a_stage_on_which_a_promise_rests_is_named_where_it_was_chosen_otherwise() {
 fn a_cure_on_the_same_bad_luck_is_struck_at_the_step_that_was_struck() {
     let stood = story("standstill-past-a-lease");
     let cures = cures(&stood);
-    assert_eq!(cures, ["Distributed lock, fenced on the same bad luck"]);
+    assert_eq!(cures, ["Distributed lock, fenced, on the same bad luck"]);
     assert!(stood.next[0].address.contains("&pause=buyer-1/write%231&"), "{:?}", stood.next[0]);
 
     // Drawn anew, the crash would come before another step: this strategy has more of them.
@@ -131,7 +131,7 @@ fn a_cure_that_leaves_the_work_to_others_has_no_more_than_the_same_buyers() {
     let story = story("standstill-of-a-single-writer");
     assert_eq!(
         cures(&story),
-        ["Optimistic (version), with the same buyers", "Single writer, fenced on the same bad luck"]
+        ["Optimistic (version), with the same buyers", "Single writer, fenced, on the same bad luck"]
     );
     // Nobody of that name would come to the step.
     assert!(!story.next[0].address.contains("pause="), "{:?}", story.next[0]);
@@ -164,7 +164,7 @@ fn a_hardship_that_never_struck_is_no_excuse_and_rules_no_cure_out() {
 fn a_cure_that_reads_no_clock_has_not_the_bad_luck_of_skewed_ones() {
     assert_eq!(
         cures(&story("skewed-clocks")),
-        ["Version, ignore stale in the same order", "Version, buffer in the same order"]
+        ["Version, ignore stale, in the same order", "Version, buffer, in the same order"]
     );
 }
 
@@ -193,7 +193,7 @@ fn a_cure_leaves_the_redrive_on_and_keeps_what_broke() {
     let story = story("redriven-by-a-false-clock");
     assert_eq!(
         cures(&story),
-        ["Version, ignore stale in the same order", "Version, buffer in the same order"]
+        ["Version, ignore stale, in the same order", "Version, buffer, in the same order"]
     );
     // The run that is offered, as it was recorded.
     let cured = entries("redriven-under-the-cure");
@@ -206,7 +206,7 @@ fn a_cure_leaves_the_redrive_on_and_keeps_what_broke() {
 fn more_attempts_are_not_offered_where_an_event_waits_for_a_version_that_never_was() {
     let story = story("numbered-anew-with-an-epoch");
     let cures = cures(&story);
-    assert_eq!(cures[0], "Version, ignore stale on the same bad luck");
+    assert_eq!(cures[0], "Version, ignore stale, on the same bad luck");
     assert!(cures.iter().all(|title| !title.starts_with("More attempts")), "{cures:?}");
     let told = "Its source had begun to number anew, with an epoch in front, and nobody knows which version came before that.";
     assert!(story.why[0].text.contains(told), "{:?}", story.why);

@@ -188,7 +188,7 @@ fn a_payment_that_was_remembered_too_early_is_passed_over_when_it_comes_again() 
     assert_eq!(
         texts(Kind::Cause, &story_of_charges("correction-charged-alone")),
         [
-            "payment-1 asks for 1000 cents [3]. consumer-1 remembered payment-1 as handled before it had charged [6], then consumer-1 crashed before the step charge [7]. When it came once more, consumer-1 found it remembered and passed it over [14]. So nobody ever charged for it [16]."
+            "payment-1 asks for 1000 cents [3]. consumer-1 remembered payment-1 as handled before it had charged [6], then consumer-1 crashed before it could charge [7]. When it came once more, consumer-1 found it remembered and passed it over [14]. So nobody ever charged for it [16]."
         ]
     );
 }
@@ -208,7 +208,7 @@ fn a_correction_is_not_blamed_for_the_charge_that_it_corrects() {
     assert_eq!(
         texts(Kind::Cause, &story_of_charges("correction-handled-twice")),
         [
-            "payment-1.raised asks for 1200 cents [4]. consumer-1 raised what is charged for payment-1 to 1200 cents [11]. Then consumer-1 crashed before the step ack [12]. When it came once more, consumer-1 went by version 2, which it had just read [15], and raised what is charged for payment-1 to 1400 cents [16]. In the end more is charged than was asked for [18]."
+            "payment-1.raised asks for 1200 cents [4]. consumer-1 raised what is charged for payment-1 to 1200 cents [11]. Then consumer-1 crashed before it could acknowledge [12]. When it came once more, consumer-1 went by version 2, which it had just read [15], and raised what is charged for payment-1 to 1400 cents [16]. In the end more is charged than was asked for [18]."
         ]
     );
 }
@@ -217,7 +217,7 @@ fn a_correction_is_not_blamed_for_the_charge_that_it_corrects() {
 fn what_came_between_two_charges_is_told() {
     let told = |name: &str| texts(Kind::Cause, &story_of_charges(name)).concat();
     let crash = told("crash-before-remembering");
-    assert!(crash.contains("Then consumer-1 crashed before the step remember [7]."), "{crash}");
+    assert!(crash.contains("Then consumer-1 crashed before it could remember the message [7]."), "{crash}");
     let lost = told("answer-lost");
     assert!(lost.contains("Then consumer-1 got no answer to its call [7]."), "{lost}");
     let both = told("both-looked");

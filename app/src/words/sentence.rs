@@ -218,7 +218,7 @@ fn crashed(entry: &Entry) -> String {
         let FailurePoint { name, then } = point;
         format!("{then} What fails is {name}.")
     });
-    format!("crashes before the step {step}: what it had committed stays, and all else is gone.{point}")
+    format!("crashes {}: what it had committed stays, and all else is gone.{point}", lab::step::before(step))
 }
 
 /// One of the four points at which delivery can fail between database and consumer.

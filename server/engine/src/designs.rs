@@ -36,7 +36,7 @@ const ALL: &[Listed] = &[
     of(ORDERS, "Publish after commit", "publish-after-commit", INBOX),
     of(ORDERS, "Outbox, no inbox", "outbox-polling", NO_INBOX),
     of(ORDERS, "Outbox + inbox", "outbox-polling", INBOX),
-    of(PAYMENTS, "No protection", "none", LEDGER_ROW),
+    of(PAYMENTS, "Unprotected", "none", LEDGER_ROW),
     of(PAYMENTS, "Remember, then charge", "dedup-then-effect", LEDGER_ROW),
     of(PAYMENTS, "Charge, then remember", "effect-then-dedup", LEDGER_ROW),
     of(PAYMENTS, "Inbox", "inbox", LEDGER_ROW),

@@ -121,7 +121,7 @@ impl Asked<'_> {
         let card = self.catalog.strategy(&self.spec.scenario, &self.scenario.cure)?;
         (asked == *classic && card.name != classic.strategy).then(|| {
             let spec = Spec { strategy: card.name.clone(), ..self.spec.clone() };
-            self.step(format!("{} on the same bad luck", card.title), card.idea.clone(), &spec)
+            self.step(self.titled(&card.title, luck::Same::Luck), card.idea.clone(), &spec)
         })
     }
 

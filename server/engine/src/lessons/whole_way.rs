@@ -53,7 +53,7 @@ pub(super) const LESSON: Plan = Plan {
             right: 2,
             after: &[
                 "Every event now arrives, and that is all an outbox promises. It carries faithfully what comes in at \
-                 its front: one wish as two orders. And it hands on twice what its relay sent twice.",
+                 its front: one purchase as two orders. And it hands on twice what its relay sent twice.",
             ],
             shows: &[Breaks("no-double-order"), Breaks("no-double-effect"), Times("published", "relay", 3)],
         },

@@ -99,7 +99,7 @@ pub(super) fn ordered_twice(proof: &Proof<'_>) -> Option<String> {
         |look| format!("{} had looked for it before it was written down [{}]", who(look), look.seq),
     );
     Some(format!(
-        "{} asked for {}{} [{}]{done}.{why}{again} {}: one wish, and more than one order, because {because}.",
+        "{} asked for {}{} [{}]{done}.{why}{again} {}: more than one order for one purchase, because {because}.",
         who(first),
         operation(first),
         key_of(first),

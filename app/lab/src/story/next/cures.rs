@@ -229,7 +229,6 @@ impl Asked<'_> {
         for (knob, value) in &cure.settings {
             title += &format!(", {}", set(knob, *value));
         }
-        let comma = if cure.settings.is_empty() && cure.same != Same::Askers { "" } else { "," };
         let mut text = cure.card.idea.clone();
         let own = self.catalog.strategy(&self.spec.scenario, &self.spec.strategy);
         if let Some(own) = own.filter(|_| !cure.given_up.is_empty()) {
@@ -246,7 +245,7 @@ impl Asked<'_> {
             text +=
                 " The outage that a hand made is not repeated: without one, nothing may be put to the test.";
         }
-        let mut step = self.step(format!("{title}{comma} {}", self.words(cure.same)), text, &cure.spec);
+        let mut step = self.step(self.titled(&title, cure.same), text, &cure.spec);
         // A button has no room for a warning.
         step.spec = step.spec.filter(|_| cure.given_up.is_empty());
         step

@@ -24,6 +24,6 @@ impl Asked<'_> {
         let text =
             format!("The weakest level of this database that keeps \u{201c}{kept}\u{201d}. {}", card.idea);
         let spec = Spec { strategy: card.name.clone(), ..again };
-        Some(self.step(format!("{} {}", card.title, self.words(same)), text, &spec))
+        Some(self.step(self.titled(&card.title, same), text, &spec))
     }
 }

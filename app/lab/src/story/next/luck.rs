@@ -171,6 +171,12 @@ impl Asked<'_> {
         spec
     }
 
+    /// A strategy's title with what is the same. Where the title has a comma, its end would else be read with what follows.
+    pub(super) fn titled(&self, title: &str, same: Same) -> String {
+        let comma = if title.contains(',') || same == Same::Askers { "," } else { "" };
+        format!("{title}{comma} {}", self.words(same))
+    }
+
     /// What is the same, in words.
     pub(super) fn words(&self, same: Same) -> String {
         let knob = |name: &str| self.scenario.knobs.iter().find(|knob| knob.name == name);

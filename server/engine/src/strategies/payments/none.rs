@@ -20,7 +20,7 @@ const DIES_IN_THE_CALL: &[&str] =
 /// What it says of itself.
 pub const ABOUT: About = About {
     name: "none",
-    title: "No protection",
+    title: "Unprotected",
     idea: "Charge for every delivery.",
     costs: "Nothing.",
     fails: "A second delivery is a second charge.",

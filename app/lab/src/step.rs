@@ -1,0 +1,26 @@
+//! What an actor did not come to, in plain words: `ack` is a name for addresses and for code.
+
+/// Steps, and what is done in each. A name that means one thing to a relay and another to a saga is not here.
+const DEEDS: [(&str, &str); 13] = [
+    ("ack", "acknowledge"),
+    ("charge", "charge"),
+    ("commit", "commit"),
+    ("mark", "mark the row as sent"),
+    ("pay", "ask for the payment"),
+    ("publish", "publish"),
+    ("read", "read"),
+    ("refund", "ask for the refund"),
+    ("remember", "remember the message"),
+    ("reserve", "ask for the goods"),
+    ("respond", "answer"),
+    ("ship", "ship"),
+    ("write", "write"),
+];
+
+/// When somebody died who stood before the step with this label: `before it could acknowledge`.
+pub fn before(step: &str) -> String {
+    match DEEDS.iter().find(|(label, _)| *label == step) {
+        Some((_, deed)) => format!("before it could {deed}"),
+        None => format!("before its step \u{201c}{step}\u{201d}"),
+    }
+}
