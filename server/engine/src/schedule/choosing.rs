@@ -108,6 +108,14 @@ impl Director {
             if matches!(actor.place, Place::Resting(_)) && actor.wakes_at().is_none() {
                 break;
             }
+            // It has done its work without coming to that step. To wait for more would hold up the others, and what they have in
+            // hand would be handed out again.
+            if matches!(actor.place, Place::Resting(_))
+                && self.passed > 0
+                && self.actors.iter().any(Actor::may_move)
+            {
+                break;
+            }
             let Some(until_us) = self.next_us() else { break };
             if until_us > rests_until_us && matches!(actor.place, Place::Resting(_)) {
                 break;
