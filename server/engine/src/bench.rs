@@ -128,6 +128,8 @@ pub struct Tools {
     gone_us: u64,
     /// When the actor's process began, in run time.
     alive_since_us: u64,
+    /// How many steps it has come to since.
+    steps_alive: u64,
     /// Whether nobody else could do anything any more when it looked last.
     is_last: bool,
     /// How often it has stood still because the seed said so.
@@ -186,6 +188,7 @@ impl Tools {
             crashes: 0,
             gone_us: 0,
             alive_since_us: 0,
+            steps_alive: 0,
             is_last: false,
             pauses: 0,
             dice: Dice::new(seat.spec.seed),
@@ -357,6 +360,7 @@ impl Tools {
         let mut draft = self.draft(Event::Committed);
         draft.began_us = Some(began_us);
         let dies = self.dies_before(&step);
+        self.steps_alive += 1;
         draft.step = Some(step);
         if dies {
             self.crash(draft).await?;

@@ -22,6 +22,9 @@ const CRASHES_MAX: u64 = 3;
 const KILL_KNOB: &str = lab::knobs::RELAY_KILLED_MS;
 /// Whoever is killed again and again dies at most this often, so that every run ends.
 const KILLS_MAX: u64 = 1_000;
+/// In a live run it takes at least so many steps in each life. To connect, or to wait so that a reader can follow, may take
+/// longer than it has to live, and it would never come to any work.
+const LIVE_STEPS_MIN: u64 = 8;
 /// The knob for standstills that the seed decides, in per cent of the steps.
 const PAUSE_KNOB: &str = lab::knobs::PAUSES;
 /// The seed lets an actor stand still at most this often, so that every run ends.
@@ -42,7 +45,10 @@ impl Tools {
     /// Whether the process has lived as long as the spec lets a relay live.
     fn is_killed(&self) -> bool {
         let lives_us = self.spec.knob(KILL_KNOB) * 1_000 * self.turn.stretch();
-        let has_lived = || self.now_us.saturating_sub(self.alive_since_us) >= lives_us;
+        let has_lived = || {
+            self.now_us.saturating_sub(self.alive_since_us) >= lives_us
+                && (self.spec.is_scheduled() || self.steps_alive >= LIVE_STEPS_MIN)
+        };
         let is_relay = self.actor.starts_with(RELAY);
         // Once everybody else is done, nobody kills it any more: it could never look for the last time, and the run would not end.
         lives_us > 0 && is_relay && !self.is_last && self.crashes < KILLS_MAX && has_lived()
@@ -162,6 +168,12 @@ impl Tools {
         self.hand_in(draft, Held::Nothing, None).await.map(drop)
     }
 
+    /// A new process is there.
+    pub(super) fn begin_life(&mut self) {
+        self.alive_since_us = self.turn.live_us().unwrap_or(self.now_us);
+        self.steps_alive = 0;
+    }
+
     /// Is back after a crash.
     pub(crate) async fn restart(&mut self) -> Result<(), Error> {
         self.operation = Text::default();
@@ -170,7 +182,7 @@ impl Tools {
         if gone_us > 0 {
             self.now_us = self.turn.sleep(gone_us).await? + gone_us;
         }
-        self.alive_since_us = self.now_us;
+        self.begin_life();
         self.turn.note(self.draft(Event::Restarted)).await?;
         if self.is_connected { Ok(()) } else { self.reconnect().await }
     }

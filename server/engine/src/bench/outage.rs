@@ -98,7 +98,7 @@ impl Tools {
                     wait_us = (wait_us * 2).min(AGAIN_MAX_US);
                 }
                 Err(Halt::Crashed) => {
-                    self.alive_since_us = self.now_us;
+                    self.begin_life();
                     self.turn.note(self.draft(Event::Restarted)).await?;
                     if self.is_connected {
                         return Ok(());
