@@ -101,15 +101,14 @@ pub(super) fn sentences(
         [final_view_correct::CHECK.name, no_event_lost::CHECK.name].iter().all(|name| kept.contains(name));
     let covered =
         [dropped(seen), turned_away(seen), never_handled(seen)].into_iter().flatten().filter(|_| is_covered);
-    // In a live run an entry is written after its statement, and the lease may have run out in between.
     // Whoever is alone needs no luck.
     let overrun = seen
         .caveats
         .leases
         .overrun()
         .filter(|_| seen.any(&[Counted::AtOnce]))
-        .or_else(|| deposed(seen))
-        .filter(|_| spec.is_scheduled() && card.is_some_and(breaks_by_standstill));
+        .or_else(|| deposed(seen).filter(|_| spec.is_scheduled()))
+        .filter(|_| card.is_some_and(breaks_by_standstill));
     let about: Vec<String> = kept.iter().map(|name| (*name).to_owned()).collect();
     let texts = covered.chain(overrun).chain(dead_letter(seen));
     let others = texts.map(|text| Sentence::new(Kind::Caveat, text, about.clone()));

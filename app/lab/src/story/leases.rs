@@ -117,8 +117,10 @@ impl Leases {
 
     fn wrote(&mut self, actor: &Text, write: &Entry) {
         let Some(held) = self.held.get_mut(actor) else { return };
+        // In a live run an entry is written after its statement, and the lease may have run out in between.
+        let sent_us = if self.is_scheduled { write.at_us } else { write.began_us.unwrap_or_default() };
         match until_us(&held.grant) {
-            Some(until_us) if until_us < write.at_us && self.overrun.is_none() => {
+            Some(until_us) if until_us < sent_us && self.overrun.is_none() => {
                 self.overrun = Some([held.grant.clone(), write.clone()]);
             }
             // Without a majority the service ends no lease.
@@ -138,7 +140,7 @@ impl Leases {
                 grant.seq
             ));
         }
-        let [write, answer] = self.given_up.as_ref()?;
+        let [write, answer] = self.given_up.as_ref().filter(|_| self.is_scheduled)?;
         Some(format!(
             "{} wrote [{}] after the lock service had stopped hearing it and ended its lease, and learnt that something was wrong only when it came to give it back [{}]. {LUCK}",
             who(write),

@@ -56,6 +56,8 @@ pub struct Teller<'a> {
     run_out: BTreeMap<Text, Entry>,
     /// The first who stood still with one.
     stood_holding: Option<Entry>,
+    /// All such standstills.
+    stood_leased: BTreeSet<u64>,
     /// By standstill over which a lease ran out: the entry that shows it.
     slept_over: BTreeMap<u64, u64>,
     /// The standstills of those whom others waited for, each with what came of it.
@@ -94,6 +96,7 @@ impl<'a> Teller<'a> {
             leased: BTreeSet::new(),
             run_out: BTreeMap::new(),
             stood_holding: None,
+            stood_leased: BTreeSet::new(),
             slept_over: BTreeMap::new(),
             waited_for: Vec::new(),
             returned: Returned::default(),
@@ -210,6 +213,7 @@ impl<'a> Teller<'a> {
             self.slept_over.insert(entry.seq, shown.seq);
         }
         if grant.or(next).is_some() {
+            self.stood_leased.insert(entry.seq);
             self.stood_holding.get_or_insert_with(|| entry.clone());
         }
     }

@@ -1,7 +1,9 @@
 //! Of two troubles a story blames the one that did the harm, and credits none that never came.
 
+use lab::event::Event;
 use lab::story::Kind;
 
+use crate::harness::{open_lab, run_at, verdict};
 use crate::reasons::{says, told};
 
 #[tokio::test]
@@ -50,4 +52,22 @@ async fn a_second_standstill_does_not_hide_the_lease_that_was_lost_in_the_first(
     let (_, story) = told(&format!("{ON_RAFT}&quantity=2&pause=buyer-2/write#1,buyer-2/release#1")).await;
     assert!(says(&story, Kind::Caveat, "was luck"), "{:#?}", story.why);
     assert!(story.why.iter().any(|sentence| sentence.text.contains("ran out meanwhile")), "{:#?}", story.why);
+}
+
+#[tokio::test]
+async fn a_standstill_before_the_grant_is_not_blamed_for_the_lease_that_thinking_used_up() {
+    let trouble = "lease_ms=40&think_ms=100&quantity=3&pause=buyer-1/acquire#1@5,buyer-2/acquire#1@5&seed=1";
+    let (_, story) = told(&format!("concurrency?strategy=distributed-lock&schedule=seeded&{trouble}")).await;
+    assert!(says(&story, Kind::Trouble, "The lease of"), "{:#?}", story.why);
+}
+
+#[tokio::test]
+async fn a_live_relay_that_is_killed_at_once_comes_to_its_work_all_the_same() {
+    let (lab, _folder) = open_lab().await;
+    let address = "/labs/outbox?strategy=outbox-polling&orders=1&changes=0&relay_killed_ms=1&schedule=live";
+    let entries = run_at(&lab, address).await;
+    let by_relay = entries.iter().filter(|entry| entry.actor.as_deref() == Some("relay"));
+    let deeds: Vec<&Event> = by_relay.map(|entry| &entry.event).collect();
+    assert!(!deeds.windows(2).any(|pair| matches!(pair, [Event::Restarted, Event::Crashed])), "{deeds:#?}");
+    assert!(verdict(&entries).holds());
 }

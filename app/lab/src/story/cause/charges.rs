@@ -90,8 +90,18 @@ fn charged_again(proof: &Proof<'_>, first: &Entry, second: &Entry, late: Option<
     if let Some(handed) = in_hand(&proof.entries, operation(first), first, second) {
         return Some(format!(" {}{}{anew}.", had_it_too(handed), charge.strip_prefix(actor)?));
     }
+    let is_between_both =
+        |entry: &Entry| operation(first) == operation(second) && (first.seq..second.seq).contains(&entry.seq);
     let when = match late {
         Some(late) => format!("When its first copy came, {late}"),
+        // What was forgotten may have been so only when it had come.
+        None if proof
+            .entries
+            .iter()
+            .any(|entry| is_between_both(entry) && forgotten(entry, first).is_some()) =>
+        {
+            "When it was handled once more".to_owned()
+        }
         None if operation(first) == operation(second) => "When it came once more".to_owned(),
         None => "After that".to_owned(),
     };

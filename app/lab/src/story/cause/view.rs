@@ -43,7 +43,7 @@ pub(super) fn went_back(proof: &Proof<'_>) -> Option<String> {
         (false, None) => "was older than that",
     };
     let handed = handed.map(|entry| format!("handed to {} [{}]", who(entry), entry.seq));
-    let way: Vec<String> = way(proof, operation(older)).into_iter().chain(handed).collect();
+    let way: Vec<String> = way(proof, older).into_iter().chain(handed).collect();
     let way = if way.is_empty() { String::new() } else { format!(", {},", way.join(" and which was ")) };
     // Who looks before it writes had it in hand all the time.
     let is_own_look =
@@ -245,7 +245,7 @@ fn too_early(proof: &Proof<'_>, entry: &Entry, latest: &Message) -> Option<Strin
 /// What the last write of the view was; `but` opens the sentence if it was another event than the latest.
 fn written(proof: &Proof<'_>, entry: &Entry, latest: &Message, but: &str) -> String {
     let (actor, id, seq) = (who(entry), operation(entry), entry.seq);
-    let way = way(proof, id);
+    let way = way(proof, entry);
     let effect = stored(entry).map(|record| record.effect);
     match effect {
         Some(Effect::Unchanged) => {
@@ -279,9 +279,11 @@ pub(super) fn applied_twice(proof: &Proof<'_>) -> Option<String> {
     ))
 }
 
-/// What made a message late, if it was more than the way to its consumer.
-fn way(proof: &Proof<'_>, id: &str) -> Option<String> {
-    proof.entries.iter().rev().find_map(|entry| detour(entry, id)).or_else(|| sent_again(proof, id))
+/// What had made the message of a write late, if it was more than the way to its consumer.
+fn way(proof: &Proof<'_>, write: &Entry) -> Option<String> {
+    let id = operation(write);
+    let before = proof.entries.iter().filter(|entry| entry.seq < write.seq);
+    before.rev().find_map(|entry| detour(entry, id)).or_else(|| sent_again(proof, id))
 }
 
 /// That its publisher sent an event once more, behind what it had sent since.

@@ -2,12 +2,16 @@
 
 use super::Teller;
 use crate::event::{Entry, Event, Rebalanced, Text};
+use crate::spec::Pace;
 use crate::story::{Counted, Sentence, deed};
 use crate::verdict::Ruling;
 
 /// A lease is not taken away when a link breaks, though the times of a scheduled run make it seem so.
 const AFTER_A_LEASE: &str =
-    " They waited for as long as a lease lasts, by their own clock, while the run's stood still.";
+    " They waited for as long as a lease lasts, by their own clock: that takes no run time.";
+
+/// In a live run the lab's own waiting is time like any other.
+const SLOWED: &str = " At this pace every step waits so that you can follow, and that uses a lease up.";
 
 impl Teller<'_> {
     /// What came before the last thing that the first broken judgement cites.
@@ -48,7 +52,7 @@ impl Teller<'_> {
         let matters = found.iter().find(|(judgement, has_part, ..)| *has_part && *judgement == found[0].0);
         let &(_, _, act, next, lapses) = matters.or(found.first())?;
         let (holder, next_holder) = (deed::who(act), deed::who(next));
-        let pause = lapses.iter().find(|entry| matches!(entry.event, Event::Paused { .. }));
+        let pause = lapses.iter().find(|entry| self.stood_leased.contains(&entry.seq));
         let lease = pause.map_or_else(
             || format!("The lease of {holder}"),
             |pause| format!("{holder} stood still for a while [{}]. Its lease", pause.seq),
@@ -60,6 +64,8 @@ impl Teller<'_> {
         } else {
             String::new()
         };
+        let is_slowed = pause.is_none() && !self.spec.is_scheduled() && self.spec.pace != Pace::Instant;
+        let late = if is_slowed { late + SLOWED } else { late };
         let text = format!(
             "{lease} had run out, and {next_holder} was granted the next one [{}], before {holder} came to the step {} [{}]. It had not noticed.{late}",
             next.seq,

@@ -36,7 +36,7 @@ pub(super) fn overtaken(proof: &Proof<'_>, latest: &Entry) -> Option<String> {
         let handed = delivery(proof, id).filter(|handed| handed.seq < latest.seq)?;
         Some(format!("which {} had been handed by then [{}]", who(handed), handed.seq))
     };
-    let why = way(proof, id).or_else(in_hand).map_or_else(String::new, |why| format!(", {why}"));
+    let why = way(proof, late).or_else(in_hand).map_or_else(String::new, |why| format!(", {why}"));
     Some(format!(
         "{} brought {} into the view [{}] before {id}{why}. When {} came with that one, it found the view at version {version} already, and wrote nothing [{}]",
         who(latest),
