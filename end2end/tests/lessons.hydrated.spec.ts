@@ -60,13 +60,17 @@ test('a run of a lesson has a page of its own, and a workbench with it in the fo
   await answers(lab, 3, 2);
   await says(lab, 3, /You were right/);
   const scene = lab.at('scene-3');
-  await scene.getByRole('link', { name: 'Step through this run' }).click();
-  await expect(lab.page).toHaveURL(/\/runs\//);
-  await expect(lab.at('verdict')).toContainText('No phantom');
-  await lab.open('/lessons/two-systems');
-  await scene.getByRole('link', { name: 'Change it on the workbench' }).click();
-  await expect(lab.at('strategy')).toHaveValue('outbox-polling');
-  await expect(lab.at('crash')).toHaveValue('service-1/commit#1');
+  const opened = async (name: string) => {
+    const [tab] = await Promise.all([lab.page.context().waitForEvent('page'), scene.getByRole('link', { name }).click()]);
+    return tab;
+  };
+  const run = await opened('Step through this run');
+  await expect(run).toHaveURL(/\/runs\//);
+  await expect(run.getByTestId('verdict')).toContainText('No phantom');
+  const form = await opened('Change it on the workbench');
+  await expect(form.getByTestId('strategy')).toHaveValue('outbox-polling');
+  await expect(form.getByTestId('crash')).toHaveValue('service-1/commit#1');
+  await says(lab, 3, /You were right/);
 });
 
 test('a run is shown slowly enough to be followed, and whoever has seen enough goes to its end', async ({ lab }) => {

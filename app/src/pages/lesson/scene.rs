@@ -128,7 +128,7 @@ pub(super) fn Scene(
     let is_over = move || asked.settled.get().is_some();
     let links = piece(move || {
         let run = replay.run.get().filter(|_| is_over())?;
-        Some(view! { <a href=format!("/runs/{}", run.id)>{words::STEP_THROUGH}</a> })
+        Some(view! { <a href=format!("/runs/{}", run.id) target="_blank">{words::STEP_THROUGH}</a> })
     });
     view! {
         <div class="lesson-text">{paragraphs(&part.text)}</div>
@@ -140,9 +140,10 @@ pub(super) fn Scene(
                 <summary>{words::AFTER}</summary>
                 <div class="lesson-text">{paragraphs(&part.after)}</div>
             </details>
+            // In a tab of their own: the lesson keeps its answers and its pictures.
             <p class="scene-links">
                 {links}
-                <a href=href>{words::WORKBENCH}</a>
+                <a href=href target="_blank">{words::WORKBENCH}</a>
             </p>
         </section>
     }
@@ -240,7 +241,12 @@ fn Run(asked: Asked, told_id: String, shelf: Shelf) -> impl IntoView {
     let goes_on = Memo::new(move |_| replay.position.get().is_some());
     // What is said to the reader stands right below the picture.
     let below = told_id.clone();
-    effect(move || browser::scroll_soon(&below, false));
+    // Once more when the whole run is here: only then has the picture all its lanes.
+    let is_whole = Memo::new(move |_| replay.verdict.with(Option::is_some));
+    effect(move || {
+        is_whole.track();
+        browser::scroll_soon(&below, false);
+    });
     // Above the picture, where it stays in view whatever the picture's height.
     let said = piece(move || {
         if !goes_on.get() {

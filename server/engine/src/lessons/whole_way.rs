@@ -26,9 +26,9 @@ pub(super) const LESSON: Plan = Plan {
             ],
             right: 2,
             after: &[
-                "Nobody could tell the second request from a new wish, so it was carried out as one. And the first \
-                 order was committed before anybody could be told of it. One crash broke two stages, and each breach \
-                 hides the other: one parcel arrives, and it looks as if all were well.",
+                "Both requests brought the same key, but this service keeps no keys: it took the second one for a new \
+                 purchase. And the first order was committed before anybody could be told of it. One crash broke two \
+                 stages, and each breach hides the other: one parcel arrives, and it looks as if all were well.",
             ],
             shows: &[
                 Breaks("no-double-order"),
@@ -58,11 +58,9 @@ pub(super) const LESSON: Plan = Plan {
             shows: &[Breaks("no-double-order"), Breaks("no-double-effect"), Times("published", "relay", 3)],
         },
         Scene {
-            text: &[
-                "At the front the request brings a key, which is written down with the order. At the end the \
+            text: &["At the front the request's key is now written down with the order. At the end the \
                  warehouse keeps an inbox. (It also minds versions, and the events lie in partitions by order; a single \
-                 event has no order to lose.)",
-            ],
+                 event has no order to lose.)"],
             scenario: "shop",
             strategy: "every-stage",
             given: &["lost-answer customer-1/request#1", "crash relay/mark#1", "crash consumer-1/ack#1"],
