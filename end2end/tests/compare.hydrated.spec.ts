@@ -169,3 +169,20 @@ test('a comparison of which one run is refused shows none, and says why, also in
   await expect(lab.at('run-problem')).toBeInViewport();
   await expect(lab.state).toHaveAttribute('data-run-state', 'idle');
 });
+
+test('a strategy that is known to break does not look like the cure beside it', async ({ lab }) => {
+  await lab.open('/compare?lab=duplicates&scenario=payments&strategies=inbox,dedup-then-effect&crash=consumer-1/ack%231');
+  await lab.at('run').click();
+  await expect(lab.at('contender-dedup-then-effect')).toContainText('Known to break');
+  await expect(lab.at('outcomes')).toContainText('held this time');
+  await expect(lab.at('contender-inbox')).not.toContainText('Known to break');
+});
+
+test('the scrubber keeps its length when it leaves the end', async ({ lab }) => {
+  await compare(lab);
+  const width = async () => (await lab.at('clock').boundingBox())!.width;
+  const atTheEnd = await width();
+  await lab.at('clock-back').click();
+  await expect(lab.at('outcomes')).toBeHidden();
+  expect(await width()).toBe(atTheEnd);
+});

@@ -124,3 +124,23 @@ test('the list of entries tells the write that lost an update from a sound one',
   await expect(writes.last()).toContainText('It had not seen that write.');
   await expect(writes.first()).not.toContainText('It had not seen');
 });
+
+test('a cure and what breaks it do not lead to each other for ever', async ({ lab }) => {
+  await lab.open('/labs/duplicates?scenario=payments&strategy=inbox&pace=instant&crash=consumer-1/ack%231');
+  await lab.run();
+  const next = lab.at('try-next');
+  await expect(next).toContainText('See it break');
+  await lab.page.getByRole('button', { name: /^Next: See it break/ }).first().click();
+  await expect(next).toContainText('Ids are kept for');
+  await next.click();
+  await expect(lab.page.locator('.connection-row')).toHaveAttribute('data-ruling', 'holds');
+  await expect(next).toHaveText(/^Next: (?!See it break)/);
+});
+
+test('on a laptop with a low window the last lane is in view when the verdict comes', async ({ lab }) => {
+  await lab.page.setViewportSize({ width: 1280, height: 720 });
+  await lab.open('/labs/messages?scenario=order-status&strategy=arrival-order&orders=1&steps=2&consumers=2&pace=instant');
+  await lab.run();
+  await expect(lab.at('headline')).not.toBeEmpty();
+  await expect(lab.at('stage')).toBeInViewport({ ratio: 0.97 });
+});

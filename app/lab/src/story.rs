@@ -72,6 +72,13 @@ pub struct Pledge {
     pub text: String,
 }
 
+impl Pledge {
+    /// Whether it held, though a run is on record in which it does not.
+    pub fn is_known_to_break(&self) -> bool {
+        self.outcome == Kept::HeldThisTime && self.text.starts_with(promise::KNOWN_TO_BREAK)
+    }
+}
+
 /// How a promise and an outcome fit together.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]

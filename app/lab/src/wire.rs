@@ -52,7 +52,7 @@ pub struct Look {
     pub shown: Option<u64>,
     /// The entry that was picked.
     pub picked: Option<u64>,
-    /// The pieces of evidence that are lit, in order.
+    /// The pieces of evidence that are lit, in order; of several runs, the entry that is marked in each, or 0.
     pub lit: Vec<u64>,
     /// What is drawn of it.
     pub picture: View,

@@ -17,7 +17,6 @@ use crate::parts::Shelf;
 use crate::parts::challenge::Given;
 use crate::parts::controls::Controls;
 use crate::parts::predict::Predict;
-use crate::parts::story;
 use crate::replay::{PICKED, Replay};
 use crate::testids;
 use crate::words::workbench as words;
@@ -162,7 +161,7 @@ pub fn OtherFaults(
 #[component]
 fn NextButton(workbench: Workbench, class: &'static str, testid: &'static str) -> impl IntoView {
     piece(move || {
-        let (title, spec) = story::next(workbench.replay).filter(|_| !workbench.is_busy())?;
+        let (title, spec) = workbench.next().filter(|_| !workbench.is_busy())?;
         let start = press(move || {
             browser::hand_focus_to(PICKED);
             workbench.start(spec.clone());

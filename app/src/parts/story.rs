@@ -18,7 +18,7 @@ use crate::words;
 
 /// A number in the story that stands for an entry carries it in this attribute.
 const SEQ: &str = "data-seq";
-/// What stands between the story's first sentence, all of it, what it would run next, and each broken invariant's name and cause.
+/// What stands between the story's first sentence, all of it, what it would run next, what held by luck, and each broken invariant's name and cause.
 const BREAK: &str = "<!--all-->";
 
 /// The story's panel. It is in the page from the start, so that its coming is announced.
@@ -62,12 +62,22 @@ pub fn cited_in_headline(replay: Replay) -> Vec<u64> {
     first.split(SEQ).skip(1).filter_map(|rest| rest.split('"').nth(1)?.parse().ok()).collect()
 }
 
-/// What the story would run next, and what it calls that (tracked).
-pub fn next(replay: Replay) -> Option<(String, Spec)> {
-    read(&part(replay, 2)?).ok()
+/// What the story would run next, best first, and what it calls each (tracked).
+pub fn next(replay: Replay) -> Vec<(String, Spec)> {
+    part(replay, 2).and_then(|steps| read(&steps).ok()).unwrap_or_default()
 }
 
-/// The first sentence, all of the story, or what it would run next (tracked).
+/// What held though it is known to break, as HTML (tracked).
+pub fn luck(replay: Replay) -> String {
+    part(replay, 3).unwrap_or_default()
+}
+
+/// Whether an invariant held though it is known to break (tracked).
+pub fn was_luck(replay: Replay, invariant: &str) -> bool {
+    luck(replay).contains(&[" ", invariant, " "].concat())
+}
+
+/// One of the story's parts (tracked).
 fn part(replay: Replay, place: usize) -> Option<String> {
     replay.story.with(|story| story.as_ref()?.split(BREAK).nth(place).map(str::to_owned))
 }

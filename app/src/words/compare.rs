@@ -100,6 +100,9 @@ pub const NOT_JUDGED: &str = "not judged";
 /// In place of a ruling that holds because there was nothing that could have broken it.
 pub const NOTHING_TO_JUDGE: &str = "no rows";
 
+/// In place of a ruling that holds under a strategy that is known to break it.
+pub const HELD_THIS_TIME: &str = "held this time";
+
 /// How many were done, of all.
 pub fn done(done: u64, all: u64) -> String {
     format!("{done} of {all}")
@@ -111,7 +114,7 @@ pub const PRICE: &str = "In a scheduled run time is virtual: it compares the str
 /// Over the plot of throughput.
 pub const SWEEP: &str = "Throughput against contention";
 /// What is measured, and what it is worth.
-pub const SWEEP_ABOUT: &str = "Runs each strategy above live, with 1, 2, 4, 8 and 16 at work at the same time, and a workload of its own: six purchases each, or a hundred events for all consumers. Real time on this machine, beside whatever else it does: a comparison, no benchmark. Only what was carried out counts as throughput. Where it stays level, more hands get no more done. The time to an answer counts those who gave up, too. A line that broke an invariant is dashed.";
+pub const SWEEP_ABOUT: &str = "Runs each strategy above live, with 1, 2, 4, 8 and 16 at work at the same time, and a workload of its own: six purchases each, from a stock that is enough for all, so that nothing can be oversold; or a hundred events for all consumers. Real time on this machine, beside whatever else it does: a comparison, no benchmark. Only what was carried out counts as throughput. Where it stays level, more hands get no more done. The time to an answer counts those who gave up, too. A line that broke an invariant is dashed.";
 /// The button.
 pub const MEASURE: &str = "Measure";
 /// What the plot counts upwards.

@@ -106,6 +106,9 @@ fn outcome(
     }
 }
 
+/// How it begins what is said of an invariant that held by luck.
+pub(super) const KNOWN_TO_BREAK: &str = "Known to break";
+
 fn held(
     asked: &Circumstances<'_>,
     keeps: Option<&Promise>,
@@ -128,7 +131,7 @@ fn held(
     let departure = keeps.and_then(|cell| asked.departure(cell, &[]));
     match (keeps, met, breaks, departure) {
         (_, Some(cell), ..) | (None, None, Some(cell), _) => {
-            (Kept::HeldThisTime, format!("Known to break{}. It held this time: {why}.", under(cell)))
+            (Kept::HeldThisTime, format!("{KNOWN_TO_BREAK}{}. It held this time: {why}.", under(cell)))
         }
         (Some(cell), _, _, Some(departure)) => {
             let text =

@@ -187,7 +187,9 @@ impl Board {
     }
 
     fn look(&self) -> Look {
-        Look { shown: self.clock.get(), ..Look::default() }
+        let marked = |run: &Contender| run.replay.selected.get().unwrap_or_default();
+        let lit = self.contenders.with(|runs| runs.iter().map(marked).collect());
+        Look { shown: self.clock.get(), lit, ..Look::default() }
     }
 
     /// Where the runs are shown side by side, and up to which moment (tracked).
@@ -202,6 +204,9 @@ impl Board {
     pub fn look_like(&self, look: Look) {
         self.playing.set(false);
         self.clock.set(look.shown);
+        for (run, seq) in self.contenders.get_untracked().iter().zip(look.lit) {
+            run.replay.selected.set(Some(seq).filter(|seq| *seq > 0));
+        }
     }
 
     /// The workbench with the same workload (tracked).

@@ -9,15 +9,17 @@ use leptos::prelude::*;
 
 use super::board::{Board, CLOCK, Contender};
 use crate::live::{Each, attribute, flag, piece, piece_when, press, text};
-use crate::parts::Shelf;
+use crate::pages::run::start_story;
 use crate::parts::icon::{Icon, Sign};
 use crate::parts::replay_bar::StepButton;
 use crate::parts::stage_view::{Legend, Painter, StageLanes};
 use crate::parts::switch::Switch;
 use crate::parts::verdict::VerdictLine;
+use crate::parts::{Shelf, story};
 use crate::stage::axis::Axis;
 use crate::testids;
 use crate::words::compare as words;
+use crate::words::stage::{LEAVE, PRESENT};
 
 /// The id of what holds the pictures.
 pub(super) const PICTURES: &str = "pictures";
@@ -72,10 +74,15 @@ pub fn ClockBar(
                 on:input=move |event| board.set_clock(event_target_value(&event).parse().unwrap_or_default())
             />
             <span class="replay-place">{text(move || words::clock(at_us(), board.end_us()))}</span>
-            {piece_when(move || board.clock.get().is_some(), move || {
-                let end = press(move || board.set_clock(board.end_us()));
-                view! { <button type="button" class="button take-over" on:click=end>{words::SHOW_END}</button> }
-            })}
+            // It keeps its place: else the scrubber would change its length under the pointer.
+            <button
+                type="button"
+                class="button take-over"
+                class:is-needless=flag(move || board.clock.get().is_none())
+                on:click=press(move || board.set_clock(board.end_us()))
+            >
+                {words::SHOW_END}
+            </button>
             <Switch
                 testid=testids::SCALE
                 name=words::SCALE
@@ -83,11 +90,14 @@ pub fn ClockBar(
                 chosen=Arc::new(move || usize::from(board.fits_each.get()))
                 turn=Callback::new(move |side| board.fits_each.set(side == 1))
             />
-            // The form is hidden then, and a board on a wall has no keyboard.
-            {piece_when(move || board.presenting.get(), move || {
-                let leave = press(move || board.presenting.set(false));
-                view! { <button type="button" class="button" on:click=leave>{crate::words::stage::LEAVE}</button> }
-            })}
+            <button
+                type="button"
+                class="button present-button"
+                data-testid=testids::PRESENT
+                on:click=press(move || board.presenting.update(|presenting| *presenting = !*presenting))
+            >
+                {text(move || if board.presenting.get() { LEAVE } else { PRESENT })}
+            </button>
         </div>
     }
 }
@@ -134,6 +144,7 @@ pub fn Contenders(
 #[component]
 fn Card(contender: Contender, shelf: Shelf, presenting: RwSignal<bool>, painter: Painter) -> impl IntoView {
     let Contender { strategy, replay } = contender;
+    start_story(replay);
     let run = replay.run.get_untracked();
     let (scenario, href) =
         run.map(|run| (run.spec.scenario, format!("/runs/{}", run.id))).unwrap_or_default();
@@ -170,12 +181,15 @@ fn Card(contender: Contender, shelf: Shelf, presenting: RwSignal<bool>, painter:
         (is_asked && replay.with_entries(is_spared)).then(|| view! { <strong>{words::SPARED}</strong>" " })
     });
     view! {
-        <section class="contender stage panel" aria-label=title.clone() data-testid=format!("contender-{strategy}")>
+        <section class="contender stage panel" class:is-marked=flag(move || replay.selected.get().is_some()) aria-label=title.clone() data-testid=format!("contender-{strategy}")>
             <div class="stage-head">
                 <h2>{title.clone()}</h2>
                 <a href=href aria-label=words::named(words::OWN_PAGE, &title)>{words::OWN_PAGE}</a>
             </div>
-            <VerdictLine replay shelf />
+            <div>
+                <VerdictLine replay shelf />
+                <div inner_html=text(move || if replay.position.get().is_none() { story::luck(replay) } else { String::new() })></div>
+            </div>
             <StageLanes replay shelf presenting painter />
             <p class="stage-caption">{latest}</p>
             <p class="extent quiet">{spared}{extent}</p>

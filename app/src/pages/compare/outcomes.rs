@@ -9,9 +9,9 @@ use leptos::prelude::*;
 use super::board::{Board, Contender};
 use super::parting::Partings;
 use crate::live::{Each, piece};
-use crate::parts::Shelf;
 use crate::parts::challenge::titled;
 use crate::parts::icon::{Icon, Sign};
+use crate::parts::{Shelf, story};
 use crate::testids;
 use crate::words::price::{
     CALLS, DELIVERIES, DONE, GAVE_UP, OUTBOX_WAIT, PARTITION_PEAK, REDELIVERIES, REFUSALS, SAMPLED, SOLD_OUT,
@@ -65,7 +65,7 @@ pub fn Outcomes(
                 <section class="panel outcomes" aria-labelledby="outcomes-title">
                     <h2 id="outcomes-title">{words::CAME_OUT}</h2>
                     <div class="outcome-tables" data-testid=testids::OUTCOMES>
-                        {table(words::VERDICTS, &titles, rulings(&judged, shelf))}
+                        {table(words::VERDICTS, &titles, rulings(&judged, board, shelf))}
                         {table(words::PRICES, &titles, prices(&judged))}
                     </div>
                     <Partings runs />
@@ -117,9 +117,14 @@ fn are_alike(said: &[&str]) -> bool {
 }
 
 /// A row for each invariant.
-fn rulings(judged: &[(String, Verdict)], shelf: Shelf) -> Vec<Line> {
+fn rulings(judged: &[(String, Verdict)], board: Board, shelf: Shelf) -> Vec<Line> {
     let line = |name: &str| {
-        let ruled: Vec<(Icon, &str)> = judged.iter().map(|(_, verdict)| ruled(verdict.on(name))).collect();
+        let was_luck = |strategy: &str| {
+            let is_it = |run: &Contender| run.strategy == strategy && story::was_luck(run.replay, name);
+            board.contenders.with(|runs| runs.iter().any(is_it))
+        };
+        let ruled = judged.iter().map(|(strategy, verdict)| ruled(verdict.on(name), was_luck(strategy)));
+        let ruled: Vec<(Icon, &str)> = ruled.collect();
         let cells = judged.iter().zip(&ruled).map(|((strategy, _), &(icon, word))| {
             view! {
                 <td data-testid=format!("outcome-{strategy}-{name}") data-ruling=word>
@@ -135,10 +140,11 @@ fn rulings(judged: &[(String, Verdict)], shelf: Shelf) -> Vec<Line> {
 }
 
 /// A ruling as a sign and a word. A tick would make a strategy without an outbox look as if it had drained one.
-fn ruled(judgement: Option<&Judgement>) -> (Icon, &'static str) {
+fn ruled(judgement: Option<&Judgement>, was_luck: bool) -> (Icon, &'static str) {
     let Some(judgement) = judgement else { return (Icon::Dash, words::NOT_JUDGED) };
     match judgement.ruling {
         Ruling::Holds if judgement.found == NO_ROW => (Icon::Dash, words::NOTHING_TO_JUDGE),
+        Ruling::Holds if was_luck => (Icon::Question, words::HELD_THIS_TIME),
         Ruling::Holds => (Icon::Tick, ruling(judgement.ruling)),
         Ruling::Broken => (Icon::Cross, ruling(judgement.ruling)),
         Ruling::Undecided => (Icon::Question, ruling(judgement.ruling)),

@@ -6,6 +6,7 @@ use std::time::Duration;
 use lab::catalog::{PromiseValue, StrategyCard};
 use lab::schedule::{self, Schedule};
 use lab::spec::{Pace, Spec};
+use lab::verdict::Verdict;
 use lab::wire::State;
 use leptos::prelude::*;
 use leptos::task::spawn_local;
@@ -19,6 +20,7 @@ use crate::hand::Hand;
 use crate::later::once_alive;
 use crate::live::effect;
 use crate::parts::predict::Guess;
+use crate::parts::story;
 use crate::replay::{Anew, Replay};
 use crate::testids;
 use crate::words::not_started;
@@ -29,6 +31,9 @@ const OVER_ALREADY: u16 = 409;
 const LOOK_AGAIN: Duration = Duration::from_millis(25);
 /// And how often: after ten seconds the feed is lost, not slow.
 const LOOKS_MAX: u32 = 400;
+
+/// So many runs are kept in mind, so as not to lead to them again.
+const PLAYED_MAX: usize = 32;
 
 /// The workbench's state. Copies are the same workbench.
 #[derive(Debug, Clone, Copy)]
@@ -50,6 +55,8 @@ pub struct Workbench {
     is_stopped: StoredValue<bool>,
     /// What was asked for last while another run was being started, and takes its place.
     instead: StoredValue<Option<Spec>>,
+    /// What was on the screen before the run that is there now, the latest first, without its pace.
+    played: StoredValue<Vec<Spec>>,
 }
 
 impl Workbench {
@@ -65,6 +72,7 @@ impl Workbench {
             is_starting: RwSignal::new(false),
             is_stopped: StoredValue::new(false),
             instead: StoredValue::new(None),
+            played: StoredValue::new(Vec::new()),
         }
     }
 
@@ -98,6 +106,7 @@ impl Workbench {
         }
         let workbench = *self;
         let left = self.address_of_run();
+        self.keep_in_mind();
         self.is_stopped.set_value(false);
         let draft = self.form.shelf.with_value(|catalog| Draft::of(&spec, catalog));
         self.form.draft.set(draft);
@@ -148,6 +157,25 @@ impl Workbench {
             if let Some(spec) = workbench.instead.try_update_value(Option::take).flatten() {
                 workbench.start_instead(spec);
             }
+        });
+    }
+
+    /// What the story would run next, and what it calls that (tracked). A breach leads to its cure, however often that was seen;
+    /// a run that held leads to something new, or else the two would lead to each other for ever.
+    pub fn next(&self) -> Option<(String, Spec)> {
+        let is_broken = self.replay.verdict.with(|verdict| verdict.as_ref().is_some_and(Verdict::is_broken));
+        let is_new = |spec: &Spec| !self.played.with_value(|played| played.contains(&unpaced(spec)));
+        story::next(self.replay).into_iter().find(|(_, spec)| is_broken || is_new(spec))
+    }
+
+    fn keep_in_mind(&self) {
+        let Some(spec) = self.replay.run.with_untracked(|run| run.as_ref().map(|run| unpaced(&run.spec)))
+        else {
+            return;
+        };
+        self.played.update_value(|played| {
+            played.insert(0, spec);
+            played.truncate(PLAYED_MAX);
         });
     }
 
@@ -317,4 +345,9 @@ impl Workbench {
             browser::follow_history(move |query| id().is_none_or(|id| query.contains(&id)));
         });
     }
+}
+
+/// A spec as it is the same run at any pace.
+fn unpaced(spec: &Spec) -> Spec {
+    Spec { pace: Pace::Instant, ..spec.clone() }
 }

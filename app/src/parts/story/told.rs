@@ -14,8 +14,8 @@ const LONG: usize = 200;
 const ENDS: [char; 5] = ['.', ',', ';', ':', ')'];
 
 /// The story as the page shows it: one sentence for the line above the picture, [`super::BREAK`], all of it for the panel, and
-/// after one more what the buttons run that lead on, as [`super::next`] reads it. Then, apart in the same way, the name
-/// of each invariant that the first sentence is not about, and why it broke.
+/// after one more what the buttons run that lead on, as [`super::next`] reads it. Then, apart in the same way, what
+/// held by luck, and the name of each invariant that the first sentence is not about, and why it broke.
 pub fn html(story: &Story) -> String {
     // Views may ask for the owner of what they make, even where nothing changes.
     Owner::new().with(|| {
@@ -33,14 +33,24 @@ pub fn html(story: &Story) -> String {
             _ => line(sentence),
         });
         let first = first.unwrap_or_default() + &given_up(&story.why).unwrap_or_default();
-        let next = story.next.iter().find_map(|step| Some((&step.title, step.spec.as_ref()?)));
-        let next = next.and_then(|next| serde_json::to_string(&next).ok()).unwrap_or_default();
-        let mut parts = vec![first, told(story).to_html(), next];
+        let next = story.next.iter().filter_map(|step| Some((&step.title, step.spec.as_ref()?)));
+        let next = serde_json::to_string(&next.collect::<Vec<_>>()).unwrap_or_default();
+        let mut parts = vec![first, told(story).to_html(), next, luck(story)];
         for cause in story.why.iter().skip(1).filter(|sentence| sentence.kind == Kind::Cause) {
             parts.extend(cause.about.iter().flat_map(|name| [name.clone().to_html(), line(cause)]));
         }
         parts.join(super::BREAK)
     })
+}
+
+/// What held though it is known to break, with the names of these invariants for [`super::was_luck`]: beside another strategy a
+/// tick would be read as a promise.
+fn luck(story: &Story) -> String {
+    let lucky: Vec<&Pledge> = story.promise.iter().filter(|pledge| pledge.is_known_to_break()).collect();
+    let Some(first) = lucky.first() else { return String::new() };
+    let names = lucky.iter().fold(" ".to_owned(), |names, pledge| names + &pledge.invariant + " ");
+    view! { <p class="luck" data-invariants=names><b>{first.title.clone()}</b>" "{first.text.clone()}</p> }
+        .to_html()
 }
 
 /// That many were left without what they asked for: whoever reads one line would take a protection for a success.
