@@ -21,11 +21,11 @@ mod tally;
 mod waits;
 
 use std::collections::{HashMap, HashSet, VecDeque};
-use std::ops::Range;
 
 use crate::event::{Basis, Counter, Entry, Event, Load, RowRef, Text};
 use crate::knobs::ACKNOWLEDGED;
 use crate::names::DEAD_LETTERS;
+use crate::names::VIEW;
 use crate::sorted::Sorted;
 pub use calls::PROVIDER;
 pub use leases::Leases;
@@ -67,6 +67,10 @@ pub struct Stage {
     pub writes: u64,
     /// By key: how many are on record as sold in the end.
     pub sold: Sorted<Text, i64>,
+    /// By key, where each event adds a step: how many the view counts in the end.
+    pub steps: Sorted<Text, i64>,
+    /// How many steps each order has.
+    pub steps_told: i64,
     /// Whether the verdict is known.
     pub is_over: bool,
     /// Run time of the latest entry.
@@ -82,8 +86,8 @@ pub struct Stage {
     writes_by_operation: HashMap<(Text, RowRef), usize>,
     /// What may or may not have been committed.
     doubts: doubts::Doubts,
-    /// The standstills of the whole run, where that is known: whose lane, from which run time, and over which entries.
-    stalls: Vec<(usize, u64, Range<u64>)>,
+    /// The standstills of the whole run, where that is known: each with its lane.
+    stalls: Vec<(usize, Span)>,
     /// Whether consumers acknowledge before they handle.
     acks_first: bool,
     /// What everybody has read.
@@ -159,6 +163,9 @@ impl Stage {
                 let sold = self.sold.entry(sale.key.clone()).or_default();
                 *sold = sold.saturating_add(sale.quantity);
             }
+            for record in records.iter().filter(|record| self.has_deltas && record.row.table == VIEW) {
+                *self.steps.entry(record.row.key.clone()).or_default() = record.number("steps");
+            }
         }
         match &entry.event {
             Event::Header(header) => {
@@ -166,6 +173,7 @@ impl Stage {
                 self.has_several_orders = header.spec.knob("orders") > 1;
                 self.acks_first = header.spec.knob(ACKNOWLEDGED) == 1;
                 self.has_deltas = header.spec.knob("deltas") == 1;
+                self.steps_told = i64::try_from(header.spec.knob("steps")).unwrap_or_default();
                 self.has_one_lock = header.spec.engine.store == locks::SQLITE;
                 self.leases.service.clone_from(&header.spec.engine.locks);
                 header.actors.iter().for_each(|actor| self.add_lane(actor, LaneKind::Actor))

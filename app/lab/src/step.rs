@@ -17,10 +17,11 @@ const DEEDS: [(&str, &str); 13] = [
     ("write", "write"),
 ];
 
-/// When somebody died who stood before the step with this label: `before it could acknowledge`.
-pub fn before(step: &str) -> String {
+/// When somebody dies who stands before the step with this label: `before it could acknowledge`. `can` is that verb in the
+/// tense of the sentence.
+pub fn before(step: &str, can: &str) -> String {
     match DEEDS.iter().find(|(label, _)| *label == step) {
-        Some((_, deed)) => format!("before it could {deed}"),
+        Some((_, deed)) => format!("before it {can} {deed}"),
         None => format!("before its step \u{201c}{step}\u{201d}"),
     }
 }

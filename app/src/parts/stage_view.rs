@@ -191,7 +191,7 @@ pub fn StageLanes(
     let canvas = NodeRef::<Canvas>::new();
     let scripted = RwSignal::new(false);
     effect(move || scripted.set(true));
-    watch(canvas, painter, replay, shelf, presenting, || View::Lanes);
+    watch(canvas, painter, replay, shelf, presenting, None);
     let story = move || replay.with_stage(summary::stage).unwrap_or_default();
     view! {
         <div class="stage-scroll" tabindex="0" role="group" aria-label=words::LANES>

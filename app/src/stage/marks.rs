@@ -221,6 +221,8 @@ fn flag(mark: &Mark, (x, y): Point, room: Room, out: &mut Vec<Shape>) {
 pub fn words(mark: &Mark, entry_px: f64) -> Option<&str> {
     let has_words = has_amount(mark.kind)
         || is_of_messages(mark.kind)
+        // A fence is nowhere else in the picture.
+        || mark.kind == MarkKind::Conflict && mark.label.starts_with("token")
         || matches!(
             mark.kind,
             MarkKind::Refused
@@ -233,7 +235,9 @@ pub fn words(mark: &Mark, entry_px: f64) -> Option<&str> {
                 | MarkKind::Stall
                 | MarkKind::Note
         );
-    Some(mark.label.as_str()).filter(|label| has_words && entry_px >= WORDS_PX && !label.is_empty())
+    // A zigzag says nothing by itself, and its word stands above all others.
+    let least_px = if mark.kind == MarkKind::Crash { WORDS_PX / 2.0 } else { WORDS_PX };
+    Some(mark.label.as_str()).filter(|label| has_words && entry_px >= least_px && !label.is_empty())
 }
 
 /// The same with what was done with an amount, `reads 1`, where there is room for that.

@@ -3,21 +3,24 @@
 mod answer;
 mod call;
 mod contents;
+mod fields;
 mod outage;
 mod refusal;
 
 use lab::event::{
     Asked, Counter, CounterRow, DeadLettered, Effect, Entry, Event, Fields, Marked, Rebalanced, Record,
-    Redriven, RowRef, Stuck, Text, Value,
+    Redriven, RowRef, Stuck, Value,
 };
 use lab::fold::{MarkKind, Stage};
-use lab::names::{ACCOUNTS, INBOX, LEDGER, ORDERS, OUTBOX, SENT, SETUP, STAMP, TEST};
+use lab::names::{ACCOUNTS, CANCELLED, INBOX, LEDGER, ORDERS, OUTBOX, SENT, SETUP, TEST};
 
 use self::answer::answered;
+use self::fields::told;
 use super::units::{count, duration};
 
-/// What a row keeps for the engine or for the checks, and says nothing to whoever reads along.
-const UNSAID: [&str; 4] = ["claimed_by", "handled_by", "handled_us", "place"];
+/// How the names of operations begin, and those of the actors who carry them out.
+const OPERATIONS: [(&str, &str); 3] =
+    [("buyer-", "buyer-"), ("transfer-", "teller-"), ("transaction-", "session-")];
 
 /// A final read tells so many records one by one; of more it tells how many each table has.
 const RECORDS_TOLD: usize = 4;
@@ -152,7 +155,7 @@ fn mailed(entry: &Entry) -> String {
                 Some("forward") => "the second topic".to_owned(),
                 _ => format!("partition {partition}"),
             };
-            format!("publishes {}: {}. It lies in {place}.", message.id, told(&message.body))
+            format!("publishes {}: {}. It lies in {place}.", message.id, fields::of_message(message))
         }
         Event::Delivered { message, delivery: 1, .. } => format!("is handed {}.", message.id),
         Event::Delivered { message, delivery, .. } => {
@@ -214,11 +217,11 @@ fn mailed(entry: &Entry) -> String {
 fn crashed(entry: &Entry) -> String {
     let step = entry.step.as_deref().and_then(|step| step.split('#').next()).unwrap_or_default();
     let actor = entry.actor.as_deref().unwrap_or_default();
-    let point = failure_point(actor, step).map_or_else(String::new, |point| {
-        let FailurePoint { name, then } = point;
-        format!("{then} What fails is {name}.")
-    });
-    format!("crashes {}: what it had committed stays, and all else is gone.{point}", lab::step::before(step))
+    let point = failure_point(actor, step).map_or("", |point| point.then);
+    format!(
+        "crashes {}: what it had committed stays, and all else is gone.{point}",
+        lab::step::before(step, "can")
+    )
 }
 
 /// One of the four points at which delivery can fail between database and consumer.
@@ -282,7 +285,9 @@ fn leased(entry: &Entry) -> String {
         Event::Fenced { row, token } => {
             format!("is turned away by the fence of {row}: token {token} is too old. Nothing is written.")
         }
-        Event::Paused { for_us } => format!("stands still for {}, and does not know it.", duration(*for_us)),
+        Event::Paused { for_us } => {
+            format!("wakes up: it has stood still for {}, and does not know it.", duration(*for_us))
+        }
         other => other.name().into(),
     }
 }
@@ -309,12 +314,12 @@ fn writer(how: &str, operation: &str) -> String {
     if operation == SETUP { String::new() } else { format!(", {how} {}", whose(operation)) }
 }
 
-/// Whose operation it is, as far as its name tells: a purchase is called after its buyer, and nobody has seen its number.
-fn whose(operation: &str) -> &str {
-    match operation.rsplit_once('.') {
-        Some((buyer, _)) if buyer.starts_with("buyer-") => buyer,
-        _ => operation,
-    }
+/// Whose operation it is, as far as its name tells: it has the number of its actor, and nobody has seen its own.
+fn whose(operation: &str) -> String {
+    let first = operation.split('.').next().unwrap_or_default();
+    let mut named =
+        OPERATIONS.iter().filter_map(|(name, role)| Some([role, first.strip_prefix(name)?].concat()));
+    named.next().unwrap_or_else(|| operation.to_owned())
 }
 
 /// Whether these are accounts, whose records are not called sales.
@@ -366,27 +371,12 @@ fn tables(records: &[Record]) -> String {
     // A final read lists table after table.
     let tables = records.chunk_by(|one, other| one.row.table == other.row.table);
     let counts: Vec<String> = tables
-        .map(|rows| format!("{} has {}", rows[0].row.table, count(rows.len() as u64, "row", "rows")))
-        .collect();
-    counts.join(", ")
-}
-
-/// Values with their names. What a row held before is in its entry, not in its sentence.
-fn told(fields: &Fields) -> String {
-    let is_said = |(name, value): &(&Text, &Value)| {
-        let is_unset = matches!(value, Value::Text(text) if text.is_empty())
-            || ["until_us", "stamp_us"].contains(&name.as_str()) && **value == Value::Integer(0);
-        // The first request of a payment adds all of it.
-        let says_again = *name == "adds" && fields.get("amount") == Some(*value);
-        !name.starts_with("previous_") && !is_unset && !says_again && !UNSAID.contains(&name.as_str())
-    };
-    let fields = fields.iter().filter(is_said);
-    let fields: Vec<String> = fields
-        .map(|(name, value)| match value {
-            Value::Text(text) => format!("{name} {text}"),
-            Value::Integer(stamp) if name == STAMP => format!("stamped {}", duration(stamp.unsigned_abs())),
-            value => format!("{name} {value}"),
+        .map(|rows| {
+            // A service keeps the row of what it has taken back.
+            let undone = rows.iter().filter(|row| row.text("state") == CANCELLED).count();
+            let undone = if undone > 0 { format!(" ({undone} {CANCELLED})") } else { String::new() };
+            format!("{} has {}{undone}", rows[0].row.table, count(rows.len() as u64, "row", "rows"))
         })
         .collect();
-    fields.join(", ")
+    counts.join(", ")
 }

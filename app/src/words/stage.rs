@@ -134,7 +134,7 @@ pub fn mark(kind: MarkKind, has_messages: bool) -> Option<&'static str> {
         MarkKind::Ack => "acknowledged",
         MarkKind::Nack => "given back",
         MarkKind::PutAside => "not handed out any more",
-        MarkKind::Lost => "never arrived",
+        MarkKind::Lost => "message or answer lost",
         MarkKind::Unreached => "not reached",
         MarkKind::Crash => "crash",
         MarkKind::Stall => "stood still",
@@ -234,6 +234,11 @@ pub fn sold_yet_left(sold: i64, of: i64, left: i64) -> [String; 3] {
 /// At the end of the charges: how many there are, for how many that were asked for.
 pub fn charged(charges: i64, asked: i64) -> [String; 2] {
     [format!("{charges} for"), format!("{asked} asked")]
+}
+
+/// At the end of a view that counts steps: how many, of how many that were told.
+pub fn steps(steps: i64, told: i64) -> [String; 2] {
+    [super::units::count(steps.unsigned_abs(), "step", "steps"), format!("of {told}")]
 }
 
 /// At the left edge of a picture that begins in the middle of its run.

@@ -60,7 +60,10 @@ impl Stage {
                 } else {
                     self.waiting.entry(lane).or_default().push((table, change));
                 }
-                self.mark(lane, Some(table), entry, MarkKind::Write, &format!("-{}", rows.len()));
+                match rows.len() {
+                    0 => self.mark(lane, Some(table), entry, MarkKind::Insufficient, "nothing old"),
+                    gone => self.mark(lane, Some(table), entry, MarkKind::Write, &format!("-{gone}")),
+                };
             }
             _ => return false,
         }

@@ -13,9 +13,7 @@ impl Stage {
             empty.lanes[place].has_locks = lane.has_locks;
             // A standstill is told when it is over.
             let stalls = lane.spans.iter().filter(|span| span.kind == SpanKind::Stall);
-            empty.stalls.extend(
-                stalls.filter_map(|span| Some((place, span.from_us, span.from_seq + 1..span.to_seq?))),
-            );
+            empty.stalls.extend(stalls.map(|span| (place, span.clone())));
         }
         empty
     }

@@ -1,6 +1,6 @@
 //! What everybody is about at a moment, and what lies in each partition: for a picture of places instead of times.
 
-use super::{Mark, MarkKind, SpanKind, Stage};
+use super::{Mark, MarkKind, Span, SpanKind, Stage};
 use crate::event::{Entry, Event, Redriven};
 
 /// How many of the latest marks are searched for what an actor has read: a frame must not read a long run.
@@ -35,16 +35,23 @@ pub struct Lying {
 }
 
 impl Stage {
+    /// The standstill that the actor of a lane is in, where the end of the run is known: its entry comes only when it is over.
+    pub fn standstill(&self, lane: usize) -> Option<Span> {
+        let lasts = |span: &Span| {
+            span.from_us <= self.end_us
+                && span.from_seq < self.seq
+                && span.to_seq.is_some_and(|to| self.seq < to)
+        };
+        let (_, span) = self.stalls.iter().find(|(of, span)| *of == lane && lasts(span))?;
+        Some(Span { to_us: None, to_seq: None, ..span.clone() })
+    }
+
     /// What the actor of a lane is about, and the words for it: the operation, the message, who holds what it waits for.
     pub fn doing(&self, lane: usize) -> (Doing, String) {
         if self.lanes[lane].last_kind == Some(MarkKind::Crash) {
             return (Doing::Dead, "crashed".into());
         }
-        if self
-            .stalls
-            .iter()
-            .any(|(of, from_us, over)| *of == lane && *from_us <= self.end_us && over.contains(&self.seq))
-        {
+        if self.standstill(lane).is_some() {
             return (Doing::Stands, "stands still".into());
         }
         if self.lanes[lane].last_kind == Some(MarkKind::Stall) && self.lanes[lane].last_seq == self.seq {

@@ -54,7 +54,7 @@ pub(super) fn shape(entry: &Entry) -> Option<(MarkKind, String, Option<String>)>
         Event::EngineRefused { refusal: Refusal::Deadlock, code } => {
             (MarkKind::Refused, format!("deadlock {code}"), None)
         }
-        Event::EngineRefused { code, .. } => (MarkKind::Refused, code.clone(), None),
+        Event::EngineRefused { code, .. } => (MarkKind::Refused, format!("error {code}"), None),
         Event::RetryPlanned { next_attempt, .. } => {
             (MarkKind::Retry, format!("attempt {next_attempt}"), None)
         }

@@ -112,7 +112,7 @@ pub(super) fn mishap(entry: &Entry) -> Option<String> {
 pub(super) fn mishap_words(entry: &Entry) -> Option<String> {
     let actor = who(entry);
     Some(match &entry.event {
-        Event::Crashed => format!("{actor} crashed {}", crate::step::before(step(entry))),
+        Event::Crashed => format!("{actor} crashed {}", crate::step::before(step(entry), "could")),
         // Evidence has no other.
         Event::Acked { message } => format!("{actor} acknowledged {message} before it had handled it"),
         Event::AckLost { message } => format!("the acknowledgement of {message} was lost on its way"),

@@ -41,7 +41,7 @@ pub fn LivePicture(
     scripted: RwSignal<bool>,
 ) -> impl IntoView {
     let canvas = NodeRef::<Canvas>::new();
-    watch(canvas, painter, replay, shelf, presenting, move || view.get());
+    watch(canvas, painter, replay, shelf, presenting, Some(view));
     // A picture that goes takes the pointer along.
     on_cleanup(move || {
         hover.try_set(None);
@@ -293,14 +293,15 @@ impl Painter {
     }
 }
 
-/// Draws again whenever something that the picture shows has changed.
+/// Draws again whenever something that the picture shows has changed. Without a view it is the lanes of a run among others,
+/// above which no story is told.
 pub fn watch(
     canvas: NodeRef<Canvas>,
     painter: Painter,
     replay: Replay,
     shelf: Shelf,
     presenting: RwSignal<bool>,
-    view: impl Fn() -> View + 'static,
+    view: Option<Memo<View>>,
 ) {
     let width = RwSignal::new(0.0);
     let theme = RwSignal::new(0_u32);
@@ -324,12 +325,12 @@ pub fn watch(
         theme.track();
         replay.generation.track();
         // What is told above it takes room, too.
-        let cited = story::cited_in_headline(replay);
+        let cited = view.map(|_| story::cited_in_headline(replay)).unwrap_or_default();
         let width = width.get();
         if width <= 0.0 {
             return;
         }
-        let view = view();
+        let view = view.map_or(View::Lanes, |view| view.get());
         let (selected, lit) = (replay.selected.get(), replay.lit.get());
         let mut shown = replay.shown();
         // A map shows one moment: that of the proof, or that which is picked.

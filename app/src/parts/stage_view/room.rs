@@ -16,17 +16,18 @@ const LOW_WINDOW: &str = "(min-width: 62rem) and (max-height: 48rem)";
 const ABOVE_PX: f64 = 330.0;
 /// In lanes that are lower than this share of what they would be, the words over marks run into the lane above.
 const SHARE_MIN: f64 = 0.75;
-/// How much of the window a lesson's picture may take.
-const LESSON_SHARE: f64 = 0.6;
+/// How much of the window a picture may take: in a lesson, among runs in two rows, and among runs in one.
+const SHARES: [(&str, f64); 3] =
+    [(".lesson", 0.6), (".contenders:has(> :nth-child(4))", 0.26), (".contenders", 0.5)];
 /// What stays free below the lanes.
 const BELOW_PX: f64 = 24.0;
 
 /// In a presentation: above its caption, and its legend if that is to be seen.
 pub(super) fn presented(picture: &HtmlElement, with_legend: bool) -> Option<f64> {
     let Some(free) = below_outcome(picture) else {
-        // A lesson tells each step above its picture.
-        picture.closest(".lesson").ok()??;
-        return Some(window_height()? * LESSON_SHARE);
+        let (_, share) =
+            SHARES.iter().find(|(around, _)| picture.closest(around).is_ok_and(|it| it.is_some()))?;
+        return Some(window_height()? * share);
     };
     Some(free - height(".stage-told") - if with_legend { height(".legend") } else { 0.0 })
 }

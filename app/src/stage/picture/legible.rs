@@ -44,6 +44,12 @@ impl Pen<'_> {
                 }
             }
         }
+        // It shows through, though.
+        let veiled =
+            self.shapes[..first].iter().enumerate().filter_map(|(place, shape)| frame(place, shape, times));
+        for (place, _, frame) in veiled.take(WORDS_MAX) {
+            is_gone[place] = kept.iter().any(|other| is_over(other, &frame));
+        }
         let mut is_gone = is_gone.into_iter();
         self.shapes.retain(|_| is_gone.next() == Some(false));
     }

@@ -1,7 +1,7 @@
 //! The amount of each row, as a stepped band.
 
 use lab::fold::{LaneKind, Level, PROVIDER, Span, Stage};
-use lab::names::{LEDGER, STOCK};
+use lab::names::{LEDGER, STOCK, VIEW};
 
 use super::Pen;
 use crate::stage::lanes::Place;
@@ -40,41 +40,7 @@ impl Pen<'_> {
             if lane.kind == LaneKind::Row {
                 self.shapes.push(Shape::rule((left, place.ground()), (right, place.ground()), Ink::Grid));
             }
-            let mut line = Steps::default();
-            let mut words = Vec::new();
-            let (mut free_from, mut unsaid, mut earlier) = (f64::MIN, None, None);
-            for level in &lane.levels {
-                let x = self.scale.at(level.seq, level.at_us);
-                let y = place.level(level.amount);
-                if x > right + 1.0 {
-                    break;
-                }
-                if x < left {
-                    // Before the view: only the latest of these amounts matters.
-                    line = Steps { points: vec![(left, y)], ..Steps::default() };
-                    earlier = Some(((left + 4.0, y - 4.0), level.amount));
-                    continue;
-                }
-                line.step(x, y);
-                let said = ((x + 4.0, y - 4.0), level.amount);
-                unsaid = (x < free_from).then_some(said);
-                if unsaid.is_none() {
-                    free_from = x + self.amount_px(level.amount) + BETWEEN_PX[usize::from(self.is_counted)];
-                    words.push(said);
-                }
-            }
-            // What a row holds in the end is said in any case, in place of the amount that would lie under it.
-            if let Some(((x, y), amount)) = unsaid.or_else(|| words.pop()) {
-                // It ends before what is said behind the row.
-                let x = x.min(right - 4.0 - self.amount_px(amount));
-                words.retain(|((before, _), amount)| before + self.amount_px(*amount) + BETWEEN_PX[0] <= x);
-                words.push(((x, y), amount));
-            }
-            let next_x = words.first().map_or(right, |((x, _), _)| *x);
-            words.extend(
-                earlier.filter(|((x, _), amount)| x + self.amount_px(*amount) + BETWEEN_PX[0] <= next_x),
-            );
-            let mut line = line.points;
+            let (mut line, words) = self.stepped(*place, &lane.levels);
             let Some(&(_, y)) = line.last() else { continue };
             let end = self.scale.at(self.stage.seq, self.stage.end_us);
             // What has changed last is seen, too; and what a run has left behind stays.
@@ -89,10 +55,57 @@ impl Pen<'_> {
             self.keep_proven(number, first);
             if end <= right + 1.0 {
                 self.sold(&lane.name, (now, y));
+                self.counted(&lane.name, (now, y));
                 self.together(&lane.name, (now, y));
                 self.charged(&lane.name, lane.levels.last().map_or(0, |level| level.amount), (now, y));
             }
         }
+    }
+
+    /// The line of a row's amounts as far as it is in view, and those of them that have room to be said.
+    fn stepped(&self, place: Place, levels: &[Level]) -> (Vec<Point>, Vec<(Point, i64)>) {
+        let (left, right) = (self.scale.left, self.scale.right);
+        let mut line = Steps::default();
+        let mut words = Vec::new();
+        let (mut free_from, mut unsaid, mut earlier) = (f64::MIN, None, None);
+        let mut peak = levels.iter().map(|level| level.amount).max();
+        for level in levels {
+            let x = self.scale.at(level.seq, level.at_us);
+            let y = place.level(level.amount);
+            if x > right + 1.0 {
+                break;
+            }
+            if x < left {
+                // Before the view: only the latest of these amounts matters.
+                line = Steps { points: vec![(left, y)], ..Steps::default() };
+                earlier = Some(((left + 4.0, y - 4.0), level.amount));
+                continue;
+            }
+            line.step(x, y);
+            let said = ((x + 4.0, y - 4.0), level.amount);
+            // How high it came is said in any case, the first time, in place of the amount before it.
+            let is_peak = peak.take_if(|peak| *peak == level.amount).is_some();
+            if is_peak && x < free_from && words.len() > 1 {
+                words.pop();
+                free_from = x;
+            }
+            unsaid = (x < free_from).then_some(said);
+            if unsaid.is_none() {
+                free_from = x + self.amount_px(level.amount) + BETWEEN_PX[usize::from(self.is_counted)];
+                words.push(said);
+            }
+        }
+        // What a row holds in the end is said in any case, in place of the amount that would lie under it.
+        if let Some(((x, y), amount)) = unsaid.or_else(|| words.pop()) {
+            // It ends before what is said behind the row.
+            let x = x.min(right - 4.0 - self.amount_px(amount));
+            words.retain(|((before, _), amount)| before + self.amount_px(*amount) + BETWEEN_PX[0] <= x);
+            words.push(((x, y), amount));
+        }
+        let next_x = words.first().map_or(right, |((x, _), _)| *x);
+        words
+            .extend(earlier.filter(|((x, _), amount)| x + self.amount_px(*amount) + BETWEEN_PX[0] <= next_x));
+        (line.points, words)
     }
 
     /// Keeps what was drawn of a row from this shape on, if evidence is about that row.
@@ -138,6 +151,16 @@ impl Pen<'_> {
             &words::together(sum),
             if sum < 0 { Ink::Trouble } else { Ink::Faint },
         );
+    }
+
+    /// In the end: how many steps the view counts. Its line is the version, which may be right while their number is wrong.
+    fn counted(&mut self, row: &str, (x, y): Point) {
+        let Some(&steps) = row.strip_prefix(VIEW).and_then(|key| self.stage.steps.get(key.trim_start()))
+        else {
+            return;
+        };
+        let ink = if steps == self.stage.steps_told { Ink::Faint } else { Ink::Trouble };
+        self.at_the_end((x, y + 4.0), &words::steps(steps, self.stage.steps_told), ink);
     }
 
     /// In the end: more charges than were asked for.

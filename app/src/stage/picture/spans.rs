@@ -18,6 +18,8 @@ const DASH_PX: f64 = 12.0;
 const BESIDE_COLUMNS_PX: f64 = 24.0;
 /// A bar needs this much room for words in it.
 const WORDS_PX: f64 = 64.0;
+/// How wide a transaction is at least, where entries have so much room.
+const OPENED_PX: f64 = 12.0;
 
 impl Pen<'_> {
     pub(super) fn spans(&mut self) {
@@ -26,7 +28,8 @@ impl Pen<'_> {
             let mut drawn = [f64::MIN; SpanKind::COUNT];
             // For how many pixels a row was locked since its last bar.
             let mut locked = 0.0;
-            for span in &self.stage.lanes[lane].spans {
+            let standstill = self.stage.standstill(lane);
+            for span in self.stage.lanes[lane].spans.iter().chain(&standstill) {
                 let is_work = matches!(span.kind, SpanKind::Operation | SpanKind::Transaction);
                 if self.is_counted && is_work || span.kind == SpanKind::Uncommitted {
                     continue;
@@ -63,7 +66,8 @@ impl Pen<'_> {
                     }
                     // A pause begins at the mark after which nothing was done: it is pressed on its own line.
                     let x = if span.kind == SpanKind::Pause { f64::midpoint(from, to) } else { from };
-                    self.spots.push((span.seq, (x, place.middle())));
+                    self.spots
+                        .extend((span.seq <= self.stage.seq).then_some((span.seq, (x, place.middle()))));
                     self.span(span, (from, to), place.middle(), half(place.height));
                 }
             }
@@ -85,7 +89,13 @@ impl Pen<'_> {
                 self.shapes.push(bar(middle - half, 2.0 * half, Ink::Operation, Fill::Solid))
             }
             SpanKind::Transaction => {
-                self.shapes.push(bar(middle - half - 3.0, 2.0 * half + 6.0, Ink::Transaction, Fill::Outline));
+                // One that has just begun would look like the stroke of a commit.
+                let (y, w, h) = (
+                    middle - half - 3.0,
+                    width.max(self.scale.entry_px(self.stage).min(OPENED_PX)),
+                    2.0 * half + 6.0,
+                );
+                self.shapes.push(Shape::Bar { x: from, y, w, h, ink: Ink::Transaction, fill: Fill::Outline });
             }
             SpanKind::Wait => {
                 self.shapes.push(bar(middle - half * 0.6, half * 1.2, Ink::Wait, Fill::Hatch));

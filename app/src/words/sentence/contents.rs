@@ -15,7 +15,7 @@ pub(super) fn told(rows: &[CounterRow], sales: &[Sale], records: &[Record]) -> S
         None if !sales.is_empty() => {
             format!("{} on record", count(sales.len() as u64, "more is", "more are"))
         }
-        None if records.is_empty() => "all tables are empty".to_owned(),
+        None if records.is_empty() => "nothing is written in the database".to_owned(),
         None => tables(records),
         Some(first) if first.row.table == TEST => held,
         Some(_) => {

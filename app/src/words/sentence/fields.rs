@@ -1,0 +1,43 @@
+//! What a row or a message holds, in words.
+
+use lab::event::{Fields, Message, Text, Value};
+use lab::names::{SOURCE_VERSION, STAMP};
+
+use crate::words::units::duration;
+
+/// What a row keeps for the engine or for the checks, and says nothing to whoever reads along.
+const UNSAID: [&str; 7] =
+    ["at_us", "claimed_by", "coordinator", "handled_by", "handled_us", "place", "since_us"];
+
+/// What a message says. An event with a time stamp may be ordered by that or by its version, so both are said.
+pub(super) fn of_message(message: &Message) -> String {
+    let mut body = message.body.clone();
+    if body.get(STAMP).is_none() {
+        return told(&body);
+    }
+    body.remove(SOURCE_VERSION);
+    format!("version {}, {}", message.source_version(), told(&body))
+}
+
+/// Values with their names. What a row held before is in its entry, not in its sentence.
+pub(super) fn told(fields: &Fields) -> String {
+    let is_said = |(name, value): &(&Text, &Value)| {
+        // A delta that waits in a buffer has no number of steps.
+        let is_unset = matches!(value, Value::Text(text) if text.is_empty())
+            || **value == Value::Null
+            || ["until_us", STAMP, "steps"].contains(&name.as_str()) && **value == Value::Integer(0);
+        // The first request of a payment adds all of it.
+        let says_again = *name == "adds" && fields.get("amount") == Some(*value);
+        !name.starts_with("previous_") && !is_unset && !says_again && !UNSAID.contains(&name.as_str())
+    };
+    let fields = fields.iter().filter(is_said);
+    let fields: Vec<String> = fields
+        .map(|(name, value)| match value {
+            Value::Text(text) => format!("{name} {text}"),
+            Value::Integer(stamp) if name == STAMP => format!("stamped {}", duration(stamp.unsigned_abs())),
+            _ if name == "poison" => "unreadable".to_owned(),
+            value => format!("{name} {value}"),
+        })
+        .collect();
+    fields.join(", ")
+}
