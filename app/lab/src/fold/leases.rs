@@ -119,8 +119,8 @@ pub(super) fn shape(event: &Event) -> Option<(MarkKind, String, Option<String>)>
             (MarkKind::Unreached, "no majority".into(), None)
         }
         Event::LeaseReleased { .. } => (MarkKind::Note, "the lease was gone".into(), None),
-        Event::FenceRaised { row, token, found: Some(found) } => {
-            (MarkKind::Read, format!("{}, fence {token}", found.amount), Some(row.to_string()))
+        Event::FenceRaised { row, found: Some(found), .. } => {
+            (MarkKind::Read, found.amount.to_string(), Some(row.to_string()))
         }
         Event::FenceRaised { row, token, found: None } | Event::Fenced { row, token } => {
             (MarkKind::Conflict, format!("token {token} is too old"), Some(row.to_string()))
