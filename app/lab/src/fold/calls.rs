@@ -61,7 +61,7 @@ impl Stage {
                     self.waiting.entry(lane).or_default().push((table, change));
                 }
                 match rows.len() {
-                    0 => self.mark(lane, Some(table), entry, MarkKind::Insufficient, "nothing old"),
+                    0 => self.mark(lane, None, entry, MarkKind::Idle, "nothing to forget"),
                     gone => self.mark(lane, Some(table), entry, MarkKind::Write, &format!("-{gone}")),
                 };
             }

@@ -29,7 +29,8 @@ pub fn Partings(
             let mark = press(move || {
                 all.iter().for_each(|selected| selected.set(None));
                 one.selected.set(there);
-                other.selected.set(here);
+                // Of a run that is over by then, its end.
+                other.selected.set(here.or(Some(other.last_seq())));
                 browser::scroll_soon(PICTURES, true);
             });
             Some(view! { <li><dl>{sides}</dl><button type="button" class="link-button" aria-label=words::named(words::MARK_IT, title) on:click=mark>{words::MARK_IT}</button></li> })

@@ -325,7 +325,10 @@ pub fn watch(
         theme.track();
         replay.generation.track();
         // What is told above it takes room, too.
-        let cited = view.map(|_| story::cited_in_headline(replay)).unwrap_or_default();
+        let cited = view
+            .map(|_| story::cited_in_headline(replay))
+            .filter(|_| replay.position.get().is_none())
+            .unwrap_or_default();
         let width = width.get();
         if width <= 0.0 {
             return;

@@ -47,10 +47,13 @@ pub fn html(story: &Story) -> String {
 /// tick would be read as a promise.
 fn luck(story: &Story) -> String {
     let lucky: Vec<&Pledge> = story.promise.iter().filter(|pledge| pledge.is_known_to_break()).collect();
-    let Some(first) = lucky.first() else { return String::new() };
-    let names = lucky.iter().fold(" ".to_owned(), |names, pledge| names + &pledge.invariant + " ");
-    view! { <p class="luck" data-invariants=names><b>{first.title.clone()}</b>" "{first.text.clone()}</p> }
-        .to_html()
+    let alike = lucky.chunk_by(|one, other| one.text == other.text).map(|pledges| {
+        let names = pledges.iter().fold(" ".to_owned(), |names, pledge| names + &pledge.invariant + " ");
+        let titles: Vec<&str> = pledges.iter().map(|pledge| pledge.title.as_str()).collect();
+        let (titles, text) = (titles.join(" \u{b7} "), pledges[0].text.clone());
+        view! { <p class="luck" data-invariants=names><b>{titles}</b>" "{text}</p> }.to_html()
+    });
+    alike.collect()
 }
 
 /// That many were left without what they asked for: whoever reads one line would take a protection for a success.

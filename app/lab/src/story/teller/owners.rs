@@ -64,7 +64,10 @@ impl Teller<'_> {
         } else {
             String::new()
         };
-        let is_slowed = pause.is_none() && !self.spec.is_scheduled() && self.spec.pace != Pace::Instant;
+        // The client of a lock service with a clock of its own renews its lease meanwhile.
+        let has_end = matches!(next.event, Event::LeaseGranted { until_us: Some(_), .. });
+        let is_slowed =
+            has_end && pause.is_none() && !self.spec.is_scheduled() && self.spec.pace != Pace::Instant;
         let late = if is_slowed { late + SLOWED } else { late };
         let text = format!(
             "{lease} had run out, and {next_holder} was granted the next one [{}], before {holder} came to the step {} [{}]. It had not noticed.{late}",
