@@ -30,6 +30,8 @@ mod dead_letters;
 mod explore;
 #[path = "engine/flows.rs"]
 mod flows;
+#[path = "engine/foreign_lists.rs"]
+mod foreign_lists;
 #[path = "engine/gone.rs"]
 mod gone;
 #[path = "engine/guest.rs"]

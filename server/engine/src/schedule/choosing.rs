@@ -76,6 +76,7 @@ impl Director {
         match followed {
             Ok(chosen) => Ok(chosen),
             Err(reason) => {
+                self.has_departed = true;
                 self.write(Event::Departed { choice: choice.to_string(), reason }).await?;
                 Ok(Chosen::Passed)
             }
@@ -108,12 +109,7 @@ impl Director {
             if matches!(actor.place, Place::Resting(_)) && actor.wakes_at().is_none() {
                 break;
             }
-            // It has done its work without coming to that step. To wait for more would hold up the others, and what they have in
-            // hand would be handed out again.
-            if matches!(actor.place, Place::Resting(_))
-                && self.passed > 0
-                && self.actors.iter().any(Actor::may_move)
-            {
+            if self.is_awaited_in_vain(number, choice) {
                 break;
             }
             let Some(until_us) = self.next_us() else { break };
@@ -131,6 +127,9 @@ impl Director {
             Place::Gate(_) => Ok(number),
             Place::Finished => Err(format!("{} is done", actor.name)),
             Place::Resting(_) => Err(format!("{NOTHING_FOR} {} to do", actor.name)),
+            Place::Asleep { .. } if actor.backs_off => {
+                Err(format!("{} was refused, and waits to try again", actor.name))
+            }
             _ => Err(format!("{} waits for a lock at {}", actor.name, actor.step)),
         })
     }

@@ -55,6 +55,8 @@ pub struct Director {
     pub(super) tempo: Tempo,
     /// How many steps an actor has taken on its way to the one that the list names.
     pub(super) passed: u64,
+    /// Whether a choice of the list was passed over.
+    pub(super) has_departed: bool,
     /// The user's hand.
     pub(super) listener: Listener,
     /// When it is waited for.
@@ -91,6 +93,7 @@ impl Director {
             pace: spec.pace,
             tempo: Tempo::default(),
             passed: 0,
+            has_departed: false,
             listener,
             waits,
             outages,
@@ -380,6 +383,7 @@ impl Director {
         if let Some(actor) = self.actors.iter_mut().find(|actor| Some(&actor.name) == draft.actor.as_ref()) {
             actor.operation.clone_from(&draft.operation);
             actor.attempt = draft.attempt;
+            actor.backs_off = matches!(draft.event, Event::LeaseRefused { .. } | Event::RetryPlanned { .. });
         }
         self.recorder.write(draft).await
     }

@@ -44,6 +44,8 @@ pub(super) struct Actor {
     pub operation: Option<Text>,
     /// The attempt it is at, as its latest entry said.
     pub attempt: Option<u64>,
+    /// Whether its latest entry said that it has to try again.
+    pub backs_off: bool,
 }
 
 /// Where an actor stands.
@@ -109,6 +111,7 @@ impl Actor {
             began_us: 0,
             operation: None,
             attempt: None,
+            backs_off: false,
         }
     }
 

@@ -1,0 +1,33 @@
+//! A list of moves that was made for one strategy brings no trouble of its own to another.
+
+use lab::event::{Entry, Event};
+
+use crate::harness::{open_lab, run_at, verdict};
+
+async fn played(address: &str, choices: &str) -> Vec<Entry> {
+    let (lab, _folder) = open_lab().await;
+    run_at(&lab, &format!("/labs/{address}&schedule=recorded&choices={choices}")).await.to_vec()
+}
+
+#[tokio::test]
+async fn the_holder_of_a_lease_is_not_held_up_for_somebody_who_waits_for_it() {
+    let lost_update = "buyer-1/read#1,buyer-2/read#1,buyer-1/write#1,buyer-2/write#1";
+    for strategy in ["distributed-lock", "distributed-lock-fenced-late", "distributed-lock-fenced"] {
+        let entries = played(&format!("concurrency?strategy={strategy}"), lost_update).await;
+        let is_lost = |entry: &Entry| matches!(entry.event, Event::LeaseReleased { was_held: false, .. });
+        assert!(verdict(&entries).holds() && !entries.iter().any(is_lost), "{strategy}");
+    }
+}
+
+#[tokio::test]
+async fn no_message_comes_again_because_a_step_was_waited_for_that_the_strategy_does_not_take() {
+    let handed = "publisher/publish#1,publisher/publish#2,consumer-1/receive#1,consumer-2/receive#1,consumer-2/apply#1";
+    for (strategy, then) in [
+        ("version-read-first", "consumer-1/apply#1"),
+        ("version-ignore-stale", "consumer-2/look#1,consumer-2/nack#1,consumer-1/apply#1"),
+    ] {
+        let address = format!("messages?strategy={strategy}&orders=1&steps=2&consumers=2");
+        let entries = played(&address, &format!("{handed},{then}")).await;
+        assert_eq!(verdict(&entries).price.redeliveries, 0, "{strategy}");
+    }
+}
