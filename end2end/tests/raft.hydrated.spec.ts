@@ -29,7 +29,7 @@ test('a hand cuts a node of a live run off, and links it again', async ({ lab })
   await lab.open(workbench({ strategy: 'distributed-lock-fenced', 'engine.locks': 'raft', ...buyers }));
   await lab.at('run').click();
   await lab.at('cut-node-2').click();
-  await expect(lab.at('lift-node-2')).toHaveText('Lift the outage of node 2');
+  await expect(lab.at('lift-node-2')).toHaveText('Mend node 2');
   await expect(lab.at('cut-node-3')).toBeVisible();
   await lab.at('lift-node-2').click();
   await expect(lab.at('cut-node-2')).toBeVisible();

@@ -198,6 +198,9 @@ fn ActorChoice(
     let told = text(move || {
         let waits = hand.replay.with_stage_at(hand.replay.count.get(), |stage| stage.waits.of(&sleeper));
         match (&stand, waits.flatten()) {
+            (Stand::Asleep { .. } | Stand::Resting { .. }, _) if kills.is_some() => {
+                words::AT_NO_STEP.to_owned()
+            }
             (Stand::Asleep { until_us, is_silent: false }, Some(wait)) => words::asks_again(&wait, *until_us),
             _ => words::stand(&stand) + &trouble,
         }
@@ -253,7 +256,7 @@ fn may_crash(replay: Replay, shelf: Shelf) -> bool {
 fn trouble(replay: Replay, actor: &str, stand: &Stand, dies: bool) -> Option<String> {
     let Stand::AtStep { step, .. } = stand else { return None };
     if dies {
-        return Some(words::trouble(words::CRASH));
+        return Some(words::trouble(HardshipKind::Crash));
     }
     let place = format!("{actor}/{step}");
     replay.run.with_untracked(|run| {
@@ -261,7 +264,7 @@ fn trouble(replay: Replay, actor: &str, stand: &Stand, dies: bool) -> Option<Str
         let is_ahead =
             |hardship: &&Hardship| hardship.at.to_string() == place && hardship.kind != HardshipKind::Pause;
         let found = run.as_ref()?.spec.hardships.iter().find(is_ahead)?;
-        Some(words::trouble(found.name()))
+        Some(words::trouble(found.kind))
     })
 }
 

@@ -3,6 +3,7 @@
 use lab::event::Tray;
 use lab::fold::Wait;
 use lab::hand::{Stand, TrayAct};
+use lab::spec::HardshipKind;
 
 use super::units::duration;
 
@@ -76,8 +77,8 @@ pub const STEP_BACK: &str = "Step back";
 pub const STEP_BACK_HELP: &str = "The same run again on a fresh database, without its last move";
 /// Lets the actor that is pressed next die before its step.
 pub const KILL: &str = "Crash the next one";
-/// The kind of hardship that does that.
-pub const CRASH: &str = "crash";
+/// Of an actor that cannot be pressed for that.
+pub const AT_NO_STEP: &str = "stands before no step, so it cannot crash now";
 
 /// What a step does: `read stock sku-001`.
 pub fn step(step: &str, about: Option<&str>) -> String {
@@ -108,8 +109,16 @@ pub fn step(step: &str, about: Option<&str>) -> String {
 }
 
 /// What is asked for at an actor's next step, behind what the step does.
-pub fn trouble(kind: &str) -> String {
-    format!(" \u{2013} {kind} here")
+pub fn trouble(kind: HardshipKind) -> String {
+    let what = match kind {
+        HardshipKind::Crash => "crash here",
+        HardshipKind::LostAnswer => "its answer will be lost",
+        HardshipKind::LateAnswer => "its answer will be late",
+        HardshipKind::LostConfirm => "its confirmation will be lost",
+        HardshipKind::Poison => "nobody will be able to read it",
+        _ => "an outage begins here",
+    };
+    format!(" \u{2013} {what}")
 }
 
 /// Where an actor stands, in one line.

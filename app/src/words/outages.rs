@@ -9,6 +9,10 @@ pub const BUTTONS: &str = "Trouble in this run";
 /// Under the buttons.
 pub const ABOUT: &str = "Who crashes starts again from what is stored. An outage is for this run alone, and lasts a minute at most. Connections to PostgreSQL are really cut; the networks before the broker and between the nodes of the lock service are simulated.";
 
+/// In place of a caption, while a crowd is at work and something cannot be reached.
+pub const GOES_ON: &str =
+    "An outage goes on: whoever needs what cannot be reached waits, or tries in vain, until it is over.";
+
 /// What may be cut off, to follow a verb.
 pub fn port(port: Port) -> String {
     port.node().map_or_else(|| format!("the {}", port.name()), |node| format!("node {node}"))
@@ -27,9 +31,9 @@ pub fn crash(actor: &str, is_doomed: bool) -> String {
     if is_doomed { format!("{actor} will crash") } else { format!("Crash {actor}") }
 }
 
-/// The button that ends an outage.
+/// The button that ends an outage: no longer than the one that began it, or the others would move under the pointer.
 pub fn lift(port: &str) -> String {
-    format!("Lift the outage of {port}")
+    format!("Mend {port}")
 }
 
 /// The button that cuts connections.

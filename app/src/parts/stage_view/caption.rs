@@ -17,7 +17,7 @@ use crate::replay::{PICKED, Replay};
 use crate::sql::{Weight, shortened, weighed};
 use crate::stage::picture::View;
 use crate::testids;
-use crate::words::{PAUSE, replay_bar, stage as words};
+use crate::words::{PAUSE, outages, replay_bar, stage as words};
 
 /// One sentence: the piece of evidence that was lit last, else what is under the pointer, else what was picked, else what
 /// happens now. And what was sent to the engine there.
@@ -54,7 +54,9 @@ pub(super) fn Caption(
         if is_picked() && entry().is_some_and(has_aside) {
             return Some(words::SMALL_PRINT);
         }
-        (replay.is_followed() && replay.count.get() > 0 && seen.get().is_none()).then_some(words::TOO_FAST)
+        let is_down = replay.offer.with(|offer| offer.as_ref().is_some_and(|offer| !offer.down.is_empty()));
+        let why = if is_down { outages::GOES_ON } else { words::TOO_FAST };
+        (replay.is_followed() && replay.count.get() > 0 && seen.get().is_none()).then_some(why)
     });
     let sent = piece(move || {
         let entry = entry()?;
@@ -88,13 +90,15 @@ pub(super) fn Caption(
             <p class="stage-caption" class:is-silent=flag(move || seen.get().is_none())>{text(told)}</p>
             <div class:is-passing=flag(move || !is_picked()) data-testid=testids::STAGE_SQL>{sent}</div>
             <p class="stage-hint quiet">{text(why_this)}{hint}</p>
-            {children()}
-            <ItsWay replay />
-            // What led to it and what came of it stands far below.
-            {piece_when(is_picked, move || {
-                let go = press(|| browser::scroll_soon(INSPECTOR, true));
-                view! { <button type="button" class="link-button" on:click=go>{words::MORE}</button> }
-            })}
+            <div class="ways-from">
+                {children()}
+                <ItsWay replay />
+                // What led to it and what came of it stands far below.
+                {piece_when(is_picked, move || {
+                    let go = press(|| browser::scroll_soon(INSPECTOR, true));
+                    view! { <button type="button" class="link-button" on:click=go>{words::MORE}</button> }
+                })}
+            </div>
         </div>
     }
 }

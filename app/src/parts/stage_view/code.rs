@@ -103,7 +103,11 @@ fn functions(source: &str) -> Vec<(u32, &str)> {
 /// Whoever is offered for a step stands before that, everybody else where its last entry came from.
 fn signs(entries: &[Entry], ahead: &[Standing]) -> Vec<Sign> {
     let ahead = || ahead.iter().filter(|standing| matches!(standing.stand, Stand::AtStep { .. }));
-    let is_behind = |entry: &&Entry| ahead().all(|other| entry.actor.as_deref() != Some(&other.actor));
+    // Who moved last is named at the marked line, too: else that would seem to be somebody else's.
+    let is_behind = |entry: &&Entry| {
+        entries.last().is_some_and(|last| last.seq == entry.seq)
+            || ahead().all(|other| entry.actor.as_deref() != Some(&other.actor))
+    };
     let next = |standing: &Standing| Sign {
         line: standing.line,
         class: "next",
