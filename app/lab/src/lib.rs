@@ -11,7 +11,7 @@
 //!   [`what_if`]: once more, with trouble at one entry; `without`: what that has changed.
 //! - [`dice`]: every draw by name, from one seed.
 //! - [`checks`] and [`verdict`]: what is judged, from the journal alone; [`price`]: what it cost.
-//! - [`story`]: what was promised, why it held or broke, what to try next.
+//! - [`story`]: what was promised, why it held or broke, what to try next; [`step`]: a step in plain words.
 //! - [`fold`]: the picture; [`flow`]: what became of one order; [`tables`]: what the tables hold, and [`counters`] how some
 //!   are made; [`wire`]: what travels to the browser.
 
