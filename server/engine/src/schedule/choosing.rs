@@ -76,7 +76,6 @@ impl Director {
         match followed {
             Ok(chosen) => Ok(chosen),
             Err(reason) => {
-                self.has_departed = true;
                 self.write(Event::Departed { choice: choice.to_string(), reason }).await?;
                 Ok(Chosen::Passed)
             }

@@ -55,8 +55,6 @@ pub struct Director {
     pub(super) tempo: Tempo,
     /// How many steps an actor has taken on its way to the one that the list names.
     pub(super) passed: u64,
-    /// Whether a choice of the list was passed over.
-    pub(super) has_departed: bool,
     /// The user's hand.
     pub(super) listener: Listener,
     /// When it is waited for.
@@ -93,7 +91,6 @@ impl Director {
             pace: spec.pace,
             tempo: Tempo::default(),
             passed: 0,
-            has_departed: false,
             listener,
             waits,
             outages,

@@ -14,6 +14,12 @@ use super::parked::{Actor, Place};
 /// for ever.
 const PASSED_MAX: u64 = 12;
 
+/// How the names of consumers begin, and the one step for which they rest.
+const CONSUMER: &str = "consumer-";
+const RECEIVE: &str = "receive";
+/// Steps with which no second attempt begins unless the first one did.
+const GUARDED: [&str; 2] = ["read", "write"];
+
 /// How a choice fits.
 pub(super) enum Fit {
     /// It is the step that comes.
@@ -25,24 +31,24 @@ pub(super) enum Fit {
 }
 
 impl Director {
-    /// Whether a list that was made for another strategy names a step to which its actor will not come by waiting: it has done
-    /// its work without that step, or it was refused on its way there. To let time pass for it would hold up those who could
-    /// move, until their leases and deadlines are over; the strategy would be blamed for that.
+    /// Whether a choice names a step to which its actor does not come by waiting: a consumer has nothing in hand to take it with,
+    /// or somebody was refused before its first read or write. To let time pass would hold up those who could move, until their
+    /// leases and deadlines are over; the strategy would be blamed for that.
+    ///
+    /// It depends on nothing but where everybody stands, and is never true of the step that comes next: a journal's own list, which
+    /// names every step and every choice that was passed over, must come to the same answer.
     pub(super) fn is_awaited_in_vain(&self, number: usize, choice: &Choice) -> bool {
-        let actor = &self.actors[number];
-        let is_on_the_way = self.passed > 0;
-        let is_astray = match actor.place {
-            // Waking leads to the step in which it found nothing.
-            Place::Resting(_) => {
-                is_on_the_way || self.has_departed && actor.step.split('#').next() != Some(&choice.label)
+        let (actor, label) = (&self.actors[number], choice.label.as_str());
+        let is_astray = match &actor.place {
+            Place::Resting(rest) => {
+                !rest.polls && actor.name.starts_with(CONSUMER) && ![RECEIVE, WAKE].contains(&label)
             }
-            // Another try repeats steps.
-            Place::Asleep { .. } => {
-                actor.backs_off && choice.occurrence == 1 && (is_on_the_way || self.has_departed)
-            }
+            Place::Asleep { .. } => actor.backs_off && choice.occurrence == 1 && GUARDED.contains(&label),
             _ => false,
         };
-        is_astray && choice.label != WAKE && self.actors.iter().any(Actor::may_move)
+        // Where somebody stands still, a list is about what the others are handed meanwhile.
+        let stands_still = |other: &Actor| matches!(other.place, Place::Asleep { is_silent: true, .. });
+        is_astray && !self.actors.iter().any(stands_still) && self.actors.iter().any(Actor::may_move)
     }
 
     /// Compares a choice with the step of its actor, which may move.

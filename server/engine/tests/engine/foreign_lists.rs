@@ -1,12 +1,19 @@
 //! A list of moves that was made for one strategy brings no trouble of its own to another.
 
 use lab::event::{Entry, Event};
+use lab::{canon, schedule};
 
 use crate::harness::{open_lab, run_at, verdict};
 
+/// The journal of a run with this list. Its own list, which names every step, gives it back.
 async fn played(address: &str, choices: &str) -> Vec<Entry> {
     let (lab, _folder) = open_lab().await;
-    run_at(&lab, &format!("/labs/{address}&schedule=recorded&choices={choices}")).await.to_vec()
+    let with = |choices: &str| format!("/labs/{address}&schedule=recorded&choices={choices}");
+    let entries = run_at(&lab, &with(choices)).await;
+    let own: Vec<String> = schedule::of_journal(&entries).iter().map(ToString::to_string).collect();
+    let again = run_at(&lab, &with(&own.join(","))).await;
+    assert_eq!(canon::first_difference(&entries[1..], &again[1..]), None, "{address}");
+    entries.to_vec()
 }
 
 #[tokio::test]
