@@ -34,6 +34,12 @@ impl Apart {
                 }
                 None
             }
+            // What was not there yet nobody was kept from.
+            Event::Published { message, .. } => {
+                let is_next = |handed: &Entry| matches!(&handed.event, Event::Delivered { message: older, .. } if older.key == message.key && older.version + 1 == message.version);
+                self.passed_over.take_if(|_| self.handed.as_ref().is_some_and(is_next));
+                None
+            }
             Event::Delivered { .. } => {
                 let (before, passed_over) = (self.handed.replace(entry.clone())?, self.passed_over.take()?);
                 self.was_found = is_next(&before, entry);

@@ -234,7 +234,7 @@ impl Teller<'_> {
         };
         let struck = &mishaps.struck().iter().find(is_instead)?.at;
         let text = format!(
-            "The bad luck strikes whoever comes to the step {} [{HEADER}]. Here that was {} and not {}, so that is who crashed there.",
+            "The bad luck that was asked for [{HEADER}] strikes whoever comes to the step \u{201c}{}\u{201d}. Here that was {} and not {}, so that is who crashed there.",
             spared.step, struck.actor, spared.actor
         );
         let about = self.verdict.judgements.iter().map(|judgement| judgement.invariant.clone()).collect();
