@@ -10,9 +10,10 @@ use leptos::prelude::*;
 use web_sys::wasm_bindgen::JsCast;
 use web_sys::{Element, MouseEvent};
 
+use crate::browser;
 use crate::live::{Press, flag, text};
 use crate::reading::read;
-use crate::replay::Replay;
+use crate::replay::{PICKED, Replay};
 use crate::testids;
 use crate::words;
 
@@ -89,13 +90,17 @@ fn cause_of_proven(replay: Replay) -> Option<String> {
     part(replay, place + 1)
 }
 
-/// A press on the number of an entry picks it.
+/// A press on the number of an entry picks it, and shows it.
 fn pick(replay: Replay) -> Press {
     Box::new(move |event: MouseEvent| {
         let pressed = event.target().and_then(|target| target.dyn_into::<Element>().ok());
         let seq = pressed.and_then(|element| element.get_attribute(SEQ)?.parse().ok());
         if let Some(seq) = seq {
             replay.select(seq);
+            // The story stands far below the picture.
+            if browser::is_above(PICKED) {
+                browser::scroll_to_stage();
+            }
         }
     })
 }

@@ -232,7 +232,6 @@ pub fn words(mark: &Mark, entry_px: f64) -> Option<&str> {
                 | MarkKind::Lost
                 | MarkKind::Unreached
                 | MarkKind::Crash
-                | MarkKind::Stall
                 | MarkKind::Note
         );
     // A zigzag says nothing by itself, and its word stands above all others.

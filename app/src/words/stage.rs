@@ -137,7 +137,7 @@ pub fn mark(kind: MarkKind, has_messages: bool) -> Option<&'static str> {
         MarkKind::Lost => "message or answer lost",
         MarkKind::Unreached => "not reached",
         MarkKind::Crash => "crash",
-        MarkKind::Stall => "stood still",
+        MarkKind::Stall => "wakes up",
         MarkKind::Idle => "nothing to do",
         MarkKind::Note => "a remark",
         MarkKind::Begin | MarkKind::Wait => return None,
@@ -149,8 +149,8 @@ pub fn amount(is_read: bool, amount: &str) -> String {
     [if is_read { "reads " } else { "writes " }, amount].concat()
 }
 
-/// What the bars on an actor's lane mean: the filled one, and the frame.
-pub const WORK: [&str; 2] = ["at work on one operation", "open transaction"];
+/// What the bars on an actor's lane mean: the filled one, the frame, and the two that are hatched.
+pub const WORK: [&str; 4] = ["at work on one operation", "open transaction", "waits", "stands still"];
 
 /// What a lease's bar shows, what is hatched on a row, and what is solid below it.
 pub const LASTING: [&str; 3] = [

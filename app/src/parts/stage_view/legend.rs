@@ -16,9 +16,11 @@ use crate::words::stage as words;
 /// What lasts and is told in words.
 const LASTING: [SpanKind; 3] = [SpanKind::Lease, SpanKind::Uncommitted, SpanKind::Lock];
 /// What lasts and is drawn.
-const WORK: [(SpanKind, Ink, Fill); 2] = [
+const WORK: [(SpanKind, Ink, Fill); 4] = [
     (SpanKind::Operation, Ink::Operation, Fill::Solid),
     (SpanKind::Transaction, Ink::Transaction, Fill::Outline),
+    (SpanKind::Wait, Ink::Wait, Fill::Hatch),
+    (SpanKind::Stall, Ink::Trouble, Fill::Hatch),
 ];
 /// The size of one drawn mark, in CSS pixels.
 const WIDTH: f64 = 30.0;

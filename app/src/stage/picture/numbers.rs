@@ -1,30 +1,30 @@
 //! The numbers by which the sentence above the picture names entries, at their marks: the eye goes from one to the other.
 
 use super::Pen;
-use crate::stage::marks::WORDS_PX;
 use crate::stage::shape::{Anchor, Ink, Shape};
 use crate::words;
 
 /// From a mark to where its number ends, left of it and below: above it stands what it is about, right of it what follows.
 const LEFT_PX: f64 = 9.0;
-const BELOW_PX: f64 = 18.0;
+const BELOW_PX: f64 = 19.0;
+/// Where entries have less room than this, a number stands on its own mark's line and not on its neighbour's; with less than the
+/// second, nowhere.
+const BESIDE_PX: f64 = 36.0;
+const LEAST_PX: f64 = 8.0;
 
 impl Pen<'_> {
     /// Evidence that is lit has numbers of its own, and where marks stand close nobody could tell whose a number is.
     pub(super) fn numbers(&mut self) {
-        if !self.look.lit.is_empty() || self.is_counted || self.scale.entry_px(self.stage) < WORDS_PX {
+        let entry_px = self.scale.entry_px(self.stage);
+        if !self.look.lit.is_empty() || self.is_counted || entry_px < LEAST_PX {
             return;
         }
+        let (left, anchor) =
+            if entry_px < BESIDE_PX { (0.0, Anchor::Middle) } else { (LEFT_PX, Anchor::End) };
         for seq in &self.look.cited {
             if let Some((_, (x, y))) = self.spots.iter().rev().find(|(spot, _)| spot == seq) {
-                let (at, words) = ((x - LEFT_PX, y + BELOW_PX), words::cited(*seq));
-                self.shapes.push(Shape::Text {
-                    at,
-                    words,
-                    ink: Ink::Read,
-                    anchor: Anchor::End,
-                    large: false,
-                });
+                let (at, words) = ((x - left, y + BELOW_PX), words::cited(*seq));
+                self.shapes.push(Shape::Text { at, words, ink: Ink::Read, anchor, large: false });
             }
         }
     }

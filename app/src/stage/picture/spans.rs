@@ -103,7 +103,10 @@ impl Pen<'_> {
             }
             SpanKind::Stall => {
                 self.shapes.push(bar(middle - half * 0.6, half * 1.2, Ink::Trouble, Fill::Hatch));
-                self.words(&span.label, (from + 4.0, said), room, Ink::Text);
+                // The legend says it better than half a word.
+                if room >= span.label.len() as f64 * LETTER_PX {
+                    self.words(&span.label, (from + 4.0, said), room, Ink::Text);
+                }
             }
             SpanKind::Lease => {
                 let top = middle - half - LEASE_GAP - LEASE_HEIGHT;
