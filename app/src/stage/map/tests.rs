@@ -4,7 +4,7 @@ use lab::event::{Entry, Event, Outcome};
 use lab::fold::Stage;
 
 use super::*;
-use crate::stage::axis::{Axis, Zoom};
+use crate::stage::axis::Axis;
 use crate::stage::picture::View;
 use crate::stage::svg::travelling;
 
