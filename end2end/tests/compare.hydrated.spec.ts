@@ -186,3 +186,16 @@ test('the scrubber keeps its length when it leaves the end', async ({ lab }) => 
   await expect(lab.at('outcomes')).toBeHidden();
   expect(await width()).toBe(atTheEnd);
 });
+
+test('each run says why it held or broke, and what it cites can be pressed without moving the cards', async ({ lab }) => {
+  await compare(lab);
+  for (const strategy of STRATEGIES) await expect(lab.at(`contender-${strategy}`).locator('.reason')).toContainText('buyer-');
+  const last = lab.at('contender-row-lock');
+  const left = async () => (await last.boundingBox())!.x;
+  const before = await left();
+  await last.locator('.reason .cite').first().click();
+  await expect(last.locator('.stage-caption')).toContainText('buyer-');
+  expect(await left()).toBe(before);
+  await lab.at('clock').fill('0');
+  await expect(last.locator('.reason')).toBeEmpty();
+});

@@ -187,7 +187,13 @@ pub fn StageLanes(
     presenting: RwSignal<bool>,
     /// What draws it.
     painter: Painter,
+    /// The entry under the pointer. With it a mark can be pressed.
+    #[prop(optional)]
+    hover: Option<RwSignal<Option<u64>>>,
 ) -> impl IntoView {
+    let pointed = move || hover?.get();
+    let point = move |seq| hover.into_iter().for_each(|hover| hover.set(seq));
+    let pick = move |event| hover.and(painter.hit(&event)).into_iter().for_each(|seq| replay.select(seq));
     let canvas = NodeRef::<Canvas>::new();
     let scripted = RwSignal::new(false);
     effect(move || scripted.set(true));
@@ -199,7 +205,11 @@ pub fn StageLanes(
                 node_ref=canvas
                 role="img"
                 class:is-ready=flag(move || scripted.get())
+                class:is-pointing=flag(move || pointed().is_some())
                 aria-label=text(story)
+                on:click=pick
+                on:mousemove=move |event| point(painter.hit(&event))
+                on:mouseleave=move |_| point(None)
             ></canvas>
             {piece_when(move || !scripted.get(), move || view! { <Drawing replay shelf /> })}
         </div>

@@ -57,6 +57,16 @@ pub fn Headline(
     }
 }
 
+/// The first sentence of the story for a run among others, while all of the run is shown.
+#[component]
+pub fn Reason(
+    /// The run.
+    replay: Replay,
+) -> impl IntoView {
+    let told = text(move || part(replay, 0).filter(|_| replay.position.get().is_none()).unwrap_or_default());
+    view! { <div class="reason" on:click=pick(replay) inner_html=told></div> }
+}
+
 /// The entries that the first sentence cites (tracked).
 pub fn cited_in_headline(replay: Replay) -> Vec<u64> {
     let first = part(replay, 0).unwrap_or_default();

@@ -49,6 +49,8 @@ pub struct Board {
     pub presenting: RwSignal<bool>,
     /// Whether each run fills its picture: on one scale a quick run is a sliver beside a slow one.
     pub fits_each: RwSignal<bool>,
+    /// The strategy that stands beside the first one, because the place where these two part is marked; else empty.
+    pub beside: RwSignal<String>,
     /// Why a run was not started.
     pub problem: RwSignal<Option<String>>,
     is_starting: RwSignal<bool>,
@@ -78,6 +80,7 @@ impl Board {
             playing: RwSignal::new(false),
             presenting: RwSignal::new(false),
             fits_each: RwSignal::new(false),
+            beside: RwSignal::default(),
             problem: RwSignal::new(None),
             is_starting: RwSignal::new(false),
             turn: StoredValue::new(0),
@@ -180,6 +183,7 @@ impl Board {
                 client::follow(replay, id);
                 Contender { strategy, replay }
             };
+            board.beside.set(String::new());
             board.contenders.set(started.into_iter().map(shown).collect());
             board.is_starting.set(false);
             browser::scroll_soon(CLOCK, true);
@@ -206,6 +210,9 @@ impl Board {
         self.clock.set(look.shown);
         for (run, seq) in self.contenders.get_untracked().iter().zip(look.lit) {
             run.replay.selected.set(Some(seq).filter(|seq| *seq > 0));
+            if seq > 0 {
+                self.beside.set(run.strategy.clone());
+            }
         }
     }
 

@@ -13,6 +13,7 @@ use crate::pages::run::start_story;
 use crate::parts::icon::{Icon, Sign};
 use crate::parts::replay_bar::StepButton;
 use crate::parts::stage_view::{Legend, Painter, StageLanes};
+use crate::parts::story::Reason;
 use crate::parts::switch::Switch;
 use crate::parts::verdict::VerdictLine;
 use crate::parts::{Shelf, story};
@@ -115,14 +116,14 @@ pub fn Contenders(
         if contenders.is_empty() {
             return view! { <p class="stage-empty panel">{words::EMPTY}</p> }.into_any();
         }
-        let (presenting, painters) = (board.presenting, Painter::default());
+        let painters = Painter::default();
         let painter = || if board.fits_each.get() { Painter::default() } else { painters.another() };
         let is_long = |run: &Option<RunSummary>| run.as_ref().is_some_and(|run| run.spec.lab == LONG_LAB);
         let is_long = contenders.iter().any(|contender| contender.replay.run.with_untracked(is_long));
         let class = if is_long { "contenders-below" } else { "contenders" };
         let cards = contenders
             .into_iter()
-            .map(|contender| view! { <Card contender shelf presenting painter=painter() /> });
+            .map(|contender| view! { <Card board contender shelf painter=painter() /> });
         view! { <div class=class id=PICTURES>{cards.each()}</div> }.into_any()
     });
     // Another engine in the form would else be read as the one on which they held.
@@ -142,8 +143,8 @@ pub fn Contenders(
 }
 
 #[component]
-fn Card(contender: Contender, shelf: Shelf, presenting: RwSignal<bool>, painter: Painter) -> impl IntoView {
-    let Contender { strategy, replay } = contender;
+fn Card(board: Board, contender: Contender, shelf: Shelf, painter: Painter) -> impl IntoView {
+    let (Contender { strategy, replay }, presenting) = (contender, board.presenting);
     start_story(replay);
     let run = replay.run.get_untracked();
     let (scenario, href) =
@@ -151,9 +152,10 @@ fn Card(contender: Contender, shelf: Shelf, presenting: RwSignal<bool>, painter:
     let title = shelf.with_value(|catalog| {
         catalog.strategy(&scenario, &strategy).map_or_else(|| strategy.clone(), |card| card.title.clone())
     });
+    let hover = RwSignal::new(None);
     let latest = text(move || {
-        let entry = replay
-            .entry(replay.selected.get().or_else(|| replay.happens_now()).unwrap_or(replay.shown() as u64));
+        let looked_at = hover.get().or_else(|| replay.selected.get()).or_else(|| replay.happens_now());
+        let entry = replay.entry(looked_at.unwrap_or(replay.shown() as u64));
         entry.map(|entry| replay.said(&entry)).unwrap_or_default()
     });
     // Pictures by entry have no clock, and beside each other their widths would be read as durations.
@@ -180,8 +182,10 @@ fn Card(contender: Contender, shelf: Shelf, presenting: RwSignal<bool>, painter:
         };
         (is_asked && replay.with_entries(is_spared)).then(|| view! { <strong>{words::SPARED}</strong>" " })
     });
+    let name = strategy.clone();
+    let is_beside = flag(move || board.beside.with(|beside| *beside == name));
     view! {
-        <section class="contender stage panel" class:is-marked=flag(move || replay.selected.get().is_some()) aria-label=title.clone() data-testid=format!("contender-{strategy}")>
+        <section class="contender stage panel" class:is-marked=is_beside aria-label=title.clone() data-testid=format!("contender-{strategy}")>
             <div class="stage-head">
                 <h2>{title.clone()}</h2>
                 <a href=href aria-label=words::named(words::OWN_PAGE, &title)>{words::OWN_PAGE}</a>
@@ -190,9 +194,12 @@ fn Card(contender: Contender, shelf: Shelf, presenting: RwSignal<bool>, painter:
                 <VerdictLine replay shelf />
                 <div inner_html=text(move || if replay.position.get().is_none() { story::luck(replay) } else { String::new() })></div>
             </div>
-            <StageLanes replay shelf presenting painter />
+            <StageLanes replay shelf presenting painter hover />
             <p class="stage-caption">{latest}</p>
-            <p class="extent quiet">{spared}{extent}</p>
+            <div>
+                <Reason replay />
+                <p class="extent quiet">{spared}{extent}</p>
+            </div>
             <Legend replay painter />
         </section>
     }

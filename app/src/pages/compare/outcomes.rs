@@ -68,7 +68,7 @@ pub fn Outcomes(
                         {table(words::VERDICTS, &titles, rulings(&judged, board, shelf))}
                         {table(words::PRICES, &titles, prices(&judged))}
                     </div>
-                    <Partings runs />
+                    <Partings runs beside=board.beside />
                     <p class="quiet">{if is_live { SAMPLED } else { words::PRICE }}</p>
                 </section>
             }

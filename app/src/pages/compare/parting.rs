@@ -15,6 +15,8 @@ use crate::words::compare as words;
 pub fn Partings(
     /// The runs, with the titles of their strategies.
     runs: Vec<(String, Contender)>,
+    /// The strategy that stands beside the first one.
+    beside: RwSignal<String>,
 ) -> impl IntoView {
     let all: Vec<_> = runs.iter().map(|(_, run)| run.replay.selected).collect();
     let told = runs.split_first().map(|((first, one), others)| {
@@ -25,9 +27,11 @@ pub fn Partings(
             };
             let sides = [(first, told(one, there)), (title, told(other, here))];
             let sides = sides.map(|(title, told)| view! { <dt>{title.clone()}</dt><dd>{told}</dd> }).each();
+            let strategy = other.strategy.clone();
             let (all, one, other) = (all.clone(), one.replay, other.replay);
             let mark = press(move || {
                 all.iter().for_each(|selected| selected.set(None));
+                beside.set(strategy.clone());
                 one.selected.set(there);
                 // Of a run that is over by then, its end.
                 other.selected.set(here.or(Some(other.last_seq())));

@@ -294,7 +294,7 @@ impl Painter {
 }
 
 /// Draws again whenever something that the picture shows has changed. Without a view it is the lanes of a run among others,
-/// above which no story is told.
+/// of which a room is told no story.
 pub fn watch(
     canvas: NodeRef<Canvas>,
     painter: Painter,
@@ -325,10 +325,8 @@ pub fn watch(
         theme.track();
         replay.generation.track();
         // What is told above it takes room, too.
-        let cited = view
-            .map(|_| story::cited_in_headline(replay))
-            .filter(|_| replay.position.get().is_none())
-            .unwrap_or_default();
+        let is_told = replay.position.get().is_none() && (view.is_some() || !presenting.get());
+        let cited = if is_told { story::cited_in_headline(replay) } else { Vec::new() };
         let width = width.get();
         if width <= 0.0 {
             return;
