@@ -39,10 +39,11 @@ async fn an_event_that_comes_before_its_turn_is_not_told_as_too_late() {
 
 #[tokio::test]
 async fn a_lease_that_ran_out_before_a_write_is_told_where_the_write_did_harm() {
-    let classic =
-        open_lab().await.0.catalog().scenario("concurrency", "stock").expect("is there").classic.clone();
-    let schedule = serde_json::to_value(&classic.schedule).expect("JSON");
-    let story = story_of(json!({ "strategy": "distributed-lock", "schedule": schedule })).await;
+    let story = story_of(json!({
+        "strategy": "distributed-lock", "schedule": { "kind": "seeded" }, "seed": 2,
+        "workload": { "think_ms": 300, "lease_ms": 100 },
+    }))
+    .await;
     let is_told = |sentence: &Sentence| sentence.text.contains("The lease of buyer-1 had run out");
     assert!(story.why.iter().any(is_told), "{:#?}", story.why);
 }
