@@ -60,6 +60,8 @@ struct State {
     down: BTreeMap<Port, Down>,
     /// Later ones, in the order of their beginnings.
     planned: Vec<Window>,
+    /// Whether an outage of the database has begun whose connections are still to be broken.
+    is_cut_due: bool,
 }
 
 /// One run's outages. The network asks them, too.
@@ -90,7 +92,7 @@ impl Outages {
         let broker = window(Port::Broker, "outage_at_ms", "outage_ms", Manner::Cut);
         let mut planned: Vec<Window> = database.into_iter().chain(broker).collect();
         planned.sort_by_key(|window| window.from_us);
-        let state = Mutex::new(State { down: BTreeMap::new(), planned });
+        let state = Mutex::new(State { planned, ..State::default() });
         let is_live = !spec.is_scheduled();
         // In a live run it is the service's own clock that counts.
         let real_us = locks.as_ref().and_then(|locks| locks.links()).map(|links| links.lease().as_micros());
@@ -201,6 +203,8 @@ impl Outages {
             && let Some(cable) = &self.cable
         {
             match manner {
+                // Those who are cut off tell of it at once: see `cut_as_told`.
+                Manner::Cut if self.is_live => self.state().is_cut_due = true,
                 Manner::Cut => cable.cut().await?,
                 // In a scheduled run the director lets no statement go; a real stall would stop its clock.
                 Manner::Stall if self.is_live => cable.stall(),
@@ -214,6 +218,19 @@ impl Outages {
         let simulated = port != Port::Database || manner == Manner::Stall && !self.is_live;
         let event = Event::OutageBegan(OutageBegan { port, manner, by_hand, simulated });
         self.settled(port, event).await.map(Some)
+    }
+
+    /// In a live run: breaks the connections to the database, once the journal has the outage that [`Outages::begin`] began.
+    /// The other way round, what came of a cut would stand before it.
+    ///
+    /// # Errors
+    /// As [`Outages::due`].
+    pub async fn cut_as_told(&self) -> Result<(), PortError> {
+        let is_due = std::mem::take(&mut self.state().is_cut_due);
+        match &self.cable {
+            Some(cable) if is_due => cable.cut().await,
+            _ => Ok(()),
+        }
     }
 
     /// Ends an outage; nothing when there is none.
@@ -232,6 +249,7 @@ impl Outages {
         if port == Port::Database
             && let Some(cable) = &self.cable
         {
+            self.state().is_cut_due = false;
             cable.lift();
         }
         if let Some((links, node)) = self.links().zip(port.node()) {

@@ -39,6 +39,7 @@ impl Tools {
         for port in struck {
             if let Some(draft) = outages.strike(port, now_us).await.map_err(Halt::of)? {
                 self.turn.note(Draft { at_us: now_us, ..draft }).await?;
+                outages.cut_as_told().await.map_err(Halt::of)?;
             }
         }
         Ok(())

@@ -164,6 +164,7 @@ impl OutageClock {
         }
         while let Some(draft) = self.outages.due(self.recorder.elapsed_us()).await? {
             self.recorder.write(draft).await?;
+            self.outages.cut_as_told().await?;
             self.tell();
         }
         self.tell_noticed().await
@@ -224,6 +225,7 @@ impl OutageClock {
                 // Written before it is answered, so that whoever asked finds it in the journal.
                 if let Some(draft) = draft {
                     self.recorder.write(draft).await?;
+                    self.outages.cut_as_told().await?;
                 }
                 self.tell();
             }

@@ -273,7 +273,9 @@ async fn a_hand_cuts_the_database_of_a_live_run_and_lifts_it_and_the_journal_say
     });
     let told: Vec<_> = by_hand.collect();
     assert_eq!(told, [(Port::Database, true, false), (Port::Database, true, true)]);
-    assert!(count(&entries, is_cut_off) > 0);
+    let first = |is_it: fn(&Event) -> bool| entries.iter().position(|entry| is_it(&entry.event));
+    let began = first(|event| matches!(event, Event::OutageBegan(_)));
+    assert!(began < first(is_cut_off), "the cut stands before what came of it");
     assert!(verdict(&entries).holds(), "{:?}", verdict(&entries));
     lab.close().await;
 }
