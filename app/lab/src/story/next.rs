@@ -202,14 +202,12 @@ impl Asked<'_> {
     fn crowd(&self) -> Option<Step> {
         let (knob, count) = self.turned_up(&CROWD_KNOBS)?;
         let spec = self.with(&knob.name, count);
-        Some(
-            self.step(
-                format!("More at the same time: {count} {}", knob.unit),
-                "The same workload with more who work at the same time, in an order that the seed decides."
-                    .to_owned(),
-                &spec,
-            ),
-        )
+        let order = if spec.is_scheduled() { "in an order that the seed decides" } else { "live again" };
+        Some(self.step(
+            format!("More at the same time: {count} {}", knob.unit),
+            format!("The same workload with more who work at the same time, {order}."),
+            &spec,
+        ))
     }
 
     /// Somebody who does not keep to the strategy.
@@ -298,8 +296,8 @@ impl Asked<'_> {
                 names.push(name);
             }
         }
-        let by_hand = matches!(self.spec.schedule, Schedule::ByHand { .. }).then(|| self.again().0);
-        let address = query::compare_address(by_hand.as_ref().unwrap_or(self.spec), &names, self.catalog);
+        let spec = if self.spec.schedule.is_by_hand() { self.again().0 } else { self.for_all() };
+        let address = query::compare_address(&spec, &names, self.catalog);
         Step {
             title: "Put strategies side by side".to_owned(),
             text: "The same rows, the same seed and the same hardships, one picture for each, moved by one clock."

@@ -72,11 +72,11 @@ impl Asked<'_> {
         let (again, same) = self.again();
         // Without what the seed drew, where a promise was never tried with it.
         let calm = Spec { schedule: again.schedule.clone(), ..self.spec.clone() };
-        let anew = self.anew();
-        let (again, calm, anew) = (self.about(&again), self.about(&calm), self.about(&anew));
+        let (anew, crashing) = (self.anew(), self.anew_with_crashes());
+        let [again, calm, anew, crashing] = [&again, &calm, &anew, &crashing].map(|spec| self.about(spec));
         let cure = |card| {
             if !self.has_same_steps(card) {
-                return anew.cure(card, broken, Same::Askers);
+                return [&crashing, &anew].into_iter().find_map(|run| run.cure(card, broken, Same::Askers));
             }
             let cure = again
                 .cure(card, broken, again.under(card, same))
@@ -244,6 +244,10 @@ impl Asked<'_> {
         if self.circumstances.seen.was_cut_by_hand {
             text +=
                 " The outage that a hand made is not repeated: without one, nothing may be put to the test.";
+        }
+        if self.is_spared_in(&cure.spec) {
+            text +=
+                " Nobody crashes or stands still in that run, so it may put less to the test than this one.";
         }
         let mut step = self.step(self.titled(&title, cure.same), text, &cure.spec);
         // A button has no room for a warning.

@@ -6,7 +6,7 @@ use crate::catalog::{Knob, StrategyCard};
 use crate::knobs;
 use crate::names::{COMMIT, RELAY};
 use crate::schedule::Schedule;
-use crate::spec::{EVENT, HARDSHIPS_MAX, Hardship, Spec};
+use crate::spec::{EVENT, HARDSHIPS_MAX, Hardship, HardshipKind, Spec};
 use crate::story::promise::Circumstances;
 use crate::story::seen::{OUTSIDER, role};
 
@@ -171,6 +171,38 @@ impl Asked<'_> {
         spec
     }
 
+    /// The same with the crashes that find them all the same. Where messages are handed on, only the relays are others.
+    pub(super) fn anew_with_crashes(&self) -> Spec {
+        let mut spec = self.anew();
+        let is_drawn = DRAWN_KNOBS.iter().any(|knob| spec.knob(knob) > 0);
+        let finds_them = |crash: &&Hardship| {
+            crash.kind == HardshipKind::Crash && role(&crash.at.actor) != RELAY && is_done_by_all(crash)
+        };
+        let struck = self.circumstances.seen.mishaps.struck().iter().filter(finds_them);
+        let crashes = struck.chain(self.stand_ins()).filter(|_| self.scenario.messages && !is_drawn);
+        let room = HARDSHIPS_MAX.saturating_sub(spec.hardships.len());
+        spec.hardships.extend(crashes.take(room).cloned());
+        spec
+    }
+
+    /// The run for all strategies at once: the classic bad luck strikes whoever comes to its step.
+    pub(super) fn for_all(&self) -> Spec {
+        let mut spec = self.spec.clone();
+        let is_listed = |hardship: &Hardship| self.spec.hardships.contains(hardship);
+        let room =
+            if spec.hardships.is_empty() { 0 } else { HARDSHIPS_MAX.saturating_sub(spec.hardships.len()) };
+        spec.hardships.extend(self.stand_ins().filter(|hardship| !is_listed(hardship)).take(room).cloned());
+        spec
+    }
+
+    /// Whether somebody died or stood still here, and nobody will in a run that is offered.
+    pub(super) fn is_spared_in(&self, offered: &Spec) -> bool {
+        let is_set = |knob: &str| offered.knob(knob) > 0;
+        !self.circumstances.seen.mishaps.struck().is_empty()
+            && offered.hardships.iter().all(|hardship| hardship.at.step == EVENT)
+            && !DRAWN_KNOBS.into_iter().chain([knobs::RELAY_KILLED_MS]).any(is_set)
+    }
+
     /// A strategy's title with what is the same. Where the title has a comma, its end would else be read with what follows.
     pub(super) fn titled(&self, title: &str, same: Same) -> String {
         let comma = if title.contains(',') || same == Same::Askers { "," } else { "" };
@@ -248,7 +280,6 @@ fn is_done_by_all(hardship: &Hardship) -> bool {
 mod tests {
     use super::*;
     use crate::schedule::Choice;
-    use crate::spec::HardshipKind;
 
     #[test]
     fn a_teller_who_is_refused_never_comes_to_its_write() {
