@@ -1,7 +1,7 @@
 //! A run by hand that begins with the moves of the run on the screen.
 
 use lab::event::{Entry, Event};
-use lab::matrix::with_crash;
+use lab::matrix::{with_crash, with_live_crashes};
 use lab::schedule::{self, CHOICES_IN_ADDRESS_MAX, Choice, Schedule};
 use lab::spec::{Selector, Spec};
 use leptos::prelude::*;
@@ -68,7 +68,9 @@ impl Replay {
             return Err(words::replay_bar::TOO_MANY_MOVES);
         }
         let spec = self.run.with_untracked(|run| run.as_ref().map(|run| run.spec.clone()));
-        spec.map(|spec| Spec { schedule: Schedule::ByHand { choices }, ..spec }).ok_or(words::stage::EMPTY)
+        let spec = spec.ok_or(words::stage::EMPTY)?;
+        let spec = self.with_entries(|entries| with_live_crashes(&spec, entries, &choices));
+        Ok(Spec { schedule: Schedule::ByHand { choices }, ..spec })
     }
 }
 

@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use lab::catalog::{PromiseValue, StrategyCard};
+use lab::matrix::with_live_crashes;
 use lab::schedule::{self, Schedule};
 use lab::spec::{Pace, Spec};
 use lab::verdict::Verdict;
@@ -288,6 +289,7 @@ impl Workbench {
             catalog.strategies_of(&spec.scenario).filter(here).cloned().collect::<Vec<_>>()
         });
         let is_list = matches!(schedule, Schedule::Recorded { .. });
+        let spec = self.replay.with_entries(|entries| with_live_crashes(&spec, entries, schedule.choices()));
         (is_list && !others.is_empty()).then_some((Spec { schedule, ..spec }, others))
     }
 
