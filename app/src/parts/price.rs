@@ -103,6 +103,7 @@ fn figures(price: &Price, has_messages: bool, (is_scheduled, pace): (bool, Pace)
     view! {
         <dl class="figures">{rows.each()}</dl>
         <p class="quiet">{words::time(is_scheduled, pace)} " " {if is_scheduled { "" } else { words::SAMPLED }}</p>
+        <p class="quiet">{if has_messages && price.gave_up > 0 { words::GAVE_UP_LATE } else { "" }}</p>
         {price.was_slowed.then(|| view! { <p data-testid=testids::PRICE_SLOWED>{words::SLOWED}</p> })}
     }
     .into_any()

@@ -76,7 +76,11 @@ impl Replay {
             return Some(deadlock);
         }
         // What comes of a step comes with it, and would take its place before anybody has read it.
-        let is_step = |entry: Entry| entry.step.is_some() && !matches!(entry.event, Event::Departed { .. });
+        let is_step = |entry: Entry| match entry.event {
+            Event::OutageBegan(_) | Event::OutageEnded(_) => true,
+            Event::Departed { .. } => false,
+            _ => entry.step.is_some(),
+        };
         let mut recent = (1..=latest).rev().take(ASIDE_MAX);
         recent.find(|seq| self.entry(*seq).is_some_and(is_step)).or(Some(latest))
     }

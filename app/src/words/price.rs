@@ -93,6 +93,10 @@ pub const SAMPLED: &str = "In a live run the lab only looks now and then who wai
 pub const SLOWED: &str =
     "The load was turned down by hand in this run: its rates are no speed of the strategy.";
 
+/// Below the figures, where somebody gave up a message.
+pub const GAVE_UP_LATE: &str =
+    "Who gave up may have committed before: that stays, though it is not counted as carried out.";
+
 /// What the durations are.
 pub fn time(is_scheduled: bool, pace: Pace) -> &'static str {
     match (is_scheduled, pace) {

@@ -37,7 +37,7 @@ pub const LOG: &str = "The run, entry by entry";
 /// Under the stage of a scheduled run.
 pub const TIME_VIRTUAL: &str = "Scheduled run: one actor moves at a time, and time is virtual.";
 /// Under the stage of a live run.
-pub const TIME_REAL: &str = "Live run: real concurrency on real connections, in real time.";
+pub const TIME_REAL: &str = "Live run: real concurrency on real connections, and nobody decides the order.";
 /// After that, where somebody was seen waiting.
 pub const WAITS_SAMPLED: &str = "Short waits for a lock are not seen, and not hatched.";
 /// Under a time axis.

@@ -117,8 +117,8 @@ pub(super) fn mishap_words(entry: &Entry) -> Option<String> {
         Event::Acked { message } => format!("{actor} acknowledged {message} before it had handled it"),
         Event::AckLost { message } => format!("the acknowledgement of {message} was lost on its way"),
         Event::ConfirmLost { message } => format!("{actor} never learned that the broker had {message}"),
-        Event::Tray(Tray { act: TrayAct::Drop, message, .. }) => {
-            format!("the network lost {message}")
+        Event::Tray(Tray { act: TrayAct::Drop, message, card, .. }) => {
+            format!("the network lost {}{message}", if card == message { "" } else { "a copy of " })
         }
         Event::Tray(Tray { act: TrayAct::Double, message, .. }) => {
             format!("the network delivered {message} twice")

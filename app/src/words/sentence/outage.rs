@@ -6,12 +6,12 @@ use lab::event::{Event, Manner, OutageBegan, OutageEnded};
 pub(super) fn of(event: &Event) -> Option<String> {
     Some(match event {
         Event::OutageBegan(OutageBegan { port, manner, by_hand, simulated }) => {
-            let who = if *by_hand { " by hand" } else { "" };
+            let who = if *by_hand { " A hand did that." } else { "" };
             if let Some(node) = port.node() {
                 let others: Vec<String> = (1..=3).filter(|n| *n != node).map(|n| n.to_string()).collect();
                 return Some(format!(
-                    "Node {node} of the lock service is cut off from nodes {}{who}: the simulated links between them \
-                     carry nothing.",
+                    "Node {node} of the lock service is cut off from nodes {}: the simulated links between them \
+                     carry nothing.{who}",
                     others.join(" and ")
                 ));
             }
@@ -23,7 +23,7 @@ pub(super) fn of(event: &Event) -> Option<String> {
                 (Manner::Stall, true) => "does not answer: no statement is let go to it until that is over",
                 (Manner::Stall, false) => "does not answer: not a byte gets through its TCP connections",
             };
-            format!("The {} {how}{who}.", port.name())
+            format!("The {} {how}.{who}", port.name())
         }
         Event::OutageEnded(OutageEnded { port, by_hand }) => {
             if let Some(node) = port.node() {
