@@ -2,6 +2,10 @@
 
 use lab::event::{Sql, Value};
 
+/// What makes psql listen as a relay does. Its driver sends that on a connection of its own, for a channel that is named after
+/// the run's schema, so no entry has it.
+pub const LISTEN: &str = "select format('listen %I', current_schema() || '.outbox') \\gexec";
+
 /// How much a piece of a statement matters to what is taught.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Weight {

@@ -10,10 +10,11 @@ use lab::verdict::{Judgement, Ruling, Verdict};
 use lab::wire::RunSummary;
 use leptos::prelude::*;
 
+use crate::parts::stage_view::Signs;
 use crate::parts::story::told::pieces;
 use crate::sql::filled;
 use crate::stage::axis::Axis;
-use crate::stage::picture::{Breach, Look, Picture};
+use crate::stage::picture::{Breach, Look, Picture, View};
 use crate::stage::svg::PictureSvg;
 use crate::words::{self, document as own, sentence, stage, summary, units};
 
@@ -56,6 +57,7 @@ fn page(
     let drawn_from = Stage::of(entries);
     let items = entries.iter().map(|entry| item(entry, &drawn_from)).each();
     let time = if run.spec.is_scheduled() { stage::TIME_VIRTUAL } else { stage::TIME_REAL };
+    let is_wide = entries.len() > PICTURE_WIDE;
     view! {
         <html lang="en">
             <head>
@@ -73,9 +75,11 @@ fn page(
                 </p>
                 {verdict}
                 {story}
-                <h2>{own::PICTURE}</h2>
-                <p class="quiet">{time}</p>
-                <figure>{drawn(run, entries, &drawn_from, catalog)}</figure>
+                <section class:is-wide=is_wide>
+                    <h2>{own::PICTURE}</h2>
+                    <p class="quiet">{time}</p>
+                    {drawn(run, entries, &drawn_from, catalog)}
+                </section>
                 <h2>{words::ASKED}</h2>
                 <dl class="facts">{facts}</dl>
                 <h2>{own::HAPPENED}</h2>
@@ -91,7 +95,13 @@ fn drawn(run: &RunSummary, entries: &[Entry], stage: &Stage, catalog: &Catalog) 
     let breaches = run.verdict.as_ref().map(|verdict| Breach::of(verdict, catalog, entries));
     let look = Look::still(width, Axis::best_for(entries.len()), breaches.unwrap_or_default());
     let label = summary::stage(stage);
-    view! { <PictureSvg picture=Picture::of(stage, &look) label /> }.into_any()
+    let picture = Picture::of(stage, &look);
+    let signs = Signs::of(stage, picture.columns.is_some()).told(View::Lanes);
+    view! {
+        <figure><PictureSvg picture label /></figure>
+        <ul class="legend" aria-label=stage::LEGEND>{signs}</ul>
+    }
+    .into_any()
 }
 
 fn judged(verdict: &Verdict, catalog: &Catalog) -> AnyView {
@@ -146,9 +156,10 @@ fn judgement_item(judgement: &Judgement, catalog: &Catalog) -> AnyView {
         view! { <li><a href=link>{evidence.seq}</a>" "{evidence.sentence.clone()}</li> }
     });
     let evidence = evidence.each();
+    let times = (judgement.count > 1).then(|| words::verdict::times(judgement.count));
     view! {
         <li class=class>
-            <h3>{title}": "{words::ruling(judgement.ruling)}</h3>
+            <h3>{title}": "{words::ruling(judgement.ruling)}{times}</h3>
             <p class="quiet">{rule}</p>
             <p>{own::found(&judgement.expected, &judgement.found)}</p>
             <ol>{evidence}</ol>

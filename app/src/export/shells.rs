@@ -10,7 +10,7 @@ use lab::event::{Entry, Event, Header, Refusal, Sql};
 use lab::fold::Stage;
 use lab::spec::{Hardship, HardshipKind};
 
-use crate::sql::filled;
+use crate::sql::{LISTEN, filled};
 use crate::words::{ruling, sentence, shells as words};
 
 /// The most entries that are made into steps: nobody types more.
@@ -19,6 +19,8 @@ pub const ENTRIES_MAX: usize = 1_000;
 const CREATE_TABLE: &str = "create table ";
 /// What a connection sends that wants to see what others have not committed. On SQLite only those of one program may.
 const SEES_UNCOMMITTED: &str = "pragma read_uncommitted";
+/// The step in which a relay begins to listen.
+const LISTEN_STEP: &str = "listen#";
 
 /// A database's own shell.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -183,6 +185,8 @@ impl Script {
                 self.remark(&words::noticed(actor));
             }
             self.type_in(actor, &told, &[self.shell.leave().to_owned()]);
+        } else if entry.step.as_ref().is_some_and(|step| step.starts_with(LISTEN_STEP)) {
+            self.type_in(actor, &words::listens(&told), &[LISTEN.to_owned()]);
         } else if !entry.sql.is_empty() {
             self.step(actor, &told, &entry.sql);
         } else if !matches!(entry.event, Event::Thought { .. } | Event::Header(_)) {

@@ -23,7 +23,7 @@ use self::canvas::{LivePicture, watch};
 use self::caption::Caption;
 use self::code::Code;
 use self::flow::Flows;
-pub use self::legend::Legend;
+pub use self::legend::{Legend, Signs};
 pub use self::spoken::Spoken;
 use self::spoken::SpokenLog;
 use self::transcript::Transcript;

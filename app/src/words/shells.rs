@@ -57,6 +57,11 @@ pub fn new_shell(words: &str) -> String {
     format!("open a new shell. {words}")
 }
 
+/// Of a relay that begins to listen.
+pub fn listens(words: &str) -> String {
+    format!("{words} This shell shows a notification only after its next statement.")
+}
+
 /// An invariant, how it is ruled, and what was found.
 pub fn judged(invariant: &str, ruling: &str, found: &str) -> String {
     format!("{invariant} {ruling}: {found}.")

@@ -2,8 +2,9 @@
 
 use app::export::document::{self, document};
 use app::export::shells::{self, Shell, script};
+use axum::Extension;
 use axum::extract::State;
-use axum::http::{Method, header};
+use axum::http::{HeaderMap, Method, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use axum::routing::get;
 use lab::wire::{RunSummary, State as RunState};
@@ -11,6 +12,8 @@ use lab::wire::{RunSummary, State as RunState};
 use super::query::Pairs;
 use super::{RunId, runs};
 use crate::calls::{Answer, Call, Content, Limit, Parameter, Takes};
+use crate::headers::PageNonce;
+use crate::plain::{escaped, page};
 use crate::problem::ApiError;
 use crate::state::AppState;
 use crate::story;
@@ -55,6 +58,8 @@ pub const EXPORT: Call = Call {
 async fn export(
     State(state): State<AppState>,
     RunId(id): RunId,
+    Extension(PageNonce(nonce)): Extension<PageNonce>,
+    headers: HeaderMap,
     mut query: Pairs,
 ) -> Result<Response, ApiError> {
     let form = query.name("as", &FORMS);
@@ -66,10 +71,23 @@ async fn export(
             run.id
         )));
     }
-    match form {
+    let exported = match form {
         "psql" => steps(&state, &run, Shell::Psql).await,
         "sqlite3" => steps(&state, &run, Shell::Sqlite3).await,
         _ => whole(&state, &run).await,
+    };
+    // Whoever followed the link on a run's page reads the refusal, and is no program.
+    let accepts = headers.get(header::ACCEPT).and_then(|accepts| accepts.to_str().ok());
+    match exported {
+        Err(ApiError::NotExportable(why)) if accepts.is_some_and(|accepts| accepts.contains("text/html")) => {
+            let body = format!(
+                "<p>{}</p><nav><a class=\"button\" href=\"/runs/{}\">Back to the run</a></nav>",
+                escaped(&why),
+                run.id
+            );
+            Ok((StatusCode::CONFLICT, page(&nonce, "No steps to type", None, &body)).into_response())
+        }
+        exported => exported,
     }
 }
 

@@ -1,6 +1,6 @@
 //! The legend: what the marks of this run mean, drawn by the same code that draws them on the stage.
 
-use lab::fold::{Mark, MarkKind, SpanKind};
+use lab::fold::{Mark, MarkKind, SpanKind, Stage};
 use leptos::prelude::*;
 
 use super::Painter;
@@ -38,34 +38,53 @@ pub fn Legend(
     /// What draws it.
     painter: Painter,
 ) -> impl IntoView {
-    let kinds = Memo::new(move |_| {
-        // Columns have a key of their own.
+    let signs = Memo::new(move |_| {
         let is_counted = painter.is_counted();
-        let kinds = replay.with_stage(|stage| {
-            let mut kinds: Vec<MarkKind> = Vec::new();
-            let mut seen = [false; MarkKind::COUNT];
-            for mark in &stage.marks {
-                if !std::mem::replace(&mut seen[mark.kind as usize], true)
-                    && (!is_counted || stands_alone(mark.kind))
-                {
-                    kinds.push(mark.kind);
-                }
-            }
-            let lasts = |kind| stage.lanes.iter().flat_map(|lane| &lane.spans).any(|span| span.kind == kind);
-            let has_outbox = !stage.outbox.rows().is_empty();
-            (
-                kinds,
-                stage.has_messages(),
-                LASTING.map(lasts),
-                WORK.map(|(kind, ..)| !is_counted && lasts(kind)),
-                (stage.count(MarkKind::Publish) > 0, has_outbox),
-            )
-        });
-        kinds.unwrap_or_default()
+        replay.with_stage(|stage| Signs::of(stage, is_counted)).unwrap_or_default()
     });
-    let items = piece(move || {
-        let (kinds, has_messages, lasting, work, (has_broker, has_outbox)) = kinds.get();
-        let view = replay.view.get();
+    let items = piece(move || signs.get().told(replay.view.get()));
+    view! { <ul class="legend" aria-label=words::LEGEND>{items}</ul> }
+}
+
+/// What occurs in the picture of a run.
+#[derive(Debug, Clone, Default, PartialEq)]
+pub struct Signs {
+    kinds: Vec<MarkKind>,
+    /// Which of [`LASTING`].
+    lasting: [bool; 3],
+    /// Which of [`WORK`].
+    work: [bool; 4],
+    has_messages: bool,
+    has_broker: bool,
+    has_outbox: bool,
+}
+
+impl Signs {
+    /// Where marks are counted, their columns have a key of their own.
+    pub fn of(stage: &Stage, is_counted: bool) -> Self {
+        let mut kinds: Vec<MarkKind> = Vec::new();
+        let mut seen = [false; MarkKind::COUNT];
+        for mark in &stage.marks {
+            if !std::mem::replace(&mut seen[mark.kind as usize], true)
+                && (!is_counted || stands_alone(mark.kind))
+            {
+                kinds.push(mark.kind);
+            }
+        }
+        let lasts = |kind| stage.lanes.iter().flat_map(|lane| &lane.spans).any(|span| span.kind == kind);
+        Self {
+            kinds,
+            lasting: LASTING.map(lasts),
+            work: WORK.map(|(kind, ..)| !is_counted && lasts(kind)),
+            has_messages: stage.has_messages(),
+            has_broker: stage.count(MarkKind::Publish) > 0,
+            has_outbox: !stage.outbox.rows().is_empty(),
+        }
+    }
+
+    /// Each with what it means, as the items of a list.
+    pub fn told(self, view: View) -> impl IntoView {
+        let Self { kinds, lasting, work, has_messages, has_broker, has_outbox } = self;
         let has_map = matches!(view, View::Map | View::Both);
         let key = if has_map { map::key(MIDDLE, has_broker, has_outbox) } else { Vec::new() };
         let key = key.into_iter().map(|(shapes, meaning)| sign(picture(shapes), meaning)).each();
@@ -80,8 +99,7 @@ pub fn Legend(
         let items = items.map(|(picture, meaning)| sign(picture, meaning));
         let lasting = words::LASTING.into_iter().zip(lasting).filter(|(_, is_there)| *is_there);
         (items.each(), lasting.map(|(meaning, _)| view! { <li>{meaning}</li> }).each(), about_map, key)
-    });
-    view! { <ul class="legend" aria-label=words::LEGEND>{items}</ul> }
+    }
 }
 
 fn sign(picture: Picture, meaning: &'static str) -> impl IntoView {
