@@ -22,6 +22,7 @@ addEventListener("resize", function () {
     var root = document.documentElement;
     addEventListener("beforeprint", function () {
         root.setAttribute("data-printed", "");
+        document.querySelector(".compare-asked")?.setAttribute("open", "");
         dispatchEvent(new Event("themechange"));
     });
     addEventListener("afterprint", function () {

@@ -15,6 +15,7 @@ test('a run is saved as one file that shows verdict, picture and SQL without a s
   await page.setContent(html);
   await expect(page.getByRole('heading', { name: /^Verdict: Broken/ })).toBeVisible();
   await expect(page.getByRole('img')).toBeVisible();
+  await expect(page.locator('.legend')).toContainText('write over an unseen write');
   await expect(page.locator('pre').filter({ hasText: 'update stock set quantity' }).first()).toBeVisible();
   await page.locator('.judgements a').first().click();
   await expect(page.locator('li:target')).toHaveCount(1);
@@ -47,4 +48,23 @@ test('the picture of a dark page is light on paper, and dark again afterwards', 
   await expect.poll(() => after('themechange')).toBeLessThan(128);
   expect(await after('beforeprint')).toBeGreaterThan(128);
   await expect.poll(() => after('afterprint')).toBeLessThan(128);
+});
+
+test('whoever asks for steps that nobody can type reads why, and is led back', async ({ lab }) => {
+  lab.watch.allow(/409/);
+  await lab.breaks();
+  const id = lab.runId();
+  await lab.page.goto(new URL(`/api/v1/runs/${id}/export?as=psql`, lab.page.url()).href);
+  await expect(lab.page.getByRole('heading', { name: 'No steps to type' })).toBeVisible();
+  await expect(lab.page.getByRole('link', { name: 'Back to the run' })).toHaveAttribute('href', `/runs/${id}`);
+});
+
+test('paper says what was run, and has the answers of a lesson to choose from', async ({ lab }) => {
+  await lab.breaks();
+  await expect(lab.page.locator('.on-paper')).toBeHidden();
+  await lab.page.emulateMedia({ media: 'print' });
+  await expect(lab.page.locator('.on-paper')).toContainText('Seed: ');
+  await expect(lab.page.locator('.on-paper')).toBeVisible();
+  await lab.open('/lessons/lost-update');
+  await expect(lab.page.locator('.answers .button').first()).toBeVisible();
 });

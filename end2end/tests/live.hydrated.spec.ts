@@ -95,6 +95,26 @@ test('whoever is to crash in a paused run says so until it has', async ({ lab })
   await lab.at('stop').click();
 });
 
+for (const way of ['same-moves', 'take-over']) {
+  test(`a crash by hand comes again after ${way}`, async ({ lab }) => {
+    await lab.open('/labs/duplicates?strategy=none&payments=5&schedule=live&pace=brisk');
+    await lab.at('run').click();
+    await lab.at('crash-consumer-1').click();
+    const run = await lab.ends();
+    const crash = (await lab.api.journal(run.id)).find(({ event }) => event.type === 'crashed');
+    await lab.at(way).click();
+    await expect.poll(() => new URL(lab.page.url()).searchParams.get('crash')).toBe(`consumer-1/${crash?.step}`);
+  });
+}
+
+test('a presentation has a way to stop a run', async ({ lab }) => {
+  await lab.open('/labs/outbox?strategy=outbox-polling&orders=20&schedule=live&pace=watch&present=1');
+  await lab.at('run').click();
+  await expect(lab.at('outages')).toBeVisible();
+  await lab.page.getByRole('button', { name: 'Stop' }).click();
+  await expect(lab.state).toHaveAttribute('data-run-state', 'interrupted');
+});
+
 test('a slider sets the load of the relay while the run goes on, by keyboard, too', async ({ lab }) => {
   await lab.open('/labs/outbox?strategy=outbox-polling&orders=6&schedule=live&pace=brisk');
   await lab.at('run').click();

@@ -11,7 +11,7 @@ use super::glance::Glance;
 use super::solving::ChallengeOutcome;
 use super::state::Workbench;
 use crate::form::Form;
-use crate::live::{Each, piece, press};
+use crate::live::{Each, piece, press, text};
 use crate::pages::run::{start_feed, start_story};
 use crate::pages::screen::Screen;
 use crate::parts::challenge::titled;
@@ -53,6 +53,7 @@ impl Played {
                 more=every_order
             >
                 <Size form presenting />
+                <OnPaper form replay />
                 {outcome}
                 <Answer said=workbench.said replay />
                 {(!is_challenge).then(|| view! { <Reached workbench /> })}
@@ -87,9 +88,24 @@ fn Size(form: Form, presenting: RwSignal<bool>) -> impl IntoView {
         let spec = form.spec.get().ok().filter(|_| presenting.get())?;
         let told =
             form.shelf.with_value(|catalog| summary::facts(&Spec { hardships: Vec::new(), ..spec }, catalog));
-        let told = told.into_iter().map(|(label, value)| format!("{label}: {value}"));
-        Some(view! { <p class="run-size">{told.collect::<Vec<_>>().join(" \u{b7} ")}</p> })
+        Some(view! { <p class="run-size">{in_a_line(told)}</p> })
     })
+}
+
+/// What was run, for a sheet of paper, which has no form.
+#[component]
+fn OnPaper(form: Form, replay: Replay) -> impl IntoView {
+    let told = text(move || {
+        let spec = replay.run.with(|run| run.as_ref().map(|run| run.spec.clone()));
+        spec.map(|spec| in_a_line(form.shelf.with_value(|catalog| summary::spec(&spec, catalog))))
+            .unwrap_or_default()
+    });
+    view! { <p class="on-paper">{told}</p> }
+}
+
+fn in_a_line(facts: Vec<(String, String)>) -> String {
+    let facts = facts.into_iter().map(|(label, value)| format!("{label}: {value}"));
+    facts.collect::<Vec<_>>().join(" \u{b7} ")
 }
 
 /// After a run by hand: whether its aim was reached, which is to break something.
@@ -123,12 +139,16 @@ fn NextSteps(workbench: Workbench, is_challenge: bool) -> impl IntoView {
     if is_challenge {
         return view! { <div class="next-steps">{link}</div> }.into_any();
     }
+    let stop = move || {
+        view! { <button type="button" class="button" on:click=press(move || workbench.stop())>{words::STOP}</button> }
+    };
     view! {
         <div class="next-steps">
             <NextButton workbench class="button primary" testid=testids::TRY_NEXT />
             " "
             {link}
-            // A presentation hides the form, where a refusal stands otherwise.
+            // A presentation hides the form, where these stand otherwise.
+            <p class="when-presented">{piece(move || workbench.is_busy().then(stop))}</p>
             <p class="fault when-presented" role="alert">{piece(move || workbench.problem.get())}</p>
         </div>
         <SameMoves workbench />

@@ -109,6 +109,8 @@ struct Hold {
     part: (f64, f64),
 }
 
+/// The widest picture whose words can be read when it is scaled to a sheet of A4.
+const PAPER_PX: f64 = 860.0;
 /// On a projector more lanes than these need the room of the legend, which is then scrolled to.
 const LANES_WITH_LEGEND: usize = 7;
 /// A pointer that moves by less than this still presses.
@@ -234,8 +236,10 @@ impl Painter {
             // What came into view with the one before has not been drawn yet.
             look.focus = self.next.with_value(|next| next.as_ref().and_then(|(_, before)| before.focus));
         }
+        let prints = browser::prints();
+        look.width = if prints { look.width.min(PAPER_PX) } else { look.width };
         self.next.set_value(Some((shown, look)));
-        if browser::prints() {
+        if prints {
             self.colours.set_value(None);
             untrack(|| self.draw(canvas, replay));
             return;
