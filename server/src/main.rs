@@ -13,9 +13,12 @@ use tracing_subscriber::EnvFilter;
 /// What the log says when `RUST_LOG` says nothing: the program speaks on stdout, the log only of trouble. A
 /// statement that waits for a lock is no trouble here, it is the lesson; nor is a Raft node that is cut off.
 const LOG_DEFAULT: &str = "warn,sqlx::query=error,openraft=off";
+/// The driver warns of each part of a URL that it does not know, with its value, which may be a password.
+const LOG_NEVER: &str = "sqlx_postgres::options::parse=off";
 
 fn main() -> ExitCode {
     let filter = EnvFilter::try_from_default_env().unwrap_or_else(|_| EnvFilter::new(LOG_DEFAULT));
+    let filter = LOG_NEVER.parse().into_iter().fold(filter, EnvFilter::add_directive);
     tracing_subscriber::fmt()
         .with_env_filter(filter)
         .with_writer(stderr)

@@ -34,7 +34,9 @@ impl Engines {
     pub fn read(flags: &[String]) -> Result<Self, Failure> {
         let mut engines = Self::default();
         for part in flags.iter().flat_map(|flag| split(flag)) {
-            let Some((name, url)) = part.split_once('=') else {
+            // A URL that stands alone may have a = of its own, behind its password.
+            let named = part.split_once('=').filter(|(name, _)| !name.contains([':', '@']));
+            let Some((name, url)) = named else {
                 let shown = masked(&part);
                 return Err(Failure::usage(format!(
                     "--engine is {shown:?}; write NAME=URL, such as {EXAMPLE}."
@@ -95,14 +97,14 @@ impl Engines {
 
     fn name_zookeeper(&mut self, addresses: &str) -> Result<(), Failure> {
         let is_address = |address: &str| {
-            address
-                .rsplit_once(':')
-                .is_some_and(|(host, port)| !host.is_empty() && port.parse::<u16>().is_ok())
+            address.rsplit_once(':').is_some_and(|(host, port)| {
+                !host.is_empty() && !host.contains('@') && port.parse::<u16>().is_ok()
+            })
         };
         if !addresses.split(',').all(is_address) {
             return Err(Failure::usage(format!(
-                "--engine zookeeper is {:?}; it must be HOST:PORT, several with commas: {ZOOKEEPER_EXAMPLE}.",
-                clip(addresses)
+                "--engine zookeeper is {:?}; it must be HOST:PORT, several with commas, with no login and no path: {ZOOKEEPER_EXAMPLE}.",
+                clip(&masked(addresses))
             )));
         }
         if self.zookeeper.replace(addresses.to_owned()).is_some() {
@@ -136,8 +138,11 @@ impl Engines {
 fn split(list: &str) -> Vec<String> {
     let mut parts: Vec<String> = Vec::new();
     for piece in list.split(',') {
-        let begins =
-            piece.split_once('=').is_some_and(|(name, _)| name.trim().chars().all(char::is_alphanumeric));
+        // A password may have a comma and a = behind it.
+        let begins = piece.split_once('=').is_some_and(|(name, url)| {
+            let is_engine = KNOWN.contains(&name.trim()) || url.contains("://") || !list.contains('@');
+            is_engine && name.trim().chars().all(char::is_alphanumeric)
+        });
         match parts.last_mut() {
             Some(last) if !begins => *last = format!("{last},{piece}"),
             _ => parts.push(piece.trim().to_owned()),
@@ -149,16 +154,21 @@ fn split(list: &str) -> Vec<String> {
 
 /// A URL without its password, wherever it stands: before the @, or in the query.
 pub fn masked(url: &str) -> String {
-    let mut shown = match password(url) {
-        Some(password) => {
-            let start = password.as_ptr() as usize - url.as_ptr() as usize;
-            format!("{}***{}", &url[..start], &url[start + password.len()..])
+    let mut shown = url.to_owned();
+    // These first: an @ in one of them ends no credentials.
+    for name in ["?password=", "&password=", "?sslpassword=", "&sslpassword="] {
+        if let Some(start) = shown.find(name).map(|at| at + name.len()) {
+            let end = shown[start..].find('&').map_or(shown.len(), |length| start + length);
+            shown.replace_range(start..end, "***");
         }
-        None => url.to_owned(),
-    };
-    if let Some(start) = shown.find("password=").map(|at| at + "password=".len()) {
-        let end = shown[start..].find('&').map_or(shown.len(), |length| start + length);
-        shown.replace_range(start..end, "***");
+    }
+    if let Some(password) = password(&shown) {
+        let start = password.as_ptr() as usize - shown.as_ptr() as usize;
+        shown.replace_range(start..start + password.len(), "***");
+    }
+    // As libpq's list of words has it, which is no URL.
+    if let Some(start) = shown.find("password=").filter(|_| !shown.contains("password=***")) {
+        shown.replace_range(start + "password=".len().., "***");
     }
     shown
 }
@@ -198,6 +208,9 @@ mod tests {
             "postgres://u:secret@host/db",
             "postgres://u:secret@with:odd/signs@host/db",
             "postgres://host/db?user=u&password=secret",
+            "postgres://host:5432/db?user=u&password=a@secret",
+            "postgres://host/db?password=a&sslpassword=secret",
+            "host=h password=secret",
             "u:secret@host",
             "nats://secret@host",
             "tls://secret@host",
@@ -213,6 +226,7 @@ mod tests {
     fn a_malformed_engine_is_refused_without_its_password() {
         for flag in [
             "postgres://u:secret@host/db",
+            "postgres://u:secret@host/db?sslmode=disable",
             "kafka=kafka://u:secret@host",
             "postgres=u:secret@host",
             "postgres",
@@ -238,6 +252,8 @@ mod tests {
         assert_eq!(named.zookeeper.as_deref(), Some("127.0.0.1:2181,127.0.0.1:2182"));
         assert!(read("zookeeper=somewhere").unwrap_err().sentence.contains("HOST:PORT"));
         assert!(read("zookeeper=a:1,zookeeper=b:2").is_err());
+        let failure = read("zookeeper=u:secret@host:2181").unwrap_err();
+        assert!(failure.sentence.contains("no login") && !failure.sentence.contains("secret"), "{failure:?}");
     }
 
     #[test]
@@ -256,5 +272,7 @@ mod tests {
         assert_eq!(read("").unwrap(), Engines::default());
         let listed = read("postgres=postgres://u:p,w@host/db").unwrap();
         assert_eq!(listed.postgres.as_deref(), Some("postgres://u:p,w@host/db"));
+        let listed = read("postgres=postgres://u:p,w==@host/db,zookeeper=a:1").unwrap();
+        assert_eq!(listed.postgres.as_deref(), Some("postgres://u:p,w==@host/db"));
     }
 }
