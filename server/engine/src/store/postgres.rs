@@ -35,8 +35,6 @@ pub use unusable::DatabaseError;
 
 /// The deadlock time-out of scheduled runs, in milliseconds.
 const DEADLOCK_TIMEOUT_MS: u64 = 20;
-/// What a server may be set to end by its own clock.
-const NO_TIMEOUTS: [&str; 3] = ["idle_in_transaction_session_timeout", "statement_timeout", "lock_timeout"];
 /// What a wait must have lasted beyond the deadlock time-out before it counts as settled, in microseconds: the
 /// detector runs in the waiting backend, which may be late on a busy machine.
 const SETTLE_MARGIN_US: u64 = 15_000;
@@ -182,8 +180,6 @@ impl PostgresGround {
             "set plan_cache_mode to force_generic_plan".to_owned(),
             "set default_transaction_isolation to 'read committed'".to_owned(),
         ];
-        // Whoever decides who moves next, or stops a live run, may take minutes; no clock of the server's may end a wait meanwhile.
-        settings.extend(NO_TIMEOUTS.map(|name| format!("set {name} to 0")));
         if self.has_own_database || self.cable.is_some() {
             // Nobody's commit may be answered before it is written out: the log is read no further, and a run that waits for
             // its database would go on after a real crash of it, which lost such commits.

@@ -46,6 +46,8 @@ async fn a_server_that_refuses_is_not_said_to_be_out_of_reach() {
         (url.clone(), "grant the role"),
         (url.replace(":right@", ":wrong@"), "its password"),
         (format!("{url}_is_not_there"), "make that database"),
+        (format!("{url}?sslmode=require"), "does not speak"),
+        (format!("{url}?options=-c%20default_transaction_read_only%3Don"), "may be written"),
     ] {
         let said = Database::reach(&url).await.expect_err("it refuses").to_string();
         assert!(said.contains(remedy) && !said.contains("reached") && !said.contains(" at line "), "{said}");
@@ -61,4 +63,18 @@ async fn a_server_that_takes_the_connection_and_says_nothing_is_out_of_reach() {
         matches!(&error, DatabaseError::Unreachable { why, .. } if why.starts_with("no answer")),
         "{error}"
     );
+}
+
+#[tokio::test]
+async fn no_time_out_of_the_role_ends_a_connection_of_a_run() {
+    let (url, folder) = (guest("", true).await, Folder::new());
+    let mut connection = PgConnection::connect(&url).await.expect("it answers");
+    let text = "alter role current_user set idle_session_timeout to '1ms'; \
+                alter role current_user set idle_in_transaction_session_timeout to '1ms'; \
+                alter role current_user set statement_timeout to '1ms'";
+    sqlx::raw_sql(text).execute(&mut connection).await.expect("they are set");
+    let config = Config { data: folder.0.clone(), postgres: Some(url), nats: None, zookeeper: None };
+    let lab = Lab::open(config).await.expect("the lab opens");
+    let fields = json!({ "strategy": "row-lock", "schedule": { "kind": "live" } });
+    assert!(verdict(&run(&lab, spec(&lab, "postgres", fields)).await).holds());
 }

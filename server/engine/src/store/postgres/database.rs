@@ -20,6 +20,12 @@ const MARK: &str = "Interleave's mark: runs may make and drop schemas in this da
 pub(super) const RUN_PREFIX: &str = "interleave_run_";
 /// The oldest server that has what the watch reads (`pg_locks.waitstart` came with 14).
 const VERSION_MIN: i64 = 140_000;
+/// What a server may be set to end by its own clock. Whoever decides who moves next, or stops a live run, may take minutes; and
+/// a run whose owner's connection was ended would be taken for a leftover.
+const TIMEOUTS: [&str; 4] =
+    ["idle_in_transaction_session_timeout", "idle_session_timeout", "statement_timeout", "lock_timeout"];
+/// One more, and the version with which it came.
+const TRANSACTION_TIMEOUT: (&str, i64) = ("transaction_timeout", 170_000);
 /// Connections that are left to others.
 const CONNECTIONS_LEFT: i64 = 8;
 /// Ours beside those of runs: one drops leftovers, one asks whether the server answers.
@@ -60,6 +66,8 @@ impl Database {
         // The journal has every statement already.
         let options = options.application_name("interleave").disable_statement_logging();
         let at = address(&options);
+        // What is said at the start of a connection outlasts `discard all`.
+        let options = options.options(TIMEOUTS.map(|name| (name, 0)));
         let unreachable = |error| DatabaseError::of(&options, &error);
         let mut connection = in_time(&options, PgConnection::connect_with(&options)).await?;
         let version = server_version(&mut connection).await.map_err(unreachable)?;
@@ -75,8 +83,9 @@ impl Database {
         let connections_max = connections_max(&mut connection).await.map_err(unreachable)?;
         let by_hand_max = connections_max / BY_HAND_PART;
         let connections = Arc::new(Semaphore::new(connections_max as usize));
+        let (name, since) = TRANSACTION_TIMEOUT;
         Ok(Self {
-            options,
+            options: options.options((version.0 >= since).then_some((name, 0))),
             version: format!("PostgreSQL {}", version.1),
             idle: Arc::new(Idle::new(connections.clone())),
             asks: Arc::default(),
@@ -246,6 +255,13 @@ async fn foreign_table(connection: &mut PgConnection) -> Result<Option<String>, 
 }
 
 async fn mark(connection: &mut PgConnection) -> Result<(), sqlx::Error> {
+    // Only its owner may write the mark again, and that may be another role; whether this one may make schemas is still asked.
+    let text = "select 1 from pg_namespace where nspname = $1 and obj_description(oid, 'pg_namespace') = $2 \
+                and has_database_privilege(current_database(), 'create') \
+                and current_setting('transaction_read_only') = 'off'";
+    if sqlx::query(text).bind(MARK_SCHEMA).bind(MARK).fetch_optional(&mut *connection).await?.is_some() {
+        return Ok(());
+    }
     // Two servers may mark the same database at once; the lock makes the second one find it done.
     let text = format!(
         "begin; set local client_min_messages to warning; \

@@ -10,7 +10,10 @@ use super::errors::{TOO_MANY_CONNECTIONS, words};
 const ANSWER_MAX: Duration = Duration::from_secs(5);
 
 /// What to do about a refusal, by its SQLSTATE.
-const REMEDIES: [(&str, &str); 5] = [
+const REMEDIES: [(&str, &str); 7] = [
+    // A time-out that is asked for at the start of a connection, and that it does not know.
+    ("42704", "Interleave needs version 14 or newer"),
+    ("25006", "name a database that may be written: no standby, and no default_transaction_read_only"),
     ("28P01", "correct the role's name or its password in --engine postgres=URL"),
     ("28000", "name a role that is there and that its pg_hba.conf lets in"),
     ("3D000", "make that database, or name another in --engine postgres=URL"),
@@ -42,6 +45,14 @@ pub enum DatabaseError {
         /// What to do.
         remedy: &'static str,
     },
+    /// Its URL asks for TLS.
+    #[error(
+        "The URL of PostgreSQL at {at} asks for TLS, which this program does not speak; leave sslmode out, or reach it through a tunnel."
+    )]
+    Tls {
+        /// Host, port and database.
+        at: String,
+    },
     /// It holds somebody else's tables.
     #[error(
         "The database {at} is neither empty nor marked as Interleave's ({found} is there); give it an empty database of its own."
@@ -69,6 +80,7 @@ impl DatabaseError {
         let code = error.as_database_error().and_then(|error| error.code()).unwrap_or_default();
         match REMEDIES.iter().find(|(of, _)| *of == code) {
             Some((_, remedy)) => Self::Refuses { at, why, remedy },
+            None if matches!(error, sqlx::Error::Tls(_)) => Self::Tls { at },
             None => Self::Unreachable { at, why },
         }
     }
