@@ -63,15 +63,27 @@ impl ZooKeeper {
     /// # Errors
     /// When the servers do not answer.
     pub async fn open(&self, run: &str, lease: Duration) -> Result<ZooKeeperRun, PortError> {
-        let connecting = Client::connector().with_session_timeout(OBSERVER_SESSION).connect(&self.cluster);
-        let observer = tokio::time::timeout(ANSWER_MAX, connecting)
-            .await
-            .map_err(|_| PortError::Lost(format!("ZooKeeper at {} does not answer", self.cluster)))?
-            .map_err(lost)?;
+        let observer = self.connect(OBSERVER_SESSION).await?;
+        let lease = lease.max(LEASE_MIN);
+        // So short a session may end before it is made; that is no reason to go without the run.
+        let granted = self.connect(lease).await.map_or(lease, |client| client.session_timeout());
         let folder = format!("{ROOT}/{run}");
         let options = CreateMode::Persistent.with_acls(Acls::anyone_all());
         observer.mkdir(&folder, &options).await.map_err(lost)?;
-        Ok(ZooKeeperRun { service: self.clone(), observer, folder, lease: lease.max(LEASE_MIN) })
+        Ok(ZooKeeperRun { service: self.clone(), observer, folder, lease, granted })
+    }
+
+    /// A session with one of the servers. One whose machine is off says nothing, and must leave time for the others.
+    async fn connect(&self, session: Duration) -> Result<Client, PortError> {
+        let servers = u32::try_from(self.cluster.split(',').count()).unwrap_or(1);
+        let mut connector = Client::connector().with_session_timeout(session);
+        if servers > 1 {
+            connector = connector.with_connection_timeout(ANSWER_MAX);
+        }
+        let connected = tokio::time::timeout(ANSWER_MAX * servers, connector.connect(&self.cluster)).await;
+        connected
+            .map_err(|_| PortError::Lost(format!("ZooKeeper at {} does not answer", self.cluster)))?
+            .map_err(lost)
     }
 }
 
@@ -91,11 +103,19 @@ pub struct ZooKeeperRun {
     observer: Client,
     folder: String,
     lease: Duration,
+    /// How long a session lasts that is asked for so long: servers have a shortest and a longest one.
+    granted: Duration,
 }
 
 impl LockService for ZooKeeperRun {
     fn version(&self) -> String {
-        format!("{}; sessions end by its own clock, not by the run time", self.service.version)
+        let (asked, granted) = (self.lease.as_millis(), self.granted.as_millis());
+        let instead = if asked == granted {
+            String::new()
+        } else {
+            format!(", after {granted} ms where {asked} ms were asked for")
+        };
+        format!("{}; sessions end by its own clock, not by the run time{instead}", self.service.version)
     }
 
     fn client<'a>(
@@ -136,5 +156,13 @@ fn gone_is_fine(deleted: Result<(), ClientError>) -> Result<(), PortError> {
 }
 
 fn lost(error: ClientError) -> PortError {
-    PortError::Lost(format!("ZooKeeper: {error}"))
+    let remedy = match error {
+        ClientError::AuthFailed | ClientError::NoAuth => {
+            format!(
+                "; this program does not log in: let anybody connect, and make and change nodes under {ROOT}"
+            )
+        }
+        _ => String::new(),
+    };
+    PortError::Lost(format!("ZooKeeper: {error}{remedy}"))
 }

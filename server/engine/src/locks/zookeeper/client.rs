@@ -224,7 +224,7 @@ impl Session {
 /// What the servers answer, if they do so in time.
 async fn heard<T>(asked: impl Future<Output = Result<T, PortError>>) -> Result<T, PortError> {
     tokio::time::timeout(SILENCE_MAX, asked).await.unwrap_or_else(|_| {
-        Err(PortError::Lost(format!("ZooKeeper has not answered for {} s", SILENCE_MAX.as_secs())))
+        Err(PortError::Lost(format!("ZooKeeper has not answered for {} s; if it is up, its maxClientCnxns may be too low: each actor has a connection", SILENCE_MAX.as_secs())))
     })
 }
 
