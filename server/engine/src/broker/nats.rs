@@ -112,12 +112,19 @@ impl Nats {
         lost(&self.address, error)
     }
 
+    fn refuses(&self, error: impl std::fmt::Display) -> PortError {
+        PortError::Lost(format!(
+            "NATS at {} answers, and refuses ({error}); see to the limits of the account, and to the server's storage",
+            self.address
+        ))
+    }
+
     /// Our streams, each with its maker.
     async fn streams(&self) -> Result<Vec<(String, String)>, PortError> {
         let listed: Result<Vec<_>, _> = self.context.streams().try_collect().await;
         let without = |error| {
             PortError::Lost(format!(
-                "NATS at {} does not answer for JetStream ({error}); start it with -js.",
+                "NATS at {} does not answer for JetStream ({error}); start it with -js, enable JetStream for the account, and let the user publish to $JS.>.",
                 self.address
             ))
         };
@@ -156,7 +163,8 @@ impl Nats {
             match self.context.create_stream(config.clone()).await {
                 Ok(stream) => return Ok(stream),
                 Err(error) if attempts == CREATE_ATTEMPTS_MAX || !was_refused(&error) => {
-                    return Err(self.lost(error));
+                    let has_answered = matches!(error.kind(), CreateStreamErrorKind::JetStream(_));
+                    return Err(if has_answered { self.refuses(error) } else { self.lost(error) });
                 }
                 Err(_) => tokio::time::sleep(CREATE_AGAIN).await,
             }

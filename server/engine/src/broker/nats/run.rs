@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use async_nats::jetstream::message::PublishMessage;
 use async_nats::jetstream::publish::PublishAck;
-use async_nats::jetstream::stream::{Config, Stream};
+use async_nats::jetstream::stream::{Config, ConsumerErrorKind, Stream};
 use async_nats::jetstream::{AckKind, Message as Handed};
 use lab::event::Message;
 use tokio::sync::Mutex as Turns;
@@ -52,7 +52,7 @@ impl NatsRun {
     ) -> Result<Self, PortError> {
         let (subject, name) = (format!("interleave.run.{run}"), format!("{PREFIX}{run}"));
         let config = Config {
-            name,
+            name: name.clone(),
             subjects: vec![format!("{subject}.>")],
             description: Some(format!("{MARK}{}", nats.maker)),
             max_messages: i64::try_from(2 * MESSAGES_MAX).unwrap_or(i64::MAX),
@@ -63,8 +63,15 @@ impl NatsRun {
         let mut partitions = Vec::new();
         for partition in 0..terms.topology.partitions_max() {
             let filter = format!("{subject}.partition.{partition}");
-            let opened = Partition::open(&stream, partition, filter, terms, ack_wait).await;
-            partitions.push(opened.map_err(|error| nats.lost(error))?);
+            match Partition::open(&stream, partition, filter, terms, ack_wait).await {
+                Ok(opened) => partitions.push(opened),
+                Err(error) => {
+                    // Nobody else removes it while this server lives. If that fails too, the first failure says more.
+                    let _ = nats.remove(&name).await;
+                    let has_answered = matches!(error.kind(), ConsumerErrorKind::JetStream(_));
+                    return Err(if has_answered { nats.refuses(error) } else { nats.lost(error) });
+                }
+            }
         }
         Ok(Self {
             nats,
