@@ -6,6 +6,9 @@ use std::process::Command;
 use engine::store::postgres::Database;
 use engine::{Config, Lab};
 use lab::catalog::Catalog;
+use lab::event::Event;
+use lab::schedule::Schedule;
+use lab::spec::{Pace, Spec};
 
 use super::arguments::ServeArguments;
 use super::engines::Engines;
@@ -18,7 +21,15 @@ use crate::site::Site;
 /// Below this, in bytes, the disk may fill up during a long run.
 const DISK_MIN: u64 = 1024 * 1024 * 1024;
 
-/// Looks at everything and changes nothing, except that the data folder is made. The exit code is the worst found.
+/// For PostgreSQL, NATS and ZooKeeper: a small run that needs it.
+const TRIALS: [&str; 3] = [
+    r#"{"lab":"concurrency","scenario":"stock","strategy":"row-lock","engine":{"store":"postgres"}}"#,
+    r#"{"lab":"duplicates","scenario":"payments","strategy":"inbox","engine":{"broker":"nats"}}"#,
+    r#"{"lab":"concurrency","scenario":"stock","strategy":"distributed-lock","engine":{"locks":"zookeeper"}}"#,
+];
+
+/// Looks at everything, and tries one small run on each engine that is named. It leaves the data folder behind, and its mark in
+/// a PostgreSQL. The exit code is the worst found.
 pub(super) async fn doctor(arguments: ServeArguments) -> Result<Exit, Failure> {
     let engines = Engines::read(&arguments.engines.engine)?;
     let data = folders::data(arguments.data)?;
@@ -95,6 +106,13 @@ async fn embedded() -> Vec<Finding> {
 
 /// What a server with these engines has.
 async fn catalog(engines: &Engines) -> Result<Catalog, Failure> {
+    let (lab, _scratch) = open(engines).await?;
+    let catalog = lab.catalog();
+    lab.close().await;
+    Ok(Catalog::clone(&catalog))
+}
+
+async fn open(engines: &Engines) -> Result<(Lab, Scratch), Failure> {
     let scratch = Scratch::new()?;
     let lab = Lab::open(Config {
         data: scratch.folder().to_owned(),
@@ -102,10 +120,35 @@ async fn catalog(engines: &Engines) -> Result<Catalog, Failure> {
         nats: engines.nats.clone(),
         zookeeper: engines.zookeeper.clone(),
     });
-    let lab = lab.await?;
-    let catalog = lab.catalog();
+    Ok((lab.await?, scratch))
+}
+
+/// That an engine answers does not say that it lets a run do what it must.
+async fn trial(engines: &Engines, spec: &str) -> Finding {
+    let (lab, _scratch) = open(engines).await?;
+    let spec = Spec {
+        schedule: Schedule::Seeded,
+        pace: Pace::Instant,
+        ..super::run::spec(Path::new("-"), spec, &lab.catalog())?
+    };
+    let entries = lab.run_headless(spec, |_| ()).await;
     lab.close().await;
-    Ok(Catalog::clone(&catalog))
+    let mut versions = String::new();
+    for entry in entries? {
+        match entry.event {
+            Event::Header(header) => {
+                versions = header.engines.values().cloned().collect::<Vec<_>>().join(" | ")
+            }
+            Event::Interrupted { reason } => {
+                return Err(Failure {
+                    exit: Exit::NoEngine,
+                    sentence: format!("a small run broke off: {reason}"),
+                });
+            }
+            _ => {}
+        }
+    }
+    Ok(format!("a small run went through, on {versions}"))
 }
 
 /// Whether each stop of a talk can be played.
@@ -133,13 +176,13 @@ async fn given(Engines { postgres, nats, zookeeper }: &Engines) -> Vec<Finding> 
         Engines { zookeeper: zookeeper.clone(), ..Engines::default() },
     ];
     let mut findings = Vec::new();
-    for engine in &each {
-        findings.extend(one(engine).await);
+    for (engine, spec) in each.iter().zip(TRIALS) {
+        findings.extend(one(engine, spec).await);
     }
     findings
 }
 
-async fn one(engines: &Engines) -> Vec<Finding> {
+async fn one(engines: &Engines, spec: &str) -> Vec<Finding> {
     if *engines == Engines::default() {
         return Vec::new();
     }
@@ -153,7 +196,8 @@ async fn one(engines: &Engines) -> Vec<Finding> {
                 })
             });
             let log: Vec<Finding> = log.collect();
-            std::iter::once(shown).chain(room(engines).await.map(Ok)).chain(log).collect()
+            let tried = trial(engines, spec).await;
+            [shown, tried].into_iter().chain(room(engines).await.map(Ok)).chain(log).collect()
         }
         Err(failure) => vec![Err(failure)],
     }

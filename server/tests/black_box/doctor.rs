@@ -1,0 +1,13 @@
+//! The doctor on real engines.
+
+use super::command_line::check;
+
+#[test]
+fn the_doctor_plays_a_small_run_on_each_engine_that_is_named() {
+    for (name, word) in [("postgres", "PostgreSQL"), ("nats", "NATS"), ("zookeeper", "ZooKeeper")] {
+        let url = std::env::var(format!("INTERLEAVE_TEST_{}", name.to_uppercase()));
+        let engine = format!("{name}={}", url.expect("./dev test rust starts the engines"));
+        let arguments = ["doctor", "--listen", "127.0.0.1:0", "--engine", &engine];
+        check(&arguments, 0, &["ok  a small run went through", word]);
+    }
+}
