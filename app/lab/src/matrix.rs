@@ -9,7 +9,6 @@ use serde::{Deserialize, Serialize};
 
 use crate::event::{Entry, Event};
 use crate::knobs;
-use crate::names::RELAY;
 use crate::schedule::{Choice, Schedule};
 use crate::spec::{HARDSHIPS_MAX, Hardship, HardshipKind, Selector, Spec};
 use crate::verdict::Verdict;
@@ -113,16 +112,17 @@ pub fn with_crash(calm: &Spec, at: &Selector) -> Spec {
 }
 
 /// The spec of a live run with the crashes that its journal tells before these moves: a hand makes them, and no spec says so.
-/// A relay that is killed by the clock is killed again without being listed.
+/// The clock kills no relay any more: in a scheduled run it would do so at other steps.
 pub fn with_live_crashes(spec: &Spec, entries: &[Entry], moves: &[Choice]) -> Spec {
     let mut spec = spec.clone();
-    let is_killed = spec.knob(knobs::RELAY_KILLED_MS) > 0;
-    let entries = if spec.is_scheduled() { &[] } else { entries };
+    if spec.is_scheduled() || moves.is_empty() {
+        return spec;
+    }
+    spec.workload.entry(knobs::RELAY_KILLED_MS.to_owned()).and_modify(|every_ms| *every_ms = 0);
     for entry in entries.iter().filter(|entry| matches!(entry.event, Event::Crashed)) {
         let is_it = |choice: &&Choice| {
             entry.actor.as_deref() == Some(&choice.actor)
                 && entry.step.as_deref() == Some(&format!("{}#{}", choice.label, choice.occurrence))
-                && !(is_killed && choice.actor.starts_with(RELAY))
         };
         let Some(at) = moves.iter().find(is_it).cloned().map(Selector::from) else { continue };
         let is_listed = |known: &Hardship| known.kind == HardshipKind::Crash && known.at == at;

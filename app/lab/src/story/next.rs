@@ -296,7 +296,10 @@ impl Asked<'_> {
                 names.push(name);
             }
         }
-        let spec = if self.spec.schedule.is_by_hand() { self.again().0 } else { self.for_all() };
+        // What a hand did stands in no spec.
+        let was_struck = !self.spec.is_scheduled() && !self.circumstances.seen.mishaps.struck().is_empty();
+        let spec =
+            if self.spec.schedule.is_by_hand() || was_struck { self.again().0 } else { self.for_all() };
         let address = query::compare_address(&spec, &names, self.catalog);
         Step {
             title: "Put strategies side by side".to_owned(),

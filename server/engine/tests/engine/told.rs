@@ -279,7 +279,7 @@ async fn two_events_of_one_version_and_a_database_that_did_not_answer_are_named_
 #[tokio::test]
 async fn the_outbox_is_offered_with_the_crash_that_it_is_to_cure() {
     for (strategy, at, offered) in [
-        ("publish-after-commit", "service-1/publish#2", "crash=relay/publish%231"),
+        ("publish-after-commit", "service-1/publish#2", "relay/publish%231"),
         ("publish-before-commit", "service-1/commit#1", "crash=service-1/commit%231"),
     ] {
         let story = story_of(json!({

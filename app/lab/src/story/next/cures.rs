@@ -81,7 +81,7 @@ impl Asked<'_> {
             let cure = again
                 .cure(card, broken, again.under(card, same))
                 .or_else(|| calm.cure(card, broken, same.without_trouble()))?;
-            let cure = match self.without_commit(card, &cure.spec, cure.same) {
+            let cure = match self.before_the_ack(card, &cure.spec, cure.same) {
                 Some((spec, same)) => Cure { spec, same, ..cure },
                 None => cure,
             };

@@ -17,6 +17,8 @@ const DRAWN_KNOBS: [&str; 2] = ["crashes", "pauses"];
 const CONSUMER: &str = "consumer";
 /// The step in which a consumer acknowledges.
 const ACK: &str = "ack";
+/// Steps that some strategies have between a consumer's work and that one.
+const LAST_STEPS: [&str; 2] = [COMMIT, "memorise"];
 /// Those who buy, and the knobs for how much they want.
 const BUYER: &str = "buyer";
 const WANTED_KNOBS: [&str; 2] = ["buyers", "purchases"];
@@ -80,7 +82,10 @@ impl Asked<'_> {
             return (spec, Same::Order);
         }
         spec.hardships = hardships;
-        for knob in DRAWN_KNOBS {
+        // Run time in a live run is another than in a scheduled one: the clock would kill a relay elsewhere.
+        for knob in
+            DRAWN_KNOBS.into_iter().chain((!self.spec.is_scheduled()).then_some(knobs::RELAY_KILLED_MS))
+        {
             spec.workload.entry(knob.to_owned()).and_modify(|percent| *percent = 0);
         }
         let is_whole = !self.circumstances.seen.was_cut_by_hand;
@@ -128,23 +133,24 @@ impl Asked<'_> {
         if is_spared || may_miss && !is_spread_alike { same.without_trouble() } else { same }
     }
 
-    /// The run for a strategy that commits nothing, where a consumer was struck before its commit: it is struck before its
+    /// The run for a strategy that lacks the step before which a consumer was struck, after its work: it is struck before its
     /// acknowledgement, the last moment at which the work is done and the broker does not know.
-    pub(super) fn without_commit(
+    pub(super) fn before_the_ack(
         &self,
         other: &StrategyCard,
         offered: &Spec,
         same: Same,
     ) -> Option<(Spec, Same)> {
         let own = self.catalog.strategy(&self.spec.scenario, &self.spec.strategy)?;
-        let is_at_commit =
-            |hardship: &Hardship| role(&hardship.at.actor) == CONSUMER && hardship.at.step == COMMIT;
-        if !commits(own) || commits(other) || !offered.hardships.iter().any(is_at_commit) {
+        let is_lacking = |step: &str| LAST_STEPS.contains(&step) && takes(own, step) && !takes(other, step);
+        let is_missed =
+            |hardship: &Hardship| role(&hardship.at.actor) == CONSUMER && is_lacking(&hardship.at.step);
+        if !offered.hardships.iter().any(is_missed) {
             return None;
         }
         let mut spec = Spec { hardships: Vec::new(), ..offered.clone() };
         for mut hardship in offered.hardships.iter().cloned() {
-            if is_at_commit(&hardship) {
+            if is_missed(&hardship) {
                 hardship.at.step = ACK.into();
             }
             if !spec.hardships.contains(&hardship) {
@@ -178,8 +184,15 @@ impl Asked<'_> {
         let finds_them = |crash: &&Hardship| {
             crash.kind == HardshipKind::Crash && role(&crash.at.actor) != RELAY && is_done_by_all(crash)
         };
-        let struck = self.circumstances.seen.mishaps.struck().iter().filter(finds_them);
-        let crashes = struck.chain(self.stand_ins()).filter(|_| self.scenario.messages && !is_drawn);
+        let mishaps = &self.circumstances.seen.mishaps;
+        let struck = mishaps.struck().iter().filter(finds_them);
+        // It strikes nobody there, but whoever goes on from there to a comparison needs it.
+        let is_its_own = |crash: &&Hardship| {
+            !is_done_by_all(crash) && mishaps.struck_at(crash) && role(&crash.at.actor) != RELAY
+        };
+        let classic = self.scenario.classic.hardships.iter().filter(is_its_own);
+        let crashes =
+            struck.chain(classic).chain(self.stand_ins()).filter(|_| self.scenario.messages && !is_drawn);
         let room = HARDSHIPS_MAX.saturating_sub(spec.hardships.len());
         spec.hardships.extend(crashes.take(room).cloned());
         spec
@@ -224,7 +237,8 @@ impl Asked<'_> {
     /// Whether what struck somebody does not come by itself, and finds him there.
     fn is_to_come(&self, hardship: &Hardship) -> bool {
         let actor = hardship.at.actor.as_str();
-        let is_killed = role(actor) == RELAY && self.spec.knob(knobs::RELAY_KILLED_MS) > 0;
+        let is_killed =
+            role(actor) == RELAY && self.spec.knob(knobs::RELAY_KILLED_MS) > 0 && self.spec.is_scheduled();
         !is_killed && (actor != OUTSIDER || self.spec.knob(knobs::OUTSIDER) > 0)
     }
 
@@ -261,9 +275,9 @@ impl Asked<'_> {
     }
 }
 
-/// Whether a strategy's own code ends a transaction.
-fn commits(card: &StrategyCard) -> bool {
-    card.source.contains(".commit(")
+/// Whether a strategy's own code takes a step.
+fn takes(card: &StrategyCard, step: &str) -> bool {
+    card.source.contains(&format!(".{step}("))
 }
 
 fn is_used(card: &StrategyCard, knob: &str) -> bool {
