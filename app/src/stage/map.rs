@@ -252,12 +252,14 @@ fn step(stage: &Stage, mark: &Mark, frames: &[Frame], out: &mut Vec<Shape>) -> O
         boxes::ring(*actor, Ink::Lit, out);
         return None;
     };
-    let takes = matches!(mark.kind, MarkKind::Read | MarkKind::Deliver) || is_granted;
+    let takes = matches!(mark.kind, MarkKind::Read | MarkKind::Deliver | MarkKind::Answer) || is_granted;
     let (from, to) = if takes { (other, actor) } else { (actor, other) };
     let (from, to) = (from.edge(to), to.edge(from));
     let ink = match mark.kind {
         MarkKind::Read => Ink::Read,
-        MarkKind::Publish | MarkKind::Deliver | MarkKind::Nack => Ink::Message,
+        MarkKind::Publish | MarkKind::Deliver | MarkKind::Nack | MarkKind::Call | MarkKind::Answer => {
+            Ink::Message
+        }
         MarkKind::Ack => Ink::Done,
         MarkKind::BlindWrite | MarkKind::PutAside => Ink::Trouble,
         MarkKind::Conflict | MarkKind::Refused => Ink::NotDone,

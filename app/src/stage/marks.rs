@@ -24,7 +24,7 @@ const BESIDE_FLAG_PX: f64 = 14.0;
 /// And to what comes after them there is this much more.
 const FLAG_PX: f64 = BESIDE_FLAG_PX + 8.0;
 /// With at least this many, the number of the next attempt has a circle of its own.
-const RETRY_PX: f64 = 18.0;
+pub const RETRY_PX: f64 = 18.0;
 
 /// The height of a lock's bar.
 const LOCK_PX: f64 = 15.0;
@@ -84,8 +84,8 @@ pub fn draw(mark: &Mark, at: Point, room: Room, words: Option<&str>, out: &mut V
         MarkKind::Idle => out.push(idle(at)),
         MarkKind::Note => out.push(Shape::Circle { at, r: 3.0, ink: Ink::Faint, fill: Fill::Solid }),
         MarkKind::Publish => out.push(wedge(at, r, true)),
-        MarkKind::Call => out.push(angle(at, r, true)),
-        MarkKind::Answer => out.push(angle(at, r, false)),
+        MarkKind::Call => out.push(angle(at, room, true)),
+        MarkKind::Answer => out.push(angle(at, room, false)),
         MarkKind::Deliver => out.push(wedge(at, r, false)),
         MarkKind::Ack => out.push(Shape::Circle { at, r: r * 0.6, ink: Ink::Done, fill: Fill::Solid }),
         MarkKind::Nack => out.push(Shape::Circle { at, r: r * 0.8, ink: Ink::Message, fill: Fill::Outline }),
@@ -123,8 +123,12 @@ fn wedge(at: Point, r: f64, leaves: bool) -> Shape {
 }
 
 /// The same as a stroke: a call and its answer go from one to the other, and no broker keeps them.
-fn angle(at: Point, r: f64, leaves: bool) -> Shape {
-    Shape::Line { points: pointing(at, r, leaves), ink: Ink::Message, width: 3.0, dashed: false }
+fn angle((x, y): Point, room: Room, leaves: bool) -> Shape {
+    // Tip to tip they would be a cross, which stands for a loss.
+    let apart = if room.entry_px < RETRY_PX { R_CROWD + 1.0 } else { 0.0 };
+    let (y, r) = if leaves { (y - apart, room.r()) } else { (y + apart, room.r()) };
+    let points = pointing((x, y), if apart > 0.0 { r.min(apart) } else { r }, leaves);
+    Shape::Line { points, ink: Ink::Message, width: 3.0, dashed: false }
 }
 
 fn pointing((x, y): Point, r: f64, leaves: bool) -> Vec<Point> {
@@ -221,8 +225,7 @@ fn flag(mark: &Mark, (x, y): Point, room: Room, out: &mut Vec<Shape>) {
 pub fn words(mark: &Mark, entry_px: f64) -> Option<&str> {
     let has_words = has_amount(mark.kind)
         || is_of_messages(mark.kind)
-        // A fence is nowhere else in the picture.
-        || mark.kind == MarkKind::Conflict && mark.label.starts_with("token")
+        || is_fenced(mark)
         || matches!(
             mark.kind,
             MarkKind::Refused
@@ -234,12 +237,21 @@ pub fn words(mark: &Mark, entry_px: f64) -> Option<&str> {
                 | MarkKind::Crash
                 | MarkKind::Note
         );
-    // A zigzag says nothing by itself, and its word stands above all others.
-    let least_px = if mark.kind == MarkKind::Crash { WORDS_PX / 2.0 } else { WORDS_PX };
+    // A zigzag says nothing by itself, and its word stands above all others. A fence is nowhere else in the picture.
+    let least_px = match mark.kind {
+        MarkKind::Crash => WORDS_PX / 2.0,
+        MarkKind::Conflict => CROWD_PX,
+        _ => WORDS_PX,
+    };
     Some(mark.label.as_str()).filter(|label| has_words && entry_px >= least_px && !label.is_empty())
 }
 
-/// The same with what was done with an amount, `reads 1`, where there is room for that.
+/// Whether a write was turned away by a fence.
+pub fn is_fenced(mark: &Mark) -> bool {
+    mark.kind == MarkKind::Conflict && mark.label.starts_with("token")
+}
+
+/// The same as [`words`] with what was done with an amount, `reads 1`, where there is room for that.
 pub fn spelled_out(mark: &Mark, entry_px: f64, large: bool) -> Option<String> {
     let is_amount =
         has_amount(mark.kind) && mark.label.bytes().all(|byte| byte.is_ascii_digit() || byte == b'-');
@@ -301,5 +313,20 @@ fn beside(mark: &Mark, (x, y): Point, room: Room, words: Option<&str>, out: &mut
         && room.entry_px >= WORDS_PX
     {
         out.push(Shape::label((x, y + R + 14.0), &crate::words::stage::attempt(mark.attempt), Ink::Faint));
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_fence_is_named_on_a_phone_too_and_no_other_conflict_is() {
+        let conflict = |label: &str| {
+            let kind = MarkKind::Conflict;
+            Mark { seq: 9, lane: 0, row_lane: None, at_us: 0, kind, label: label.into(), attempt: 1 }
+        };
+        assert_eq!(words(&conflict("token 1 is too old"), CROWD_PX), Some("token 1 is too old"));
+        assert_eq!(words(&conflict("version 2"), WORDS_PX), None);
     }
 }

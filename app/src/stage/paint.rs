@@ -8,7 +8,7 @@ use web_sys::{CanvasRenderingContext2d, HtmlCanvasElement};
 
 use super::picture::Picture;
 use super::shape::{Anchor, Fill, Ink, Point, Shape};
-use super::svg::arrow_head;
+use super::svg::{HATCH_APART, arrow_head};
 use crate::words::units::whole;
 
 /// More device pixels than this for each CSS pixel cost time and show nothing.
@@ -245,7 +245,7 @@ fn hatch(context: &CanvasRenderingContext2d, (x, y, w, h): (f64, f64, f64, f64))
     while at < x + w {
         context.move_to(at, y + h);
         context.line_to(at + h, y);
-        at += 7.0;
+        at += HATCH_APART;
     }
     context.set_line_width(1.0);
     context.stroke();

@@ -12,6 +12,7 @@ mod rows;
 mod spans;
 
 use lab::fold::{LaneKind, PROVIDER, Stage};
+use lab::names::SHIPMENTS;
 use lab::names::{ACCOUNTS, BUFFER, OUTBOX, PARCELS, PAYMENTS, RESERVATIONS, STOCK};
 
 pub use breaches::{Breach, Sign, decisive};
@@ -216,7 +217,9 @@ fn scale(stage: &Stage, look: &Look, gutter: f64) -> Scale {
         (true, true) => 60.0,
         (false, _) => 58.0,
     };
-    let end = end.max(rows::room_behind(stage, look.large));
+    // Nothing is said behind the rows of orders and shipments, and their runs are long.
+    let is_bare = look.width < NARROW_PX && stage.lane(SHIPMENTS).is_some();
+    let end = if is_bare { end / 3.0 } else { end.max(rows::room_behind(stage, look.large)) };
     let ends = (gutter + 10.0, (look.width - end).max(gutter + 60.0));
     // Where a run that is over is not in view as a whole, what was broken is.
     let broken = || look.breaches.first().filter(|_| stage.is_over && look.axis == Axis::Entries);

@@ -54,6 +54,9 @@ fn shape(shape: &Shape) -> AnyView {
     match shape {
         Shape::Bar { x, y, w, h, ink, fill } => {
             let class = format!("{} ink-{}", fill_class(*fill), ink.name());
+            if *fill == Fill::Hatch {
+                return view! { <path d=hatched((*x, *y), *w, *h) class=class></path> }.into_any();
+            }
             view! { <rect x=decimal(*x) y=decimal(*y) width=decimal(*w) height=decimal(*h) rx=if *w < ROUND_PX { "0" } else { "3" } class=class></rect> }.into_any()
         }
         Shape::Line { points, ink, width, dashed } => {
@@ -87,6 +90,20 @@ fn shape(shape: &Shape) -> AnyView {
                 .into_any()
         }
     }
+}
+
+/// From one slanted line of a hatched bar to the next.
+pub const HATCH_APART: f64 = 7.0;
+
+/// The path of a frame with slanted lines in it.
+fn hatched((x, y): Point, w: f64, h: f64) -> String {
+    let mut path = ["M", &list(&[(x, y), (x + w, y), (x + w, y + h), (x, y + h), (x, y)])].concat();
+    for line in 1..((w + h) / HATCH_APART).ceil() as usize {
+        let along = line as f64 * HATCH_APART;
+        let ends = [(along - h).max(0.0), along.min(w)].map(|right| (x + right, y + along - right));
+        path += &["M", &list(&ends)].concat();
+    }
+    path
 }
 
 /// How far the ends of an arrow's head stand off its line: 0.45, where a right angle is 1.57.

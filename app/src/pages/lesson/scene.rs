@@ -255,7 +255,7 @@ fn Run(asked: Asked, told_id: String, shelf: Shelf) -> impl IntoView {
         let told_id = told_id.clone();
         // The button goes with what it ends, and whoever pressed it by a key must not lose the place.
         let to_the_end = move || {
-            browser::focus(&told_id);
+            browser::hand_focus_to(&told_id);
             replay.seek(usize::MAX);
         };
         view! {

@@ -28,6 +28,8 @@ const FRAME_R: f64 = 9.5;
 /// How often a sign looks for a better place, and how much further away each time.
 const STEPS: usize = 8;
 const STEP_PX: f64 = 8.0;
+/// A mark that is hidden counts as much as so many whose words may be.
+const HIDDEN_WEIGHT: usize = 4;
 /// What a mark takes around it, with the words above it and those beside a flag.
 const CLEAR_PX: f64 = 8.0;
 const WORDS_ABOVE: f64 = 20.0;
@@ -197,6 +199,7 @@ impl Pen<'_> {
                 (y - far - h, x - LEFT_PX),
                 (y + far, x + LEFT_PX),
                 (y + far, x - LEFT_PX - w),
+                (y - far - h, x - 2.0 * LEFT_PX - w),
             ] {
                 let left = left.min(self.look.width - w).max(self.gutter);
                 let mut covered = 0;
@@ -208,7 +211,8 @@ impl Pen<'_> {
                 for &(_, (x, y)) in &self.spots {
                     let is_beside = x < left - WORDS_BESIDE || x > left + w + CLEAR_PX;
                     if !is_beside && y > top - CLEAR_PX && y < top + h + WORDS_ABOVE {
-                        covered += 1;
+                        let is_under = x > left - CLEAR_PX && y < top + h + CLEAR_PX;
+                        covered += if is_under { HIDDEN_WEIGHT } else { 1 };
                     }
                 }
                 if covered < least && top >= self.top && top + h <= self.places.height {

@@ -5,7 +5,7 @@ use lab::fold::{Arc, LaneKind, Mark, MarkKind};
 use super::columns::stands_alone;
 use super::rings::RING_R;
 use super::{Pen, half};
-use crate::stage::marks::{self, CROWD_PX, Room};
+use crate::stage::marks::{self, CROWD_PX, RETRY_PX, Room, WORDS_PX};
 use crate::stage::shape::{Fill, Ink, Point, Shape};
 use crate::words::stage as words;
 
@@ -48,8 +48,11 @@ impl Pen<'_> {
         let mut drawn = vec![i64::MIN; self.stage.lanes.len() * MarkKind::COUNT];
         // How far the words of each lane reach, on two lines: no word is printed over another one.
         let mut said_to = vec![[f64::MIN; 2]; self.stage.lanes.len()];
+        let mut on_top = Vec::new();
         for (number, mark) in self.stage.marks.iter().enumerate() {
-            if self.is_in_a_column(mark) {
+            // Beside leases a number that stands alone would be read as a token.
+            let is_bare = mark.kind == MarkKind::Retry && entry_px < RETRY_PX && self.stage.leases.is_used;
+            if is_bare || self.is_in_a_column(mark) {
                 continue;
             }
             let x = self.scale.x_of(mark);
@@ -92,7 +95,9 @@ impl Pen<'_> {
                 };
                 let line = (0..lines).find(is_free)?;
                 said_to[line] = x + half_width(words);
-                Some((words, if is_on_row { -BELOW_PX } else { line as f64 * WORDS_LINE_PX }))
+                // In a narrow picture the leases take the room above.
+                let is_below = is_on_row || entry_px < WORDS_PX && marks::is_fenced(mark);
+                Some((words, if is_below { -BELOW_PX } else { line as f64 * WORDS_LINE_PX }))
             });
             let (words, lift) = words.map_or((None, 0.0), |(words, lift)| (Some(words), lift));
             let right = if is_flag(mark.kind) && entry_px >= CROWD_PX {
@@ -100,8 +105,10 @@ impl Pen<'_> {
             } else {
                 0.0
             };
-            marks::draw(mark, at, Room { right, lift, ..room }, words, &mut self.shapes);
+            let out = if marks::is_trouble(mark.kind) { &mut on_top } else { &mut self.shapes };
+            marks::draw(mark, at, Room { right, lift, ..room }, words, out);
         }
+        self.shapes.append(&mut on_top);
     }
 
     /// Among messages a number is no amount.

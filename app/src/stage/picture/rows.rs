@@ -85,7 +85,7 @@ impl Pen<'_> {
             let said = ((x + 4.0, y - 4.0), level.amount);
             // How high it came is said in any case, the first time, in place of the amount before it.
             let is_peak = peak.take_if(|peak| *peak == level.amount).is_some();
-            if is_peak && x < free_from && words.len() > 1 {
+            if is_peak && x < free_from && !words.is_empty() {
                 words.pop();
                 free_from = x;
             }

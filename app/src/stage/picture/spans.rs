@@ -99,7 +99,11 @@ impl Pen<'_> {
             }
             SpanKind::Wait => {
                 self.shapes.push(bar(middle - half * 0.6, half * 1.2, Ink::Wait, Fill::Hatch));
-                self.words(&words::short_wait(&span.label), (from + 4.0, said), room, Ink::Text);
+                // Half a name says nothing.
+                let whole = [words::short_wait(&span.label), words::short_wait("")];
+                if let Some(words) = whole.iter().find(|words| room >= words.len() as f64 * LETTER_PX) {
+                    self.words(words, (from + 4.0, said), room, Ink::Text);
+                }
             }
             SpanKind::Stall => {
                 self.shapes.push(bar(middle - half * 0.6, half * 1.2, Ink::Trouble, Fill::Hatch));
@@ -111,7 +115,11 @@ impl Pen<'_> {
             SpanKind::Lease => {
                 let top = middle - half - LEASE_GAP - LEASE_HEIGHT;
                 self.shapes.push(bar(top, LEASE_HEIGHT, Ink::Transaction, Fill::Solid));
-                self.words(&words::lease(span.attempt), (from + 2.0, top - 3.0), room, Ink::Text);
+                let whole = [words::lease(span.attempt), span.attempt.to_string()];
+                if let Some(words) = whole.into_iter().find(|words| room >= words.len() as f64 * LETTER_PX) {
+                    let (at, ink) = ((from + 2.0, top - 3.0), Ink::Text);
+                    self.shapes.push(Shape::Text { at, words, ink, anchor: Anchor::Start, large: false });
+                }
             }
             // Parts of their row.
             SpanKind::Uncommitted | SpanKind::Lock => {}
