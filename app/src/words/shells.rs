@@ -59,7 +59,7 @@ pub fn new_shell(words: &str) -> String {
 
 /// Of a relay that begins to listen.
 pub fn listens(words: &str) -> String {
-    format!("{words} This shell shows a notification only after its next statement.")
+    format!("{}. This shell shows a notification only after its next statement.", words.trim_end_matches('.'))
 }
 
 /// An invariant, how it is ruled, and what was found.

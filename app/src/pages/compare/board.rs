@@ -208,9 +208,11 @@ impl Board {
     pub fn look_like(&self, look: Look) {
         self.playing.set(false);
         self.clock.set(look.shown);
+        // Where two runs part, both are marked.
+        let is_pair = look.lit.first() > Some(&0) && look.lit.iter().filter(|seq| **seq > 0).count() == 2;
         for (run, seq) in self.contenders.get_untracked().iter().zip(look.lit) {
             run.replay.selected.set(Some(seq).filter(|seq| *seq > 0));
-            if seq > 0 {
+            if is_pair && seq > 0 {
                 self.beside.set(run.strategy.clone());
             }
         }
