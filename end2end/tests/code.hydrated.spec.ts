@@ -28,7 +28,8 @@ test('whoever chooses the moves sees at which line each buyer will go on', async
   await lab.at('run').click();
   await expect(standing(lab, 'bench.read(')).toHaveText(/buyer-1 next\s*buyer-2 next/);
   await lab.at('choose-buyer-1').click();
-  await expect(standing(lab, 'bench.read(')).toHaveText('buyer-2 next');
+  // Who has just moved is named at the marked line, too.
+  await expect(standing(lab, 'bench.read(')).toHaveText(/^buyer-1\s*buyer-2 next$/);
   await expect(standing(lab, 'bench.write(')).toHaveText('buyer-1 next');
 });
 
