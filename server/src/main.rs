@@ -47,8 +47,7 @@ fn main() -> ExitCode {
 fn refuse(error: &clap::Error) -> ExitCode {
     let said = error.to_string();
     let arguments = std::env::args_os().map(|argument| argument.to_string_lossy().into_owned());
-    let urls = arguments.filter(|argument| argument.contains("://"));
-    let shown = urls.fold(said.clone(), |said, url| said.replace(&url, &masked(&url)));
+    let shown = arguments.fold(said.clone(), |said, url| said.replace(&url, &masked(&url)));
     if shown == said {
         error.exit();
     }

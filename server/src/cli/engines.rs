@@ -12,6 +12,8 @@ const NATS_SCHEME: &str = "nats://";
 const NATS_EXAMPLE: &str = "--engine nats=nats://127.0.0.1:4222";
 /// What a ZooKeeper is given as.
 const ZOOKEEPER_EXAMPLE: &str = "--engine zookeeper=127.0.0.1:2181";
+/// How the names of passwords end, in a URL's query and in the lists of words that other programs take.
+const PASSWORD: &str = "password";
 /// An example for every refusal.
 const EXAMPLE: &str = "--engine postgres=postgres://user:password@127.0.0.1:5432/interleave";
 
@@ -134,13 +136,15 @@ impl Engines {
     }
 }
 
-/// Splits at the commas behind which a new engine begins: a URL may hold others.
+/// Splits at the commas behind which a new engine begins: a URL may hold others, and a password a = behind one.
 fn split(list: &str) -> Vec<String> {
+    let pieces: Vec<&str> = list.split(',').collect();
     let mut parts: Vec<String> = Vec::new();
-    for piece in list.split(',') {
-        // A password may have a comma and a = behind it.
+    for (place, piece) in pieces.iter().enumerate() {
+        let may_be_secret = pieces[place..].iter().any(|piece| piece.contains('@'))
+            || parts.last().is_some_and(|last| last.to_ascii_lowercase().contains(PASSWORD));
         let begins = piece.split_once('=').is_some_and(|(name, url)| {
-            let is_engine = KNOWN.contains(&name.trim()) || url.contains("://") || !list.contains('@');
+            let is_engine = KNOWN.contains(&name.trim()) || url.contains("://") || !may_be_secret;
             is_engine && name.trim().chars().all(char::is_alphanumeric)
         });
         match parts.last_mut() {
@@ -152,23 +156,30 @@ fn split(list: &str) -> Vec<String> {
     parts
 }
 
-/// A URL without its password, wherever it stands: before the @, or in the query.
+/// A URL, or what was taken for one, without its password: before the @, or behind its name. Where it may be either, both go.
 pub fn masked(url: &str) -> String {
-    let mut shown = url.to_owned();
-    // These first: an @ in one of them ends no credentials.
-    for name in ["?password=", "&password=", "?sslpassword=", "&sslpassword="] {
-        if let Some(start) = shown.find(name).map(|at| at + name.len()) {
-            let end = shown[start..].find('&').map_or(shown.len(), |length| start + length);
-            shown.replace_range(start..end, "***");
+    let before_at = password(url).map(|password| {
+        let start = password.as_ptr() as usize - url.as_ptr() as usize;
+        start..start + password.len()
+    });
+    let lower = url.to_ascii_lowercase();
+    let named = lower.match_indices(PASSWORD).filter_map(|(at, _)| {
+        let value = url[at + PASSWORD.len()..].trim_start().strip_prefix('=')?;
+        let start = url.len() - value.len();
+        // Only in the query of a URL is it known where it ends.
+        let length = value.find('&').filter(|_| url[..at].contains('?')).unwrap_or(value.len());
+        Some(start..start + length)
+    });
+    let secrets: Vec<_> = named.chain(before_at).collect();
+    let (mut shown, mut was_secret) = (String::new(), false);
+    for (at, letter) in url.char_indices() {
+        let is_secret = secrets.iter().any(|secret| secret.contains(&at));
+        match (is_secret, was_secret) {
+            (false, _) => shown.push(letter),
+            (true, false) => shown.push_str("***"),
+            (true, true) => {}
         }
-    }
-    if let Some(password) = password(&shown) {
-        let start = password.as_ptr() as usize - shown.as_ptr() as usize;
-        shown.replace_range(start..start + password.len(), "***");
-    }
-    // As libpq's list of words has it, which is no URL.
-    if let Some(start) = shown.find("password=").filter(|_| !shown.contains("password=***")) {
-        shown.replace_range(start + "password=".len().., "***");
+        was_secret = is_secret;
     }
     shown
 }
@@ -210,7 +221,9 @@ mod tests {
             "postgres://host/db?user=u&password=secret",
             "postgres://host:5432/db?user=u&password=a@secret",
             "postgres://host/db?password=a&sslpassword=secret",
-            "host=h password=secret",
+            "host=h password = a@secret",
+            "Host=h;Password=secret",
+            "postgres://u:secret?password=x@host/db",
             "u:secret@host",
             "nats://secret@host",
             "tls://secret@host",
@@ -272,6 +285,8 @@ mod tests {
         assert_eq!(read("").unwrap(), Engines::default());
         let listed = read("postgres=postgres://u:p,w@host/db").unwrap();
         assert_eq!(listed.postgres.as_deref(), Some("postgres://u:p,w@host/db"));
+        assert!(read("postgres=postgres://host/db?password=a,b=c").is_ok());
+        assert!(read("postgres=postgres://u:p@host/db,zk=a:1").unwrap_err().sentence.contains("\"zk\""));
         let listed = read("postgres=postgres://u:p,w==@host/db,zookeeper=a:1").unwrap();
         assert_eq!(listed.postgres.as_deref(), Some("postgres://u:p,w==@host/db"));
     }
