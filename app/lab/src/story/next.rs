@@ -297,7 +297,10 @@ impl Asked<'_> {
             }
         }
         // What a hand did stands in no spec.
-        let was_struck = !self.spec.is_scheduled() && !self.circumstances.seen.mishaps.struck().is_empty();
+        // What the seed draws strikes each strategy at steps of its own, and stays as it is.
+        let was_struck = !self.spec.is_scheduled()
+            && !self.is_drawn()
+            && !self.circumstances.seen.mishaps.struck().is_empty();
         let spec =
             if self.spec.schedule.is_by_hand() || was_struck { self.again().0 } else { self.for_all() };
         let address = query::compare_address(&spec, &names, self.catalog);

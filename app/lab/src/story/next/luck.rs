@@ -180,7 +180,6 @@ impl Asked<'_> {
     /// The same with the crashes that find them all the same. Where messages are handed on, only the relays are others.
     pub(super) fn anew_with_crashes(&self) -> Spec {
         let mut spec = self.anew();
-        let is_drawn = DRAWN_KNOBS.iter().any(|knob| spec.knob(knob) > 0);
         let finds_them = |crash: &&Hardship| {
             crash.kind == HardshipKind::Crash && role(&crash.at.actor) != RELAY && is_done_by_all(crash)
         };
@@ -191,11 +190,18 @@ impl Asked<'_> {
             !is_done_by_all(crash) && mishaps.struck_at(crash) && role(&crash.at.actor) != RELAY
         };
         let classic = self.scenario.classic.hardships.iter().filter(is_its_own);
-        let crashes =
-            struck.chain(classic).chain(self.stand_ins()).filter(|_| self.scenario.messages && !is_drawn);
+        let crashes = struck
+            .chain(classic)
+            .chain(self.stand_ins())
+            .filter(|_| self.scenario.messages && !self.is_drawn());
         let room = HARDSHIPS_MAX.saturating_sub(spec.hardships.len());
         spec.hardships.extend(crashes.take(room).cloned());
         spec
+    }
+
+    /// Whether the seed lets anybody die or stand still.
+    pub(super) fn is_drawn(&self) -> bool {
+        DRAWN_KNOBS.iter().any(|knob| self.spec.knob(knob) > 0)
     }
 
     /// The run for all strategies at once: the classic bad luck strikes whoever comes to its step.
