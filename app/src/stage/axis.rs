@@ -4,7 +4,6 @@ mod slices;
 
 use lab::fold::{Mark, Span, Stage};
 
-use super::marks::CROWD_PX;
 pub use slices::Slices;
 
 /// A run of at most this many entries is shown entry by entry unless the reader chooses otherwise.
@@ -131,12 +130,6 @@ impl Scale {
         };
         let times = match zoom {
             Zoom::Auto if axis == Axis::Time && focus.is_none() => 1.0,
-            // Of a run that is over the causes are to be seen, too, as long as its marks are no crowd.
-            Zoom::Auto
-                if axis == Axis::Entries && stage.is_over && (last - first) * CROWD_PX <= right - left =>
-            {
-                1.0
-            }
             Zoom::Auto => (stage.seq as f64 * ENTRY_PX_MIN / (right - left).max(1.0)).max(1.0),
             Zoom::Whole | Zoom::Until(_) => 1.0,
             Zoom::Part(from, to) => (to - from).max(f64::EPSILON).recip().clamp(1.0, ZOOM_MAX),

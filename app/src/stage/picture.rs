@@ -12,8 +12,7 @@ mod rows;
 mod spans;
 
 use lab::fold::{LaneKind, PROVIDER, Stage};
-use lab::names::SHIPMENTS;
-use lab::names::{ACCOUNTS, BUFFER, OUTBOX, PARCELS, PAYMENTS, RESERVATIONS, STOCK};
+use lab::names::{ACCOUNTS, BUFFER, OUTBOX, PARCELS, PAYMENTS, RESERVATIONS, SHIPMENTS, STOCK};
 
 pub use breaches::{Breach, Sign, decisive};
 pub use columns::{Reach, stands_alone};
@@ -23,6 +22,7 @@ use self::columns::{Columns, Key};
 use super::axis::{Axis, BY_ENTRY_MAX, Scale, Zoom};
 use super::lanes::Places;
 use super::map;
+use super::marks::CROWD_PX;
 use super::shape::{Anchor, Fill, Ink, Point, Shape};
 use crate::words::stage as words;
 
@@ -61,6 +61,8 @@ pub struct Look {
     pub axis: Axis,
     /// How much is in view.
     pub zoom: Zoom,
+    /// How many entries the run has, if it is over.
+    pub length: Option<usize>,
     /// The entry to keep in view, if not the latest.
     pub focus: Option<u64>,
     /// The entry that was picked.
@@ -89,6 +91,7 @@ impl Look {
             room: None,
             axis,
             zoom: Zoom::Whole,
+            length: None,
             focus: None,
             selected: None,
             now: None,
@@ -101,6 +104,8 @@ impl Look {
     }
 }
 
+/// So many entries of a run take no room on its axis: the header, the setup and the verdict.
+const UNDRAWN: usize = 3;
 /// How the name of a partition's lane begins.
 const PARTITION: &str = "partition ";
 
@@ -228,7 +233,10 @@ fn scale(stage: &Stage, look: &Look, gutter: f64) -> Scale {
     let focus = if matches!(look.zoom, Zoom::Part(..)) { look.focus } else { focus };
     // Evidence is seen as a whole, too: what lies between steps back.
     let is_proof = !look.lit.is_empty() && stage.seq <= BY_ENTRY_MAX as u64;
-    let zoom = if is_proof && look.zoom == Zoom::Auto { Zoom::Whole } else { look.zoom };
+    // And so is a run that is over, with the causes at its beginning, as long as its marks are no crowd.
+    let fits = |length: usize| length.saturating_sub(UNDRAWN) as f64 * CROWD_PX <= ends.1 - ends.0;
+    let is_whole = is_proof || look.axis == Axis::Entries && look.length.is_some_and(fits);
+    let zoom = if is_whole && look.zoom == Zoom::Auto { Zoom::Whole } else { look.zoom };
     Scale::of(stage, look.axis, zoom, focus, ends)
 }
 

@@ -256,6 +256,11 @@ pub fn lease(number: u64) -> String {
     format!("lease {number}")
 }
 
+/// The same over a short bar: a number alone would be read as an amount.
+pub fn short_lease(number: u64) -> String {
+    format!("L{number}")
+}
+
 /// `waits for the row lock of stock sku-1, behind buyer-1` is too long for a bar: who is waited for matters most.
 pub fn short_wait(label: &str) -> String {
     let whom = label.split_once("behind ");

@@ -351,6 +351,7 @@ pub fn watch(
             room: None,
             axis: replay.axis_now(),
             zoom,
+            length: replay.is_over().then(|| replay.count.get()),
             focus: painter.focus(replay, zoom, shown),
             selected,
             now: replay.happens_now(),

@@ -115,7 +115,7 @@ impl Pen<'_> {
             SpanKind::Lease => {
                 let top = middle - half - LEASE_GAP - LEASE_HEIGHT;
                 self.shapes.push(bar(top, LEASE_HEIGHT, Ink::Transaction, Fill::Solid));
-                let whole = [words::lease(span.attempt), span.attempt.to_string()];
+                let whole = [words::lease(span.attempt), words::short_lease(span.attempt)];
                 if let Some(words) = whole.into_iter().find(|words| room >= words.len() as f64 * LETTER_PX) {
                     let (at, ink) = ((from + 2.0, top - 3.0), Ink::Text);
                     self.shapes.push(Shape::Text { at, words, ink, anchor: Anchor::Start, large: false });
