@@ -4,7 +4,7 @@ use lab::catalog::Knob;
 use lab::spec::{Fault, Faults, Hardship, RAFT, Spec};
 use leptos::prelude::*;
 
-use crate::draft::{Draft, key_of};
+use crate::draft::{CHALLENGE_KEY, Draft, key_of};
 use crate::parts::Shelf;
 
 /// What all fields of a form share. Copies are the same form.
@@ -18,6 +18,8 @@ pub struct Form {
     pub spec: Memo<Result<Spec, Faults>>,
     /// What the address or the server's answer had wrong; each is dropped when its field is touched.
     pub told: RwSignal<Vec<Fault>>,
+    /// Whether a challenge gives the workload: then that stays, whether it suits the strategy or not.
+    is_given: bool,
 }
 
 impl Form {
@@ -25,7 +27,8 @@ impl Form {
     pub fn new(shelf: Shelf, draft: Draft, told: Vec<Fault>) -> Self {
         let draft = RwSignal::new(draft);
         let spec = Memo::new(move |_| draft.with(|draft| shelf.with_value(|catalog| draft.spec(catalog))));
-        Self { shelf, draft, spec, told: RwSignal::new(told) }
+        let is_given = crate::address::said(CHALLENGE_KEY).is_some();
+        Self { shelf, draft, spec, told: RwSignal::new(told), is_given }
     }
 
     /// The lab (tracked).
@@ -42,7 +45,7 @@ impl Form {
     pub fn set(&self, key: &str, value: &str) {
         self.told.update(|told| told.retain(|fault| key_of(fault) != key));
         self.draft.update(|draft| draft.set(key, value));
-        if key == "strategy" {
+        if key == "strategy" && !self.is_given {
             self.make_sense();
         }
     }

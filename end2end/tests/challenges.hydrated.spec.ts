@@ -88,7 +88,7 @@ test('a crash that never comes is no solution, and the answer is not offered bes
   await takes(lab, 'half-an-order');
   await lab.at('crash').fill('coordinator-1/publish#1');
   await lab.run();
-  await says(lab, 'not-yet', /nobody took the step/);
+  await says(lab, 'not-yet', /nobody took it/);
   await expect(lab.at('try-next')).toHaveCount(0);
   await expect(lab.at('same-moves')).toHaveCount(0);
 });
@@ -113,4 +113,12 @@ test('another strategy keeps what is to be kept, unless it is lucky or the situa
 test('a challenge that is not there is said to be none', async ({ lab }) => {
   await lab.open('/labs/concurrency?challenge=fly');
   await expect(lab.at('challenge')).toContainText('There is no challenge of the name \u201cfly\u201d.');
+});
+
+test('looking at a strategy for another situation changes nothing that is given', async ({ lab }) => {
+  await takes(lab, 'charged-once');
+  await lab.at('strategy').selectOption({ label: 'Idempotency key' });
+  await lab.at('strategy').selectOption('inbox');
+  await lab.at('run').click();
+  await says(lab, 'solved', /Solved/);
 });

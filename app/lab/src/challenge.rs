@@ -76,7 +76,7 @@ pub enum Outcome {
     Broke(String),
     /// The journal does not say enough.
     Undecided,
-    /// A crash or a standstill was asked for and nobody took that step, so that nothing was put to the test.
+    /// It takes a crash or a standstill, and none came: nobody took that step, or none was asked for.
     NotStruck,
     /// To be kept, and it held; under these premises the strategy breaks it.
     Lucky(String),
@@ -130,6 +130,7 @@ impl Challenge {
         let is_in_vain = !struck && spec.hardships.iter().any(|hardship| STRIKING.contains(&hardship.name()));
         match outcome {
             Outcome::Held | Outcome::Solved if is_in_vain => Outcome::NotStruck,
+            Outcome::Solved if !struck && self.means.hardship().is_some() => Outcome::NotStruck,
             outcome => outcome,
         }
     }
@@ -191,7 +192,12 @@ impl Challenge {
         let scenario = catalog.scenario(&spec.lab, &spec.scenario)?;
         let card = catalog.strategy(&spec.scenario, &spec.strategy)?;
         let is_given = |witness: &Spec| {
-            let mut knobs = scenario.knobs.iter().filter(|knob| witness.knob(&knob.name) != knob.default);
+            // Which of the choices that make up a strategy matter, the cell says itself.
+            let is_choice = |knob: &str| card.promises.iter().any(|cell| cell.knobs.contains_key(knob));
+            let mut knobs = scenario
+                .knobs
+                .iter()
+                .filter(|knob| witness.knob(&knob.name) != knob.default && !is_choice(&knob.name));
             let has_kind = |kind| spec.hardships.iter().any(|hardship| hardship.name() == kind);
             knobs.all(|knob| witness.knob(&knob.name) == spec.knob(&knob.name))
                 && witness.hardships.iter().all(|hardship| has_kind(hardship.name()))

@@ -32,6 +32,15 @@ pub fn aim(shelf: Shelf) -> Option<String> {
     })
 }
 
+/// Its setting and its hint, for whoever chooses the moves: then the challenge's own panel is out of sight.
+pub fn reminder(shelf: Shelf) -> Option<AnyView> {
+    let name = crate::address::said(CHALLENGE_KEY)?;
+    let given = shelf.with_value(|catalog| catalog.challenge(&name).cloned())?;
+    let folded = |title: &'static str, words: String| view! { <details><summary>{title}</summary><p>{words}</p></details> };
+    let (setting, hint) = (folded(words::SITUATION, given.setting), folded(words::HINT, given.hint));
+    Some(view! { <div class="reminder">{setting}{hint}</div> }.into_any())
+}
+
 /// The challenge that an address names, or that there is none of this name.
 #[component]
 pub fn Given(

@@ -121,6 +121,7 @@ fn Panel(hand: Hand, on_anew: Option<Callback<Anew>>, shelf: Shelf, aims: bool) 
                 </div>
                 <WaitGraph replay=hand.replay />
             </div>
+            {challenge::reminder(shelf)}
         </section>
         <Tray hand offer />
     }

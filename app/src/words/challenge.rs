@@ -78,7 +78,7 @@ pub fn outcome(
     match (outcome, challenge.goal) {
         (Outcome::Solved, Goal::Break) => format!("Solved. \u{201c}{own}\u{201d} is broken: {found}."),
         (Outcome::Solved, Goal::Keep) => {
-            "Solved. Everything held, and the promise table knows no run on this database in which this strategy breaks here."
+            "Solved. Everything held, and the promise table knows no run in which this trouble breaks it here; other trouble may."
                 .to_owned()
         }
         (Outcome::Held, _) => format!("Not yet: \u{201c}{own}\u{201d} holds in this run."),
@@ -96,22 +96,25 @@ pub fn outcome(
             format!("You changed the situation: set {} back to what was given.", fields.join(", "))
         }
         (Outcome::NotStruck, Goal::Break) => {
-            "Not yet: nobody took the step that you named, so nothing happened there.".to_owned()
+            "Not yet: nobody crashed or stood still. If you named a step, nobody took it.".to_owned()
         }
         (Outcome::NotStruck, Goal::Keep) => {
             "Not yet: everything held, but the crash never came, because nobody took that step. Nothing was put to the test.".to_owned()
         }
         (Outcome::Lucky(premises), _) => format!(
-            "It held this time, but the promise table has a run in which this strategy breaks ({premises}). Find one that \
-             needs no luck."
+            "It held this time, but the promise table has a run in which this strategy breaks ({premises}). Find a \
+             sounder one."
         ),
     }
 }
 
 /// That a strategy which kept its promise does so on this database alone.
 pub fn elsewhere(engine: &str, premises: &str) -> String {
-    format!(" That is this database's doing: on {engine} the same strategy breaks ({premises}).")
+    format!(" That it held is this database's doing: on {engine} the same strategy breaks ({premises}).")
 }
+
+/// Over what is given, beside the moves.
+pub const SITUATION: &str = "The situation";
 
 /// To the next challenge.
 pub fn next(title: &str) -> String {

@@ -27,10 +27,28 @@ fn breaks_elsewhere(challenge: &Challenge, replay: Replay, shelf: Shelf) -> Opti
         let breaks =
             |cell: &&Promise| cell.invariant == challenge.invariant && cell.value == PromiseValue::Breaks;
         let is_here = |cell: &Promise| cell.engine == spec.engine.store;
-        if challenge.goal == Goal::Break || card.promises.iter().filter(breaks).any(is_here) {
-            return None;
-        }
-        let cell = card.promises.iter().find(breaks)?;
+        let is_news = challenge.goal == Goal::Keep && !card.promises.iter().filter(breaks).any(is_here);
+        // Or one of the choices that the strategy is made of does.
+        let by_choice = |cell: &&Promise| {
+            let is_chosen =
+                !cell.knobs.is_empty() && cell.knobs.iter().all(|(knob, value)| spec.knob(knob) == *value);
+            let is_so_here = |here: &Promise| {
+                is_here(here)
+                    && here.value == cell.value
+                    && here.invariant == cell.invariant
+                    && here.knobs == cell.knobs
+            };
+            challenge.goal == Goal::Keep
+                && cell.value == PromiseValue::Breaks
+                && is_chosen
+                && !card.promises.iter().any(is_so_here)
+        };
+        let cell = card
+            .promises
+            .iter()
+            .find(breaks)
+            .filter(|_| is_news)
+            .or_else(|| card.promises.iter().find(by_choice))?;
         let engine = catalog.engines_of("store").find(|engine| engine.name == cell.engine)?;
         Some((engine.title.clone(), cell.premises.clone()))
     })

@@ -8,7 +8,7 @@ pub(super) const ALL: [Plan; 9] = [
     Plan {
         name: "two-buyers",
         title: "Two buyers, one shelf",
-        setting: "Two buyers each want one unit of the same product. Each reads the stock, subtracts one, and writes the \
+        setting: "Two buyers each want the last unit of a product. Each reads the stock, subtracts one, and writes the \
                   result back. Each of them alone is right. You say who moves next.",
         hint: "A buyer decides by what it has read. Let both read before either writes: the second write then knows \
                nothing of the first.",
@@ -27,7 +27,7 @@ pub(super) const ALL: [Plan; 9] = [
         title: "Let them collide",
         setting: "The same two buyers in the order that lost a write. The order stays; how they write is yours. Many \
                   strategies keep every write here, and each pays in its own way: by waiting, by trying again, or by \
-                  letting the database do the sum.",
+                  letting the database do the sum and the check.",
         hint: "Look for one that either lets nobody in between read and write, or notices at the write that somebody was \
                there.",
         goal: Goal::Keep,
@@ -80,7 +80,7 @@ pub(super) const ALL: [Plan; 9] = [
                   again: without that, one crash would stop the shop. You may let one of them stand still once, for longer \
                   than its lease: a garbage collector, a laptop that was shut, a virtual machine that moved. Where?",
         hint: "A holder that wakes up does not know that it has slept. The worst moment is between what it read and what \
-               it writes: pause = buyer-1/write#1.",
+               it writes: under Standstills, write buyer-1/write#1",
         goal: Goal::Break,
         means: Means::Pause,
         most: 1,
@@ -98,7 +98,7 @@ pub(super) const ALL: [Plan; 9] = [
                   comes back late carries an old number and is refused. Here the row learns of a number only when its \
                   holder writes. You may let buyers stand still twice.",
         hint: "The new holder has to have read, and must not have written yet, when the old one comes back. Let both stand \
-               still before their writes: pause = buyer-1/write#1,buyer-2/write#1.",
+               still before their writes: under Standstills, write buyer-1/write#1,buyer-2/write#1",
         goal: Goal::Break,
         means: Means::Pause,
         most: 2,

@@ -42,7 +42,7 @@ pub(super) const ALL: [Plan; 4] = [
         name: "small-steps-safe",
         title: "Every step counts",
         setting: "The same events, each telling only what has changed, and the order that lost one of them. Choose how the \
-                  consumers keep every step. Not whatever survives this order survives all.",
+                  consumers keep every step.",
         hint: "Either a consumer waits for what is missing before, or nobody can overtake anybody: one key, one partition, \
                one consumer.",
         goal: Goal::Keep,

@@ -41,7 +41,7 @@ pub(super) const ALL: [Plan; 5] = [
     Plan {
         name: "slow-to-publish",
         title: "Slow to publish",
-        setting: "Two services. Each places an order of its own, and then the second one changes the order of the first. Each \
+        setting: "Two services. Each places an order of its own, and then changes that of the other one. Each \
                   commits and then publishes, and nobody crashes. Let everybody hear of the change before they hear of the \
                   order. You say who moves next.",
         hint: "Let service-1 commit order-1 and stop before it publishes. Let service-2 go on, past its own order, until its \

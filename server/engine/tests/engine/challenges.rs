@@ -124,3 +124,19 @@ async fn a_crash_that_never_comes_puts_nothing_to_the_test() {
     let spec = Spec { hardships: nowhere.collect(), ..challenge.spec.clone() };
     assert_eq!(outcome(&lab, challenge, spec).await, Outcome::NotStruck);
 }
+
+#[tokio::test]
+async fn the_whole_way_is_not_solved_by_publishing_before_the_commit() {
+    let (lab, _folder) = open_lab().await;
+    let catalog = lab.catalog();
+    let challenge = catalog.challenge("the-whole-way").expect("it is there");
+    let scenario = catalog.scenario("whole", "shop").expect("it is there");
+    let mut spec = Spec { strategy: "stage-by-stage".into(), ..challenge.spec.clone() };
+    for (name, word) in [("request", "claimed"), ("handed_on", "before-commit"), ("receipt", "by-inbox")] {
+        let knob = scenario.knobs.iter().find(|knob| knob.name == name).expect("a knob");
+        let value = (0..=knob.max).find(|value| knob.written(*value) == word).expect("a word");
+        spec.workload.insert(name.into(), value);
+    }
+    let outcome = outcome(&lab, challenge, spec).await;
+    assert!(matches!(outcome, Outcome::Lucky(_)), "{outcome:?}");
+}
