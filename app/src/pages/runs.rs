@@ -1,7 +1,8 @@
 //! The latest runs, to find one again.
 
 use lab::catalog::Catalog;
-use lab::wire::RunSummary;
+use lab::verdict::Verdict;
+use lab::wire::{RunSummary, State};
 use leptos::prelude::*;
 
 use super::frame::entitle;
@@ -38,7 +39,9 @@ pub fn show(Parcel { catalog, shown, problem }: Parcel) -> AnyView {
 fn item(run: &RunSummary, catalog: &Catalog) -> AnyView {
     let facts: Vec<String> =
         summary::spec(&run.spec, catalog).into_iter().take(FACTS).map(|(_, fact)| fact).collect();
-    let came_of_it = match &run.verdict {
+    // Of a run that was cut off, that says more than what stays undecided for it.
+    let is_told = |verdict: &&Verdict| run.state != State::Interrupted || verdict.is_broken();
+    let came_of_it = match run.verdict.as_ref().filter(is_told) {
         Some(verdict) => summary::verdict(verdict, catalog),
         None => summary::state(run.state).to_owned(),
     };

@@ -13,7 +13,9 @@ pub const OFFSETS: [&str; 4] = ["partition", "acknowledged up to", "next offset"
 
 /// Below them.
 pub fn about(seq: usize) -> String {
-    format!("What was committed up to entry {seq}. Leases are read when everybody is done.")
+    format!(
+        "What was committed up to entry {seq}. Leases are read when everybody is done; what a provider keeps is not in this database."
+    )
 }
 
 /// A table's name, how many rows it has, and how many of them are shown if that is not all.

@@ -7,6 +7,9 @@ use crate::story::deed::{field, listed, mishap, operation, stored, who};
 
 /// The order is neither whole nor taken back.
 pub(super) fn half_way(proof: &Proof<'_>) -> Option<String> {
+    if [RESERVATIONS, PAYMENTS, PARCELS].iter().all(|table| stands(proof, table)) {
+        return told(proof, "Every service did its part, but nobody marked the order as concluded");
+    }
     told(proof, "What was done stands, and nobody did the rest or took it back")
 }
 
