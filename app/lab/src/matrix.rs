@@ -7,10 +7,10 @@ use std::collections::HashSet;
 
 use serde::{Deserialize, Serialize};
 
-use crate::event::{Entry, Event};
+use crate::event::Entry;
 use crate::knobs;
 use crate::schedule::{Choice, Schedule};
-use crate::spec::{HARDSHIPS_MAX, Hardship, HardshipKind, Selector, Spec};
+use crate::spec::{Hardship, HardshipKind, Selector, Spec};
 use crate::verdict::Verdict;
 
 /// What came of a crash at each point of a run.
@@ -111,28 +111,6 @@ pub fn with_crash(calm: &Spec, at: &Selector) -> Spec {
     spec
 }
 
-/// The spec of a live run with the crashes that its journal tells before these moves: a hand makes them, and no spec says so.
-/// The clock kills no relay any more: in a scheduled run it would do so at other steps.
-pub fn with_live_crashes(spec: &Spec, entries: &[Entry], moves: &[Choice]) -> Spec {
-    let mut spec = spec.clone();
-    if spec.is_scheduled() || moves.is_empty() {
-        return spec;
-    }
-    spec.workload.entry(knobs::RELAY_KILLED_MS.to_owned()).and_modify(|every_ms| *every_ms = 0);
-    for entry in entries.iter().filter(|entry| matches!(entry.event, Event::Crashed)) {
-        let is_it = |choice: &&Choice| {
-            entry.actor.as_deref() == Some(&choice.actor)
-                && entry.step.as_deref() == Some(&format!("{}#{}", choice.label, choice.occurrence))
-        };
-        let Some(at) = moves.iter().find(is_it).cloned().map(Selector::from) else { continue };
-        let is_listed = |known: &Hardship| known.kind == HardshipKind::Crash && known.at == at;
-        if spec.hardships.len() < HARDSHIPS_MAX && !spec.hardships.iter().any(is_listed) {
-            spec = with_crash(&spec, &at);
-        }
-    }
-    spec
-}
-
 /// The places of several matrices side by side: each actor with its steps, in the order in which the matrices have them.
 pub fn steps_by_actor<'a>(matrices: impl IntoIterator<Item = Vec<&'a str>>) -> Vec<(&'a str, Vec<&'a str>)> {
     let mut actors: Vec<(&str, Vec<&str>)> = Vec::new();
@@ -158,6 +136,7 @@ pub fn steps_by_actor<'a>(matrices: impl IntoIterator<Item = Vec<&'a str>>) -> V
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::event::Event;
 
     fn step(seq: u64, actor: &str, step: &str) -> Entry {
         Entry {

@@ -189,7 +189,7 @@ impl Choices {
         } else if let (Some(actor), Some(step)) = (&entry.actor, &entry.step)
             && self.seen.insert((actor.clone(), step.clone()))
         {
-            self.list.extend(format!("{actor}/{step}").parse::<Choice>().ok());
+            self.list.extend(entry.choice());
         }
     }
 

@@ -172,6 +172,17 @@ impl Spec {
         self.workload.get(name).copied().unwrap_or_default()
     }
 
+    /// Lists a hardship, unless one of its kind is listed for that place. False if there is no room for it.
+    pub fn add_hardship(&mut self, hardship: Hardship) -> bool {
+        let is_listed =
+            self.hardships.iter().any(|known| known.kind == hardship.kind && known.at == hardship.at);
+        let has_room = self.hardships.len() < HARDSHIPS_MAX;
+        if has_room && !is_listed {
+            self.hardships.push(hardship);
+        }
+        has_room || is_listed
+    }
+
     /// Whether the schedule, not the moment, decides who moves next.
     pub fn is_scheduled(&self) -> bool {
         self.schedule != Schedule::Live

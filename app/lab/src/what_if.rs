@@ -53,11 +53,26 @@ pub fn is_copy(entry: &Entry, entries: &[Entry]) -> bool {
     )
 }
 
-/// Who crashed before an entry, as a spec says it: in a live run a hand may have done that, and the spec knows nothing of it.
-pub fn crashes_before(entries: &[Entry], seq: u64) -> Vec<Hardship> {
-    let earlier = entries.iter().take_while(|entry| entry.seq < seq);
-    let crashed = earlier.filter(|entry| matches!(entry.event, Event::Crashed)).filter_map(step_of);
-    crashed.map(|at| Hardship { kind: HardshipKind::Crash, at, for_ms: None }).collect()
+/// The spec with the crashes that these entries tell: in a live run a hand makes them, and the spec knows nothing of it.
+pub fn with_crashes<'a>(spec: &Spec, entries: impl Iterator<Item = &'a Entry>) -> Spec {
+    let mut spec = spec.clone();
+    for at in entries.filter(|entry| matches!(entry.event, Event::Crashed)).filter_map(step_of) {
+        spec.add_hardship(Hardship { kind: HardshipKind::Crash, at, for_ms: None });
+    }
+    spec
+}
+
+/// The spec of a live run with its crashes at these moves. The clock kills no relay any more: in a scheduled run it would do so
+/// at other steps.
+pub fn with_live_crashes(spec: &Spec, entries: &[Entry], moves: &[Choice]) -> Spec {
+    if spec.is_scheduled() || moves.is_empty() {
+        return spec.clone();
+    }
+    let crashes = entries.iter().filter(|entry| matches!(entry.event, Event::Crashed));
+    let mut spec =
+        with_crashes(spec, crashes.filter(|entry| entry.choice().is_some_and(|at| moves.contains(&at))));
+    spec.workload.entry(knobs::RELAY_KILLED_MS.to_owned()).and_modify(|every_ms| *every_ms = 0);
+    spec
 }
 
 /// The run once more with this hardship. Up to there it goes as before: by its seed, or by the moves that it made; `None` for
@@ -80,9 +95,8 @@ pub fn with(spec: &Spec, hardship: Hardship, moves: Vec<Choice>) -> Option<Spec>
 }
 
 fn step_of(entry: &Entry) -> Option<Selector> {
-    let place = format!("{}/{}", entry.actor.as_ref()?, entry.step.as_ref()?);
     // What a hand did to a message is no step.
-    place.parse::<Choice>().ok().filter(|choice| schedule::is_step(&choice.label)).map(Selector::from)
+    entry.choice().filter(|choice| schedule::is_step(&choice.label)).map(Selector::from)
 }
 
 fn name_of(message: &Message) -> Selector {

@@ -65,12 +65,10 @@ fn others(replay: Replay, shelf: Shelf) -> Vec<(Hardship, Spec)> {
 }
 
 /// How a run went up to an entry, where its seed does not say so: the moves, if an address can hold them, and who crashed.
-fn course(mut spec: Spec, entries: &[Entry], seq: u64) -> (Spec, Vec<Choice>) {
+fn course(spec: Spec, entries: &[Entry], seq: u64) -> (Spec, Vec<Choice>) {
     if !matches!(spec.schedule, Schedule::Live | Schedule::ByHand { .. }) {
         return (spec, Vec::new());
     }
-    let crashes = what_if::crashes_before(entries, seq);
-    spec.hardships.retain(|hardship| !crashes.contains(hardship));
-    spec.hardships.extend(crashes);
+    let spec = what_if::with_crashes(&spec, entries.iter().take_while(|entry| entry.seq < seq));
     (spec, schedule::for_an_address(entries).unwrap_or_default())
 }

@@ -1,9 +1,10 @@
 //! A run by hand that begins with the moves of the run on the screen.
 
 use lab::event::{Entry, Event};
-use lab::matrix::{with_crash, with_live_crashes};
+use lab::matrix::with_crash;
 use lab::schedule::{self, CHOICES_IN_ADDRESS_MAX, Choice, Schedule};
 use lab::spec::{Selector, Spec};
+use lab::what_if::with_live_crashes;
 use leptos::prelude::*;
 
 use super::Replay;

@@ -5,6 +5,7 @@ use serde::Deserialize;
 use serde::Serialize;
 
 use super::{Event, Sql, Text};
+use crate::schedule::Choice;
 use crate::sorted::Sorted;
 
 /// The most entries that one run may write; a run that reaches it ends as interrupted.
@@ -60,6 +61,12 @@ pub struct Entry {
 }
 
 impl Entry {
+    /// The move in which it was written, as a schedule names it; nothing for what the run itself says.
+    #[must_use]
+    pub fn choice(&self) -> Option<Choice> {
+        format!("{}/{}", self.actor.as_ref()?, self.step.as_ref()?).parse().ok()
+    }
+
     /// Whether an engine that refused for the sake of a serial order said that somebody had changed the row itself; false if
     /// it said that the transactions fit no order, nothing if it did not say.
     ///

@@ -4,10 +4,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use lab::catalog::{PromiseValue, StrategyCard};
-use lab::matrix::with_live_crashes;
 use lab::schedule::{self, Schedule};
 use lab::spec::{Pace, Spec};
 use lab::verdict::Verdict;
+use lab::what_if::with_live_crashes;
 use lab::wire::State;
 use leptos::prelude::*;
 use leptos::task::spawn_local;

@@ -6,7 +6,7 @@ use crate::catalog::{Knob, StrategyCard};
 use crate::knobs;
 use crate::names::{COMMIT, RELAY};
 use crate::schedule::Schedule;
-use crate::spec::{EVENT, HARDSHIPS_MAX, Hardship, HardshipKind, Spec};
+use crate::spec::{EVENT, Hardship, HardshipKind, Spec};
 use crate::story::promise::Circumstances;
 use crate::story::seen::{OUTSIDER, role};
 
@@ -67,21 +67,12 @@ impl Asked<'_> {
             (_, Some(choices)) => spec.schedule = Schedule::Recorded { choices: choices.clone() },
             (_, None) => return (spec, Same::Seed),
         }
-        let mut hardships = spec.hardships.clone();
-        let is_listed = |list: &[Hardship], other: &Hardship| {
-            list.iter().any(|known| (known.kind, &known.at) == (other.kind, &other.at))
-        };
+        let without = spec.clone();
         let struck =
             self.circumstances.seen.mishaps.struck().iter().filter(|hardship| self.is_to_come(hardship));
-        for hardship in struck.chain(self.stand_ins()) {
-            if !is_listed(&hardships, hardship) {
-                hardships.push(hardship.clone());
-            }
+        if !struck.chain(self.stand_ins()).all(|hardship| spec.add_hardship(hardship.clone())) {
+            return (without, Same::Order);
         }
-        if hardships.len() > HARDSHIPS_MAX {
-            return (spec, Same::Order);
-        }
-        spec.hardships = hardships;
         // Run time in a live run is another than in a scheduled one: the clock would kill a relay elsewhere.
         for knob in
             DRAWN_KNOBS.into_iter().chain((!self.spec.is_scheduled()).then_some(knobs::RELAY_KILLED_MS))
@@ -194,8 +185,9 @@ impl Asked<'_> {
             .chain(classic)
             .chain(self.stand_ins())
             .filter(|_| self.scenario.messages && !self.is_drawn());
-        let room = HARDSHIPS_MAX.saturating_sub(spec.hardships.len());
-        spec.hardships.extend(crashes.take(room).cloned());
+        for crash in crashes {
+            spec.add_hardship(crash.clone());
+        }
         spec
     }
 
@@ -207,10 +199,9 @@ impl Asked<'_> {
     /// The run for all strategies at once: the classic bad luck strikes whoever comes to its step.
     pub(super) fn for_all(&self) -> Spec {
         let mut spec = self.spec.clone();
-        let is_listed = |hardship: &Hardship| self.spec.hardships.contains(hardship);
-        let room =
-            if spec.hardships.is_empty() { 0 } else { HARDSHIPS_MAX.saturating_sub(spec.hardships.len()) };
-        spec.hardships.extend(self.stand_ins().filter(|hardship| !is_listed(hardship)).take(room).cloned());
+        for hardship in self.stand_ins().filter(|_| !self.spec.hardships.is_empty()) {
+            spec.add_hardship(hardship.clone());
+        }
         spec
     }
 

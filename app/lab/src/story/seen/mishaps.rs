@@ -6,7 +6,6 @@ use super::role;
 use crate::event::{Effect, Entry, Event, Text};
 use crate::names::{LEDGER, PAYMENTS, SHIPMENTS, VIEW};
 use crate::near::HashSet;
-use crate::schedule::Choice;
 use crate::spec::{HARDSHIPS_MAX, Hardship, HardshipKind};
 
 /// For how long a broker waits for an acknowledgement before it hands the message out again, in microseconds of run time.
@@ -136,7 +135,7 @@ impl Mishaps {
         let stood = self.standing.remove(actor).then_some(HardshipKind::Pause);
         let died = matches!(entry.event, Event::Crashed).then_some(HardshipKind::Crash);
         for kind in stood.into_iter().chain(died) {
-            let Ok(at) = format!("{actor}/{step}").parse::<Choice>() else { continue };
+            let Some(at) = entry.choice() else { continue };
             let hardship = Hardship { kind, at: at.into(), for_ms: None };
             self.places.insert((hardship.name(), role(actor).to_owned(), label.to_owned()));
             if self.struck.len() <= HARDSHIPS_MAX {
