@@ -13,7 +13,7 @@ use crate::catalog::{Catalog, Knob, ScenarioCard};
 use crate::knobs;
 use crate::query;
 use crate::schedule::{Choice, Schedule};
-use crate::spec::{HardshipKind, Spec};
+use crate::spec::{Hardship, HardshipKind, Spec};
 use crate::verdict::{Ruling, Verdict};
 
 /// Servers refuse longer addresses, ours too.
@@ -301,16 +301,20 @@ impl Asked<'_> {
         let was_struck = !self.spec.is_scheduled()
             && !self.is_drawn()
             && !self.circumstances.seen.mishaps.struck().is_empty();
-        let spec =
-            if self.spec.schedule.is_by_hand() || was_struck { self.again().0 } else { self.for_all() };
+        let is_played_again = self.spec.schedule.is_by_hand() || was_struck;
+        let again = is_played_again.then(|| self.again()).filter(|(_, same)| *same != luck::Same::Seed);
+        let seen = self.circumstances.seen;
+        let is_unlisted = |struck: &Hardship| !self.spec.hardships.iter().any(|known| known.at == struck.at);
+        let may_miss =
+            again.is_none() && !self.spec.is_scheduled() && seen.mishaps.struck().iter().any(is_unlisted);
+        let spec = again.map_or_else(|| self.for_all(), |(spec, _)| spec);
         let address = query::compare_address(&spec, &names, self.catalog);
-        Step {
-            title: "Put strategies side by side".to_owned(),
-            text: "The same rows, the same seed and the same hardships, one picture for each, moved by one clock."
-                .to_owned(),
-            address,
-            spec: None,
-        }
+        let text = if may_miss || seen.was_cut_by_hand {
+            "The same rows and the same seed, one picture for each, moved by one clock. What a hand broke may not break again."
+        } else {
+            "The same rows, the same seed and the same hardships, one picture for each, moved by one clock."
+        };
+        Step { title: "Put strategies side by side".to_owned(), text: text.to_owned(), address, spec: None }
     }
 
     fn step(&self, title: String, text: String, spec: &Spec) -> Step {

@@ -291,3 +291,18 @@ async fn the_outbox_is_offered_with_the_crash_that_it_is_to_cure() {
         assert!(cure.contains("strategy=outbox-polling") && cure.contains(offered), "{cure}");
     }
 }
+
+#[tokio::test]
+async fn the_comparison_after_a_live_run_of_any_length_does_not_spare_the_cure() {
+    for orders in [1, 60] {
+        let story = story_of(json!({
+            "lab": "outbox", "strategy": "publish-after-commit", "schedule": { "kind": "live" },
+            "workload": { "orders": orders }, "hardships": [{ "kind": "crash", "at": "service-1/publish#1" }],
+        }))
+        .await;
+        let step = story.next.last().expect("a comparison");
+        let crashes = step.address.split('&').find(|pair| pair.starts_with("crash="));
+        assert!(crashes.is_some_and(|crashes| crashes.contains("relay")), "{step:?}");
+        assert!(step.text.contains("the same hardships"), "{step:?}");
+    }
+}
