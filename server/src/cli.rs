@@ -72,7 +72,12 @@ fn is_stdin(path: &Path) -> bool {
 
 /// A file's name, for people.
 fn shown(path: &Path) -> String {
-    if is_stdin(path) { "stdin".to_owned() } else { path.display().to_string() }
+    if is_stdin(path) { "stdin".to_owned() } else { shown_path(&path.display().to_string()) }
+}
+
+/// A URL may stand where a file was meant.
+fn shown_path(path: &str) -> String {
+    if path.contains("://") { engines::masked(path) } else { path.to_owned() }
 }
 
 /// Writes to stdout, for people.

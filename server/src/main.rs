@@ -47,7 +47,14 @@ fn main() -> ExitCode {
 fn refuse(error: &clap::Error) -> ExitCode {
     let said = error.to_string();
     let arguments = std::env::args_os().map(|argument| argument.to_string_lossy().into_owned());
-    let shown = arguments.fold(said.clone(), |said, url| said.replace(&url, &masked(&url)));
+    let shown = arguments.fold(said.clone(), |said, argument| {
+        // Of `--flag=value` the value may be repeated alone.
+        let url = argument
+            .strip_prefix("--")
+            .and_then(|flag| flag.split_once('='))
+            .map_or(&*argument, |(_, url)| url);
+        said.replace(url, &masked(url))
+    });
     if shown == said {
         error.exit();
     }

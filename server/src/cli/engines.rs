@@ -57,11 +57,8 @@ impl Engines {
                 continue;
             }
             // Whoever read such a URL would take a part of the password for something else, and might show it.
-            if password(url).is_some_and(is_misread) {
-                return Err(Failure::usage(format!(
-                    "--engine {name} is {:?}; in its password write / as %2F, ? as %3F and # as %23.",
-                    masked(url)
-                )));
+            if let Some(remedy) = misread(url) {
+                return Err(Failure::usage(format!("--engine {name} is {:?}; {remedy}.", masked(url))));
             }
             if name == "nats" {
                 engines.name_nats(url)?;
@@ -193,12 +190,17 @@ fn password(url: &str) -> Option<&str> {
     credentials.split_once(':').map(|(_, password)| password).or((!is_postgres).then_some(credentials))
 }
 
-/// Whether a password has a sign that ends a URL's host. A port, a path and a query with an @ in it look alike, and are none.
-fn is_misread(password: &str) -> bool {
-    let is_port = password
-        .split_once('/')
-        .is_some_and(|(port, rest)| port.parse::<u16>().is_ok() && rest.contains('='));
-    password.contains(['/', '?', '#']) && !is_port
+/// What to write instead, if a part of the password would be taken for a host, a database or a parameter. A port and a query with
+/// an @ in it look like a password with a ? in it, and nobody can tell them apart.
+fn misread(url: &str) -> Option<&'static str> {
+    if password(url).is_some_and(|password| password.contains(['/', '?', '#'])) {
+        return Some(
+            "in a password write / as %2F, ? as %3F and # as %23, and behind the host write @ as %40",
+        );
+    }
+    let before_query = url.split('?').next().unwrap_or_default().to_ascii_lowercase();
+    let place = before_query.rsplit('@').next().unwrap_or_default();
+    (place.contains(PASSWORD) && place.contains('=')).then_some("write ? before the first parameter")
 }
 
 fn clip(text: &str) -> String {
@@ -254,9 +256,16 @@ mod tests {
 
     #[test]
     fn a_password_that_would_be_read_as_something_else_is_refused_unseen() {
-        let failure = read("postgres=postgres://u:123?secret@host/db").unwrap_err();
-        assert!(failure.sentence.contains("%3F") && !failure.sentence.contains("secret"), "{failure:?}");
-        assert!(read("postgres=postgres://host:5432/db?user=a@b").is_ok());
+        for (url, remedy) in [
+            ("postgres://u:123?secret@host/db", "%3F"),
+            ("postgres://u:07/secret==@host/db", "%2F"),
+            ("postgres://host:5432/db?password=secret@b", "%40"),
+            ("postgres://u@host/db&password=secret", "write ?"),
+        ] {
+            let failure = read(&format!("postgres={url}")).unwrap_err();
+            assert!(failure.sentence.contains(remedy) && !failure.sentence.contains("secret"), "{failure:?}");
+        }
+        assert!(read("postgres=postgres://u:password=x@host:5432/db?user=a%40b").is_ok());
     }
 
     #[test]
