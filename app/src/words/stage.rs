@@ -149,14 +149,15 @@ pub fn amount(is_read: bool, amount: &str) -> String {
     [if is_read { "reads " } else { "writes " }, amount].concat()
 }
 
-/// What the bars on an actor's lane mean: the filled one, the frame, and the two that are hatched.
-pub const WORK: [&str; 4] = ["at work on one operation", "open transaction", "waits", "stands still"];
-
-/// What a lease's bar shows, what is hatched on a row, and what is solid below it.
-pub const LASTING: [&str; 3] = [
+/// What the bars mean: first those on an actor's lane, then those on a row's.
+pub const LASTING: [&str; 7] = [
+    "at work on one operation",
+    "open transaction",
+    "waits",
+    "stands still",
     "lease: until the lock service may grant it to somebody else, by its own clock; nobody tells the holder",
-    "hatched on a row: written, not committed yet",
-    "solid below a row: whose lock is on it, until that transaction ends or, in PostgreSQL, fails; SQLite has one lock for all rows",
+    "on a row: written, not committed yet",
+    "below a row: whose lock is on it, until that transaction ends or, in PostgreSQL, fails; SQLite has one lock for all rows",
 ];
 
 /// Above columns: how much of the axis each stands for, in microseconds or entries, and what the highest counts.

@@ -13,14 +13,15 @@ use crate::stage::shape::{Fill, Ink, Point, Shape};
 use crate::stage::svg::PictureSvg;
 use crate::words::stage as words;
 
-/// What lasts and is told in words.
-const LASTING: [SpanKind; 3] = [SpanKind::Lease, SpanKind::Uncommitted, SpanKind::Lock];
-/// What lasts and is drawn.
-const WORK: [(SpanKind, Ink, Fill); 4] = [
-    (SpanKind::Operation, Ink::Operation, Fill::Solid),
-    (SpanKind::Transaction, Ink::Transaction, Fill::Outline),
-    (SpanKind::Wait, Ink::Wait, Fill::Hatch),
-    (SpanKind::Stall, Ink::Trouble, Fill::Hatch),
+/// What lasts: its sign's ink, fill, and half its height.
+const LASTING: [(SpanKind, Ink, Fill, f64); 7] = [
+    (SpanKind::Operation, Ink::Operation, Fill::Solid, ROOM.half),
+    (SpanKind::Transaction, Ink::Transaction, Fill::Outline, ROOM.half),
+    (SpanKind::Wait, Ink::Wait, Fill::Hatch, ROOM.half),
+    (SpanKind::Stall, Ink::Trouble, Fill::Hatch, ROOM.half),
+    (SpanKind::Lease, Ink::Transaction, Fill::Solid, 2.0),
+    (SpanKind::Uncommitted, Ink::Row, Fill::Hatch, ROOM.half),
+    (SpanKind::Lock, Ink::Transaction, Fill::Solid, 6.0),
 ];
 /// The size of one drawn mark, in CSS pixels.
 const WIDTH: f64 = 30.0;
@@ -51,9 +52,7 @@ pub fn Legend(
 pub struct Signs {
     kinds: Vec<MarkKind>,
     /// Which of [`LASTING`].
-    lasting: [bool; 3],
-    /// Which of [`WORK`].
-    work: [bool; 4],
+    lasting: [bool; LASTING.len()],
     has_messages: bool,
     has_broker: bool,
     has_outbox: bool,
@@ -72,10 +71,11 @@ impl Signs {
             }
         }
         let lasts = |kind| stage.lanes.iter().flat_map(|lane| &lane.spans).any(|span| span.kind == kind);
+        let is_among_columns =
+            |kind| matches!(kind, SpanKind::Lease | SpanKind::Uncommitted | SpanKind::Lock);
         Self {
             kinds,
-            lasting: LASTING.map(lasts),
-            work: WORK.map(|(kind, ..)| !is_counted && lasts(kind)),
+            lasting: LASTING.map(|(kind, ..)| (!is_counted || is_among_columns(kind)) && lasts(kind)),
             has_messages: stage.has_messages(),
             has_broker: stage.count(MarkKind::Publish) > 0,
             has_outbox: !stage.outbox.rows().is_empty(),
@@ -84,21 +84,19 @@ impl Signs {
 
     /// Each with what it means, as the items of a list.
     pub fn told(self, view: View) -> impl IntoView {
-        let Self { kinds, lasting, work, has_messages, has_broker, has_outbox } = self;
+        let Self { kinds, lasting, has_messages, has_broker, has_outbox } = self;
         let has_map = matches!(view, View::Map | View::Both);
         let key = if has_map { map::key(MIDDLE, has_broker, has_outbox) } else { Vec::new() };
         let key = key.into_iter().map(|(shapes, meaning)| sign(picture(shapes), meaning)).each();
         let about_map = has_map.then(|| view! { <li>{words::MAP_KEY}</li> });
         // A map says in words what it shows; the marks are those of the lanes.
         let kinds = if view == View::Map { Vec::new() } else { kinds };
-        let lasting = if view == View::Map { [false; 3] } else { lasting };
         let told = kinds.into_iter().filter_map(|kind| Some((kind, words::mark(kind, has_messages)?)));
-        let bars = (0..WORK.len()).filter(|place| work[*place] && view != View::Map);
-        let bars = bars.map(|place| (of_bar(WORK[place].1, WORK[place].2), words::WORK[place]));
+        let bars = (0..LASTING.len()).filter(|place| lasting[*place] && view != View::Map);
+        let bars = bars.map(|place| (of_bar(LASTING[place]), words::LASTING[place]));
         let items = told.map(|(kind, meaning)| (of_mark(kind), meaning)).chain(bars);
         let items = items.map(|(picture, meaning)| sign(picture, meaning));
-        let lasting = words::LASTING.into_iter().zip(lasting).filter(|(_, is_there)| *is_there);
-        (items.each(), lasting.map(|(meaning, _)| view! { <li>{meaning}</li> }).each(), about_map, key)
+        (items.each(), about_map, key)
     }
 }
 
@@ -120,9 +118,9 @@ fn of_mark(kind: MarkKind) -> Picture {
     picture(shapes)
 }
 
-fn of_bar(ink: Ink, fill: Fill) -> Picture {
-    let (x, y) = (2.0, MIDDLE.1 - ROOM.half);
-    picture(vec![Shape::Bar { x, y, w: WIDTH - 2.0 * x, h: 2.0 * ROOM.half, ink, fill }])
+fn of_bar((_, ink, fill, half): (SpanKind, Ink, Fill, f64)) -> Picture {
+    let (x, y) = (2.0, MIDDLE.1 - half);
+    picture(vec![Shape::Bar { x, y, w: WIDTH - 2.0 * x, h: 2.0 * half, ink, fill }])
 }
 
 fn picture(shapes: Vec<Shape>) -> Picture {

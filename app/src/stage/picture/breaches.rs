@@ -28,12 +28,12 @@ const FRAME_R: f64 = 9.5;
 /// How often a sign looks for a better place, and how much further away each time.
 const STEPS: usize = 8;
 const STEP_PX: f64 = 8.0;
-/// A mark that is hidden counts as much as so many whose words may be.
-const HIDDEN_WEIGHT: usize = 4;
-/// What a mark takes around it, with the words above it and those beside a flag.
+/// A mark that is hidden counts as much as so many words.
+const HIDDEN_WEIGHT: usize = 2;
+/// What a mark takes around it.
 const CLEAR_PX: f64 = 8.0;
-const WORDS_ABOVE: f64 = 20.0;
-const WORDS_BESIDE: f64 = 34.0;
+/// How far words stand above their base line.
+const WORDS_HIGH_PX: f64 = 9.0;
 /// To cover another sign is worse than to cover so many marks.
 const SIGN_WEIGHT: usize = 1_000;
 
@@ -186,7 +186,7 @@ impl Pen<'_> {
         }
     }
 
-    /// Where a sign covers no other one and the fewest marks: right below its own mark if nothing stands there, else as near
+    /// Where a sign covers no other one and the fewest marks and words: right below its own mark if nothing stands there, else as near
     /// as can be.
     fn clear_place(&self, (x, y): Point, lane: usize, sign: &Sign, taken: &[(Point, f64)]) -> Point {
         let Sign { w, h, .. } = *sign;
@@ -202,24 +202,36 @@ impl Pen<'_> {
                 (y - far - h, x - 2.0 * LEFT_PX - w),
             ] {
                 let left = left.min(self.look.width - w).max(self.gutter);
-                let mut covered = 0;
-                for &((x, y), other) in taken {
-                    if x < left + w && left < x + other && (y - top).abs() < h + 2.0 {
-                        covered += SIGN_WEIGHT;
-                    }
-                }
-                for &(_, (x, y)) in &self.spots {
-                    let is_beside = x < left - WORDS_BESIDE || x > left + w + CLEAR_PX;
-                    if !is_beside && y > top - CLEAR_PX && y < top + h + WORDS_ABOVE {
-                        let is_under = x > left - CLEAR_PX && y < top + h + CLEAR_PX;
-                        covered += if is_under { HIDDEN_WEIGHT } else { 1 };
-                    }
-                }
+                let signs = taken
+                    .iter()
+                    .filter(|((x, y), other)| *x < left + w && left < x + other && (y - top).abs() < h + 2.0);
+                let covered = signs.count() * SIGN_WEIGHT + self.covered((left, top), sign);
                 if covered < least && top >= self.top && top + h <= self.places.height {
                     (least, best) = (covered, (left, top));
                 }
             }
         }
         best
+    }
+
+    /// How much of what is drawn a sign would hide.
+    fn covered(&self, (left, top): Point, sign: &Sign) -> usize {
+        let (right, bottom) = (left + sign.w, top + sign.h);
+        let marks = self.spots.iter().filter(|(_, (x, y))| {
+            *x > left - CLEAR_PX && *x < right + CLEAR_PX && *y > top - CLEAR_PX && *y < bottom + CLEAR_PX
+        });
+        let words = self.shapes.iter().filter(|shape| match shape {
+            Shape::Text { at: (x, y), words, anchor, .. } if *y > top && y - WORDS_HIGH_PX < bottom => {
+                let half = half_width(words, self.look.large);
+                let from = match anchor {
+                    Anchor::Start => *x,
+                    Anchor::Middle => x - half,
+                    Anchor::End => x - 2.0 * half,
+                };
+                from < right && left < from + 2.0 * half
+            }
+            _ => false,
+        });
+        marks.count() * HIDDEN_WEIGHT + words.count()
     }
 }
