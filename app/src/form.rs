@@ -61,6 +61,11 @@ impl Form {
         }
     }
 
+    /// Whether the strategy makes no sense with a knob that a challenge gives, and that nobody may change.
+    pub fn is_at_odds_with_given(&self, spec: &Spec) -> bool {
+        self.is_given && self.shelf.with_value(|catalog| catalog.way_out(spec).is_some())
+    }
+
     /// Everything that is wrong (tracked).
     pub fn faults(&self) -> Vec<Fault> {
         let mut faults = self.told.get();

@@ -118,6 +118,8 @@ test('a challenge that is not there is said to be none', async ({ lab }) => {
 test('looking at a strategy for another situation changes nothing that is given', async ({ lab }) => {
   await takes(lab, 'charged-once');
   await lab.at('strategy').selectOption({ label: 'Idempotency key' });
+  await lab.at('run').click();
+  await expect(lab.at('run-problem')).toContainText('made for another situation');
   await lab.at('strategy').selectOption('inbox');
   await lab.at('run').click();
   await says(lab, 'solved', /Solved/);

@@ -110,8 +110,12 @@ pub fn outcome(
 
 /// That a strategy which kept its promise does so on this database alone.
 pub fn elsewhere(engine: &str, premises: &str) -> String {
-    format!(" That it held is this database's doing: on {engine} the same strategy breaks ({premises}).")
+    format!(" Do not count on it with every database: on {engine} the same strategy can break ({premises}).")
 }
+
+/// Where the chosen strategy needs other settings than those that are given.
+pub const NOT_FOR_THIS: &str =
+    "This strategy is made for another situation than this one. Choose another strategy.";
 
 /// Over what is given, beside the moves.
 pub const SITUATION: &str = "The situation";

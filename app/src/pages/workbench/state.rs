@@ -90,6 +90,10 @@ impl Workbench {
         // The keyboard's place is where the run was started, not where the last move of another one was made.
         self.hand.pressed.set_value(None);
         match self.form.spec.get_untracked() {
+            Ok(spec) if self.form.is_at_odds_with_given(&spec) => {
+                self.problem.set(Some(not_started(crate::words::challenge::NOT_FOR_THIS)));
+                browser::focus("strategy");
+            }
             Ok(spec) => self.start(spec),
             Err(faults) => {
                 if let Some(fault) = faults.0.first() {
