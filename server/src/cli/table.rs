@@ -46,7 +46,7 @@ pub(super) fn report(
         say_to_programs(&format!("{json:#}\n"));
     } else {
         if let Some(reason) = cut {
-            warn(&format!("The run was interrupted: {reason}."));
+            warn(&format!("The run was interrupted: {}.", reason.trim_end_matches('.')));
         }
         let told = story.map(told).unwrap_or_default();
         say(&(table(header, verdict, outcome) + &told));

@@ -6,6 +6,7 @@ use engine::store::postgres::{Database, DatabaseError};
 use engine::{Config, Lab};
 use serde_json::json;
 use sqlx::{AssertSqlSafe, Connection, PgConnection};
+use tokio::io::{AsyncReadExt, AsyncWriteExt};
 
 use crate::harness::{Folder, postgres_url, run, spec, unused_name, verdict};
 
@@ -77,4 +78,30 @@ async fn no_time_out_of_the_role_ends_a_connection_of_a_run() {
     let lab = Lab::open(config).await.expect("the lab opens");
     let fields = json!({ "strategy": "row-lock", "schedule": { "kind": "live" } });
     assert!(verdict(&run(&lab, spec(&lab, "postgres", fields)).await).holds());
+}
+
+/// Passes one connection on as a pooler does: the server does not hear the options of its first message.
+async fn pass_on_without_options(listener: tokio::net::TcpListener, server: String) -> std::io::Result<()> {
+    let (mut near, _) = listener.accept().await?;
+    let length = near.read_u32().await?;
+    let mut first = vec![0; length as usize - size_of::<u32>()];
+    near.read_exact(&mut first).await?;
+    let at = first.windows(8).position(|name| name == b"options\0").expect("there are options");
+    // A name with a point in it may be set to anything.
+    first[at..at + 7].copy_from_slice(b"not.set");
+    let mut far = tokio::net::TcpStream::connect(server).await?;
+    far.write_u32(length).await?;
+    far.write_all(&first).await?;
+    tokio::io::copy_bidirectional(&mut near, &mut far).await.map(drop)
+}
+
+#[tokio::test]
+async fn a_session_that_does_not_begin_as_we_ask_is_refused() {
+    let url = guest("", true).await;
+    let server = url.split(['@', '/']).nth(3).expect("a host").to_owned();
+    let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.expect("a port");
+    let pooled = url.replace(&server, &listener.local_addr().expect("an address").to_string());
+    tokio::spawn(pass_on_without_options(listener, server));
+    let error = Database::reach(&format!("{pooled}?sslmode=disable")).await.expect_err("it is refused");
+    assert!(matches!(error, DatabaseError::Pooled { .. }), "{error}");
 }

@@ -18,10 +18,9 @@ const MARK_SCHEMA: &str = "interleave";
 const MARK: &str = "Interleave's mark: runs may make and drop schemas in this database.";
 /// Every run's schema begins with this.
 pub(super) const RUN_PREFIX: &str = "interleave_run_";
-/// The oldest server that has what the watch reads (`pg_locks.waitstart` came with 14).
-const VERSION_MIN: i64 = 140_000;
 /// What a server may be set to end by its own clock. Whoever decides who moves next, or stops a live run, may take minutes; and
-/// a run whose owner's connection was ended would be taken for a leftover.
+/// a run whose owner's connection was ended would be taken for a leftover. A server before version 14 does not know the second
+/// and turns us away, which is as well: it lacks what the watch reads (`pg_locks.waitstart`).
 const TIMEOUTS: [&str; 4] =
     ["idle_in_transaction_session_timeout", "idle_session_timeout", "statement_timeout", "lock_timeout"];
 /// One more, and the version with which it came.
@@ -70,10 +69,10 @@ impl Database {
         let options = options.options(TIMEOUTS.map(|name| (name, 0)));
         let unreachable = |error| DatabaseError::of(&options, &error);
         let mut connection = in_time(&options, PgConnection::connect_with(&options)).await?;
-        let version = server_version(&mut connection).await.map_err(unreachable)?;
-        if version.0 < VERSION_MIN {
-            return Err(DatabaseError::TooOld { at, found: version.1 });
+        if !is_our_own_session(&mut connection).await.map_err(unreachable)? {
+            return Err(DatabaseError::Pooled { at });
         }
+        let version = server_version(&mut connection).await.map_err(unreachable)?;
         if let Some(found) = foreign_table(&mut connection).await.map_err(unreachable)? {
             return Err(DatabaseError::NotOurs { at, found });
         }
@@ -220,6 +219,14 @@ pub(super) async fn make_schema(connection: &mut PgConnection, schema: &str) -> 
 pub(super) async fn drop_schema(connection: &mut PgConnection, schema: &str) -> Result<(), sqlx::Error> {
     let text = format!("set client_min_messages to warning; drop schema if exists {schema} cascade");
     sqlx::raw_sql(AssertSqlSafe(text)).execute(connection).await.map(drop)
+}
+
+/// Whether the server heard what we said at the start. A pooler hands out sessions that others have begun, and may change them
+/// between two statements: a run would lose its schema, and write to whatever table has the name. Nothing is prepared here,
+/// because such a session may have the statement's name already.
+async fn is_our_own_session(connection: &mut PgConnection) -> Result<bool, sqlx::Error> {
+    let text = "select 1 from pg_settings where name = 'lock_timeout' and source = 'client'";
+    Ok(!sqlx::raw_sql(text).fetch_all(connection).await?.is_empty())
 }
 
 async fn server_version(connection: &mut PgConnection) -> Result<(i64, String), sqlx::Error> {

@@ -9,10 +9,16 @@ use super::errors::{TOO_MANY_CONNECTIONS, words};
 /// How long a server may take to take a connection before it counts as unreachable.
 const ANSWER_MAX: Duration = Duration::from_secs(5);
 
+/// A run's schema, its locks and its settings belong to sessions.
+const NO_POOLER: &str =
+    "runs need sessions of their own, so name PostgreSQL's own port, not that of a connection pooler";
+
 /// What to do about a refusal, by its SQLSTATE.
-const REMEDIES: [(&str, &str); 7] = [
+const REMEDIES: [(&str, &str); 8] = [
     // A time-out that is asked for at the start of a connection, and that it does not know.
-    ("42704", "Interleave needs version 14 or newer"),
+    ("42704", "so does a server before version 14, and Interleave needs 14 or newer"),
+    // What PgBouncer says of a parameter at the start that it does not pass on.
+    ("08P01", NO_POOLER),
     ("25006", "name a database that may be written: no standby, and no default_transaction_read_only"),
     ("28P01", "correct the role's name or its password in --engine postgres=URL"),
     ("28000", "name a role that is there and that its pg_hba.conf lets in"),
@@ -63,13 +69,13 @@ pub enum DatabaseError {
         /// A table that was found.
         found: String,
     },
-    /// It is too old.
-    #[error("PostgreSQL at {at} is version {found}; Interleave needs 14 or newer.")]
-    TooOld {
+    /// A connection pooler stands before it.
+    #[error(
+        "What answers at {at} is not PostgreSQL itself: it drops what a connection asks for at its start; {NO_POOLER}."
+    )]
+    Pooled {
         /// Host, port and database.
         at: String,
-        /// Its version.
-        found: String,
     },
 }
 
