@@ -32,7 +32,7 @@ const AXES: [Axis; 2] = [
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct Sweep {
-    /// One point for each of [`VALUES`].
+    /// One point for each size of the crowd: 1, 2, 4, 8 and 16.
     pub points: Vec<Swept>,
 }
 

@@ -24,7 +24,7 @@ pub struct Hardship {
     pub kind: HardshipKind,
     /// Where: at a step, or a message.
     pub at: Selector,
-    /// For how long, in milliseconds of run time, from 1 to [`LASTS_MS_MAX`]; only where it lasts. Where nothing is said, a
+    /// For how long, in milliseconds of run time, from 1 to 10,000; only where it lasts. Where nothing is said, a
     /// standstill lasts twice as long as a lease, a late message is 60 ms late, and whoever crashes starts again at once. Where it
     /// is said of a crash, the machine is gone for so long, and PostgreSQL keeps its locks until then.
     #[serde(default, skip_serializing_if = "Option::is_none")]

@@ -321,7 +321,9 @@ impl Reader {
         }
         let field = join(path, key);
         let (low, high) = (range.start(), range.end());
-        let message = format!("{field} is {}; it must be a whole number from {low} to {high}.", echo(value));
+        let allowed =
+            if low == high { low.to_string() } else { format!("a whole number from {low} to {high}") };
+        let message = format!("{field} is {}; it must be {allowed}.", echo(value));
         self.fault(&field, message);
         default
     }

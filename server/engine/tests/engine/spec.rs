@@ -50,7 +50,7 @@ async fn what_is_out_of_range_is_refused_with_the_range() {
     check_refused(json!({ "seed": 9_007_199_254_740_992_u64 }), "seed", &["0 to 9007199254740991"]).await;
     check_refused(json!({ "seed": -1 }), "seed", &["is -1"]).await;
     check_refused(json!({ "retry": { "attempts_max": 0 } }), "retry.attempts_max", &["1 to 100"]).await;
-    check_refused(json!({ "version": 2 }), "version", &["is 2", "from 1 to 1"]).await;
+    check_refused(json!({ "version": 2 }), "version", &["is 2", "it must be 1."]).await;
 }
 
 #[tokio::test]
