@@ -64,6 +64,25 @@ async fn a_node_that_is_cut_off_grants_nothing_and_the_others_go_on_with_a_highe
 }
 
 #[tokio::test]
+async fn whoever_could_not_give_a_lease_back_is_not_granted_its_old_token_again() {
+    let place = RaftRun::open(LEASE * 100).await.expect("they choose a leader");
+    let mut client = place.client(0, "a").await.expect("a client");
+    assert_eq!(client.ask("a row").await, Ok(Asked::Granted(1)));
+    links(&place).cut(1);
+    assert_eq!(client.give_back().await, Ok(GivenBack::NoMajority(1)));
+    links(&place).heal(1);
+    // While the nodes find each other again it is turned away.
+    let mut asked = client.ask("a row").await;
+    for _ in 0..100 {
+        if asked == Ok(Asked::NoMajority(1)) {
+            asked = client.ask("a row").await;
+        }
+    }
+    assert_eq!(asked, Ok(Asked::Granted(2)));
+    place.tear_down().await.expect("they end");
+}
+
+#[tokio::test]
 async fn where_nobody_has_a_majority_nothing_is_granted_and_nothing_is_taken_away() {
     let place = nodes().await;
     let mut clients = clients(&place).await;

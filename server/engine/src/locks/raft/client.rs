@@ -21,6 +21,8 @@ pub(super) struct RaftClient {
     session: String,
     /// The name that it asked for last and has not given back.
     name: Option<String>,
+    /// The name that it could not give back. Asked again, the nodes would hand out the old token, which a fence has seen.
+    owed: Option<String>,
     /// What it does, for the task that tells that it is alive.
     presence: watch::Sender<Presence>,
     _alive: AbortOnDropHandle<()>,
@@ -32,7 +34,7 @@ impl RaftClient {
         let session = cluster.new_session(actor);
         let alive = stay_alive(cluster.clone(), session.clone(), seen);
         let alive = AbortOnDropHandle::new(tokio::spawn(alive));
-        Self { cluster, session, name: None, presence, _alive: alive }
+        Self { cluster, session, name: None, owed: None, presence, _alive: alive }
     }
 
     fn node(&self) -> u64 {
@@ -67,6 +69,13 @@ impl Drop for RaftClient {
 impl LockClient for RaftClient {
     fn ask<'a>(&'a mut self, name: &'a str) -> BoxFuture<'a, Result<Asked, PortError>> {
         Box::pin(async move {
+            if let Some(name) = self.owed.clone() {
+                let deed = Deed::GiveBack { name, client: self.session.clone() };
+                if self.cluster.propose(self.node(), &deed).await.is_err() {
+                    return Ok(Asked::NoMajority(self.node()));
+                }
+                self.owed = None;
+            }
             self.name = Some(name.to_owned());
             self.change(|presence| presence.wants = true);
             let deed = Deed::Ask { name: name.to_owned(), client: self.session.clone() };
@@ -85,12 +94,15 @@ impl LockClient for RaftClient {
         Box::pin(async move {
             self.change(|presence| presence.wants = false);
             let Some(name) = self.name.take() else { return Ok(GivenBack::Gone) };
-            let deed = Deed::GiveBack { name, client: self.session.clone() };
+            let deed = Deed::GiveBack { name: name.clone(), client: self.session.clone() };
             match self.cluster.propose(self.node(), &deed).await {
                 // The answer to an earlier try may have been lost.
                 Ok((Answer::GivenBack(was_held), handed)) if was_held || handed > 1 => Ok(GivenBack::Held),
                 Ok(_) => Ok(GivenBack::Gone),
-                Err(_) => Ok(GivenBack::NoMajority(self.node())),
+                Err(_) => {
+                    self.owed = Some(name);
+                    Ok(GivenBack::NoMajority(self.node()))
+                }
             }
         })
     }
