@@ -80,6 +80,8 @@ pub const NEEDS_A_PERSON: &str = "needs a person";
 pub const SETUP: &str = "setup";
 /// What the names of relays begin with.
 pub const RELAY: &str = "relay";
+/// The consumer of the outbox lab, where there is only one.
+pub const WAREHOUSE: &str = "warehouse";
 /// The step that commits a transaction.
 pub const COMMIT: &str = "commit";
 /// What stands between a request and the number of its delivery, where a request came again and was written down as

@@ -10,7 +10,7 @@ mod knobs;
 pub(super) use self::knobs::outsider as outsider_knob;
 
 use lab::event::{Message, Outcome, Reason, Refusal, RowRef, Value};
-use lab::names::{EVENT, ORDERS, OUTBOX, PREVIOUS_EVENT, RELAY, REVISION, SHIPMENTS};
+use lab::names::{EVENT, ORDERS, OUTBOX, PREVIOUS_EVENT, RELAY, REVISION, SHIPMENTS, WAREHOUSE};
 use lab::spec::Spec;
 use smol_str::format_smolstr;
 
@@ -138,7 +138,7 @@ fn actors(spec: &Spec) -> Vec<Actor> {
     let person = (spec.knob("poison") > 0).then(|| Actor { name: "person".into(), role: Role::Person });
     let administrator = (spec.knob(SLOT_DROPPED) > 0)
         .then(|| Actor { name: "administrator".into(), role: Role::Administrator });
-    let warehouse = Actor { name: "warehouse".into(), role: Role::Consumer(0) };
+    let warehouse = Actor { name: WAREHOUSE.into(), role: Role::Consumer(0) };
     let writers = (0..spec.knob("services")).map(service).chain(outsider(spec));
     writers.chain((0..relays).map(relay)).chain(person).chain(administrator).chain([warehouse]).collect()
 }

@@ -78,6 +78,16 @@ impl Chooser {
         }
     }
 
+    /// Whether a list names an actor at all, in what was followed or in what is left.
+    pub fn knows(&self, actor: &str) -> bool {
+        match self {
+            Self::Seeded(_) => false,
+            Self::Recorded(list) | Self::ByHand(list, _) => {
+                list.times.keys().any(|choice| choice.actor == actor)
+            }
+        }
+    }
+
     /// One of these actor numbers; `None` if there are none.
     pub fn pick(&mut self, able: &[usize]) -> Option<usize> {
         match self {

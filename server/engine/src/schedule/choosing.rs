@@ -60,6 +60,9 @@ impl Director {
                 (0..self.actors.len()).filter(|&number| self.actors[number].may_move()).collect();
             return Ok(Chosen::Mover(self.chooser.pick(&able)));
         };
+        if let Some(relay) = self.brings_card(&choice).await? {
+            return Ok(Chosen::Mover(Some(relay)));
+        }
         let followed = match choice.actor.as_str() {
             NETWORK => self.follow_on_tray(&choice).await?.map(|()| Chosen::Passed),
             _ => match self.follow(&choice).await? {

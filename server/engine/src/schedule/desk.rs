@@ -8,6 +8,7 @@ use std::sync::Arc;
 
 use lab::event::{Event, Redriven, Text, Tray};
 use lab::hand::{Card, CardAt, NETWORK, TrayAct, TrayMove};
+use lab::names::WAREHOUSE;
 use lab::schedule::Choice;
 
 use super::director::Director;
@@ -49,6 +50,18 @@ impl Desk {
 }
 
 impl Director {
+    /// The cards as a hand is shown them: the broker knows its consumers by their numbers alone.
+    pub(super) fn cards(&self) -> Option<Vec<Card>> {
+        let mut cards = self.desk.cards(self.clock_us)?;
+        let warehouse = self.actors.iter().find(|actor| actor.name == WAREHOUSE);
+        for card in &mut cards {
+            if let (CardAt::InHand { by }, Some(warehouse)) = (&mut card.at, warehouse) {
+                *by = warehouse.name.to_string();
+            }
+        }
+        Some(cards)
+    }
+
     /// Whether everybody waits, and the hand holds something back.
     pub(super) fn waits_for_the_tray(&self) -> bool {
         let rests = |actor: &Actor| matches!(actor.place, parked::Place::Resting(_));

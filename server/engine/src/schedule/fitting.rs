@@ -4,11 +4,14 @@
 //! that comes from another strategy, knows some steps only: between them the actor takes what its strategy puts there, such
 //! as the beginning of a transaction, so that what the list is about happens in the list's order.
 
+use lab::hand::{NETWORK, TrayMove};
+use lab::names::RELAY;
 use lab::schedule::Choice;
 
 use super::director::Director;
 use super::hand::WAKE;
 use super::parked::{Actor, Place};
+use crate::Error;
 
 /// An actor takes at most so many steps on its way to the one that was chosen: some never come, and whoever polls would look
 /// for ever.
@@ -49,6 +52,28 @@ impl Director {
         // Where somebody stands still, a list is about what the others are handed meanwhile.
         let stands_still = |other: &Actor| matches!(other.place, Place::Asleep { is_silent: true, .. });
         is_astray && !self.actors.iter().any(stands_still) && self.actors.iter().any(Actor::may_move)
+    }
+
+    /// The relay that moves before a choice about a card which is not on the tray yet. A list from a strategy without relays does
+    /// not say when they move, and what a hand did to a message would else be lost on the cure. A journal's own list names its
+    /// relays, so it is left as it is.
+    pub(super) async fn brings_card(&mut self, choice: &Choice) -> Result<Option<usize>, Error> {
+        let Some(asked) = (choice.actor == NETWORK).then(|| TrayMove::of_label(&choice.label)).flatten()
+        else {
+            return Ok(None);
+        };
+        let cards = self.desk.cards(self.clock_us).unwrap_or_default();
+        let is_there = |name: &String| cards.iter().any(|card| card.name == *name);
+        let relays: Vec<&Actor> = self.actors.iter().filter(|actor| actor.name.starts_with(RELAY)).collect();
+        let is_known = relays.iter().any(|relay| self.chooser.knows(&relay.name));
+        let is_missed = !asked.before.iter().chain([&asked.card]).all(is_there);
+        let Some(relay) = relays.first().filter(|_| is_missed && !is_known && self.passed < PASSED_MAX)
+        else {
+            return Ok(None);
+        };
+        let wake = Choice { actor: relay.name.to_string(), label: WAKE.into(), occurrence: 1 };
+        self.passed += 1;
+        Ok(self.follow(&wake).await?.ok())
     }
 
     /// Compares a choice with the step of its actor, which may move.

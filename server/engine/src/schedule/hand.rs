@@ -276,7 +276,7 @@ impl Director {
             paused: false,
             seq: self.recorder.last_seq(),
             at_us: self.clock_us,
-            tray: if is_still && self.chooser.is_by_hand() { self.desk.cards(self.clock_us) } else { None },
+            tray: if is_still && self.chooser.is_by_hand() { self.cards() } else { None },
             actors: if is_still { self.actors.iter().map(standing).collect() } else { Vec::new() },
             may_cut: Vec::new(),
             may_crash: Vec::new(),

@@ -1,5 +1,6 @@
 //! What the story of one run says, and what it must not say.
 
+use lab::event::Event;
 use lab::story::Sentence;
 use serde_json::json;
 
@@ -305,4 +306,26 @@ async fn the_comparison_after_a_live_run_of_any_length_does_not_spare_the_cure()
         assert!(crashes.is_some_and(|crashes| crashes.contains("relay")), "{step:?}");
         assert!(step.text.contains("the same hardships"), "{step:?}");
     }
+}
+
+#[tokio::test]
+async fn a_message_that_a_hand_has_doubled_is_doubled_behind_a_relay_too() {
+    let (lab, _folder) = open_lab().await;
+    let play = async |choices: serde_json::Value| {
+        let schedule = json!({ "kind": "recorded", "choices": choices });
+        let fields = json!({ "lab": "whole", "strategy": "every-stage", "schedule": schedule });
+        run(&lab, spec(&lab, "sqlite", fields)).await
+    };
+    let entries = play(json!([
+        "customer-1/request#1",
+        "service-1/commit#1",
+        "service-1/publish#1",
+        "network/double:order-1.placed#1"
+    ]))
+    .await;
+    let deliveries = entries.iter().filter(|entry| matches!(entry.event, Event::Delivered { .. }));
+    assert_eq!(deliveries.count(), 2, "{entries:#?}");
+    let moves = lab::schedule::of_journal(&entries);
+    let again = play(moves.iter().map(ToString::to_string).collect()).await;
+    assert_eq!(lab::schedule::of_journal(&again), moves);
 }

@@ -60,9 +60,9 @@ impl Ledger {
         let stands = self.cards(now_us).into_iter().find(|card| card.name == *name).map(|card| card.at);
         match (asked.act, stands) {
             (TrayAct::LoseAck, _) => {}
-            (_, Some(CardAt::InHand { by })) => {
+            (_, Some(CardAt::InHand { .. })) => {
                 return Err(TrayRefused::NotNow(format!(
-                    "{name} is in {by}'s hand: only its acknowledgement can still be lost."
+                    "{name} is in a consumer's hand: only its acknowledgement can still be lost."
                 )));
             }
             (TrayAct::Drop | TrayAct::Hold, Some(CardAt::Behind { card })) => {
