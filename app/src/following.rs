@@ -16,6 +16,8 @@ use crate::live::effect;
 const FOLLOW_KEY: &str = "follow";
 /// Where it waits while there is nothing to show.
 const WAITING: &str = "/follow";
+/// What a shared lab answers to whoever has not got its code.
+const UNAUTHORIZED: u16 = 401;
 /// How often such a screen asks what it is to show.
 const LOOK_AGAIN: Duration = Duration::from_millis(700);
 /// Whoever leads tells at most this often what is to be seen.
@@ -46,6 +48,8 @@ pub fn go_along(show: impl Fn(Look) + Copy + Send + Sync + 'static) {
                     Ok((Some(_), look)) => show_new(look),
                     // The room was cleared: it waits for the next run.
                     Ok((None, _)) => browser::go(WAITING),
+                    // The server was started again, and has another code.
+                    Err(problem) if problem.status == UNAUTHORIZED => browser::go(WAITING),
                     Err(_) => {}
                 }
             });

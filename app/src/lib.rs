@@ -49,14 +49,14 @@ use crate::page_data::{Page, Visit};
 use crate::pages::frame::Frame;
 use crate::pages::{home, lost, runs, workbench};
 
-/// The document around the app, for the server.
+/// The document around the app, for the server. A lab that `is_shared` has a way to its class on every page.
 #[cfg(feature = "ssr")]
-pub fn shell(options: LeptosOptions, visit: Visit) -> impl IntoView {
+pub fn shell(options: LeptosOptions, visit: Visit, is_shared: bool) -> impl IntoView {
     provide_meta_context();
     let carried = visit.carried();
     view! {
         <!DOCTYPE html>
-        <html lang="en">
+        <html lang="en" data-shared=is_shared>
             <head>
                 <meta charset="utf-8" />
                 <meta name="viewport" content="width=device-width, initial-scale=1" />

@@ -33,7 +33,7 @@ use talk::Talk;
 const NO_TALK: &str = "<p>This server has no talk. <code>interleave serve --share --playlist FILE</code> gives it one: a list of \
     runs with your notes.</p><nav><a class=\"button\" href=\"/\">To the labs</a></nav>";
 /// The pages that only a class has.
-const DOORS: [&str; 5] = ["/join", "/room", "/room/ask", "/talk", vote::VOTE];
+const DOORS: [&str; 6] = ["/join", "/room", "/room/ask", "/talk", vote::VOTE, welcome::WELCOME];
 /// What they say where there is none.
 const ALONE: &str = "<p>This page belongs to a class, and this server was started for one alone.</p>\
     <p><code>interleave serve --share</code> lets others join with a code, say what will happen before a run, and follow your \
@@ -76,7 +76,7 @@ async fn for_people(is_shared: bool, request: Request, next: Next) -> Response {
         StatusCode::FORBIDDEN => (
             "Not for you",
             format!(
-                "<p>This page is the teacher's.</p><nav><a class=\"button\" href=\"/\">To the labs</a>\
+                "<p>This page is the teacher's. If that is you, first open the link that the server has printed for you alone.</p><nav><a class=\"button\" href=\"/\">To the labs</a>\
              <a class=\"button\" href=\"{}\">To the vote</a></nav>",
                 vote::VOTE
             ),

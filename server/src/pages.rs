@@ -56,7 +56,8 @@ async fn show(state: AppState, page: Page, mut request: Request) -> Response {
     let query: Pairs = Query::try_from_uri(request.uri()).map(|Query(pairs)| pairs).unwrap_or_default();
     let parcel = pack(&state, page, &name, &query).await;
     let (options, visit) = (state.site.options(state.address), Visit { page, name, query, parcel });
-    let document = move || app::shell(options.clone(), visit.clone());
+    let is_shared = state.share.is_some();
+    let document = move || app::shell(options.clone(), visit.clone(), is_shared);
     leptos_axum::render_app_to_stream_in_order_with_context(take_nonce, document)(request).await
 }
 

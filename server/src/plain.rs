@@ -2,20 +2,34 @@
 //! lines of style of their own, because strangers get no files.
 
 use std::fmt::Write;
+use std::hash::{DefaultHasher, Hash, Hasher};
 
 use axum::response::Html;
 use leptos::nonce::Nonce;
 
-/// A whole page. `body` is HTML; `refresh_s` asks the browser to come again after so many seconds.
+/// A whole page. `body` is HTML; with `refresh_s` the browser looks every so many seconds whether it has changed.
 pub fn page(nonce: &Nonce, title: &str, refresh_s: Option<u32>, body: &str) -> Html<String> {
-    let refresh = refresh_s
-        .map_or_else(String::new, |seconds| format!("<meta http-equiv=\"refresh\" content=\"{seconds}\">"));
+    let refresh = refresh_s.map_or_else(String::new, |seconds| looks_again(nonce, seconds, body));
     let title = escaped(title);
     Html(format!(
         "<!doctype html><html lang=\"en\"><head><meta charset=\"utf-8\"><title>{title} \u{b7} Interleave</title>\
          <meta name=\"viewport\" content=\"width=device-width\"><link rel=\"icon\" href=\"/favicon.svg\">{refresh}<style nonce=\"{nonce}\">{STYLE}</style>\
          </head><body><main><h1>{title}</h1>{body}</main></body></html>"
     ))
+}
+
+/// What loads a page anew when it has changed, and only then: a page that is being loaded hears no key, loses its place for
+/// whoever listens to it, and is gone for good if the server does not answer just then.
+fn looks_again(nonce: &Nonce, seconds: u32, body: &str) -> String {
+    let mut state = DefaultHasher::new();
+    body.replace(&**nonce, "").hash(&mut state);
+    let state = state.finish();
+    format!(
+        "<noscript><meta http-equiv=\"refresh\" content=\"{seconds}\"></noscript><script nonce=\"{nonce}\">\
+         let left;addEventListener('beforeunload',()=>left=Date.now());\
+         setInterval(()=>fetch('',{{cache:'no-store'}}).then(r=>r.text()).then(t=>\
+         t.includes('{state:016x}')||Date.now()-left<{seconds}e3||location.reload(),()=>{{}}),{seconds}e3)</script>"
+    )
 }
 
 /// Whether a link leads to a page of this server: a second slash would lead to another machine, and browsers leave out
@@ -63,9 +77,10 @@ input{font:inherit;padding:.6rem .8rem;border-radius:.4rem;border:1px solid ligh
 .count{font-weight:700}\
 @media(min-width:62rem){main:has(.wall){max-width:84rem}\
 .wall{display:grid;grid-template-columns:3fr 2fr;gap:0 3rem;align-items:start}\
-.follows>.yours{display:none}.wall>*{grid-column:1;margin-block:.5em}.wall>.way-in{grid-column:2;grid-row:1/span 9}}\
+.follows>.no-vote{display:none}.wall>*{grid-column:1;margin-block:.5em}.wall>.way-in,.wall>.asked{grid-column:2;grid-row:1/span 9}\
+.wall .came-out,.wall .votes{font-size:1.5em}.wall .asked{font-size:.85em}.wall meter{width:auto;flex:1;height:1.8em}}\
 @media(max-width:61.99rem){.follows>.way-in{display:none}}\
-.votes dd{display:flex;gap:.8rem;margin:0}\
+.votes dd{display:flex;align-items:center;gap:.8rem;margin:0}\
 meter{width:min(24rem,60vw);height:1.6rem}\
 meter::-webkit-meter-optimum-value{background:#7d838c}\
 meter.right::-webkit-meter-optimum-value{background:#1c8a5a}\

@@ -35,6 +35,7 @@ pub fn Frame(
                 <span class="brand-name">{crate::words::NAME}</span>
             </a>
             <div class="site-tools">
+                <a class="button quiet-button to-class" href="/class">{words::CLASS}</a>
                 <a class="button quiet-button" href=LESSONS data-testid=testids::LESSONS>{lesson::TITLE}</a>
                 <a class="button quiet-button" href=PAGE data-testid=testids::CHALLENGES>{CHALLENGES}</a>
                 <button

@@ -4,6 +4,8 @@ use super::still;
 
 /// For the keyboard, past the header.
 pub const SKIP: &str = still("Skip to the page");
+/// In a shared lab: to the vote and to what the teacher shows; for the teacher, to the room.
+pub const CLASS: &str = still("Class");
 /// Opens the list of keys.
 pub const KEYS: &str = still("Keys");
 /// Changes the theme.

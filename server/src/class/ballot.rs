@@ -28,8 +28,8 @@ pub struct Question {
     votes: BTreeMap<String, Guess>,
     /// The runs that may answer it, as they were started; since the first of them nobody votes any more.
     pub runs: Vec<String>,
-    /// Whether the room was shown who was right.
-    is_told: bool,
+    /// The run by which the room was shown who was right.
+    told: Option<String>,
 }
 
 impl Question {
@@ -93,7 +93,7 @@ impl Ballot {
             picture,
             votes: BTreeMap::new(),
             runs: Vec::new(),
-            is_told: false,
+            told: None,
         });
         questions.push_back(question);
         if questions.len() > QUESTIONS_MAX {
@@ -138,12 +138,11 @@ impl Ballot {
         }
     }
 
-    /// Whether anybody voted on this question, it was answered, and the room has not been shown that yet. From now on it has.
-    pub fn tell(&self, spec: &Spec) -> bool {
+    /// Whether anybody voted on what is asked now, and the room has not been shown this run's answer yet. From now on it has.
+    pub fn tell(&self, run: &str) -> bool {
         let mut questions = self.questions();
-        let asked = questions.back_mut().filter(|question| is_same(&question.spec, spec));
-        let has_answer = |question: &&mut Question| !question.is_open() && question.votes() > 0;
-        asked.filter(has_answer).is_some_and(|question| !std::mem::replace(&mut question.is_told, true))
+        let asked = questions.back_mut().filter(|question| question.votes() > 0);
+        asked.is_some_and(|question| question.told.replace(run.to_owned()).as_deref() != Some(run))
     }
 
     /// Forgets all questions.

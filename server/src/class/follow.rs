@@ -111,7 +111,8 @@ impl Lead {
         self.led.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
-    fn set(&self, page: String, look: Look) {
+    /// Leads to a page, and to what is seen there.
+    pub(super) fn set(&self, page: String, look: Look) {
         *self.led.lock().unwrap_or_else(PoisonError::into_inner) = (Some(page), look);
     }
 
@@ -146,7 +147,8 @@ pub fn lead(state: &AppState, headers: &HeaderMap, RunSummary { id, spec, .. }: 
     }
 }
 
-fn leads(state: &AppState, headers: &HeaderMap) -> bool {
+/// Whether whoever asks leads the others.
+pub(super) fn leads(state: &AppState, headers: &HeaderMap) -> bool {
     state.share.as_ref().is_none_or(|share| share.guest(headers) == Guest::Teacher)
 }
 

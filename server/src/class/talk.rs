@@ -18,14 +18,15 @@ use lab::spec::Spec;
 use leptos::nonce::Nonce;
 use serde::Deserialize;
 
+use super::follow::leads;
 use super::links::{LABS, missing, spec_of};
-use super::vote::{VOTE, picture_of};
+use super::room::teachers;
+use super::vote::{VOTE, is_to_be_told, picture_of};
 use crate::bounded;
 use crate::cookies;
 use crate::headers::PageNonce;
 use crate::plain::{escaped, is_ours, page};
 use crate::problem::ApiError;
-use crate::share::Guest;
 use crate::state::AppState;
 
 /// The largest file that is read, in bytes.
@@ -144,10 +145,7 @@ async fn list(
     Extension(PageNonce(nonce)): Extension<PageNonce>,
     headers: HeaderMap,
 ) -> Response {
-    if state.talk.is_none() {
-        return no_talk().into_response();
-    }
-    let Some(talk) = told(&state, &headers) else { return Redirect::to("/").into_response() };
+    let Some(talk) = told(&state, &headers) else { return no_talk(&state, &headers).into_response() };
     let here = place(&headers);
     let items = talk.stops.iter().enumerate().map(|(number, stop)| {
         let number = number + 1;
@@ -187,7 +185,7 @@ async fn notes(
     Extension(PageNonce(nonce)): Extension<PageNonce>,
     headers: HeaderMap,
 ) -> Response {
-    let Some(talk) = told(&state, &headers) else { return Redirect::to("/").into_response() };
+    let Some(talk) = told(&state, &headers) else { return no_talk(&state, &headers).into_response() };
     let here = state.talk_stop.load(Ordering::Relaxed);
     let part = |number: usize, before: &str| {
         let stop = number.checked_sub(1).and_then(|place| talk.stops.get(place));
@@ -209,22 +207,21 @@ async fn go(
     RawQuery(query): RawQuery,
     headers: HeaderMap,
 ) -> Response {
+    let is_presented = is_presented(query.as_deref(), &headers);
+    let mut kept = HeaderMap::new();
+    let keep_presenting =
+        |kept: &mut HeaderMap| cookies::keep(kept, PRESENTS, if is_presented { "1" } else { "0" }, TALK);
+    // Before it goes on, the room sees who was right, talk or no talk. Whoever goes elsewhere has passed that over.
+    if leads(&state, &headers) && is_to_be_told(&state).await && to == "next" {
+        state.lead.to_vote();
+        keep_presenting(&mut kept);
+        return (kept, Redirect::to(VOTE)).into_response();
+    }
     // A browser that gets nothing stays where it is.
     let Some(talk) = told(&state, &headers) else { return StatusCode::NO_CONTENT.into_response() };
     let last = talk.stops.len();
     // The cookie may be that of a longer talk.
     let here = place(&headers).min(last);
-    let is_presented = is_presented(query.as_deref(), &headers);
-    let mut kept = HeaderMap::new();
-    let keep_presenting =
-        |kept: &mut HeaderMap| cookies::keep(kept, PRESENTS, if is_presented { "1" } else { "0" }, TALK);
-    let left = here.checked_sub(1).and_then(|place| talk.stops.get(place)).filter(|_| to == "next");
-    if left.and_then(|left| asked(&state, left)).is_some_and(|spec| state.ballot.tell(&spec)) {
-        // Before it goes on, the room sees who was right.
-        state.lead.to_vote();
-        keep_presenting(&mut kept);
-        return (kept, Redirect::to(VOTE)).into_response();
-    }
     let number = match to.as_str() {
         "next" => here + 1,
         "back" => here.saturating_sub(1),
@@ -298,15 +295,16 @@ fn as_presentation(link: &str) -> String {
     format!("{page}{joint}{}{place}", PRESENTED.trim_start_matches('?'))
 }
 
-/// That there is none.
-fn no_talk() -> ApiError {
-    ApiError::NoSuchPath("/talk, because this server has no talk; start it with --playlist FILE".to_owned())
+/// That there is none, or none for this guest.
+fn no_talk(state: &AppState, headers: &HeaderMap) -> ApiError {
+    let none = "/talk, because this server has no talk; start it with --playlist FILE";
+    let refusal = state.talk.as_ref().and_then(|_| teachers(state, headers).err());
+    refusal.unwrap_or_else(|| ApiError::NoSuchPath(none.to_owned()))
 }
 
 /// The talk, for whoever gives it.
 fn told<'a>(state: &'a AppState, headers: &HeaderMap) -> Option<&'a Talk> {
-    let gives = state.share.as_ref().is_none_or(|share| share.guest(headers) == Guest::Teacher);
-    state.talk.as_deref().filter(|_| gives)
+    state.talk.as_deref().filter(|_| leads(state, headers))
 }
 
 /// The number of the stop at which this browser is; 0 before the first.

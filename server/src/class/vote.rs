@@ -2,14 +2,14 @@
 
 mod paper;
 
-use app::draft::PICTURE_KEY;
+use app::draft::{PICTURE_KEY, PRESENTED};
 use app::parts::predict::Guess;
 use axum::extract::{Form, Query, RawQuery, State};
 use axum::http::{HeaderMap, Uri};
 use axum::response::{Html, IntoResponse, Redirect, Response};
 use axum::routing::get;
 use axum::{Extension, Router};
-use lab::wire::{RunSummary, View};
+use lab::wire::{Look, RunSummary, View};
 use leptos::nonce::Nonce;
 use serde::Deserialize;
 use uuid::Uuid;
@@ -36,8 +36,12 @@ const VOTER_MAX: usize = 36;
 pub const VOTE: &str = "/vote";
 /// Where the teacher asks.
 const ASK: &str = "/room/ask";
+/// Where the teacher goes to the run that answers.
+const SEE: &str = "/room/answer";
 /// The title of a question.
 const TITLE: &str = "What will happen?";
+/// And of one that a run has answered.
+const ANSWERED: &str = "Who was right?";
 
 /// What is sent with a vote.
 #[derive(Debug, Deserialize)]
@@ -54,7 +58,7 @@ struct Asked {
 
 /// The routes; without a shared lab they lead nowhere.
 pub(super) fn routes() -> Router<AppState> {
-    Router::new().route(VOTE, get(show).post(vote)).route(ASK, get(choose).post(ask))
+    Router::new().route(VOTE, get(show).post(vote)).route(ASK, get(choose).post(ask)).route(SEE, get(see_run))
 }
 
 /// The page on everybody's telephone, and on the teacher's screen. One that follows goes on when everybody is led on.
@@ -94,7 +98,10 @@ async fn asked(
     };
     let run = answer(state, &question).await?;
     let catalog = state.lab.catalog();
-    let about = paper::about(&question.spec, &catalog);
+    let mut about = paper::about(&question.spec, &catalog);
+    if !question.is_open() {
+        about = format!("<div class=\"asked\">{about}</div>");
+    }
     let body = if is_teacher {
         let way_in = way_in(state, share, headers, VOTE);
         // What is to be pressed, and afterwards the answer, is in view however long the question is.
@@ -107,7 +114,8 @@ async fn asked(
         let (said, to) = (question.vote(voter), address(query));
         let asked = paper::voters_part(&question, said, run.as_ref(), &catalog, &to);
         let count = paper::count(&question);
-        format!("<div class=\"wall follows\">{count}{about}{asked}{way_in}</div>")
+        let parts = if said.is_some() { asked + &about } else { about + &asked };
+        format!("<div class=\"wall follows\">{count}{parts}{way_in}</div>")
     } else {
         let voter = cookies::cookie(headers, VOTER).unwrap_or_default();
         let (said, to) = (question.vote(voter), address(query));
@@ -121,7 +129,25 @@ async fn asked(
             false => format!("{about}{asked}{}", before(state, voter).await?),
         }
     };
-    Ok(page(nonce, TITLE, Some(LOOK_AGAIN_S), &body))
+    let title = if run.as_ref().and_then(paper::outcome).is_some() { ANSWERED } else { TITLE };
+    Ok(page(nonce, title, Some(LOOK_AGAIN_S), &body))
+}
+
+/// Whether the room has voted, and has not been shown what came of it. From now on it has.
+pub(super) async fn is_to_be_told(state: &AppState) -> bool {
+    let Some(question) = state.ballot.question() else { return false };
+    answer(state, &question).await.is_ok_and(|run| run.is_some_and(|run| state.ballot.tell(&run.id)))
+}
+
+/// Takes the teacher, and every screen that follows, to the run that answers the question.
+async fn see_run(State(state): State<AppState>, headers: HeaderMap) -> Result<Redirect, ApiError> {
+    teachers(&state, &headers)?;
+    let Some(question) = state.ballot.question() else { return Ok(Redirect::to(VOTE)) };
+    let Some(run) = answer(&state, &question).await? else { return Ok(Redirect::to(VOTE)) };
+    let (page, picture) = (format!("/runs/{}", run.id), question.picture);
+    let shown = format!("{page}{PRESENTED}&{PICTURE_KEY}={}", picture.name());
+    state.lead.set(page, Look { picture, ..Look::default() });
+    Ok(Redirect::to(&shown))
 }
 
 /// The run that answers a question: the first that tells, else the latest. None before the first, and when they were forgotten.

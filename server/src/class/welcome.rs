@@ -1,11 +1,13 @@
 //! Where somebody arrives who has just typed the code: what the teacher asks, what the teacher shows, and the labs.
 
 use axum::extract::State;
-use axum::response::Html;
+use axum::http::HeaderMap;
+use axum::response::{IntoResponse, Redirect, Response};
 use axum::routing::get;
 use axum::{Extension, Router};
 
 use super::ballot::Question;
+use super::follow::leads;
 use super::room::not_shared;
 use super::vote::VOTE;
 use crate::headers::PageNonce;
@@ -26,9 +28,13 @@ pub(super) fn routes() -> Router<AppState> {
 async fn show(
     State(state): State<AppState>,
     Extension(PageNonce(nonce)): Extension<PageNonce>,
-) -> Result<Html<String>, ApiError> {
+    headers: HeaderMap,
+) -> Result<Response, ApiError> {
     if state.share.is_none() {
         return Err(not_shared(WELCOME));
+    }
+    if leads(&state, &headers) {
+        return Ok(Redirect::to("/room").into_response());
     }
     let is_asked = state.ballot.question().as_ref().is_some_and(Question::is_open);
     // What is to be done now stands out.
@@ -42,5 +48,5 @@ async fn show(
          <a class=\"button\" href=\"/follow\">Watch what the teacher starts</a>\
          <a class=\"{labs}\" href=\"/\">Try it yourself</a></nav>"
     );
-    Ok(page(&nonce, "You are in", Some(LOOK_AGAIN_S), &body))
+    Ok(page(&nonce, "You are in", Some(LOOK_AGAIN_S), &body).into_response())
 }

@@ -219,3 +219,36 @@ async fn whoever_opens_a_teachers_page_in_a_browser_reads_whose_it_is() {
     let page = room.server.send("GET /room", &[(JOIN, &room.code), ("Accept", "text/html")], b"").await;
     assert!(page.status == 403 && page.body.contains("the teacher's"), "{page:?}");
 }
+
+#[tokio::test]
+async fn without_a_talk_the_key_for_next_shows_every_screen_who_was_right() {
+    let room = Room::open().await;
+    let (teacher, guest) = ([(TEACHER, room.teacher.as_str())], [(JOIN, room.code.as_str())]);
+    let followed = async || room.server.send("GET /follow", &guest, b"").await.header("location").to_owned();
+    room.ask(LINK).await;
+    room.vote(1, "it-breaks", "").await;
+    room.run().await;
+    assert_eq!(room.server.send("GET /talk/next", &guest, b"").await.status, 204);
+    assert_eq!(room.server.send("GET /talk/next", &teacher, b"").await.header("location"), "/vote");
+    assert!(followed().await.starts_with("/vote") && room.teachers().await.contains("Who was right?"));
+    assert_eq!(room.server.send("GET /talk/next", &teacher, b"").await.status, 204);
+    assert!(
+        room.server.send("GET /room/answer", &teacher, b"").await.header("location").starts_with("/runs/")
+    );
+    assert!(followed().await.starts_with("/runs/"));
+}
+
+#[tokio::test]
+async fn every_page_of_a_shared_lab_leads_to_the_class() {
+    let room = Room::open().await;
+    assert!(
+        room.server
+            .send("GET /", &[(JOIN, &room.code)], b"")
+            .await
+            .body
+            .contains("<html lang=\"en\" data-shared")
+    );
+    assert!(!Server::start().await.get("/").await.body.contains("data-shared"));
+    let led = room.server.send("GET /class", &[(TEACHER, &room.teacher)], b"").await;
+    assert_eq!(led.header("location"), "/room");
+}

@@ -11,7 +11,7 @@ use lab::verdict::Verdict;
 use lab::wire::{RunSummary, View};
 
 use super::super::ballot::Question;
-use super::{ASK, VOTE};
+use super::{ASK, SEE, VOTE};
 use crate::class::links::ready;
 use crate::plain::escaped;
 
@@ -55,8 +55,11 @@ pub(super) fn voters_part(
     to: &str,
 ) -> String {
     if !question.is_open() {
-        let yours = said.map_or_else(|| "You did not vote.".to_owned(), |said| told(said, run));
-        return format!("{}<p class=\"yours\">{yours}</p>{}", came_out(run, catalog), bars(question, run));
+        let yours = match said {
+            Some(said) => format!("<p>{}</p>", told(said, run)),
+            None => "<p class=\"no-vote\">You did not vote.</p>".to_owned(),
+        };
+        return format!("{}{yours}{}", came_out(run, catalog, None), bars(question, run));
     }
     let buttons = Guess::ALL.map(|(guess, name, words)| {
         let class = if said == Some(guess) { " class=\"first\" aria-pressed=\"true\"" } else { "" };
@@ -81,7 +84,7 @@ pub(super) fn before(
     let strategy = catalog.strategy(&question.spec.scenario, &question.spec.strategy);
     let strategy = strategy.map(|card| escaped(&card.title)).unwrap_or_default();
     let yours = said.map(|said| told(said, Some(run))).unwrap_or_default();
-    format!("<hr><p>Before that, {strategy}:</p>{}<p>{yours}</p>", came_out(Some(run), catalog))
+    format!("<hr><p>Before that, {strategy}:</p>{}<p>{yours}</p>", came_out(Some(run), catalog, None))
 }
 
 /// What the teacher shows to all: the way here, how many have voted, and afterwards what they had said.
@@ -111,11 +114,15 @@ pub(super) fn teachers_part(
             if is_unanswered && question.takes_runs() { run_it("Run it again") } else { String::new() };
         return format!(
             "{}{}<form method=\"post\" action=\"{ASK}\">{again}<button name=\"link\" value=\"{address}\">Ask it again</button>{others}</form>",
-            came_out(run, catalog),
+            came_out(run, catalog, Some(SEE)),
             bars(question, run)
         );
     }
-    format!("{}<nav>{}{others}</nav>{way_in}", count(question), run_it("Run it"))
+    format!(
+        "{}<nav>{}{others}<small>After the run, <kbd>n</kbd> shows who was right.</small></nav>{way_in}",
+        count(question),
+        run_it("Run it")
+    )
 }
 
 /// How many have voted. Whoever sees what the others say, says the same: the count alone is shown before the run.
@@ -127,8 +134,8 @@ pub(super) fn count(question: &Question) -> String {
     format!("<p class=\"count\" role=\"status\">{count}</p>")
 }
 
-/// How the run came out, as far as it is known.
-fn came_out(run: Option<&RunSummary>, catalog: &Catalog) -> String {
+/// How the run came out, as far as it is known, with a link to its page or by another way there.
+fn came_out(run: Option<&RunSummary>, catalog: &Catalog, way: Option<&str>) -> String {
     let Some(run) = run else { return "<p>The run was forgotten.</p>".into() };
     let words = match (outcome(run), &run.verdict) {
         (Some(Guess::Holds), _) => "Every invariant held, in this run.".to_owned(),
@@ -139,9 +146,9 @@ fn came_out(run: Option<&RunSummary>, catalog: &Catalog) -> String {
         _ => "The run goes on. Its answer will show here.".into(),
     };
     format!(
-        "<p role=\"status\"><strong>{}</strong> <a href=\"/runs/{}\">See it</a></p>",
+        "<p class=\"came-out\" role=\"status\"><strong>{}</strong> <a href=\"{}\">See it</a></p>",
         escaped(&words),
-        escaped(&run.id)
+        way.map_or_else(|| format!("/runs/{}", escaped(&run.id)), str::to_owned)
     )
 }
 
