@@ -246,6 +246,17 @@ impl Hand {
         });
     }
 
+    /// Why a move was not made says nothing any more once the run is over.
+    pub fn forgets_problem_in_the_end(&self) {
+        let hand = *self;
+        let is_over = Memo::new(move |_| hand.replay.is_over());
+        effect(move || {
+            if is_over.get() {
+                hand.problem.set(None);
+            }
+        });
+    }
+
     /// A live run knows no steps: it goes on until something is told, and is paused again.
     pub fn stops_after_steps(&self) {
         let hand = *self;

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use lab::event::{Entry, Event};
 use leptos::prelude::*;
 use leptos::task::spawn_local;
 
@@ -128,13 +129,16 @@ fn Exports(replay: Replay) -> impl IntoView {
             let run = replay.run.get_untracked()?;
             let shell = if run.spec.engine.store == "postgres" { "psql" } else { "sqlite3" };
             let address = move |form: &str| format!("/api/v1/runs/{}/export?as={form}", run.id);
+            let never_began =
+                |entry: &Entry| matches!(&entry.event, Event::Header(header) if header.engines.is_empty());
+            let has_no_steps = replay.with_entries(|entries| entries.first().is_some_and(never_began));
+            let href = address(shell);
+            let steps = || view! { <a class="button" data-testid=testids::EXPORT_STEPS href=href>{words::steps(shell)}</a> };
             Some(view! {
                 <a class="button" data-testid=testids::EXPORT href=address("html")>
                     {words::SAVE}
                 </a>
-                <a class="button" data-testid=testids::EXPORT_STEPS href=address(shell)>
-                    {words::steps(shell)}
-                </a>
+                {(!has_no_steps).then(steps)}
             })
         },
     )

@@ -127,6 +127,16 @@ fn Panel(hand: Hand, on_anew: Option<Callback<Anew>>, shelf: Shelf, aims: bool) 
     }
 }
 
+/// The trouble that a hand can make: with the tray, by a crash, or by letting somebody wait.
+const BY_HAND: [HardshipKind; 6] = [
+    HardshipKind::Crash,
+    HardshipKind::Pause,
+    HardshipKind::LateMessage,
+    HardshipKind::DoubleMessage,
+    HardshipKind::LostMessage,
+    HardshipKind::LostAck,
+];
+
 /// What a hand can break here, by title, and under which premises: the cells of the promise table that say so. Those for
 /// which this run has the settings, or the others.
 fn breaches(spec: &Spec, catalog: &Catalog, is_set: bool) -> Vec<(String, String)> {
@@ -134,10 +144,17 @@ fn breaches(spec: &Spec, catalog: &Catalog, is_set: bool) -> Vec<(String, String
     let has_settings = |cell: &Promise| {
         let witness = cell.witness.as_ref();
         let gives_up = witness.is_none_or(|witness| spec.retry.gives_up_like(&witness.retry));
+        let may_come = |needed: &Hardship| {
+            BY_HAND.contains(&needed.kind)
+                || spec.hardships.iter().any(|hardship| hardship.kind == needed.kind)
+        };
         gives_up
+            && witness.is_none_or(|witness| witness.hardships.iter().all(may_come))
             && knobs.iter().all(|knob| {
-                let needed = witness.map_or(knob.default, |witness| witness.knob(&knob.name));
-                needed == knob.default || spec.knob(&knob.name) != knob.default
+                let (needed, set) =
+                    (witness.map_or(knob.default, |witness| witness.knob(&knob.name)), spec.knob(&knob.name));
+                let is_alone = set == 1 && needed > 1;
+                !is_alone && (needed == knob.default || set != knob.default)
             })
     };
     let promises = catalog.strategy(&spec.scenario, &spec.strategy).map_or(&[][..], |card| &card.promises);

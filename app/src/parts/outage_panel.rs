@@ -35,8 +35,11 @@ pub fn OutagePanel(
             data-mover="everybody"
         >
             <LoadSliders hand />
-            <h2 id="outages-title">{words::TITLE}</h2>
-            <div class="hand-tools" role="group" aria-label=words::BUTTONS title=words::ABOUT>{buttons}{crashes}</div>
+            <div class="hand-tools" role="group" aria-label=words::BUTTONS title=words::ABOUT>
+                <h2 id="outages-title">{words::TITLE}</h2>
+                {buttons}
+                {crashes}
+            </div>
             <p class="quiet">{words::ABOUT}</p>
             <p class="fault" role="alert">{piece(move || hand.problem.get())}</p>
         </section>

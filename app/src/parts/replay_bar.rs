@@ -24,6 +24,7 @@ pub fn ReplayBar(
     hand.stops_after_steps();
     hand.makes_early_move();
     hand.awaits_replacement();
+    hand.forgets_problem_in_the_end();
     // Whoever is to choose the next move would take a play button for one.
     let is_asked = Memo::new(move |_| hand.is_asked());
     let play = move || match (moves_on.get(), is_asked.get()) {

@@ -7,7 +7,7 @@ use web_sys::{Element, PointerEvent};
 
 use crate::browser;
 use crate::hand::Hand;
-use crate::live::{Each, attribute, piece, piece_when, press};
+use crate::live::{Each, attribute, piece, piece_when, press, text};
 use crate::testids;
 use crate::words::tray as words;
 use crate::words::{EARLIER, LATER};
@@ -134,11 +134,18 @@ fn OneCard(hand: Hand, card: Card, place: usize, names: Vec<String>) -> impl Int
             lose_ack(),
         ]
     };
+    let own = format!("-{name}");
+    let refusal = move || {
+        let is_own = hand.pressed.with_value(|id| id.as_ref().is_some_and(|id| id.ends_with(&own)));
+        hand.problem.get().filter(|_| is_own).unwrap_or_default()
+    };
     view! {
         <span class="grip" aria-hidden="true">"\u{2630}"</span>
         <span class="who">{name.clone()}</span>
         <span class="what">{words::card(&at, partition, loses_ack)}</span>
         <span class="deeds" role="group" aria-label=name.clone()>{buttons}</span>
+        // On a phone the moves, where it is said aloud, are a screen away.
+        <p class="fault" aria-hidden="true">{text(refusal)}</p>
     }
 }
 

@@ -5,6 +5,7 @@ use lab::matrix::with_crash;
 use lab::schedule::{self, CHOICES_IN_ADDRESS_MAX, Choice, Schedule};
 use lab::spec::{Selector, Spec};
 use lab::what_if::with_live_crashes;
+use lab::wire::State;
 use leptos::prelude::*;
 
 use super::Replay;
@@ -35,7 +36,7 @@ impl Replay {
             self.with_entries(|entries| schedule::of_journal(&entries[..shown.min(entries.len())]));
         // Where all moves were made nothing is left to choose: then the last one is the reader's.
         let all = self.with_entries(schedule::of_journal).len();
-        if choices.len() == all && self.verdict.with_untracked(Option::is_some) {
+        if choices.len() == all && self.state.get_untracked() == Some(State::Finished) {
             choices.truncate(all.saturating_sub(self.with_entries(left_over)));
             choices.pop();
         }

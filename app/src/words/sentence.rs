@@ -39,6 +39,9 @@ pub fn on(stage: &Stage, entry: &Entry) -> String {
 pub fn of(entry: &Entry) -> String {
     let who = entry.actor.as_deref().unwrap_or("the run");
     match &entry.event {
+        Event::Header(header) if header.engines.is_empty() => {
+            "The run is asked for, and never begins.".into()
+        }
         Event::Header(header) => {
             let engines: Vec<&str> = header.engines.values().map(String::as_str).collect();
             format!(

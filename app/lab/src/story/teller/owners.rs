@@ -105,7 +105,7 @@ impl Teller<'_> {
         }
         let clock = if self.spec.is_scheduled() && ran_out.is_some() { AFTER_A_LEASE } else { "" };
         let text = format!(
-            "{} of the lock service was cut off from the other two [{}]: they did not hear whoever talked to it any more.{clock}",
+            "The lock service's {} was cut off from the other two [{}]: they did not hear whoever talked to it any more.{clock}",
             outage.port.name(),
             entry.seq
         );
