@@ -78,6 +78,14 @@ impl Chooser {
         }
     }
 
+    /// Whether a list has named this step, and is past it.
+    pub fn is_past(&self, choice: &Choice) -> bool {
+        match self {
+            Self::Seeded(_) => false,
+            Self::Recorded(list) | Self::ByHand(list, _) => list.times.get(choice) == Some(&0),
+        }
+    }
+
     /// Whether a list names an actor at all, in what was followed or in what is left.
     pub fn knows(&self, actor: &str) -> bool {
         match self {

@@ -5,7 +5,7 @@
 //! as the beginning of a transaction, so that what the list is about happens in the list's order.
 
 use lab::hand::{NETWORK, TrayMove};
-use lab::names::RELAY;
+use lab::names::{COMMIT, RELAY};
 use lab::schedule::Choice;
 
 use super::director::Director;
@@ -20,6 +20,8 @@ const PASSED_MAX: u64 = 12;
 /// How the names of consumers begin, and the one step for which they rest.
 const CONSUMER: &str = "consumer-";
 const RECEIVE: &str = "receive";
+/// The step in which a message is sent.
+const PUBLISH: &str = "publish";
 /// Steps with which no second attempt begins unless the first one did.
 const GUARDED: [&str; 2] = ["read", "write"];
 
@@ -54,7 +56,7 @@ impl Director {
         is_astray && !self.actors.iter().any(stands_still) && self.actors.iter().any(Actor::may_move)
     }
 
-    /// The relay that moves before a choice about a card which is not on the tray yet. A list from a strategy without relays does
+    /// Who moves before a choice about a card which is not on the tray yet. A list from a strategy without relays does
     /// not say when they move, and what a hand did to a message would else be lost on the cure. A journal's own list names its
     /// relays, so it is left as it is.
     pub(super) async fn brings_card(&mut self, choice: &Choice) -> Result<Option<usize>, Error> {
@@ -73,7 +75,18 @@ impl Director {
         };
         let wake = Choice { actor: relay.name.to_string(), label: WAKE.into(), occurrence: 1 };
         self.passed += 1;
-        Ok(self.follow(&wake).await?.ok())
+        match self.actors.iter().position(|actor| self.has_sent_before_its_commit(actor)) {
+            Some(service) => Ok(Some(service)),
+            None => Ok(self.follow(&wake).await?.ok()),
+        }
+    }
+
+    /// Whether an actor stands before a commit whose message, says the list, is sent already: no relay sees its row before that.
+    fn has_sent_before_its_commit(&self, actor: &Actor) -> bool {
+        let Ok(next) = format!("{}/{}", actor.name, actor.step).parse::<Choice>() else { return false };
+        actor.may_move()
+            && next.label == COMMIT
+            && self.chooser.is_past(&Choice { label: PUBLISH.into(), ..next })
     }
 
     /// Compares a choice with the step of its actor, which may move.

@@ -329,3 +329,23 @@ async fn a_message_that_a_hand_has_doubled_is_doubled_behind_a_relay_too() {
     let again = play(moves.iter().map(ToString::to_string).collect()).await;
     assert_eq!(lab::schedule::of_journal(&again), moves);
 }
+
+#[tokio::test]
+async fn the_cure_for_a_double_made_by_hand_gets_that_double_whenever_it_was_sent() {
+    let (lab, _folder) = open_lab().await;
+    let double = "network/double:order-1.placed#1";
+    for (strategy, choices) in [
+        ("publish-before-commit", ["service-1/publish#1", double, "service-1/commit#1"]),
+        ("publish-after-commit", ["service-1/commit#1", "service-1/publish#1", double]),
+    ] {
+        let fields = json!({
+            "lab": "outbox", "strategy": strategy, "workload": { "keeps_inbox": 0 },
+            "schedule": { "kind": "recorded", "choices": choices },
+        });
+        let cure = story_of(fields).await.next.swap_remove(0).spec.expect("a cure");
+        let entries = run(&lab, cure).await;
+        let deliveries = entries.iter().filter(|entry| matches!(entry.event, Event::Delivered { .. }));
+        assert_eq!(deliveries.count(), 2, "{strategy}: {entries:#?}");
+        assert!(crate::harness::verdict(&entries).holds(), "{strategy}");
+    }
+}

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use super::luck::Same;
 use super::{Asked, is_crowd};
 use crate::catalog::{Knob, Promise, PromiseValue, StrategyCard};
+use crate::hand::NETWORK;
 use crate::knobs;
 use crate::knobs::ACKNOWLEDGED;
 use crate::spec::{HardshipKind, Spec};
@@ -72,11 +73,14 @@ impl Asked<'_> {
         let (again, same) = self.again();
         // Without what the seed drew, where a promise was never tried with it.
         let calm = Spec { schedule: again.schedule.clone(), ..self.spec.clone() };
+        let is_on_tray = again.schedule.choices().iter().any(|choice| choice.actor == NETWORK);
         let (anew, crashing) = (self.anew(), self.anew_with_crashes());
         let [again, calm, anew, crashing] = [&again, &calm, &anew, &crashing].map(|spec| self.about(spec));
         let cure = |card| {
             if !self.has_same_steps(card) {
-                return [&crashing, &anew].into_iter().find_map(|run| run.cure(card, broken, Same::Askers));
+                // What a hand did to messages stands in the list alone, and finds them behind a relay too.
+                let mut runs = is_on_tray.then_some(&again).into_iter().chain([&crashing, &anew]);
+                return runs.find_map(|run| run.cure(card, broken, Same::Askers));
             }
             let cure = again
                 .cure(card, broken, again.under(card, same))
