@@ -17,8 +17,13 @@ export class Server {
     private readonly said: string[],
   ) {}
 
-  static async start(): Promise<Server> {
-    return Server.on('127.0.0.1:0', await mkdtemp(join(tmpdir(), 'interleave-end2end-')));
+  static async start(more: string[] = []): Promise<Server> {
+    return Server.on('127.0.0.1:0', await mkdtemp(join(tmpdir(), 'interleave-end2end-')), more);
+  }
+
+  /** What it has printed, so far. */
+  get printed(): string {
+    return this.said.join('\n');
   }
 
   /** What went wrong inside it, so far: a page may look fine while a task has died. */
@@ -56,9 +61,9 @@ export class Server {
     }
   }
 
-  private static async on(listen: string, data: string): Promise<Server> {
+  private static async on(listen: string, data: string, more: string[] = []): Promise<Server> {
     const engine = `postgres=${told('INTERLEAVE_TEST_POSTGRES')}`;
-    const flags = ['serve', '--listen', listen, '--data', data, '--engine', engine];
+    const flags = ['serve', '--listen', listen, '--data', data, '--engine', engine, ...more];
     const child = spawn(told('INTERLEAVE_BIN'), flags, { stdio: ['ignore', 'pipe', 'pipe'] });
     const said: string[] = [];
     createInterface({ input: child.stderr }).on('line', (line) => said.push(line));

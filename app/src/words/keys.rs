@@ -19,7 +19,7 @@ pub const KEYS: [(&str, &str); 12] = [
     ("v", still("To the next conflict or violation")),
     ("m", still("Lanes, map, both, code, SQL, or flow")),
     ("p", still("Presentation: large type, stage and verdict only")),
-    ("n, b", still("To the next, to the previous stop of a talk, where one is given")),
+    ("n, b", still("To the next, to the previous stop of a talk; after a vote, n shows who was right")),
     ("Escape", still("Leave the presentation, drop the selection")),
     ("?", still("This list")),
 ];

@@ -28,7 +28,7 @@ pub struct Question {
     votes: BTreeMap<String, Guess>,
     /// The runs that may answer it, as they were started; since the first of them nobody votes any more.
     pub runs: Vec<String>,
-    /// The run by which the room was shown who was right.
+    /// The answer that the room was shown.
     told: Option<String>,
 }
 
@@ -138,11 +138,11 @@ impl Ballot {
         }
     }
 
-    /// Whether anybody voted on what is asked now, and the room has not been shown this run's answer yet. From now on it has.
-    pub fn tell(&self, run: &str) -> bool {
+    /// Whether anybody voted on what is asked now, and the room has not been shown this answer yet. From now on it has.
+    pub fn tell(&self, answer: &str) -> bool {
         let mut questions = self.questions();
         let asked = questions.back_mut().filter(|question| question.votes() > 0);
-        asked.is_some_and(|question| question.told.replace(run.to_owned()).as_deref() != Some(run))
+        asked.is_some_and(|question| question.told.replace(answer.to_owned()).as_deref() != Some(answer))
     }
 
     /// Forgets all questions.

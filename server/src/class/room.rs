@@ -14,6 +14,7 @@ use qrcode::render::svg;
 use tokio::time::sleep;
 
 use super::talk;
+use super::vote::QUESTION;
 use crate::headers::PageNonce;
 use crate::plain::{escaped, page};
 use crate::problem::ApiError;
@@ -48,10 +49,10 @@ async fn room(
     let body = format!(
         "{way_in}{}<p>A screen that is to show whatever you start: <a href=\"/follow\">{shown}/follow</a></p>\
          <nav><a class=\"button\" href=\"/\">To the labs</a><a class=\"button\" href=\"/talk\">The talk</a>\
-         <a class=\"button\" href=\"/room/ask\">Ask the room</a><a class=\"button\" href=\"/vote\">The last question</a></nav>\
+         <a class=\"button\" href=\"/room/ask\">Ask the room</a><a class=\"button\" href=\"{QUESTION}\">The last question</a></nav>\
          <details><summary>Clear the room</summary><form method=\"post\" action=\"/room/clear\">\
          <button>End every run, forget those that are not pinned, and all votes</button></form></details>",
-        talk::keys(&state, &nonce)
+        talk::keys(&nonce)
     );
     Ok(page(&nonce, "The room", None, &body))
 }

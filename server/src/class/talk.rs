@@ -159,7 +159,7 @@ async fn list(
          <nav><a class=\"button\" href=\"/talk/back\">Back</a><a class=\"button\" href=\"/talk/next\">Next</a>\
          <a class=\"button\" href=\"/talk/notes\">The notes alone, for a screen of your own</a></nav>\
          <ol>{items}</ol>{}",
-        keys(&state, &nonce)
+        keys(&nonce)
     );
     page(&nonce, &talk.title, None, &body).into_response()
 }
@@ -211,8 +211,15 @@ async fn go(
     let mut kept = HeaderMap::new();
     let keep_presenting =
         |kept: &mut HeaderMap| cookies::keep(kept, PRESENTS, if is_presented { "1" } else { "0" }, TALK);
-    // Before it goes on, the room sees who was right, talk or no talk. Whoever goes elsewhere has passed that over.
-    if leads(&state, &headers) && is_to_be_told(&state).await && to == "next" {
+    // Before a talk goes on, the room sees who was right; whoever goes to another stop has passed that over. Without a talk
+    // there is nowhere else to go.
+    let is_due = match state.talk {
+        Some(_) => leads(&state, &headers) && is_to_be_told(&state).await,
+        None => {
+            leads(&state, &headers) && state.ballot.question().is_some_and(|question| !question.is_open())
+        }
+    };
+    if is_due && to == "next" {
         state.lead.to_vote();
         keep_presenting(&mut kept);
         return (kept, Redirect::to(VOTE)).into_response();
@@ -271,21 +278,21 @@ fn asked(state: &AppState, stop: &Stop) -> Option<Spec> {
     spec_of(&stop.link, &state.lab.catalog()).ok()
 }
 
-/// The way on from a plain page of the talk, by buttons and by the keys of every other page. Nothing without a talk.
+/// The way on from a plain page of the talk, by buttons and by the keys of every other page; without a talk, the keys alone.
 pub(super) fn way_on(state: &AppState, nonce: &Nonce) -> String {
     if state.talk.is_none() {
-        return String::new();
+        return keys(nonce);
     }
     format!(
         "<nav><a class=\"button\" href=\"/talk/back\">Back</a><a class=\"button\" href=\"/talk/next\">Next</a></nav>\
          {}",
-        keys(state, nonce)
+        keys(nonce)
     )
 }
 
-/// The keys of every other page, for a plain one. Nothing without a talk.
-pub(super) fn keys(state: &AppState, nonce: &Nonce) -> String {
-    if state.talk.is_none() { String::new() } else { format!("<script nonce=\"{nonce}\">{KEYS}</script>") }
+/// The keys of every other page, for a plain one.
+pub(super) fn keys(nonce: &Nonce) -> String {
+    format!("<script nonce=\"{nonce}\">{KEYS}</script>")
 }
 
 /// The link, to open as a presentation. What names a place on the page stays behind the query.

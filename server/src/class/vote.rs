@@ -38,6 +38,8 @@ pub const VOTE: &str = "/vote";
 const ASK: &str = "/room/ask";
 /// Where the teacher goes to the run that answers.
 const SEE: &str = "/room/answer";
+/// And back to the question.
+pub(super) const QUESTION: &str = "/room/question";
 /// The title of a question.
 const TITLE: &str = "What will happen?";
 /// And of one that a run has answered.
@@ -58,7 +60,8 @@ struct Asked {
 
 /// The routes; without a shared lab they lead nowhere.
 pub(super) fn routes() -> Router<AppState> {
-    Router::new().route(VOTE, get(show).post(vote)).route(ASK, get(choose).post(ask)).route(SEE, get(see_run))
+    let teachers = Router::new().route(SEE, get(see_run)).route(QUESTION, get(see_question));
+    teachers.route(ASK, get(choose).post(ask)).route(VOTE, get(show).post(vote))
 }
 
 /// The page on everybody's telephone, and on the teacher's screen. One that follows goes on when everybody is led on.
@@ -136,7 +139,18 @@ async fn asked(
 /// Whether the room has voted, and has not been shown what came of it. From now on it has.
 pub(super) async fn is_to_be_told(state: &AppState) -> bool {
     let Some(question) = state.ballot.question() else { return false };
-    answer(state, &question).await.is_ok_and(|run| run.is_some_and(|run| state.ballot.tell(&run.id)))
+    // A run that went on when it was shown has more to tell afterwards.
+    let is_news = |run: RunSummary| state.ballot.tell(&format!("{} {}", run.id, run.verdict.is_some()));
+    answer(state, &question).await.is_ok_and(|run| run.is_some_and(is_news))
+}
+
+/// Takes the teacher, and every screen that follows, to the question.
+async fn see_question(State(state): State<AppState>, headers: HeaderMap) -> Result<Redirect, ApiError> {
+    teachers(&state, &headers)?;
+    if state.ballot.question().is_some() {
+        state.lead.to_vote();
+    }
+    Ok(Redirect::to(VOTE))
 }
 
 /// Takes the teacher, and every screen that follows, to the run that answers the question.

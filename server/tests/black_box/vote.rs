@@ -231,11 +231,12 @@ async fn without_a_talk_the_key_for_next_shows_every_screen_who_was_right() {
     assert_eq!(room.server.send("GET /talk/next", &guest, b"").await.status, 204);
     assert_eq!(room.server.send("GET /talk/next", &teacher, b"").await.header("location"), "/vote");
     assert!(followed().await.starts_with("/vote") && room.teachers().await.contains("Who was right?"));
-    assert_eq!(room.server.send("GET /talk/next", &teacher, b"").await.status, 204);
     assert!(
         room.server.send("GET /room/answer", &teacher, b"").await.header("location").starts_with("/runs/")
     );
     assert!(followed().await.starts_with("/runs/"));
+    room.server.send("GET /talk/next", &teacher, b"").await;
+    assert!(followed().await.starts_with("/vote"));
 }
 
 #[tokio::test]

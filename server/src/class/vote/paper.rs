@@ -6,14 +6,14 @@ use app::words::{ORDER, summary};
 use lab::catalog::Catalog;
 use lab::query::workbench_address;
 use lab::schedule::Choice;
-use lab::spec::{HardshipKind, Spec};
+use lab::spec::{Hardship, HardshipKind, Spec};
 use lab::verdict::Verdict;
 use lab::wire::{RunSummary, View};
 
 use super::super::ballot::Question;
 use super::{ASK, SEE, VOTE};
 use crate::class::links::ready;
-use crate::plain::escaped;
+use crate::plain::{COUNT, escaped};
 
 /// So many steps of a recorded order are told.
 const CHOICES_MAX: usize = 12;
@@ -38,12 +38,31 @@ fn facts(spec: &Spec, catalog: &Catalog) -> Vec<(String, String)> {
     spec.hardships
         .retain(|hardship| hardship.kind != HardshipKind::Crash || actors.contains(&hardship.at.actor));
     let mut facts = summary::facts(&spec, catalog);
+    // A room reads neither "Buyers: 2 buyers" nor the spelling of an address.
+    for (label, value) in &mut facts {
+        let counted = value.split_once(' ').filter(|(_, unit)| label.to_lowercase().starts_with(unit));
+        let bare = counted.map_or(value.as_str(), |(number, _)| number);
+        *value = bare.split(", ").map(in_words).collect::<Vec<_>>().join(", ");
+    }
+    let comes_back = |crash: &Hardship| crash.kind == HardshipKind::Crash && crash.for_ms.is_none();
+    if spec.hardships.iter().any(comes_back) {
+        facts.push(("After a crash".to_owned(), "it starts again, and knows only what is stored".to_owned()));
+    }
     let choices = spec.schedule.choices().iter().take(CHOICES_MAX);
     let order: Vec<String> = choices.map(|Choice { actor, label, .. }| format!("{actor} {label}")).collect();
     if !order.is_empty() {
         facts.push((ORDER.to_owned(), order.join(", ")));
     }
     facts
+}
+
+/// `consumer-1/ack#1` as it is said; what is no step stays as it is.
+fn in_words(place: &str) -> String {
+    match place.parse() {
+        Ok(Choice { actor, label, occurrence: 1 }) => format!("the first {label} of {actor}"),
+        Ok(Choice { actor, label, occurrence }) => format!("{label} number {occurrence} of {actor}"),
+        Err(_) => place.to_owned(),
+    }
 }
 
 /// What somebody in the room sees: the buttons, which send a vote to this address, and afterwards who was right.
@@ -131,7 +150,7 @@ pub(super) fn count(question: &Question) -> String {
         1 => "1 vote".to_owned(),
         count => format!("{count} votes"),
     };
-    format!("<p class=\"count\" role=\"status\">{count}</p>")
+    format!("{COUNT}{count}</p>")
 }
 
 /// How the run came out, as far as it is known, with a link to its page or by another way there.
