@@ -127,16 +127,6 @@ fn Panel(hand: Hand, on_anew: Option<Callback<Anew>>, shelf: Shelf, aims: bool) 
     }
 }
 
-/// The trouble that a hand can make: with the tray, by a crash, or by letting somebody wait.
-const BY_HAND: [HardshipKind; 6] = [
-    HardshipKind::Crash,
-    HardshipKind::Pause,
-    HardshipKind::LateMessage,
-    HardshipKind::DoubleMessage,
-    HardshipKind::LostMessage,
-    HardshipKind::LostAck,
-];
-
 /// What a hand can break here, by title, and under which premises: the cells of the promise table that say so. Those for
 /// which this run has the settings, or the others.
 fn breaches(spec: &Spec, catalog: &Catalog, is_set: bool) -> Vec<(String, String)> {
@@ -144,12 +134,11 @@ fn breaches(spec: &Spec, catalog: &Catalog, is_set: bool) -> Vec<(String, String
     let has_settings = |cell: &Promise| {
         let witness = cell.witness.as_ref();
         let gives_up = witness.is_none_or(|witness| spec.retry.gives_up_like(&witness.retry));
-        let may_come = |needed: &Hardship| {
-            BY_HAND.contains(&needed.kind)
-                || spec.hardships.iter().any(|hardship| hardship.kind == needed.kind)
-        };
+        // For all other trouble a hand has something that does the same: a crash, a wait, a move on the tray.
+        let is_poisoned =
+            |spec: &Spec| spec.hardships.iter().any(|hardship| hardship.kind == HardshipKind::Poison);
         gives_up
-            && witness.is_none_or(|witness| witness.hardships.iter().all(may_come))
+            && (is_poisoned(spec) || !witness.is_some_and(is_poisoned))
             && knobs.iter().all(|knob| {
                 let (needed, set) =
                     (witness.map_or(knob.default, |witness| witness.knob(&knob.name)), spec.knob(&knob.name));
@@ -168,7 +157,13 @@ fn breaches(spec: &Spec, catalog: &Catalog, is_set: bool) -> Vec<(String, String
         let card = catalog.invariant(&cell.invariant)?;
         Some((card.title.clone(), cell.premises.clone()))
     });
-    titled.take(BREACHES_MAX).collect()
+    let mut named: Vec<(String, String)> = Vec::new();
+    for (title, premises) in titled {
+        if named.len() < BREACHES_MAX && named.iter().all(|(known, _)| *known != title) {
+            named.push((title, premises));
+        }
+    }
+    named
 }
 
 /// Whether no order of moves takes a lease away: it is a lock service's, and nobody stands still, dies or is cut off.

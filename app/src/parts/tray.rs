@@ -173,6 +173,7 @@ fn drop_card(hand: Hand, cards: Memo<Option<Vec<Card>>>, event: &PointerEvent) {
     let (Some(from), Some(to)) = (place(&card), place(&target)) else { return };
     if from != to {
         let before = names.get(if from < to { to + 1 } else { to }).cloned();
+        hand.pressed.set_value(Some(format!("tray-earlier-{}", names[from])));
         hand.make(Deed::Tray(TrayMove { act: TrayAct::Put, card: names[from].clone(), before }));
     }
 }

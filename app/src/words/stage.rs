@@ -155,7 +155,7 @@ pub const LASTING: [&str; 7] = [
     "open transaction",
     "waits",
     "stands still",
-    "lease: until the lock service may grant it to somebody else, by its own clock; nobody tells the holder",
+    "lease: until it is given back, runs out or, where the lock service does not say when, goes to the next; nobody tells the holder",
     "on a row: written, not committed yet",
     "below a row: whose lock is on it, until that transaction ends or, in PostgreSQL, fails; SQLite has one lock for all rows",
 ];

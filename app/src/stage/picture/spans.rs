@@ -23,7 +23,6 @@ const OPENED_PX: f64 = 12.0;
 
 impl Pen<'_> {
     pub(super) fn spans(&mut self) {
-        let first = self.shapes.len();
         for (lane, place) in self.places.lanes.clone().iter().enumerate() {
             let mut drawn = [f64::MIN; SpanKind::COUNT];
             // For how many pixels a row was locked since its last bar.
@@ -72,9 +71,9 @@ impl Pen<'_> {
                 }
             }
         }
-        // In low lanes the words of one would lie under the bars of the next.
+        // In low lanes the words of one would lie under the bars of the next, and the figures of a row under the lock above it.
         let is_words = |shape: &Shape| matches!(shape, Shape::Text { .. });
-        let (words, bars): (Vec<_>, Vec<_>) = self.shapes.drain(first..).partition(is_words);
+        let (words, bars): (Vec<_>, Vec<_>) = self.shapes.drain(..).partition(is_words);
         self.shapes.extend(bars);
         self.shapes.extend(words);
     }

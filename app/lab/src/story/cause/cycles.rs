@@ -18,7 +18,7 @@ pub(super) fn told(proof: &Proof<'_>) -> Option<String> {
 pub(super) fn conclusion(invariant: &str) -> Option<&'static str> {
     Some(match invariant {
         "no-dirty-write" => "Each replaced what the other one had written, so neither can have come first",
-        "no-aborted-read" => "Somebody went on with a value that was taken back: it never was",
+        "no-aborted-read" => "Somebody went on with a value that was never committed",
         "no-intermediate-read" => "Somebody went on with a value that its own writer did not mean to leave",
         "no-circular-flow" => "Each saw what the other one wrote, so neither can have come first",
         "no-vanishing-transaction" => {
