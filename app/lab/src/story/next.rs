@@ -309,7 +309,7 @@ impl Asked<'_> {
             again.is_none() && !self.spec.is_scheduled() && seen.mishaps.struck().iter().any(is_unlisted);
         let spec = again.map_or_else(|| self.for_all(), |(spec, _)| spec);
         let address = query::compare_address(&spec, &names, self.catalog);
-        let text = if may_miss || seen.was_cut_by_hand {
+        let text = if may_miss || seen.was_cut_by_hand || seen.was_tray_used {
             "The same rows and the same seed, one picture for each, moved by one clock. What a hand broke may not break again."
         } else {
             "The same rows, the same seed and the same hardships, one picture for each, moved by one clock."

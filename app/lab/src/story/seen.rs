@@ -94,6 +94,8 @@ pub(super) struct Seen {
     pub cut: Option<(u64, String)>,
     /// Whether a hand made an outage: no spec says so.
     pub was_cut_by_hand: bool,
+    /// Whether a hand did something to a message: only a list of moves says so.
+    pub was_tray_used: bool,
     /// Whether any step was cut off, or did not reach what it needed.
     pub has_failed_step: bool,
 }
@@ -149,6 +151,7 @@ impl Seen {
         match &entry.event {
             Event::Departed { .. } => self.add(Counted::Departures, || vec![entry.clone()]),
             Event::LeaseGranted { .. } => self.has_leases = true,
+            Event::Tray(_) => self.was_tray_used = true,
             Event::Interrupted { reason } => self.cut = Some((entry.seq, reason.clone())),
             Event::OutageBegan(outage) => {
                 self.was_out.insert(outage.port);

@@ -74,7 +74,8 @@ impl Director {
             return Ok(None);
         };
         let wake = Choice { actor: relay.name.to_string(), label: WAKE.into(), occurrence: 1 };
-        self.passed += 1;
+        // Whoever sends one message after the other is getting somewhere.
+        self.passed = if relay.step.starts_with(PUBLISH) { 0 } else { self.passed + 1 };
         match self.actors.iter().position(|actor| self.has_sent_before_its_commit(actor)) {
             Some(service) => Ok(Some(service)),
             None => Ok(self.follow(&wake).await?.ok()),

@@ -2,10 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use super::luck::Same;
+use super::luck::{Same, has_tray_moves};
 use super::{Asked, is_crowd};
 use crate::catalog::{Knob, Promise, PromiseValue, StrategyCard};
-use crate::hand::NETWORK;
 use crate::knobs;
 use crate::knobs::ACKNOWLEDGED;
 use crate::spec::{HardshipKind, Spec};
@@ -73,14 +72,14 @@ impl Asked<'_> {
         let (again, same) = self.again();
         // Without what the seed drew, where a promise was never tried with it.
         let calm = Spec { schedule: again.schedule.clone(), ..self.spec.clone() };
-        let is_on_tray = again.schedule.choices().iter().any(|choice| choice.actor == NETWORK);
-        let (anew, crashing) = (self.anew(), self.anew_with_crashes());
+        // What a hand did to messages stands in the list alone, and finds them behind a relay too.
+        let [anew, crashing] = [self.anew(), self.anew_with_crashes()].map(|spec| {
+            if has_tray_moves(&again) { Spec { schedule: again.schedule.clone(), ..spec } } else { spec }
+        });
         let [again, calm, anew, crashing] = [&again, &calm, &anew, &crashing].map(|spec| self.about(spec));
         let cure = |card| {
             if !self.has_same_steps(card) {
-                // What a hand did to messages stands in the list alone, and finds them behind a relay too.
-                let mut runs = is_on_tray.then_some(&again).into_iter().chain([&crashing, &anew]);
-                return runs.find_map(|run| run.cure(card, broken, Same::Askers));
+                return [&crashing, &anew].into_iter().find_map(|run| run.cure(card, broken, Same::Askers));
             }
             let cure = again
                 .cure(card, broken, again.under(card, same))
@@ -248,6 +247,12 @@ impl Asked<'_> {
         if self.circumstances.seen.was_cut_by_hand {
             text +=
                 " The outage that a hand made is not repeated: without one, nothing may be put to the test.";
+        }
+        if self.circumstances.seen.was_tray_used && !has_tray_moves(&cure.spec) {
+            text +=
+                " What a hand did to messages is not repeated: without it, nothing may be put to the test.";
+        } else if self.circumstances.seen.was_tray_used && cure.card.name != self.spec.strategy {
+            text += " What a hand did to a message is done again if that message is on its way just then; else it is passed over.";
         }
         if self.is_spared_in(&cure.spec) {
             text +=

@@ -3,6 +3,7 @@
 use super::cures::is_own;
 use super::{Asked, CROWD_KNOBS};
 use crate::catalog::{Knob, StrategyCard};
+use crate::hand::NETWORK;
 use crate::knobs;
 use crate::names::{COMMIT, RELAY};
 use crate::schedule::Schedule;
@@ -121,6 +122,10 @@ impl Asked<'_> {
             is_chosen && own.is_some_and(|own| is_used(own, &knob.name)) && !is_used(other, &knob.name)
         };
         let is_spared = is_spared || self.scenario.knobs.iter().any(is_gone);
+        // Another relay takes other steps, and may not have sent the message that a hand meant.
+        let is_relayed = self.spec.schedule.choices().iter().any(|choice| role(&choice.actor) == RELAY);
+        let is_spared =
+            is_spared || is_relayed && has_tray_moves(self.spec) && other.name != self.spec.strategy;
         if is_spared || may_miss && !is_spread_alike { same.without_trouble() } else { same }
     }
 
@@ -270,6 +275,11 @@ impl Asked<'_> {
         let is_first = choices.first().is_some_and(|choice| choice.actor == actor);
         role(actor) != BUYER || is_first || wanted <= self.spec.knob(knobs::QUANTITY)
     }
+}
+
+/// Whether its list of moves does something to a message.
+pub(super) fn has_tray_moves(spec: &Spec) -> bool {
+    spec.schedule.choices().iter().any(|choice| choice.actor == NETWORK)
 }
 
 /// Whether a strategy's own code takes a step.
