@@ -46,11 +46,7 @@ const PRESENTING: [&str; 3] = ["/labs/", "/runs/", "/compare?"];
 /// Pages that have no others below them, without the slash.
 const PAGES: [&str; 10] =
     ["", "lessons", "challenges", "runs", "compare", "room", "follow", "vote", "class", "talk"];
-/// The keys of a talk on a plain page: on, back, and what is to run; unless keys that are letters were switched off.
-const KEYS: &str = "addEventListener('keydown',e=>{\
-let to={n:'/talk/next',b:'/talk/back',r:document.getElementById('run')?.href}[e.key],off;\
-try{off=localStorage.getItem('keys-off')}catch{}\
-if(to&&!off&&!e.ctrlKey&&!e.metaKey&&!e.altKey)location=to})";
+const KEYS: &str = include_str!("keys.js");
 
 /// A talk.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
