@@ -5,7 +5,7 @@ use lab::hand::NETWORK;
 use lab::schedule::{Choice, NOTHING_FOR};
 
 use super::director::Director;
-use super::fitting::Fit;
+use super::fitting::{Detour, Fit};
 use super::hand::Decided;
 use super::parked::{Actor, Place};
 use crate::Error;
@@ -75,7 +75,7 @@ impl Director {
             },
         };
         self.chooser.next_recorded();
-        self.passed = 0;
+        self.detour = Detour::default();
         match followed {
             Ok(chosen) => Ok(chosen),
             Err(reason) => {

@@ -9,6 +9,7 @@ use tokio::sync::mpsc;
 
 use super::chooser::Chooser;
 use super::desk::Desk;
+use super::fitting::Detour;
 use super::hand::Waits;
 use super::holders::Holders;
 use super::listener::Listener;
@@ -53,8 +54,8 @@ pub struct Director {
     pub(super) chooser: Chooser,
     pub(super) pace: Pace,
     pub(super) tempo: Tempo,
-    /// How many steps an actor has taken on its way to the one that the list names.
-    pub(super) passed: u64,
+    /// What was done on the way to the step that the list names.
+    pub(super) detour: Detour,
     /// The user's hand.
     pub(super) listener: Listener,
     /// When it is waited for.
@@ -90,7 +91,7 @@ impl Director {
             chooser,
             pace: spec.pace,
             tempo: Tempo::default(),
-            passed: 0,
+            detour: Detour::default(),
             listener,
             waits,
             outages,

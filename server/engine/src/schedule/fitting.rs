@@ -16,6 +16,8 @@ use crate::Error;
 /// An actor takes at most so many steps on its way to the one that was chosen: some never come, and whoever polls would look
 /// for ever.
 const PASSED_MAX: u64 = 12;
+/// A relay sends at most so many messages on its way to the card that was chosen: a writer that goes on would else keep it sending.
+const SENT_MAX: u64 = 1_000;
 
 /// How the names of consumers begin, and the one step for which they rest.
 const CONSUMER: &str = "consumer-";
@@ -24,6 +26,15 @@ const RECEIVE: &str = "receive";
 const PUBLISH: &str = "publish";
 /// Steps with which no second attempt begins unless the first one did.
 const GUARDED: [&str; 2] = ["read", "write"];
+
+/// What was done on the way to the choice that the list names next.
+#[derive(Default)]
+pub(super) struct Detour {
+    /// Steps, since a relay last sent something.
+    passed: u64,
+    /// Messages that a relay sent.
+    sent: u64,
+}
 
 /// How a choice fits.
 pub(super) enum Fit {
@@ -69,13 +80,18 @@ impl Director {
         let relays: Vec<&Actor> = self.actors.iter().filter(|actor| actor.name.starts_with(RELAY)).collect();
         let is_known = relays.iter().any(|relay| self.chooser.knows(&relay.name));
         let is_missed = !asked.before.iter().chain([&asked.card]).all(is_there);
-        let Some(relay) = relays.first().filter(|_| is_missed && !is_known && self.passed < PASSED_MAX)
-        else {
+        let Detour { passed, sent } = self.detour;
+        let may_go_on = passed < PASSED_MAX && sent < SENT_MAX;
+        let Some(relay) = relays.first().filter(|_| is_missed && !is_known && may_go_on) else {
             return Ok(None);
         };
         let wake = Choice { actor: relay.name.to_string(), label: WAKE.into(), occurrence: 1 };
         // Whoever sends one message after the other is getting somewhere.
-        self.passed = if relay.step.starts_with(PUBLISH) { 0 } else { self.passed + 1 };
+        self.detour = if relay.step.starts_with(PUBLISH) {
+            Detour { passed: 0, sent: sent + 1 }
+        } else {
+            Detour { passed: passed + 1, sent }
+        };
         match self.actors.iter().position(|actor| self.has_sent_before_its_commit(actor)) {
             Some(service) => Ok(Some(service)),
             None => Ok(self.follow(&wake).await?.ok()),
@@ -99,10 +115,10 @@ impl Director {
         }
         let why = if actor.has_taken(choice) {
             format!("{} has taken {chosen} before", actor.name)
-        } else if self.passed >= PASSED_MAX || self.chooser.lists(&actor.name, &actor.step) {
+        } else if self.detour.passed >= PASSED_MAX || self.chooser.lists(&actor.name, &actor.step) {
             format!("{} comes to {} first", actor.name, actor.step)
         } else {
-            self.passed += 1;
+            self.detour.passed += 1;
             return Fit::Later;
         };
         Fit::Never(why)
