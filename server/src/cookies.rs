@@ -21,6 +21,15 @@ pub fn keep(headers: &mut HeaderMap, name: &str, value: &str, path: &str) {
     }
 }
 
+/// Has a browser send the cookies of an answer through TLS alone.
+pub fn secure(headers: &mut HeaderMap) {
+    for (_, cookie) in headers.iter_mut().filter(|(name, _)| *name == header::SET_COOKIE) {
+        if let Ok(secured) = HeaderValue::from_bytes(&[cookie.as_bytes(), b"; Secure"].concat()) {
+            *cookie = secured;
+        }
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -11,12 +11,15 @@ use axum::http::{HeaderMap, Method, header};
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
 
+use crate::cookies;
 use crate::problem::ApiError;
 use crate::share::Share;
 use crate::state::AppState;
 
 /// The port that a URL need not name.
 const HTTP_PORT: u16 = 80;
+/// How a proxy that asks by a name of its own says what it was asked with. Whoever forges it only loses their own cookies.
+const FORWARDED_PROTO: &str = "x-forwarded-proto";
 /// No refusal repeats more of a header than this, in characters.
 const ECHO_MAX: usize = 100;
 
@@ -24,7 +27,7 @@ const ECHO_MAX: usize = 100;
 #[derive(Debug, Clone)]
 pub struct Hosts {
     names: Vec<String>,
-    port: u16,
+    address: SocketAddr,
     share: Option<Arc<Share>>,
 }
 
@@ -41,7 +44,7 @@ impl Hosts {
             let bare = names.iter().filter_map(|name| name.strip_suffix(":80"));
             names.extend(bare.map(str::to_owned).collect::<Vec<_>>());
         }
-        Self { names, port, share }
+        Self { names, address, share }
     }
 
     /// Whether a Host header names this server.
@@ -55,19 +58,29 @@ impl Hosts {
         if let Some(origin) = share.and_then(|share| share.origin_at(host)) {
             return Some(origin.to_owned());
         }
-        let is_ip = || address_in(host).is_some_and(|address| address.port() == self.port);
+        let is_ip = || address_in(host).is_some_and(|address| address.port() == self.address.port());
         let is_own = self.names.iter().any(|name| name.eq_ignore_ascii_case(host));
         (is_own || share.is_some() && is_ip()).then(|| format!("http://{host}"))
     }
 
-    /// Whether an Origin header is that of a page of this server.
-    pub fn is_home(&self, origin: &str) -> bool {
-        let known = origin.split_once("://").and_then(|(_, host)| self.origin_at(host));
-        known.is_some_and(|known| known.eq_ignore_ascii_case(origin))
+    /// Whether an Origin header is that of a page of this server, which was asked as `host`. In a shared lab any other address,
+    /// loopback too, may be that of another machine.
+    pub fn is_home(&self, origin: &str, host: &str) -> bool {
+        let Some((_, name)) = origin.split_once("://") else { return false };
+        let is_allowed =
+            |share: &Arc<Share>| name.eq_ignore_ascii_case(host) || share.origin_at(name).is_some();
+        self.share.as_ref().is_none_or(is_allowed)
+            && self.origin_at(name).is_some_and(|known| known.eq_ignore_ascii_case(origin))
     }
 
-    fn first(&self) -> &str {
-        self.names.first().map_or("", String::as_str)
+    /// Where to go instead of a name that is not known.
+    fn remedy(&self) -> String {
+        match &self.share {
+            Some(share) => {
+                format!("{}, or start it with --host and that name", share.others_come_to(self.address))
+            }
+            None => format!("http://{}", self.names.first().map_or("", String::as_str)),
+        }
     }
 }
 
@@ -76,25 +89,31 @@ fn address_in(host: &str) -> Option<SocketAddr> {
     host.parse().ok().or_else(|| format!("{host}:{HTTP_PORT}").parse().ok())
 }
 
-/// Lets a request pass, or refuses it.
+/// Lets a request pass, or refuses it. What came through TLS is given cookies that go back no other way.
 pub async fn check(State(state): State<AppState>, request: Request, next: Next) -> Response {
-    match refusal(&state.hosts, &request) {
-        Some(refusal) => refusal.into_response(),
-        None => next.run(request).await,
-    }
-}
-
-fn refusal(hosts: &Hosts, request: &Request) -> Option<ApiError> {
     let named = text(request.headers(), &header::HOST);
     let host = named.or_else(|| request.uri().authority().map(|authority| authority.to_string()));
     let host = host.unwrap_or_default();
-    if !hosts.knows(&host) {
-        return Some(ApiError::ForeignHost { found: clip(&host), expected: hosts.first().into() });
+    if let Some(refusal) = refusal(&state.hosts, &host, &request) {
+        return refusal.into_response();
+    }
+    let is_through_tls = state.hosts.origin_at(&host).is_some_and(|origin| origin.starts_with("https:"))
+        || request.headers().get(FORWARDED_PROTO).is_some_and(|scheme| scheme == "https");
+    let mut response = next.run(request).await;
+    if is_through_tls {
+        cookies::secure(response.headers_mut());
+    }
+    response
+}
+
+fn refusal(hosts: &Hosts, host: &str, request: &Request) -> Option<ApiError> {
+    if !hosts.knows(host) {
+        return Some(ApiError::ForeignHost { found: clip(host), expected: hosts.remedy() });
     }
     let minds_origin = !is_reading(request.method()) || request.headers().contains_key(header::UPGRADE);
     // A program that is not a browser sends no Origin, and is not what this check is about.
     let origin = text(request.headers(), &header::ORIGIN).filter(|_| minds_origin)?;
-    (!hosts.is_home(&origin)).then(|| ApiError::ForeignOrigin(clip(&origin)))
+    (!hosts.is_home(&origin, host)).then(|| ApiError::ForeignOrigin(clip(&origin)))
 }
 
 fn is_reading(method: &Method) -> bool {
@@ -141,18 +160,34 @@ mod tests {
     fn behind_something_that_speaks_tls_its_pages_are_at_home_and_others_are_not() {
         let share = Share::new(vec!["https://lab.example".into()]);
         let hosts = Hosts::of(([127, 0, 0, 1], 3000).into(), Some(Arc::new(share)));
-        assert!(hosts.knows("lab.example") && hosts.is_home("https://lab.example"));
-        assert!(!hosts.is_home("http://lab.example") && !hosts.is_home("https://localhost:3000"));
+        for host in ["lab.example", "localhost:3000"] {
+            assert!(hosts.knows(host) && hosts.is_home("https://lab.example", host));
+            assert!(
+                !hosts.is_home("http://lab.example", host) && !hosts.is_home("https://localhost:3000", host)
+            );
+        }
+    }
+
+    #[test]
+    fn in_a_shared_lab_a_page_from_another_address_is_foreign() {
+        let hosts = Hosts::of(([0, 0, 0, 0], 3000).into(), Some(Arc::new(Share::new(Vec::new()))));
+        assert!(hosts.is_home("http://192.168.1.5:3000", "192.168.1.5:3000"));
+        for origin in ["http://203.0.113.9:3000", "http://localhost:3000"] {
+            assert!(!hosts.is_home(origin, "192.168.1.5:3000"), "{origin}");
+        }
     }
 
     #[test]
     fn only_a_page_of_this_server_is_at_home() {
         let hosts = Hosts::of(([127, 0, 0, 1], 80).into(), None);
-        assert!(hosts.is_home("http://localhost") && hosts.is_home("http://127.0.0.1:80"));
+        assert!(
+            hosts.is_home("http://localhost", "localhost")
+                && hosts.is_home("http://127.0.0.1:80", "localhost")
+        );
         for origin in
             ["null", "https://localhost", "http://evil.example", "localhost", "http://localhost:3000"]
         {
-            assert!(!hosts.is_home(origin), "{origin}");
+            assert!(!hosts.is_home(origin, "localhost"), "{origin}");
         }
     }
 }

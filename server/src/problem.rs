@@ -72,7 +72,7 @@ pub enum ApiError {
     MoveRefused(String),
     #[error("{0}")]
     MoveIdTaken(String),
-    #[error("This server is not addressed as {found}; use http://{expected}.")]
+    #[error("This server is not addressed as {found}; use {expected}.")]
     ForeignHost { found: String, expected: String },
     #[error("Pages from {0} may not do this; only this server's own pages may.")]
     ForeignOrigin(String),
@@ -80,7 +80,7 @@ pub enum ApiError {
     FeedsTaken(usize),
     #[error("The feed is a websocket: {0}.")]
     NotAWebsocket(String),
-    #[error("Figures of a shared lab are told to its teacher alone; open the teacher's link first.")]
+    #[error("In a shared lab this is for its teacher alone; open the teacher's link first.")]
     NotToldHere,
     #[error(
         "This lab is shared: open /join and type the join code, or send it in the header interleave-join."
@@ -233,7 +233,7 @@ pub fn examples() -> Vec<ApiError> {
         HandRefusal::NotNow("buyer-2 waits for the row lock of stock sku-001, held by buyer-1.".into())
             .into(),
         HandRefusal::IdTaken("move-7".into()).into(),
-        ApiError::ForeignHost { found: "evil.example".into(), expected: "127.0.0.1:3000".into() },
+        ApiError::ForeignHost { found: "evil.example".into(), expected: "http://127.0.0.1:3000".into() },
         ApiError::ForeignOrigin("http://evil.example".into()),
         ApiError::FeedsTaken(crate::state::FEEDS_MAX),
         ApiError::NotAWebsocket("`Connection` header did not include 'upgrade'".into()),

@@ -4,7 +4,7 @@ use std::any::Any;
 
 use axum::Router;
 use axum::body::Body;
-use axum::http::Response;
+use axum::http::{Request, Response};
 use axum::middleware::{from_fn, from_fn_with_state};
 use axum::response::IntoResponse;
 use axum::routing::any;
@@ -21,7 +21,7 @@ use crate::{api, class, guard, headers, metrics, pages, share, unread};
 pub fn router(state: AppState) -> Router {
     let layers = ServiceBuilder::new()
         .layer(from_fn(headers::protect))
-        .layer(TraceLayer::new_for_http())
+        .layer(TraceLayer::new_for_http().make_span_with(span))
         .layer(from_fn_with_state(state.clone(), metrics::count))
         .layer(from_fn(unread::take_in))
         .layer(CatchPanicLayer::custom(panicked))
@@ -35,6 +35,10 @@ pub fn router(state: AppState) -> Router {
         .route("/api/", any(api::no_such_path))
         .nest(api::API, api::router(state))
         .layer(layers)
+}
+
+fn span(request: &Request<Body>) -> tracing::Span {
+    tracing::debug_span!("request", method = %request.method(), path = share::logged(request.uri()))
 }
 
 fn panicked(panic: Box<dyn Any + Send>) -> Response<Body> {

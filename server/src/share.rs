@@ -16,7 +16,7 @@ use axum::http::uri::Authority;
 use uuid::Uuid;
 
 use crate::cookies::cookie;
-pub use door::{OPEN, check, routes};
+pub use door::{OPEN, check, logged, routes};
 pub use reached::reached_at;
 
 /// The cookie and the header that carry the join code.
@@ -150,6 +150,9 @@ impl Share {
 /// A sentence, when it is neither.
 pub fn origin(written: &str) -> Result<String, String> {
     let (scheme, name) = written.split_once("://").unwrap_or(("http", written));
+    // As a browser writes it: without a slash at the end, and without the port that goes without saying.
+    let name = name.strip_suffix('/').unwrap_or(name);
+    let name = name.strip_suffix(if scheme == "https" { ":443" } else { ":80" }).unwrap_or(name);
     let is_name = name.parse::<Authority>().is_ok_and(|name| !name.as_str().contains('@'));
     if is_name && ["http", "https"].contains(&scheme) {
         return Ok(format!("{scheme}://{}", name.to_ascii_lowercase()));
@@ -200,7 +203,9 @@ mod tests {
     #[test]
     fn an_origin_is_a_name_with_or_without_tls() {
         assert_eq!(origin("Lab.example:3000").as_deref(), Ok("http://lab.example:3000"));
-        assert_eq!(origin("https://lab.example").as_deref(), Ok("https://lab.example"));
+        for written in ["https://lab.example", "https://lab.example/", "https://lab.example:443"] {
+            assert_eq!(origin(written).as_deref(), Ok("https://lab.example"));
+        }
         for wrong in
             ["", "https://", "ftp://lab.example", "lab.example/path", "me@lab.example", "lab example"]
         {

@@ -2,8 +2,9 @@
 
 use std::sync::Arc;
 
-use axum::extract::{Form, Path, Query, Request, State};
-use axum::http::{HeaderMap, StatusCode, header};
+use axum::extract::rejection::FormRejection;
+use axum::extract::{Form, Query, Request, State};
+use axum::http::{HeaderMap, StatusCode, Uri, header};
 use axum::middleware::Next;
 use axum::response::{Html, IntoResponse, Redirect, Response};
 use axum::routing::get;
@@ -35,20 +36,11 @@ const CODE_SHOWN_MAX: usize = 20;
 /// Where the teacher's link begins.
 const TEACH: &str = "/teach/";
 
-/// What the door's address may say: the code, and where somebody wanted to go.
-#[derive(Debug, Deserialize)]
+/// What the door's address may say, and what is typed at it: the code, and where somebody wanted to go.
+#[derive(Debug, Default, Deserialize)]
+#[serde(default)]
 struct Known {
-    #[serde(default)]
     code: String,
-    #[serde(default)]
-    to: String,
-}
-
-/// What is typed at the door.
-#[derive(Debug, Deserialize)]
-struct Typed {
-    code: String,
-    #[serde(default)]
     to: String,
 }
 
@@ -81,15 +73,16 @@ pub async fn check(State(state): State<AppState>, request: Request, next: Next) 
 }
 
 /// A telephone that has read the code from the teacher's screen need not have it typed.
-async fn ask(Extension(PageNonce(nonce)): Extension<PageNonce>, Query(known): Query<Known>) -> Html<String> {
-    door(&nonce, "", &known)
+async fn ask(Extension(PageNonce(nonce)): Extension<PageNonce>, uri: Uri) -> Html<String> {
+    door(&nonce, "", &Query::try_from_uri(&uri).map(|Query(known)| known).unwrap_or_default())
 }
 
 async fn join(
     State(share): State<Arc<Share>>,
     Extension(PageNonce(nonce)): Extension<PageNonce>,
-    Form(typed): Form<Typed>,
+    typed: Result<Form<Known>, FormRejection>,
 ) -> Response {
+    let typed = typed.map(|Form(typed)| typed).unwrap_or_default();
     if share.is_code(&typed.code) {
         // Whoever wanted to go nowhere else is shown what there is.
         let is_wanted = typed.to != "/" && is_ours(&typed.to);
@@ -100,8 +93,21 @@ async fn join(
     (StatusCode::FORBIDDEN, door(&nonce, sentence, &known)).into_response()
 }
 
-async fn teach(State(share): State<Arc<Share>>, Path(key): Path<String>) -> Response {
-    if share.is_teacher(&key) { admit(TEACHER, &key, "/room") } else { Redirect::to("/join").into_response() }
+async fn teach(
+    State(share): State<Arc<Share>>,
+    Extension(PageNonce(nonce)): Extension<PageNonce>,
+    uri: Uri,
+) -> Response {
+    if let Some(key) = uri.path().strip_prefix(TEACH).filter(|key| share.is_teacher(key)) {
+        return admit(TEACHER, key, "/room");
+    }
+    let sentence = "That is not the teacher's link. The server prints a new one each time it starts.";
+    (StatusCode::FORBIDDEN, door(&nonce, sentence, &Known::default())).into_response()
+}
+
+/// What a log may say of an address: no key, and no query, in which the join code may stand.
+pub fn logged(uri: &Uri) -> &str {
+    if uri.path().starts_with(TEACH) { TEACH } else { uri.path() }
 }
 
 /// Gives the key as a cookie, and opens the lab at a page.

@@ -103,7 +103,21 @@ async fn figures_are_the_teachers() {
     let link = server.get(&format!("/teach/{teacher}")).await;
     assert!(link.status == 303 && link.header("set-cookie").starts_with(TEACHER), "{link:?}");
     let wrong = server.get("/teach/guess").await;
-    assert_eq!((wrong.status, wrong.header("location")), (303, "/join"));
+    assert!(wrong.status == 403 && wrong.body.contains("a new one each time it starts"), "{wrong:?}");
+}
+
+#[tokio::test]
+async fn a_key_that_came_through_tls_goes_back_no_other_way() {
+    let share = Share::new(vec!["https://lab.example".into()]);
+    let link = format!("GET {}", share.teacher_path());
+    let server = Server::shared(share).await;
+    for through in [("Host", "lab.example"), ("X-Forwarded-Proto", "https")] {
+        let answer = server.send(&link, &[through], b"").await;
+        assert!(answer.header("set-cookie").ends_with("; Secure"), "{answer:?}");
+    }
+    assert!(!server.send(&link, &[], b"").await.header("set-cookie").contains("Secure"));
+    let unknown = server.send("GET /", &[("Host", "other.example")], b"").await.problem().detail;
+    assert!(unknown.contains("use https://lab.example, or start it with --host"), "{unknown}");
 }
 
 #[tokio::test]
