@@ -36,6 +36,7 @@ static UNWRITTEN: OnceLock<String> = OnceLock::new();
 
 /// Does what was asked for. A failure is one sentence on stderr.
 pub async fn main(cli: Cli) -> ExitCode {
+    signals::outlive_file_limits();
     let done = match cli.command.unwrap_or(Command::Serve(cli.serve)) {
         Command::Serve(arguments) => serve::serve(arguments).await,
         Command::Run(arguments) => run::run(arguments).await,

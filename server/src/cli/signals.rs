@@ -18,6 +18,19 @@ pub(super) fn cancel(stop: CancellationToken) -> Result<JoinHandle<()>, Failure>
     }))
 }
 
+/// Makes a file that may grow no more (`ulimit -f`) an error of whoever writes it; the signal would end the program without a
+/// word.
+pub(super) fn outlive_file_limits() {
+    #[cfg(unix)]
+    {
+        use tokio::signal::unix::{SignalKind, signal};
+        /// Its number on Linux, macOS and the BSDs.
+        const SIGXFSZ: i32 = 25;
+        // The handler stays when nobody listens; without one everything is as it was.
+        drop(signal(SignalKind::from_raw(SIGXFSZ)));
+    }
+}
+
 #[cfg(unix)]
 fn heard() -> io::Result<impl Future<Output = ()>> {
     use tokio::signal::unix::{SignalKind, signal};
