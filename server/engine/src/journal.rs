@@ -37,6 +37,7 @@ use file::File;
 pub use keeper::PINNED_BYTES_MAX;
 use keeper::{BYTES_MAX, Item, Keeper};
 use owed::Owed;
+pub(crate) use reserve::FREE_BYTES_MIN;
 use shelf::Shelf;
 use shelves::Shelves;
 pub use whole::check_folder;
@@ -63,9 +64,6 @@ pub enum Durability {
     Power,
 }
 
-/// How the file and the driver say that there is no room.
-const FULL: &str = "is full";
-
 /// Why a run ends whose entries were not kept.
 pub const UNKEPT: &str = "the journal could not keep this run's entries";
 
@@ -90,18 +88,7 @@ impl Journal {
     /// The same with other room, in bytes of specs and compressed entries.
     async fn open_with(folder: &Path, durability: Durability, room: i64) -> Result<Self, OpenError> {
         let path = folder.join(FILE);
-        let unusable = |why: String| {
-            if why.contains(FULL) {
-                return OpenError::Data(format!(
-                    "The disk that holds the journal {} is full; make room, then start again.",
-                    path.display()
-                ));
-            }
-            OpenError::Data(format!(
-                "The journal {} cannot be used ({why}); choose another folder with --data or repair its rights.",
-                path.display()
-            ))
-        };
+        let unusable = |why: String| whole::unusable(&path, &why);
         whole::check(&path).map_err(OpenError::Data)?;
         // What an earlier process left is brought to its end with the room that was held back.
         reserve::give_up(&path);
@@ -182,6 +169,14 @@ impl Journal {
     pub async fn settle(&self) -> Result<(), Error> {
         let is_fine = self.owed.next().is_none() && !self.owed.is_in_doubt();
         if is_fine { Ok(()) } else { self.ask(|done| Item::Settle { done }).await }
+    }
+
+    /// Brings the write-ahead log into the file, so that the file alone holds every run.
+    ///
+    /// # Errors
+    /// When the journal cannot be written; then the log stays, and nothing is lost.
+    pub async fn checkpoint(&self) -> Result<(), Error> {
+        self.ask(|done| Item::Checkpoint { done }).await
     }
 
     /// Forgets a run and its entries.

@@ -103,7 +103,10 @@ impl Error {
     /// What the journal's file answered.
     fn of_journal(error: &rusqlite::Error) -> Self {
         if error.sqlite_error_code() == Some(rusqlite::ErrorCode::DiskFull) {
-            let words = "The disk that holds the journal is full; make room, then try again.".into();
+            let words = format!(
+                "The disk that holds the journal is full: it grows only while {} MiB are free; make room, then try again.",
+                journal::FREE_BYTES_MIN >> 20
+            );
             return Self { words, is_for_room: true };
         }
         Self::new(format!("the journal: {error}"))

@@ -264,6 +264,9 @@ impl Lab {
         self.inner.closing.token().cancel();
         self.inner.tasks.close();
         self.inner.tasks.wait().await;
+        if let Err(error) = self.inner.journal.checkpoint().await {
+            tracing::warn!(%error, "the latest runs stay in the journal's write-ahead log");
+        }
     }
 
     /// Whether the spec can be carried out, and whether its engines are there.

@@ -76,6 +76,11 @@ impl File {
         self.connection.pragma_update(None, "max_page_count", 1)
     }
 
+    /// Brings the log into the file, and empties it.
+    pub fn checkpoint(&self) -> Result<()> {
+        self.connection.query_row("pragma wal_checkpoint(truncate)", [], |_| Ok(()))
+    }
+
     /// The connection, for what is read.
     pub fn connection(&self) -> &Connection {
         &self.connection

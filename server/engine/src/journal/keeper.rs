@@ -22,7 +22,7 @@ pub const PINNED_BYTES_MAX: i64 = BYTES_MAX / 2;
 /// The most requests that share one commit.
 const GROUP_MAX: usize = 128;
 /// What the journal of a run says whose end could not be kept at first.
-const OWED_REASON: &str = "the journal could not be written";
+const OWED_REASON: &str = "the journal could not be written; see whether the server's disk is full";
 
 /// A request to the writer.
 pub(super) enum Item {
@@ -74,6 +74,11 @@ pub(super) enum Item {
         /// Whether nothing is left.
         done: oneshot::Sender<Result<(), Error>>,
     },
+    /// The write-ahead log is to be brought into the file.
+    Checkpoint {
+        /// It is there.
+        done: oneshot::Sender<Result<(), Error>>,
+    },
     /// A run to forget.
     Forget {
         /// This run.
@@ -119,7 +124,7 @@ impl Keeper {
         // What came before could not be written: the rest would leave a hole, and a verdict without its entries.
         group.retain(|item| !matches!(item, Item::Append { run, .. } if self.has_hole(run)));
         let (alone, mut rest): (Vec<Item>, Vec<Item>) = group.drain(..).partition(|item| match item {
-            Item::CutOff { .. } | Item::Settle { .. } | Item::Forget { .. } => true,
+            Item::CutOff { .. } | Item::Settle { .. } | Item::Checkpoint { .. } | Item::Forget { .. } => true,
             item => run_ended_by(item).is_some_and(|run| self.has_hole(run)),
         });
         if rest.iter().any(|item| matches!(item, Item::Create { .. }))
@@ -133,6 +138,7 @@ impl Keeper {
                 Item::CutOff { run, reason, done } => drop(done.send(self.cut_off(&run, &reason))),
                 Item::Mark { run, done, .. } => drop(done.send(self.cut_off(&run, OWED_REASON))),
                 Item::Settle { done } => drop(done.send(self.pay())),
+                Item::Checkpoint { done } => drop(done.send(self.file.checkpoint().map_err(Error::from))),
                 Item::Forget { run, done } => drop(done.send(self.forget(&run))),
                 _ => {}
             }
@@ -264,6 +270,7 @@ impl Keeper {
             | Item::Pin { done, .. }
             | Item::Forget { done, .. }
             | Item::Settle { done }
+            | Item::Checkpoint { done }
             | Item::CutOff { done, .. } => drop(done.send(result.clone())),
         }
     }
@@ -306,6 +313,6 @@ fn write(file: &Connection, packer: &mut Packer, item: &Item, room: i64) -> rusq
         }
         Item::Pin { run, pinned, .. } => file::pin(file, run, *pinned),
         // Each has a commit of its own.
-        Item::CutOff { .. } | Item::Settle { .. } | Item::Forget { .. } => Ok(()),
+        Item::CutOff { .. } | Item::Settle { .. } | Item::Checkpoint { .. } | Item::Forget { .. } => Ok(()),
     }
 }

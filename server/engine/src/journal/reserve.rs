@@ -14,6 +14,8 @@ pub(super) const FILE: &str = "journal.reserve";
 const BYTES: u64 = 8 * 1024 * 1024;
 /// What must be free besides, in bytes: without a log of the usual length nothing could be written.
 const LOG_BYTES: u64 = 4 * 1024 * 1024;
+/// With less than this free, in bytes, the journal grows no more.
+pub const FREE_BYTES_MIN: u64 = BYTES + LOG_BYTES;
 
 /// Holds the room back, unless that was done before.
 pub(super) fn hold(journal: &Path) -> io::Result<()> {
@@ -39,12 +41,12 @@ fn fill(path: &Path) -> io::Result<()> {
     #[cfg(unix)]
     {
         let disk = rustix::fs::statvfs(path.parent().unwrap_or(path))?;
-        if disk.f_bavail.saturating_mul(disk.f_frsize) < BYTES + LOG_BYTES {
+        if disk.f_bavail.saturating_mul(disk.f_frsize) < FREE_BYTES_MIN {
             return Err(io::ErrorKind::StorageFull.into());
         }
     }
     let mut file = File::create(path)?;
     // Only what is written takes room: a file that is made longer has a hole.
-    io::copy(&mut io::repeat(1).take(BYTES + LOG_BYTES), &mut file)?;
+    io::copy(&mut io::repeat(1).take(FREE_BYTES_MIN), &mut file)?;
     file.set_len(BYTES)
 }

@@ -322,3 +322,22 @@ async fn a_hole_in_a_journal_is_told_and_not_taken_for_its_end() {
     assert!(error.to_string().contains("entries 2 to 2 are missing"), "{error}");
     assert!(journal.entries("a", 3, 10).await.expect("this was all").is_empty());
 }
+
+#[tokio::test]
+async fn after_a_checkpoint_the_file_alone_holds_every_run_and_damage_to_it_is_found() {
+    let (folder, copy) = (Folder::new("checkpoint"), Folder::new("copy"));
+    let journal = Journal::open(&folder.0, Durability::Process).await.expect("it opens");
+    journal.create(&run("a")).await.expect("it is made");
+    journal.append("a", &[large(1)]).await.expect("it is taken");
+    journal.checkpoint().await.expect("it is written");
+    let mut bytes = std::fs::read(folder.0.join(FILE)).expect("reads");
+    std::fs::write(copy.0.join(FILE), &bytes).expect("writes");
+    check_folder(&copy.0).expect("it is whole");
+    let copied = Journal::open(&copy.0, Durability::Process).await.expect("it opens");
+    assert_eq!(copied.entries("a", 0, 1).await.expect("reads"), [large(1)]);
+    let (damaged, half) = (Folder::new("damaged"), bytes.len() / 2);
+    bytes[half..].fill(0);
+    std::fs::write(damaged.0.join(FILE), &bytes).expect("writes");
+    let sentence = check_folder(&damaged.0).expect_err("half of it is gone").to_string();
+    assert!(sentence.contains("is damaged. Put a whole copy"), "{sentence}");
+}

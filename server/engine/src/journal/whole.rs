@@ -8,6 +8,8 @@ use std::fs::File;
 use std::io::{ErrorKind, Read};
 use std::path::{Path, PathBuf};
 
+use rusqlite::{Connection, OpenFlags};
+
 use crate::OpenError;
 
 /// How much of the file is read. Where the page size and the number of pages stand is fixed by SQLite's file format.
@@ -18,12 +20,48 @@ const PAGES_AT: usize = 28;
 /// How the format writes the one page size that does not fit into its field.
 const PAGE_SIZE_LARGEST: u64 = 65_536;
 
-/// Whether a folder has no journal yet, or a whole one.
+/// How SQLite says that there is no room, and that a page makes no sense.
+const FULL: &str = "is full";
+const MALFORMED: &str = "malformed";
+
+/// Whether a folder has no journal yet, or a whole one. It reads every page.
 ///
 /// # Errors
 /// A sentence with the remedy.
 pub fn check_folder(folder: &Path) -> Result<(), OpenError> {
-    check(&folder.join(super::FILE)).map_err(OpenError::Data)
+    let path = folder.join(super::FILE);
+    check(&path).map_err(OpenError::Data)?;
+    if !path.exists() {
+        return Ok(());
+    }
+    let found = Connection::open_with_flags(&path, OpenFlags::SQLITE_OPEN_READ_WRITE)
+        .and_then(|file| file.query_row("pragma quick_check(1)", [], |row| row.get::<_, String>(0)));
+    match found {
+        Ok(found) if found == "ok" => Ok(()),
+        Ok(_) => Err(unusable(&path, MALFORMED)),
+        Err(error) => Err(unusable(&path, &error.to_string())),
+    }
+}
+
+/// Why a journal could not be opened, with the remedy.
+pub(super) fn unusable(path: &Path, why: &str) -> OpenError {
+    let shown = path.display();
+    OpenError::Data(if why.contains(FULL) {
+        format!("The disk that holds the journal {shown} is full; make room, then start again.")
+    } else if why.contains(MALFORMED) {
+        format!("The journal {shown} is damaged. {}", remedy(path))
+    } else {
+        format!(
+            "The journal {shown} cannot be used ({why}); choose another folder with --data or repair its rights."
+        )
+    })
+}
+
+fn remedy(path: &Path) -> String {
+    format!(
+        "Put a whole copy in its place, or move it away to begin a new one; `sqlite3 {} .recover` tells what is left in it.",
+        path.display()
+    )
 }
 
 /// Refuses a file that is shorter than it says, in a sentence with the remedy. One that is missing or empty is begun anew.
@@ -49,10 +87,9 @@ pub(super) fn check(path: &Path) -> Result<(), String> {
         return Ok(());
     }
     Err(format!(
-        "The journal {} was cut: {found} of {expected} bytes are there. Put a whole copy in its place, or move it away \
-         to begin a new one; `sqlite3 {} .recover` tells what is left in it.",
+        "The journal {} was cut: {found} of {expected} bytes are there. {}",
         path.display(),
-        path.display()
+        remedy(path)
     ))
 }
 
