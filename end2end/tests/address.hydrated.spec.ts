@@ -143,3 +143,11 @@ test('a roll of the dice is a new seed, in the form and in the address', async (
   await expect(lab.at('seed')).not.toHaveValue('42');
   await expect(lab.page).toHaveURL(new RegExp(`seed=${await lab.at('seed').inputValue()}`));
 });
+
+test('a link to a run that is not here says so, and its settings can be run', async ({ lab }) => {
+  await lab.open('/labs/concurrency?strategy=unprotected&schedule=seeded&pace=instant&run=nosuchrun');
+  await expect(lab.at('run-problem')).toContainText('is not on this server');
+  await lab.at('run').click();
+  await lab.ends();
+  await expect(lab.at('run-problem')).toBeEmpty();
+});

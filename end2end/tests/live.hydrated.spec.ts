@@ -95,7 +95,7 @@ test('whoever is to crash in a paused run says so until it has', async ({ lab })
   await lab.at('stop').click();
 });
 
-for (const way of ['same-moves', 'take-over']) {
+for (const way of ['same-moves', 'take-over', 'compare']) {
   test(`a crash by hand comes again after ${way}`, async ({ lab }) => {
     await lab.open('/labs/duplicates?strategy=none&payments=5&schedule=live&pace=brisk');
     await lab.at('run').click();

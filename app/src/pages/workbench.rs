@@ -8,7 +8,7 @@ use super::lost::Lost;
 use super::screen::run_state;
 use crate::address::{self, Pairs};
 use crate::browser;
-use crate::draft::{CHALLENGE_KEY, Draft, PRESENT_KEY, START_KEY};
+use crate::draft::{CHALLENGE_KEY, Draft, PRESENT_KEY, RUN_KEY, START_KEY};
 use crate::form::Form;
 use crate::later::{Later, WHOLE, later};
 use crate::live::{Each, attribute, flag, piece, piece_when, press, text};
@@ -56,6 +56,7 @@ fn WorkbenchBody(
 ) -> impl IntoView {
     let presenting = RwSignal::new(address::value(&pairs, PRESENT_KEY).is_some());
     let is_open = shown.is_none();
+    let is_gone = is_open && address::value(&pairs, RUN_KEY).is_some();
     let replay = shown.map_or_else(Replay::default, |shown| {
         let replay = Replay::of(shown.run, shown.entries);
         replay.story.set(shown.story);
@@ -72,6 +73,7 @@ fn WorkbenchBody(
     // Read here, and not by the first field that asks: that is in the longest task of a page that comes to life.
     form.spec.with_untracked(|_| ());
     let workbench = Workbench::new(form, replay);
+    workbench.problem.set(is_gone.then(|| words::RUN_GONE.to_owned()));
     workbench.keep_address(challenge.clone(), presenting);
     workbench.comes_to_life();
     let is_challenge = challenge.is_some();
@@ -168,7 +170,7 @@ fn NextButton(workbench: Workbench, class: &'static str, testid: &'static str) -
         });
         Some(view! {
             <button type="button" class=class data-testid=testid on:click=start>
-                {words::next(&title)}
+                <span>{words::next(&title)}</span>
             </button>
         })
     })

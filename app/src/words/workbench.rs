@@ -2,6 +2,9 @@
 
 /// Where the address names a lab that is not here.
 pub const NO_LAB: &str = "There is no such lab here.";
+/// Where the address names a run that is not here.
+pub const RUN_GONE: &str =
+    "The run that this link names is not on this server. Run makes a new one with these settings.";
 /// To several strategies on the same bad luck.
 pub const SIDE_BY_SIDE: &str = "Strategies side by side";
 /// The form.

@@ -11,7 +11,7 @@ use super::glance::Glance;
 use super::solving::ChallengeOutcome;
 use super::state::Workbench;
 use crate::form::Form;
-use crate::live::{Each, piece, press, text};
+use crate::live::{Each, effect, piece, press, text};
 use crate::pages::run::{start_feed, start_story};
 use crate::pages::screen::Screen;
 use crate::parts::challenge::titled;
@@ -41,6 +41,7 @@ impl Played {
         let outcome = challenge.map(|name| view! { <ChallengeOutcome name replay shelf /> });
         start_feed(replay);
         start_story(replay);
+        effect(move || workbench.note_crashes());
         view! {
             <RunKeys hand=workbench.hand presenting on_run=Some(Callback::new(move |()| workbench.run())) />
             <Screen

@@ -58,6 +58,9 @@ pub struct Workbench {
     instead: StoredValue<Option<Spec>>,
     /// What was on the screen before the run that is there now, the latest first, without its pace.
     played: StoredValue<Vec<Spec>>,
+    /// The spec of a live run in which somebody crashed, and one that repeats it. It is worked out by the code that shows runs,
+    /// which the page loads later.
+    crashed: RwSignal<Option<(Spec, Spec)>>,
 }
 
 impl Workbench {
@@ -74,6 +77,7 @@ impl Workbench {
             is_stopped: StoredValue::new(false),
             instead: StoredValue::new(None),
             played: StoredValue::new(Vec::new()),
+            crashed: RwSignal::new(None),
         }
     }
 
@@ -297,9 +301,22 @@ impl Workbench {
         (is_list && !others.is_empty()).then_some((Spec { schedule, ..spec }, others))
     }
 
-    /// What the form asks for, to be compared: with the moves that were made, where they are made by hand (tracked).
+    /// Keeps in mind how a live run in which somebody crashed comes again (tracked).
+    pub fn note_crashes(&self) {
+        let live = self.replay.run.with(|run| run.as_ref().map(|run| run.spec.clone()));
+        self.crashed.set(live.filter(|live| !live.is_scheduled()).and_then(|live| {
+            let (moved, _) = self.same_moves()?;
+            (moved.hardships != live.hardships).then_some((live, moved))
+        }));
+    }
+
+    /// What the form asks for, to be compared: with the moves that were made, where they are made by hand or a hand has
+    /// crashed somebody in a live run (tracked).
     pub fn to_compare(&self) -> Option<Spec> {
         let spec = self.form.spec.get().ok()?;
+        if let Some((_, moved)) = self.crashed.get().filter(|(live, _)| *live == spec) {
+            return Some(moved);
+        }
         if !matches!(spec.schedule, Schedule::ByHand { .. }) {
             return Some(spec);
         }
