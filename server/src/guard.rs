@@ -20,6 +20,8 @@ use crate::state::AppState;
 const HTTP_PORT: u16 = 80;
 /// How a proxy that asks by a name of its own says what it was asked with. Whoever forges it only loses their own cookies.
 const FORWARDED_PROTO: &str = "x-forwarded-proto";
+/// What helps where a shared lab's own pages come under another name than it is asked by.
+const BEHIND_A_PROXY: &str = " If that is this lab behind a proxy, start it with --host and that name.";
 /// No refusal repeats more of a header than this, in characters.
 const ECHO_MAX: usize = 100;
 
@@ -98,7 +100,10 @@ pub async fn check(State(state): State<AppState>, request: Request, next: Next) 
         return refusal.into_response();
     }
     let is_through_tls = state.hosts.origin_at(&host).is_some_and(|origin| origin.starts_with("https:"))
-        || request.headers().get(FORWARDED_PROTO).is_some_and(|scheme| scheme == "https");
+        || request
+            .headers()
+            .get(FORWARDED_PROTO)
+            .is_some_and(|schemes| schemes.as_bytes().starts_with(b"https"));
     let mut response = next.run(request).await;
     if is_through_tls {
         cookies::secure(response.headers_mut());
@@ -113,7 +118,8 @@ fn refusal(hosts: &Hosts, host: &str, request: &Request) -> Option<ApiError> {
     let minds_origin = !is_reading(request.method()) || request.headers().contains_key(header::UPGRADE);
     // A program that is not a browser sends no Origin, and is not what this check is about.
     let origin = text(request.headers(), &header::ORIGIN).filter(|_| minds_origin)?;
-    (!hosts.is_home(&origin, host)).then(|| ApiError::ForeignOrigin(clip(&origin)))
+    let remedy = if hosts.share.is_some() { BEHIND_A_PROXY } else { "" };
+    (!hosts.is_home(&origin, host)).then(|| ApiError::ForeignOrigin { found: clip(&origin), remedy })
 }
 
 fn is_reading(method: &Method) -> bool {

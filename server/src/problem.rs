@@ -74,8 +74,8 @@ pub enum ApiError {
     MoveIdTaken(String),
     #[error("This server is not addressed as {found}; use {expected}.")]
     ForeignHost { found: String, expected: String },
-    #[error("Pages from {0} may not do this; only this server's own pages may.")]
-    ForeignOrigin(String),
+    #[error("Pages from {found} may not do this; only this server's own pages may.{remedy}")]
+    ForeignOrigin { found: String, remedy: &'static str },
     #[error("All {0} live feeds are taken; close one and try again, or read the journal.")]
     FeedsTaken(usize),
     #[error("The feed is a websocket: {0}.")]
@@ -131,7 +131,7 @@ impl ApiError {
             Self::ForeignHost { .. } => {
                 (StatusCode::MISDIRECTED_REQUEST, "foreign-host", "Unknown host name")
             }
-            Self::ForeignOrigin(_) => (StatusCode::FORBIDDEN, "foreign-origin", "Foreign page"),
+            Self::ForeignOrigin { .. } => (StatusCode::FORBIDDEN, "foreign-origin", "Foreign page"),
             Self::FeedsTaken(_) => (StatusCode::SERVICE_UNAVAILABLE, "feeds-taken", "All feeds are taken"),
             Self::NotAWebsocket(_) => {
                 (StatusCode::UPGRADE_REQUIRED, "not-a-websocket", "A websocket is needed")
@@ -234,7 +234,7 @@ pub fn examples() -> Vec<ApiError> {
             .into(),
         HandRefusal::IdTaken("move-7".into()).into(),
         ApiError::ForeignHost { found: "evil.example".into(), expected: "http://127.0.0.1:3000".into() },
-        ApiError::ForeignOrigin("http://evil.example".into()),
+        ApiError::ForeignOrigin { found: "http://evil.example".into(), remedy: "" },
         ApiError::FeedsTaken(crate::state::FEEDS_MAX),
         ApiError::NotAWebsocket("`Connection` header did not include 'upgrade'".into()),
         ApiError::NotToldHere,

@@ -88,7 +88,9 @@ impl Share {
     /// The origin that a Host header names; `None` if it was not allowed.
     pub fn origin_at(&self, host: &str) -> Option<&str> {
         let is_here = |origin: &&String| {
-            origin.split_once("://").is_some_and(|(_, name)| name.eq_ignore_ascii_case(host))
+            origin
+                .split_once("://")
+                .is_some_and(|(scheme, name)| name.eq_ignore_ascii_case(bare(scheme, host)))
         };
         self.origins.iter().find(is_here).map(String::as_str)
     }
@@ -150,14 +152,19 @@ impl Share {
 /// A sentence, when it is neither.
 pub fn origin(written: &str) -> Result<String, String> {
     let (scheme, name) = written.split_once("://").unwrap_or(("http", written));
-    // As a browser writes it: without a slash at the end, and without the port that goes without saying.
+    // As a browser writes it.
     let name = name.strip_suffix('/').unwrap_or(name);
-    let name = name.strip_suffix(if scheme == "https" { ":443" } else { ":80" }).unwrap_or(name);
+    let name = bare(scheme, name);
     let is_name = name.parse::<Authority>().is_ok_and(|name| !name.as_str().contains('@'));
     if is_name && ["http", "https"].contains(&scheme) {
         return Ok(format!("{scheme}://{}", name.to_ascii_lowercase()));
     }
     Err("it must be a name with its port, such as lab.example:3000 or https://lab.example".into())
+}
+
+/// A name without the port that its scheme has anyway.
+fn bare<'a>(scheme: &str, name: &'a str) -> &'a str {
+    name.strip_suffix(if scheme == "https" { ":443" } else { ":80" }).unwrap_or(name)
 }
 
 /// A header's value, else that of the cookie of the same name.
