@@ -152,6 +152,10 @@ impl Tray for Embedded {
         self.ledger().interfere(asked, now_us)
     }
 
+    fn letter_on(&self, card: &str) -> Result<DeadLetter, TrayRefused> {
+        self.ledger().letter_on(card)
+    }
+
     fn loses_ack(&self, place: Place) -> bool {
         self.ledger().loses_ack(place)
     }

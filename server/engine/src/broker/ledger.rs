@@ -126,7 +126,8 @@ impl Ledger {
         }
         if limit > 0 {
             let attempts = self.kept[at].deliveries - self.kept[at].before;
-            let reason = format!("handed out {attempts} times, never acknowledged");
+            let times = if attempts == 1 { "once".to_owned() } else { format!("{attempts} times") };
+            let reason = format!("handed out {times}, never acknowledged");
             return Some(Taken::Dead(self.bury(at, reason)));
         }
         let kept = &mut self.kept[at];

@@ -3,7 +3,7 @@
 use lab::event::Text;
 use lab::hand::{Card, TrayMove};
 
-use super::Place;
+use super::{DeadLetter, Place};
 
 /// Messages between a broker and its consumers, in reach of the hand. Times are run times in microseconds.
 pub trait Tray: Send + Sync {
@@ -11,11 +11,16 @@ pub trait Tray: Send + Sync {
     fn cards(&self, now_us: u64) -> Vec<Card>;
     /// Whether the hand holds something back.
     fn holds(&self) -> bool;
-    /// Does what the hand asks for.
+    /// Does what the hand asks for to a card that is on its way.
     ///
     /// # Errors
     /// When there is no such card on its way, or the broker's order forbids it.
     fn interfere(&self, asked: &TrayMove, now_us: u64) -> Result<TrayDone, TrayRefused>;
+    /// The dead letter on a card, for the broker to redrive.
+    ///
+    /// # Errors
+    /// When there is none, or the broker has no room for it.
+    fn letter_on(&self, card: &str) -> Result<DeadLetter, TrayRefused>;
     /// Whether the hand loses the acknowledgement of what lies here; asked once for each.
     fn loses_ack(&self, place: Place) -> bool;
 }
@@ -27,8 +32,8 @@ pub struct TrayDone {
     pub message: Text,
     /// When a lost delivery comes again, in run time, if it does.
     pub again_at_us: Option<u64>,
-    /// Where a redriven dead letter lies now.
-    pub laid: Option<Place>,
+    /// Where the message lies of which the broker's own delivery was lost.
+    pub lost: Option<Place>,
 }
 
 /// Why a move on the tray was not made: one sentence.

@@ -42,6 +42,34 @@ impl Desk {
         self.broker.as_ref().and_then(|broker| broker.tray()).is_some_and(|tray| tray.holds())
     }
 
+    /// Makes a move on the tray, and says what there is to write down.
+    async fn make(&self, asked: &TrayMove, now_us: u64) -> Result<Result<Event, TrayRefused>, Error> {
+        let Some((broker, tray)) = self.broker.as_ref().and_then(|broker| Some((broker, broker.tray()?)))
+        else {
+            let sentence =
+                "There is no tray in this run: it lies before the consumers of scenarios with messages.";
+            return Ok(Err(TrayRefused::NotNow(sentence.into())));
+        };
+        if asked.act != TrayAct::Redrive {
+            return Ok(tray.interfere(asked, now_us).map(|done| {
+                Event::Tray(Tray {
+                    act: asked.act,
+                    card: asked.card.as_str().into(),
+                    message: done.message,
+                    before: asked.before.as_deref().map(Text::from),
+                    again_at_us: done.again_at_us,
+                })
+            }));
+        }
+        let letter = match tray.letter_on(&asked.card) {
+            Ok(letter) => letter,
+            Err(refused) => return Ok(Err(refused)),
+        };
+        let laid = broker.redrive(&letter, now_us).await;
+        let Place { partition, offset } = laid.map_err(|error| Error::new(error.to_string()))?;
+        Ok(Ok(Event::Redriven(Redriven { message: letter.message.id, partition, offset })))
+    }
+
     /// Whether there are dead letters that the hand may redrive.
     fn has_letters(&self) -> bool {
         let is_letter = |card: &Card| matches!(card.at, CardAt::Dead { .. });
@@ -79,31 +107,13 @@ impl Director {
 
     /// Makes a move on the tray, and lets everybody look again.
     pub(super) async fn move_on_tray(&mut self, asked: &TrayMove) -> Result<Result<(), TrayRefused>, Error> {
-        let Some(tray) = self.desk.broker.as_ref().and_then(|broker| broker.tray()) else {
-            return Ok(Err(TrayRefused::NotNow(
-                "There is no tray in this run: it lies before the consumers of scenarios with messages."
-                    .into(),
-            )));
-        };
-        let done = match tray.interfere(asked, self.clock_us) {
-            Ok(done) => done,
+        let event = match self.desk.make(asked, self.clock_us).await? {
+            Ok(event) => event,
             Err(refused) => return Ok(Err(refused)),
         };
         let label = asked.to_string();
         let times = self.desk.made.entry(label.clone()).or_default();
         *times += 1;
-        let event = match done.laid {
-            Some(Place { partition, offset }) => {
-                Event::Redriven(Redriven { message: done.message, partition, offset })
-            }
-            None => Event::Tray(Tray {
-                act: asked.act,
-                card: asked.card.as_str().into(),
-                message: done.message,
-                before: asked.before.as_deref().map(Text::from),
-                again_at_us: done.again_at_us,
-            }),
-        };
         let draft = Draft {
             actor: Some(NETWORK.into()),
             step: Some(format!("{label}#{times}").into()),

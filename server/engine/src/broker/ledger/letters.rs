@@ -1,7 +1,7 @@
 //! Dead letters: what was handed out too often, and how it comes back.
 
 use super::{Kept, Ledger, State};
-use crate::broker::tray::{TrayDone, TrayRefused};
+use crate::broker::tray::TrayRefused;
 use crate::broker::{DeadLetter, Place};
 
 impl Ledger {
@@ -35,17 +35,18 @@ impl Ledger {
         DeadLetter { deliveries, ..letter }
     }
 
-    /// Puts a dead letter behind all others of its partition.
-    pub(super) fn redrive_card(&mut self, name: &str, now_us: u64) -> Result<TrayDone, TrayRefused> {
-        let named = self.kept.iter().filter(|kept| kept.name() == name);
+    /// The dead letter on a card.
+    ///
+    /// # Errors
+    /// When there is none, or no room to put it behind all others.
+    pub fn letter_on(&self, card: &str) -> Result<DeadLetter, TrayRefused> {
+        let named = self.kept.iter().filter(|kept| kept.name() == card);
         let Some(letter) = named.filter_map(Kept::letter).next() else {
-            let sentence = format!("{name:?} is no dead letter, so there is nothing to redrive.");
+            let sentence = format!("{card:?} is no dead letter, so there is nothing to redrive.");
             return Err(TrayRefused::NoSuchCard(sentence));
         };
         let full = || TrayRefused::NotNow("The broker keeps no more messages.".into());
-        let place = self.next_place(letter.place.partition).ok_or_else(full)?;
-        self.redrive(&letter, place, now_us);
-        Ok(TrayDone { message: letter.message.id, again_at_us: None, laid: Some(place) })
+        self.next_place(letter.place.partition).map(|_| letter).ok_or_else(full)
     }
 
     /// Whether it is a copy of a message that was acknowledged: when nobody handles the copy, nothing is lost.

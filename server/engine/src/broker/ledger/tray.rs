@@ -47,14 +47,11 @@ impl Ledger {
         self.line.slots().any(|at| self.kept[at].held && self.kept[at].state == State::Open)
     }
 
-    /// Does what the hand asks for.
+    /// Does what the hand asks for to a card that is on its way.
     ///
     /// # Errors
     /// When there is no such card on its way, or the broker's order forbids it.
     pub fn interfere(&mut self, asked: &TrayMove, now_us: u64) -> Result<TrayDone, TrayRefused> {
-        if asked.act == TrayAct::Redrive {
-            return self.redrive_card(&asked.card, now_us);
-        }
         let at = self.card(&asked.card)?;
         let name = &asked.card;
         let stands = self.cards(now_us).into_iter().find(|card| card.name == *name).map(|card| card.at);
@@ -95,12 +92,13 @@ impl Ledger {
             TrayAct::Put => self.put(at, asked.before.as_deref())?,
             TrayAct::Redrive => {}
         }
-        Ok(TrayDone { message, again_at_us, laid: None })
+        Ok(TrayDone { message, again_at_us, lost: again_at_us.map(|_| self.kept[at].place) })
     }
 
     /// Whether the acknowledgement of what lies here is lost by hand; asked once for each.
     pub fn loses_ack(&mut self, place: Place) -> bool {
-        let marked = |at: &usize| self.kept[*at].leased && self.kept[*at].loses_ack;
+        // Whoever has lost the partition, and the lease with it, acknowledges all the same.
+        let marked = |at: &usize| self.kept[*at].by.is_some() && self.kept[*at].loses_ack;
         let found = self.all_at(place).into_iter().find(marked);
         found.map(|at| self.kept[at].loses_ack = false).is_some()
     }
@@ -175,8 +173,7 @@ impl Ledger {
             if let Some(passed) = passed.find(|other| self.kept[*other].place.partition == partition) {
                 return Err(TrayRefused::NotNow(format!(
                     "{KEEPS_ORDER}: {name} and {} both lie in partition {partition}, and \
-                     neither overtakes the other on the way to a consumer. On other hops it can happen, as the lab on messages \
-                     out of order shows: with a second hop by another key, a retry topic, a wrong key, or a lost confirmation and several events in flight.",
+                     neither overtakes the other on the way to a consumer.",
                     self.kept[passed].name()
                 )));
             }

@@ -17,6 +17,8 @@ pub(super) struct Desk {
     pub aside: HashMap<Place, Handed>,
     /// In somebody's hand: the latest that NATS handed out.
     pub in_hand: HashMap<Place, Handed>,
+    /// How many deliveries the hand has dropped that NATS has yet to make.
+    pub dropped: HashMap<Place, u64>,
     /// Where a dead letter lies in the stream.
     pub dead: HashMap<Place, u64>,
     /// Where a message lies that was published last under its id, where ids are known for a while.
@@ -31,6 +33,7 @@ impl Desk {
             places: HashMap::new(),
             aside: HashMap::new(),
             in_hand: HashMap::new(),
+            dropped: HashMap::new(),
             dead: HashMap::new(),
             latest: HashMap::new(),
             has_window: terms.window_us.is_some(),

@@ -161,6 +161,11 @@ impl NatsRun {
             return Ok(Some(delivery));
         }
         let is_open = || self.desk().ledger.ends_with_ack(delivery.place);
+        // What the hand dropped is taken from NATS and thrown away, so that it is NATS which hands it out again.
+        let dropped = self.desk().dropped.remove(&delivery.place).unwrap_or_default();
+        for _ in 0..dropped {
+            self.fetch(delivery.place, is_open).await?;
+        }
         let Some(handed) = self.fetch(delivery.place, is_open).await? else { return Ok(None) };
         delivery.message = read(&handed.payload)?;
         self.desk().in_hand.insert(delivery.place, handed);

@@ -1,16 +1,14 @@
-//! The tray before NATS: the ledger decides what is due, so the hand may move what NATS keeps. Dead letters are out of its
-//! reach, because they lie in NATS.
+//! The tray before NATS: the ledger decides what is due, so the hand may move what NATS keeps.
 
-use lab::hand::{Card, CardAt, TrayAct, TrayMove};
+use lab::hand::{Card, TrayMove};
 
 use super::NatsRun;
-use crate::broker::Place;
 use crate::broker::tray::{Tray, TrayDone, TrayRefused};
+use crate::broker::{DeadLetter, Place};
 
 impl Tray for NatsRun {
     fn cards(&self, now_us: u64) -> Vec<Card> {
-        let cards = self.desk().ledger.cards(now_us).into_iter();
-        cards.filter(|card| !matches!(card.at, CardAt::Dead { .. })).collect()
+        self.desk().ledger.cards(now_us)
     }
 
     fn holds(&self) -> bool {
@@ -18,13 +16,16 @@ impl Tray for NatsRun {
     }
 
     fn interfere(&self, asked: &TrayMove, now_us: u64) -> Result<TrayDone, TrayRefused> {
-        if asked.act == TrayAct::Redrive {
-            return Err(TrayRefused::NotNow(format!(
-                "{} lies in NATS: with redrive=1 an operator takes it out.",
-                asked.card
-            )));
+        let mut desk = self.desk();
+        let done = desk.ledger.interfere(asked, now_us)?;
+        if let Some(place) = done.lost {
+            *desk.dropped.entry(place).or_default() += 1;
         }
-        self.desk().ledger.interfere(asked, now_us)
+        Ok(done)
+    }
+
+    fn letter_on(&self, card: &str) -> Result<DeadLetter, TrayRefused> {
+        self.desk().ledger.letter_on(card)
     }
 
     fn loses_ack(&self, place: Place) -> bool {
