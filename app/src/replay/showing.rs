@@ -12,9 +12,9 @@ use crate::parts::Shelf;
 use crate::words::stage as words;
 
 /// A piece is lit for so long, in milliseconds, and longer if there is more to read.
-const PIECE_MS: u64 = 1_600;
+const PIECE_MS: u64 = 2_200;
 /// For each letter of its sentence.
-const LETTER_MS: u64 = 36;
+const LETTER_MS: u64 = 45;
 /// And never longer than this.
 const PIECE_MS_MAX: u64 = 5_000;
 

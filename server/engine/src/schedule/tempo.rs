@@ -5,7 +5,7 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use lab::event::Event;
+use lab::event::{Effect, Event};
 use lab::spec::Pace;
 
 /// So many moves have their full time: the classic failures are no longer. Nobody follows fifty at that pace.
@@ -16,6 +16,9 @@ const NEW: u32 = 2;
 const KNOWN: u32 = 4;
 /// And a look that found nothing, at any time.
 const NOTHING: u32 = 8;
+/// So many times what comes once more, and what is done about it, has its full time, however late in a run: there the repetition
+/// is the point.
+const REPEATS_MAX: usize = 12;
 
 /// What has been on the screen so far.
 #[derive(Debug, Default)]
@@ -25,6 +28,9 @@ pub struct Tempo {
     seen: BTreeSet<String>,
     /// By how much the latest move is hastened; nothing before the first.
     haste: Option<u32>,
+    /// Whether something came once more, and nothing was written since.
+    awaits_write: bool,
+    repeats: usize,
 }
 
 impl Tempo {
@@ -32,8 +38,12 @@ impl Tempo {
     pub fn see(&mut self, step: &str, event: &Event) {
         let label = step.split('#').next().unwrap_or_default();
         let is_new = self.seen.insert(label.to_owned());
+        let is_repeat = self.is_repeat(event);
         let haste = match event {
             Event::NothingThere => NOTHING,
+            _ if is_repeat => 1,
+            // It says nothing that its next step does not.
+            Event::TransactionBegan { .. } if !is_new => KNOWN,
             // Whoever waits, crashes or is refused does what is seldom seen.
             Event::Blocked { .. } | Event::Queued { .. } | Event::Crashed | Event::EngineRefused { .. } => 1,
             _ if self.moves < FULL_MOVES => 1,
@@ -41,6 +51,23 @@ impl Tempo {
             _ => KNOWN,
         };
         self.haste = Some(self.haste.map_or(haste, |before| before.min(haste)));
+    }
+
+    /// Whether something comes once more, or this is what is done about that.
+    fn is_repeat(&mut self, event: &Event) -> bool {
+        let is_repeat = match event {
+            Event::Delivered { delivery: 2.., .. } | Event::NoAnswer { .. } => {
+                self.awaits_write = true;
+                true
+            }
+            Event::Stored { effect, .. } => {
+                std::mem::take(&mut self.awaits_write) || *effect == Effect::Unchanged
+            }
+            Event::Conflict { .. } | Event::CallAnswered { replayed: true, .. } => true,
+            _ => false,
+        };
+        self.repeats += usize::from(is_repeat);
+        is_repeat && self.repeats <= REPEATS_MAX
     }
 
     /// For how long it stays before the next move.
@@ -67,6 +94,26 @@ mod tests {
         }
         assert_eq!(after("commit#99", &Event::Committed), full / KNOWN);
         assert_eq!(after("abort#1", &Event::RolledBack), full / NEW, "this has not been seen yet");
+    }
+
+    #[test]
+    fn the_write_after_a_redelivery_has_its_full_time_however_late_it_comes() {
+        let event = |json| serde_json::from_value::<Event>(json).expect("an event");
+        let message = serde_json::json!({ "id": "m", "key": "k", "version": 1, "body": {} });
+        let again = event(
+            serde_json::json!({ "type": "delivered", "message": message, "partition": 0, "offset": 0, "delivery": 2 }),
+        );
+        let row = serde_json::json!({ "table": "ledger", "key": "k" });
+        let write = event(
+            serde_json::json!({ "type": "stored", "row": row, "effect": "inserted", "now": {}, "committed": true }),
+        );
+        let mut tempo = Tempo { moves: FULL_MOVES, ..Tempo::default() };
+        let rests = [&write, &again, &write, &write].map(|event| {
+            tempo.see("step#1", event);
+            tempo.rest(Pace::Watch)
+        });
+        let full = Duration::from_millis(Pace::Watch.step_ms());
+        assert_eq!(rests, [full / NEW, full, full, full / KNOWN]);
     }
 
     #[test]
