@@ -217,6 +217,9 @@ pub enum Event {
         offset: u64,
         /// The how-many-th time that it was handed out, from 1.
         delivery: u64,
+        /// Whether it is a copy that the network made: the broker knows nothing of it.
+        #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+        doubled: bool,
     },
     /// The broker took the acknowledgement: it will not hand this message out again.
     Acked {

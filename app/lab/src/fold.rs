@@ -15,6 +15,7 @@ mod outages;
 mod outbox;
 mod picture;
 mod places;
+mod records;
 mod seen;
 mod shapes;
 mod tally;

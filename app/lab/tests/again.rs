@@ -82,3 +82,26 @@ fn another_delivery_is_explained_by_whoever_had_the_message_before() {
     assert!(why.iter().all(|why| told.iter().any(|told| told == why)), "{told:#?}");
     assert!(!told.iter().any(|told| told.contains("crashes")), "{told:#?}");
 }
+
+fn moved(act: &str, card: &str) -> Value {
+    json!({ "type": "tray", "act": act, "card": card, "message": ID })
+}
+
+#[test]
+fn the_network_is_blamed_for_a_copy_only_where_that_copy_was_handled() {
+    for is_copy in [false, true] {
+        let mut again = delivered(1, 2);
+        again["doubled"] = json!(is_copy);
+        let told = evidence(vec![
+            ("relay", ID, published()),
+            ("network", ID, moved("double", ID)),
+            ("consumer-1", ID, delivered(1, 1)),
+            ("consumer-1", ID, shipped("1")),
+            ("consumer-1", ID, json!({ "type": "crashed" })),
+            ("consumer-1", ID, again),
+            ("consumer-1", ID, shipped("2")),
+        ]);
+        let says = |words: &str| told.iter().any(|told| told.contains(words));
+        assert_eq!((says("twice"), says("crashes")), (is_copy, !is_copy), "{told:#?}");
+    }
+}

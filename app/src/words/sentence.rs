@@ -160,6 +160,9 @@ fn mailed(entry: &Entry) -> String {
             };
             format!("publishes {}: {}. It lies in {place}.", message.id, fields::of_message(message))
         }
+        Event::Delivered { message, doubled: true, .. } => {
+            format!("is handed the network's copy of {}.", message.id)
+        }
         Event::Delivered { message, delivery: 1, .. } => format!("is handed {}.", message.id),
         Event::Delivered { message, delivery, .. } => {
             format!("is handed {}: the broker's delivery {delivery} of it.", message.id)

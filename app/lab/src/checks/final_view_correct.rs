@@ -142,6 +142,7 @@ fn evidence(history: &History, source: &Source<'_>, view: Option<&Record>) -> Ve
     pieces.extend(earlier);
     pieces.extend(trouble.and_then(|trouble| mail.passage.detour(trouble.seq)));
     pieces.extend(trouble.and_then(|trouble| acked_before(mail, trouble)).map(Trouble::evidence));
+    pieces.extend(trouble.and_then(|trouble| mail.dropped_before(trouble)));
     pieces.extend(trouble.map(Trouble::evidence));
     pieces.extend(gap);
     pieces.extend(detour);

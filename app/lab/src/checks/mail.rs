@@ -97,6 +97,8 @@ pub struct Delivery {
     pub partition: u64,
     /// The entry that published this copy; 0 where that is not known.
     pub copy: u64,
+    /// Whether the network made it of another delivery.
+    pub is_doubled: bool,
 }
 
 /// A committed write to a record.
@@ -332,7 +334,7 @@ impl Mail {
     }
 
     fn delivered(&mut self, entry: &Entry, actor: Text) {
-        let Event::Delivered { message, delivery, partition, .. } = &entry.event else { return };
+        let Event::Delivered { message, delivery, partition, doubled, .. } = &entry.event else { return };
         let is_second = self.first_topic_end.is_some_and(|end| *partition > end);
         self.traces.handed(&message.id, is_second);
         self.deliveries.push(Delivery {
@@ -342,6 +344,7 @@ impl Mail {
             number: *delivery,
             partition: *partition,
             copy: entry.causes.first().copied().unwrap_or_default(),
+            is_doubled: *doubled,
         });
     }
 

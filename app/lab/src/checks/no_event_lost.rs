@@ -196,6 +196,7 @@ fn lost_evidence(history: &History, published: &Published) -> Vec<Evidence> {
         pieces.extend(mail.passage.detour(blocked.seq));
         pieces.push(blocked);
     }
+    pieces.extend(last.filter(|_| !has_gap).and_then(|last| mail.dropped_before(last)));
     pieces.extend(last.filter(|_| !has_gap).map(Trouble::evidence));
     let sentence = format!("In the end nothing of {id} is in the view of {}.", published.message.key);
     pieces.push(Evidence { seq: history.seq_of(VIEW, &published.message.key), sentence });

@@ -42,6 +42,14 @@ impl Stage {
         }
     }
 
+    /// A change that waits for the commit of this lane's actor. A row that is new is drawn as one that is not committed.
+    pub(super) fn change_with_commit(&mut self, lane: usize, row: usize, entry: &Entry, change: Change) {
+        self.waiting.entry(lane).or_default().push((row, change));
+        if change == Change::Add(1) {
+            self.until_end(lane, row, SpanKind::Uncommitted, entry);
+        }
+    }
+
     /// Two writes within a millisecond may be written down the other way round. The engine's word on what each of them replaced
     /// puts them back in order: else a row would seem to go back, or to end with what was long replaced.
     fn replace(&mut self, lane: usize, entry: &Entry, before: i64, (previous, version): (i64, i64)) {

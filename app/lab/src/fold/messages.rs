@@ -2,6 +2,7 @@
 //! versioned row, and a line from each publication to each delivery.
 
 use super::levels::Change;
+use super::records::version_label;
 use super::{Arc, LaneKind, Mark, MarkKind, SpanKind, Stage, checkouts};
 use crate::event::{
     CutOff, DeadLettered, Effect, Entry, Event, Fields, Marked, Rebalanced, Record, Redriven, RowRef, Stuck,
@@ -55,7 +56,7 @@ impl Stage {
                 self.publications.insert(message.id.clone(), place);
                 self.laid.insert((*partition, *offset), place);
             }
-            Event::Delivered { message, partition, offset, delivery } => {
+            Event::Delivered { message, partition, offset, delivery, .. } => {
                 let queue = self.queue(*partition, message.id.as_str());
                 self.in_hand.insert(lane, (queue, *offset));
                 let label = self.short(&message.id);
@@ -302,33 +303,11 @@ impl Stage {
             if committed {
                 self.change(target, entry, change);
             } else {
-                self.waiting.entry(lane).or_default().push((target, change));
+                self.change_with_commit(lane, target, entry, change);
             }
         }
         let (kind, label) = self.shape_of(row, effect, now);
         self.mark(lane, Some(target), entry, kind, &label);
-    }
-
-    /// The mark of a record that was stored, and its words.
-    fn shape_of(&self, row: &RowRef, effect: Effect, now: &Fields) -> (MarkKind, String) {
-        let is_sent =
-            row.table == OUTBOX && matches!(now.get("state"), Some(Value::Text(state)) if state == SENT);
-        let went_back = matches!(
-            (now.get("version"), now.get("previous_version")),
-            (Some(Value::Integer(version)), Some(Value::Integer(previous))) if version < previous
-        );
-        let (kind, label) = match effect {
-            Effect::Unchanged => (MarkKind::Insufficient, "left as it is".to_owned()),
-            _ if went_back => (MarkKind::BlindWrite, version_label(now)),
-            Effect::Removed => (MarkKind::Write, "taken out".to_owned()),
-            Effect::Updated if is_sent => (MarkKind::Write, SENT.to_owned()),
-            _ => (MarkKind::Write, checkouts::label(&row.table, version_label(now))),
-        };
-        // Where an event adds a step, the version may be right and their number wrong.
-        match now.get("steps").filter(|_| self.has_deltas && row.table == VIEW) {
-            Some(steps) => (kind, format!("{label}, steps {steps}")),
-            None => (kind, label),
-        }
     }
 
     /// A copy leaves its partition, once: that which the actor was handed last, or any of this message. Returns the
@@ -380,18 +359,5 @@ impl Stage {
         let (seq, at_us, attempt) = (entry.seq, entry.at_us, entry.attempt.unwrap_or(1));
         self.add_mark(Mark { seq, lane, row_lane, at_us, kind, label: label.into(), attempt });
         self.marks.len() - 1
-    }
-}
-
-fn version_label(now: &Fields) -> String {
-    match now.get("version") {
-        Some(Value::Integer(version)) => format!("v{version}"),
-        // What a service did says more than that it wrote.
-        _ => match now.get("next").or_else(|| now.get("state")).or_else(|| now.get("status")) {
-            Some(Value::Text(text)) if now.keys().any(|name| name.starts_with("previous_")) => {
-                text.to_string()
-            }
-            _ => String::new(),
-        },
     }
 }

@@ -201,7 +201,10 @@ mod tests {
     }
 
     fn got(id: &str, partition: u64, offset: u64) -> (&'static str, Event) {
-        ("consumer-1", Event::Delivered { message: message(id), partition, offset, delivery: 1 })
+        (
+            "consumer-1",
+            Event::Delivered { message: message(id), partition, offset, delivery: 1, doubled: false },
+        )
     }
 
     fn acked(id: &str) -> (&'static str, Event) {

@@ -151,7 +151,8 @@ impl Seen {
         match &entry.event {
             Event::Departed { .. } => self.add(Counted::Departures, || vec![entry.clone()]),
             Event::LeaseGranted { .. } => self.has_leases = true,
-            Event::Tray(_) => self.was_tray_used = true,
+            // What the seed or the spec does to a message is no move.
+            Event::Tray(_) => self.was_tray_used |= entry.choice().is_some(),
             Event::Interrupted { reason } => self.cut = Some((entry.seq, reason.clone())),
             Event::OutageBegan(outage) => {
                 self.was_out.insert(outage.port);

@@ -215,6 +215,7 @@ impl Tools {
             partition: delivery.place.partition,
             offset: delivery.place.offset,
             delivery: delivery.number,
+            doubled: delivery.copy,
         };
     }
 

@@ -178,11 +178,18 @@ async fn a_lost_ack_and_a_held_message_wait_for_the_hand_and_the_seed_lets_all_g
 
 #[tokio::test]
 async fn a_dead_letter_waits_for_the_hand_and_completes_the_view_when_it_is_redriven() {
-    let (lab, _folder) = open_lab().await;
+    for broker in ["embedded", "nats"] {
+        redrives_by_hand(broker).await;
+    }
+}
+
+async fn redrives_by_hand(broker: &str) {
+    let (lab, _folder) = open_at(nats_url()).await;
     let workload = json!({ "consumers": 1, "deliveries_max": 1, "deltas": 1 });
     let mut fields = order_status("version-buffer", workload);
     fields["hardships"] = json!([{ "kind": "poison", "at": "order-1/event#1" }]);
-    let spec = by_hand(&lab, "sqlite", fields);
+    let mut spec = by_hand(&lab, "sqlite", fields);
+    spec.engine.broker = broker.into();
     let mut played = Played::start(&lab, spec.clone()).await;
     played.plays(&["publisher", "publisher"]).await;
     played.plays_out("consumer-1").await;
@@ -290,4 +297,67 @@ async fn before_nats_a_copy_is_handled_first_and_the_original_comes_when_it_is_l
     let delivered = journal.iter().filter(|entry| matches!(entry.event, Event::Delivered { .. })).count();
     assert_eq!(delivered, 2);
     assert!(broken(&journal).contains(&"no-double-charge".to_owned()));
+}
+
+#[tokio::test]
+async fn a_swap_that_was_undone_is_not_blamed_for_a_race_of_two_consumers() {
+    let (lab, _folder) = open_lab().await;
+    let spec = by_hand(&lab, "sqlite", order_status("arrival-order", json!({ "consumers": 2 })));
+    let mut played = Played::start(&lab, spec.clone()).await;
+    played.plays(&["publisher", "publisher"]).await;
+    played.tray(TrayAct::Put, "order-1.paid", Some("order-1.placed")).await.expect("made");
+    played.tray(TrayAct::Put, "order-1.placed", Some("order-1.paid")).await.expect("made");
+    played.plays(&["consumer-1", "consumer-2", "consumer-2", "consumer-2"]).await;
+    played.plays_out("consumer-1").await;
+    let journal = assert_replays(played, &spec).await;
+    assert!(!broken(&journal).is_empty());
+    let verdict = checks::judge(&journal);
+    let mut evidence = verdict.judgements.iter().flat_map(|judged| &judged.evidence);
+    assert!(!evidence.any(|piece| piece.sentence.contains("in front of")), "{verdict:#?}");
+}
+
+#[tokio::test]
+async fn an_acknowledgement_is_lost_by_hand_though_its_partition_has_moved() {
+    let (lab, _folder) = open_lab().await;
+    let spec =
+        by_hand(&lab, "sqlite", order_status("partitioned", json!({ "consumers": 2, "rebalance": 1 })));
+    let mut played = Played::start(&lab, spec.clone()).await;
+    played.plays(&["publisher", "publisher"]).await;
+    played.tray(TrayAct::LoseAck, "order-1.placed", None).await.expect("made");
+    played.plays(&["consumer-1", "consumer-2", "consumer-1", "consumer-1"]).await;
+    played.deed(Deed::Resume, None).await.expect("the seed goes on");
+    let journal = assert_replays(played, &spec).await;
+    assert!(journal.iter().any(|entry| matches!(entry.event, Event::AckLost { .. })));
+}
+
+/// What the evidence says of a run of the order's status that follows these choices.
+async fn evidence_after(workload: Value, choices: &[&str]) -> Vec<String> {
+    let (lab, _folder) = open_lab().await;
+    let mut fields = order_status("arrival-order", workload);
+    fields["schedule"] = json!({ "kind": "recorded", "choices": choices });
+    fields["pace"] = json!("instant");
+    let journal = lab.run_headless(spec(&lab, "sqlite", fields), |_| ()).await.expect("it runs");
+    let judgements = checks::judge(&journal).judgements.into_iter();
+    judgements.flat_map(|judged| judged.evidence).map(|piece| piece.sentence).collect()
+}
+
+#[tokio::test]
+async fn the_move_that_broke_the_order_is_blamed_and_not_one_that_kept_it() {
+    let choices = [
+        "publisher/publish#1",
+        "publisher/publish#2",
+        "publisher/publish#3",
+        "network/put:order-1.packed:order-1.paid#1",
+        "network/put:order-1.placed:order-1.paid#1",
+    ];
+    let told = evidence_after(json!({ "consumers": 1, "steps": 3 }), &choices).await;
+    let says = |words: &str| told.iter().any(|told| told.starts_with(words));
+    assert!(says("order-1.packed is put in front") && !says("order-1.placed is put in front"), "{told:#?}");
+}
+
+#[tokio::test]
+async fn a_drop_that_used_up_the_last_attempt_is_among_the_evidence() {
+    let choices = ["publisher/publish#1", "publisher/publish#2", "network/drop:order-1.paid#1"];
+    let told = evidence_after(json!({ "consumers": 1, "deliveries_max": 1 }), &choices).await;
+    assert!(told.iter().any(|told| told == "The network loses order-1.paid on its way."), "{told:#?}");
 }

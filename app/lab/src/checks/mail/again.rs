@@ -29,6 +29,7 @@ impl Mail {
     pub fn came_again(&self, id: &str, first: u64, second: u64) -> Again {
         let [before, now] = [first, second].map(|acted| self.delivery_for(id, acted));
         let (Some(before), Some(now)) = (before, now) else { return Again::default() };
+        let before = self.twin(now).filter(|_| before.seq == now.seq).unwrap_or(before);
         let (before, now) = self.first_hop(before, now);
         let later = before.copy.max(now.copy);
         // What was only handed on is no copy that its publisher sent anew.
@@ -45,7 +46,7 @@ impl Mail {
         let until = if is_handed { now.seq } else { copy.map_or(second, |(seq, _)| seq) };
         let (since, whose) = sent.unwrap_or((before.seq, &before.actor));
         // Whoever was handed the second one may have been the first to act.
-        let is_doubled = before.copy == now.copy && now.number.abs_diff(before.number) == 1;
+        let is_doubled = before.copy == now.copy && (before.is_doubled || now.is_doubled);
         let of_it = |trouble: &&Trouble| {
             // The network makes a copy before either is handed out, and one follows the other.
             is_doubled && trouble.is_copy && trouble.operation == id && trouble.seq < until
@@ -62,6 +63,24 @@ impl Mail {
             copy: copy.map(copy_words),
             delivery: is_handed.then_some(Evidence { seq: now.seq, sentence }),
         }
+    }
+
+    /// The delivery before this one to the same consumer, where the network made one of the other: both may lie in one batch.
+    fn twin(&self, delivery: &Delivery) -> Option<&Delivery> {
+        let is_before = |other: &&Delivery| {
+            other.seq < delivery.seq && other.message == delivery.message && other.actor == delivery.actor
+        };
+        self.deliveries.iter().rev().find(is_before).filter(|other| other.is_doubled || delivery.is_doubled)
+    }
+
+    /// That the last attempt before a message was put aside was lost on its way: no consumer saw it.
+    pub fn dropped_before(&self, aside: &Trouble) -> Option<Evidence> {
+        let id = &aside.operation;
+        let dropped =
+            self.troubles_of(id).filter(|trouble| trouble.is_dropped && trouble.seq < aside.seq).last()?;
+        let came =
+            |delivery: &Delivery| delivery.message == *id && (dropped.seq..aside.seq).contains(&delivery.seq);
+        (aside.is_put_aside && !self.deliveries.iter().any(came)).then(|| dropped.evidence())
     }
 
     /// The deliveries with which two copies of a message began to be two: whoever hands on what it is handed sends as many as
@@ -143,8 +162,9 @@ impl Mail {
         let before = self.deliveries.iter().rev().find(is_before)?;
         let is_why = |trouble: &&Trouble| {
             let is_of_consumer = trouble.actor == before.actor && trouble.seq > before.seq;
+            let is_doubled = trouble.is_copy && (before.is_doubled || delivery.is_doubled);
             trouble.seq < delivery.seq
-                && (trouble.is_copy || is_of_consumer && (trouble.is_break || trouble.is_unheard))
+                && (is_doubled || is_of_consumer && (trouble.is_break || trouble.is_unheard))
         };
         let why = self.troubles_of(&delivery.message).filter(is_why).last()?;
         // Both copies that the network made of a late message are late.

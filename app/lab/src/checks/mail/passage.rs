@@ -29,6 +29,8 @@ pub struct Passage {
     handed_last: u64,
     /// The entries in which a hand held a message or put it behind: that made it late only if another one came first.
     by_hand: HashSet<u64>,
+    /// The moves that put a message in front of one that has not come yet.
+    passing: Vec<Passing>,
     lapses: Vec<Remark>,
     /// Who looked for a message among those that were handled, and did not find it.
     looks: Vec<Remark>,
@@ -38,6 +40,16 @@ pub struct Passage {
     keys: HashSet<Text>,
     /// By actor, whether its latest call to the provider had a key that was known from an earlier one.
     is_repeated: HashMap<Text, bool>,
+}
+
+/// A message was put in front of another one.
+#[derive(Debug)]
+struct Passing {
+    first: Text,
+    /// Once it has come: the entry that published it.
+    came_from: Option<u64>,
+    /// What that did to the other one.
+    late: Remark,
 }
 
 /// An entry about a message, in words from the entry alone.
@@ -118,7 +130,8 @@ impl Passage {
             }
             (TrayAct::Release, _) => self.released(message),
             (TrayAct::Put, Some(passed)) => {
-                self.delay(remark(passed, format!("{message} is put in front of {passed} on its way.")));
+                let late = remark(passed, format!("{message} is put in front of {passed} on its way."));
+                self.passing.push(Passing { first: message.clone(), came_from: None, late });
             }
             (TrayAct::Put, None) => {
                 let late = remark(message, format!("{message} is put behind all others on its way."));
@@ -136,12 +149,23 @@ impl Passage {
 
     /// What made a message late explains this delivery of it, and none after that.
     fn delivered(&mut self, message: &str, entry: &Entry) {
+        let passed = self.was_passed(message, entry.causes.first().copied().unwrap_or_default());
         let away = self.come(message, entry.at_us);
         let next = self.next.remove(message);
         let late =
             away.or(next).filter(|late| !self.by_hand.remove(&late.seq) || late.seq < self.handed_last);
-        self.detours.extend(late.map(|late| (entry.seq, late)));
+        self.detours.extend(late.or(passed).map(|late| (entry.seq, late)));
         self.handed_last = entry.seq;
+    }
+
+    /// The move by which a message that was published after this one has come before it. To put one in front of a later one only
+    /// brings their order back.
+    fn was_passed(&mut self, message: &str, published: u64) -> Option<Remark> {
+        for passing in self.passing.iter_mut().filter(|passing| passing.first == message) {
+            passing.came_from = passing.came_from.or(Some(published));
+        }
+        let of_it = self.passing.extract_if(.., |passing| passing.late.message == message);
+        of_it.filter(|passing| passing.came_from > Some(published)).last().map(|passing| passing.late)
     }
 
     /// A copy was held back, or its delivery was lost.

@@ -32,6 +32,8 @@ pub struct Trouble {
     pub is_break: bool,
     /// Whether the network delivers a message twice.
     pub is_copy: bool,
+    /// Whether the network loses a delivery.
+    pub is_dropped: bool,
     /// Whether the broker never learned that a message was handled, and hands it out again.
     pub is_unheard: bool,
     /// Whether a message was acknowledged before it was handled.
@@ -59,6 +61,7 @@ impl Trouble {
             is_break: matches!(event, Event::Crashed | Event::CutOff(_)),
             is_unheard: matches!(event, Event::AckLost { .. }),
             is_early_ack: matches!(event, Event::Acked { .. }),
+            is_dropped: matches!(event, Event::Tray(Tray { act: TrayAct::Drop, .. })),
             is_copy: matches!(event, Event::Tray(Tray { act: TrayAct::Double, .. })),
         }
     }

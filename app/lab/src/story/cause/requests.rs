@@ -94,12 +94,13 @@ pub(super) fn ordered_twice(proof: &Proof<'_>) -> Option<String> {
     } else {
         "nobody recognised the request when it came again"
     };
+    let end = if looked.is_some() { String::new() } else { proof.at_the_end() };
     let because = looked.map_or_else(
-        || format!("{unknown}{}", proof.at_the_end()),
+        || unknown.to_owned(),
         |look| format!("{} had looked for it before it was written down [{}]", who(look), look.seq),
     );
     Some(format!(
-        "{} asked for {}{} [{}]{done}.{why}{again} {}: more than one order for one purchase, because {because}.",
+        "{} asked for {}{} [{}]{done}.{why}{again} {}: more than one order for one purchase{end}, because {because}.",
         who(first),
         operation(first),
         key_of(first),

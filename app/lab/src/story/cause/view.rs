@@ -5,7 +5,8 @@ mod order;
 use std::cmp::{Ordering, Reverse};
 
 use super::Proof;
-use crate::event::{Effect, Entry, Event, Message, Record};
+use crate::event::{Effect, Entry, Event, Message, Record, Tray};
+use crate::hand::TrayAct;
 use crate::names::{BUFFER, STAMP, VIEW};
 use crate::story::deed::{
     came_again, detour, field, gap, listed, mishap, mishap_words, number, operation, stored, unread, who,
@@ -97,7 +98,11 @@ pub(super) fn wrong_in_the_end(proof: &Proof<'_>) -> Option<String> {
     let has_come = proof.last(is_view).is_some_and(is_of_latest);
     let is_break = |entry: &Entry| matches!(entry.event, Event::Crashed | Event::CutOff(_));
     let is_loss = |entry: &Entry| is_break(entry) || matches!(entry.event, Event::Acked { .. });
-    let is_why = |entry: &Entry| is_put_aside(entry) || !has_come && is_loss(entry) && is_of_latest(entry);
+    let is_why = |entry: &Entry| {
+        is_put_aside(entry)
+            || is_last_attempt(proof, entry)
+            || !has_come && is_loss(entry) && is_of_latest(entry)
+    };
     let aside = proof.told(|entry| mishap_words(entry).filter(|_| is_why(entry)).or_else(|| unread(entry)));
     let but = if aside.is_empty() { "But what" } else { "What" };
     // What was put aside is reason enough where the latest event is there.
@@ -340,6 +345,14 @@ fn apart(proof: &Proof<'_>, newer: &str, older: &str) -> Option<String> {
 
 fn is_put_aside(entry: &Entry) -> bool {
     matches!(entry.event, Event::DeadLettered(_) | Event::Stuck(_))
+}
+
+/// Whether the network lost a delivery of a message that went to the dead letters after that.
+fn is_last_attempt(proof: &Proof<'_>, entry: &Entry) -> bool {
+    let Event::Tray(Tray { act: TrayAct::Drop, message, .. }) = &entry.event else { return false };
+    let is_its_end =
+        |end: &Entry| matches!(&end.event, Event::DeadLettered(letter) if letter.message == *message);
+    proof.first(is_its_end).is_some_and(|end| end.seq > entry.seq)
 }
 
 fn is_view(entry: &Entry) -> bool {

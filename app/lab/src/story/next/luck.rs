@@ -126,6 +126,9 @@ impl Asked<'_> {
         let is_relayed = self.spec.schedule.choices().iter().any(|choice| role(&choice.actor) == RELAY);
         let is_spared =
             is_spared || is_relayed && has_tray_moves(self.spec) && other.name != self.spec.strategy;
+        // Where the order of a partition held a card back, without one it is handed out at other moves.
+        let was_in_order = own.is_some_and(|own| is_used(own, knobs::PARTITIONS));
+        let may_miss = may_miss || was_in_order && has_tray_moves(self.spec);
         if is_spared || may_miss && !is_spread_alike { same.without_trouble() } else { same }
     }
 
