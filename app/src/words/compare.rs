@@ -113,8 +113,12 @@ pub const PRICE: &str = "In a scheduled run time is virtual: it compares the str
 
 /// Over the plot of throughput.
 pub const SWEEP: &str = "Throughput against contention";
-/// What is measured, and what it is worth.
-pub const SWEEP_ABOUT: &str = "Runs each strategy above live, with 1, 2, 4, 8 and 16 at work at the same time, and a workload of its own: six purchases each, from a stock that is enough for all, so that nothing can be oversold; or a hundred events for all consumers. Real time on this machine, beside whatever else it does: a comparison, no benchmark. Only what was carried out counts as throughput. Where it stays level, more hands get no more done. The time to an answer counts those who gave up, too. A line that broke an invariant is dashed.";
+/// What is measured.
+pub const SWEEP_ABOUT: &str = "Runs each strategy above live, with 1, 2, 4, 8 and 16 at work at the same time. Where a line stays level, more hands get no more done. A dashed line broke an invariant, however fast it was.";
+/// Over the rest.
+pub const SWEEP_HOW: &str = "How it is measured";
+/// What it is worth.
+pub const SWEEP_WORTH: &str = "With a workload of its own: six purchases each, from a stock that is enough for all, so that nothing can be oversold; or a hundred events for all consumers. Real time on this machine, beside whatever else it does: a comparison, no benchmark. Only what was carried out counts as throughput. The time to an answer counts those who gave up, too.";
 /// The button.
 pub const MEASURE: &str = "Measure";
 /// What the plot counts upwards.

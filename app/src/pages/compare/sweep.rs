@@ -79,6 +79,10 @@ pub fn SweepPanel(
                     <span class="quiet" role="status">{text(move || going.get().map(|title| format!(" {title}")).unwrap_or_default())}</span>
                     <p class="fault" role="alert">{piece(move || problem.get())}</p>
                     <div class="sweep-plots">{picture}</div>
+                    <details>
+                        <summary>{words::SWEEP_HOW}</summary>
+                        <p class="quiet">{words::SWEEP_WORTH}</p>
+                    </details>
                 </section>
             }
         },
