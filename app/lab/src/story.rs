@@ -58,6 +58,22 @@ pub struct Story {
     pub next: Vec<Step>,
 }
 
+impl Story {
+    /// The protections that a picture shows. Beside a breach or a doubt none: it would be taken for a success.
+    pub fn saves(&self) -> impl Iterator<Item = &Saved> {
+        let is_in_doubt =
+            |sentence: &Sentence| matches!(sentence.kind, Kind::Cause | Kind::Caveat | Kind::Undecided);
+        let is_clean = !self.why.iter().any(is_in_doubt);
+        let all = self.why.iter().filter_map(move |sentence| sentence.saved.as_ref().filter(|_| is_clean));
+        // Whoever has waited may be refused after that, or write what it had worked out before: then the wait has saved nobody.
+        let is_lucky = |pledge: &Pledge| {
+            pledge.outcome == Kept::HeldThisTime && held::HARMED_BY_WAITS.contains(&pledge.invariant.as_str())
+        };
+        let do_waits_count = all.clone().count() == 1 && !self.promise.iter().any(is_lucky);
+        all.filter(move |saved| saved.of != Counted::Waits || do_waits_count)
+    }
+}
+
 /// What was promised about one invariant, and what came of it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
@@ -115,6 +131,21 @@ pub struct Sentence {
     /// What was counted over the whole run, figure by figure.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub counts: Vec<Count>,
+    /// Of a protection: what a picture says of it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub saved: Option<Saved>,
+}
+
+/// Where a protection was seen at work.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
+pub struct Saved {
+    /// Which one.
+    pub of: Counted,
+    /// The entry.
+    pub seq: u64,
+    /// What it did there, in a few words.
+    pub words: String,
 }
 
 /// What a sentence tells.
@@ -284,7 +315,7 @@ impl Sentence {
                 entries.push(seq);
             }
         }
-        Self { kind, text, entries, about, counts: Vec::new() }
+        Self { kind, text, entries, about, counts: Vec::new(), saved: None }
     }
 
     fn counting(mut self, of: Counted, times: u64) -> Self {

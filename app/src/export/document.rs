@@ -1,4 +1,4 @@
-//! A run as one document: what was asked, the verdict, the picture and every entry with its SQL. It needs no server, no
+//! A run as one document: the verdict with its picture, the story, what was asked, and every entry with its SQL. It needs no server, no
 //! script and no network, and prints.
 
 use crate::live::Each;
@@ -11,7 +11,7 @@ use lab::wire::RunSummary;
 use leptos::prelude::*;
 
 use crate::parts::stage_view::Signs;
-use crate::parts::story::told::pieces;
+use crate::parts::story::told::{headline, pieces};
 use crate::sql::filled;
 use crate::stage::axis::Axis;
 use crate::stage::picture::{Breach, Look, Picture, View};
@@ -24,6 +24,8 @@ pub const ENTRIES_MAX: usize = 5_000;
 const PICTURE_WIDE: usize = 60;
 /// The picture's width for a short run and for a longer one, in the units of its own drawing.
 const PICTURE_WIDTHS: [f64; 2] = [1_040.0, 1_800.0];
+/// And on a phone.
+const PICTURE_NARROW: f64 = 360.0;
 /// Everything that the document looks like.
 const STYLE: &str = concat!(
     include_str!("../../../style/tokens.css"),
@@ -51,7 +53,13 @@ fn page(
     let facts = facts.into_iter().map(|(label, value)| view! { <div><dt>{label}</dt><dd>{value}</dd></div> });
     let facts = facts.each();
     let verdict = run.verdict.as_ref().map(|verdict| judged(verdict, catalog));
-    let story = story.map(|story| told(story, entries.len()));
+    let outcome = run
+        .verdict
+        .as_ref()
+        .map(|verdict| view! { <h2>{own::VERDICT}{summary::verdict(verdict, catalog)}</h2> });
+    let first = story
+        .and_then(|story| headline(&story.why))
+        .map(|first| view! { <p class="lead">{linked(&first.text, entries.len())}</p> });
     let left_out = usize::try_from(run.entries).unwrap_or(usize::MAX).saturating_sub(entries.len());
     let left_out = (left_out > 0).then(|| own::left_out(entries.len(), left_out));
     let drawn_from = Stage::of(entries);
@@ -70,18 +78,19 @@ fn page(
             </head>
             <body>
                 <h1>{title.clone()}</h1>
+                <section class:is-wide=is_wide>
+                    {outcome}
+                    {first}
+                    {drawn(run, entries, &drawn_from, story, catalog)}
+                    <p class="quiet">{time}</p>
+                </section>
+                {story.map(|story| told(story, entries.len()))}
+                {verdict}
+                <h2>{words::ASKED}</h2>
+                <dl class="facts">{facts}</dl>
                 <p class="quiet">
                     {own::run(&run.id, &units::moment(run.created_ms), summary::state(run.state))}
                 </p>
-                {verdict}
-                {story}
-                <section class:is-wide=is_wide>
-                    <h2>{own::PICTURE}</h2>
-                    <p class="quiet">{time}</p>
-                    {drawn(run, entries, &drawn_from, catalog)}
-                </section>
-                <h2>{words::ASKED}</h2>
-                <dl class="facts">{facts}</dl>
                 <h2>{own::HAPPENED}</h2>
                 <p class="quiet">{left_out}</p>
                 <ol class="entries">{items}</ol>
@@ -90,44 +99,63 @@ fn page(
     }
 }
 
-fn drawn(run: &RunSummary, entries: &[Entry], stage: &Stage, catalog: &Catalog) -> AnyView {
+/// The picture twice, of which the style shows one: a phone would see the harmless half of a wide one.
+fn drawn(
+    run: &RunSummary,
+    entries: &[Entry],
+    stage: &Stage,
+    story: Option<&Story>,
+    catalog: &Catalog,
+) -> AnyView {
     let width = PICTURE_WIDTHS[usize::from(entries.len() > PICTURE_WIDE)];
     let breaches = run.verdict.as_ref().map(|verdict| Breach::of(verdict, catalog, entries));
-    let look = Look::still(width, Axis::best_for(entries.len()), breaches.unwrap_or_default());
+    let look = Look {
+        cited: story
+            .and_then(|story| headline(&story.why))
+            .map(|first| first.entries.clone())
+            .unwrap_or_default(),
+        saves: story
+            .iter()
+            .flat_map(|story| story.saves())
+            .map(|saved| (saved.seq, saved.words.clone()))
+            .collect(),
+        ..Look::still(width, Axis::best_for(entries.len()), breaches.unwrap_or_default())
+    };
     let label = summary::stage(stage);
     let picture = Picture::of(stage, &look);
+    let narrow = Picture::of(stage, &Look { width: PICTURE_NARROW, ..look });
     let signs = Signs::of(stage, picture.columns.is_some()).told(View::Lanes);
     view! {
-        <figure><PictureSvg picture label /></figure>
+        <figure class="for-wide"><PictureSvg picture label=label.clone() /></figure>
+        <figure class="for-narrow"><PictureSvg picture=narrow label /></figure>
         <ul class="legend" aria-label=stage::LEGEND>{signs}</ul>
     }
     .into_any()
 }
 
 fn judged(verdict: &Verdict, catalog: &Catalog) -> AnyView {
-    let head = summary::verdict(verdict, catalog);
     let items = verdict.judgements.iter().map(|judgement| judgement_item(judgement, catalog)).each();
     view! {
-        <h2>{own::VERDICT}{head}</h2>
+        <h2>{own::INVARIANTS}</h2>
         <ul class="judgements">{items}</ul>
     }
     .into_any()
 }
 
-/// The story; what it says to try next needs a server, and is left out. `held` entries are in the document.
-fn told(story: &Story, held: usize) -> AnyView {
+/// A sentence whose numbers lead to their entries; `held` entries are in the document.
+fn linked(text: &str, held: usize) -> AnyView {
     let cited = |seq: u64| match usize::try_from(seq) {
         Ok(place) if place <= held => {
             view! { <a href=format!("#entry-{seq}")>{own::cited(seq)}</a> }.into_any()
         }
         _ => own::cited(seq).into_any(),
     };
-    let why = story.why.iter().map(|sentence| {
-        let parts =
-            pieces(&sentence.text).map(|part| part.map_or_else(|text| text.to_owned().into_any(), cited));
-        view! { <li>{parts.each()}</li> }
-    });
-    let why = why.each();
+    pieces(text).map(|part| part.map_or_else(|text| text.to_owned().into_any(), cited)).each().into_any()
+}
+
+/// The story; what it says to try next needs a server, and is left out.
+fn told(story: &Story, held: usize) -> AnyView {
+    let why = story.why.iter().map(|sentence| view! { <li>{linked(&sentence.text, held)}</li> }).each();
     let promise = story.promise.iter().map(|pledge| {
         view! { <li><b>{pledge.title.clone()}</b>" "{pledge.text.clone()}</li> }
     });
@@ -153,7 +181,7 @@ fn judgement_item(judgement: &Judgement, catalog: &Catalog) -> AnyView {
     };
     let evidence = judgement.evidence.iter().map(|evidence| {
         let link = format!("#entry-{}", evidence.seq);
-        view! { <li><a href=link>{evidence.seq}</a>" "{evidence.sentence.clone()}</li> }
+        view! { <li><a href=link>{words::cited(evidence.seq)}</a>" "{evidence.sentence.clone()}</li> }
     });
     let evidence = evidence.each();
     let times = (judgement.count > 1).then(|| words::verdict::times(judgement.count));
@@ -162,7 +190,7 @@ fn judgement_item(judgement: &Judgement, catalog: &Catalog) -> AnyView {
             <h3>{title}": "{words::ruling(judgement.ruling)}{times}</h3>
             <p class="quiet">{rule}</p>
             <p>{own::found(&judgement.expected, &judgement.found)}</p>
-            <ol>{evidence}</ol>
+            <ol class="evidence">{evidence}</ol>
         </li>
     }
     .into_any()

@@ -19,7 +19,7 @@ use crate::words;
 
 /// A number in the story that stands for an entry carries it in this attribute.
 const SEQ: &str = "data-seq";
-/// What stands between the story's first sentence, all of it, what it would run next, what held by luck, and each broken invariant's name and cause.
+/// What stands between the story's first sentence, all of it, what it would run next, what held by luck, its protections, and each broken invariant's name and cause.
 const BREAK: &str = "<!--all-->";
 
 /// The story's panel. It is in the page from the start, so that its coming is announced.
@@ -81,6 +81,14 @@ pub fn next(replay: Replay) -> Vec<(String, Spec)> {
 /// What held though it is known to break, as HTML (tracked).
 pub fn luck(replay: Replay) -> String {
     part(replay, 3).unwrap_or_default()
+}
+
+/// The entries in which a protection was seen at work, each with a few words (tracked).
+pub fn saves(replay: Replay) -> Vec<(u64, String)> {
+    let saved = |line: &str| {
+        line.split_once(' ').and_then(|(seq, words)| Some((seq.parse().ok()?, words.to_owned())))
+    };
+    part(replay, 4).unwrap_or_default().split('\n').filter_map(saved).collect()
 }
 
 /// Whether an invariant held though it is known to break (tracked).

@@ -17,6 +17,7 @@ use lab::names::OUTBOX;
 pub use self::boxes::key;
 use self::columns::{Column, grouped};
 use self::plan::laid_out;
+use super::marks::half_width;
 use super::picture::{Look, Picture};
 use super::shape::{Ink, Point, Shape};
 use super::svg::arrow_head;
@@ -270,9 +271,13 @@ fn step(stage: &Stage, mark: &Mark, frames: &[Frame], out: &mut Vec<Shape>) -> O
     };
     let via = ((from.0 + to.0) / 2.0, (from.1 + to.1) / 2.0);
     out.push(Shape::Arrow { from, via, to, ink });
-    out.push(Shape::label((via.0, via.1 - 7.0), &mark.label, Ink::Text));
     boxes::ring(*actor, ink, out);
     boxes::ring(*other, ink, out);
+    // Words that are longer than the gap between two neighbours would run into their names.
+    let is_tight =
+        (from.1 - to.1).abs() < actor.h / 2.0 && 2.0 * half_width(&mark.label, true) > (from.0 - to.0).abs();
+    let y = if is_tight { actor.y + actor.h - 4.0 } else { via.1 - 7.0 };
+    out.push(Shape::label((via.0, y), &mark.label, Ink::Text));
     Some((mark.seq, via))
 }
 

@@ -6,6 +6,7 @@ mod clock;
 mod columns;
 mod legible;
 mod links;
+mod look;
 mod numbers;
 mod rings;
 mod rows;
@@ -17,6 +18,7 @@ use lab::names::{ACCOUNTS, BUFFER, OUTBOX, PARCELS, PAYMENTS, RESERVATIONS, SHIP
 pub use breaches::{Breach, Sign, decisive};
 pub use columns::{Reach, stands_alone};
 pub use lab::wire::View;
+pub use look::Look;
 
 use self::columns::{Columns, Key};
 use super::axis::{Axis, BY_ENTRY_MAX, Scale, Zoom};
@@ -45,64 +47,6 @@ const THREE_LINES_PX: f64 = 54.0;
 
 /// In a lower lane a large name would run into the next one.
 const LARGE_NAME_PX: f64 = 19.0;
-
-/// How the reader looks at a run.
-#[derive(Debug, Clone, PartialEq)]
-pub struct Look {
-    /// What is drawn: the map, else the lanes.
-    pub view: View,
-    /// The picture's width in CSS pixels.
-    pub width: f64,
-    /// Whether it must be readable from the back of a room.
-    pub large: bool,
-    /// How high it may be, if it can be, so that a room sees all of it; as high as it likes without.
-    pub room: Option<f64>,
-    /// What the axis counts.
-    pub axis: Axis,
-    /// How much is in view.
-    pub zoom: Zoom,
-    /// How many entries the run has, if it is over.
-    pub length: Option<usize>,
-    /// The entry to keep in view, if not the latest.
-    pub focus: Option<u64>,
-    /// The entry that was picked.
-    pub selected: Option<u64>,
-    /// The entry that happens now, if not the latest.
-    pub now: Option<u64>,
-    /// The entries lit as evidence, in order.
-    pub lit: Vec<u64>,
-    /// The entries that the sentence above the picture names by their numbers.
-    pub cited: Vec<u64>,
-    /// What was broken, and where.
-    pub breaches: Vec<Breach>,
-    /// Whether its consumers share one queue.
-    pub shares_queue: bool,
-    /// How far the columns of the runs beside it reach: all are drawn to one scale.
-    pub reach: Reach,
-}
-
-impl Look {
-    /// At all of a run that is over, on a picture that nobody touches.
-    pub fn still(width: f64, axis: Axis, breaches: Vec<Breach>) -> Self {
-        Self {
-            view: View::Lanes,
-            width,
-            large: false,
-            room: None,
-            axis,
-            zoom: Zoom::Whole,
-            length: None,
-            focus: None,
-            selected: None,
-            now: None,
-            lit: Vec::new(),
-            cited: Vec::new(),
-            breaches,
-            shares_queue: false,
-            reach: Reach::default(),
-        }
-    }
-}
 
 /// So many entries of a run take no room on its axis: the header, the setup and the verdict.
 const UNDRAWN: usize = 3;
@@ -177,10 +121,12 @@ impl Picture {
             pen.columns(columns);
         }
         pen.flights(false);
+        let below_words = pen.shapes.len();
         pen.marks();
         pen.veil();
-        pen.arcs();
+        pen.arcs(below_words);
         pen.breaches();
+        pen.saves();
         pen.rings();
         pen.numbers();
         pen.names();

@@ -15,8 +15,8 @@ pub fn found(expected: &str, found: &str) -> String {
 
 /// Under the story's heading.
 pub const CITED: &str = "The numbers in the sentences are entries.";
-/// Over the picture.
-pub const PICTURE: &str = "The picture";
+/// Over what was found of each.
+pub const INVARIANTS: &str = "The invariants";
 /// One of them, in its sentence.
 pub fn cited(seq: u64) -> String {
     format!("(#{seq})")

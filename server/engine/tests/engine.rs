@@ -84,6 +84,8 @@ mod recount;
 mod refusals;
 #[path = "engine/reproducible.rs"]
 mod reproducible;
+#[path = "engine/saves.rs"]
+mod saves;
 #[path = "engine/shop.rs"]
 mod shop;
 #[path = "engine/shown.rs"]

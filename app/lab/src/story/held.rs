@@ -13,6 +13,9 @@ use crate::catalog::Catalog;
 use crate::event::{Entry, Event};
 use crate::spec::Spec;
 
+/// What somebody may break who has waited for a row.
+pub(super) const HARMED_BY_WAITS: [&str; 3] = ["no-lost-write", "no-lost-update", "money-conserved"];
+
 /// A kind of trouble, and the invariants that only it can break.
 struct Family {
     invariants: &'static [&'static str],
@@ -238,7 +241,7 @@ fn may_be_harm(of: Counted, broken: &[&str]) -> bool {
         // The same amount once more may have undone a correction.
         Counted::KnownToRow => &["no-missing-charge"],
         // Who waited for a row may have written what it had worked out before.
-        Counted::Waits => &["no-lost-write", "no-lost-update", "money-conserved"],
+        Counted::Waits => &HARMED_BY_WAITS,
         // What looked old may never have been applied.
         Counted::LookedFirst => &["no-event-lost", "final-view-correct"],
         // What is given back again and again holds up all behind it.

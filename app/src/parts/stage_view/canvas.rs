@@ -358,6 +358,7 @@ pub fn watch(
             lit,
             cited,
             breaches: replay.breaches(shelf),
+            saves: story::saves(replay),
             shares_queue: replay.shares_queue(shelf),
             reach: painter.reach(),
         };

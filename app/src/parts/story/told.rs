@@ -15,7 +15,7 @@ const ENDS: [char; 5] = ['.', ',', ';', ':', ')'];
 
 /// The story as the page shows it: one sentence for the line above the picture, [`super::BREAK`], all of it for the panel, and
 /// after one more what the buttons run that lead on, as [`super::next`] reads it. Then, apart in the same way, what
-/// held by luck, and the name of each invariant that the first sentence is not about, and why it broke.
+/// held by luck, where protections were seen at work, and the name of each invariant that the first sentence is not about, and why it broke.
 pub fn html(story: &Story) -> String {
     // Views may ask for the owner of what they make, even where nothing changes.
     Owner::new().with(|| {
@@ -35,12 +35,17 @@ pub fn html(story: &Story) -> String {
         let first = first.unwrap_or_default() + &given_up(&story.why).unwrap_or_default();
         let next = story.next.iter().filter_map(|step| Some((&step.title, step.spec.as_ref()?)));
         let next = serde_json::to_string(&next.collect::<Vec<_>>()).unwrap_or_default();
-        let mut parts = vec![first, told(story).to_html(), next, luck(story)];
+        let mut parts = vec![first, told(story).to_html(), next, luck(story), saves(story)];
         for cause in story.why.iter().skip(1).filter(|sentence| sentence.kind == Kind::Cause) {
             parts.extend(cause.about.iter().flat_map(|name| [name.clone().to_html(), line(cause)]));
         }
         parts.join(super::BREAK)
     })
+}
+
+/// Each protection that a picture shows, on a line of its own as [`super::saves`] reads it.
+fn saves(story: &Story) -> String {
+    story.saves().map(|saved| format!("{} {}\n", saved.seq, saved.words)).collect()
 }
 
 /// What held though it is known to break, with the names of these invariants for [`super::was_luck`]: beside another strategy a
@@ -86,7 +91,7 @@ fn address(step: &Step) -> String {
 
 /// What is said above the picture. That trouble came says less than what kept it from doing harm, and that less than a
 /// caveat.
-fn headline(why: &[Sentence]) -> Option<&Sentence> {
+pub fn headline(why: &[Sentence]) -> Option<&Sentence> {
     let first = why.iter().find(|sentence| sentence.kind == Kind::Caveat).or(why.first())?;
     let protection = why.iter().find(|sentence| sentence.kind == Kind::Protection);
     Some(protection.filter(|_| first.kind == Kind::Trouble).unwrap_or(first))
@@ -216,6 +221,7 @@ mod tests {
     #[test]
     fn the_line_above_the_picture_says_how_many_gave_up() {
         let told = |kind, text: &str, counts| Sentence {
+            saved: None,
             kind,
             text: text.into(),
             entries: Vec::new(),
@@ -240,6 +246,7 @@ mod tests {
         let parts: Vec<_> = pieces(text).collect();
         assert_eq!(parts, [Err("<b>buyer-1</b> read 1 "), Ok(6), Err(" before "), Ok(11), Err(".")]);
         let sentence = Sentence {
+            saved: None,
             kind: Kind::Cause,
             text: text.to_owned(),
             entries: vec![6, 11],

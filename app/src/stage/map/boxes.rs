@@ -30,8 +30,11 @@ pub(super) fn draw(stage: &Stage, lane: usize, frame: Frame, is_dead: bool, out:
     if row.kind == LaneKind::Actor {
         return actor(stage, lane, frame, is_dead, out);
     }
-    let (ground, edge) =
-        if row.name == PROVIDER { (Ink::Paper, Ink::Message) } else { (Ink::Level, Ink::Row) };
+    let (ground, edge) = match row.name.as_str() {
+        PROVIDER => (Ink::Paper, Ink::Message),
+        name if is_partition(name) => (Ink::Operation, Ink::Message),
+        _ => (Ink::Level, Ink::Row),
+    };
     out.push(Shape::Bar { x, y, w, h, ink: ground, fill: Fill::Solid });
     out.push(Shape::Bar { x, y, w, h, ink: edge, fill: Fill::Outline });
     let amount = row.levels.last().map_or(0, |level| level.amount);

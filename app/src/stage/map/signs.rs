@@ -96,6 +96,6 @@ pub(super) fn breaches(stage: &Stage, look: &Look, frames: &[Frame], out: &mut V
         let before = (-sign.w - 4.0, beside.1);
         let free = [(aside, down), beside, before].into_iter().find(|place| is_free(*place));
         let (aside, down) = free.unwrap_or((aside, down));
-        sign.draw(((x + aside).clamp(0.0, (look.width - sign.w).max(0.0)), y + down), out);
+        sign.draw(((x + aside).clamp(0.0, (look.width - sign.w).max(0.0)), y + down), Ink::Trouble, out);
     }
 }

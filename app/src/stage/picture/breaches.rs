@@ -1,9 +1,9 @@
-//! What went wrong, in a word or two at the entry that broke an invariant: a picture is looked at before anything around
-//! it is read.
+//! What went wrong, in a word or two at the entry that broke an invariant, and what kept it from going wrong: a picture is
+//! looked at before anything around it is read.
 
 use lab::catalog::Catalog;
 use lab::event::{Entry, Event};
-use lab::fold::LaneKind;
+use lab::fold::{LaneKind, Mark};
 use lab::verdict::{Judgement, Ruling, Verdict};
 
 use super::{Pen, half};
@@ -123,9 +123,9 @@ impl Sign {
     }
 
     /// Puts it up, with its upper left corner at a place.
-    pub fn draw(&self, (x, y): Point, out: &mut Vec<Shape>) {
+    pub fn draw(&self, (x, y): Point, ink: Ink, out: &mut Vec<Shape>) {
         let Self { w, h, .. } = *self;
-        out.push(Shape::Bar { x, y, w, h, ink: Ink::Trouble, fill: Fill::Solid });
+        out.push(Shape::Bar { x, y, w, h, ink, fill: Fill::Solid });
         out.push(Shape::heading((x + w / 2.0, y + h * 0.74), &self.line, Ink::Paper));
     }
 }
@@ -175,19 +175,41 @@ impl Pen<'_> {
                 let (x, y, w) = (middle - FRAME_R, self.places.middle(mark.lane) - FRAME_R, 2.0 * FRAME_R);
                 self.shapes.push(Shape::Bar { x, y, w, h: w, ink: Ink::Trouble, fill: Fill::Outline });
             }
-            let sign = Sign::fitting(words, self.look.width - middle + LEFT_PX, self.look.large);
-            let at = (middle, self.places.middle(mark.lane));
-            let (x, y) = self.clear_place(at, mark.lane, &sign, &taken);
-            // A line says whose it is, however far it had to give way.
-            let end = (at.0.clamp(x, x + sign.w), at.1.clamp(y, y + sign.h));
-            self.shapes.push(Shape::rule(at, end, Ink::Trouble));
-            taken.push(((x, y), sign.w));
-            sign.draw((x, y), &mut self.shapes);
+            self.put_up(words, mark, Ink::Trouble, &mut taken);
         }
     }
 
-    /// Where a sign covers no other one and the fewest marks and words: right below its own mark if nothing stands there, else as near
-    /// as can be.
+    /// What kept trouble from doing harm: a cure has its moment, too.
+    pub(super) fn saves(&mut self) {
+        if !self.look.lit.is_empty() || self.is_counted {
+            return;
+        }
+        let mut taken = Vec::new();
+        // Where marks stand close, several signs would push each other onto the lanes of others.
+        let most = if self.scale.entry_px(self.stage) < WORDS_PX { 1 } else { self.look.saves.len() };
+        for (seq, words) in self.look.saves.iter().take(most) {
+            let is_shown = |mark: &&Mark| self.scale.shows(self.scale.x_of(mark), self.scale.x_of(mark));
+            if let Some(mark) = self.stage.mark_of(*seq).filter(is_shown) {
+                self.put_up(std::slice::from_ref(words), mark, Ink::Done, &mut taken);
+            }
+        }
+    }
+
+    /// A sign at a mark, clear of the places that other signs have taken.
+    fn put_up(&mut self, words: &[String], mark: &Mark, ink: Ink, taken: &mut Vec<(Point, f64)>) {
+        let at = (self.scale.x_of(mark), self.places.middle(mark.lane));
+        let sign = Sign::fitting(words, self.look.width - at.0 + LEFT_PX, self.look.large);
+        let (x, y) = self.clear_place(at, mark.lane, &sign, taken);
+        // A line says whose it is, however far it had to give way.
+        let end = (at.0.clamp(x, x + sign.w), at.1.clamp(y, y + sign.h));
+        let edge = (at.0, end.1.clamp(at.1 - CLEAR_PX, at.1 + CLEAR_PX));
+        self.shapes.push(Shape::rule(edge, end, ink));
+        taken.push(((x, y), sign.w));
+        sign.draw((x, y), ink, &mut self.shapes);
+    }
+
+    /// Where a sign covers no other one and the fewest marks and words: right below its own mark if nothing stands there. Each step
+    /// further away counts as a word that is covered: far from its mark it would be read as somebody else's.
     fn clear_place(&self, (x, y): Point, lane: usize, sign: &Sign, taken: &[(Point, f64)]) -> Point {
         let Sign { w, h, .. } = *sign;
         let near = half(self.places.lanes[lane].height) + BELOW_PX;
@@ -205,7 +227,7 @@ impl Pen<'_> {
                 let signs = taken
                     .iter()
                     .filter(|((x, y), other)| *x < left + w && left < x + other && (y - top).abs() < h + 2.0);
-                let covered = signs.count() * SIGN_WEIGHT + self.covered((left, top), sign);
+                let covered = signs.count() * SIGN_WEIGHT + self.covered((left, top), sign) + step;
                 if covered < least && top >= self.top && top + h <= self.places.height {
                     (least, best) = (covered, (left, top));
                 }

@@ -60,7 +60,7 @@ impl Pen<'_> {
 enum Weight {
     /// Names, amounts, who holds a lock, what was broken.
     Always,
-    /// What went wrong.
+    /// What went wrong, and the numbers that the sentence above cites.
     Trouble,
     /// What a mark is about.
     Mark,
@@ -79,13 +79,13 @@ fn frame(place: usize, shape: &Shape, times: f64) -> Option<(usize, Weight, Fram
             let weight = match ink {
                 _ if *large => Weight::Always,
                 Ink::Paper => Weight::Always,
-                Ink::Trouble => Weight::Trouble,
+                Ink::Trouble | Ink::Read => Weight::Trouble,
                 _ => Weight::Mark,
             };
             Some((place, weight, [left, y - ABOVE_PX * times, left + width, y + BELOW_PX * times]))
         }
         // The ground of a sign is wider than its words, and a mark is not.
-        Shape::Bar { x, y, w, h, ink: Ink::Trouble, fill: Fill::Solid } if w > h => {
+        Shape::Bar { x, y, w, h, ink: Ink::Trouble | Ink::Done, fill: Fill::Solid } if w > h => {
             Some((place, Weight::Always, [*x, *y, x + w, y + h]))
         }
         _ => None,

@@ -1,6 +1,7 @@
 //! Marks, the threads from them to the rows, and the arcs between them.
 
 use lab::fold::{Arc, LaneKind, Mark, MarkKind};
+use lab::names::OUTBOX;
 
 use super::columns::stands_alone;
 use super::rings::RING_R;
@@ -9,6 +10,10 @@ use crate::stage::marks::{self, CROWD_PX, RETRY_PX, Room, WORDS_PX};
 use crate::stage::shape::{Fill, Ink, Point, Shape};
 use crate::words::stage as words;
 
+/// With so much room for each entry a write names its table.
+const NAMED_PX: f64 = 24.0;
+/// From the word before to that name: the two must not be read as one.
+const NAME_GAP_PX: f64 = 8.0;
 /// In a crowd, so many ways of messages are still told apart.
 const FLIGHTS_MAX: usize = 30;
 /// Of more arcs than these, those are drawn that something is said about, and one: the latest, in the end the first.
@@ -85,13 +90,14 @@ impl Pen<'_> {
             let lines = if is_high && !is_on_row { 2 } else { 1 };
             // What is lit has its words above the veil.
             let spelled = self.spelled_out(mark, entry_px);
+            let gap = if spelled.is_some() && self.stage.has_messages() { NAME_GAP_PX } else { 0.0 };
             let said = spelled.as_deref().or_else(|| marks::words(mark, entry_px));
             let said = said.filter(|_| !self.look.lit.contains(&mark.seq));
             let words = said.and_then(|words| {
                 let is_free = |line: &usize| {
                     // Flags stand as high as the first line.
                     let is_clear = *line > 0 || !self.meets_flag(number, x + half_width(words));
-                    x - half_width(words) >= said_to[*line] && is_clear
+                    x - half_width(words) >= said_to[*line] + gap && is_clear
                 };
                 let line = (0..lines).find(is_free)?;
                 said_to[line] = x + half_width(words);
@@ -111,9 +117,21 @@ impl Pen<'_> {
         self.shapes.append(&mut on_top);
     }
 
-    /// Among messages a number is no amount.
+    /// Among messages a number is no amount, and a write that has nothing else to say says which table it goes to.
     fn spelled_out(&self, mark: &Mark, entry_px: f64) -> Option<String> {
-        marks::spelled_out(mark, entry_px, self.look.large).filter(|_| !self.stage.has_messages())
+        if !self.stage.has_messages() {
+            return marks::spelled_out(mark, entry_px, self.look.large);
+        }
+        let table = &self.stage.lanes[mark.row_lane.filter(|_| entry_px >= NAMED_PX)?].name;
+        match mark.kind {
+            MarkKind::Write if mark.label.is_empty() => Some(table.to_string()),
+            MarkKind::Read
+                if table == OUTBOX && mark.label.starts_with(|letter: char| letter.is_ascii_digit()) =>
+            {
+                Some(words::finds(&mark.label))
+            }
+            _ => None,
+        }
     }
 
     fn is_in_a_column(&self, mark: &Mark) -> bool {
@@ -175,6 +193,7 @@ impl Pen<'_> {
     fn is_pointed_at(&self, seq: u64) -> bool {
         let look = self.look;
         let is_said = || seq == self.now() || look.breaches.iter().any(|breach| breach.seq == seq);
+        let is_said = || is_said() || look.saves.iter().any(|(saved, _)| *saved == seq);
         look.selected == Some(seq) || look.lit.contains(&seq) || look.lit.is_empty() && is_said()
     }
 
@@ -247,8 +266,9 @@ impl Pen<'_> {
         (self.scale.x_of(to) - back, self.places.lanes[queue].level(amount))
     }
 
-    /// From a write or a conflict to the write that it destroyed or that beat it.
-    pub(super) fn arcs(&mut self) {
+    /// From a write or a conflict to the write that it destroyed or that beat it. Without a veil an arc lies under the shapes
+    /// from this place on: it would cut through their words.
+    pub(super) fn arcs(&mut self, below_words: usize) {
         let is_crowd = !self.look.lit.is_empty() || self.stage.arcs.len() > ARCS_MAX;
         // What is said of a run that is over begins with the first of them.
         let shown = if self.stage.is_over { 0 } else { self.stage.arcs.len().saturating_sub(1) };
@@ -274,12 +294,16 @@ impl Pen<'_> {
             let far = dx.hypot(dy).max(1.0);
             // Both ends stay clear of their marks; the bend leaves the straight line to the threads.
             let (clear_x, clear_y) = (dx / far * 13.0, dy / far * 13.0);
-            self.shapes.push(Shape::Arrow {
-                from: (from_x + clear_x, from_y + clear_y),
-                via: (from_x + dx / 2.0 - dy * 0.18, from_y + dy / 2.0 + dx * 0.18),
-                to: (to_x - clear_x, to_y - clear_y),
-                ink: if from.kind == MarkKind::Conflict { Ink::NotDone } else { Ink::Trouble },
-            });
+            let place = if self.look.lit.is_empty() { below_words } else { self.shapes.len() };
+            self.shapes.insert(
+                place,
+                Shape::Arrow {
+                    from: (from_x + clear_x, from_y + clear_y),
+                    via: (from_x + dx / 2.0 - dy * 0.18, from_y + dy / 2.0 + dx * 0.18),
+                    to: (to_x - clear_x, to_y - clear_y),
+                    ink: if from.kind == MarkKind::Conflict { Ink::NotDone } else { Ink::Trouble },
+                },
+            );
         }
     }
 

@@ -1,5 +1,7 @@
 //! The numbers by which the sentence above the picture names entries, at their marks: the eye goes from one to the other.
 
+use lab::fold::MarkKind;
+
 use super::Pen;
 use crate::stage::shape::{Anchor, Ink, Shape};
 use crate::words;
@@ -19,9 +21,14 @@ impl Pen<'_> {
         if !self.look.lit.is_empty() || self.is_counted || entry_px < LEAST_PX {
             return;
         }
-        let (left, anchor) =
-            if entry_px < BESIDE_PX { (0.0, Anchor::Middle) } else { (LEFT_PX, Anchor::End) };
         for seq in &self.look.cited {
+            // A crash reaches down to where the number stands.
+            let is_crash = self.stage.mark_of(*seq).is_some_and(|mark| mark.kind == MarkKind::Crash);
+            let (left, anchor) = if entry_px < BESIDE_PX && !is_crash {
+                (0.0, Anchor::Middle)
+            } else {
+                (LEFT_PX, Anchor::End)
+            };
             if let Some((_, (x, y))) = self.spots.iter().rev().find(|(spot, _)| spot == seq) {
                 let (at, words) = ((x - left, y + BELOW_PX), words::cited(*seq));
                 self.shapes.push(Shape::Text { at, words, ink: Ink::Read, anchor, large: false });

@@ -1,10 +1,11 @@
 //! The amount of each row, as a stepped band.
 
-use lab::fold::{LaneKind, Level, PROVIDER, Span, Stage};
-use lab::names::{LEDGER, STOCK, VIEW};
+use lab::fold::{Lane, LaneKind, Level, PROVIDER, Span, SpanKind, Stage};
+use lab::names::{LEDGER, PAYMENTS, STOCK, VIEW};
 
 use super::Pen;
 use crate::stage::lanes::Place;
+use crate::stage::map;
 use crate::stage::marks::half_width;
 use crate::stage::shape::{Anchor, Fill, Ink, Point, Shape};
 use crate::words::stage as words;
@@ -19,6 +20,8 @@ const LINE_PX: f64 = 14.0;
 const STROKE_POINTS: usize = 3;
 /// The width of a bold digit, and of one in large type.
 const DIGIT_PX: [f64; 2] = [8.4, 11.6];
+/// And of a bold letter among others, on average.
+const BOLD_LETTER_PX: f64 = 7.4;
 /// From one amount to the next; where they change all the time, a few say as much as a line full of them.
 const BETWEEN_PX: [f64; 2] = [8.0, 56.0];
 
@@ -41,15 +44,18 @@ impl Pen<'_> {
                 self.shapes.push(Shape::rule((left, place.ground()), (right, place.ground()), Ink::Grid));
             }
             let (mut line, words) = self.stepped(*place, &lane.levels);
-            let Some(&(_, y)) = line.last() else { continue };
+            let Some(&(_, y)) = line.last() else {
+                lane.spans.iter().for_each(|span| self.uncommitted(*place, lane, span));
+                continue;
+            };
             let end = self.scale.at(self.stage.seq, self.stage.end_us);
             // What has changed last is seen, too; and what a run has left behind stays.
             let latest = (end + self.scale.entry_px(self.stage) / 2.0).min(right);
             let now = if self.stage.is_over { right } else { latest };
             line.push((now, y));
             let first = self.shapes.len();
-            self.band(line, place.ground());
-            lane.spans.iter().for_each(|span| self.uncommitted(*place, &lane.levels, span));
+            self.band(line, place.ground(), map::is_partition(&lane.name));
+            lane.spans.iter().for_each(|span| self.uncommitted(*place, lane, span));
             let is_under_a_lock = number > 0 && stage.lanes[number - 1].has_locks;
             self.amounts(words, if is_under_a_lock { place.top } else { f64::MIN });
             self.keep_proven(number, first);
@@ -163,27 +169,35 @@ impl Pen<'_> {
         self.at_the_end((x, y + 4.0), &words::steps(steps, self.stage.steps_told), ink);
     }
 
-    /// In the end: more charges than were asked for.
+    /// In the end: more charges than were asked for; or as many, where a protection has seen to that.
     fn charged(&mut self, table: &str, charges: i64, (x, y): Point) {
         if !self.stage.is_over || !matches!(table, LEDGER | PROVIDER) {
             return;
         }
         let asked = self.stage.published() as i64;
-        if asked > 0 && charges > asked {
-            self.at_the_end((x, y + 4.0), &words::charged(charges, asked), Ink::Trouble);
+        // One too many and one too few are as many, too; and some strategies charge in a second table.
+        let is_right = charges == asked && !self.look.saves.is_empty() && self.stage.lane(PAYMENTS).is_none();
+        if asked > 0 && charges > asked || is_right {
+            let ink = if charges > asked { Ink::Trouble } else { Ink::Faint };
+            self.at_the_end((x, y + 4.0), &words::charged(charges, asked), ink);
         }
     }
 
     fn at_the_end(&mut self, (x, top): Point, lines: &[String], ink: Ink) {
+        // What went wrong in the end is the point of the picture.
+        let fits = |words: &String| x + 5.0 + words.len() as f64 * BOLD_LETTER_PX <= self.look.width;
+        let large = ink == Ink::Trouble && !self.look.large && lines.iter().all(fits);
         for (number, words) in lines.iter().cloned().enumerate() {
             let at = (x + 5.0, top + LINE_PX * number as f64);
-            let text = Shape::Text { at, words, ink, anchor: Anchor::Start, large: false };
+            let text = Shape::Text { at, words, ink, anchor: Anchor::Start, large };
             self.ends.push(text.clone());
             self.shapes.push(text);
         }
     }
 
-    fn band(&mut self, line: Vec<Point>, ground: f64) {
+    /// A queue has the colour of its messages: how deep it is must not look like what a row holds.
+    fn band(&mut self, line: Vec<Point>, ground: f64, is_queue: bool) {
+        let (ink, below) = if is_queue { (Ink::Message, Ink::Operation) } else { (Ink::Row, Ink::Level) };
         let (Some(first), Some(last)) = (line.first(), line.last()) else {
             return;
         };
@@ -192,30 +206,52 @@ impl Pen<'_> {
             let line = line.iter().map(|(x, y)| (*x, clip(*y, ground)));
             Shape::Area { points: line.chain(corners).collect(), ink }
         };
-        self.shapes.push(area(Ink::Level, f64::min));
+        self.shapes.push(area(below, f64::min));
         // What lies below nothing is owed.
         if line.iter().any(|(_, y)| *y > ground) {
             self.shapes.push(area(Ink::Outage, f64::max));
         }
-        self.shapes.push(Shape::Line { points: line, ink: Ink::Row, width: 2.0, dashed: false });
+        self.shapes.push(Shape::Line { points: line, ink, width: 2.0, dashed: false });
     }
 
     /// What a transaction would change of a row's amount: others still find the one before.
-    fn uncommitted(&mut self, place: Place, levels: &[Level], span: &Span) {
+    fn uncommitted(&mut self, place: Place, lane: &Lane, span: &Span) {
+        let levels = &lane.levels;
         let (from, to) = self.scale.span(span, self.stage);
         // A row is drawn a little beyond the latest entry, and that must not look committed.
         let to = if span.to_seq.is_none() { to + self.scale.entry_px(self.stage) / 2.0 } else { to };
-        let x = from.max(self.scale.left);
-        let w = to.min(self.scale.right) - x;
-        if w < HATCH_PX {
+        if to.min(self.scale.right) - from.max(self.scale.left) < HATCH_PX {
             return;
         }
-        let Ok(written) = levels.binary_search_by_key(&span.seq, |level| level.seq) else { return };
         // Before it was inserted there was nothing.
-        let before = written.checked_sub(1).map_or(0, |before| levels[before].amount);
-        let [before, now] = [before, levels[written].amount].map(|amount| place.level(amount));
-        let (y, h) = (before.min(now), (before - now).abs());
-        self.shapes.push(Shape::Bar { x, y, w, h, ink: Ink::Row, fill: Fill::Hatch });
+        let before = |place: usize| place.checked_sub(1).map_or(0, |before| levels[before].amount);
+        match levels.binary_search_by_key(&span.seq, |level| level.seq) {
+            Ok(written) => self.hatch(place, (from, to), [before(written), levels[written].amount]),
+            // The line of a table counts what is committed. One row more waits on top of it, whoever commits meanwhile.
+            Err(after) if span.kind == SpanKind::Uncommitted && !self.stage.rows.contains_key(&lane.name) => {
+                let (mut from, mut amount) = (from, before(after));
+                for level in
+                    levels[after..].iter().take_while(|level| span.to_seq.is_none_or(|end| level.seq < end))
+                {
+                    let x = self.scale.at(level.seq, level.at_us);
+                    self.hatch(place, (from, x), [amount, amount + 1]);
+                    (from, amount) = (x, level.amount);
+                }
+                self.hatch(place, (from, to), [amount, amount + 1]);
+            }
+            Err(_) => {}
+        }
+    }
+
+    /// Slanted lines between two amounts, as far as they are in view.
+    fn hatch(&mut self, place: Place, (from, to): (f64, f64), amounts: [i64; 2]) {
+        let x = from.max(self.scale.left);
+        let w = to.min(self.scale.right) - x;
+        if w >= HATCH_PX {
+            let [before, now] = amounts.map(|amount| place.level(amount).max(place.top));
+            let (y, h) = (before.min(now), (before - now).abs());
+            self.shapes.push(Shape::Bar { x, y, w, h, ink: Ink::Row, fill: Fill::Hatch });
+        }
     }
 
     fn amount_px(&self, amount: i64) -> f64 {

@@ -214,7 +214,8 @@ fn a_message_goes_past_the_marks_of_whoever_did_not_get_it() {
         let picture = Picture::of(&two_messages(), &look(width));
         let (_, (x, y)) = picture.spots.iter().find(|(seq, _)| *seq == 4).expect("it is handed out");
         let ways = picture.shapes.iter().filter_map(|shape| match shape {
-            Shape::Line { points, ink: Ink::Message, .. } => Some(points),
+            // The line of the partition has the same ink, and is bolder.
+            Shape::Line { points, ink: Ink::Message, width, .. } if *width < 2.0 => Some(points),
             _ => None,
         });
         let ways: Vec<_> = ways.collect();

@@ -2,10 +2,12 @@
 
 use super::super::deed::{field, gave_back, mishap, operation, refused_because, stored, who, wrote};
 use super::super::seen::{Seen, Sight, holder};
-use super::super::{Counted, Kind, Sentence};
+use super::super::{Counted, Kind, Saved, Sentence};
 use super::{DOUBLES, saga, told};
 use crate::checks::mail::is_relay;
 use crate::event::{Effect, Entry, Event, Refusal};
+use crate::hand::TrayMove;
+use crate::schedule::Choice;
 
 /// The modes of a transaction in which each statement has a snapshot of its own, or none.
 const EACH_STATEMENT_ANEW: [&str; 2] = ["read committed", "read uncommitted"];
@@ -15,11 +17,37 @@ pub(super) fn sentence(of: Counted, sight: &Sight, about: &[String]) -> Option<S
     // Who is shown what came in between was kept from nothing.
     let kind =
         if of == Counted::Glances && is_shown(&sight.first) { Kind::Trouble } else { Kind::Protection };
-    told(kind, of, sight, about, |example| {
+    let sentence = told(kind, of, sight, about, |example| {
         of_writes(of, example, &sight.first)
             .or_else(|| of_messages(of, example, &sight.first))
             .or_else(|| of_waiting(of, example, &sight.first))
             .or_else(|| saga::words(of, &sight.first))
+    })?;
+    let saved = in_short(of).zip(sight.first.last()).map(|(words, entry)| Saved {
+        of,
+        seq: entry.seq,
+        words: words.into(),
+    });
+    Some(Sentence { saved, ..sentence })
+}
+
+/// What a protection did in the last entry of its example. Nothing for one that is no deed at one mark.
+pub(super) fn in_short(of: Counted) -> Option<&'static str> {
+    Some(match of {
+        Counted::Conflicts => "conflict noticed",
+        Counted::Fenced => "fenced off",
+        Counted::Serialization | Counted::Constraints => "the engine says no",
+        Counted::Guards => "too little left",
+        Counted::Waits => "waits its turn",
+        Counted::PassedOver => "takes another",
+        Counted::KnownToInbox | Counted::KnownToMemory | Counted::KnownToBroker => "id is known",
+        Counted::KnownToRow => "changes nothing",
+        Counted::KnownToProvider => "key is known",
+        Counted::LeftAlone => "not newer: ignored",
+        Counted::Buffered => "kept for its turn",
+        Counted::WaitedBehind | Counted::OneConsumer => "in its turn",
+        Counted::KeptInOutbox => "still in the outbox",
+        _ => return None,
     })
 }
 
@@ -270,7 +298,11 @@ fn of_messages(of: Counted, entry: &Entry, example: &[Entry]) -> Option<String> 
             )
         }
         (Counted::OrderKept, Event::Departed { choice, reason }) => {
-            format!("The order of moves asked for {choice} [{seq}]. {}", reason.trim_end_matches('.'))
+            let asked = TrayMove::of_label(&choice.parse::<Choice>().ok()?.label)?;
+            format!(
+                "The order of moves asked to move {} on its way [{seq}]. {reason} On other hops one may overtake another: with a second hop by another key, a retry topic, a wrong key, or a lost confirmation and several events in flight",
+                asked.card
+            )
         }
         _ => return None,
     })

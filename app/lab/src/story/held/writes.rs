@@ -3,8 +3,8 @@
 use super::super::deed::{read, refused_because, step, who, wrote};
 use super::super::overlap::Quiet;
 use super::super::seen::Seen;
-use super::super::{Counted, Kind, Sentence};
-use super::{Family, OVERLAP};
+use super::super::{Counted, Kind, Saved, Sentence};
+use super::{Family, OVERLAP, protection};
 use crate::event::{Basis, Entry, Event, Outcome, Reason};
 use crate::knobs;
 use crate::names::COMMIT;
@@ -77,8 +77,25 @@ pub(super) fn overlap(seen: &Seen, about: &[String]) -> Option<Sentence> {
         other.seq,
     );
     let kind = if is_blind { Kind::Trouble } else { Kind::Protection };
-    let told = Sentence::new(kind, text, about.to_vec());
+    let saved = in_short(attempt).filter(|_| !is_blind).map(|words| Saved {
+        of: Counted::Overlaps,
+        seq: attempt.seq,
+        words: words.into(),
+    });
+    let told = Sentence { saved, ..Sentence::new(kind, text, about.to_vec()) };
     Some(if sight.times > 1 { told.counting(Counted::Overlaps, sight.times) } else { told })
+}
+
+/// What a picture says at a write that came after somebody else's.
+fn in_short(attempt: &Entry) -> Option<&'static str> {
+    match attempt.event {
+        Event::Conflict { .. } => protection::in_short(Counted::Conflicts),
+        Event::Fenced { .. } => protection::in_short(Counted::Fenced),
+        Event::Insufficient { .. } => protection::in_short(Counted::Guards),
+        Event::EngineRefused { .. } => protection::in_short(Counted::Serialization),
+        Event::Wrote { basis: Basis::Statement, .. } => Some("from the row as it is"),
+        _ => None,
+    }
 }
 
 /// What somebody was told in the end whose first attempt came to nothing.

@@ -1,0 +1,123 @@
+//! The map: its key, and what its boxes say.
+
+use super::lease;
+
+/// Under a map.
+pub const MAP_KEY: &str = "The rings and the bold arrow show the step that is told.";
+/// What the signs of messages in a partition's box mean.
+pub const MESSAGE_SIGNS: [&str; 2] = ["message that waits", "message in a consumer's hand, not acknowledged"];
+/// What the signs of rows in the outbox's box mean.
+pub const ROW_SIGNS: [&str; 4] = [
+    "row to be sent",
+    "row that was sent and is not marked",
+    "row marked as sent",
+    "row that cannot be sent, or is held up by one",
+];
+
+/// The map: over those who ask.
+pub const ASKS: &str = "asks";
+/// The map: over those who carry out what is asked for.
+pub const SERVES: &str = "serves";
+/// The map: over what is stored.
+pub const DATABASE: &str = "database";
+/// Over the payment provider.
+pub const ELSEWHERE: &str = "outside";
+/// The map: over those who send.
+pub const SENDS: &str = "sends";
+/// The map: over where messages lie.
+pub const BROKER: &str = "broker";
+/// The map: over those who get them.
+pub const HANDLES: &str = "handles";
+/// The map: of an actor that has nothing to do.
+pub const IDLE: &str = "idle";
+
+/// In the box of somebody who works on an operation or a message, if it has a name.
+pub fn at_work(about: &str, is_in_transaction: bool) -> String {
+    match (about.is_empty(), is_in_transaction) {
+        (true, false) => String::new(),
+        (true, true) => "in a transaction".to_owned(),
+        (false, false) => format!("at work on {about}"),
+        (false, true) => format!("{about}, in a transaction"),
+    }
+}
+
+/// In the box of a row that is not there.
+pub const NO_ROW: &str = "no row";
+
+/// In the box of a row: what is committed, if anything, and what is not.
+pub fn uncommitted(committed: Option<i64>, written: i64) -> String {
+    let committed = committed.map_or_else(|| NO_ROW.to_owned(), |amount| amount.to_string());
+    format!("{committed}; {written} not committed")
+}
+
+/// Over the lock service.
+pub const LOCK_SERVICE: &str = "lock service";
+
+/// Its name, from that in a spec.
+pub fn lock_service(name: &str) -> &'static str {
+    match name {
+        "raft" => "Raft",
+        "zookeeper" => "ZooKeeper",
+        _ => "lease table",
+    }
+}
+
+/// In its box: who has which token, and the nodes that are cut off.
+pub fn leases(holders: &[(&str, u64)], cut: &[u64]) -> String {
+    let held = match holders {
+        [] => "no lease is held".to_owned(),
+        [(holder, token)] => format!("{holder} has {}", lease(*token)),
+        _ => format!("{} leases are held", holders.len()),
+    };
+    match cut {
+        [] => held,
+        [node] => format!("{held}; node {node} cut off"),
+        _ => format!("{held}; {} nodes cut off", cut.len()),
+    }
+}
+
+/// On the box of somebody who has not noticed that.
+pub fn lease_gone(number: u64) -> String {
+    format!("lease {number} is gone")
+}
+
+/// The map: what an actor goes by, and what is true by now if that is old.
+pub fn has_read(amount: &str, now: Option<i64>) -> String {
+    let version = if amount.starts_with('v') { "v" } else { "" };
+    let now = now.map(|now| format!(", now {version}{now}")).unwrap_or_default();
+    match amount {
+        "there" | "known" => "has found it".to_owned(),
+        "not there" | "not known" => "has found nothing".to_owned(),
+        _ => format!("has read {amount}{now}"),
+    }
+}
+
+/// The map: what a row holds, by whom.
+pub fn row(amount: i64, version: i64, by: &str) -> String {
+    format!("{amount}, version {version}, by {by}")
+}
+
+/// The map: how often a row was written.
+pub fn version(version: i64) -> String {
+    format!("version {version}")
+}
+
+/// The map: how much is in a table.
+pub fn in_it(counted: &str, amount: i64) -> String {
+    format!("{counted}: {amount}")
+}
+
+/// The map: the messages of a partition.
+pub fn partition(waiting: usize, handed_out: usize) -> String {
+    match (waiting, handed_out) {
+        (0, 0) => "nothing waits".to_owned(),
+        (_, 0) => format!("{waiting} waiting"),
+        (0, _) => format!("{handed_out} handed out"),
+        _ => format!("{waiting} wait, {handed_out} out"),
+    }
+}
+
+/// The map: the rows of the outbox.
+pub fn outbox(depth: usize) -> String {
+    format!("{depth} unsent")
+}

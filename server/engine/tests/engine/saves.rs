@@ -1,0 +1,53 @@
+//! The signs that a picture puts up for protections: each classic cure has one, and nothing that was merely lucky.
+
+use lab::spec::{Pace, Spec};
+use lab::story::Story;
+use serde_json::json;
+
+use crate::harness::{open_lab, run, spec};
+use crate::stories::check;
+
+fn signs(story: &Story) -> Vec<&str> {
+    story.saves().map(|saved| saved.words.as_str()).collect()
+}
+
+#[tokio::test]
+async fn the_cure_of_a_classic_failure_has_its_sign_at_an_entry_that_is_cited_and_the_failure_has_none() {
+    let (lab, _folder) = open_lab().await;
+    let catalog = lab.catalog();
+    for (scenario, sign) in
+        [("stock", "conflict noticed"), ("payments", "id is known"), ("shop", "key is known")]
+    {
+        let card = catalog.scenarios.iter().find(|card| card.name == scenario).expect("a scenario");
+        let classic = Spec { pace: Pace::Instant, ..card.classic.clone() };
+        let broken = check(scenario, &run(&lab, classic.clone()).await, &catalog);
+        assert!(signs(&broken).is_empty(), "{scenario}: {:?}", signs(&broken));
+        let cured =
+            check(scenario, &run(&lab, Spec { strategy: card.cure.clone(), ..classic }).await, &catalog);
+        assert!(signs(&cured).contains(&sign), "{scenario}: {:?}", signs(&cured));
+        for sentence in &cured.why {
+            assert!(
+                sentence.saved.as_ref().is_none_or(|saved| sentence.entries.contains(&saved.seq)),
+                "{sentence:?}"
+            );
+        }
+    }
+}
+
+#[tokio::test]
+async fn a_wait_is_no_protection_of_a_transaction_that_held_because_the_other_buyer_crashed() {
+    let (lab, _folder) = open_lab().await;
+    let choices =
+        ["buyer-1/read#1", "buyer-2/read#1", "buyer-1/write#1", "buyer-2/write#1", "buyer-1/commit#1"];
+    let fields = json!({
+        "strategy": "transaction-only", "schedule": { "kind": "recorded", "choices": choices },
+        "hardships": [{ "kind": "crash", "at": "buyer-1/commit#1" }],
+    });
+    let story = check("a lucky run", &run(&lab, spec(&lab, "postgres", fields)).await, &lab.catalog());
+    assert!(
+        story.why.iter().any(|sentence| sentence.saved.is_some()),
+        "somebody has waited: {:#?}",
+        story.why
+    );
+    assert!(signs(&story).is_empty(), "{:?}", signs(&story));
+}
