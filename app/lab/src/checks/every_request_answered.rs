@@ -18,7 +18,7 @@ const WRITES_SHOWN: usize = 3;
 pub const CHECK: Check = Check {
     name: "every-request-answered",
     title: "Every request answered",
-    breach: "false or no reply",
+    breach: "wrong or no answer",
     rule: "Every operation ends as done, too little left or gave up, and the record agrees: done has a sale or a posting, made once, the others have none. Where the process died, the record says what was done.",
     judge,
 };

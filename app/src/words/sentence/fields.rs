@@ -33,6 +33,7 @@ pub(super) fn told(fields: &Fields) -> String {
     let fields = fields.iter().filter(is_said);
     let fields: Vec<String> = fields
         .map(|(name, value)| match value {
+            Value::Text(key) if name == "routed_by" => format!("key {key}"),
             Value::Text(text) => format!("{name} {text}"),
             Value::Integer(stamp) if name == STAMP => format!("stamped {}", duration(stamp.unsigned_abs())),
             _ if name == "poison" => "unreadable".to_owned(),

@@ -103,8 +103,8 @@ pub(super) const LESSON: Plan = Plan {
             ],
             right: 1,
             after: &[
-                "The broker does not know what belongs together. It knows keys. (The record of the run names each \
-                 event's order; where its own key put it, the partition shows.) And a version helps only if somebody \
+                "The broker does not know what belongs together. It knows keys: both events are about order 1, and lie in \
+                 two partitions. And a version helps only if somebody \
                  looks at it. The same happens when a service in between passes the events on under another key, when \
                  a partition is added, so that some keys lie elsewhere, or when failed events are tried again \
                  in a queue of their own. Each of them is a setting on the workbench.",

@@ -64,8 +64,8 @@ pub(super) const LESSON: Plan = Plan {
             question: "How many attempts to write fail in all?",
             answers: &[
                 ("None: there is a unit for everybody", Times("conflict", "", 0)),
-                ("Seven: one of everybody but the first", Times("conflict", "", 7)),
-                ("More than seven: 22 of 30", Times("conflict", "", 22)),
+                ("Seven: one each for all but the first", Times("conflict", "", 7)),
+                ("More than seven", Times("conflict", "", 22)),
             ],
             right: 2,
             after: &[
@@ -91,8 +91,8 @@ pub(super) const LESSON: Plan = Plan {
                        does buyer 2 hear?",
             answers: &[
                 ("That it is sold out", AllHold),
-                ("\u{201c}Sold\u{201d}, and there is no sale", Breaks("every-request-answered")),
-                ("\u{201c}Sold\u{201d}, and the same unit is sold twice", Breaks("no-oversell")),
+                ("That it has the unit, and there is no sale", Breaks("every-request-answered")),
+                ("That it has the unit, which is sold twice", Breaks("no-oversell")),
             ],
             right: 1,
             after: &[

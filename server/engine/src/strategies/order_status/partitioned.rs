@@ -112,7 +112,7 @@ const ANOTHER_KEY: &[&str] = &[
 /// What it says of itself.
 pub const ABOUT: About = About {
     name: "partitioned",
-    title: "Partitioned by order",
+    title: "Partitioned by key",
     idea: "The key decides the partition; a partition has one consumer, who handles its events one after the other.",
     costs: "One slow order holds up its whole partition, and consumers beyond the partitions are idle.",
     fails: "A crash before the acknowledgement brings the event again, and a delta is applied twice. Order ends with a wrong key, a repeated publication or a redrive.",
