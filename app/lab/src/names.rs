@@ -69,6 +69,10 @@ pub const TAKEN: &str = "taken";
 pub const DECLINED: &str = "declined";
 /// What a service's row says of a step that was taken back or must not be taken, and an order that came to nothing.
 pub const CANCELLED: &str = "cancelled";
+/// What a row says that it held before it was there.
+pub const NOTHING: &str = "nothing";
+/// What a saga says in the log until its order has ended.
+pub const OPEN: &str = "open";
 /// What an order says that was carried out.
 pub const CONFIRMED: &str = "confirmed";
 /// What an order says that nobody could finish.

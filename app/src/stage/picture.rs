@@ -4,6 +4,7 @@ mod bands;
 mod breaches;
 mod clock;
 mod columns;
+mod hatches;
 mod legible;
 mod links;
 mod look;
@@ -13,7 +14,7 @@ mod rows;
 mod spans;
 
 use lab::fold::{LaneKind, PROVIDER, Stage};
-use lab::names::{ACCOUNTS, BUFFER, OUTBOX, PARCELS, PAYMENTS, RESERVATIONS, SHIPMENTS, STOCK};
+use lab::names::{ACCOUNTS, BUFFER, OUTBOX, PARCELS, PAYMENTS, RESERVATIONS, SHIPMENTS, STOCK, VIEW};
 
 pub use breaches::{Breach, Sign, decisive};
 pub use columns::{Reach, stands_alone};
@@ -308,7 +309,8 @@ pub(super) fn counted(stage: &Stage, name: &str) -> &'static str {
         RESERVATIONS | PARCELS => words::TAKEN,
         PAYMENTS if stage.lane(RESERVATIONS).is_some() => words::TAKEN,
         PROVIDER => words::CHARGES,
-        _ if is_key => words::VERSION,
+        _ if name.starts_with(VIEW) => words::VERSION,
+        _ if is_key => words::VALUE,
         _ => words::ROWS,
     }
 }

@@ -4,6 +4,7 @@ mod answer;
 mod call;
 mod contents;
 mod fields;
+mod lease;
 mod outage;
 mod refusal;
 
@@ -12,10 +13,11 @@ use lab::event::{
     Redriven, RowRef, Stuck, Value,
 };
 use lab::fold::{MarkKind, Stage};
-use lab::names::{ACCOUNTS, CANCELLED, INBOX, LEDGER, ORDERS, OUTBOX, SENT, SETUP, TEST};
+use lab::names::{ACCOUNTS, CANCELLED, INBOX, LEDGER, OPEN, ORDERS, OUTBOX, SAGAS, SENT, SETUP, TEST};
 
 use self::answer::answered;
 use self::fields::told;
+use self::lease::leased;
 use super::units::{count, duration};
 
 /// How the names of operations begin, and those of the actors who carry them out.
@@ -32,7 +34,14 @@ const UNSEEN: &str = " It had not seen that write.";
 pub fn on(stage: &Stage, entry: &Entry) -> String {
     let loses = matches!(entry.event, Event::Wrote { .. })
         && stage.mark_of(entry.seq).is_some_and(|mark| mark.kind == MarkKind::BlindWrite);
-    of(entry) + if loses { UNSEEN } else { "" }
+    of(entry)
+        + if loses {
+            UNSEEN
+        } else if lease::had_run_out(stage, entry) {
+            lease::RAN_OUT
+        } else {
+            ""
+        }
 }
 
 /// What an entry says, in one sentence without its actor's name at the front of the run's own entries.
@@ -203,7 +212,10 @@ fn mailed(entry: &Entry) -> String {
         Event::Marked(Marked { state, rows }) => {
             format!("marks {} as {state}, in one statement.", count(rows.len() as u64, "row", "rows"))
         }
-        Event::Looked { row, found: Some(found) } => format!("looks for {row}: {}.", told(found)),
+        Event::Looked { row, found: Some(found) } => match told(found) {
+            told if told.is_empty() => format!("looks for {row}: it is there."),
+            told => format!("looks for {row}, and finds {told}."),
+        },
         Event::Looked { row, found: None } => format!("looks for {row}: not there."),
         Event::Called { .. }
         | Event::CallAnswered { .. }
@@ -258,46 +270,6 @@ pub fn failure_point(actor: &str, step: &str) -> Option<FailurePoint> {
     Some(FailurePoint { name, then })
 }
 
-/// Deeds that concern leases and fences.
-fn leased(entry: &Entry) -> String {
-    match &entry.event {
-        Event::LeaseGranted { lease, token, until_us } => {
-            let left = until_us.map(|until_us| duration(until_us.saturating_sub(entry.at_us)));
-            let left =
-                left.map_or_else(|| "while its session lives".to_owned(), |left| format!("for {left}"));
-            format!("is granted the lease of {lease} {left}, with token {token}.")
-        }
-        Event::LeaseRefused { lease, no_majority: Some(node) } => format!(
-            "asks node {node} for the lease of {lease}: the node reaches no majority, so nothing is granted."
-        ),
-        Event::LeaseRefused { lease, .. } => format!("asks for the lease of {lease}: somebody else has it."),
-        Event::LeaseReleased { lease, was_held: true, .. } => format!("gives the lease of {lease} back."),
-        Event::LeaseReleased { lease, no_majority: Some(node), .. } => format!(
-            "gives the lease of {lease} back to node {node}, which reaches no majority: nobody else hears of it."
-        ),
-        Event::LeaseReleased { lease, token, .. } => {
-            format!(
-                "gives the lease of {lease} back, but it had run out: token {token} is no longer the latest."
-            )
-        }
-        Event::FenceRaised { row, token, found: Some(found) } => format!(
-            "raises the fence of {row} to {token} and reads it: {} left{}.",
-            found.amount,
-            writer("last written by", &found.last_op)
-        ),
-        Event::FenceRaised { row, token, found: None } => {
-            format!("finds the fence of {row} above its token {token}, and reads nothing.")
-        }
-        Event::Fenced { row, token } => {
-            format!("is turned away by the fence of {row}: token {token} is too old. Nothing is written.")
-        }
-        Event::Paused { for_us } => {
-            format!("wakes up: it has stood still for {}, and does not know it.", duration(*for_us))
-        }
-        other => other.name().into(),
-    }
-}
-
 /// Goods are left; money and plain values are just there.
 fn left(row: &RowRef) -> &'static str {
     if row.table == ACCOUNTS || row.table == TEST { "" } else { " left" }
@@ -347,6 +319,14 @@ fn stored(row: &RowRef, effect: Effect, now: &Fields, committed: bool) -> String
             if let (Some(amount), Some(Value::Text(payment))) = (now.get("amount"), now.get("payment")) =>
         {
             return format!("writes a charge of {amount} cents for {payment} into the ledger{when}.");
+        }
+        (SAGAS, Effect::Inserted | Effect::Updated, OPEN)
+            if let Some(Value::Text(next)) = now.get("next") =>
+        {
+            return format!("writes into the log what comes next for {key}: {next}.");
+        }
+        (SAGAS, Effect::Inserted | Effect::Updated, _) => {
+            return format!("closes {key} in the log: {state}.");
         }
         (INBOX, Effect::Inserted, _) => {
             return format!("remembers in the inbox that it has handled {key}{when}.");

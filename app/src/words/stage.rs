@@ -164,7 +164,7 @@ pub const LASTING: [&str; 7] = [
     "open transaction",
     "waits",
     "stands still",
-    "lease: until it is given back, runs out or, where the lock service does not say when, goes to the next; nobody tells the holder",
+    "lease, until it is known to be over; nobody tells the holder",
     "on a row: written, not committed yet",
     "below a row: whose lock is on it, until that transaction ends or, in PostgreSQL, fails; SQLite has one lock for all rows",
 ];
@@ -259,6 +259,11 @@ pub const LATER: &str = "later \u{2026}";
 /// The name of a partition's lane where there is little room.
 pub fn short_partition(number: &str) -> String {
     format!("part. {number}")
+}
+
+/// On a row, where its fence is raised to a token.
+pub fn fence(token: i64) -> String {
+    format!("fence {token}")
 }
 
 /// Beside a lease's bar.

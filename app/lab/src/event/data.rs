@@ -188,7 +188,7 @@ pub enum Reason {
     SoldOut,
     /// There was not enough money.
     NotCovered,
-    /// A service declined, so the whole of it is cancelled.
+    /// A step of an order was declined, got no answer, or came after its cancellation, so the order is given up.
     Declined,
     /// The attempts ran out.
     GaveUp,
@@ -236,7 +236,7 @@ impl Outcome {
             },
             Self::Refused(Reason::SoldOut) => "sold out",
             Self::Refused(Reason::NotCovered) => "not covered",
-            Self::Refused(Reason::Declined) => "declined",
+            Self::Refused(Reason::Declined) => "not placed",
             Self::Refused(Reason::GaveUp) => "gave up",
             Self::Refused(Reason::EngineRefused) => "turned away",
             Self::Refused(Reason::NotThere) => "not there",

@@ -17,12 +17,19 @@ pub struct Leases {
     believed: Sorted<usize, u64>,
     /// The entries in which it answered, in order; no more than there are marks.
     answers: Vec<u64>,
+    /// The entries that raised a fence, in order, each with its token; no more than there are marks.
+    fences: Vec<(u64, i64)>,
 }
 
 impl Leases {
     /// Whether an entry tells of an answer of the lock service.
     pub fn answered(&self, seq: u64) -> bool {
         self.answers.binary_search(&seq).is_ok()
+    }
+
+    /// The token to which an entry has raised a fence, if it did that.
+    pub fn fence(&self, seq: u64) -> Option<i64> {
+        self.fences.binary_search_by_key(&seq, |(seq, _)| *seq).ok().map(|place| self.fences[place].1)
     }
 
     /// The lanes of those who have a lease, as far as the lock service knows.
@@ -47,6 +54,7 @@ impl Leases {
                 self.believed.remove(&lane);
                 return;
             }
+            Event::FenceRaised { token, found: Some(_), .. } => return self.fences.push((entry.seq, *token)),
             _ => return,
         }
         self.is_used = true;
@@ -93,7 +101,9 @@ impl Stage {
         let it = |span: &Span| span.kind == SpanKind::Lease && span.label == label;
         if let Some(span) = self.take_unfinished(lane, it) {
             span.to_us = Some(entry.at_us.min(until_us));
-            span.to_seq = Some(entry.seq);
+            // On an axis of entries one that ran out must not reach the entry after that, which may be much later.
+            let last = entry.seq - u64::from(until_us < entry.at_us && span.from_seq + 1 < entry.seq);
+            span.to_seq = Some(last);
         }
     }
 

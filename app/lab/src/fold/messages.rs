@@ -2,14 +2,13 @@
 //! versioned row, and a line from each publication to each delivery.
 
 use super::levels::Change;
-use super::records::version_label;
 use super::{Arc, LaneKind, Mark, MarkKind, SpanKind, Stage, checkouts};
 use crate::event::{
     CutOff, DeadLettered, Effect, Entry, Event, Fields, Marked, Rebalanced, Record, Redriven, RowRef, Stuck,
     Tray, Value,
 };
 use crate::hand::TrayAct;
-use crate::names::{CANCELLED, DEAD_LETTERS, DECLINED, OUTBOX, PREVIOUS_STATE, SENT, TAKEN, VIEW};
+use crate::names::{CANCELLED, DEAD_LETTERS, DECLINED, OUTBOX, PREVIOUS_STATE, SAGAS, SENT, TAKEN, VIEW};
 use crate::spec::Spec;
 
 /// The lane of the partition of what is tried again beside the others.
@@ -98,7 +97,14 @@ impl Stage {
                 self.goes_on(lane, entry, rows);
                 self.send_again(entry, rows);
                 let kind = if *leased { MarkKind::Write } else { MarkKind::Read };
-                self.mark(lane, table, entry, kind, &rows.len().to_string());
+                let is_log = rows.first().is_some_and(|row| row.row.table == SAGAS);
+                self.mark(
+                    lane,
+                    table,
+                    entry,
+                    kind,
+                    &format!("{}{}", rows.len(), if is_log { " open" } else { "" }),
+                );
             }
             Event::Looked { row, found } => self.looked(lane, entry, row, found.as_ref()),
             Event::Stored { row, effect, now, committed } => {
@@ -114,8 +120,7 @@ impl Stage {
         let name = if row.table == VIEW { row.to_string() } else { row.table.to_string() };
         let table = own.unwrap_or_else(|| self.lane_of(&name));
         let is_telling = row.table == VIEW || checkouts::is_service(&row.table);
-        let version =
-            found.filter(|_| is_telling).map(|found| checkouts::label(&row.table, version_label(found)));
+        let version = found.filter(|_| is_telling).map(|found| checkouts::label(&row.table, found, false));
         let label = if found.is_some() { "there" } else { "not there" };
         self.mark(lane, Some(table), entry, MarkKind::Read, version.as_deref().unwrap_or(label));
     }

@@ -18,7 +18,7 @@ impl Stage {
             _ if went_back => (MarkKind::BlindWrite, version_label(now)),
             Effect::Removed => (MarkKind::Write, "taken out".to_owned()),
             Effect::Updated if is_sent => (MarkKind::Write, SENT.to_owned()),
-            _ => (MarkKind::Write, checkouts::label(&row.table, version_label(now))),
+            _ => (MarkKind::Write, checkouts::label(&row.table, now, true)),
         };
         // Where an event adds a step, the version may be right and their number wrong.
         match (now.get("steps").filter(|_| self.has_deltas), now.get("status")) {

@@ -11,6 +11,7 @@ use super::prose::{line, paragraphs};
 use crate::browser;
 use crate::client;
 use crate::live::{Each, attribute, effect, piece, piece_when, press, text};
+use crate::pages::run::start_story;
 use crate::parts::Shelf;
 use crate::parts::icon::{Icon, Sign};
 use crate::parts::stage_view::{Legend, Painter, Spoken, StageLanes};
@@ -268,7 +269,10 @@ fn Run(asked: Asked, told_id: String, shelf: Shelf) -> impl IntoView {
         }
         .into_any()
     });
-    let painter = Painter::default();
+    // Of the story a lesson shows the signs alone: it has words of its own.
+    start_story(replay);
+    let mut painter = Painter::default();
+    painter.is_told = false;
     view! {
         {said}
         <div class="stage">

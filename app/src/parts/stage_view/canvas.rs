@@ -96,6 +96,8 @@ pub struct Painter {
     followed: StoredValue<Option<u64>>,
     /// Whether it has moved the picture since.
     was_dragged: StoredValue<bool>,
+    /// Whether the story's first sentence stands beside it, whose numbers its marks then bear.
+    pub is_told: bool,
 }
 
 /// The picture in a hand.
@@ -129,6 +131,7 @@ impl Default for Painter {
             held: StoredValue::new(None),
             followed: StoredValue::new(None),
             was_dragged: StoredValue::new(false),
+            is_told: true,
         }
     }
 }
@@ -329,7 +332,8 @@ pub fn watch(
         theme.track();
         replay.generation.track();
         // What is told above it takes room, too.
-        let is_told = replay.position.get().is_none() && (view.is_some() || !presenting.get());
+        let is_told =
+            painter.is_told && replay.position.get().is_none() && (view.is_some() || !presenting.get());
         let cited = if is_told { story::cited_in_headline(replay) } else { Vec::new() };
         let width = width.get();
         if width <= 0.0 {

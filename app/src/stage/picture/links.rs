@@ -38,6 +38,8 @@ const PASS_PX: f64 = 26.0;
 const PASS_SHARE: f64 = 0.6;
 /// So far before a message is handed out again its way begins.
 const AGAIN_PX: f64 = 40.0;
+/// From a row's line to the words for its fence.
+const FENCE_PX: f64 = 16.0;
 /// No more marks are looked at for one message or word: a frame must not read a long run.
 const PASSED_MAX: usize = 400;
 
@@ -91,7 +93,9 @@ impl Pen<'_> {
             // What is lit has its words above the veil.
             let spelled = self.spelled_out(mark, entry_px);
             let gap = if spelled.is_some() && self.stage.has_messages() { NAME_GAP_PX } else { 0.0 };
-            let said = spelled.as_deref().or_else(|| marks::words(mark, entry_px));
+            let is_token = |words: &&str| self.stage.leases.is_used && words.parse::<i64>().is_ok();
+            let said =
+                spelled.as_deref().or_else(|| marks::words(mark, entry_px).filter(|words| !is_token(words)));
             let said = said.filter(|_| !self.look.lit.contains(&mark.seq));
             let words = said.and_then(|words| {
                 let is_free = |line: &usize| {
@@ -227,6 +231,12 @@ impl Pen<'_> {
         self.shapes.push(Shape::rule((x, y), (x, level), line_ink));
         self.shapes.push(Shape::Circle { at: (x, level), r: 3.5, ink, fill });
         self.dots.push((mark.seq, (x, level)));
+        if let Some(token) = self.stage.leases.fence(mark.seq) {
+            // Inside the row's band, or above its line where that lies on the ground.
+            let y =
+                if level + FENCE_PX <= place.ground() { level + FENCE_PX } else { level - FENCE_PX / 2.0 };
+            self.shapes.push(Shape::label((x, y), &words::fence(token), Ink::Transaction));
+        }
     }
 
     /// Messages on their way: where two of these lines cross, the order of arrival is not that of sending. All of them, or only

@@ -1,17 +1,15 @@
 //! The amount of each row, as a stepped band.
 
-use lab::fold::{Lane, LaneKind, Level, PROVIDER, Span, SpanKind, Stage};
+use lab::fold::{Lane, LaneKind, Level, PROVIDER, Stage};
 use lab::names::{LEDGER, PAYMENTS, STOCK, VIEW};
 
 use super::Pen;
 use crate::stage::lanes::Place;
 use crate::stage::map;
 use crate::stage::marks::half_width;
-use crate::stage::shape::{Anchor, Fill, Ink, Point, Shape};
+use crate::stage::shape::{Anchor, Ink, Point, Shape};
 use crate::words::stage as words;
 
-/// In less than this no slanted line is seen.
-const HATCH_PX: f64 = 4.0;
 /// How high an amount's digits are.
 const AMOUNT_PX: f64 = 8.0;
 /// From one line of the words behind a row to the next.
@@ -43,19 +41,31 @@ impl Pen<'_> {
             if lane.kind == LaneKind::Row {
                 self.shapes.push(Shape::rule((left, place.ground()), (right, place.ground()), Ink::Grid));
             }
-            let (mut line, words) = self.stepped(*place, &lane.levels);
+            let (mut line, mut words) = self.stepped(*place, &lane.levels);
             let Some(&(_, y)) = line.last() else {
-                lane.spans.iter().for_each(|span| self.uncommitted(*place, lane, span));
+                self.hatches(*place, lane);
                 continue;
             };
             let end = self.scale.at(self.stage.seq, self.stage.end_us);
             // What has changed last is seen, too; and what a run has left behind stays.
             let latest = (end + self.scale.entry_px(self.stage) / 2.0).min(right);
             let now = if self.stage.is_over { right } else { latest };
-            line.push((now, y));
+            if self.is_undone(lane) && end <= right + 1.0 {
+                let gone = words.pop().map(|(at, _)| (at.0 + 2.0, at.1));
+                let said = |at| Shape::Text {
+                    at,
+                    words: words::NO_ROW.into(),
+                    ink: Ink::Faint,
+                    anchor: Anchor::Start,
+                    large: false,
+                };
+                self.shapes.extend(gone.map(said));
+            } else {
+                line.push((now, y));
+            }
             let first = self.shapes.len();
             self.band(line, place.ground(), map::is_partition(&lane.name));
-            lane.spans.iter().for_each(|span| self.uncommitted(*place, lane, span));
+            self.hatches(*place, lane);
             let is_under_a_lock = number > 0 && stage.lanes[number - 1].has_locks;
             self.amounts(words, if is_under_a_lock { place.top } else { f64::MIN });
             self.keep_proven(number, first);
@@ -66,6 +76,11 @@ impl Pen<'_> {
                 self.charged(&lane.name, lane.levels.last().map_or(0, |level| level.amount), (now, y));
             }
         }
+    }
+
+    /// Whether the insert of a row was rolled back: it holds no 0, it is not there.
+    fn is_undone(&self, lane: &Lane) -> bool {
+        super::counted(self.stage, &lane.name) == words::VALUE && !self.stage.rows.contains_key(&lane.name)
     }
 
     /// The line of a row's amounts as far as it is in view, and those of them that have room to be said.
@@ -212,46 +227,6 @@ impl Pen<'_> {
             self.shapes.push(area(Ink::Outage, f64::max));
         }
         self.shapes.push(Shape::Line { points: line, ink, width: 2.0, dashed: false });
-    }
-
-    /// What a transaction would change of a row's amount: others still find the one before.
-    fn uncommitted(&mut self, place: Place, lane: &Lane, span: &Span) {
-        let levels = &lane.levels;
-        let (from, to) = self.scale.span(span, self.stage);
-        // A row is drawn a little beyond the latest entry, and that must not look committed.
-        let to = if span.to_seq.is_none() { to + self.scale.entry_px(self.stage) / 2.0 } else { to };
-        if to.min(self.scale.right) - from.max(self.scale.left) < HATCH_PX {
-            return;
-        }
-        // Before it was inserted there was nothing.
-        let before = |place: usize| place.checked_sub(1).map_or(0, |before| levels[before].amount);
-        match levels.binary_search_by_key(&span.seq, |level| level.seq) {
-            Ok(written) => self.hatch(place, (from, to), [before(written), levels[written].amount]),
-            // The line of a table counts what is committed. One row more waits on top of it, whoever commits meanwhile.
-            Err(after) if span.kind == SpanKind::Uncommitted && !self.stage.rows.contains_key(&lane.name) => {
-                let (mut from, mut amount) = (from, before(after));
-                for level in
-                    levels[after..].iter().take_while(|level| span.to_seq.is_none_or(|end| level.seq < end))
-                {
-                    let x = self.scale.at(level.seq, level.at_us);
-                    self.hatch(place, (from, x), [amount, amount + 1]);
-                    (from, amount) = (x, level.amount);
-                }
-                self.hatch(place, (from, to), [amount, amount + 1]);
-            }
-            Err(_) => {}
-        }
-    }
-
-    /// Slanted lines between two amounts, as far as they are in view.
-    fn hatch(&mut self, place: Place, (from, to): (f64, f64), amounts: [i64; 2]) {
-        let x = from.max(self.scale.left);
-        let w = to.min(self.scale.right) - x;
-        if w >= HATCH_PX {
-            let [before, now] = amounts.map(|amount| place.level(amount).max(place.top));
-            let (y, h) = (before.min(now), (before - now).abs());
-            self.shapes.push(Shape::Bar { x, y, w, h, ink: Ink::Row, fill: Fill::Hatch });
-        }
     }
 
     fn amount_px(&self, amount: i64) -> f64 {

@@ -7,7 +7,9 @@ pub(super) fn answered(outcome: &Outcome, asked: Asked) -> String {
     // An order is asked for by somebody else: whoever carries it out answers.
     let is_service = matches!(asked, Asked::Order | Asked::Change);
     match outcome {
-        Outcome::Done if is_service => format!("answers \u{201c}{}\u{201d}.", outcome.words(asked)),
+        Outcome::Done | Outcome::Refused(Reason::Declined) if is_service => {
+            format!("answers \u{201c}{}\u{201d}.", outcome.words(asked))
+        }
         Outcome::Refused(Reason::EngineRefused) if is_service => {
             "answers that the engine refused: nothing is written.".into()
         }

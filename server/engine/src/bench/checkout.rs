@@ -5,8 +5,8 @@
 
 use lab::event::{Effect, Event, Fields, NoAnswer, Record, RowRef, Text, Value};
 use lab::names::{
-    CANCELLED, CONFIRMED, DECLINED, NEEDS_A_PERSON, ORDERS, PARCELS, PAYMENTS, PREVIOUS_STATE, RESERVATIONS,
-    SAGAS, TAKEN,
+    CANCELLED, CONFIRMED, DECLINED, NEEDS_A_PERSON, NOTHING, OPEN, ORDERS, PARCELS, PAYMENTS, PREVIOUS_STATE,
+    RESERVATIONS, SAGAS, TAKEN,
 };
 use lab::spec::HardshipKind;
 
@@ -18,10 +18,6 @@ use crate::store::{Locking, Statement, Table, WhenThere, Which};
 
 /// The knob for calls that never reach their service, in per cent.
 const UNANSWERED_KNOB: &str = "unanswered";
-/// What a new row said before.
-const NOTHING: &str = "nothing";
-/// What a saga says that is not over.
-const OPEN: &str = "open";
 /// What a saga that is over says of its next step.
 const NO_MORE: &str = "nothing more";
 /// The most sagas that a coordinator takes up at once after it was away.

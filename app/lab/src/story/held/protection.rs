@@ -47,6 +47,10 @@ pub(super) fn in_short(of: Counted) -> Option<&'static str> {
         Counted::Buffered => "kept for its turn",
         Counted::WaitedBehind | Counted::OneConsumer => "in its turn",
         Counted::KeptInOutbox => "still in the outbox",
+        Counted::TooLate => "too late: refused",
+        Counted::TakenBack => "taken back",
+        Counted::TakenUp => "known from the log",
+        Counted::KnownToService => "order is known",
         _ => return None,
     })
 }

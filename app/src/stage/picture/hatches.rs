@@ -1,0 +1,67 @@
+//! What is written and not committed: slanted lines between what others find and what will be there.
+
+use lab::fold::{Lane, Span, SpanKind};
+
+use super::Pen;
+use crate::stage::lanes::Place;
+use crate::stage::shape::{Fill, Ink, Shape};
+
+/// In less than this no slanted line is seen.
+const HATCH_PX: f64 = 4.0;
+
+impl Pen<'_> {
+    /// All such writes of a row or a table.
+    pub(super) fn hatches(&mut self, place: Place, lane: &Lane) {
+        // Nobody else writes a row in between, so the writes of one transaction follow each other.
+        let mut first: Option<&Span> = None;
+        for span in lane.spans.iter().filter(|span| span.kind == SpanKind::Uncommitted) {
+            first.take_if(|first| first.to_seq != span.to_seq);
+            let first_seq = first.get_or_insert(span).seq;
+            self.uncommitted(place, lane, span, first_seq);
+        }
+    }
+
+    /// One write, whose transaction first wrote this row in the entry `first_seq`.
+    fn uncommitted(&mut self, place: Place, lane: &Lane, span: &Span, first_seq: u64) {
+        let levels = &lane.levels;
+        let (mut from, to) = self.scale.span(span, self.stage);
+        // A row is drawn a little beyond the latest entry, and that must not look committed.
+        let to = if span.to_seq.is_none() { to + self.scale.entry_px(self.stage) / 2.0 } else { to };
+        if to.min(self.scale.right) - from.max(self.scale.left) < HATCH_PX {
+            return;
+        }
+        // Before it was inserted there was nothing.
+        let before = |place: usize| place.checked_sub(1).map_or(0, |before| levels[before].amount);
+        let lasts = |seq: u64| span.to_seq.is_none_or(|end| seq < end);
+        match levels.binary_search_by_key(&span.seq, |level| level.seq) {
+            Ok(written) => {
+                let committed = before(levels.partition_point(|level| level.seq < first_seq));
+                let replaced = levels.get(written + 1).filter(|next| lasts(next.seq));
+                let to = replaced.map_or(to, |next| self.scale.at(next.seq, next.at_us));
+                self.hatch(place, (from, to), [committed, levels[written].amount]);
+            }
+            // The line of a table counts what is committed. One row more waits on top of it, whoever commits meanwhile.
+            Err(after) if !lane.name.contains(' ') => {
+                let mut amount = before(after);
+                for level in levels[after..].iter().take_while(|level| lasts(level.seq)) {
+                    let x = self.scale.at(level.seq, level.at_us);
+                    self.hatch(place, (from, x), [amount, amount + 1]);
+                    (from, amount) = (x, level.amount);
+                }
+                self.hatch(place, (from, to), [amount, amount + 1]);
+            }
+            Err(_) => {}
+        }
+    }
+
+    /// Slanted lines between two amounts, as far as they are in view.
+    fn hatch(&mut self, place: Place, (from, to): (f64, f64), amounts: [i64; 2]) {
+        let x = from.max(self.scale.left);
+        let w = to.min(self.scale.right) - x;
+        if w >= HATCH_PX {
+            let [before, now] = amounts.map(|amount| place.level(amount).max(place.top));
+            let (y, h) = (before.min(now), (before - now).abs());
+            self.shapes.push(Shape::Bar { x, y, w, h, ink: Ink::Row, fill: Fill::Hatch });
+        }
+    }
+}
