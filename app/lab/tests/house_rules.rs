@@ -214,12 +214,10 @@ fn tasks_and_threads_begin_only_where_the_architecture_says() {
     let begins = [".spawn(", "::spawn(", "spawn_blocking(", "thread::Builder"];
     let files =
         ["server/engine/src", "server/provider/src"].map(|folder| imports_none(folder, &begins)).concat();
-    check(
-        files
-            .into_iter()
-            .filter(|line| line.split(' ').next().is_none_or(|path| !told.contains(path)))
-            .collect(),
-    );
+    let paths: Vec<&str> = files.iter().filter_map(|line| line.split(' ').next()).collect();
+    let untold = paths.iter().filter(|path| !told.contains(**path)).map(|path| format!("{path} is not told"));
+    let idle = told.split('`').filter(|word| word.ends_with(".rs") && !paths.contains(word));
+    check(untold.chain(idle.map(|path| format!("nothing begins in {path}"))).collect());
 }
 
 #[test]

@@ -14,7 +14,7 @@ use crate::replay::Replay;
 use crate::testids;
 use crate::words::crash_points as words;
 
-/// No more crash points are listed; the command line tries them all.
+/// No more crash points are listed; the command line tries more.
 const SHOWN_MAX: usize = 40;
 
 /// The panel; nothing where nobody can crash, in a live run, and where somebody crashed already.
