@@ -99,6 +99,8 @@ pub struct Stage {
     uncommitted: HashMap<usize, Vec<levels::Write>>,
     /// By actor's lane: the lanes of rows on which something lasts until its transaction ends, once for each such thing.
     in_transaction: HashMap<usize, Vec<usize>>,
+    /// Whether the run is about charges.
+    has_charges: bool,
     /// Whether events are about more than one order.
     has_several_orders: bool,
     /// Whether each event adds to the view, and does not replace it.
@@ -172,6 +174,7 @@ impl Stage {
             Event::Header(header) => {
                 self.retry = messages::retry_partition(&header.spec);
                 self.has_several_orders = header.spec.knob("orders") > 1;
+                self.has_charges = header.spec.scenario == calls::SCENARIO;
                 self.acks_first = header.spec.knob(ACKNOWLEDGED) == 1;
                 self.has_deltas = header.spec.knob("deltas") == 1;
                 self.steps_told = i64::try_from(header.spec.knob("steps")).unwrap_or_default();
@@ -190,6 +193,7 @@ impl Stage {
                 }
             }
             Event::ServiceRead { records, .. } => self.see_service(entry, records.len()),
+            Event::Verdict(_) => self.see_no_charge(),
             Event::Tray(moved) => self.see_tray(entry, moved),
             _ => self.see_actor(entry),
         }

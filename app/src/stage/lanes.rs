@@ -45,7 +45,7 @@ pub struct Places {
 }
 
 /// Where one lane lies.
-#[derive(Debug, Clone, Copy, PartialEq)]
+#[derive(Debug, Clone, Copy, Default, PartialEq)]
 pub struct Place {
     /// Its upper edge.
     pub top: f64,
@@ -77,8 +77,9 @@ impl Places {
     fn with(stage: &Stage, rows: usize, height: f64, row_height: f64) -> Self {
         let mut top = TOP;
         let mut before = None;
-        let mut lanes = Vec::with_capacity(stage.lanes.len());
-        for lane in &stage.lanes {
+        let mut lanes = vec![Place::default(); stage.lanes.len()];
+        for number in from_the_top(&stage.lanes) {
+            let lane = &stage.lanes[number];
             let is_row = lane.kind == LaneKind::Row;
             if is_row && before == Some(LaneKind::Actor) {
                 top += GAP;
@@ -86,7 +87,7 @@ impl Places {
             before = Some(lane.kind);
             let height = if is_row { row_height } else { height };
             let (low, high) = amounts(lane);
-            lanes.push(Place { top, height, low, high, is_row });
+            lanes[number] = Place { top, height, low, high, is_row };
             top += height;
             if is_row && lane.has_locks {
                 top += LOCK_ROOM;
@@ -108,7 +109,9 @@ impl Places {
     /// Where not all lanes are in sight, what everybody fights for comes before those who do.
     fn put_rows_first(&mut self, stage: &Stage) {
         let actors = stage.lanes.partition_point(|lane| lane.kind == LaneKind::Actor);
-        let Some(&Place { top: first, .. }) = self.lanes.get(actors) else { return };
+        let Some(first) = self.lanes.iter().skip(actors).map(|place| place.top).reduce(f64::min) else {
+            return;
+        };
         let (up, down) = (first - TOP, self.height - BOTTOM + GAP - first);
         for (number, place) in self.lanes.iter_mut().enumerate() {
             place.top += if number < actors { down } else { -up };
@@ -144,6 +147,22 @@ impl Place {
         let share = (amount - self.low) as f64 / (self.high - self.low).max(1) as f64;
         self.top + self.height - margin - (self.height - 2.0 * margin) * share
     }
+}
+
+/// The lanes as they came, but rows and partitions that differ in a number alone stand together, and by that number.
+fn from_the_top(lanes: &[Lane]) -> Vec<usize> {
+    let kin = |lane: &Lane| lane.name.trim_end_matches(|sign: char| sign.is_ascii_digit()).len();
+    let mut order: Vec<usize> = Vec::with_capacity(lanes.len());
+    for (number, lane) in lanes.iter().enumerate() {
+        let is_kin =
+            |other: &Lane| lane.kind == LaneKind::Row && other.name[..kin(other)] == lane.name[..kin(lane)];
+        // Of two numbers the longer one is the higher.
+        let is_higher = |other: &Lane| (other.name.len(), &other.name) > (lane.name.len(), &lane.name);
+        let before = order.iter().position(|&other| is_kin(&lanes[other]) && is_higher(&lanes[other]));
+        let behind = || order.iter().rposition(|&other| is_kin(&lanes[other])).map(|last| last + 1);
+        order.insert(before.or_else(behind).unwrap_or(number), number);
+    }
+    order
 }
 
 /// Lower lanes when there are many, so that 16 and the row that they fight for are in sight on a laptop, below a verdict;
@@ -205,6 +224,17 @@ mod tests {
             let last = lanes.last().expect("there are lanes");
             assert!(last.top + last.height <= places.height);
         }
+    }
+
+    #[test]
+    fn rows_of_a_kind_stand_together_and_by_their_numbers() {
+        let names = ["partition 1", "view order-10", "partition 0", "inbox", "view order-2", "partition 2"];
+        let lanes = names.map(|name| lane(name, LaneKind::Row, &[]));
+        let sorted: Vec<_> = from_the_top(&lanes).into_iter().map(|number| names[number]).collect();
+        assert_eq!(
+            sorted,
+            ["partition 0", "partition 1", "partition 2", "view order-2", "view order-10", "inbox"]
+        );
     }
 
     #[test]

@@ -273,11 +273,12 @@ fn step(stage: &Stage, mark: &Mark, frames: &[Frame], out: &mut Vec<Shape>) -> O
     out.push(Shape::Arrow { from, via, to, ink });
     boxes::ring(*actor, ink, out);
     boxes::ring(*other, ink, out);
+    let words = super::marks::in_short(mark);
     // Words that are longer than the gap between two neighbours would run into their names.
     let is_tight =
-        (from.1 - to.1).abs() < actor.h / 2.0 && 2.0 * half_width(&mark.label, true) > (from.0 - to.0).abs();
+        (from.1 - to.1).abs() < actor.h / 2.0 && 2.0 * half_width(words, true) > (from.0 - to.0).abs();
     let y = if is_tight { actor.y + actor.h - 4.0 } else { via.1 - 7.0 };
-    out.push(Shape::label((via.0, y), &mark.label, Ink::Text));
+    out.push(Shape::label((via.0, y), words, Ink::Text));
     Some((mark.seq, via))
 }
 

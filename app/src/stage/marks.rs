@@ -243,7 +243,13 @@ pub fn words(mark: &Mark, entry_px: f64) -> Option<&str> {
         MarkKind::Conflict => CROWD_PX,
         _ => WORDS_PX,
     };
-    Some(mark.label.as_str()).filter(|label| has_words && entry_px >= least_px && !label.is_empty())
+    Some(in_short(mark)).filter(|label| has_words && entry_px >= least_px && !label.is_empty())
+}
+
+/// The words of a mark, but of a call its method alone.
+pub fn in_short(mark: &Mark) -> &str {
+    let method = mark.label.split_once(',').filter(|_| mark.kind == MarkKind::Call);
+    method.map_or(&mark.label, |(method, _)| method)
 }
 
 /// Whether a write was turned away by a fence.
@@ -251,14 +257,15 @@ pub fn is_fenced(mark: &Mark) -> bool {
     mark.kind == MarkKind::Conflict && mark.label.starts_with("token")
 }
 
-/// The same as [`words`] with what was done with an amount, `reads 1`, where there is room for that.
-pub fn spelled_out(mark: &Mark, entry_px: f64, large: bool) -> Option<String> {
+/// The same as [`words`] with what was done with an amount, `reads 1`, where there is room for that, or where a number alone
+/// would be read as a token.
+pub fn spelled_out(mark: &Mark, entry_px: f64, large: bool, has_tokens: bool) -> Option<String> {
     let is_amount =
         has_amount(mark.kind) && mark.label.bytes().all(|byte| byte.is_ascii_digit() || byte == b'-');
     let words = words(mark, entry_px).filter(|_| is_amount)?;
     // Reads and writes alike, or neither: the word for a write is the longer one.
     let has_room = 2.0 * half_width(&amount(false, words), large) <= entry_px;
-    has_room.then(|| amount(mark.kind == MarkKind::Read, words))
+    (has_room || has_tokens).then(|| amount(mark.kind == MarkKind::Read, words))
 }
 
 /// A lock that is held: a solid bar with a padlock, and its holder as far as there is room for it.
@@ -304,7 +311,8 @@ fn beside(mark: &Mark, (x, y): Point, room: Room, words: Option<&str>, out: &mut
     if let Some(words) = words {
         // A crash goes through the whole lane, and its word stands on top of it.
         let above = if mark.kind == MarkKind::Crash { room.half + CRASH_PX + 4.0 } else { R + 8.0 };
-        out.push(Shape::label((x, y - above - room.lift), words, Ink::Text));
+        let ink = if mark.kind == MarkKind::Crash { Ink::Trouble } else { Ink::Text };
+        out.push(Shape::label((x, y - above - room.lift), words, ink));
     }
     // What is handed out again says so above.
     if mark.attempt > 1

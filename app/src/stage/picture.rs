@@ -11,6 +11,7 @@ mod look;
 mod numbers;
 mod rings;
 mod rows;
+mod said;
 mod spans;
 
 use lab::fold::{LaneKind, PROVIDER, Stage};
@@ -35,6 +36,8 @@ const PICK_PX: f64 = 22.0;
 const NARROW_PX: f64 = 560.0;
 /// A rough width of one letter, enough to cut a label before it leaves its bar.
 const LETTER_PX: f64 = 6.4;
+/// The same in a name in small type, which has no capitals and no spaces.
+const THIN_LETTER_PX: f64 = 5.8;
 /// Over so many places for marks, on all lanes together, a picture is thinned: an animation frame must suffice.
 const CELLS_MAX: f64 = 2_000.0;
 /// The width of a mark; thinning goes no further.
@@ -247,6 +250,7 @@ impl Pen<'_> {
             self.uneven();
         }
         let letters = ((self.gutter - 4.0) / (LETTER_PX + 0.8)) as usize;
+        let thin_letters = (self.gutter / THIN_LETTER_PX) as usize;
         let stage = self.stage;
         for (lane, place) in stage.lanes.iter().zip(self.places.lanes.clone()) {
             // A row's name is its table and its key; where both do not fit side by side, they stand in two lines.
@@ -274,14 +278,11 @@ impl Pen<'_> {
             let first = place.middle() + 4.0 - rows as f64 * LINE_PX / 2.0;
             for (number, line) in lines.into_iter().enumerate() {
                 let at = (0.0, first + number as f64 * LINE_PX);
-                let (words, anchor) = (squeeze(line, letters), Anchor::Start);
-                self.shapes.push(Shape::Text {
-                    at,
-                    words,
-                    ink,
-                    anchor,
-                    large: place.height >= LARGE_NAME_PX,
-                });
+                // A whole name in small type says more than half of it in large.
+                let is_thin = !self.look.large && (letters + 1..=thin_letters).contains(&line.len());
+                let words = if is_thin { line.to_owned() } else { squeeze(line, letters) };
+                let large = place.height >= LARGE_NAME_PX && !is_thin;
+                self.shapes.push(Shape::Text { at, words, ink, anchor: Anchor::Start, large });
             }
             let counted = match counted(stage, &lane.name) {
                 _ if !is_counted => "",

@@ -37,7 +37,7 @@ pub fn on(stage: &Stage, entry: &Entry) -> String {
     of(entry)
         + if loses {
             UNSEEN
-        } else if lease::had_run_out(stage, entry) {
+        } else if stage.leases.was_overdue(entry.seq) {
             lease::RAN_OUT
         } else {
             ""
@@ -145,10 +145,17 @@ pub(super) fn deed(entry: &Entry) -> String {
         Event::Committed => "commits.".into(),
         Event::RolledBack => "rolls back.".into(),
         Event::OperationEnded { outcome } => answered(outcome, Asked::of(entry.operation.as_deref())),
-        Event::Departed { choice, reason } => format!("departs from the recorded choice {choice}: {reason}"),
+        Event::Departed { choice, reason } => passed_over(choice, reason),
         Event::Note { text } => format!("notes: {text}"),
         _ => mailed(entry),
     }
+}
+
+/// A recorded choice is written `actor/step#occurrence`.
+fn passed_over(choice: &str, reason: &str) -> String {
+    let (actor, step) = choice.split_once('/').unwrap_or_default();
+    let step = step.split_once('#').map_or(step, |(step, _)| step);
+    format!("passes over the recorded step \u{201c}{step}\u{201d} of {actor}: {reason}.")
 }
 
 fn moved(Rebalanced { partition, from, generation, joined, .. }: &Rebalanced) -> String {
@@ -157,16 +164,20 @@ fn moved(Rebalanced { partition, from, generation, joined, .. }: &Rebalanced) ->
     format!("{why} partition {partition} over from {from}{silent}: generation {generation}.")
 }
 
+/// Where a message was put. The broker counts on through all topics, and the pictures do not.
+fn place(entry: &Entry, partition: u64) -> String {
+    match entry.step.as_deref().and_then(|step| step.split('#').next()) {
+        Some("retry") => "the retry topic".to_owned(),
+        Some("forward") => "the second topic".to_owned(),
+        _ => format!("partition {partition}"),
+    }
+}
+
 /// Deeds that concern messages and records.
 fn mailed(entry: &Entry) -> String {
     match &entry.event {
         Event::Published { message, partition, .. } => {
-            // The broker counts on through all topics, and the pictures do not.
-            let place = match entry.step.as_deref().and_then(|step| step.split('#').next()) {
-                Some("retry") => "the retry topic".to_owned(),
-                Some("forward") => "the second topic".to_owned(),
-                _ => format!("partition {partition}"),
-            };
+            let place = place(entry, *partition);
             format!("publishes {}: {}. It lies in {place}.", message.id, fields::of_message(message))
         }
         Event::Delivered { message, doubled: true, .. } => {

@@ -153,6 +153,9 @@ pub fn amount(is_read: bool, amount: &str) -> String {
     [if is_read { "reads " } else { "writes " }, amount].concat()
 }
 
+/// Above a look for work that found none.
+pub const FINDS_NOTHING: &str = "finds nothing";
+
 /// Above a relay's look into the outbox.
 pub fn finds(rows: &str) -> String {
     ["finds ", rows].concat()

@@ -3,9 +3,12 @@
 use super::levels::Change;
 use super::{MarkKind, Stage};
 use crate::event::{Entry, Event, NoAnswer, Pruned, Text};
+use crate::names::{LEDGER, PAYMENTS};
 
 /// The lane of the payment provider.
 pub const PROVIDER: &str = "provider";
+/// The scenario that is about charges.
+pub(super) const SCENARIO: &str = "payments";
 /// What a service answers when it has made something new.
 const CREATED: u16 = 201;
 /// The method that says what is to be there.
@@ -22,7 +25,9 @@ impl Stage {
                 // Whoever puts the same thing twice has it once, as with a key.
                 let put = (request.method == PUT).then(|| Text::from(request.path.as_str()));
                 self.called.insert(lane, (to, request.key.clone().or(put)));
-                self.mark(lane, Some(to), entry, MarkKind::Call, &request.method);
+                // Two calls that are alike but for their keys are two things to whoever is called.
+                let key = request.key.as_ref().map(|key| format!(", key {key}")).unwrap_or_default();
+                self.mark(lane, Some(to), entry, MarkKind::Call, &format!("{}{key}", request.method));
             }
             Event::CallAnswered { status, replayed, .. } => {
                 let (called, key) = self.called_last(lane);
@@ -62,7 +67,7 @@ impl Stage {
                 }
                 match rows.len() {
                     0 => self.mark(lane, None, entry, MarkKind::Idle, "nothing to forget"),
-                    gone => self.mark(lane, Some(table), entry, MarkKind::Write, &format!("-{gone}")),
+                    gone => self.mark(lane, Some(table), entry, MarkKind::Write, &format!("forgets {gone}")),
                 };
             }
             _ => return false,
@@ -80,6 +85,13 @@ impl Stage {
     fn see_charge(&mut self, called: usize, entry: &Entry) {
         if self.lanes[called].name == PROVIDER {
             self.change(called, entry, Change::Add(1));
+        }
+    }
+
+    /// Where nobody has charged anything, the empty ledger is what there is to see.
+    pub(super) fn see_no_charge(&mut self) {
+        if self.has_charges && [PROVIDER, PAYMENTS].iter().all(|other| self.lane(other).is_none()) {
+            self.lane_of(LEDGER);
         }
     }
 

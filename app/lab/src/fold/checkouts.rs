@@ -36,7 +36,8 @@ pub(super) fn is_service(table: &str) -> bool {
 pub(super) fn label(table: &str, row: &Fields, is_written: bool) -> String {
     let says = |field: &str, word: &str| matches!(row.get(field), Some(Value::Text(text)) if text == word);
     let state = version_label(row);
-    match SERVICES.iter().find(|(service, ..)| *service == table) {
+    let service = SERVICES.iter().find(|(service, ..)| *service == table);
+    let words = match service {
         Some((_, done, _)) if state == TAKEN => (*done).to_owned(),
         // A cancellation of what was never done is kept to refuse it later.
         Some(_) if state == CANCELLED && says(PREVIOUS_STATE, NOTHING) => "tombstone".to_owned(),
@@ -48,7 +49,8 @@ pub(super) fn label(table: &str, row: &Fields, is_written: bool) -> String {
             format!("log: {}", if says("state", OPEN) { &state } else { "closed" })
         }
         _ => state,
-    }
+    };
+    if is_written || service.is_none() { words } else { format!("finds {words}") }
 }
 
 #[cfg(test)]
@@ -90,6 +92,9 @@ mod tests {
             [TAKEN, NOTHING, CANCELLED].map(|previous| cancelled(previous, true)),
             ["refunded", "tombstone", "nothing to undo"]
         );
-        assert_eq!([TAKEN, NOTHING].map(|previous| cancelled(previous, false)), [CANCELLED, "tombstone"]);
+        assert_eq!(
+            [TAKEN, NOTHING].map(|previous| cancelled(previous, false)),
+            ["finds cancelled", "finds tombstone"]
+        );
     }
 }

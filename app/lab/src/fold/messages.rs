@@ -98,13 +98,8 @@ impl Stage {
                 self.send_again(entry, rows);
                 let kind = if *leased { MarkKind::Write } else { MarkKind::Read };
                 let is_log = rows.first().is_some_and(|row| row.row.table == SAGAS);
-                self.mark(
-                    lane,
-                    table,
-                    entry,
-                    kind,
-                    &format!("{}{}", rows.len(), if is_log { " open" } else { "" }),
-                );
+                let label = format!("{}{}", rows.len(), if is_log { " open" } else { "" });
+                self.mark(lane, table, entry, kind, &label);
             }
             Event::Looked { row, found } => self.looked(lane, entry, row, found.as_ref()),
             Event::Stored { row, effect, now, committed } => {

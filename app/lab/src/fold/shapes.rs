@@ -79,7 +79,7 @@ pub(super) fn shape(entry: &Entry) -> Option<(MarkKind, String, Option<String>)>
             (MarkKind::Insufficient, "taken".into(), None)
         }
         Event::Note { text } => (MarkKind::Note, text.clone(), None),
-        Event::Departed { choice, .. } => (MarkKind::Note, format!("departed from {choice}"), None),
+        Event::Departed { .. } => (MarkKind::Note, "passed over".into(), None),
         _ => return leases::shape(&entry.event),
     })
 }

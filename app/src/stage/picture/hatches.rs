@@ -8,6 +8,8 @@ use crate::stage::shape::{Fill, Ink, Shape};
 
 /// In less than this no slanted line is seen.
 const HATCH_PX: f64 = 4.0;
+/// The least height of a change.
+const HIGH_PX: f64 = 6.0;
 
 impl Pen<'_> {
     /// All such writes of a row or a table.
@@ -61,6 +63,8 @@ impl Pen<'_> {
         if w >= HATCH_PX {
             let [before, now] = amounts.map(|amount| place.level(amount).max(place.top));
             let (y, h) = (before.min(now), (before - now).abs());
+            // One more among a hundred is as little committed.
+            let h = if amounts[0] == amounts[1] { h } else { h.max(HIGH_PX) };
             self.shapes.push(Shape::Bar { x, y, w, h, ink: Ink::Row, fill: Fill::Hatch });
         }
     }

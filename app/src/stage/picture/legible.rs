@@ -79,6 +79,8 @@ fn frame(place: usize, shape: &Shape, times: f64) -> Option<(usize, Weight, Fram
             let weight = match ink {
                 _ if *large => Weight::Always,
                 Ink::Paper => Weight::Always,
+                // The name of a lane.
+                Ink::Text | Ink::Lit if *x == 0.0 => Weight::Always,
                 Ink::Trouble | Ink::Read => Weight::Trouble,
                 _ => Weight::Mark,
             };

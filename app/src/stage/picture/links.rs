@@ -1,31 +1,20 @@
 //! Marks, the threads from them to the rows, and the arcs between them.
 
 use lab::fold::{Arc, LaneKind, Mark, MarkKind};
-use lab::names::OUTBOX;
 
 use super::columns::stands_alone;
 use super::rings::RING_R;
 use super::{Pen, half};
-use crate::stage::marks::{self, CROWD_PX, RETRY_PX, Room, WORDS_PX};
+use crate::stage::marks::{self, CROWD_PX, RETRY_PX, Room};
 use crate::stage::shape::{Fill, Ink, Point, Shape};
 use crate::words::stage as words;
 
-/// With so much room for each entry a write names its table.
-const NAMED_PX: f64 = 24.0;
-/// From the word before to that name: the two must not be read as one.
-const NAME_GAP_PX: f64 = 8.0;
 /// In a crowd, so many ways of messages are still told apart.
 const FLIGHTS_MAX: usize = 30;
 /// Of more arcs than these, those are drawn that something is said about, and one: the latest, in the end the first.
 const ARCS_MAX: usize = 5;
 /// Through more lanes than these, threads step back.
 const LANES_MAX: usize = 12;
-/// In a lane that is so high, words may stand on two lines, so far apart.
-const TWO_LINES_PX: f64 = 56.0;
-const WORDS_LINE_PX: f64 = 12.0;
-/// What the hand did to a message is said below its mark on the partition's ground, and below the ring around it: above stand
-/// the figures.
-const BELOW_PX: f64 = 33.0;
 /// A call reaches the bars of whoever is called from above.
 const CALL_PX: f64 = 4.0;
 /// The cross over a write that was lost: wider than its square, so that both are seen.
@@ -80,36 +69,14 @@ impl Pen<'_> {
                 self.thread(mark, at, is_told);
             }
             let room = self.room(mark, entry_px);
-            let said_to = &mut said_to[mark.lane];
-            let half_width = |words: &str| marks::half_width(words, self.look.large);
             let is_on_row = self.stage.lanes[mark.lane].kind == LaneKind::Row;
             if is_on_row && mark.kind == MarkKind::Lost {
                 // The broker had it: it was lost on its way out of the partition.
                 let points = vec![(x - LOST_PX / 2.0, self.kept(mark.lane, mark).1), at];
                 self.shapes.push(Shape::Line { points, ink: Ink::Trouble, width: 1.5, dashed: false });
             }
-            let is_high = self.places.lanes[mark.lane].height >= TWO_LINES_PX;
-            let lines = if is_high && !is_on_row { 2 } else { 1 };
-            // What is lit has its words above the veil.
-            let spelled = self.spelled_out(mark, entry_px);
-            let gap = if spelled.is_some() && self.stage.has_messages() { NAME_GAP_PX } else { 0.0 };
-            let is_token = |words: &&str| self.stage.leases.is_used && words.parse::<i64>().is_ok();
-            let said =
-                spelled.as_deref().or_else(|| marks::words(mark, entry_px).filter(|words| !is_token(words)));
-            let said = said.filter(|_| !self.look.lit.contains(&mark.seq));
-            let words = said.and_then(|words| {
-                let is_free = |line: &usize| {
-                    // Flags stand as high as the first line.
-                    let is_clear = *line > 0 || !self.meets_flag(number, x + half_width(words));
-                    x - half_width(words) >= said_to[*line] + gap && is_clear
-                };
-                let line = (0..lines).find(is_free)?;
-                said_to[line] = x + half_width(words);
-                // In a narrow picture the leases take the room above.
-                let is_below = is_on_row || entry_px < WORDS_PX && marks::is_fenced(mark);
-                Some((words, if is_below { -BELOW_PX } else { line as f64 * WORDS_LINE_PX }))
-            });
-            let (words, lift) = words.map_or((None, 0.0), |(words, lift)| (Some(words), lift));
+            let (words, lift) = self.said(number, x, &mut said_to[mark.lane]).unzip();
+            let (words, lift) = (words.as_deref(), lift.unwrap_or_default());
             let right = if is_flag(mark.kind) && entry_px >= CROWD_PX {
                 self.next_on_lane(number).map_or(self.look.width, |next| self.scale.x_of(next)) - x
             } else {
@@ -119,23 +86,6 @@ impl Pen<'_> {
             marks::draw(mark, at, Room { right, lift, ..room }, words, out);
         }
         self.shapes.append(&mut on_top);
-    }
-
-    /// Among messages a number is no amount, and a write that has nothing else to say says which table it goes to.
-    fn spelled_out(&self, mark: &Mark, entry_px: f64) -> Option<String> {
-        if !self.stage.has_messages() {
-            return marks::spelled_out(mark, entry_px, self.look.large);
-        }
-        let table = &self.stage.lanes[mark.row_lane.filter(|_| entry_px >= NAMED_PX)?].name;
-        match mark.kind {
-            MarkKind::Write if mark.label.is_empty() => Some(table.to_string()),
-            MarkKind::Read
-                if table == OUTBOX && mark.label.starts_with(|letter: char| letter.is_ascii_digit()) =>
-            {
-                Some(words::finds(&mark.label))
-            }
-            _ => None,
-        }
     }
 
     fn is_in_a_column(&self, mark: &Mark) -> bool {
@@ -189,7 +139,7 @@ impl Pen<'_> {
     }
 
     /// Whether words that end there run into the flag of an answer that follows on their lane.
-    fn meets_flag(&self, number: usize, end: f64) -> bool {
+    pub(super) fn meets_flag(&self, number: usize, end: f64) -> bool {
         self.next_on_lane(number).is_some_and(|next| is_flag(next.kind) && self.scale.x_of(next) < end)
     }
 

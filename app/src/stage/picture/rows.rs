@@ -44,6 +44,7 @@ impl Pen<'_> {
             let (mut line, mut words) = self.stepped(*place, &lane.levels);
             let Some(&(_, y)) = line.last() else {
                 self.hatches(*place, lane);
+                self.empty(*place, lane);
                 continue;
             };
             let end = self.scale.at(self.stage.seq, self.stage.end_us);
@@ -75,6 +76,17 @@ impl Pen<'_> {
                 self.together(&lane.name, (now, y));
                 self.charged(&lane.name, lane.levels.last().map_or(0, |level| level.amount), (now, y));
             }
+        }
+    }
+
+    /// In the end: a table to which nothing was committed says so, for that may be the point.
+    fn empty(&mut self, place: Place, lane: &Lane) {
+        let is_table = lane.kind == LaneKind::Row && !lane.name.contains(' ');
+        if is_table && self.stage.is_over && self.scale.part.1 >= 1.0 {
+            let (right, y) = (self.scale.right, place.ground());
+            self.band(vec![(self.scale.left, y), (right, y)], y, false);
+            self.amounts(vec![((right - 4.0 - self.amount_px(0), y - 4.0), 0)], f64::MIN);
+            self.charged(&lane.name, 0, (right, y - LINE_PX));
         }
     }
 
@@ -184,7 +196,7 @@ impl Pen<'_> {
         self.at_the_end((x, y + 4.0), &words::steps(steps, self.stage.steps_told), ink);
     }
 
-    /// In the end: more charges than were asked for; or as many, where a protection has seen to that.
+    /// In the end: more charges than were asked for, or none where that broke something; or as many, where a protection has seen to that.
     fn charged(&mut self, table: &str, charges: i64, (x, y): Point) {
         if !self.stage.is_over || !matches!(table, LEDGER | PROVIDER) {
             return;
@@ -192,8 +204,10 @@ impl Pen<'_> {
         let asked = self.stage.published() as i64;
         // One too many and one too few are as many, too; and some strategies charge in a second table.
         let is_right = charges == asked && !self.look.saves.is_empty() && self.stage.lane(PAYMENTS).is_none();
-        if asked > 0 && charges > asked || is_right {
-            let ink = if charges > asked { Ink::Trouble } else { Ink::Faint };
+        let is_none = charges == 0 && !self.look.breaches.is_empty() && self.stage.lane(PAYMENTS).is_none();
+        let is_wrong = asked > 0 && (charges > asked || is_none);
+        if is_wrong || is_right {
+            let ink = if is_wrong { Ink::Trouble } else { Ink::Faint };
             self.at_the_end((x, y + 4.0), &words::charged(charges, asked), ink);
         }
     }

@@ -12,6 +12,8 @@ const PAUSE_WORDS_HALF: f64 = 13.0;
 /// A lease is a thin bar above its holder's.
 const LEASE_HEIGHT: f64 = 4.0;
 const LEASE_GAP: f64 = 2.0;
+/// In a high lane it leaves room for the words at the marks.
+const ABOVE_WORDS_PX: f64 = 9.0;
 /// The shortest dashed line.
 const DASH_PX: f64 = 12.0;
 /// Among columns, a wait or a pause that lasts this long is drawn: it says why there are none.
@@ -108,11 +110,13 @@ impl Pen<'_> {
                 self.shapes.push(bar(middle - half * 0.6, half * 1.2, Ink::Trouble, Fill::Hatch));
                 // The legend says it better than half a word.
                 if room >= span.label.len() as f64 * LETTER_PX {
-                    self.words(&span.label, (from + 4.0, said), room, Ink::Text);
+                    // In the bar: below it they would stand beside the lease of the next lane.
+                    self.shapes.push(Shape::label((from + room / 2.0, middle + 4.0), &span.label, Ink::Text));
                 }
             }
             SpanKind::Lease => {
-                let top = middle - half - LEASE_GAP - LEASE_HEIGHT;
+                let gap = if half >= PAUSE_WORDS_HALF { ABOVE_WORDS_PX } else { LEASE_GAP };
+                let top = middle - half - gap - LEASE_HEIGHT;
                 self.shapes.push(bar(top, LEASE_HEIGHT, Ink::Transaction, Fill::Solid));
                 let whole = [words::lease(span.attempt), words::short_lease(span.attempt)];
                 if let Some(words) = whole.into_iter().find(|words| room >= words.len() as f64 * LETTER_PX) {

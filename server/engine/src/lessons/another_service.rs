@@ -13,7 +13,7 @@ pub(super) const LESSON: Plan = Plan {
             text: &[
                 "An inbox works because the charge is a row beside it. With a payment provider it is a call to \
                  another service, over HTTP. (Here that is a service of our own, with a real ledger and real \
-                 connections. Its ledger is read when the run is over, so its lane stands at the end of the picture.)",
+                 connections. Its lane counts the charges.)",
             ],
             scenario: "payments",
             strategy: "inbox",
@@ -47,7 +47,7 @@ pub(super) const LESSON: Plan = Plan {
                 "consumer-1/receive#1",
                 "lost-answer consumer-1/call#1",
             ],
-            question: "The provider charges, and its answer is lost. The consumer, who knows nothing, calls again \
+            question: "The provider charges, and its answer is lost. The message comes again, and the consumer calls \
                        with the same key. What has been charged?",
             answers: &[
                 ("1000 cents", AllHold),

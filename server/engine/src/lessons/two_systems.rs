@@ -68,8 +68,8 @@ pub(super) const LESSON: Plan = Plan {
             ],
             right: 1,
             after: &[
-                "The order and its event went together. The relay looked into the outbox and found nothing there. \
-                 Both are written or neither is: there is one commit to crash at, and not two.",
+                "The order and its event were rolled back together. The relay looked into the outbox and found \
+                 nothing there. Both are written or neither is: there is one commit to crash at, and not two.",
             ],
             shows: &[AllHold, Times("crashed", "service-1", 1)],
         },

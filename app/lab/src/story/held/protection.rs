@@ -23,11 +23,9 @@ pub(super) fn sentence(of: Counted, sight: &Sight, about: &[String]) -> Option<S
             .or_else(|| of_waiting(of, example, &sight.first))
             .or_else(|| saga::words(of, &sight.first))
     })?;
-    let saved = in_short(of).zip(sight.first.last()).map(|(words, entry)| Saved {
-        of,
-        seq: entry.seq,
-        words: words.into(),
-    });
+    // What the log was good for is seen at the look into it.
+    let at = if of == Counted::TakenUp { sight.first.first() } else { sight.first.last() };
+    let saved = in_short(of).zip(at).map(|(words, entry)| Saved { of, seq: entry.seq, words: words.into() });
     Some(Sentence { saved, ..sentence })
 }
 

@@ -1,0 +1,78 @@
+//! The words at a mark: which, and on which line, so that none is printed over another one.
+
+use lab::fold::{LaneKind, Mark, MarkKind};
+use lab::names::{ORDERS, OUTBOX};
+
+use super::Pen;
+use crate::stage::marks::{self, WORDS_PX};
+use crate::words::stage as words;
+
+/// With so much room for each entry a write names its table.
+const NAMED_PX: f64 = 24.0;
+/// With so much a call names its key, and a look that finds nothing says so.
+const WIDE_PX: f64 = 44.0;
+/// From the word before to a name: the two must not be read as one.
+const NAME_GAP_PX: f64 = 8.0;
+/// In a lane that is so high, words may stand on two lines, so far apart.
+const TWO_LINES_PX: f64 = 56.0;
+const WORDS_LINE_PX: f64 = 12.0;
+/// What the hand did to a message is said below its mark on the partition's ground, and below the ring around it: above stand
+/// the figures.
+const BELOW_PX: f64 = 33.0;
+
+impl Pen<'_> {
+    /// The words for the mark of this number, which stands at `x`, and how much higher than usual they stand. `said_to` is how
+    /// far the words on its lane reach, on each line.
+    pub(super) fn said(&self, number: usize, x: f64, said_to: &mut [f64; 2]) -> Option<(String, f64)> {
+        let (mark, entry_px) = (&self.stage.marks[number], self.scale.entry_px(self.stage));
+        // What is lit has its words above the veil.
+        if self.look.lit.contains(&mark.seq) {
+            return None;
+        }
+        let spelled = self.spelled_out(mark, entry_px);
+        let gap = if spelled.is_some() && self.stage.has_messages() { NAME_GAP_PX } else { 0.0 };
+        let words = spelled.or_else(|| marks::words(mark, entry_px).map(str::to_owned))?;
+        // It stands above both lines.
+        if mark.kind == MarkKind::Crash {
+            return Some((words, 0.0));
+        }
+        let is_on_row = self.stage.lanes[mark.lane].kind == LaneKind::Row;
+        let lines = if self.places.lanes[mark.lane].height >= TWO_LINES_PX && !is_on_row { 2 } else { 1 };
+        let half = marks::half_width(&words, self.look.large);
+        // Flags stand as high as the first line.
+        let is_clear = |line: usize| line > 0 || !self.meets_flag(number, x + half);
+        let line = (0..lines).find(|line| x - half >= said_to[*line] + gap && is_clear(*line))?;
+        said_to[line] = x + half;
+        // In a narrow picture the leases take the room above.
+        let is_below = is_on_row || entry_px < WORDS_PX && marks::is_fenced(mark);
+        Some((words, if is_below { -BELOW_PX } else { line as f64 * WORDS_LINE_PX }))
+    }
+
+    /// Other words than the mark's own. Among messages a number is no amount, and a write says which table it goes to.
+    pub(super) fn spelled_out(&self, mark: &Mark, entry_px: f64) -> Option<String> {
+        let is_wide = entry_px >= WIDE_PX;
+        match mark.kind {
+            MarkKind::Call if is_wide => return Some(mark.label.to_string()),
+            MarkKind::Idle if is_wide && mark.label.is_empty() => return Some(words::FINDS_NOTHING.into()),
+            _ => {}
+        }
+        if !self.stage.has_messages() {
+            let leases = &self.stage.leases;
+            return marks::spelled_out(
+                mark,
+                entry_px,
+                self.look.large,
+                leases.is_used || leases.has_fences(),
+            );
+        }
+        let table = &self.stage.lanes[mark.row_lane.filter(|_| entry_px >= WORDS_PX)?].name;
+        let is_count = mark.label.starts_with(|letter: char| letter.is_ascii_digit());
+        match mark.kind {
+            MarkKind::Write if mark.label.is_empty() && entry_px >= NAMED_PX => Some(table.to_string()),
+            // Its event has the same word, and may come right behind it.
+            MarkKind::Write if table == ORDERS && is_wide => Some(words::amount(false, &mark.label)),
+            MarkKind::Read if table == OUTBOX && is_count => Some(words::finds(&mark.label)),
+            _ => None,
+        }
+    }
+}
