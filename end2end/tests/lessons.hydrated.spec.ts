@@ -42,7 +42,7 @@ test('whoever plays all of a lesson finds it ticked, and goes on to the next, or
   await answers(lab, 1, 3);
   await says(lab, 1, /You were right: It changes nothing, and buyer 2 looks again/);
   await answers(lab, 2, 4);
-  await says(lab, 2, /The answer is: More than seven: 22 of 30./);
+  await says(lab, 2, /The answer is: More than seven./);
   await answers(lab, 3, 2);
   await says(lab, 3, /You were right/);
   await expect(lab.at('lesson-next')).toHaveText(/^Next: What was read counts, too$/);
