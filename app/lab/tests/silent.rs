@@ -221,3 +221,9 @@ fn a_row_that_was_committed_behind_the_relay_is_told_with_the_writer_that_stood_
     let expected = "service-1 stood still for a while [24]. It went on as if no time had passed.";
     check(name, Kind::Trouble, &[expected]);
 }
+
+#[test]
+fn a_lease_that_ran_out_between_a_write_and_its_commit_is_told() {
+    let expected = "buyer-1 stood still for a while [21]. Its lease had run out, and buyer-2 was granted the next one [16], before buyer-1 came to the step commit [22]. It had not noticed.";
+    check("ran-out-before-the-commit", Kind::Trouble, &[expected]);
+}

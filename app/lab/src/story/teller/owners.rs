@@ -39,8 +39,15 @@ impl Teller<'_> {
         let cited = by_holders
             .flat_map(|judgement| judgement.evidence.iter().rev().map(move |piece| (judgement, piece)));
         let found = cited.filter_map(|(judgement, piece)| {
-            let (act, lapses) = (self.cited.get(&piece.seq)?, self.lapses.get(&piece.seq)?);
-            let next = lapses.iter().find(|entry| matches!(entry.event, Event::LeaseGranted { .. }))?;
+            let mut acts = self.cited.get(&piece.seq).into_iter().chain(self.late_commits.get(&piece.seq));
+            let (act, lapses, next) = acts.find_map(|act| {
+                let lapses = self.lapses.get(&act.seq)?;
+                Some((
+                    act,
+                    lapses,
+                    lapses.iter().find(|entry| matches!(entry.event, Event::LeaseGranted { .. }))?,
+                ))
+            })?;
             // What others had done by then they had not done because of that.
             let is_later =
                 |other: &Entry| other.actor.is_some() && other.actor != act.actor && other.seq > next.seq;
