@@ -20,9 +20,9 @@ const RELOAD_FILE: &str = "pkg/reload.txt";
 
 /// What a browser may have to load before one can press Run: program, glue and style together, compressed, in bytes.
 /// BENCHMARKS.md tells what each part costs.
-const BUDGET_BYTES: usize = 254_000;
+const BUDGET_BYTES: usize = 255_000;
 /// The same for what it loads after that. This holds what was reached, with a little room for another compiler.
-const LATER_BYTES: usize = 282_000;
+const LATER_BYTES: usize = 285_000;
 
 /// How the names of parts end that a page lives without.
 const PART: &str = "-later.wasm";

@@ -131,7 +131,7 @@ fn facts(entry: &Entry) -> Vec<(&'static str, String)> {
         (words::STEP, entry.step.as_deref().map(str::to_owned)),
         (words::OPERATION, entry.operation.as_deref().map(str::to_owned)),
         (words::ATTEMPT, entry.attempt.map(|attempt| attempt.to_string())),
-        (words::GRANTED_AT, entry.began_us.map(duration)),
+        (words::BEGAN_AT, entry.began_us.map(duration)),
     ];
     let known = optional.into_iter().filter_map(|(label, value)| Some((label, value?)));
     known

@@ -9,12 +9,18 @@ use crate::words::stage::amount;
 const R: f64 = 6.0;
 /// The same in a crowd.
 const R_CROWD: f64 = 3.0;
+/// The least where it is no crowd.
+const R_MIN: f64 = 4.0;
+/// What stays free between two marks that follow each other.
+const APART_PX: f64 = 1.5;
 /// By how much a crash stands out of its lane, above and below.
 const CRASH_PX: f64 = 8.0;
 /// With fewer pixels for each entry, marks are a crowd: smaller, and without anything beside them.
 pub const CROWD_PX: f64 = 4.0;
 /// With at least this many pixels for each entry, words stand above marks.
 pub const WORDS_PX: f64 = 13.0;
+/// From the middle of a mark to the base line of its words.
+pub const ABOVE_PX: f64 = R + 8.0;
 /// What a letter of a longer amount takes.
 const LETTER_PX: f64 = 6.0;
 /// The same in large type.
@@ -46,7 +52,7 @@ pub struct Room {
 
 impl Room {
     fn r(&self) -> f64 {
-        if self.entry_px < CROWD_PX { R_CROWD } else { R }
+        if self.entry_px < CROWD_PX { R_CROWD } else { ((self.entry_px - APART_PX) / 2.0).clamp(R_MIN, R) }
     }
 }
 
@@ -71,7 +77,7 @@ pub fn draw(mark: &Mark, at: Point, room: Room, words: Option<&str>, out: &mut V
     let r = room.r();
     match mark.kind {
         MarkKind::Read => out.push(Shape::Circle { at, r, ink: Ink::Read, fill: Fill::Outline }),
-        MarkKind::Write => out.push(square(at, r)),
+        MarkKind::Write => square(at, room, out),
         MarkKind::BlindWrite => blind_write(at, r, out),
         // Nothing was written, and that is what protects: trouble has another colour.
         MarkKind::Conflict => out.extend(Shape::cross(at, r + 2.0, Ink::NotDone)),
@@ -104,8 +110,15 @@ pub fn idle((x, y): Point) -> Shape {
     Shape::Bar { x: x - 1.0, y: y - 1.0, w: 2.0, h: 2.0, ink: Ink::Faint, fill: Fill::Solid }
 }
 
-fn square((x, y): Point, r: f64) -> Shape {
-    Shape::Bar { x: x - r, y: y - r, w: 2.0 * r, h: 2.0 * r, ink: Ink::Write, fill: Fill::Solid }
+/// Squares that touch would be one bar: each keeps a line free to its left.
+fn square((x, y): Point, room: Room, out: &mut Vec<Shape>) {
+    let (r, fill) = (room.r(), Fill::Solid);
+    if (CROWD_PX..2.0 * r + APART_PX).contains(&room.entry_px) {
+        let x = x - r - APART_PX / 2.0;
+        let points = vec![(x, y - r), (x, y + r)];
+        out.push(Shape::Line { points, ink: Ink::Operation, width: APART_PX, dashed: false });
+    }
+    out.push(Shape::Bar { x: x - r, y: y - r, w: 2.0 * r, h: 2.0 * r, ink: Ink::Write, fill });
 }
 
 /// A square in a frame: it lies on top of another one.
@@ -310,7 +323,7 @@ fn is_of_messages(kind: MarkKind) -> bool {
 fn beside(mark: &Mark, (x, y): Point, room: Room, words: Option<&str>, out: &mut Vec<Shape>) {
     if let Some(words) = words {
         // A crash goes through the whole lane, and its word stands on top of it.
-        let above = if mark.kind == MarkKind::Crash { room.half + CRASH_PX + 4.0 } else { R + 8.0 };
+        let above = if mark.kind == MarkKind::Crash { room.half + CRASH_PX + 4.0 } else { ABOVE_PX };
         let ink = if mark.kind == MarkKind::Crash { Ink::Trouble } else { Ink::Text };
         out.push(Shape::label((x, y - above - room.lift), words, ink));
     }

@@ -5,6 +5,7 @@ mod breaches;
 mod clock;
 mod columns;
 mod hatches;
+mod leases;
 mod legible;
 mod links;
 mod look;

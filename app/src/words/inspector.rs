@@ -40,7 +40,7 @@ pub const OPERATION: &str = "Operation";
 /// A fact: in which attempt.
 pub const ATTEMPT: &str = "Attempt";
 /// A fact: when the schedule let it.
-pub const GRANTED_AT: &str = "Granted at";
+pub const BEGAN_AT: &str = "Began at";
 /// A fact: when it was over.
 pub const ENDED_AT: &str = "Ended at, run time";
 /// A fact: when it was over by the clock on the wall.

@@ -167,7 +167,7 @@ pub const LASTING: [&str; 7] = [
     "open transaction",
     "waits",
     "stands still",
-    "lease, until it is known to be over; nobody tells the holder",
+    "lease; nobody tells the holder when it is over. Dashed: it may be over",
     "on a row: written, not committed yet",
     "below a row: whose lock is on it, until that transaction ends or, in PostgreSQL, fails; SQLite has one lock for all rows",
 ];
@@ -274,7 +274,12 @@ pub fn lease(number: u64) -> String {
     format!("lease {number}")
 }
 
-/// The same over a short bar: a number alone would be read as an amount.
+/// A lease where there are several, with the key of its row.
+pub fn of(lease: &str, key: &str) -> String {
+    [lease, " of ", key].concat()
+}
+
+/// A lease over a short bar: a number alone would be read as an amount.
 pub fn short_lease(number: u64) -> String {
     format!("L{number}")
 }

@@ -15,10 +15,11 @@ const SERVICES: [(&str, &str, &str); 3] = [
 impl Stage {
     /// With the first service all three have their lanes: that one of them was never asked is what goes wrong.
     pub(super) fn open_services(&mut self, table: &str, entry: &Entry) {
-        if table == RESERVATIONS && self.lane(table).is_none() {
+        // A cancellation begins with the last one. Payments are a table of other scenarios, too.
+        if matches!(table, RESERVATIONS | PARCELS) && self.lane(table).is_none() {
             for (service, ..) in SERVICES {
                 let lane = self.lane_of(service);
-                if service != table && self.lanes[lane].levels.is_empty() {
+                if self.lanes[lane].levels.is_empty() {
                     self.level(lane, entry, 0);
                 }
             }

@@ -28,6 +28,10 @@ pub struct Leases {
     latest: Sorted<Text, (i64, u64)>,
     /// The entries in which a lease was given back after its time, and taken all the same; in order.
     overdue: Vec<u64>,
+    /// The last entries of the leases that were not given back: they ran out, or were taken away; in order.
+    lost: Vec<u64>,
+    /// The fences that open transactions have raised: the actor's lane, the entry, the row and how high it stood before.
+    uncommitted: Vec<(usize, u64, Text, i64)>,
 }
 
 impl Leases {
@@ -61,7 +65,38 @@ impl Leases {
         self.believed.get(&actor).copied()
     }
 
-    fn see(&mut self, lane: usize, entry: &Entry) {
+    /// Whether more than one thing has been leased: each has tokens of its own.
+    pub fn are_several(&self) -> bool {
+        self.latest.iter().nth(1).is_some()
+    }
+
+    /// Whether a lease ended without being given back.
+    fn was_lost(&self, lease: &Span) -> bool {
+        lease.to_seq.is_some_and(|last| self.lost.binary_search(&last).is_ok())
+    }
+
+    /// Whether a lease ran out at a time that is known, somewhere between its last entry and the next one.
+    pub fn ran_out(&self, lease: &Span) -> bool {
+        self.have_ends() && self.was_lost(lease)
+    }
+
+    /// Whether a grant says when it ends. Otherwise it lasts while a session lives, and nobody is told when that dies.
+    fn have_ends(&self) -> bool {
+        self.latest.iter().any(|(_, (_, until_us))| *until_us != u64::MAX)
+    }
+
+    /// The transaction of an actor is over: fences that it raised stay, or never were.
+    pub(super) fn end_transaction(&mut self, lane: usize, is_kept: bool) {
+        while let Some(place) = self.uncommitted.iter().rposition(|(of, ..)| *of == lane) {
+            let (_, raised, row, before) = self.uncommitted.remove(place);
+            if !is_kept {
+                self.fences.retain(|(seq, _)| *seq != raised);
+                self.heights.insert(row, before);
+            }
+        }
+    }
+
+    fn see(&mut self, lane: usize, entry: &Entry, is_open: bool) {
         match &entry.event {
             Event::LeaseGranted { lease, token, until_us } => {
                 self.believed.insert(lane, u64::try_from(*token).unwrap_or_default());
@@ -80,11 +115,13 @@ impl Leases {
                 self.believed.remove(&lane);
                 return;
             }
-            Event::FenceRaised { row, token, found: Some(_) } => return self.raise(&row.key, *token, entry),
+            Event::FenceRaised { row, token, found: Some(_) } => {
+                return self.raise(&row.key, *token, entry, is_open.then_some(lane));
+            }
             // A write that raises the fence itself says so in its statement alone.
             Event::Wrote { row, .. } if entry.sql.iter().any(|sql| sql.text.contains(RAISES_FENCE)) => {
                 let token = self.believed(lane).and_then(|token| i64::try_from(token).ok());
-                return self.raise(&row.key, token.unwrap_or_default(), entry);
+                return self.raise(&row.key, token.unwrap_or_default(), entry, is_open.then_some(lane));
             }
             _ => return,
         }
@@ -92,8 +129,13 @@ impl Leases {
         self.answers.push(entry.seq);
     }
 
-    fn raise(&mut self, row: &Text, token: i64, entry: &Entry) {
-        if token > self.heights.get(row).copied().unwrap_or_default() {
+    /// `open` is the lane of an actor who does it in a transaction.
+    fn raise(&mut self, row: &Text, token: i64, entry: &Entry, open: Option<usize>) {
+        let before = self.heights.get(row).copied().unwrap_or_default();
+        if token > before {
+            if let Some(lane) = open {
+                self.uncommitted.push((lane, entry.seq, row.clone(), before));
+            }
             self.heights.insert(row.clone(), token);
             self.fences.push((entry.seq, token));
         }
@@ -104,7 +146,8 @@ impl Stage {
     /// Takes what a lock service said. A lease ends when it is given back, when somebody else gets it, or when its
     /// time has come, whichever is first.
     pub(super) fn see_lease(&mut self, lane: usize, entry: &Entry) {
-        self.leases.see(lane, entry);
+        let is_open = self.ongoing(lane, &[SpanKind::Transaction]).is_some();
+        self.leases.see(lane, entry, is_open);
         match &entry.event {
             Event::LeaseGranted { lease, token, until_us } => {
                 self.end_lease(lease, entry);
@@ -136,6 +179,29 @@ impl Stage {
         self.ongoing(actor, &[SpanKind::Lease]).map(|span| span.attempt)
     }
 
+    /// The standstill of its holder from which on nobody knows whether a lease was still held. Where it lasts as long as a
+    /// session, only a release that is taken says so.
+    pub fn doubt(&self, actor: usize, lease: &Span) -> Option<Span> {
+        if self.leases.have_ends() || lease.to_seq.is_some() && !self.leases.was_lost(lease) {
+            return None;
+        }
+        let is_in_it = |span: &Span| {
+            span.kind == SpanKind::Stall
+                && (lease.seq..lease.to_seq.unwrap_or(u64::MAX)).contains(&span.from_seq)
+        };
+        let since = self.lanes[actor].spans.iter().rev().take_while(|span| span.seq > lease.seq);
+        since
+            .filter(|span| is_in_it(span))
+            .last()
+            .cloned()
+            .or_else(|| self.standstill(actor).filter(is_in_it))
+    }
+
+    /// Whether the actor of a lane may have lost the lease that it has as far as anybody knows.
+    pub fn is_in_doubt(&self, actor: usize) -> bool {
+        self.ongoing(actor, &[SpanKind::Lease]).is_some_and(|lease| self.doubt(actor, lease).is_some())
+    }
+
     /// Whoever has it, has it no longer.
     fn end_lease(&mut self, lease: &str, entry: &Entry) {
         self.waits.lease_is_free(lease);
@@ -145,8 +211,12 @@ impl Stage {
         if let Some(span) = self.take_unfinished(lane, it) {
             span.to_us = Some(entry.at_us.min(until_us));
             // On an axis of entries one that ran out must not reach the entry after that, which may be much later.
-            let last = entry.seq - u64::from(until_us < entry.at_us && span.from_seq + 1 < entry.seq);
+            let last = entry.seq - u64::from(until_us < entry.at_us);
             span.to_seq = Some(last);
+            let is_given_back = matches!(entry.event, Event::LeaseReleased { was_held: true, .. });
+            if until_us < entry.at_us || until_us == u64::MAX && !is_given_back {
+                self.leases.lost.push(last);
+            }
         }
     }
 
@@ -184,69 +254,4 @@ pub(super) fn shape(event: &Event) -> Option<(MarkKind, String, Option<String>)>
 }
 
 #[cfg(test)]
-mod tests {
-    use serde_json::{Value, json};
-
-    use super::super::LaneKind;
-    use super::*;
-
-    /// Entry n is at n milliseconds; the actors are `a` and `b`.
-    fn stage(deeds: &[(&str, Value)]) -> Stage {
-        let mut stage = Stage::default();
-        ["a", "b"].into_iter().for_each(|actor| stage.add_lane(actor, LaneKind::Actor));
-        for (seq, (actor, event)) in (1_u64..).zip(deeds) {
-            let sql = json!([{ "text": event["sql"].as_str().unwrap_or_default() }]);
-            let mut event = event.clone();
-            event.as_object_mut().unwrap().remove("sql");
-            let entry = json!({ "seq": seq, "at_us": seq * 1_000, "wall_us": 0, "actor": actor, "event": event, "sql": sql });
-            stage.see(&serde_json::from_value(entry).unwrap());
-        }
-        stage
-    }
-
-    fn granted(token: i64, until_us: Option<u64>) -> Value {
-        json!({ "type": "lease-granted", "lease": "it", "token": token, "until_us": until_us })
-    }
-
-    fn released(token: i64, was_held: bool) -> Value {
-        json!({ "type": "lease-released", "lease": "it", "token": token, "was_held": was_held })
-    }
-
-    #[test]
-    fn a_release_that_is_written_down_behind_the_next_grant_ends_no_other_lease_and_is_not_overdue() {
-        for until_us in [None, Some(9_000)] {
-            let stage =
-                stage(&[("a", granted(1, until_us)), ("b", granted(2, until_us)), ("a", released(1, true))]);
-            assert_eq!([stage.token(0), stage.token(1)], [None, Some(2)]);
-            assert!(!stage.leases.was_overdue(3));
-        }
-    }
-
-    #[test]
-    fn only_a_lease_with_an_end_of_its_own_is_given_back_overdue() {
-        let is_overdue =
-            |until_us| stage(&[("a", granted(1, until_us)), ("a", released(1, true))]).leases.was_overdue(2);
-        assert_eq!([Some(1_500), Some(2_500), None].map(is_overdue), [true, false, false]);
-    }
-
-    #[test]
-    fn a_lease_is_over_when_its_holder_hears_that_it_is_gone() {
-        assert_eq!(stage(&[("a", granted(1, None)), ("a", released(1, false))]).token(0), None);
-    }
-
-    #[test]
-    fn a_fence_is_named_where_it_rises_by_a_read_or_by_a_write() {
-        let (row, now) =
-            (json!({ "table": "stock", "key": "x" }), json!({ "amount": 1, "version": 1, "last_op": "" }));
-        let raised = json!({ "type": "fence-raised", "row": row, "token": 1, "found": now });
-        let wrote = |sql: &str| json!({ "type": "wrote", "row": row, "overwrote": "setup", "now": now, "basis": "statement", "committed": true, "sql": sql });
-        let stage = stage(&[
-            ("a", raised.clone()),
-            ("a", raised),
-            ("b", granted(2, None)),
-            ("b", wrote("update stock set quantity = $1 where fence = $2")),
-            ("b", wrote("update stock set quantity = $1, fence = $2 where fence <= $2")),
-        ]);
-        assert_eq!([1, 2, 4, 5].map(|seq| stage.leases.fence(seq)), [Some(1), None, None, Some(2)]);
-    }
-}
+mod tests;

@@ -108,6 +108,7 @@ impl Stage {
             _ => return,
         };
         self.let_go(lane, entry);
+        self.leases.end_transaction(lane, is_kept);
         let mut writes = self.uncommitted.remove(&lane).unwrap_or_default();
         if !is_kept {
             writes.reverse();

@@ -67,7 +67,7 @@ impl Stage {
             return (Doing::Waits, if is_in_vain { "waits to ask again" } else { &span.label }.to_owned());
         }
         let work = open(&[SpanKind::Operation])
-            .or_else(|| open(&[SpanKind::Lease]))
+            .or_else(|| self.leases.believed(lane).and(open(&[SpanKind::Lease])))
             .map(|span| span.label.to_string());
         match (open(&[SpanKind::Transaction]), work) {
             (Some(_), work) => (Doing::InTransaction, work.unwrap_or_default()),

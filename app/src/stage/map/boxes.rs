@@ -70,7 +70,12 @@ pub(super) fn draw(stage: &Stage, lane: usize, frame: Frame, is_dead: bool, out:
 pub(super) fn holder(stage: &Stage, lane: usize, Frame { x, y, w, .. }: Frame, out: &mut Vec<Shape>) {
     let believed = stage.leases.believed(lane);
     let is_gone = believed.is_some() && stage.token(lane) != believed;
-    let lease = believed.map(if is_gone { words::lease_gone } else { words::lease });
+    let forms: [fn(u64) -> String; 2] = if is_gone {
+        [words::lease_gone, words::short_lease_gone]
+    } else {
+        [words::lease, words::short_lease]
+    };
+    let lease = believed.map(|token| forms[usize::from(lock_width(&forms[0](token), false) > w)](token));
     if let Some(holder) = stage.holder(lane).or(lease.as_deref()) {
         let wide = lock_width(holder, true).min(w);
         let ink = if is_gone { Ink::Trouble } else { Ink::Transaction };

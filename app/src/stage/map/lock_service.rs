@@ -42,5 +42,6 @@ pub(super) fn draw(stage: &Stage, frame: Frame, out: &mut Vec<Shape>) {
     let holder = |lane: usize| Some((stage.lanes[lane].name.as_str(), stage.token(lane)?));
     let holders: Vec<(&str, u64)> = stage.leases.holders().filter_map(holder).collect();
     let cut: Vec<u64> = nodes.iter().filter(|(_, is_cut)| *is_cut).map(|(number, _)| *number).collect();
-    said(frame, &words::leases(&holders, &cut), Ink::Text, out);
+    let is_in_doubt = stage.leases.holders().any(|lane| stage.is_in_doubt(lane));
+    said(frame, &words::leases(&holders, is_in_doubt, &cut), Ink::Text, out);
 }

@@ -6,7 +6,7 @@ use super::columns::stands_alone;
 use super::rings::RING_R;
 use super::{Pen, half};
 use crate::stage::marks::{self, CROWD_PX, RETRY_PX, Room};
-use crate::stage::shape::{Fill, Ink, Point, Shape};
+use crate::stage::shape::{Anchor, Fill, Ink, Point, Shape};
 use crate::words::stage as words;
 
 /// In a crowd, so many ways of messages are still told apart.
@@ -29,6 +29,8 @@ const PASS_SHARE: f64 = 0.6;
 const AGAIN_PX: f64 = 40.0;
 /// From a row's line to the words for its fence.
 const FENCE_PX: f64 = 16.0;
+/// And from the dot on that line.
+const BESIDE_DOT_PX: f64 = 4.0;
 /// No more marks are looked at for one message or word: a frame must not read a long run.
 const PASSED_MAX: usize = 400;
 
@@ -42,8 +44,7 @@ impl Pen<'_> {
         let entry_px = self.scale.entry_px(self.stage);
         // The last cell of each lane and kind; marks come in their order, so a cell that is left does not come again.
         let mut drawn = vec![i64::MIN; self.stage.lanes.len() * MarkKind::COUNT];
-        // How far the words of each lane reach, on two lines: no word is printed over another one.
-        let mut said_to = vec![[f64::MIN; 2]; self.stage.lanes.len()];
+        let mut lines = self.lines();
         let mut on_top = Vec::new();
         for (number, mark) in self.stage.marks.iter().enumerate() {
             // Beside leases a number that stands alone would be read as a token.
@@ -75,7 +76,7 @@ impl Pen<'_> {
                 let points = vec![(x - LOST_PX / 2.0, self.kept(mark.lane, mark).1), at];
                 self.shapes.push(Shape::Line { points, ink: Ink::Trouble, width: 1.5, dashed: false });
             }
-            let (words, lift) = self.said(number, x, &mut said_to[mark.lane]).unzip();
+            let (words, lift) = self.said(number, x, &mut lines[mark.lane]).unzip();
             let (words, lift) = (words.as_deref(), lift.unwrap_or_default());
             let right = if is_flag(mark.kind) && entry_px >= CROWD_PX {
                 self.next_on_lane(number).map_or(self.look.width, |next| self.scale.x_of(next)) - x
@@ -182,10 +183,13 @@ impl Pen<'_> {
         self.shapes.push(Shape::Circle { at: (x, level), r: 3.5, ink, fill });
         self.dots.push((mark.seq, (x, level)));
         if let Some(token) = self.stage.leases.fence(mark.seq) {
-            // Inside the row's band, or above its line where that lies on the ground.
+            // Inside the row's band, or above its line where that lies on the ground. To the right stands the amount.
             let y =
                 if level + FENCE_PX <= place.ground() { level + FENCE_PX } else { level - FENCE_PX / 2.0 };
-            self.shapes.push(Shape::label((x, y), &words::fence(token), Ink::Transaction));
+            let (words, ink, anchor) = (words::fence(token), Ink::Transaction, Anchor::End);
+            let at =
+                ((x - BESIDE_DOT_PX).max(self.gutter + 2.0 * marks::half_width(&words, self.look.large)), y);
+            self.shapes.push(Shape::Text { at, words, ink, anchor, large: false });
         }
     }
 

@@ -67,7 +67,8 @@ impl Pen<'_> {
             let first = self.shapes.len();
             self.band(line, place.ground(), map::is_partition(&lane.name));
             self.hatches(*place, lane);
-            let is_under_a_lock = number > 0 && stage.lanes[number - 1].has_locks;
+            let mut others = stage.lanes.iter().zip(&self.places.lanes);
+            let is_under_a_lock = others.any(|(lane, other)| lane.has_locks && other.top < place.top);
             self.amounts(words, if is_under_a_lock { place.top } else { f64::MIN });
             self.keep_proven(number, first);
             if end <= right + 1.0 {

@@ -1,10 +1,10 @@
 //! The words at a mark: which, and on which line, so that none is printed over another one.
 
-use lab::fold::{LaneKind, Mark, MarkKind};
+use lab::fold::{LaneKind, Mark, MarkKind, SpanKind};
 use lab::names::{ORDERS, OUTBOX};
 
-use super::Pen;
-use crate::stage::marks::{self, WORDS_PX};
+use super::{Pen, half, leases};
+use crate::stage::marks::{self, ABOVE_PX, WORDS_PX};
 use crate::words::stage as words;
 
 /// With so much room for each entry a write names its table.
@@ -19,11 +19,40 @@ const WORDS_LINE_PX: f64 = 12.0;
 /// What the hand did to a message is said below its mark on the partition's ground, and below the ring around it: above stand
 /// the figures.
 const BELOW_PX: f64 = 33.0;
+/// From the edge of an operation's bar to words above the outline of its transaction.
+const OUTLINE_PX: f64 = 6.5;
+/// From a lease to words above it.
+const OVER_LEASE_PX: f64 = 5.0;
+
+/// The two lines above a lane on which words stand.
+pub(super) struct Lines {
+    /// How far the words on each reach.
+    said_to: [f64; 2],
+    /// How much higher than usual the first one is.
+    lift: f64,
+    /// And how much higher than that the second one.
+    apart: f64,
+}
 
 impl Pen<'_> {
-    /// The words for the mark of this number, which stands at `x`, and how much higher than usual they stand. `said_to` is how
-    /// far the words on its lane reach, on each line.
-    pub(super) fn said(&self, number: usize, x: f64, said_to: &mut [f64; 2]) -> Option<(String, f64)> {
+    /// Empty lines for each lane. The outline of a transaction would strike words through: they stand above it, unless leases do.
+    pub(super) fn lines(&self) -> Vec<Lines> {
+        let lanes = self.stage.lanes.iter().zip(&self.places.lanes);
+        let lines = lanes.map(|(lane, place)| {
+            let is_outlined = lane.spans.iter().any(|span| span.kind == SpanKind::Transaction);
+            let is_lifted = is_outlined && place.height >= TWO_LINES_PX && !self.stage.leases.is_used;
+            let lift = if is_lifted { half(place.height) + OUTLINE_PX - ABOVE_PX } else { 0.0 };
+            // A lease runs between the two: a word on it would hide where it ends.
+            let over_leases = leases::above(place.height) + OVER_LEASE_PX - ABOVE_PX;
+            let apart = if self.stage.leases.is_used { over_leases } else { WORDS_LINE_PX };
+            Lines { said_to: [f64::MIN; 2], lift, apart }
+        });
+        lines.collect()
+    }
+
+    /// The words for the mark of this number, which stands at `x`, and how much higher than usual they stand.
+    pub(super) fn said(&self, number: usize, x: f64, above: &mut Lines) -> Option<(String, f64)> {
+        let Lines { said_to, lift, apart } = above;
         let (mark, entry_px) = (&self.stage.marks[number], self.scale.entry_px(self.stage));
         // What is lit has its words above the veil.
         if self.look.lit.contains(&mark.seq) {
@@ -45,7 +74,7 @@ impl Pen<'_> {
         said_to[line] = x + half;
         // In a narrow picture the leases take the room above.
         let is_below = is_on_row || entry_px < WORDS_PX && marks::is_fenced(mark);
-        Some((words, if is_below { -BELOW_PX } else { line as f64 * WORDS_LINE_PX }))
+        Some((words, if is_below { -BELOW_PX } else { *lift + line as f64 * *apart }))
     }
 
     /// Other words than the mark's own. Among messages a number is no amount, and a write says which table it goes to.
@@ -70,7 +99,9 @@ impl Pen<'_> {
         match mark.kind {
             MarkKind::Write if mark.label.is_empty() && entry_px >= NAMED_PX => Some(table.to_string()),
             // Its event has the same word, and may come right behind it.
-            MarkKind::Write if table == ORDERS && is_wide => Some(words::amount(false, &mark.label)),
+            MarkKind::Write if table == ORDERS && is_wide && !mark.label.contains(' ') => {
+                Some(words::amount(false, &mark.label))
+            }
             MarkKind::Read if table == OUTBOX && is_count => Some(words::finds(&mark.label)),
             _ => None,
         }

@@ -3,17 +3,13 @@
 use lab::fold::{Span, SpanKind};
 
 use super::{LETTER_PX, Pen, clip, half};
+use crate::stage::lanes::Place;
 use crate::stage::marks;
 use crate::stage::shape::{Anchor, Fill, Ink, Point, Shape};
 use crate::words::stage as words;
 
 /// Pauses are named in bars at least this high, from the middle to the edge.
-const PAUSE_WORDS_HALF: f64 = 13.0;
-/// A lease is a thin bar above its holder's.
-const LEASE_HEIGHT: f64 = 4.0;
-const LEASE_GAP: f64 = 2.0;
-/// In a high lane it leaves room for the words at the marks.
-const ABOVE_WORDS_PX: f64 = 9.0;
+pub(super) const PAUSE_WORDS_HALF: f64 = 13.0;
 /// The shortest dashed line.
 const DASH_PX: f64 = 12.0;
 /// Among columns, a wait or a pause that lasts this long is drawn: it says why there are none.
@@ -29,6 +25,7 @@ impl Pen<'_> {
             let mut drawn = [f64::MIN; SpanKind::COUNT];
             // For how many pixels a row was locked since its last bar.
             let mut locked = 0.0;
+            let mut waits_to = f64::MIN;
             let standstill = self.stage.standstill(lane);
             for span in self.stage.lanes[lane].spans.iter().chain(&standstill) {
                 let is_work = matches!(span.kind, SpanKind::Operation | SpanKind::Transaction);
@@ -69,7 +66,11 @@ impl Pen<'_> {
                     let x = if span.kind == SpanKind::Pause { f64::midpoint(from, to) } else { from };
                     self.spots
                         .extend((span.seq <= self.stage.seq).then_some((span.seq, (x, place.middle()))));
-                    self.span(span, (from, to), place.middle(), half(place.height));
+                    match span.kind {
+                        SpanKind::Lease => self.lease(lane, span, (from, to)),
+                        SpanKind::Wait => self.wait(span, (from, to), *place, &mut waits_to),
+                        _ => self.span(span, (from, to), place.middle(), half(place.height)),
+                    }
                 }
             }
         }
@@ -80,11 +81,28 @@ impl Pen<'_> {
         self.shapes.extend(words);
     }
 
+    /// Waits that follow each other say "waits" once; `said_to` is where those end that have said it.
+    fn wait(&mut self, span: &Span, (from, to): (f64, f64), place: Place, said_to: &mut f64) {
+        let (middle, half, room) = (place.middle(), half(place.height), to - from);
+        let (y, w, h) = (middle - half * 0.6, room.max(2.0), half * 1.2);
+        self.shapes.push(Shape::Bar { x: from, y, w, h, ink: Ink::Wait, fill: Fill::Hatch });
+        // Half a name says nothing.
+        let whole = [words::short_wait(&span.label), words::short_wait("")];
+        let words = whole.iter().find(|words| room >= words.len() as f64 * LETTER_PX);
+        let is_said = from <= *said_to + 1.0;
+        if is_said || words.is_some() {
+            *said_to = to;
+        }
+        if let Some(words) = words.filter(|words| !is_said || **words != whole[1]) {
+            // Below a low lane words would be read as the next one's.
+            let y = if half >= PAUSE_WORDS_HALF { middle + half + 15.0 } else { middle + 4.0 };
+            self.words(words, (from + 4.0, y), room, Ink::Text);
+        }
+    }
+
     fn span(&mut self, span: &Span, (from, to): (f64, f64), middle: f64, half: f64) {
         let (width, room) = ((to - from).max(2.0), to - from);
         let bar = |y: f64, h: f64, ink, fill| Shape::Bar { x: from, y, w: width, h, ink, fill };
-        // Below a low lane words would be read as the next one's.
-        let said = if half >= PAUSE_WORDS_HALF { middle + half + 15.0 } else { middle + 4.0 };
         match span.kind {
             SpanKind::Operation => {
                 self.shapes.push(bar(middle - half, 2.0 * half, Ink::Operation, Fill::Solid))
@@ -98,14 +116,6 @@ impl Pen<'_> {
                 );
                 self.shapes.push(Shape::Bar { x: from, y, w, h, ink: Ink::Transaction, fill: Fill::Outline });
             }
-            SpanKind::Wait => {
-                self.shapes.push(bar(middle - half * 0.6, half * 1.2, Ink::Wait, Fill::Hatch));
-                // Half a name says nothing.
-                let whole = [words::short_wait(&span.label), words::short_wait("")];
-                if let Some(words) = whole.iter().find(|words| room >= words.len() as f64 * LETTER_PX) {
-                    self.words(words, (from + 4.0, said), room, Ink::Text);
-                }
-            }
             SpanKind::Stall => {
                 self.shapes.push(bar(middle - half * 0.6, half * 1.2, Ink::Trouble, Fill::Hatch));
                 // The legend says it better than half a word.
@@ -114,18 +124,8 @@ impl Pen<'_> {
                     self.shapes.push(Shape::label((from + room / 2.0, middle + 4.0), &span.label, Ink::Text));
                 }
             }
-            SpanKind::Lease => {
-                let gap = if half >= PAUSE_WORDS_HALF { ABOVE_WORDS_PX } else { LEASE_GAP };
-                let top = middle - half - gap - LEASE_HEIGHT;
-                self.shapes.push(bar(top, LEASE_HEIGHT, Ink::Transaction, Fill::Solid));
-                let whole = [words::lease(span.attempt), words::short_lease(span.attempt)];
-                if let Some(words) = whole.into_iter().find(|words| room >= words.len() as f64 * LETTER_PX) {
-                    let (at, ink) = ((from + 2.0, top - 3.0), Ink::Text);
-                    self.shapes.push(Shape::Text { at, words, ink, anchor: Anchor::Start, large: false });
-                }
-            }
-            // Parts of their row.
-            SpanKind::Uncommitted | SpanKind::Lock => {}
+            // Each has its own function.
+            SpanKind::Uncommitted | SpanKind::Lock | SpanKind::Lease | SpanKind::Wait => {}
             // Too short for one dash and one gap, a line would look like work.
             SpanKind::Pause if room < DASH_PX => {}
             SpanKind::Pause => {

@@ -11,6 +11,11 @@ pub(super) const RAN_OUT: &str = " It had run out, but nobody else had taken it.
 /// Deeds that concern leases and fences.
 pub(super) fn leased(entry: &Entry) -> String {
     match &entry.event {
+        Event::LeaseGranted { lease, token, until_us: Some(until_us) } if *until_us <= entry.at_us => {
+            format!(
+                "is granted the lease of {lease}, with token {token}. It has run out before the answer comes."
+            )
+        }
         Event::LeaseGranted { lease, token, until_us } => {
             let left = until_us.map(|until_us| duration(until_us.saturating_sub(entry.at_us)));
             let left =
@@ -20,14 +25,16 @@ pub(super) fn leased(entry: &Entry) -> String {
         Event::LeaseRefused { lease, no_majority: Some(node) } => format!(
             "asks node {node} for the lease of {lease}: the node reaches no majority, so nothing is granted."
         ),
-        Event::LeaseRefused { lease, .. } => format!("asks for the lease of {lease}: somebody else has it."),
+        Event::LeaseRefused { lease, .. } => {
+            format!("asks for the lease of {lease}, and hears that somebody else has it.")
+        }
         Event::LeaseReleased { lease, was_held: true, .. } => format!("gives the lease of {lease} back."),
         Event::LeaseReleased { lease, no_majority: Some(node), .. } => format!(
             "gives the lease of {lease} back to node {node}, which reaches no majority: nobody else hears of it."
         ),
         Event::LeaseReleased { lease, .. } => format!("gives the lease of {lease} back, but it had run out."),
         Event::FenceRaised { row, token, found: Some(found) } => format!(
-            "raises the fence of {row} to {token} and reads it: {} left{}.",
+            "sets the fence of {row} to {token} and reads it: {} left{}.",
             found.amount,
             writer("last written by", &found.last_op)
         ),

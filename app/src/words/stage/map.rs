@@ -62,10 +62,11 @@ pub fn lock_service(name: &str) -> &'static str {
     }
 }
 
-/// In its box: who has which token, and the nodes that are cut off.
-pub fn leases(holders: &[(&str, u64)], cut: &[u64]) -> String {
+/// In its box: who has which token, whether that is in doubt, and the nodes that are cut off.
+pub fn leases(holders: &[(&str, u64)], is_in_doubt: bool, cut: &[u64]) -> String {
     let held = match holders {
         [] => "no lease is held".to_owned(),
+        [(holder, token)] if is_in_doubt => format!("{holder} may have lost {}", lease(*token)),
         [(holder, token)] => format!("{holder} has {}", lease(*token)),
         _ => format!("{} leases are held", holders.len()),
     };
@@ -79,6 +80,11 @@ pub fn leases(holders: &[(&str, u64)], cut: &[u64]) -> String {
 /// On the box of somebody who has not noticed that.
 pub fn lease_gone(number: u64) -> String {
     format!("lease {number} is gone")
+}
+
+/// The same on a narrow box.
+pub fn short_lease_gone(number: u64) -> String {
+    format!("L{number} gone")
 }
 
 /// The map: what an actor goes by, and what is true by now if that is old.

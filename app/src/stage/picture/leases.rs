@@ -1,0 +1,45 @@
+//! A lease is a thin bar above its holder's lane: solid as far as it is known to be held.
+
+use lab::fold::Span;
+
+use super::spans::PAUSE_WORDS_HALF;
+use super::{LETTER_PX, Pen, half};
+use crate::stage::axis::Axis;
+use crate::stage::shape::{Anchor, Fill, Ink, Shape};
+use crate::words::stage as words;
+
+/// The bar's height, and the way from it to its holder's.
+const HEIGHT_PX: f64 = 4.0;
+const GAP_PX: f64 = 2.0;
+/// In a high lane it leaves room for the words at the marks.
+const ABOVE_WORDS_PX: f64 = 9.0;
+
+/// How far above the middle of a lane the upper edge of its leases is.
+pub(super) fn above(lane_px: f64) -> f64 {
+    let half = half(lane_px);
+    half + HEIGHT_PX + if half >= PAUSE_WORDS_HALF { ABOVE_WORDS_PX } else { GAP_PX }
+}
+
+impl Pen<'_> {
+    pub(super) fn lease(&mut self, lane: usize, lease: &Span, (from, to): (f64, f64)) {
+        let (stage, place) = (self.stage, self.places.lanes[lane]);
+        let is_between = self.look.axis == Axis::Entries && stage.leases.ran_out(lease);
+        let to = if is_between { to + self.scale.entry_px(stage) / 2.0 } else { to };
+        let doubt = stage.doubt(lane, lease).map(|stall| self.scale.span(&stall, stage).0.max(from).min(to));
+        let (y, ink) = (place.middle() - above(place.height), Ink::Transaction);
+        let w = (doubt.unwrap_or(to) - from).max(2.0);
+        self.shapes.push(Shape::Bar { x: from, y, w, h: HEIGHT_PX, ink, fill: Fill::Solid });
+        if let Some(doubt) = doubt {
+            let points = vec![(doubt, y + HEIGHT_PX / 2.0), (to, y + HEIGHT_PX / 2.0)];
+            self.shapes.push(Shape::Line { points, ink, width: HEIGHT_PX / 2.0, dashed: true });
+        }
+        let of = lease.label.rsplit(' ').next().filter(|_| stage.leases.are_several());
+        let whole = [words::lease(lease.attempt), words::short_lease(lease.attempt)];
+        let named = of.into_iter().flat_map(|of| whole.iter().map(move |lease| words::of(lease, of)));
+        let fits = |words: &String| to - from >= words.len() as f64 * LETTER_PX;
+        if let Some(words) = named.chain(whole.iter().cloned()).find(fits) {
+            let (at, ink) = ((from + 2.0, y - 3.0), Ink::Text);
+            self.shapes.push(Shape::Text { at, words, ink, anchor: Anchor::Start, large: false });
+        }
+    }
+}
