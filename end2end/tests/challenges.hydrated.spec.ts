@@ -72,6 +72,7 @@ test('whoever chooses the moves of a challenge has its aim beside them', async (
   await takes(lab, 'overtaken');
   await lab.at('run').click();
   await expect(lab.at('hand').getByTestId('aim')).toHaveText(/^Break the promise/);
+  await expect(lab.at('tray')).toHaveCount(0);
 });
 
 test('standstills are named in the form, and no more than there are', async ({ lab }) => {
@@ -81,6 +82,16 @@ test('standstills are named in the form, and no more than there are', async ({ l
   await says(lab, 'not-yet', /you may use 1 standstill/);
   await lab.at('pause').fill('buyer-1/write#1');
   await lab.run();
+  await says(lab, 'solved', /is broken/);
+});
+
+test('standstills are chosen from the steps of the run, and the oldest makes room', async ({ lab }) => {
+  await takes(lab, 'the-late-fence');
+  await lab.run();
+  for (const step of ['buyer-1/release#1', 'buyer-1/write#1', 'buyer-2/write#1']) {
+    await says(lab, 'not-yet', /holds in this run/);
+    await lab.another(() => lab.at(`crash-points-${step}`).click());
+  }
   await says(lab, 'solved', /is broken/);
 });
 
@@ -100,6 +111,7 @@ test('another strategy keeps what is to be kept, unless it is lucky or the situa
   await lab.at('strategy').selectOption('dedup-then-effect');
   await lab.run();
   await says(lab, 'not-yet', /It held this time.*a crash between remembering and charging/);
+  await expect(lab.page.getByRole('button', { name: 'Choose another strategy' })).toBeVisible();
   await lab.at('strategy').selectOption('inbox');
   await lab.run();
   await says(lab, 'solved', /Everything held/);

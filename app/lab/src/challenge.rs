@@ -5,8 +5,9 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::catalog::{Catalog, PromiseValue, StrategyCard};
+use crate::catalog::{Catalog, Promise, PromiseValue};
 use crate::event::{Entry, Event};
+use crate::knobs::OUTSIDER;
 use crate::query;
 use crate::spec::Spec;
 use crate::verdict::{Ruling, Verdict};
@@ -144,8 +145,8 @@ impl Challenge {
     }
 
     fn kept(&self, spec: &Spec, verdict: &Verdict, catalog: &Catalog) -> Outcome {
-        let mut judgements = verdict.judgements.iter();
-        if let Some(broken) = judgements.find(|judgement| judgement.ruling == Ruling::Broken) {
+        let mut own_first = verdict.on(&self.invariant).into_iter().chain(&verdict.judgements);
+        if let Some(broken) = own_first.find(|judgement| judgement.ruling == Ruling::Broken) {
             return Outcome::Broke(broken.invariant.clone());
         }
         if !verdict.holds() {
@@ -186,37 +187,82 @@ impl Challenge {
         run
     }
 
-    /// Under which premises the run's strategy breaks something in this very situation: the table has a run in which it
-    /// does, with no other settings and no other kinds of hardship than this run has.
+    /// Under which premises the run's strategy breaks something in this very situation, on this database or on another one.
+    /// A mistake that many make counts in other situations too, but where nothing goes wrong not in those that need trouble.
     fn luck(&self, spec: &Spec, catalog: &Catalog) -> Option<String> {
-        let scenario = catalog.scenario(&spec.lab, &spec.scenario)?;
-        let card = catalog.strategy(&spec.scenario, &spec.strategy)?;
-        let is_given = |witness: &Spec| {
-            // Which of the choices that make up a strategy matter, the cell says itself.
-            let is_choice = |knob: &str| card.promises.iter().any(|cell| cell.knobs.contains_key(knob));
-            let mut knobs = scenario
-                .knobs
-                .iter()
-                .filter(|knob| witness.knob(&knob.name) != knob.default && !is_choice(&knob.name));
-            let has_kind = |kind| spec.hardships.iter().any(|hardship| hardship.name() == kind);
-            knobs.all(|knob| witness.knob(&knob.name) == spec.knob(&knob.name))
-                && witness.hardships.iter().all(|hardship| has_kind(hardship.name()))
-        };
-        let cell = card.promises.iter().find(|cell| {
-            cell.value == PromiseValue::Breaks
-                && cell.scenario == spec.scenario
-                && cell.is_about(spec)
-                && cell.witness.as_ref().is_some_and(is_given)
-        });
-        cell.map(|cell| cell.premises.clone()).or_else(|| self.elsewhere(card, catalog))
+        let is_mistake = catalog.strategy(&spec.scenario, &spec.strategy)?.mistake;
+        let breaches = Breach::all(spec, catalog);
+        let is_it = |breach: &&Breach| breach.has_same_settings && !breach.needs_other_trouble;
+        let is_near =
+            |breach: &&Breach| is_mistake && !(spec.hardships.is_empty() && breach.needs_other_trouble);
+        let here = breaches.iter().filter(is_it).find(|breach| breach.cell.engine == spec.engine.store);
+        let own = || breaches.iter().filter(is_near).find(|breach| breach.cell.invariant == self.invariant);
+        let found = here
+            .or_else(|| breaches.iter().find(is_it))
+            .or_else(own)
+            .or_else(|| breaches.iter().find(is_near));
+        found.map(|breach| breach.premises(spec, &breaches, catalog))
     }
 
-    /// On which engine, and under which premises, a mistake that many make breaks what it kept here, or something else.
-    fn elsewhere(&self, card: &StrategyCard, catalog: &Catalog) -> Option<String> {
-        let mut broken =
-            card.promises.iter().filter(|cell| cell.value == PromiseValue::Breaks && card.mistake);
-        let cell = broken.clone().find(|cell| cell.invariant == self.invariant).or_else(|| broken.next())?;
-        let engine = catalog.engines.iter().find(|engine| engine.name == cell.engine);
-        Some(format!("on {}: {}", engine.map_or(&cell.engine, |engine| &engine.title), cell.premises))
+    /// By which other trouble the strategy that solved it is known to break, where the settings are these or the database is
+    /// another one.
+    pub fn caveat(&self, spec: &Spec, catalog: &Catalog) -> Option<String> {
+        let breaches = if self.goal == Goal::Keep { Breach::all(spec, catalog) } else { Vec::new() };
+        let by_choice =
+            |breach: &&Breach| !breach.cell.knobs.is_empty() && !breach.is_known_here(spec, &breaches);
+        let found = breaches
+            .iter()
+            .find(|breach| breach.has_same_settings)
+            .or_else(|| breaches.iter().find(by_choice));
+        found.map(|breach| breach.premises(spec, &breaches, catalog))
+    }
+}
+
+/// A run of the promise table in which the strategy of a spec breaks something, on whichever database.
+struct Breach<'a> {
+    cell: &'a Promise,
+    /// Whether it takes no other settings than the spec has.
+    has_same_settings: bool,
+    /// Whether it takes a kind of hardship that the spec lacks, or somebody who takes no part.
+    needs_other_trouble: bool,
+}
+
+impl<'a> Breach<'a> {
+    fn all(spec: &Spec, catalog: &'a Catalog) -> Vec<Self> {
+        let scenario = catalog.scenario(&spec.lab, &spec.scenario);
+        let Some((scenario, card)) = scenario.zip(catalog.strategy(&spec.scenario, &spec.strategy)) else {
+            return Vec::new();
+        };
+        // Which of the choices that make up a strategy matter, the cell says itself.
+        let is_choice = |knob: &str| card.promises.iter().any(|cell| cell.knobs.contains_key(knob));
+        let has_kind = |kind| spec.hardships.iter().any(|hardship| hardship.name() == kind);
+        let breach = |cell: &'a Promise| {
+            let is_about = cell.value == PromiseValue::Breaks
+                && cell.scenario == spec.scenario
+                && cell.knobs.iter().all(|(knob, value)| spec.knob(knob) == *value);
+            let witness = cell.witness.as_ref().filter(|_| is_about)?;
+            let has_same_settings = scenario.knobs.iter().all(|knob| {
+                [knob.default, spec.knob(&knob.name)].contains(&witness.knob(&knob.name))
+                    || is_choice(&knob.name)
+            });
+            let needs_other_trouble = witness.knob(OUTSIDER) > spec.knob(OUTSIDER)
+                || !witness.hardships.iter().all(|hardship| has_kind(hardship.name()));
+            Some(Self { cell, has_same_settings, needs_other_trouble })
+        };
+        card.promises.iter().filter_map(breach).collect()
+    }
+
+    /// Whether the same happens on the spec's own database.
+    fn is_known_here(&self, spec: &Spec, all: &[Self]) -> bool {
+        all.iter()
+            .any(|other| other.cell.engine == spec.engine.store && other.cell.premises == self.cell.premises)
+    }
+
+    /// What it takes, with the database if that has to be another one.
+    fn premises(&self, spec: &Spec, all: &[Self], catalog: &Catalog) -> String {
+        let Promise { engine, premises, .. } = self.cell;
+        let other =
+            catalog.engines.iter().find(|card| card.name == *engine && !self.is_known_here(spec, all));
+        other.map_or_else(|| premises.clone(), |other| format!("on {}: {premises}", other.title))
     }
 }

@@ -1,12 +1,11 @@
 //! A run on the screen, the same on the workbench and on the run's own page.
 
 use lab::catalog::StrategyCard;
-use lab::challenge::Means;
 use lab::fold::Stage;
 use lab::wire::State;
 use leptos::prelude::*;
 
-use super::crash_points::CrashPoints;
+use super::crash_points::{Asked, CrashPoints};
 use super::what_if::WhatIf;
 use crate::address;
 use crate::browser;
@@ -84,12 +83,11 @@ pub fn Screen(
         }
     });
     following::lead(move || replay.seen());
-    // Who is to choose a crash needs the list of them first, and open.
+    // Who is to choose a crash or a standstill needs the list of steps first, and open; in other challenges it leads astray.
     let challenge = address::said(CHALLENGE_KEY);
     let is_challenge = challenge.is_some();
-    let means = challenge.and_then(|name| shelf.with_value(|catalog| Some(catalog.challenge(&name)?.means)));
-    let is_asked = means == Some(Means::Crash);
-    let crash_points = move || view! { <CrashPoints replay shelf is_open=is_asked /> };
+    let asked = challenge.and_then(|name| shelf.with_value(|catalog| Asked::by(catalog.challenge(&name)?)));
+    let crash_points = move || view! { <CrashPoints replay shelf asked /> };
     // What tells of a run is out of sight before there is one.
     let has_run = replay.run.with_untracked(Option::is_some);
     view! {
@@ -105,7 +103,7 @@ pub fn Screen(
             {soon(has_run, move || view! { <OutboxPanel replay /> <TablesPanel replay /> }.into_any())}
             {piece_when(had_waits, move || view! { <div class="panel"><WaitGraph replay /></div> })}
             {children.map(|children| children())}
-            {is_asked.then(crash_points)}
+            {asked.is_some().then(crash_points)}
             {soon(has_run, move || view! {
                 <StoryPanel replay />
                 <div class="findings">
@@ -120,7 +118,7 @@ pub fn Screen(
                     <Inspector replay />
                 </div>
             }.into_any())}
-            {(!is_asked).then(crash_points)}
+            {(!is_challenge).then(crash_points)}
             <AboutStrategy shelf names />
     }
 }

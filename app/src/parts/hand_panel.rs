@@ -1,6 +1,7 @@
 //! Who moves next: a button for each actor, what keeps the others, and the schedule's own buttons.
 
 use lab::catalog::{Catalog, Promise, PromiseValue, ScenarioCard};
+use lab::fold::MarkKind;
 use lab::hand::{Deed, Offer, Stand, Standing};
 use lab::knobs;
 use lab::spec::{Hardship, HardshipKind, LEASE_TABLE, Spec};
@@ -63,7 +64,9 @@ fn Panel(hand: Hand, on_anew: Option<Callback<Anew>>, shelf: Shelf, aims: bool) 
         // With messages to move below the picture there is no room for what stands above it.
         let has_tray = offer.with_untracked(|offer| offer.as_ref().is_some_and(|offer| offer.tray.is_some()));
         // Nor for a challenge's words, where the picture stands beside the moves.
-        effect(move || browser::scroll_soon("hand", has_tray || !aims && browser::width() >= BESIDE_PX));
+        effect(move || {
+            browser::scroll_soon("hand", if aims { has_tray } else { browser::width() >= BESIDE_PX })
+        });
     }
     let replayed = hand.replay.run.with_untracked(|run| {
         let spec = &run.as_ref()?.spec;
@@ -123,7 +126,8 @@ fn Panel(hand: Hand, on_anew: Option<Callback<Anew>>, shelf: Shelf, aims: bool) 
             </div>
             {challenge::reminder(shelf)}
         </section>
-        <Tray hand offer />
+        // In a challenge the network does its duty: whoever moves its messages has changed the situation.
+        {aims.then(|| view! { <Tray hand offer /> })}
     }
 }
 
@@ -209,12 +213,21 @@ fn ActorChoice(
     let sleeper = actor.clone();
     let trouble = trouble(hand.replay, &actor, &stand, grave.is_some()).unwrap_or_default();
     let told = text(move || {
-        let waits = hand.replay.with_stage_at(hand.replay.count.get(), |stage| stage.waits.of(&sleeper));
-        match (&stand, waits.flatten()) {
+        let seen = hand.replay.with_stage_at(hand.replay.count.get(), |stage| {
+            (stage.waits.of(&sleeper), stage.lane(&sleeper).and_then(|lane| stage.lanes[lane].last_kind))
+        });
+        let (waits, did) = seen.unwrap_or_default();
+        match (&stand, waits) {
             (Stand::Asleep { .. } | Stand::Resting { .. }, _) if kills.is_some() => {
                 words::AT_NO_STEP.to_owned()
             }
             (Stand::Asleep { until_us, is_silent: false }, Some(wait)) => words::asks_again(&wait, *until_us),
+            (Stand::Resting { until_us: Some(_) }, _) if did == Some(MarkKind::Call) => {
+                words::AWAITS_ANSWER.to_owned()
+            }
+            (Stand::Resting { until_us: Some(_) }, _) if did == Some(MarkKind::Unreached) => {
+                words::TRIES_AGAIN.to_owned()
+            }
             _ => words::stand(&stand) + &trouble,
         }
     });

@@ -59,7 +59,7 @@ pub fn means(challenge: &Challenge) -> String {
         }
         Means::Pause => {
             format!(
-                "You have {}: under hardships, name the steps before which.",
+                "You have {}. Press Run to see the steps, then choose where somebody stands still.",
                 so_many("standstill", "standstills")
             )
         }
@@ -108,9 +108,9 @@ pub fn outcome(
     }
 }
 
-/// That a strategy which kept its promise does so on this database alone.
-pub fn elsewhere(engine: &str, premises: &str) -> String {
-    format!(" Do not count on it with every database: on {engine} the same strategy can break ({premises}).")
+/// By which other trouble a strategy that kept its promises here is known to break one.
+pub fn caveat(premises: &str) -> String {
+    format!(" For instance \u{2013} {premises}.")
 }
 
 /// Where the chosen strategy needs other settings than those that are given.

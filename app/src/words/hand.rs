@@ -79,6 +79,10 @@ pub const STEP_BACK_HELP: &str = "The same run again on a fresh database, withou
 pub const KILL: &str = "Crash the next one";
 /// Of an actor that cannot be pressed for that.
 pub const AT_NO_STEP: &str = "stands before no step, so it cannot crash now";
+/// Of an actor that has called somebody: to choose it lets its time run out.
+pub const AWAITS_ANSWER: &str = "waits for its answer; press to let it give up waiting";
+/// Of one that waits between two tries.
+pub const TRIES_AGAIN: &str = "got no answer; press to let it try again now";
 
 /// What a step does: `read stock sku-001`.
 pub fn step(step: &str, about: Option<&str>) -> String {

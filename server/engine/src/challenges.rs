@@ -20,6 +20,9 @@ const STORE: &str = "sqlite";
 /// The knob that has everybody read before anybody writes: it would give the answer away.
 const THINK: &str = "think_ms";
 
+/// With this seed chance alone breaks nothing where the order is to be found.
+const HARMLESS_SEED: u64 = 5;
+
 /// A challenge, and the cell that it is about.
 struct Plan {
     name: &'static str,
@@ -103,7 +106,7 @@ impl Plan {
         }
         spec.hardships.extend(self.also.iter().filter_map(|at| crash_at(at)));
         if self.means == Means::Order {
-            spec.schedule = Schedule::ByHand { choices: Vec::new() };
+            (spec.schedule, spec.seed) = (Schedule::ByHand { choices: Vec::new() }, HARMLESS_SEED);
         }
         spec
     }

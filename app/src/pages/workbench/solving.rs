@@ -1,7 +1,6 @@
 //! What a run on the workbench says about the challenge that is being solved, and the way on from there.
 
-use lab::catalog::{Promise, PromiseValue};
-use lab::challenge::{self, Challenge, Goal, Means, Outcome};
+use lab::challenge::{self, Means, Outcome};
 use lab::spec::Spec;
 use leptos::prelude::*;
 
@@ -18,41 +17,6 @@ use crate::words::challenge as words;
 
 /// The element that says what the run came to.
 const OUTCOME: &str = "challenge-outcome";
-
-/// Where else the strategy that kept the promise is known to break it: an engine's title, and by what.
-fn breaks_elsewhere(challenge: &Challenge, replay: Replay, shelf: Shelf) -> Option<(String, String)> {
-    let spec = replay.run.with(|run| run.as_ref().map(|run| run.spec.clone()))?;
-    shelf.with_value(|catalog| {
-        let card = catalog.strategy(&spec.scenario, &spec.strategy)?;
-        let breaks =
-            |cell: &&Promise| cell.invariant == challenge.invariant && cell.value == PromiseValue::Breaks;
-        let is_here = |cell: &Promise| cell.engine == spec.engine.store;
-        let is_news = challenge.goal == Goal::Keep && !card.promises.iter().filter(breaks).any(is_here);
-        // Or one of the choices that the strategy is made of does.
-        let by_choice = |cell: &&Promise| {
-            let is_chosen =
-                !cell.knobs.is_empty() && cell.knobs.iter().all(|(knob, value)| spec.knob(knob) == *value);
-            let is_so_here = |here: &Promise| {
-                is_here(here)
-                    && here.value == cell.value
-                    && here.invariant == cell.invariant
-                    && here.knobs == cell.knobs
-            };
-            challenge.goal == Goal::Keep
-                && cell.value == PromiseValue::Breaks
-                && is_chosen
-                && !card.promises.iter().any(is_so_here)
-        };
-        let cell = card
-            .promises
-            .iter()
-            .find(breaks)
-            .filter(|_| is_news)
-            .or_else(|| card.promises.iter().find(by_choice))?;
-        let engine = catalog.engines_of("store").find(|engine| engine.name == cell.engine)?;
-        Some((engine.title.clone(), cell.premises.clone()))
-    })
-}
 
 /// What the run says about the challenge, once it is judged.
 #[component]
@@ -98,8 +62,10 @@ pub fn ChallengeOutcome(
         let (outcome, found) = judged.get()?;
         let is_solved = outcome == Outcome::Solved;
         let mut words = words::outcome(&challenge, &outcome, &found, |invariant| titled(invariant, shelf));
-        if let Some((engine, premises)) = breaks_elsewhere(&challenge, replay, shelf).filter(|_| is_solved) {
-            words += &words::elsewhere(&engine, &premises);
+        let caveat =
+            replay.run.with(|run| shelf.with_value(|catalog| challenge.caveat(&run.as_ref()?.spec, catalog)));
+        if let Some(premises) = caveat.filter(|_| is_solved) {
+            words += &words::caveat(&premises);
         }
         let onward = match next.clone().filter(|_| is_solved) {
             Some((words, href)) => view! {
@@ -112,7 +78,7 @@ pub fn ChallengeOutcome(
                 view! { <AnotherCrash spec=challenge.spec.clone() replay shelf /> }.into_any()
             }
             None if challenge.means == Means::Strategy
-                && matches!(outcome, Outcome::Broke(_) | Outcome::Held) =>
+                && matches!(outcome, Outcome::Broke(_) | Outcome::Held | Outcome::Lucky(_)) =>
             {
                 let choose = press(|| browser::focus("strategy"));
                 view! { <button type="button" class="button" on:click=choose>{words::ANOTHER_STRATEGY}</button> }.into_any()

@@ -62,8 +62,17 @@ pub(super) const LESSON: Plan = Plan {
                  warehouse keeps an inbox. (It also minds versions, and the events lie in partitions by order; a single \
                  event has no order to lose.)"],
             scenario: "shop",
-            strategy: "every-stage",
-            given: &["lost-answer customer-1/request#1", "crash relay/mark#1", "crash consumer-1/ack#1"],
+            strategy: "stage-by-stage",
+            given: &[
+                "request=3",
+                "handed_on=2",
+                "queue=1",
+                "receipt=1",
+                "sequence=1",
+                "lost-answer customer-1/request#1",
+                "crash relay/mark#1",
+                "crash consumer-1/ack#1",
+            ],
             question: "A lost answer, a relay that dies before its mark, and a consumer that dies before its \
                        acknowledgement. How many orders and parcels now?",
             answers: &[
@@ -77,7 +86,7 @@ pub(super) const LESSON: Plan = Plan {
                  died; one order, one parcel. No single mechanism did that. Whoever receives \
                  recognises what it has seen, in the same transaction in which it acts; the relay in between may send \
                  twice. And no id is thrown away while its message can still come.",
-                "In the lab *The whole way* every stage can be chosen for itself. Leave one out, and see whether a \
+                "On the workbench every stage of this run can be chosen for itself. Leave one out, and see whether a \
                  run breaks it. Some stand in for each other: a version also turns away what comes twice.",
             ],
             shows: &[

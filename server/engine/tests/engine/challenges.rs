@@ -83,7 +83,7 @@ async fn what_is_to_be_kept_is_kept_by_some_strategy_with_every_order_and_not_by
                 let entries = run(&lab, seeded).await;
                 assert!(!verdict(&entries).is_broken(), "{} by {}, seed {seed}", challenge.name, card.name);
             }
-            solved.push(card.name.clone());
+            solved.push((card.name.clone(), challenge.caveat(&spec, &catalog)));
         }
         println!("{}: {solved:?}", challenge.name);
         assert!(!solved.is_empty(), "{}", challenge.name);
@@ -126,17 +126,53 @@ async fn a_crash_that_never_comes_puts_nothing_to_the_test() {
 }
 
 #[tokio::test]
-async fn the_whole_way_is_not_solved_by_publishing_before_the_commit() {
+async fn the_whole_way_is_solved_stage_by_stage_with_an_outbox_and_not_by_publishing_before_the_commit() {
     let (lab, _folder) = open_lab().await;
     let catalog = lab.catalog();
     let challenge = catalog.challenge("the-whole-way").expect("it is there");
     let scenario = catalog.scenario("whole", "shop").expect("it is there");
-    let mut spec = Spec { strategy: "stage-by-stage".into(), ..challenge.spec.clone() };
-    for (name, word) in [("request", "claimed"), ("handed_on", "before-commit"), ("receipt", "by-inbox")] {
-        let knob = scenario.knobs.iter().find(|knob| knob.name == name).expect("a knob");
-        let value = (0..=knob.max).find(|value| knob.written(*value) == word).expect("a word");
-        spec.workload.insert(name.into(), value);
-    }
-    let outcome = outcome(&lab, challenge, spec).await;
+    let handed_on = |how: &str| {
+        let mut spec = Spec { strategy: "stage-by-stage".into(), ..challenge.spec.clone() };
+        for (name, word) in [("request", "claimed"), ("handed_on", how), ("receipt", "by-inbox")] {
+            let knob = scenario.knobs.iter().find(|knob| knob.name == name).expect("a knob");
+            let value = (0..=knob.max).find(|value| knob.written(*value) == word).expect("a word");
+            spec.workload.insert(name.into(), value);
+        }
+        outcome(&lab, challenge, spec)
+    };
+    assert_eq!(handed_on("outbox").await, Outcome::Solved);
+    let outcome = handed_on("before-commit").await;
     assert!(matches!(outcome, Outcome::Lucky(_)), "{outcome:?}");
+}
+
+#[tokio::test]
+async fn no_order_is_found_by_leaving_every_move_to_chance() {
+    let (lab, _folder) = open_lab().await;
+    for challenge in lab.catalog().challenges.iter().filter(|challenge| challenge.means == Means::Order) {
+        let by_chance = Spec { schedule: Schedule::Seeded, ..challenge.spec.clone() };
+        assert_eq!(outcome(&lab, challenge, by_chance).await, Outcome::Held, "{}", challenge.name);
+    }
+}
+
+#[tokio::test]
+async fn a_strategy_is_not_refused_where_a_weaker_one_is_taken() {
+    let (lab, _folder) = open_lab().await;
+    let catalog = lab.catalog();
+    let chosen = |name: &str, strategy: &str| {
+        let challenge = catalog.challenge(name).expect("it is there");
+        (challenge, Spec { strategy: strategy.into(), ..challenge.spec.clone() })
+    };
+    for strategy in ["distributed-lock", "distributed-lock-fenced-late"] {
+        let (challenge, spec) = chosen("two-buyers-safe", strategy);
+        assert!(challenge.caveat(&spec, &catalog).is_some_and(|by| by.starts_with("a holder")), "{strategy}");
+        assert_eq!(outcome(&lab, challenge, spec).await, Outcome::Solved, "{strategy}");
+    }
+    for strategy in ["transaction-only", "locks-on-moved"] {
+        let (challenge, spec) = chosen("each-within-the-limit-safe", strategy);
+        let outcome = outcome(&lab, challenge, spec).await;
+        assert!(
+            matches!(&outcome, Outcome::Lucky(by) if by.starts_with("on PostgreSQL")),
+            "{strategy}: {outcome:?}"
+        );
+    }
 }
