@@ -91,3 +91,5 @@ pub const COMMIT: &str = "commit";
 /// What stands between a request and the number of its delivery, where a request came again and was written down as
 /// another sale.
 pub const TAKEN_UP_AGAIN: &str = "~";
+/// What is written down when a machine is gone and the database has not noticed.
+pub const UNNOTICED: &str = "its machine is gone without a word: the database hears nothing, and keeps what this one has locked until it notices";

@@ -1,7 +1,7 @@
 //! The tables and partitions as whoever looks at them finds them at a moment: read off the journal up to there.
 //!
-//! Only what was committed is in the tables. A commit whose answer was lost shows in the final read, and so does what no entry
-//! tells before: leases.
+//! Only what was committed is in the tables. A commit whose answer was lost shows when somebody finds one of its rows, in the
+//! final read at the latest. So does what no entry tells before: leases.
 
 use std::collections::{BTreeMap, HashMap};
 
@@ -10,7 +10,7 @@ use crate::counters::{ACCOUNTS as ACCOUNTS_TABLE, Counters, STOCK, TEST};
 use crate::event::{
     Counter, DeadLettered, Effect, Entry, Event, Fields, Marked, Pruned, Redriven, RowRef, Text, Value,
 };
-use crate::names::{ACCOUNTS, OUTBOX};
+use crate::names::{ACCOUNTS, COMMIT, OUTBOX};
 
 /// What there is at a moment.
 #[derive(Debug, Clone, Default, PartialEq)]
@@ -23,6 +23,8 @@ pub struct Tables {
     pub retry: Option<u64>,
     /// What open transactions wrote, each with its actor; nothing for a row that was removed.
     open: Vec<(Text, RowRef, Option<Fields>)>,
+    /// What commits without an answer would have written, each with the entry of that commit.
+    doubts: Vec<(u64, RowRef, Option<Fields>)>,
     /// By operation: what it is to take of which row, and where it goes.
     asked: HashMap<Text, (RowRef, i64, Option<RowRef>)>,
     /// The copies that actors were handed: whom, which message, and its partition and offset.
@@ -55,6 +57,7 @@ impl Tables {
 
     fn see(&mut self, entry: &Entry) {
         let actor = entry.actor.clone().unwrap_or_default();
+        self.see_doubts(&actor, entry);
         if let Event::Setup { rows } | Event::FinalRead { rows, .. } = &entry.event {
             for row in rows {
                 self.put(row.row.clone(), Some(counter(&row.row.table, &row.counter)));
@@ -109,6 +112,33 @@ impl Tables {
                 self.end(&actor, false);
             }
             event => self.see_message(&actor, event),
+        }
+    }
+
+    /// Keeps what may have been committed, and settles it by whoever finds or misses a row that it would have made.
+    fn see_doubts(&mut self, actor: &Text, entry: &Entry) {
+        match &entry.event {
+            Event::CutOff(_) if entry.step.as_deref().is_some_and(|step| step.starts_with(COMMIT)) => {
+                for (_, row, now) in self.open.iter().filter(|(by, ..)| by == actor) {
+                    self.doubts.push((entry.seq, row.clone(), now.clone()));
+                }
+            }
+            Event::Stored { row, effect, .. } => self.settle(row, *effect != Effect::Inserted),
+            Event::Looked { row, found: Some(_) } => self.settle(row, true),
+            Event::Claimed { rows, .. } => rows.iter().for_each(|record| self.settle(&record.row, true)),
+            _ => {}
+        }
+    }
+
+    fn settle(&mut self, row: &RowRef, is_there: bool) {
+        // A row that was there before says nothing about a commit.
+        let doubt = self.doubts.iter().find(|(_, of, _)| of == row && !self.rows.contains_key(row));
+        let Some(&(commit, ..)) = doubt else { return };
+        while let Some(place) = self.doubts.iter().position(|(of, ..)| *of == commit) {
+            let (_, row, now) = self.doubts.remove(place);
+            if is_there {
+                self.keep(row, now);
+            }
         }
     }
 
@@ -176,7 +206,13 @@ impl Tables {
         }
     }
 
+    /// What is written later stands, whatever comes of a doubt.
     fn put(&mut self, row: RowRef, now: Option<Fields>) {
+        self.doubts.retain(|(_, of, _)| *of != row);
+        self.keep(row, now);
+    }
+
+    fn keep(&mut self, row: RowRef, now: Option<Fields>) {
         match now {
             Some(now) => drop(self.rows.insert(row, now)),
             None => drop(self.rows.remove(&row)),
@@ -237,7 +273,7 @@ mod tests {
     fn after(events: &[(&str, Json)]) -> Tables {
         let entries = (1..).zip(events).map(|(seq, (actor, event))| {
             serde_json::from_value(
-                json!({ "seq": seq, "at_us": seq, "wall_us": 0, "actor": actor, "event": event }),
+                json!({ "seq": seq, "at_us": seq, "wall_us": 0, "actor": actor, "step": "commit#1", "event": event }),
             )
             .unwrap()
         });
@@ -259,6 +295,18 @@ mod tests {
         events[2].1 = json!({ "type": "crashed" });
         events.push(("consumer-1", json!({ "type": "committed" })));
         assert_eq!(rows(&after(&events)), 1);
+    }
+
+    #[test]
+    fn a_commit_without_an_answer_shows_whole_once_one_of_its_rows_is_found_and_never_if_one_is_missed() {
+        let cut = json!({ "type": "cut-off", "port": "database" });
+        for (effect, rows) in [("unchanged", 2), ("inserted", 0)] {
+            let mut events = vec![("a", stored("a", false)), ("a", stored("b", false)), ("a", cut.clone())];
+            assert_eq!(after(&events).rows.len(), 0);
+            events.push(("b", stored("a", false)));
+            events[3].1["effect"] = effect.into();
+            assert_eq!(after(&events).rows.len(), rows, "{effect}");
+        }
     }
 
     #[test]

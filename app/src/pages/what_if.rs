@@ -1,6 +1,7 @@
 //! What if? The run on the screen once more, with trouble at the entry that is picked.
 
 use lab::event::Entry;
+use lab::knobs::RELAY_KILLED_MS;
 use lab::schedule::{self, Choice, Schedule};
 use lab::spec::{Hardship, Spec};
 use lab::what_if;
@@ -34,7 +35,8 @@ pub fn WhatIf(
                 </Play>
             }
         });
-        view! { <p class="what-if"><strong>{words::WHAT_IF}</strong>{links.each()}</p> }.into_any()
+        let caveat = replay.is_live().then(|| view! { <span class="quiet">{words::NOT_THE_SAME}</span> });
+        view! { <p class="what-if"><strong>{words::WHAT_IF}</strong>{links.each()}{caveat}</p> }.into_any()
     });
     view! {
         {links}
@@ -69,6 +71,11 @@ fn course(spec: Spec, entries: &[Entry], seq: u64) -> (Spec, Vec<Choice>) {
     if !matches!(spec.schedule, Schedule::Live | Schedule::ByHand { .. }) {
         return (spec, Vec::new());
     }
-    let spec = what_if::with_crashes(&spec, entries.iter().take_while(|entry| entry.seq < seq));
+    let mut spec = what_if::with_crashes(&spec, entries.iter().take_while(|entry| entry.seq < seq));
+    // Those by the clock are among them, and would come once more at other steps.
+    if let Some(every_ms) = spec.workload.get_mut(RELAY_KILLED_MS).filter(|_| spec.schedule == Schedule::Live)
+    {
+        *every_ms = 0;
+    }
     (spec, schedule::for_an_address(entries).unwrap_or_default())
 }

@@ -52,7 +52,7 @@ fn rows(outbox: &Outbox) -> AnyView {
         to_drop -= usize::from(drops);
         !drops
     });
-    let shown: Vec<_> = kept.take(ROWS_MAX).map(|row| line(row, &outbox.standing(row))).collect();
+    let shown: Vec<_> = kept.take(ROWS_MAX).map(|row| line(row, outbox)).collect();
     let later = all.len() - gone - shown.len();
     let before = (gone > 0).then(|| view! { <p class="quiet">{words::before(gone)}</p> });
     let after = (later > 0).then(|| view! { <p class="quiet">{words::after(later)}</p> });
@@ -64,7 +64,9 @@ fn rows(outbox: &Outbox) -> AnyView {
     .into_any()
 }
 
-fn line(row: &OutboxRow, standing: &Standing) -> AnyView {
+fn line(row: &OutboxRow, outbox: &Outbox) -> AnyView {
+    let standing = &outbox.standing(row);
+    let locker = outbox.locked_by(row).filter(|_| *standing == Standing::Unmarked);
     let (icon, class) = match standing {
         Standing::Waits => (Icon::Pause, "is-waiting"),
         Standing::Claimed(_) | Standing::Locked(_) => (Icon::Play, "is-waiting"),
@@ -79,7 +81,7 @@ fn line(row: &OutboxRow, standing: &Standing) -> AnyView {
             <span class="outbox-event">{row.id.to_string()}</span>
             <span class="outbox-state">
                 <Sign icon />
-                {words::standing(standing)}
+                {words::standing(standing) + &locker.map(|by| words::and_locked(by)).unwrap_or_default()}
             </span>
         </li>
     }

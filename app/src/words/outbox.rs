@@ -60,3 +60,8 @@ pub fn standing(standing: &Standing) -> String {
         Standing::Sent => "sent".to_owned(),
     }
 }
+
+/// Behind what is said of a row that was sent: other relays pass it over.
+pub fn and_locked(by: &str) -> String {
+    format!("; locked by {by}")
+}

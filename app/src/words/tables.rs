@@ -14,7 +14,7 @@ pub const OFFSETS: [&str; 4] = ["partition", "acknowledged up to", "next offset"
 /// Below them.
 pub fn about(seq: usize) -> String {
     format!(
-        "What was committed up to entry {seq}. Leases are read when everybody is done; what a provider keeps is not in this database."
+        "What was committed up to entry {seq}. A write whose answer was lost shows once somebody has found it. Leases are read when everybody is done; what a provider keeps is not in this database."
     )
 }
 

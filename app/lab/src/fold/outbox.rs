@@ -115,6 +115,11 @@ impl Outbox {
         }
     }
 
+    /// Who has a row locked until the end of a transaction, whether it was sent meanwhile or not.
+    pub fn locked_by(&self, row: &OutboxRow) -> Option<&Text> {
+        self.locked.get(&row.id)
+    }
+
     fn unsent(&self) -> impl Iterator<Item = &OutboxRow> {
         self.rows.values().filter(|row| row.published_us.is_none() && row.state != SENT)
     }

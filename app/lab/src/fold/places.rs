@@ -51,6 +51,9 @@ impl Stage {
         if self.lanes[lane].last_kind == Some(MarkKind::Crash) {
             return (Doing::Dead, "crashed".into());
         }
+        if self.mark_of(self.lanes[lane].last_seq).is_some_and(|mark| mark.label == crate::names::UNNOTICED) {
+            return (Doing::Dead, "gone without a word".into());
+        }
         if self.standstill(lane).is_some() {
             return (Doing::Stands, "stands still".into());
         }

@@ -5,6 +5,7 @@
 use futures::future::BoxFuture;
 use lab::event::{Event, Text};
 use lab::names::RELAY;
+use lab::names::UNNOTICED;
 use lab::spec::{Hardship, HardshipKind};
 
 use super::Tools;
@@ -29,8 +30,6 @@ const LIVE_STEPS_MIN: u64 = 8;
 const PAUSE_KNOB: &str = lab::knobs::PAUSES;
 /// The seed lets an actor stand still at most this often, so that every run ends.
 const PAUSES_MAX: u64 = 3;
-/// What is written down when a machine is gone and the database has not noticed.
-const UNNOTICED: &str = "its machine is gone without a word: the database hears nothing, and keeps what this one has locked until it notices";
 /// A standstill lasts for so many leases: long enough for somebody else to be granted the lease.
 const PAUSE_LEASES: u64 = 2;
 
