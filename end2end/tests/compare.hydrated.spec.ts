@@ -199,3 +199,17 @@ test('each run says why it held or broke, and what it cites can be pressed witho
   await lab.at('clock').fill('0');
   await expect(last.locator('.reason')).toBeEmpty();
 });
+
+test('a lease that met no trouble is not told as luck, and what a broken run got done is no merit', async ({ lab }) => {
+  await lab.open('/compare?lab=concurrency&scenario=stock&strategies=unprotected,distributed-lock&pace=instant');
+  await lab.at('run').click();
+  await expect(lab.at('outcome-distributed-lock-no-lost-update')).toHaveText('held; trouble can break it');
+  await expect(lab.at('outcomes')).toContainText('Unprotected (broke)');
+});
+
+test('side by side offers no strategy that the database lacks', async ({ lab }) => {
+  await lab.open('/labs/concurrency?scenario=anomalies&pace=instant');
+  await lab.run();
+  await lab.page.getByRole('link', { name: 'Put strategies side by side' }).click();
+  await expect(lab.at('outcomes')).toBeVisible();
+});

@@ -22,7 +22,7 @@ const RELOAD_FILE: &str = "pkg/reload.txt";
 /// BENCHMARKS.md tells what each part costs.
 const BUDGET_BYTES: usize = 255_000;
 /// The same for what it loads after that. This holds what was reached, with a little room for another compiler.
-const LATER_BYTES: usize = 285_000;
+const LATER_BYTES: usize = 286_000;
 
 /// How the names of parts end that a page lives without.
 const PART: &str = "-later.wasm";
@@ -242,7 +242,7 @@ mod tests {
     fn a_page_over_its_budget_is_refused() {
         assert!(within_budget("later", LATER_BYTES, LATER_BYTES).is_ok());
         let refused = within_budget("at first", BUDGET_BYTES + 1, BUDGET_BYTES).unwrap_err().to_string();
-        assert!(refused.contains("254.0 kB is the most"), "{refused}");
+        assert!(refused.contains(&format!("{}.0 kB is the most", BUDGET_BYTES / 1_000)), "{refused}");
     }
 
     #[test]

@@ -45,7 +45,7 @@ pub struct Price {
     /// left and rolls back has its answer: that is no waste.
     #[serde(default)]
     pub wasted: u64,
-    /// Steps that had to wait for a lock. In live runs a sample.
+    /// Steps that had to wait for a lock, and attempts that had to wait for a lease. In live runs a sample.
     pub waits: u64,
     /// Messages that the broker took.
     #[serde(default)]
@@ -176,7 +176,7 @@ impl Meter {
                 self.last_us = self.last_us.max(entry.at_us);
             }
             Event::Blocked { .. } | Event::Queued { .. } => self.waited(entry),
-            Event::LeaseRefused { .. } if !is_relay(entry) => self.price.waits += 1,
+            Event::LeaseRefused { .. } if !is_relay(entry) => self.waited_for_lease(entry),
             _ => {}
         }
     }
@@ -259,6 +259,14 @@ impl Meter {
     fn waited(&mut self, entry: &Entry) {
         let step = (entry.actor.clone().unwrap_or_default(), entry.step.clone().unwrap_or_default());
         self.price.waits += u64::from(self.waited.insert(step));
+    }
+
+    /// Whoever asks for a lease again and again waits once.
+    fn waited_for_lease(&mut self, entry: &Entry) {
+        let attempt =
+            format!("{} {}", entry.operation.as_deref().unwrap_or_default(), entry.attempt.unwrap_or(1));
+        self.price.waits +=
+            u64::from(self.waited.insert((entry.actor.clone().unwrap_or_default(), attempt.into())));
     }
 
     /// A customer waits from the first time that it asks, however often it asks again.

@@ -1,10 +1,12 @@
 //! Predict, then run: the reader says what will happen, and is answered by the entry that settles it.
 
+use lab::event::Entry;
 use lab::verdict::{Evidence, Ruling, Verdict};
 use leptos::prelude::*;
 
 use crate::live::{piece, press, text};
 use crate::replay::Replay;
+use crate::stage::picture::decisive;
 use crate::testids;
 use crate::words::predict as words;
 
@@ -69,7 +71,10 @@ pub fn Answer(
     replay: Replay,
 ) -> impl IntoView {
     let answer = piece(move || {
-        let (words, settles) = replay.verdict.with(|verdict| Some(answer(said.get()?, verdict.as_ref()?)))?;
+        let (words, settles) = replay.verdict.with(|verdict| {
+            let (guess, verdict) = (said.get()?, verdict.as_ref()?);
+            Some(replay.with_entries(|entries| answer(guess, verdict, entries)))
+        })?;
         let link = settles.map(|Evidence { seq, sentence }| {
             view! {
                 <button type="button" class="link-button" on:click=press(move || replay.select(seq))>
@@ -83,9 +88,13 @@ pub fn Answer(
 }
 
 /// What to say to a guess, and the entry that settles the matter, if one does.
-fn answer(guess: Guess, verdict: &Verdict) -> (String, Option<Evidence>) {
+fn answer(guess: Guess, verdict: &Verdict, entries: &[Entry]) -> (String, Option<Evidence>) {
     let broken = verdict.judgements.iter().find(|judgement| judgement.ruling == Ruling::Broken);
-    let settles = broken.and_then(|judgement| judgement.evidence.last().cloned());
+    // What somebody did says more than what is read in the end.
+    let settles = broken.and_then(|judgement| {
+        let deed = decisive(judgement, entries);
+        judgement.evidence.iter().rfind(|piece| deed.is_none_or(|seq| piece.seq == seq)).cloned()
+    });
     let happened = match (broken, verdict.holds()) {
         (Some(judgement), _) => words::it_broke(&judgement.found),
         (None, true) => words::IT_HELD.to_owned(),
@@ -123,12 +132,12 @@ mod tests {
 
     #[test]
     fn a_guess_is_answered_by_what_happened_and_by_the_last_piece_of_the_proof() {
-        let (words, settles) = answer(Guess::Holds, &verdict(Ruling::Broken));
+        let (words, settles) = answer(Guess::Holds, &verdict(Ruling::Broken), &[]);
         assert_eq!(words, "You said that it holds, but it broke: 2 sold.");
         assert_eq!(settles.map(|evidence| evidence.seq), Some(11));
-        assert!(answer(Guess::Breaks, &verdict(Ruling::Broken)).0.starts_with("You were right"));
-        assert_eq!(answer(Guess::Breaks, &verdict(Ruling::Holds)).1, None);
-        assert!(answer(Guess::Holds, &verdict(Ruling::Undecided)).0.starts_with("Undecided"));
-        assert!(answer(Guess::Unknown, &verdict(Ruling::Holds)).0.starts_with("You did not know"));
+        assert!(answer(Guess::Breaks, &verdict(Ruling::Broken), &[]).0.starts_with("You were right"));
+        assert_eq!(answer(Guess::Breaks, &verdict(Ruling::Holds), &[]).1, None);
+        assert!(answer(Guess::Holds, &verdict(Ruling::Undecided), &[]).0.starts_with("Undecided"));
+        assert!(answer(Guess::Unknown, &verdict(Ruling::Holds), &[]).0.starts_with("You did not know"));
     }
 }

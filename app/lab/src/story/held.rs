@@ -199,8 +199,7 @@ pub(super) fn sentences(
         protections.extend(new.collect::<Vec<_>>());
     }
     // Why an invariant broke says already what the trouble was.
-    let overlap = if is_broken { None } else { writes::overlap(seen, &about) };
-    told.extend(overlap);
+    told.extend(if is_broken { None } else { writes::overlap(seen, &about) });
     protections.retain(|of| !may_be_harm(*of, broken) && !is_idle(*of, seen));
     let found = protections.iter().filter(|of| told.is_empty() || !writes::tells(seen, **of));
     let found = found.filter_map(|of| protection::sentence(*of, seen.sight(*of)?, &about));

@@ -76,7 +76,7 @@ pub(super) fn steps(
     let is_untested = why.iter().any(|sentence| sentence.kind == Kind::Untested);
     let mut steps = if broken.is_empty() { asked.harder(is_untested) } else { asked.remedies(&broken) };
     steps.truncate(STEPS_MAX - 1);
-    steps.push(asked.compare());
+    steps.push(asked.compare(verdict.is_broken()));
     // A recorded order may have more choices than an address can hold.
     steps.retain(|step| step.address.len() <= ADDRESS_MAX);
     steps
@@ -288,20 +288,23 @@ impl Asked<'_> {
         spec
     }
 
-    fn compare(&self) -> Step {
+    fn compare(&self, is_broken: bool) -> Step {
         let strategies = [&self.spec.strategy, &self.scenario.classic.strategy, &self.scenario.cure];
         let mut names: Vec<&str> = Vec::new();
         for name in strategies {
-            if !names.contains(&name.as_str()) {
+            let card = self.catalog.strategy(&self.spec.scenario, name);
+            if !names.contains(&name.as_str())
+                && !card.is_some_and(|card| card.is_missing_on(&self.spec.engine.store))
+            {
                 names.push(name);
             }
         }
         // What a hand did stands in no spec.
         // What the seed draws strikes each strategy at steps of its own, and stays as it is.
-        let was_struck = !self.spec.is_scheduled()
-            && !self.is_drawn()
-            && !self.circumstances.seen.mishaps.struck().is_empty();
-        let is_played_again = self.spec.schedule.is_by_hand() || was_struck;
+        // And the seed may find an order that does no harm, where that of the moment did.
+        let is_telling = is_broken || !self.circumstances.seen.mishaps.struck().is_empty();
+        let is_played_again =
+            self.spec.schedule.is_by_hand() || !self.spec.is_scheduled() && !self.is_drawn() && is_telling;
         let again = is_played_again.then(|| self.again()).filter(|(_, same)| *same != luck::Same::Seed);
         let seen = self.circumstances.seen;
         let is_unlisted = |struck: &Hardship| !self.spec.hardships.iter().any(|known| known.at == struck.at);

@@ -60,8 +60,8 @@ pub struct Board {
 impl Board {
     /// A page with the runs that the address names, or with none.
     pub fn new(form: Form, strategies: &[String], shown: Vec<Shown>) -> Self {
-        let scenario = form.value("scenario");
-        let chosen = form.shelf.with_value(|catalog| chosen(catalog, &scenario, strategies));
+        let (scenario, store) = (form.value("scenario"), form.value("engine.store"));
+        let chosen = form.shelf.with_value(|catalog| chosen(catalog, (&scenario, &store), strategies));
         let contenders: Vec<Contender> = shown
             .into_iter()
             .map(|Shown { run, entries, .. }| Contender {
@@ -254,18 +254,22 @@ impl Board {
 
 /// The address of a comparison of this draft's workload, with the scenario's own pair of strategies. It runs them at once.
 pub fn address_of(spec: &Spec, catalog: &Catalog) -> String {
-    let strategies = chosen(catalog, &spec.scenario, std::slice::from_ref(&spec.strategy));
+    let strategies =
+        chosen(catalog, (&spec.scenario, &spec.engine.store), std::slice::from_ref(&spec.strategy));
     let strategies: Vec<&str> = strategies.iter().map(String::as_str).collect();
     format!("{}&{START_KEY}=1", lab::query::compare_address(spec, &strategies, catalog))
 }
 
-/// Those of the strategies that play in the scenario; beside a single one, and without any, the scenario's own pair.
-fn chosen(catalog: &Catalog, scenario: &str, strategies: &[String]) -> Vec<String> {
+/// Those of the strategies that play in the scenario; beside a single one, and without any, the scenario's own pair, as far
+/// as the database has it.
+fn chosen(catalog: &Catalog, (scenario, store): (&str, &str), strategies: &[String]) -> Vec<String> {
     let mut names: Vec<String> = strategies.to_vec();
     if names.len() < 2
         && let Some(card) = catalog.scenarios.iter().find(|card| card.name == scenario)
     {
-        names.extend([card.classic.strategy.clone(), card.cure.clone()]);
+        let is_there =
+            |name: &String| catalog.strategy(scenario, name).is_some_and(|card| !card.is_missing_on(store));
+        names.extend([card.classic.strategy.clone(), card.cure.clone()].into_iter().filter(is_there));
     }
     let mut chosen: Vec<String> = Vec::new();
     for name in names {

@@ -1,8 +1,11 @@
 //! What came out, as two tables with a column for each strategy: the verdicts, and the prices. What differs stands out.
 
+use lab::catalog::{Promise, PromiseValue};
 use lab::checks::outbox_drained::NO_ROW;
 use lab::event::Event;
+use lab::knobs::OUTSIDER;
 use lab::price::Price;
+use lab::spec::Spec;
 use lab::verdict::{Judgement, Ruling, Verdict};
 use leptos::prelude::*;
 
@@ -61,12 +64,17 @@ pub fn Outcomes(
         let is_live = board.contenders.with(|contenders| contenders.iter().any(|run| run.replay.is_live()));
         (is_told && !judged.is_empty()).then(|| {
             let titles: Vec<String> = judged.iter().map(|(strategy, _)| title(strategy)).collect();
+            // What a broken run got done is no merit.
+            let priced = |(strategy, verdict): &(String, Verdict)| {
+                if verdict.is_broken() { words::broke(&title(strategy)) } else { title(strategy) }
+            };
+            let priced: Vec<String> = judged.iter().map(priced).collect();
             view! {
                 <section class="panel outcomes" aria-labelledby="outcomes-title">
                     <h2 id="outcomes-title">{words::CAME_OUT}</h2>
                     <div class="outcome-tables" data-testid=testids::OUTCOMES>
                         {table(words::VERDICTS, &titles, rulings(&judged, board, shelf))}
-                        {table(words::PRICES, &titles, prices(&judged))}
+                        {table(words::PRICES, &priced, prices(&judged))}
                     </div>
                     <Partings runs beside=board.beside />
                     <p class="quiet">{if is_live { SAMPLED } else { words::PRICE }}</p>
@@ -120,8 +128,8 @@ fn are_alike(said: &[&str]) -> bool {
 fn rulings(judged: &[(String, Verdict)], board: Board, shelf: Shelf) -> Vec<Line> {
     let line = |name: &str| {
         let was_luck = |strategy: &str| {
-            let is_it = |run: &Contender| run.strategy == strategy && story::was_luck(run.replay, name);
-            board.contenders.with(|runs| runs.iter().any(is_it))
+            let is_it = |run: &&Contender| run.strategy == strategy && story::was_luck(run.replay, name);
+            board.contenders.with(|runs| runs.iter().find(is_it).map(|run| luck(run, name, shelf)))
         };
         let ruled = judged.iter().map(|(strategy, verdict)| ruled(verdict.on(name), was_luck(strategy)));
         let ruled: Vec<(Icon, &str)> = ruled.collect();
@@ -139,13 +147,30 @@ fn rulings(judged: &[(String, Verdict)], board: Board, shelf: Shelf) -> Vec<Line
     judgements.iter().map(|judgement| line(&judgement.invariant)).collect()
 }
 
+/// The words for an invariant that held and is known to break: by another order of the same steps, or by trouble alone, of which
+/// the run was given none.
+fn luck(run: &Contender, invariant: &str, shelf: Shelf) -> &'static str {
+    let needs_trouble = run.replay.run.with(|run| {
+        let spec = &run.as_ref().filter(|run| run.spec.hardships.is_empty())?.spec;
+        let is_it = |cell: &&Promise| {
+            cell.invariant == invariant && cell.value == PromiseValue::Breaks && cell.is_about(spec)
+        };
+        let is_troubled =
+            |witness: &Spec| !witness.hardships.is_empty() || witness.knob(OUTSIDER) > spec.knob(OUTSIDER);
+        shelf.with_value(|catalog| {
+            let mut cells = catalog.strategy(&spec.scenario, &spec.strategy)?.promises.iter().filter(is_it);
+            Some(cells.all(|cell| cell.witness.as_ref().is_some_and(is_troubled)))
+        })
+    });
+    if needs_trouble == Some(true) { words::HELD_WITHOUT_TROUBLE } else { words::HELD_THIS_TIME }
+}
+
 /// A ruling as a sign and a word. A tick would make a strategy without an outbox look as if it had drained one.
-fn ruled(judgement: Option<&Judgement>, was_luck: bool) -> (Icon, &'static str) {
+fn ruled(judgement: Option<&Judgement>, luck: Option<&'static str>) -> (Icon, &'static str) {
     let Some(judgement) = judgement else { return (Icon::Dash, words::NOT_JUDGED) };
     match judgement.ruling {
         Ruling::Holds if judgement.found == NO_ROW => (Icon::Dash, words::NOTHING_TO_JUDGE),
-        Ruling::Holds if was_luck => (Icon::Question, words::HELD_THIS_TIME),
-        Ruling::Holds => (Icon::Tick, ruling(judgement.ruling)),
+        Ruling::Holds => luck.map_or((Icon::Tick, ruling(judgement.ruling)), |words| (Icon::Question, words)),
         Ruling::Broken => (Icon::Cross, ruling(judgement.ruling)),
         Ruling::Undecided => (Icon::Question, ruling(judgement.ruling)),
     }

@@ -1,6 +1,6 @@
 //! Where runs of one spec part: what was done before is the same, in the same order.
 
-use lab::event::{Asked, Effect, Entry, Event, RowRef};
+use lab::event::{Asked, Entry, Event, RowRef};
 use lab::tables::is_taken_back;
 use leptos::prelude::*;
 
@@ -69,22 +69,23 @@ fn parting(one: &Contender, other: &Contender) -> Option<(Option<u64>, Option<u6
     })
 }
 
-/// Whether an entry changes something, or says that somebody was turned away or has to wait.
+/// Whether an entry changes something, or says that somebody or something was turned away or has to wait.
 fn is_deed(entry: &&Entry) -> bool {
-    match &entry.event {
-        Event::Stored { effect, .. } => *effect != Effect::Unchanged,
-        Event::Wrote { .. }
-        | Event::Conflict { .. }
-        | Event::Insufficient { .. }
-        | Event::EngineRefused { .. }
-        | Event::Fenced { .. }
-        | Event::Published { .. }
-        | Event::Crashed
-        | Event::Blocked { .. }
-        | Event::Queued { .. }
-        | Event::OperationEnded { .. } => true,
-        _ => false,
-    }
+    matches!(
+        entry.event,
+        Event::Stored { .. }
+            | Event::Wrote { .. }
+            | Event::Conflict { .. }
+            | Event::Insufficient { .. }
+            | Event::EngineRefused { .. }
+            | Event::Fenced { .. }
+            | Event::Published { .. }
+            | Event::Nacked { .. }
+            | Event::Crashed
+            | Event::Blocked { .. }
+            | Event::Queued { .. }
+            | Event::OperationEnded { .. }
+    )
 }
 
 /// What was done, as far as two strategies can do the same. Who did it is chance: with other steps the seed picks others.

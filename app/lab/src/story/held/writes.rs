@@ -35,9 +35,17 @@ fn is_unseen(spec: &Spec, seen: &Seen) -> bool {
     !spec.is_scheduled() && seen.any(&[Counted::AtOnce])
 }
 
+/// Whether a constraint refused somebody after a write that the database computed: that write alone would have oversold.
+fn is_for_the_constraint(seen: &Seen) -> bool {
+    let attempt = seen.sight(Counted::Overlaps).and_then(|sight| sight.first.get(ATTEMPT));
+    seen.any(&[Counted::Constraints])
+        && attempt
+            .is_some_and(|attempt| matches!(attempt.event, Event::Wrote { basis: Basis::Statement, .. }))
+}
+
 /// The first time that somebody wrote between somebody else's look and attempt, and what became of it.
 pub(super) fn overlap(seen: &Seen, about: &[String]) -> Option<Sentence> {
-    let sight = seen.sight(Counted::Overlaps)?;
+    let sight = seen.sight(Counted::Overlaps).filter(|_| !is_for_the_constraint(seen))?;
     let [look, other, attempt, then @ ..] = sight.first.as_slice() else { return None };
     let write = wrote(other)?;
     let actor = who(attempt);
