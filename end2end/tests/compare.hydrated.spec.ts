@@ -174,7 +174,7 @@ test('a strategy that is known to break does not look like the cure beside it', 
   await lab.open('/compare?lab=duplicates&scenario=payments&strategies=inbox,dedup-then-effect&crash=consumer-1/ack%231');
   await lab.at('run').click();
   await expect(lab.at('contender-dedup-then-effect')).toContainText('Known to break');
-  await expect(lab.at('outcomes')).toContainText('held this time');
+  await expect(lab.at('outcome-dedup-then-effect-no-missing-charge')).toHaveText('held; it takes more to break it');
   await expect(lab.at('contender-inbox')).not.toContainText('Known to break');
 });
 
@@ -203,8 +203,15 @@ test('each run says why it held or broke, and what it cites can be pressed witho
 test('a lease that met no trouble is not told as luck, and what a broken run got done is no merit', async ({ lab }) => {
   await lab.open('/compare?lab=concurrency&scenario=stock&strategies=unprotected,distributed-lock&pace=instant');
   await lab.at('run').click();
-  await expect(lab.at('outcome-distributed-lock-no-lost-update')).toHaveText('held; trouble can break it');
+  await expect(lab.at('outcome-distributed-lock-no-lost-update')).toHaveText('held; it takes more to break it');
   await expect(lab.at('outcomes')).toContainText('Unprotected (broke)');
+});
+
+test('what held by the order of its steps alone is told as luck', async ({ lab }) => {
+  const inTurn = 'schedule=recorded&choices=buyer-1/read%231,buyer-1/write%231';
+  await lab.open(`/compare?lab=concurrency&scenario=stock&strategies=unprotected,optimistic&think_ms=0&pace=instant&${inTurn}`);
+  await lab.at('run').click();
+  await expect(lab.at('outcome-unprotected-no-lost-update')).toHaveText('held this time');
 });
 
 test('side by side offers no strategy that the database lacks', async ({ lab }) => {

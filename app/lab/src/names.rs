@@ -93,3 +93,5 @@ pub const COMMIT: &str = "commit";
 pub const TAKEN_UP_AGAIN: &str = "~";
 /// What is written down when a machine is gone and the database has not noticed.
 pub const UNNOTICED: &str = "its machine is gone without a word: the database hears nothing, and keeps what this one has locked until it notices";
+/// Why an invariant held that is known to break, where another order of the same steps is not what it takes.
+pub const TAKES_MORE: &str = "not all that it takes came together";

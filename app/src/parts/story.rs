@@ -96,6 +96,12 @@ pub fn was_luck(replay: Replay, invariant: &str) -> bool {
     luck(replay).contains(&[" ", invariant, " "].concat())
 }
 
+/// Whether the story says of such an invariant that it takes more to break it than this run had (tracked).
+pub fn takes_more(replay: Replay, invariant: &str) -> bool {
+    let name = [" ", invariant, " "].concat();
+    luck(replay).split("</p>").any(|line| line.contains(&name) && line.contains(lab::names::TAKES_MORE))
+}
+
 /// One of the story's parts (tracked).
 fn part(replay: Replay, place: usize) -> Option<String> {
     replay.story.with(|story| story.as_ref()?.split(BREAK).nth(place).map(str::to_owned))

@@ -102,8 +102,8 @@ pub const NOTHING_TO_JUDGE: &str = "no rows";
 
 /// In place of a ruling that holds under a strategy that is known to break it.
 pub const HELD_THIS_TIME: &str = "held this time";
-/// The same where no order of steps alone is known to do that.
-pub const HELD_WITHOUT_TROUBLE: &str = "held; trouble can break it";
+/// The same where the run lacked something that it takes.
+pub const TAKES_MORE: &str = "held; it takes more to break it";
 
 /// How many were done, of all.
 pub fn done(done: u64, all: u64) -> String {

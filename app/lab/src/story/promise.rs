@@ -126,7 +126,7 @@ fn held(
         Some(witness) if asked.takes_an_order_alone(witness) && !asked.struck("crash") => {
             "the steps came in an order that does no harm"
         }
-        _ => "not all that it takes came together",
+        _ => crate::names::TAKES_MORE,
     };
     let departure = keeps.and_then(|cell| asked.departure(cell, &[]));
     match (keeps, met, breaks, departure) {

@@ -1,11 +1,8 @@
 //! What came out, as two tables with a column for each strategy: the verdicts, and the prices. What differs stands out.
 
-use lab::catalog::{Promise, PromiseValue};
 use lab::checks::outbox_drained::NO_ROW;
 use lab::event::Event;
-use lab::knobs::OUTSIDER;
 use lab::price::Price;
-use lab::spec::Spec;
 use lab::verdict::{Judgement, Ruling, Verdict};
 use leptos::prelude::*;
 
@@ -129,7 +126,7 @@ fn rulings(judged: &[(String, Verdict)], board: Board, shelf: Shelf) -> Vec<Line
     let line = |name: &str| {
         let was_luck = |strategy: &str| {
             let is_it = |run: &&Contender| run.strategy == strategy && story::was_luck(run.replay, name);
-            board.contenders.with(|runs| runs.iter().find(is_it).map(|run| luck(run, name, shelf)))
+            board.contenders.with(|runs| runs.iter().find(is_it).map(|run| luck(run, name)))
         };
         let ruled = judged.iter().map(|(strategy, verdict)| ruled(verdict.on(name), was_luck(strategy)));
         let ruled: Vec<(Icon, &str)> = ruled.collect();
@@ -147,22 +144,9 @@ fn rulings(judged: &[(String, Verdict)], board: Board, shelf: Shelf) -> Vec<Line
     judgements.iter().map(|judgement| line(&judgement.invariant)).collect()
 }
 
-/// The words for an invariant that held and is known to break: by another order of the same steps, or by trouble alone, of which
-/// the run was given none.
-fn luck(run: &Contender, invariant: &str, shelf: Shelf) -> &'static str {
-    let needs_trouble = run.replay.run.with(|run| {
-        let spec = &run.as_ref().filter(|run| run.spec.hardships.is_empty())?.spec;
-        let is_it = |cell: &&Promise| {
-            cell.invariant == invariant && cell.value == PromiseValue::Breaks && cell.is_about(spec)
-        };
-        let is_troubled =
-            |witness: &Spec| !witness.hardships.is_empty() || witness.knob(OUTSIDER) > spec.knob(OUTSIDER);
-        shelf.with_value(|catalog| {
-            let mut cells = catalog.strategy(&spec.scenario, &spec.strategy)?.promises.iter().filter(is_it);
-            Some(cells.all(|cell| cell.witness.as_ref().is_some_and(is_troubled)))
-        })
-    });
-    if needs_trouble == Some(true) { words::HELD_WITHOUT_TROUBLE } else { words::HELD_THIS_TIME }
+/// The words for an invariant that held and is known to break: the run's story knows whether that was luck.
+fn luck(run: &Contender, invariant: &str) -> &'static str {
+    if story::takes_more(run.replay, invariant) { words::TAKES_MORE } else { words::HELD_THIS_TIME }
 }
 
 /// A ruling as a sign and a word. A tick would make a strategy without an outbox look as if it had drained one.
