@@ -75,6 +75,32 @@ test('whoever chooses the moves of a challenge has its aim beside them', async (
   await expect(lab.at('tray')).toHaveCount(0);
 });
 
+test('on a phone the standstills to choose from stand right below the answer', async ({ lab }) => {
+  await lab.page.setViewportSize({ width: 390, height: 844 });
+  await takes(lab, 'the-holder-sleeps');
+  await lab.run();
+  await expect(lab.at('crash-points-buyer-1/write#1')).toBeInViewport({ ratio: 1 });
+  await expect(lab.at('another-crash')).toHaveCount(0);
+  await lab.another(() => lab.at('crash-points-buyer-1/release#1').click());
+  await expect(lab.at('another-crash')).toHaveText('Take the standstills back');
+});
+
+test('the last challenge is solved stage by stage, and a weak stage is named', async ({ lab }) => {
+  await takes(lab, 'the-whole-way');
+  await expect(lab.at('strategy')).toBeHidden();
+  await lab.run();
+  await lab.page.getByRole('button', { name: 'Choose again' }).click();
+  await expect(lab.at('knob-request')).toBeFocused();
+  await lab.at('knob-request').selectOption('claimed');
+  await lab.at('knob-handed_on').selectOption('outbox');
+  await lab.at('knob-receipt').selectOption('by-inbox');
+  await lab.run();
+  await says(lab, 'not-yet', /It held this time.*two consumers/);
+  await lab.at('knob-queue').selectOption({ index: 1 });
+  await lab.run();
+  await says(lab, 'solved', /Everything held/);
+});
+
 test('standstills are named in the form, and no more than there are', async ({ lab }) => {
   await takes(lab, 'the-holder-sleeps');
   await lab.at('pause').fill('buyer-1/write#1,buyer-2/write#1');

@@ -60,6 +60,8 @@ pub enum Means {
     Pause,
     /// The strategy, and how it tries again.
     Strategy,
+    /// The choices of which the strategy is made, one for each stage, and how it tries again.
+    Stages,
 }
 
 /// What a run says about a challenge.
@@ -99,6 +101,7 @@ impl Means {
             Self::Crash => "crash",
             Self::Pause => "pause",
             Self::Strategy => "strategy",
+            Self::Stages => "stages",
         }
     }
 
@@ -107,7 +110,7 @@ impl Means {
         match self {
             Self::Crash => Some("crash"),
             Self::Pause => Some("pause"),
-            Self::Order | Self::Strategy => None,
+            Self::Order | Self::Strategy | Self::Stages => None,
         }
     }
 }
@@ -176,25 +179,34 @@ impl Challenge {
         if let Some(kind) = self.means.hardship() {
             run.hardships.retain(|hardship| hardship.name() != kind);
         }
-        if self.means == Means::Strategy {
+        let card = catalog.strategy(&given.scenario, &given.strategy);
+        let free: Vec<&String> = match (self.means, card) {
             // What the given strategy does not use belongs to the one that was chosen.
-            let unused = catalog.strategy(&given.scenario, &given.strategy).map(|card| &card.unused);
-            for knob in unused.into_iter().flatten() {
-                run.workload.insert(knob.clone(), given.workload.get(knob).copied().unwrap_or_default());
-            }
-            (run.strategy, run.retry) = (given.strategy, given.retry);
+            (Means::Strategy, Some(card)) => card.unused.iter().collect(),
+            (Means::Stages, Some(card)) => card.promises.iter().flat_map(|cell| cell.knobs.keys()).collect(),
+            _ => return run,
+        };
+        for knob in free {
+            run.workload.insert(knob.clone(), self.spec.knob(knob));
         }
-        run
+        if self.means == Means::Strategy {
+            run.strategy = given.strategy;
+        }
+        Spec { retry: given.retry, ..run }
     }
 
     /// Under which premises the run's strategy breaks something in this very situation, on this database or on another one.
     /// A mistake that many make counts in other situations too, but where nothing goes wrong not in those that need trouble.
+    /// So does a weak choice for a stage, unless it takes somebody who takes no part.
     fn luck(&self, spec: &Spec, catalog: &Catalog) -> Option<String> {
         let is_mistake = catalog.strategy(&spec.scenario, &spec.strategy)?.mistake;
         let breaches = Breach::all(spec, catalog);
         let is_it = |breach: &&Breach| breach.has_same_settings && !breach.needs_other_trouble;
-        let is_near =
-            |breach: &&Breach| is_mistake && !(spec.hardships.is_empty() && breach.needs_other_trouble);
+        let is_near = |breach: &&Breach| {
+            let is_weak_stage =
+                self.means == Means::Stages && !breach.cell.knobs.is_empty() && !breach.needs_outsider;
+            is_weak_stage || is_mistake && !(spec.hardships.is_empty() && breach.needs_other_trouble)
+        };
         let here = breaches.iter().filter(is_it).find(|breach| breach.cell.engine == spec.engine.store);
         let own = || breaches.iter().filter(is_near).find(|breach| breach.cell.invariant == self.invariant);
         let found = here
@@ -225,6 +237,8 @@ struct Breach<'a> {
     has_same_settings: bool,
     /// Whether it takes a kind of hardship that the spec lacks, or somebody who takes no part.
     needs_other_trouble: bool,
+    /// Whether it takes the latter.
+    needs_outsider: bool,
 }
 
 impl<'a> Breach<'a> {
@@ -245,9 +259,10 @@ impl<'a> Breach<'a> {
                 [knob.default, spec.knob(&knob.name)].contains(&witness.knob(&knob.name))
                     || is_choice(&knob.name)
             });
-            let needs_other_trouble = witness.knob(OUTSIDER) > spec.knob(OUTSIDER)
-                || !witness.hardships.iter().all(|hardship| has_kind(hardship.name()));
-            Some(Self { cell, has_same_settings, needs_other_trouble })
+            let needs_outsider = witness.knob(OUTSIDER) > spec.knob(OUTSIDER);
+            let needs_other_trouble =
+                needs_outsider || !witness.hardships.iter().all(|hardship| has_kind(hardship.name()));
+            Some(Self { cell, has_same_settings, needs_other_trouble, needs_outsider })
         };
         card.promises.iter().filter_map(breach).collect()
     }

@@ -33,7 +33,7 @@ impl Asked {
         match challenge.means {
             Means::Crash => Some(Self::Crash),
             Means::Pause => Some(Self::Pauses(challenge.most)),
-            Means::Order | Means::Strategy => None,
+            Means::Order | Means::Strategy | Means::Stages => None,
         }
     }
 }

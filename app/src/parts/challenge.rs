@@ -59,7 +59,7 @@ pub fn Given(
     };
     let aim = words::aim(&challenge, &titled(&challenge.invariant, shelf));
     // The form is not what one needs first.
-    let needs_no_form = matches!(challenge.means, Means::Order | Means::Crash);
+    let needs_no_form = matches!(challenge.means, Means::Order | Means::Crash | Means::Pause);
     view! {
         <section
             class="challenge panel"

@@ -26,10 +26,15 @@ pub const TAKE_AGAIN: &str = "Once more";
 pub const FORGET: &str = "Forget what I have solved";
 /// Leads to the field that is free.
 pub const ANOTHER_STRATEGY: &str = "Choose another strategy";
+/// The same where each stage is free.
+pub const OTHER_STAGES: &str = "Choose again";
 /// Begins the same challenge anew.
 pub const ANEW: &str = "Try again from the start";
 /// The same where a crash is to be found.
 pub const ANOTHER_CRASH: &str = "Choose another crash";
+
+/// Takes away the standstills that were tried.
+pub const NO_STANDSTILL: &str = "Take the standstills back";
 
 /// How many are solved.
 pub fn solved_of(solved: usize, all: usize) -> String {
@@ -64,6 +69,7 @@ pub fn means(challenge: &Challenge) -> String {
             )
         }
         Means::Strategy => "Choose another strategy, and press Run.".to_owned(),
+        Means::Stages => "Choose how each stage is protected, and press Run.".to_owned(),
     }
 }
 
@@ -101,6 +107,10 @@ pub fn outcome(
         (Outcome::NotStruck, Goal::Keep) => {
             "Not yet: everything held, but the crash never came, because nobody took that step. Nothing was put to the test.".to_owned()
         }
+        (Outcome::Lucky(premises), _) if challenge.means == Means::Stages => format!(
+            "It held this time, but the promise table has a run in which these choices break ({premises}). Which stage \
+             is the weak one?"
+        ),
         (Outcome::Lucky(premises), _) => format!(
             "It held this time, but the promise table has a run in which this strategy breaks ({premises}). Find a \
              sounder one."

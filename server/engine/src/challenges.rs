@@ -23,6 +23,9 @@ const THINK: &str = "think_ms";
 /// With this seed chance alone breaks nothing where the order is to be found.
 const HARMLESS_SEED: u64 = 5;
 
+/// The strategy that is made of a choice for each stage; as it comes, it protects none.
+const BY_STAGES: &str = "stage-by-stage";
+
 /// A challenge, and the cell that it is about.
 struct Plan {
     name: &'static str,
@@ -107,6 +110,9 @@ impl Plan {
         spec.hardships.extend(self.also.iter().filter_map(|at| crash_at(at)));
         if self.means == Means::Order {
             (spec.schedule, spec.seed) = (Schedule::ByHand { choices: Vec::new() }, HARMLESS_SEED);
+        }
+        if self.means == Means::Stages {
+            spec.strategy = BY_STAGES.into();
         }
         spec
     }

@@ -1,6 +1,6 @@
 //! What a run on the workbench says about the challenge that is being solved, and the way on from there.
 
-use lab::challenge::{self, Means, Outcome};
+use lab::challenge::{self, Challenge, Means, Outcome};
 use lab::spec::Spec;
 use leptos::prelude::*;
 
@@ -17,6 +17,9 @@ use crate::words::challenge as words;
 
 /// The element that says what the run came to.
 const OUTCOME: &str = "challenge-outcome";
+
+/// The field of the first stage's choice.
+const FIRST_STAGE: &str = "request";
 
 /// What the run says about the challenge, once it is judged.
 #[component]
@@ -74,14 +77,13 @@ pub fn ChallengeOutcome(
             .into_any(),
             None if is_solved => view! { {words::LAST} " " <a href=PAGE>{words::ALL}</a> }.into_any(),
             // The calm run lists the crashes to choose from, and one with a crash in it cannot.
-            None if challenge.means == Means::Crash => {
-                view! { <AnotherCrash spec=challenge.spec.clone() replay shelf /> }.into_any()
+            None if challenge.means.hardship().is_some() => {
+                view! { <Calm challenge=challenge.clone() replay shelf /> }.into_any()
             }
-            None if challenge.means == Means::Strategy
+            None if challenge.means != Means::Order
                 && matches!(outcome, Outcome::Broke(_) | Outcome::Held | Outcome::Lucky(_)) =>
             {
-                let choose = press(|| browser::focus("strategy"));
-                view! { <button type="button" class="button" on:click=choose>{words::ANOTHER_STRATEGY}</button> }.into_any()
+                choose_again(challenge.means)
             }
             None => view! { <a class="button" href=anew.clone()>{words::ANEW}</a> }.into_any(),
         };
@@ -100,14 +102,25 @@ pub fn ChallengeOutcome(
     Some(view! { <div class="challenge-answer" aria-live="polite">{told}</div> })
 }
 
-/// After a crash that did not do it: back to the run without one, and its list of crash points.
+/// Leads to the field that is free, or to the first of them.
+fn choose_again(means: Means) -> AnyView {
+    let (field, words) = match means {
+        Means::Stages => (FIRST_STAGE, words::OTHER_STAGES),
+        _ => ("strategy", words::ANOTHER_STRATEGY),
+    };
+    view! { <button type="button" class="button" on:click=press(move || browser::focus(field))>{words}</button> }
+        .into_any()
+}
+
+/// After a crash or a standstill that did not do it: back to the run without one, and its list of steps.
 #[component]
-fn AnotherCrash(spec: Spec, replay: Replay, shelf: Shelf) -> impl IntoView {
+fn Calm(challenge: Challenge, replay: Replay, shelf: Shelf) -> impl IntoView {
     let played = replay.run.with_untracked(|run| run.as_ref().map(|run| run.spec.clone()))?;
-    let (spec, starting) = (Spec { pace: played.pace, ..spec }, Starting::default());
+    let (spec, starting) = (Spec { pace: played.pace, ..challenge.spec }, Starting::default());
+    let words = if challenge.means == Means::Crash { words::ANOTHER_CRASH } else { words::NO_STANDSTILL };
     (spec != played).then(|| {
         view! {
-            <Play spec shelf starting class="button" testid=testids::ANOTHER_CRASH.to_owned()>{words::ANOTHER_CRASH}</Play>
+            <Play spec shelf starting class="button" testid=testids::ANOTHER_CRASH.to_owned()>{words}</Play>
             <span class="fault" role="alert">{piece(move || starting.problem.get())}</span>
         }
     })

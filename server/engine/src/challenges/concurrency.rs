@@ -80,7 +80,7 @@ pub(super) const ALL: [Plan; 9] = [
                   again: without that, one crash would stop the shop. You may let one of them stand still once, for longer \
                   than its lease: a garbage collector, a laptop that was shut, a virtual machine that moved. Where?",
         hint: "A holder that wakes up does not know that it has slept. The worst moment is between what it read and what \
-               it writes: under Standstills, write buyer-1/write#1",
+               it writes: choose buyer-1/write#1.",
         goal: Goal::Break,
         means: Means::Pause,
         most: 1,
@@ -98,7 +98,7 @@ pub(super) const ALL: [Plan; 9] = [
                   comes back late carries an old number and is refused. Here the row learns of a number only when its \
                   holder writes. You may let buyers stand still twice.",
         hint: "The new holder has to have read, and must not have written yet, when the old one comes back. Let both stand \
-               still before their writes: under Standstills, write buyer-1/write#1,buyer-2/write#1",
+               still before their writes: choose buyer-1/write#1, and then buyer-2/write#1.",
         goal: Goal::Break,
         means: Means::Pause,
         most: 2,

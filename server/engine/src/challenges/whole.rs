@@ -63,9 +63,10 @@ pub(super) const ALL: [Plan; 4] = [
         title: "The whole way",
         setting: "The last one. An answer is lost, a service that publishes dies before it does, a relay before it marks, a \
                   consumer before it acknowledges. Keep every promise, from the request to the shipment.",
-        hint: "A request, an event and a delivery each need somebody who remembers them.",
+        hint: "A request, an event and a delivery each need somebody who remembers them, in the transaction that acts on \
+               them. And an order's events must stay in line, also when a second consumer comes.",
         goal: Goal::Keep,
-        means: Means::Strategy,
+        means: Means::Stages,
         most: 0,
         scenario: "shop",
         strategy: "no-stage",

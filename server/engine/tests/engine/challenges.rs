@@ -64,7 +64,7 @@ async fn somewhere_else(lab: &Lab, challenge: &Challenge) -> Option<Outcome> {
 async fn what_is_to_be_kept_is_kept_by_some_strategy_with_every_order_and_not_by_the_given_one() {
     let (lab, _folder) = open_lab().await;
     let catalog = lab.catalog();
-    for challenge in catalog.challenges.iter().filter(|challenge| challenge.goal == Goal::Keep) {
+    for challenge in catalog.challenges.iter().filter(|challenge| challenge.means == Means::Strategy) {
         let given = outcome(&lab, challenge, challenge.spec.clone()).await;
         assert!(matches!(given, Outcome::Broke(_)), "{}: {given:?}", challenge.name);
         let mut solved = Vec::new();
@@ -126,23 +126,28 @@ async fn a_crash_that_never_comes_puts_nothing_to_the_test() {
 }
 
 #[tokio::test]
-async fn the_whole_way_is_solved_stage_by_stage_with_an_outbox_and_not_by_publishing_before_the_commit() {
+async fn the_whole_way_is_solved_by_a_sound_choice_for_each_stage_and_by_nothing_less() {
     let (lab, _folder) = open_lab().await;
     let catalog = lab.catalog();
     let challenge = catalog.challenge("the-whole-way").expect("it is there");
-    let scenario = catalog.scenario("whole", "shop").expect("it is there");
-    let handed_on = |how: &str| {
-        let mut spec = Spec { strategy: "stage-by-stage".into(), ..challenge.spec.clone() };
-        for (name, word) in [("request", "claimed"), ("handed_on", how), ("receipt", "by-inbox")] {
-            let knob = scenario.knobs.iter().find(|knob| knob.name == name).expect("a knob");
-            let value = (0..=knob.max).find(|value| knob.written(*value) == word).expect("a word");
-            spec.workload.insert(name.into(), value);
-        }
-        outcome(&lab, challenge, spec)
+    let chosen = |weak: Option<(&str, u64)>| {
+        let mut spec = challenge.spec.clone();
+        let sound = [("request", 3), ("handed_on", 2), ("queue", 1), ("receipt", 1)];
+        spec.workload.extend(sound.into_iter().chain(weak).map(|(stage, way)| (stage.to_owned(), way)));
+        spec
     };
-    assert_eq!(handed_on("outbox").await, Outcome::Solved);
-    let outcome = handed_on("before-commit").await;
-    assert!(matches!(outcome, Outcome::Lucky(_)), "{outcome:?}");
+    let given = outcome(&lab, challenge, challenge.spec.clone()).await;
+    assert!(matches!(given, Outcome::Broke(_)), "{given:?}");
+    for seed in 1..=SEEDS {
+        let seeded = Spec { seed, schedule: Schedule::Seeded, ..chosen(None) };
+        assert_eq!(outcome(&lab, challenge, seeded).await, Outcome::Solved, "seed {seed}");
+    }
+    for weak in [("request", 1), ("handed_on", 1), ("queue", 0), ("receipt", 0)] {
+        let outcome = outcome(&lab, challenge, chosen(Some(weak))).await;
+        assert!(matches!(outcome, Outcome::Lucky(_) | Outcome::Broke(_)), "{weak:?}: {outcome:?}");
+    }
+    let by_name = Spec { strategy: "every-stage".into(), ..challenge.spec.clone() };
+    assert_eq!(outcome(&lab, challenge, by_name).await, Outcome::Changed(vec!["strategy".into()]));
 }
 
 #[tokio::test]

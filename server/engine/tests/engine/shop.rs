@@ -209,22 +209,6 @@ async fn the_story_speaks_of_the_stage_as_it_was_chosen() {
 }
 
 #[tokio::test]
-async fn the_last_challenge_is_solved_stage_by_stage_too() {
-    let (lab, _folder) = open_lab().await;
-    let catalog = lab.catalog();
-    let challenge = catalog.challenge("the-whole-way").expect("it is there");
-    let mut asked = lab::spec::Spec { strategy: "stage-by-stage".into(), ..challenge.spec.clone() };
-    asked.pace = lab::spec::Pace::Instant;
-    for (stage, way) in [("request", 3), ("handed_on", 2), ("queue", 1), ("receipt", 1)] {
-        asked.workload.insert(stage.into(), way);
-    }
-    let entries = run(&lab, asked.clone()).await;
-    let struck = lab::challenge::struck(&entries);
-    let outcome = challenge.outcome(&asked, verdict(&entries), struck, &catalog);
-    assert_eq!(outcome, lab::challenge::Outcome::Solved);
-}
-
-#[tokio::test]
 async fn trouble_that_names_an_event_strikes_it_and_every_stage_bears_it() {
     let (lab, _folder) = open_lab().await;
     for store in STORES {
