@@ -18,6 +18,7 @@ pub fn deadlock(actors: &str, is_broken: bool) -> String {
 pub fn awaited(awaited: &Awaited) -> String {
     match awaited {
         Awaited::Lock(Lock::Row { row }) => row.to_string(),
+        Awaited::Lock(Lock::Unit { of }) => format!("a unit of {}", of.key),
         Awaited::Lock(Lock::Database) => "write lock".to_owned(),
         Awaited::Lock(Lock::Advisory { name }) => name.to_string(),
         Awaited::Lock(Lock::OpenTransactions) => "open transactions".to_owned(),

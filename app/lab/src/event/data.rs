@@ -65,6 +65,12 @@ pub enum Lock {
         /// Which row.
         row: RowRef,
     },
+    /// The lock of some row that stands for a unit of a product. A statement that asks for any unit does not say which one
+    /// it waits for, and may wait for several, one after the other.
+    Unit {
+        /// The product, which has no row of its own.
+        of: RowRef,
+    },
     /// The database's one write lock (SQLite).
     Database,
     /// A lock by a name that the application chose.
@@ -81,6 +87,7 @@ impl std::fmt::Display for Lock {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         match self {
             Self::Row { row } => write!(f, "the row lock of {row}"),
+            Self::Unit { of } => write!(f, "the row lock of a unit of {of}"),
             Self::Database => f.write_str("the database's write lock"),
             Self::Advisory { name } => write!(f, "the advisory lock {name}"),
             Self::OpenTransactions => f.write_str("the end of the transactions that are open"),

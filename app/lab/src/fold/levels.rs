@@ -108,6 +108,9 @@ impl Stage {
             _ => return,
         };
         self.let_go(lane, entry);
+        if is_kept {
+            self.next_unit(lane);
+        }
         self.leases.end_transaction(lane, is_kept);
         let mut writes = self.uncommitted.remove(&lane).unwrap_or_default();
         if !is_kept {

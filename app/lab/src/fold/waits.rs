@@ -130,15 +130,37 @@ impl Stage {
     /// The actor of a lane has taken the lock of this row or name. A wait is written down once: whoever still waits for that lock
     /// has been overtaken, and waits for this one now.
     pub(super) fn pass_on(&mut self, holder: usize, locked: &str) {
-        let holder = Text::from(&self.lanes[holder].name);
-        let is_it = |awaited: &Awaited| match awaited {
-            Awaited::Lock(Lock::Database) => self.has_one_lock,
+        let has_one_lock = self.has_one_lock;
+        self.hand_over(&Text::from(&self.lanes[holder].name), &|awaited| match awaited {
+            Awaited::Lock(Lock::Database) => has_one_lock,
             Awaited::Lock(Lock::Row { row }) => locked.split_once(' ') == Some((&row.table, &row.key)),
             Awaited::Lock(Lock::Advisory { name }) => name == locked,
             _ => false,
+        });
+    }
+
+    /// The actor of a lane has sold its unit: whoever waited for that goes on to the first one that somebody still holds.
+    pub(super) fn next_unit(&mut self, seller: usize) {
+        let seller = self.lanes[seller].name.as_str();
+        let Some(awaited) = self.waits.by_waiter.iter().find_map(|(_, (awaited, by, _))| {
+            let is_it =
+                matches!(awaited, Awaited::Lock(Lock::Unit { .. })) && by.iter().any(|by| by == seller);
+            is_it.then(|| awaited.clone())
+        }) else {
+            return;
         };
+        let Awaited::Lock(Lock::Unit { of }) = &awaited else { return };
+        let product = format!("{of}.");
+        let mut units = self.rows.keys().filter(|name| name.starts_with(&product));
+        if let Some(holder) = units.find_map(|name| self.holder(self.lane(name)?)) {
+            self.hand_over(&holder.into(), &|other| *other == awaited);
+        }
+    }
+
+    /// Whoever waits for such a lock waits for this holder now.
+    fn hand_over(&mut self, holder: &Text, is_it: &dyn Fn(&Awaited) -> bool) {
         for (waiter, (awaited, by, is_queued)) in &mut self.waits.by_waiter {
-            if *is_queued || *waiter == holder || by.contains(&holder) || !is_it(awaited) {
+            if *is_queued || waiter == holder || by.contains(holder) || !is_it(awaited) {
                 continue;
             }
             by.clear();

@@ -1,6 +1,6 @@
 //! Who holds which lock, as far as that can be known without asking the engine, and who would wait in one line for it.
 //!
-//! Who looks for any unit of a product names the product's lock, because nobody knows before which unit it will meet. It may
+//! Who looks for any unit of a product names the product, because nobody knows before which unit it will meet. It may
 //! be one for which somebody else waits by its own name.
 
 use std::collections::BTreeMap;
@@ -43,7 +43,7 @@ impl Holders {
 }
 
 fn is_part(unit: &Lock, product: &Lock) -> bool {
-    matches!((unit, product), (Lock::Row { row: unit }, Lock::Row { row: product }) if is_unit_of(unit, product))
+    matches!((unit, product), (Lock::Row { row: unit }, Lock::Unit { of: product }) if is_unit_of(unit, product))
 }
 
 #[cfg(test)]
@@ -56,14 +56,18 @@ mod tests {
         Lock::Row { row: RowRef { table: "stock".into(), key: key.into() } }
     }
 
+    fn unit_of(key: &str) -> Lock {
+        Lock::Unit { of: RowRef { table: "stock".into(), key: key.into() } }
+    }
+
     #[test]
     fn who_looks_for_any_unit_meets_who_waits_for_one_of_them() {
         let mut holders = Holders::default();
         holders.take(row("sku-001.002"), 3);
-        assert!(holders.meet(&row("sku-001"), &row("sku-001.001")));
-        assert!(holders.meet(&row("sku-001.002"), &row("sku-001")));
+        assert!(holders.meet(&unit_of("sku-001"), &row("sku-001.001")));
+        assert!(holders.meet(&row("sku-001.002"), &unit_of("sku-001")));
         // Nobody holds this unit, so whoever takes it need not wait.
-        assert!(!holders.meet(&row("sku-001.001"), &row("sku-001")));
-        assert!(!holders.meet(&row("sku-002"), &row("sku-001.001")));
+        assert!(!holders.meet(&row("sku-001.001"), &unit_of("sku-001")));
+        assert!(!holders.meet(&unit_of("sku-002"), &row("sku-001.001")));
     }
 }

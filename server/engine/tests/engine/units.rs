@@ -202,3 +202,26 @@ async fn whoever_has_locked_a_unit_goes_on_though_somebody_else_waits_for_it() {
     });
     assert_eq!(waits.collect::<Vec<_>>(), [("outsider", "buyer-1".to_owned())]);
 }
+
+#[tokio::test]
+async fn whoever_finds_every_unit_taken_waits_for_one_holder_after_the_other() {
+    let (lab, _folder) = open_lab().await;
+    let takes = |buyer: u8| [format!("buyer-{buyer}/begin#1"), format!("buyer-{buyer}/read#1")];
+    let then = ["3/rollback#1", "3/begin#2", "3/read#2", "1/write#1", "1/commit#1"];
+    let choices: Vec<String> =
+        (1..=3).flat_map(takes).chain(then.map(|step| format!("buyer-{step}"))).collect();
+    let fields = json!({
+        "strategy": "units-skip-locked", "schedule": { "kind": "recorded", "choices": choices },
+        "workload": { "buyers": 3, "quantity": 2, "think_ms": 0 },
+    });
+    let mut stage = lab::fold::Stage::default();
+    let mut told = Vec::new();
+    for entry in run(&lab, spec(&lab, "postgres", fields)).await.iter() {
+        stage.see(entry);
+        let wait = stage.waits.of("buyer-3");
+        told.extend(wait.and_then(|wait| Some(format!("{} of {}", wait.awaited?, wait.holder))));
+    }
+    told.dedup();
+    let of = |holder| format!("the row lock of a unit of stock sku-001 of {holder}");
+    assert_eq!(told, [of("buyer-1"), of("buyer-2")]);
+}

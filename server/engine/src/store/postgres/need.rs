@@ -15,7 +15,9 @@ pub(super) fn of(statement: &Statement) -> Option<Need> {
         | Statement::Remove { row } => Some(of_row(row)),
         Statement::Read { row, locking } => of_read(row, *locking),
         // Which unit it will wait for is not known before; those who wait for one of a product stand in one queue.
-        Statement::Find { product, locking: Locking::Wait, .. } => Some(of_row(product)),
+        Statement::Find { product, locking: Locking::Wait, .. } => {
+            Some(Need::awaited(Lock::Unit { of: product.clone() }))
+        }
         Statement::Slot(OfSlot::Make) => Some(Need::awaited(Lock::OpenTransactions)),
         Statement::TakeLock { name } => Some(Need::awaited(Lock::Advisory { name: name.clone() })),
         _ => None,
