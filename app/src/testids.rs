@@ -219,6 +219,8 @@ pub const RUN_LINK: &str = "run-link";
 pub const THEME_TOGGLE: &str = "theme-toggle";
 /// The link from a workbench to the same workload under several strategies.
 pub const COMPARE: &str = "compare";
+/// The scenario of runs side by side.
+pub const COMPARED_IN: &str = "compared-in";
 /// The shared clock of runs side by side.
 pub const CLOCK: &str = "clock";
 /// Plays all runs on the shared clock, or pauses.

@@ -117,6 +117,7 @@ fn CompareBody(board: Board, shelf: Shelf) -> impl IntoView {
         >
             <div class="page-head">
                 <h1>{title}{words::SIDE_BY_SIDE}</h1>
+                <p class="compare-scenario" data-testid=testids::COMPARED_IN>{text(move || scenario(board, shelf))}</p>
                 <p>{words::ABOUT}</p>
             </div>
             <form
@@ -143,6 +144,17 @@ fn CompareBody(board: Board, shelf: Shelf) -> impl IntoView {
             <SweepPanel board shelf />
         </div>
     }
+}
+
+/// What happens in all runs.
+fn scenario(board: Board, shelf: Shelf) -> String {
+    let (lab, name) = (board.form.lab(), board.form.value("scenario"));
+    shelf.with_value(|catalog| {
+        catalog
+            .scenario(&lab, &name)
+            .map(|card| words::scenario(&card.title, &card.story))
+            .unwrap_or_default()
+    })
 }
 
 /// Does what a key stands for; `false` if it stands for nothing.

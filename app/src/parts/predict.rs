@@ -4,6 +4,7 @@ use lab::event::Entry;
 use lab::verdict::{Evidence, Ruling, Verdict};
 use leptos::prelude::*;
 
+use super::story;
 use crate::live::{piece, press, text};
 use crate::replay::Replay;
 use crate::stage::picture::decisive;
@@ -75,6 +76,9 @@ pub fn Answer(
             let (guess, verdict) = (said.get()?, verdict.as_ref()?);
             Some(replay.with_entries(|entries| answer(guess, verdict, entries)))
         })?;
+        let is_luck = replay.verdict.with(|verdict| verdict.as_ref().is_some_and(Verdict::holds))
+            && !story::luck(replay).is_empty();
+        let words = if is_luck { words + self::words::KNOWN_TO_BREAK } else { words };
         let link = settles.map(|Evidence { seq, sentence }| {
             view! {
                 <button type="button" class="link-button" on:click=press(move || replay.select(seq))>

@@ -23,6 +23,12 @@ pub fn titled(lab: &str) -> String {
 
 /// Ends the heading, which begins with the lab's title.
 pub const SIDE_BY_SIDE: &str = ", side by side";
+
+/// Below it: what happens in all runs.
+pub fn scenario(title: &str, story: &str) -> String {
+    format!("{title}. {story}")
+}
+
 /// What is meant by side by side.
 pub const ABOUT: &str = "The same rows, the same seed, the same hardships in store, which strike whoever comes to their steps: only the strategy differs. Each is a real run of its own, on a database of its own; one clock moves all pictures.";
 /// Under the picture of a run in which the crash that was asked for did not come.

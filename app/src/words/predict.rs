@@ -20,6 +20,9 @@ pub fn it_broke(found: &str) -> String {
 
 /// What happened, to follow a colon: everything held.
 pub const IT_HELD: &str = "every invariant held, in this run.";
+/// After that, where the promise table knows better.
+pub const KNOWN_TO_BREAK: &str =
+    " Do not count on it: this strategy is known to break, and the story says when.";
 /// What happened, to follow a colon: nobody knows.
 pub const NOBODY_CAN_TELL: &str = "the journal does not say enough, so nobody can tell.";
 
