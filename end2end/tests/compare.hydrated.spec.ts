@@ -174,7 +174,7 @@ test('a strategy that is known to break does not look like the cure beside it', 
   await lab.open('/compare?lab=duplicates&scenario=payments&strategies=inbox,dedup-then-effect&crash=consumer-1/ack%231');
   await lab.at('run').click();
   await expect(lab.at('contender-dedup-then-effect')).toContainText('Known to break');
-  await expect(lab.at('outcome-dedup-then-effect-no-missing-charge')).toHaveText('held; it takes more to break it');
+  await expect(lab.at('outcome-dedup-then-effect-no-missing-charge')).toHaveText('held, without what breaks it');
   await expect(lab.at('contender-inbox')).not.toContainText('Known to break');
 });
 
@@ -203,7 +203,7 @@ test('each run says why it held or broke, and what it cites can be pressed witho
 test('a lease that met no trouble is not told as luck, and what a broken run got done is no merit', async ({ lab }) => {
   await lab.open('/compare?lab=concurrency&scenario=stock&strategies=unprotected,distributed-lock&pace=instant');
   await lab.at('run').click();
-  await expect(lab.at('outcome-distributed-lock-no-lost-update')).toHaveText('held; it takes more to break it');
+  await expect(lab.at('outcome-distributed-lock-no-lost-update')).toHaveText('held, without what breaks it');
   await expect(lab.at('outcomes')).toContainText('Unprotected (broke)');
 });
 
@@ -219,4 +219,38 @@ test('side by side offers no strategy that the database lacks', async ({ lab }) 
   await lab.run();
   await lab.page.getByRole('link', { name: 'Put strategies side by side' }).click();
   await expect(lab.at('outcomes')).toBeVisible();
+});
+
+const parted = (lab: Lab) => lab.page.locator('.partings');
+
+test('a repeated request that is only answered again is not counted as carried out', async ({ lab }) => {
+  await lab.open('/compare?lab=whole&scenario=shop&lost-answer=customer-1/request%231&strategies=no-stage,every-stage');
+  await expect(lab.at('compared-in')).not.toBeEmpty();
+  await lab.at('run').click();
+  await expect(lab.page.getByRole('row', { name: /^Carried out/ }).getByRole('cell')).toHaveText(['2 of 2', '1 of 2']);
+  await expect(lab.page.getByRole('row', { name: /only answered again/ }).getByRole('cell')).toHaveText(['0', '1']);
+});
+
+test('runs part where the provider knows a call again', async ({ lab }) => {
+  await lab.open('/compare?lab=duplicates&scenario=payments&effect=provider-call&crash=consumer-1/answer%231&strategies=none,idempotency-key');
+  await lab.at('run').click();
+  await expect(parted(lab).getByRole('definition')).toHaveCount(2);
+  await expect(parted(lab)).not.toContainText('nothing more');
+});
+
+test('runs that part by what becomes of one write say so', async ({ lab }) => {
+  await lab.open('/compare?lab=outbox&scenario=order-placed&crash=service-1/publish%231&strategies=publish-after-commit,publish-before-commit');
+  await lab.at('run').click();
+  await expect(parted(lab).getByRole('definition')).toHaveText([/It will stay\.$/, /It will be taken back\.$/]);
+});
+
+test('whoever asks again and again for a lease has waited once', async ({ lab }) => {
+  await lab.open('/compare?lab=concurrency&scenario=stock&strategies=row-lock,distributed-lock&buyers=4&quantity=4');
+  await lab.at('run').click();
+  await expect(lab.page.getByRole('row', { name: /^Waits/ }).getByRole('cell')).toHaveText(['3', '3']);
+});
+
+test('a single strategy gets another one beside it, also where the database lacks the usual one', async ({ lab }) => {
+  await lab.open('/compare?lab=concurrency&scenario=anomalies&strategies=serializable');
+  await expect(lab.page.getByRole('checkbox', { checked: true })).toHaveCount(2);
 });

@@ -1,7 +1,9 @@
 //! What a run cost, counted from its journal.
 
 mod ids;
+mod outbox;
 mod partitions;
+mod served;
 mod taken_up;
 mod wasted;
 
@@ -11,10 +13,11 @@ use crate::near::{HashMap, HashSet};
 use serde::{Deserialize, Serialize};
 
 use crate::checks::mail::{Mail, is_relay};
-use crate::event::{Effect, Entry, Event, Outcome, Pruned, Reason, Text};
-use crate::names::OUTBOX;
+use crate::event::{Entry, Event, Outcome, Pruned, Reason, Text};
 use ids::Ids;
+use outbox::Outbox;
 use partitions::Partitions;
+use served::Served;
 use taken_up::TakenUp;
 use wasted::Wasted;
 
@@ -27,8 +30,12 @@ const SERVER_FAILED: u16 = 500;
 pub struct Price {
     /// Operations begun.
     pub operations: u64,
-    /// Operations that were done, by whoever took them up after a crash, too.
+    /// Operations that were done, by whoever took them up after a crash, too. Where customers ask services: requests whose order
+    /// was seen to be committed, whether the customer heard of it or not.
     pub done: u64,
+    /// Requests of customers that were known already, and answered without being carried out again.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub replayed: u64,
     /// Operations told "sold out", or that there was not enough money.
     pub sold_out: u64,
     /// Operations that gave up, were declined, or were turned away because the engine refused.
@@ -98,6 +105,11 @@ pub struct Price {
     pub was_slowed: bool,
 }
 
+#[expect(clippy::trivially_copy_pass_by_ref, reason = "serde asks with a reference")]
+fn is_zero(count: &u64) -> bool {
+    *count == 0
+}
+
 /// Counts entry by entry.
 #[derive(Debug, Default)]
 pub struct Meter {
@@ -118,23 +130,16 @@ pub struct Meter {
     outbox: Outbox,
     wasted: Wasted,
     taken_up: TakenUp,
-}
-
-/// How deep the outbox is, and since when.
-#[derive(Debug, Default)]
-struct Outbox {
-    /// By row: since when it waits.
-    waits_us: HashMap<Text, u64>,
-    /// By actor: the rows that its open transaction has put into the outbox.
-    open: HashMap<Text, Vec<Text>>,
-    peak_us: u64,
-    drained_us: Option<u64>,
+    served: Served,
 }
 
 impl Meter {
     /// Takes one entry into account.
     pub fn see(&mut self, entry: &Entry) {
-        self.outbox(entry);
+        self.outbox.see(entry);
+        if self.has_customers {
+            self.served.see(entry);
+        }
         self.price.remembered = self.price.remembered.max(self.ids.see(entry));
         self.price.wasted += self.wasted.see(entry);
         if let Some(began_us) = entry.began_us.filter(|_| entry.step.is_some()) {
@@ -187,6 +192,7 @@ impl Meter {
         self.price.redeliveries = mail.traces.handed_again;
         if self.has_customers {
             self.latencies_us = self.answered_us;
+            (self.price.done, self.price.replayed) = (self.served.carried_out, self.served.replayed);
         } else if self.price.operations == 0 {
             self.latencies_us = mail.traces.waited_us;
         }
@@ -199,60 +205,11 @@ impl Meter {
         let rate = if seconds > 0.0 { answered / seconds } else { 0.0 };
         // Tenths are kept, so that the figure reads the same everywhere.
         price.operations_per_second = (rate * 10.0).round() / 10.0;
-        let drained = self.outbox.drained_us.map(|us| us.saturating_sub(self.outbox.peak_us) as f64 / 1e6);
-        let drain =
-            drained.filter(|seconds| *seconds > 0.0).map(|seconds| price.outbox_peak as f64 / seconds);
-        price.outbox_drain_per_second = (drain.unwrap_or_default() * 10.0).round() / 10.0;
+        self.outbox.tell(&mut price);
         price.p50_us = percentile(&mut self.latencies_us, 50);
         price.p95_us = percentile(&mut self.latencies_us, 95);
         price.p99_us = percentile(&mut self.latencies_us, 99);
         price
-    }
-
-    /// A row counts from its commit to the first time that the broker has its event.
-    fn outbox(&mut self, entry: &Entry) {
-        let actor = entry.actor.clone().unwrap_or_default();
-        let outbox = &mut self.outbox;
-        match &entry.event {
-            Event::Stored { row, effect: Effect::Inserted, committed, .. } if row.table == OUTBOX => {
-                outbox.open.entry(actor.clone()).or_default().push(row.key.clone());
-                if *committed {
-                    self.outbox_grows(&actor, entry.at_us);
-                }
-            }
-            Event::Committed => self.outbox_grows(&actor, entry.at_us),
-            Event::RolledBack | Event::EngineRefused { .. } | Event::Crashed | Event::CutOff(_) => {
-                drop(outbox.open.remove(&actor))
-            }
-            Event::Published { message, .. } => {
-                if let Some(since_us) = outbox.waits_us.remove(&message.id) {
-                    let waited_us = entry.at_us.saturating_sub(since_us);
-                    self.price.outbox_wait_us = self.price.outbox_wait_us.max(waited_us);
-                    if outbox.waits_us.is_empty() {
-                        outbox.drained_us.get_or_insert(entry.at_us);
-                    }
-                }
-            }
-            Event::FinalRead { .. } => {
-                // A row that was passed over waits still, however quickly the others went.
-                outbox.drained_us = outbox.drained_us.filter(|_| outbox.waits_us.is_empty());
-                let waited_us =
-                    outbox.waits_us.values().map(|since_us| entry.at_us.saturating_sub(*since_us));
-                self.price.outbox_wait_us = waited_us.fold(self.price.outbox_wait_us, u64::max);
-            }
-            _ => {}
-        }
-    }
-
-    fn outbox_grows(&mut self, actor: &str, at_us: u64) {
-        let outbox = &mut self.outbox;
-        let rows = outbox.open.remove(actor).unwrap_or_default();
-        outbox.waits_us.extend(rows.into_iter().map(|row| (row, at_us)));
-        let depth = outbox.waits_us.len() as u64;
-        if depth > self.price.outbox_peak {
-            self.price.outbox_peak = depth;
-            (outbox.peak_us, outbox.drained_us) = (at_us, None);
-        }
     }
 
     /// A step that is queued first and blocked then has waited once.

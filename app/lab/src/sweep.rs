@@ -3,6 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use crate::catalog::{Knob, ScenarioCard};
+use crate::knobs::OUTSIDER;
 use crate::schedule::Schedule;
 use crate::spec::{Pace, Spec};
 use crate::verdict::Verdict;
@@ -72,6 +73,9 @@ fn axis(card: &ScenarioCard) -> Option<(&'static Axis, &Knob)> {
 pub fn at(spec: &Spec, card: &ScenarioCard, value: u64) -> Option<Spec> {
     let (axis, many) = axis(card)?;
     let mut spec = Spec { schedule: Schedule::Live, pace: Pace::Instant, ..spec.clone() };
+    // A named step may be of somebody who takes no part, and an outsider's sales are not the strategy's.
+    spec.hardships.clear();
+    spec.workload.entry(OUTSIDER.into()).and_modify(|outsider| *outsider = 0);
     spec.workload.insert(many.name.clone(), value);
     spec.workload.extend(axis.set.iter().map(|(name, value)| ((*name).to_owned(), *value)));
     if let Some(enough) = axis.enough {
@@ -101,12 +105,32 @@ impl Swept {
             gave_up: verdict.price.gave_up,
         }
     }
+
+    /// Of several runs with as many: the one in the middle by its rate, and the most that any of them broke.
+    pub fn middle(mut runs: Vec<Self>) -> Option<Self> {
+        runs.sort_by(|one, other| one.per_second.total_cmp(&other.per_second));
+        let holds = runs.iter().all(|run| run.holds);
+        let breaches = runs.iter().map(|run| run.breaches).max()?;
+        Some(Self { holds, breaches, ..runs.swap_remove(runs.len() / 2) })
+    }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
     use crate::price::Price;
+
+    #[test]
+    fn of_three_runs_the_middle_one_counts_and_no_breach_is_lost() {
+        let run = |(per_second, breaches)| Swept {
+            per_second,
+            breaches,
+            holds: breaches == 0,
+            ..Swept::of(4, &Verdict::default())
+        };
+        let middle = Swept::middle([(90.0, 2), (10.0, 0), (50.0, 0)].map(run).into());
+        assert_eq!(middle, Some(run((50.0, 2))));
+    }
 
     #[test]
     fn who_gives_up_fast_is_not_taken_for_fast() {

@@ -46,10 +46,12 @@ fn figures(price: &Price, has_messages: bool, (is_scheduled, pace): (bool, Pace)
     let is_asked = price.operations > 0;
     // Who was told nothing was not answered, and there may be nobody else.
     let is_answered = is_asked && (price.operations_per_second > 0.0 || price.p99_us > 0);
-    let unknown = price.operations.saturating_sub(price.done + price.sold_out + price.gave_up);
+    let unknown =
+        price.operations.saturating_sub(price.done + price.replayed + price.sold_out + price.gave_up);
     let rows = [
         ("operations", words::OPERATIONS, price.operations.to_string(), is_asked),
         ("done", words::DONE, price.done.to_string(), is_asked && (!has_messages || sells)),
+        ("replayed", words::REPLAYED, price.replayed.to_string(), price.replayed > 0),
         (
             "sold_out",
             words::SOLD_OUT,

@@ -308,7 +308,9 @@ pub fn lock_width(words: &str, large: bool) -> f64 {
 /// Half the width of such words; `large` is for reading from the back of a room.
 pub fn half_width(words: &str, large: bool) -> f64 {
     let letter_px = if large { LARGE_LETTER_PX } else { LETTER_PX };
-    letter_px * words.chars().count() as f64 / 2.0
+    // A figure is a sixth wider than a letter is on average.
+    let width = |letter: char| if letter.is_ascii_digit() { letter_px * 7.0 / 6.0 } else { letter_px };
+    words.chars().map(width).sum::<f64>() / 2.0
 }
 
 fn has_amount(kind: MarkKind) -> bool {

@@ -20,6 +20,9 @@ const BOTTOM: f64 = 40.0;
 const INKS: [Ink; 6] = [Ink::Read, Ink::Done, Ink::Wait, Ink::Transaction, Ink::Text, Ink::Message];
 /// Names at the ends of lines are at least this far apart.
 const NAME_PX: f64 = 15.0;
+/// The radius of the uppermost line's dots, and how much larger those of the lowest are at most.
+const DOT_PX: f64 = 3.0;
+const DOT_GROWS_PX: f64 = 4.5;
 /// From a point to the next, up to so many lines of the grid.
 const GRID_LINES: f64 = 4.0;
 
@@ -47,7 +50,7 @@ pub fn plot(window: f64, values: &[u64], lines: &[Line], across: &str, up: &str)
     };
     let mut shapes = frame(right, values, most, step, across, up);
     let mut names: Vec<(f64, Ink, String)> = Vec::new();
-    for line in lines {
+    for (above, line) in (0..lines.len()).rev().zip(lines) {
         let ink = INKS[line.place % INKS.len()];
         let points: Vec<Point> =
             line.heights.iter().enumerate().map(|(place, height)| at(place, *height)).collect();
@@ -66,7 +69,9 @@ pub fn plot(window: f64, values: &[u64], lines: &[Line], across: &str, up: &str)
                 });
             }
         }
-        let dots = points.iter().map(|&at| Shape::Circle { at, r: 4.0, ink, fill: Fill::Solid });
+        // Who lies below another line still shows around its dots.
+        let r = DOT_PX + above as f64 * (DOT_GROWS_PX / (lines.len() - 1).max(2) as f64);
+        let dots = points.iter().map(|&at| Shape::Circle { at, r, ink, fill: Fill::Solid });
         shapes.extend(dots.collect::<Vec<_>>());
         shapes.push(Shape::Line { points, ink, width: 2.5, dashed: line.dashed });
     }

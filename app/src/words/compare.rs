@@ -46,6 +46,14 @@ pub const RUN_ALL: &str = "Run all on this seed";
 /// Where no strategy is chosen.
 pub const CHOOSE_ONE: &str = "Not started. Choose at least one strategy.";
 
+/// After a refusal that names a knob.
+pub const WORKLOAD_ELSEWHERE: &str = " The workload is changed under \u{201c}The same for all\u{201d}.";
+
+/// Where the address names runs that the server does not have.
+pub fn gone(missing: usize) -> String {
+    format!("Of the runs in the address, the server lacks {missing}. Run them again.")
+}
+
 /// The clock and its buttons.
 pub const CLOCK: &str = "One clock for all runs";
 /// The button that plays all runs.
@@ -101,6 +109,8 @@ pub const SCALES: [&str; 2] = ["One scale", "Fit each"];
 pub const STEPS: [&str; 2] = ["One moment back", "One moment on"];
 /// What a run did that is over where another one goes on.
 pub const NOTHING_MORE: &str = "nothing more.";
+/// After a write that is the same in both runs: what becomes of it, kept or not.
+pub const FATES: [&str; 2] = [" It will stay.", " It will be taken back."];
 /// In the cell of an invariant that the run was not judged by.
 pub const NOT_JUDGED: &str = "not judged";
 /// In place of a ruling that holds because there was nothing that could have broken it.
@@ -109,7 +119,7 @@ pub const NOTHING_TO_JUDGE: &str = "no rows";
 /// In place of a ruling that holds under a strategy that is known to break it.
 pub const HELD_THIS_TIME: &str = "held this time";
 /// The same where the run lacked something that it takes.
-pub const TAKES_MORE: &str = "held; it takes more to break it";
+pub const TAKES_MORE: &str = "held, without what breaks it";
 
 /// How many were done, of all.
 pub fn done(done: u64, all: u64) -> String {
@@ -122,11 +132,11 @@ pub const PRICE: &str = "In a scheduled run time is virtual: it compares the str
 /// Over the plot of throughput.
 pub const SWEEP: &str = "Throughput against contention";
 /// What is measured.
-pub const SWEEP_ABOUT: &str = "Runs each strategy above live, with 1, 2, 4, 8 and 16 at work at the same time. Where a line stays level, more hands get no more done. A dashed line broke an invariant, however fast it was.";
+pub const SWEEP_ABOUT: &str = "Runs each strategy above live, with 1, 2, 4, 8 and 16 at work at the same time. Where a line stays level, more hands get no more done. A dashed line broke an invariant, however fast it was. A solid one proves nothing: the stock is enough for all here, so nothing can be oversold.";
 /// Over the rest.
 pub const SWEEP_HOW: &str = "How it is measured";
 /// What it is worth.
-pub const SWEEP_WORTH: &str = "With a workload of its own: six purchases each, from a stock that is enough for all, so that nothing can be oversold; or a hundred events for all consumers. Real time on this machine, beside whatever else it does: a comparison, no benchmark. Only what was carried out counts as throughput. The time to an answer counts those who gave up, too.";
+pub const SWEEP_WORTH: &str = "With a workload of its own: six purchases each or a hundred events for all consumers, without an outsider and without trouble at named steps. Of runs that are over quickly, the middle one of three counts. Real time on this machine, beside whatever else it does: a comparison, no benchmark. Only what was carried out counts as throughput. The time to an answer counts those who gave up, too.";
 /// The button.
 pub const MEASURE: &str = "Measure";
 /// What the plot counts upwards.

@@ -14,6 +14,8 @@ pub const EMPTY: &str = "Counted when the run is over.";
 pub const OPERATIONS: &str = "Operations";
 /// A figure: what was carried out.
 pub const DONE: &str = "Carried out";
+/// A figure: requests that were known already.
+pub const REPLAYED: &str = "Known, and only answered again";
 /// A figure: what was turned away because there was not enough.
 pub const SOLD_OUT: &str = "Too little left";
 /// A figure: whose attempts ran out.

@@ -6,6 +6,10 @@ use lab::sweep::{self, Swept, VALUES};
 use crate::matrix::MatrixError;
 use crate::runs::Lab;
 
+/// A run that takes less than this is made so many times: one hiccup of the machine would halve its rate.
+const STEADY_US: u64 = 150_000;
+const RUNS_MAX: usize = 3;
+
 impl Lab {
     /// Runs a spec under more and more contention, and tells how many requests were carried out in a second. Nothing is
     /// kept. Whoever drops the future breaks its run off.
@@ -19,8 +23,15 @@ impl Lab {
         let mut points = Vec::new();
         for value in VALUES {
             let Some(spec) = at(value) else { return Err(unfit(&spec.scenario)) };
-            let entries = self.run_headless(spec, |_| ()).await?;
-            points.push(Swept::of(value, &lab::checks::judge(&entries)));
+            let mut runs = Vec::new();
+            while runs.len() < RUNS_MAX {
+                let verdict = lab::checks::judge(&self.run_headless(spec.clone(), |_| ()).await?);
+                runs.push(Swept::of(value, &verdict));
+                if runs.len() == 1 && verdict.price.elapsed_us > STEADY_US {
+                    break;
+                }
+            }
+            points.extend(Swept::middle(runs));
         }
         Ok(points)
     }

@@ -109,7 +109,11 @@ fn price(price: &Price, is_scheduled: bool) -> String {
     let mut lines = Vec::new();
     if price.operations > 0 {
         let operations = counted(price.operations, "operation", "operations");
-        let rare = listed(&[(price.sold_out, "sold out"), (price.gave_up, "gave up")]);
+        let rare = listed(&[
+            (price.replayed, "only answered again"),
+            (price.sold_out, "sold out"),
+            (price.gave_up, "gave up"),
+        ]);
         lines.push(format!("{operations}: {} done{rare}", price.done));
     }
     if price.published > 0 {

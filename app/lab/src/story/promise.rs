@@ -126,7 +126,8 @@ fn held(
         Some(witness) if asked.takes_an_order_alone(witness) && !asked.struck("crash") => {
             "the steps came in an order that does no harm"
         }
-        _ => crate::names::TAKES_MORE,
+        Some(_) => "chance and the order of the steps were kind",
+        None => crate::names::TAKES_MORE,
     };
     let departure = keeps.and_then(|cell| asked.departure(cell, &[]));
     match (keeps, met, breaks, departure) {

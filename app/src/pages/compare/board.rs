@@ -62,6 +62,8 @@ impl Board {
     pub fn new(form: Form, strategies: &[String], shown: Vec<Shown>) -> Self {
         let (scenario, store) = (form.value("scenario"), form.value("engine.store"));
         let chosen = form.shelf.with_value(|catalog| chosen(catalog, (&scenario, &store), strategies));
+        let missing =
+            address::listed(&address::query(), "runs").len().min(COMPARED_MAX).saturating_sub(shown.len());
         let contenders: Vec<Contender> = shown
             .into_iter()
             .map(|Shown { run, entries, .. }| Contender {
@@ -81,7 +83,7 @@ impl Board {
             presenting: RwSignal::new(false),
             fits_each: RwSignal::new(false),
             beside: RwSignal::default(),
-            problem: RwSignal::new(None),
+            problem: RwSignal::new((missing > 0).then(|| words::compare::gone(missing))),
             is_starting: RwSignal::new(false),
             turn: StoredValue::new(0),
         }
@@ -167,7 +169,9 @@ impl Board {
                     Ok(run) => started.push((spec.strategy, run)),
                     // Some of them would pass for the whole comparison.
                     Err(refused) => {
-                        let why = [spec.strategy, refused.detail].join(": ");
+                        let is_of_workload = refused.detail.contains("workload.");
+                        let why = [spec.strategy, refused.detail].join(": ")
+                            + if is_of_workload { words::compare::WORKLOAD_ELSEWHERE } else { "" };
                         board.problem.set(Some(words::not_started(&why)));
                         for (_, run) in started {
                             // It may be over already.
@@ -261,7 +265,7 @@ pub fn address_of(spec: &Spec, catalog: &Catalog) -> String {
 }
 
 /// Those of the strategies that play in the scenario; beside a single one, and without any, the scenario's own pair, as far
-/// as the database has it.
+/// as the database has it, or else the first one that it has.
 fn chosen(catalog: &Catalog, (scenario, store): (&str, &str), strategies: &[String]) -> Vec<String> {
     let mut names: Vec<String> = strategies.to_vec();
     if names.len() < 2
@@ -276,6 +280,10 @@ fn chosen(catalog: &Catalog, (scenario, store): (&str, &str), strategies: &[Stri
         if catalog.strategy(scenario, &name).is_some() && !chosen.contains(&name) {
             chosen.push(name);
         }
+    }
+    if chosen.len() == 1 {
+        let mut others = catalog.strategies_of(scenario).filter(|card| !card.is_missing_on(store));
+        chosen.extend(others.find(|card| card.name != chosen[0]).map(|card| card.name.clone()));
     }
     chosen.truncate(COMPARED_MAX);
     chosen

@@ -14,8 +14,8 @@ use crate::parts::icon::{Icon, Sign};
 use crate::parts::{Shelf, story};
 use crate::testids;
 use crate::words::price::{
-    CALLS, DELIVERIES, DONE, GAVE_UP, OUTBOX_WAIT, PARTITION_PEAK, REDELIVERIES, REFUSALS, SAMPLED, SOLD_OUT,
-    messages, outbox_wait,
+    CALLS, DELIVERIES, DONE, GAVE_UP, OUTBOX_WAIT, PARTITION_PEAK, REDELIVERIES, REFUSALS, REPLAYED, SAMPLED,
+    SOLD_OUT, messages, outbox_wait,
 };
 use crate::words::units::duration;
 use crate::words::{
@@ -83,13 +83,14 @@ pub fn Outcomes(
 }
 
 /// How many figures there are.
-const FIGURES: usize = 15;
+const FIGURES: usize = 16;
 
 /// What a run cost: the figure's name, the figure, and whether it says anything. What is nothing in all runs is left out.
 fn figures(price: &Price) -> [(&'static str, String, bool); FIGURES] {
     let counted = |name, count: u64| (name, count.to_string(), count > 0);
     [
         (DONE, words::done(price.done, price.operations), price.done > 0),
+        counted(REPLAYED, price.replayed),
         counted(SOLD_OUT, price.sold_out),
         counted(GAVE_UP, price.gave_up),
         counted(DELIVERIES, price.deliveries),

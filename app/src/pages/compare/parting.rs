@@ -1,5 +1,6 @@
 //! Where runs of one spec part: what was done before is the same, in the same order.
 
+use lab::checks::mail::is_relay;
 use lab::event::{Asked, Entry, Event, RowRef};
 use lab::tables::is_taken_back;
 use leptos::prelude::*;
@@ -21,11 +22,15 @@ pub fn Partings(
     let all: Vec<_> = runs.iter().map(|(_, run)| run.replay.selected).collect();
     let told = runs.split_first().map(|((first, one), others)| {
         let parting = |(title, other): &(String, Contender)| {
-            let (there, here) = parting(one, other)?;
+            let Parting { there, here, kept } = parting(one, other)?;
             let told = |run: &Contender, seq: Option<u64>| {
                 seq.and_then(|seq| run.replay.entry(seq)).map_or_else(|| words::NOTHING_MORE.to_owned(), |entry| run.replay.said(&entry))
             };
-            let sides = [(first, told(one, there)), (title, told(other, here))];
+            let mut sides = [(first, told(one, there)), (title, told(other, here))];
+            if let Some(is_first_kept) = kept {
+                sides[0].1 += words::FATES[usize::from(!is_first_kept)];
+                sides[1].1 += words::FATES[usize::from(is_first_kept)];
+            }
             let sides = sides.map(|(title, told)| view! { <dt>{title.clone()}</dt><dd>{told}</dd> }).each();
             let strategy = other.strategy.clone();
             let (all, one, other) = (all.clone(), one.replay, other.replay);
@@ -51,26 +56,54 @@ pub fn Partings(
 }
 
 /// The first deeds in which two runs differ, by their entries; none for a run that is over by then.
-fn parting(one: &Contender, other: &Contender) -> Option<(Option<u64>, Option<u64>)> {
+struct Parting {
+    there: Option<u64>,
+    here: Option<u64>,
+    /// Where both write the same and only one keeps it: whether that is the first.
+    kept: Option<bool>,
+}
+
+fn parting(one: &Contender, other: &Contender) -> Option<Parting> {
     one.replay.with_entries(|first| {
         other.replay.with_entries(|second| {
-            let (mut ones, mut others) = (first.iter().filter(is_deed), second.iter().filter(is_deed));
+            let (mut ones, mut others) = (deeds(first), deeds(second));
             loop {
                 let (one, other) = (ones.next(), others.next());
                 one.or(other)?;
-                // A write that stays is another deed than one that is taken back.
-                let fate =
-                    |entry: Option<&Entry>, entries| entry.is_some_and(|entry| is_taken_back(entry, entries));
-                if one.map(deed) != other.map(deed) || fate(one, first) != fate(other, second) {
-                    return Some((one.map(|entry| entry.seq), other.map(|entry| entry.seq)));
+                let is_kept = |entry: Option<&Entry>, entries| {
+                    !entry.is_some_and(|entry| is_taken_back(entry, entries))
+                };
+                let (is_same, kept) = (one.map(deed) == other.map(deed), is_kept(one, first));
+                if !is_same || kept != is_kept(other, second) {
+                    let [there, here] = [one, other].map(|entry| entry.map(|entry| entry.seq));
+                    return Some(Parting { there, here, kept: is_same.then_some(kept) });
                 }
             }
         })
     })
 }
 
+/// Whoever asks for a lease again and again waits once.
+fn deeds(entries: &[Entry]) -> impl Iterator<Item = &Entry> {
+    let mut waiting = Vec::new();
+    entries.iter().filter(move |entry| {
+        let waits = waiting.contains(&&entry.actor);
+        match entry.event {
+            Event::LeaseRefused { .. } if waits => false,
+            Event::LeaseRefused { .. } => {
+                waiting.push(&entry.actor);
+                !is_relay(entry)
+            }
+            _ => {
+                waiting.retain(|actor| **actor != entry.actor);
+                is_deed(entry)
+            }
+        }
+    })
+}
+
 /// Whether an entry changes something, or says that somebody or something was turned away or has to wait.
-fn is_deed(entry: &&Entry) -> bool {
+fn is_deed(entry: &Entry) -> bool {
     matches!(
         entry.event,
         Event::Stored { .. }
@@ -82,6 +115,7 @@ fn is_deed(entry: &&Entry) -> bool {
             | Event::Published { .. }
             | Event::Nacked { .. }
             | Event::Crashed
+            | Event::CallAnswered { .. }
             | Event::Blocked { .. }
             | Event::Queued { .. }
             | Event::OperationEnded { .. }
@@ -100,6 +134,11 @@ fn deed(entry: &Entry) -> (&'static str, Option<&RowRef>, String) {
             (None, outcome.words(Asked::of(entry.operation.as_deref())).to_owned())
         }
         Event::Published { message, .. } => (None, message.id.to_string()),
+        Event::CallAnswered { status, replayed, .. } => (None, format!("{status} {replayed}")),
+        // What it waits for is the strategy's business.
+        Event::Blocked { .. } | Event::Queued { .. } | Event::LeaseRefused { .. } => {
+            return ("waits", None, String::new());
+        }
         _ => (None, String::new()),
     };
     (entry.event.name(), row, what)

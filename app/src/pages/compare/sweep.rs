@@ -52,6 +52,7 @@ pub fn SweepPanel(
             return;
         }
         match untrack(|| board.specs()) {
+            Ok(specs) if specs.is_empty() => problem.set(Some(words::CHOOSE_ONE.to_owned())),
             Ok(specs) => {
                 of.set_value(specs);
                 spawn_local(measure_all(of, shelf, measured, going, problem));

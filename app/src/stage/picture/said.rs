@@ -13,6 +13,8 @@ const NAMED_PX: f64 = 24.0;
 const WIDE_PX: f64 = 44.0;
 /// From the word before to a name: the two must not be read as one.
 const NAME_GAP_PX: f64 = 8.0;
+/// The same between amounts.
+const AMOUNT_GAP_PX: f64 = 2.0;
 /// In a lane that is so high, words may stand on two lines, so far apart.
 const TWO_LINES_PX: f64 = 56.0;
 const WORDS_LINE_PX: f64 = 12.0;
@@ -59,7 +61,7 @@ impl Pen<'_> {
             return None;
         }
         let spelled = self.spelled_out(mark, entry_px);
-        let gap = if spelled.is_some() && self.stage.has_messages() { NAME_GAP_PX } else { 0.0 };
+        let gap = if spelled.is_some() && self.stage.has_messages() { NAME_GAP_PX } else { AMOUNT_GAP_PX };
         let words = spelled.or_else(|| marks::words(mark, entry_px).map(str::to_owned))?;
         // It stands above both lines.
         if mark.kind == MarkKind::Crash {

@@ -163,7 +163,7 @@ async fn trouble_that_was_left_to_chance_and_never_came_is_not_put_down_to_a_luc
     }));
     let told: Vec<String> = story.await.promise.into_iter().map(|pledge| pledge.text).collect();
     assert!(
-        told.iter().any(|text| text.contains("wrong key") && text.contains("not all that it takes")),
+        told.iter().any(|text| text.contains("wrong key") && text.contains("chance and the order")),
         "{told:#?}"
     );
 }

@@ -1,0 +1,72 @@
+//! What an outbox cost: how deep it was, how long a row waited in it, and how fast it was emptied.
+
+use super::Price;
+use crate::event::{Effect, Entry, Event, Text};
+use crate::names::OUTBOX;
+use crate::near::HashMap;
+
+/// How deep the outbox is, and since when.
+#[derive(Debug, Default)]
+pub(super) struct Outbox {
+    /// By row: since when it waits.
+    waits_us: HashMap<Text, u64>,
+    /// By actor: the rows that its open transaction has put into the outbox.
+    open: HashMap<Text, Vec<Text>>,
+    peak: u64,
+    wait_us: u64,
+    peak_us: u64,
+    drained_us: Option<u64>,
+}
+
+impl Outbox {
+    /// A row counts from its commit to the first time that the broker has its event.
+    pub fn see(&mut self, entry: &Entry) {
+        let actor = entry.actor.clone().unwrap_or_default();
+        match &entry.event {
+            Event::Stored { row, effect: Effect::Inserted, committed, .. } if row.table == OUTBOX => {
+                self.open.entry(actor.clone()).or_default().push(row.key.clone());
+                if *committed {
+                    self.grows(&actor, entry.at_us);
+                }
+            }
+            Event::Committed => self.grows(&actor, entry.at_us),
+            Event::RolledBack | Event::EngineRefused { .. } | Event::Crashed | Event::CutOff(_) => {
+                drop(self.open.remove(&actor))
+            }
+            Event::Published { message, .. } => {
+                if let Some(since_us) = self.waits_us.remove(&message.id) {
+                    let waited_us = entry.at_us.saturating_sub(since_us);
+                    self.wait_us = self.wait_us.max(waited_us);
+                    if self.waits_us.is_empty() {
+                        self.drained_us.get_or_insert(entry.at_us);
+                    }
+                }
+            }
+            Event::FinalRead { .. } => {
+                // A row that was passed over waits still, however quickly the others went.
+                self.drained_us = self.drained_us.filter(|_| self.waits_us.is_empty());
+                let waited_us = self.waits_us.values().map(|since_us| entry.at_us.saturating_sub(*since_us));
+                self.wait_us = waited_us.fold(self.wait_us, u64::max);
+            }
+            _ => {}
+        }
+    }
+
+    fn grows(&mut self, actor: &str, at_us: u64) {
+        let rows = self.open.remove(actor).unwrap_or_default();
+        self.waits_us.extend(rows.into_iter().map(|row| (row, at_us)));
+        let depth = self.waits_us.len() as u64;
+        if depth > self.peak {
+            self.peak = depth;
+            (self.peak_us, self.drained_us) = (at_us, None);
+        }
+    }
+
+    /// Writes its figures into a price.
+    pub fn tell(&self, price: &mut Price) {
+        let drained = self.drained_us.map(|us| us.saturating_sub(self.peak_us) as f64 / 1e6);
+        let drain = drained.filter(|seconds| *seconds > 0.0).map(|seconds| self.peak as f64 / seconds);
+        price.outbox_drain_per_second = (drain.unwrap_or_default() * 10.0).round() / 10.0;
+        (price.outbox_peak, price.outbox_wait_us) = (self.peak, self.wait_us);
+    }
+}
