@@ -17,7 +17,7 @@ use crate::short::shortened;
 use crate::split::{Part, Pieces};
 
 /// Part of the key of the kept result: to be changed when the settings below change.
-const SETTINGS: &str = "wasm-bindgen 0.2.130, web, no typescript, no names, trapped, split 0.2.4, merged, alike side by side, short names, long texts whole";
+const SETTINGS: &str = "wasm-bindgen 0.2.130, web, no typescript, no names, trapped, split 0.2.4, later without hydration, merged, alike side by side, short names, long texts whole";
 
 /// The folder for what is loaded later.
 const PARTS: &str = "parts";

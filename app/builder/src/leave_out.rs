@@ -23,6 +23,9 @@ use wasmparser::{CustomSectionReader, KnownCustom, Parser, Payload};
 pub const NEVER_CALLED: [(&str, u64); 3] =
     [("hydrate_async", 64), ("8elements17h", 12), ("4core3fmt5float", 1)];
 
+/// What the names of the functions contain that have a view find its elements in the document.
+const HYDRATION: &str = "8into_any19hydrate_from_server";
+
 /// The notes of the linker about what stands where in the functions.
 const NOTES: &str = "reloc.CODE";
 /// The instructions that a trap is made of.
@@ -56,6 +59,19 @@ pub fn trapped(wasm: &[u8]) -> Result<Vec<u8>> {
         }
     }
     without_notes(wasm, &bytes, &gone)
+}
+
+/// Puts traps in place of what brings a view to life, in a piece of the program whose views are all drawn anew. Nothing else
+/// takes the same arguments, so nobody else goes by this name.
+pub fn without_hydration(piece: &mut Module) {
+    let is_it = |name: &str| name.contains(HYDRATION);
+    for function in piece.funcs.iter_mut().filter(|function| function.name.as_deref().is_some_and(is_it)) {
+        if let FunctionKind::Local(local) = &mut function.kind {
+            let mut body = local.builder_mut().func_body();
+            body.instrs_mut().clear();
+            body.unreachable();
+        }
+    }
 }
 
 /// Where a function ends in its section.
@@ -147,6 +163,16 @@ mod tests {
         assert_eq!(instructions_left("view::hydrate_async::closure", 100), 1);
         assert_eq!(instructions_left("7Element8elements17h0", 20), 1);
         assert_eq!(instructions_left("_RNv_4core3fmt5floatd_7Display3fmt", 8), 1);
+    }
+
+    #[test]
+    fn a_piece_that_is_drawn_anew_keeps_what_builds_a_view_and_not_what_finds_one() {
+        let left = |name| {
+            let mut piece = Module::from_buffer(&module_with(name, 100)).unwrap();
+            without_hydration(&mut piece);
+            piece.funcs.iter_local().map(|(_, body)| body.size()).sum::<u64>()
+        };
+        assert_eq!((left("8into_any19hydrate_from_server17h0"), left("8into_any5build17h0")), (1, 101));
     }
 
     #[test]

@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context, Result, anyhow};
 use walrus::ModuleConfig;
 
-use crate::leave_out::trapped;
+use crate::leave_out::{trapped, without_hydration};
 use crate::merge::merged;
 
 /// Under this name the glue asks for what loads the parts. No such file is served: [`with_loader`] puts it into the glue.
@@ -69,7 +69,7 @@ fn main_file(folder: &Path) -> PathBuf {
     folder.join("main.wasm")
 }
 
-/// Without names and types that nobody uses, which wasm-bindgen takes out of the first piece alone.
+/// Without names and types that nobody uses, which wasm-bindgen takes out of the first piece alone, and without hydration.
 fn lean(wasm: &[u8]) -> Result<Vec<u8>> {
     let mut module = ModuleConfig::new()
         .strict_validate(false)
@@ -77,6 +77,7 @@ fn lean(wasm: &[u8]) -> Result<Vec<u8>> {
         .generate_producers_section(false)
         .parse(wasm)?;
     module.customs.remove_raw("target_features");
+    without_hydration(&mut module);
     walrus::passes::gc::run(&mut module);
     Ok(module.emit_wasm())
 }

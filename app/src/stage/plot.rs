@@ -57,7 +57,8 @@ pub fn plot(window: f64, values: &[u64], lines: &[Line], across: &str, up: &str)
         // Lines that lie on each other are told apart by their last figure.
         if let Some(((_, y), last)) = points.last().zip(line.heights.last()) {
             let words = format!("{} {}", whole(*last), line.name);
-            names.push((*y, ink, if is_narrow { whole(*last) } else { words.clone() }));
+            let place = names.partition_point(|(other, ..)| other >= y);
+            names.insert(place, (*y, ink, if is_narrow { whole(*last) } else { words.clone() }));
             if is_narrow {
                 height += NAME_PX + 3.0;
                 shapes.push(Shape::Text {
@@ -117,9 +118,8 @@ fn frame(right: f64, values: &[u64], most: f64, step: f64, across: &str, up: &st
     shapes
 }
 
-/// The names at the ends of their lines, none over another and none below the ground: they pile up from there.
-fn named(x: f64, mut names: Vec<(f64, Ink, String)>) -> Vec<Shape> {
-    names.sort_by(|(one, ..), (other, ..)| other.total_cmp(one));
+/// The names at the ends of their lines, from the lowest up, none over another and none below the ground: they pile up from there.
+fn named(x: f64, names: Vec<(f64, Ink, String)>) -> Vec<Shape> {
     let mut free = f64::INFINITY;
     let mut shapes = Vec::new();
     for (left, (y, ink, words)) in (1..=names.len()).rev().zip(names) {
