@@ -26,7 +26,37 @@ impl Default for Starting {
     }
 }
 
-/// The link. A challenge that is being solved goes on with the run.
+impl Starting {
+    /// Starts a run, and goes to the workbench with it. A challenge that is being solved goes on there.
+    pub fn start(self, spec: Spec, shelf: Shelf) {
+        let Self { is_on, problem } = self;
+        if is_on.get_untracked() {
+            return;
+        }
+        is_on.set(true);
+        problem.set(None);
+        spawn_local(async move {
+            match client::start(&spec).await {
+                Ok(run) => {
+                    let mut pairs = shelf.with_value(|catalog| lab::query::pairs(&spec, catalog));
+                    pairs.push((RUN_KEY.to_owned(), run.id));
+                    pairs.extend(address::said(CHALLENGE_KEY).map(|name| (CHALLENGE_KEY.to_owned(), name)));
+                    // Whoever comes back may find this page as it was left.
+                    window_event_listener_untyped("pageshow", move |_| {
+                        is_on.try_set(false);
+                    });
+                    browser::go(&format!("/labs/{}{}#{}", spec.lab, encode(&pairs), browser::OUTCOME));
+                }
+                Err(refused) => {
+                    problem.set(Some(refused.detail));
+                    is_on.set(false);
+                }
+            }
+        });
+    }
+}
+
+/// The link.
 #[component]
 pub fn Play(
     /// The run.
@@ -42,35 +72,10 @@ pub fn Play(
     /// What is on it.
     children: Children,
 ) -> impl IntoView {
-    let Starting { is_on, problem } = starting;
-    let challenge = address::said(CHALLENGE_KEY);
     let href = workbench_of(&spec, shelf);
     let play = move |event: web_sys::MouseEvent| {
         event.prevent_default();
-        if is_on.get_untracked() {
-            return;
-        }
-        is_on.set(true);
-        problem.set(None);
-        let (spec, challenge) = (spec.clone(), challenge.clone());
-        spawn_local(async move {
-            match client::start(&spec).await {
-                Ok(run) => {
-                    let mut pairs = shelf.with_value(|catalog| lab::query::pairs(&spec, catalog));
-                    pairs.push((RUN_KEY.to_owned(), run.id));
-                    pairs.extend(challenge.map(|name| (CHALLENGE_KEY.to_owned(), name)));
-                    // Whoever comes back may find this page as it was left.
-                    window_event_listener_untyped("pageshow", move |_| {
-                        is_on.try_set(false);
-                    });
-                    browser::go(&format!("/labs/{}{}#{}", spec.lab, encode(&pairs), browser::OUTCOME));
-                }
-                Err(refused) => {
-                    problem.set(Some(refused.detail));
-                    is_on.set(false);
-                }
-            }
-        });
+        starting.start(spec.clone(), shelf);
     };
     view! {
         <a class=class href=href data-testid=testid on:click=play>

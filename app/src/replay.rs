@@ -318,7 +318,16 @@ impl Replay {
         if by.unsigned_abs() == 1 && self.step_evidence(by) {
             return;
         }
-        self.go_to(untrack(|| self.moment()).saturating_add_signed(by));
+        let Some(picked) = self.selected.get_untracked().filter(|_| by.unsigned_abs() == 1) else {
+            self.selected.set(None);
+            return self.go_to(untrack(|| self.moment()).saturating_add_signed(by));
+        };
+        // The pick goes along, and so does the end of what is shown, if it was there.
+        let to = (picked as usize).saturating_add_signed(by).clamp(1, self.count.get_untracked().max(1));
+        if self.position.get_untracked() == Some(picked as usize) {
+            self.seek(to);
+        }
+        self.select(to as u64);
     }
 
     /// Shows the run up to this many entries, and ends whatever was playing.

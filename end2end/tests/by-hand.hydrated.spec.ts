@@ -195,7 +195,6 @@ test('a finished run is taken over from a moment, and its moves are played under
   await lab.page.waitForURL(/\/labs\/concurrency\?.*schedule=by-hand/);
   await lab.isAwake();
   await expect(lab.at('choices')).toHaveValue('buyer-1/read#1\nbuyer-2/read#1\nbuyer-1/write#1');
-  await lab.at('run').click();
   await waits(lab);
   await expect(lab.at('choose-buyer-1')).toContainText('is done');
   await lab.at('choose-buyer-2').click();

@@ -291,3 +291,16 @@ test('what if: the run is played once more with trouble at the entry that is pic
   const again = await lab.api.journal(lab.runId());
   expect(again.find(({ event }) => event.type === 'crashed')).toMatchObject({ actor: 'buyer-1', step: 'write#1' });
 });
+
+test('panels and steps go by the entry that is picked, and a statement that waits is shown as sent', async ({ lab }) => {
+  await lab.open('/labs/concurrency?scenario=stock&strategy=row-lock&schedule=recorded&choices=buyer-1/begin%231,buyer-2/begin%231&pace=instant');
+  const run = await lab.run();
+  const wait = (await lab.api.journal(run.id)).find(({ event }) => event.type === 'blocked')!.seq;
+  await lab.open(`/runs/${run.id}?picked=${wait}`);
+  await expect(lab.at('wait-graph')).toContainText(`after entry ${wait}`);
+  await expect(lab.at('wait-graph')).not.toContainText('Nobody waits');
+  await expect(lab.at('inspector-sql')).toContainText(/begin immediate.*waits for its answer/s);
+  await lab.at('step-forward').click();
+  await expect(lab.page).toHaveURL(new RegExp(`picked=${wait + 1}`));
+  await expect(lab.at('scrubber')).toHaveValue(String(wait + 1));
+});

@@ -10,6 +10,8 @@ use crate::spec::{EVENT, Hardship, HardshipKind, Selector, Spec};
 const POSTGRES: &str = "postgres";
 /// For how long a machine is gone, in milliseconds of run time.
 const GONE_MS: u64 = 3_000;
+/// Who publishes where there is no database before the broker.
+const PUBLISHER: &str = "publisher";
 /// Who calls the services of a checkout, and the steps in which they do their part.
 const COORDINATOR: &str = "coordinator";
 const SERVED: [&str; 3] = ["reserve", "pay", "ship"];
@@ -44,13 +46,28 @@ pub fn hardships_at(entry: &Entry, spec: &Spec, strikes: &Sorted<String, String>
     struck.flat_map(gone).filter(|hardship| !spec.hardships.contains(hardship)).collect()
 }
 
-/// Whether an entry hands out a message that was handed out before: trouble that names the message would strike there instead.
-pub fn is_copy(entry: &Entry, entries: &[Entry]) -> bool {
-    let Event::Delivered { message, .. } = &entry.event else { return false };
+/// Whether a hardship that is set for this entry would strike at an earlier one: one that names a message at its first delivery,
+/// a crash or a standstill before the step began to wait.
+pub fn strikes_earlier(kind: HardshipKind, entry: &Entry, entries: &[Entry]) -> bool {
     let mut earlier = entries.iter().take_while(|other| other.seq < entry.seq);
-    earlier.any(
-        |other| matches!(&other.event, Event::Delivered { message: first, .. } if first.id == message.id),
-    )
+    earlier.any(|other| match (&other.event, &entry.event) {
+        (Event::Delivered { message: first, .. }, Event::Delivered { message, .. }) => {
+            kind.strikes_message() && first.id == message.id
+        }
+        (Event::Blocked { .. } | Event::Queued { .. }, _) => {
+            matches!(kind, HardshipKind::Crash | HardshipKind::Pause)
+                && (&other.actor, &other.step) == (&entry.actor, &entry.step)
+        }
+        _ => false,
+    })
+}
+
+/// Whether a crash may move other trouble: steps are counted, and whoever starts again takes some of them twice.
+pub fn may_shift(spec: &Spec, crash: &Hardship) -> bool {
+    let actor = &crash.at.actor;
+    crash.kind == HardshipKind::Crash
+        && actor != PUBLISHER
+        && spec.hardships.iter().any(|other| other.at.actor == *actor && other.kind != HardshipKind::Crash)
 }
 
 /// The spec with the crashes that these entries tell: in a live run a hand makes them, and the spec knows nothing of it.
@@ -90,6 +107,13 @@ pub fn with(spec: &Spec, hardship: Hardship, moves: Vec<Choice>) -> Option<Spec>
         let struck = choices.iter().position(|choice| Selector::from(choice.clone()) == hardship.at);
         choices.truncate(struck.unwrap_or(choices.len()));
     }
+    // The publisher takes the step again, with the same message: trouble that was set for that message follows it.
+    if hardship.kind == HardshipKind::Crash && hardship.at.actor == PUBLISHER {
+        let Selector { actor, step, nth } = &hardship.at;
+        for Hardship { at, .. } in &mut spec.hardships {
+            at.nth += u64::from(at.actor == *actor && at.step == *step && at.nth >= *nth);
+        }
+    }
     spec.hardships.push(hardship);
     Some(spec)
 }
@@ -106,8 +130,10 @@ fn name_of(message: &Message) -> Selector {
 /// Whether a hardship that strikes steps means something at one in which this happened.
 fn strikes_step(kind: HardshipKind, (step, event): (&str, &Event), spec: &Spec, example: &str) -> bool {
     match kind {
-        HardshipKind::Crash => !matches!(event, Event::Crashed),
         HardshipKind::Pause => true,
+        // The step was not taken.
+        _ if matches!(event, Event::Crashed) => false,
+        HardshipKind::Crash => true,
         HardshipKind::LateAnswer => matches!(event, Event::Called { .. }),
         // The answer to a commit is lost with the connection, and SQLite has none.
         HardshipKind::LostAnswer if matches!(event, Event::Committed) => {

@@ -12,7 +12,6 @@ use super::lost::{Lost, unreadable};
 use super::runs::PAGE;
 use super::screen::{Screen, run_state};
 use crate::address;
-use crate::browser;
 use crate::client;
 use crate::draft::{PRESENT_KEY, encode};
 use crate::following;
@@ -21,6 +20,7 @@ use crate::live::{Each, attribute, effect, flag, piece, piece_when, press, text}
 use crate::page_data::{Parcel, Shown};
 use crate::parts::Shelf;
 use crate::parts::keys::RunKeys;
+use crate::play::Starting;
 use crate::replay::{Connection, Replay};
 use crate::testids;
 use crate::words::{run as words, summary, units};
@@ -61,11 +61,9 @@ fn RunBody(shown: Shown, shelf: Shelf) -> impl IntoView {
     let replay = Replay::of(run, entries);
     replay.story.set(story);
     let hand = Hand::new(replay);
+    let starting = Starting { problem: hand.problem, ..Starting::default() };
     let take_over = Callback::new(move |()| match replay.taken_over() {
-        Ok(spec) => {
-            let query = shelf.with_value(|catalog| encode(&lab::query::pairs(&spec, catalog)));
-            browser::go(&format!("/labs/{}{query}", spec.lab));
-        }
+        Ok(spec) => starting.start(spec, shelf),
         Err(why) => hand.problem.set(Some(why.to_owned())),
     });
     // Whoever follows looks from afar, and touches nothing.

@@ -3,7 +3,7 @@
 use lab::event::Entry;
 use lab::knobs::RELAY_KILLED_MS;
 use lab::schedule::{self, Choice, Schedule};
-use lab::spec::{Hardship, Spec};
+use lab::spec::{Hardship, HardshipKind, Spec};
 use lab::what_if;
 use leptos::prelude::*;
 
@@ -12,6 +12,7 @@ use crate::parts::Shelf;
 use crate::play::{Play, Starting};
 use crate::replay::Replay;
 use crate::testids;
+use crate::words::replay_bar::TOO_MANY_MOVES;
 use crate::words::what_if as words;
 
 /// A link for each trouble that can strike there; nothing before the run is over.
@@ -24,10 +25,7 @@ pub fn WhatIf(
 ) -> impl IntoView {
     let starting = Starting::default();
     let links = piece(move || {
-        let others = others(replay, shelf);
-        if others.is_empty() {
-            return ().into_any();
-        }
+        let (others, caveat) = others(replay, shelf)?;
         let links = others.into_iter().map(|(hardship, spec)| {
             view! {
                 <Play spec shelf starting class="" testid=testid(&hardship)>
@@ -35,8 +33,8 @@ pub fn WhatIf(
                 </Play>
             }
         });
-        let caveat = replay.is_live().then(|| view! { <span class="quiet">{words::NOT_THE_SAME}</span> });
-        view! { <p class="what-if"><strong>{words::WHAT_IF}</strong>{links.each()}{caveat}</p> }.into_any()
+        let caveat = caveat.map(|words| view! { <span class="quiet">{words}</span> });
+        Some(view! { <p class="what-if"><strong>{words::WHAT_IF}</strong>{links.each()}{caveat}</p> })
     });
     view! {
         {links}
@@ -49,21 +47,32 @@ fn testid(hardship: &Hardship) -> String {
     format!("{}-{}{gone}", testids::WHAT_IF, hardship.name())
 }
 
-/// What may strike at the entry that is picked, each with the run that meets with it.
-fn others(replay: Replay, shelf: Shelf) -> Vec<(Hardship, Spec)> {
-    let spec = replay.run.with(|run| run.as_ref().map(|run| run.spec.clone()));
-    let (Some(entry), Some(spec)) = (replay.picked().filter(|_| replay.is_over()), spec) else {
-        return Vec::new();
-    };
-    let struck = shelf.with_value(|catalog| {
+/// A trouble, and the run that meets with it.
+type Other = (Hardship, Spec);
+
+/// What may strike at the entry that is picked, and what is to be said beside it; nothing where nothing can strike.
+fn others(replay: Replay, shelf: Shelf) -> Option<(Vec<Other>, Option<&'static str>)> {
+    let spec = replay.run.with(|run| run.as_ref().map(|run| run.spec.clone()))?;
+    let entry = replay.picked().filter(|_| replay.is_over())?;
+    let mut struck = shelf.with_value(|catalog| {
         let card = catalog.scenario(&spec.lab, &spec.scenario)?;
         Some(what_if::hardships_at(&entry, &spec, &card.strikes))
-    });
+    })?;
+    replay
+        .with_entries(|entries| struck.retain(|each| !what_if::strikes_earlier(each.kind, &entry, entries)));
+    let may_shift = what_if::may_shift(
+        &spec,
+        struck.iter().find(|each| each.kind == HardshipKind::Crash).or(struck.first())?,
+    );
     let (again, moves) = replay.with_entries(|entries| course(spec, entries, entry.seq));
     let run = |hardship: Hardship| Some((hardship.clone(), what_if::with(&again, hardship, moves.clone())?));
-    let is_copy = replay.with_entries(|entries| what_if::is_copy(&entry, entries));
-    let here = struck.into_iter().flatten().filter(|hardship| !(is_copy && hardship.kind.strikes_message()));
-    here.filter_map(run).collect()
+    let others: Vec<Other> = struck.into_iter().filter_map(run).collect();
+    let caveats = [
+        (others.is_empty(), TOO_MANY_MOVES),
+        (replay.is_live(), words::NOT_THE_SAME),
+        (may_shift, words::MAY_SHIFT),
+    ];
+    Some((others, caveats.into_iter().find_map(|(is_due, words)| is_due.then_some(words))))
 }
 
 /// How a run went up to an entry, where its seed does not say so: the moves, if an address can hold them, and who crashed.
@@ -77,5 +86,7 @@ fn course(spec: Spec, entries: &[Entry], seq: u64) -> (Spec, Vec<Choice>) {
     {
         *every_ms = 0;
     }
-    (spec, schedule::for_an_address(entries).unwrap_or_default())
+    // Of a long run the moves up to there will do; the seed decides the rest.
+    let up_to_there = || schedule::for_an_address(entries.get(..seq as usize)?);
+    (spec, schedule::for_an_address(entries).or_else(up_to_there).unwrap_or_default())
 }

@@ -87,7 +87,7 @@ fn EntryDetails(entry: Entry, replay: Replay) -> impl IntoView {
             <code>{entry.event.name()}</code>
         </h3>
         <p>{untrack(|| replay.said(&entry))}</p>
-        <div data-testid=testids::INSPECTOR_SQL>{sent(&entry)}</div>
+        <div data-testid=testids::INSPECTOR_SQL>{sent(&entry, replay)}</div>
         {causes}
         {effects}
         {replaced.collect::<Vec<_>>()}
@@ -146,7 +146,16 @@ pub fn has_sent(entry: &Entry) -> bool {
 
 /// What was sent in the step of an entry: its SQL with the values, or the request that was made in place of SQL. The
 /// answer is what the entry says.
-pub fn sent(entry: &Entry) -> AnyView {
+pub fn sent(entry: &Entry, replay: Replay) -> AnyView {
+    if matches!(entry.event, Event::Blocked { .. }) {
+        // A statement is written down with its answer.
+        let is_answer = |later: &&Entry| later.seq > entry.seq && later.actor == entry.actor;
+        replay.count.track();
+        let answer = replay.with_entries(|entries| entries.iter().find(is_answer).cloned());
+        let answer = answer.filter(|answer| answer.step == entry.step && !answer.sql.is_empty());
+        let words = words::unanswered(answer.as_ref().map(|answer| answer.seq));
+        return view! { {answer.map(|answer| statements(&answer))} <p class="quiet">{words}</p> }.into_any();
+    }
     if let Event::Called { request, .. } | Event::ServiceRead { request, .. } = &entry.event {
         let request = as_text(request);
         return view! { <ol class="sql"><li><pre><code>{request}</code></pre></li></ol> }.into_any();
@@ -154,6 +163,10 @@ pub fn sent(entry: &Entry) -> AnyView {
     if entry.sql.is_empty() {
         return view! { <p class="quiet">{words::NO_SQL}</p> }.into_any();
     }
+    statements(entry)
+}
+
+fn statements(entry: &Entry) -> AnyView {
     let statements = entry.sql.iter().map(|statement| {
         let values = statement.values.iter().enumerate();
         let values: Vec<_> = values.map(|(i, value)| format!("{}: {value}", i + 1)).collect();

@@ -44,6 +44,7 @@ fn figures(price: &Price, has_messages: bool, (is_scheduled, pace): (bool, Pace)
     let has_broker = has_messages && price.published + price.outbox_peak > 0;
     let has_outbox = price.outbox_peak > 0;
     let is_asked = price.operations > 0;
+    let may_sell_out = is_asked && (!has_messages || price.sold_out > 0);
     // Who was told nothing was not answered, and there may be nobody else.
     let is_answered = is_asked && (price.operations_per_second > 0.0 || price.p99_us > 0);
     let unknown =
@@ -52,12 +53,7 @@ fn figures(price: &Price, has_messages: bool, (is_scheduled, pace): (bool, Pace)
         ("operations", words::OPERATIONS, price.operations.to_string(), is_asked),
         ("done", words::DONE, price.done.to_string(), is_asked && (!has_messages || sells)),
         ("replayed", words::REPLAYED, price.replayed.to_string(), price.replayed > 0),
-        (
-            "sold_out",
-            words::SOLD_OUT,
-            price.sold_out.to_string(),
-            is_asked && (!has_messages || price.sold_out > 0),
-        ),
+        ("sold_out", words::SOLD_OUT, price.sold_out.to_string(), may_sell_out),
         ("gave_up", words::GAVE_UP, price.gave_up.to_string(), is_asked && (!has_messages || sells)),
         ("unknown", words::UNKNOWN, unknown.to_string(), unknown > 0),
         ("published", words::PUBLISHED, price.published.to_string(), has_broker),

@@ -45,11 +45,11 @@ impl Replay {
         self.proof.with_value(|proof| Some((number, proof.len(), proof.get(number.checked_sub(1)?)?.clone())))
     }
 
-    /// Where the scrubber and the panels of tables, outbox and waits stand (tracked). The lanes show a proof as a whole; they go along
-    /// with its pieces.
+    /// Where the scrubber and the panels of tables, outbox and waits stand (tracked): at the entry that is picked, or the piece
+    /// of a proof that was lit last. The lanes show what came after it, too.
     pub fn moment(&self) -> usize {
         let shown = self.shown();
-        self.lit.with(|lit| lit.last().map_or(shown, |seq| shown.min(*seq as usize)))
+        self.focus().map_or(shown, |seq| shown.min(seq as usize))
     }
 
     /// A panel's title, with its moment where the lanes show more than that (tracked).

@@ -30,8 +30,7 @@ impl Replay {
     /// # Errors
     /// A sentence, when there are too many of them for an address.
     pub fn taken_over(&self) -> Result<Spec, &'static str> {
-        let picked = self.selected.get_untracked().map_or(usize::MAX, |seq| seq as usize);
-        let shown = untrack(|| self.moment()).min(picked);
+        let shown = untrack(|| self.moment());
         let mut choices =
             self.with_entries(|entries| schedule::of_journal(&entries[..shown.min(entries.len())]));
         // Where all moves were made nothing is left to choose: then the last one is the reader's.

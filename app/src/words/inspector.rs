@@ -28,6 +28,13 @@ pub fn later_by(actor: &str) -> String {
 pub const RAW: &str = "What two runs need not share";
 /// Where no statement was sent.
 pub const NO_SQL: &str = "No SQL ran in this step.";
+
+/// Of a statement that waits for a lock, and the entry of its answer if there is one.
+pub fn unanswered(answer: Option<u64>) -> String {
+    let when = answer.map(|seq| format!(": that is entry {seq}")).unwrap_or_default();
+    format!("The statement is sent and waits for its answer{when}.")
+}
+
 /// Before a statement's values.
 pub const VALUES: &str = "Values ";
 

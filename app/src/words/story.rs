@@ -21,4 +21,6 @@ pub fn given_up(times: u64) -> String {
 }
 
 /// Before a caveat, in the line above the picture.
-pub const BUT: &str = "But ";
+pub fn but(caveat: &str) -> String {
+    format!("But {}", caveat.replacen("Nobody", "nobody", 1))
+}

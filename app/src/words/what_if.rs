@@ -6,6 +6,8 @@ use lab::spec::{Hardship, HardshipKind};
 pub const WHAT_IF: &str = "What if";
 /// Behind them, where the run was live.
 pub const NOT_THE_SAME: &str = "The order of a live run is followed as far as it can be; what the clock decided, such as an outage, may fall elsewhere.";
+/// Behind them, where other trouble is set for a step of the same process.
+pub const MAY_SHIFT: &str = "Who starts again takes some steps twice, so the other trouble of this process may strike another of them.";
 
 /// On a link: what would have happened there.
 pub fn had(hardship: &Hardship) -> &'static str {

@@ -72,7 +72,7 @@ pub(super) fn Caption(
             return Some(view! { <code>{pieces.each()}</code> }.into_any());
         }
         // That nothing was sent is news for whoever asks.
-        (is_picked() || has_sent(&entry)).then(|| sent(&entry))
+        (is_picked() || has_sent(&entry)).then(|| sent(&entry, replay))
     });
     // Its room is there before anything is picked, so that a press on the picture does not move the picture. What needs more
     // scrolls in it.

@@ -29,7 +29,7 @@ pub fn html(story: &Story) -> String {
                 words::story::UNTESTED.to_owned() + &link.unwrap_or_default()
             }
             // It stands below the words that every invariant holds.
-            Kind::Caveat => words::story::BUT.to_owned() + &line(sentence),
+            Kind::Caveat => words::story::but(&line(sentence)),
             _ => line(sentence),
         });
         let first = first.unwrap_or_default() + &given_up(&story.why).unwrap_or_default();

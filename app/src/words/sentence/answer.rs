@@ -16,7 +16,7 @@ pub(super) fn answered(outcome: &Outcome, asked: Asked) -> String {
         Outcome::Refused(Reason::NotThere) if is_service => {
             "answers \u{201c}not there\u{201d}: nothing is changed.".into()
         }
-        Outcome::Unknown(why) if is_service => format!("answers nobody: {why}"),
+        Outcome::Unknown(why) if is_service => format!("answers nobody: {why}."),
         Outcome::Done | Outcome::Refused(Reason::SoldOut | Reason::NotCovered | Reason::Declined) => {
             format!("is told \u{201c}{}\u{201d}.", outcome.words(asked))
         }

@@ -61,3 +61,23 @@ async fn the_others_go_on_while_somebody_stands_still_in_a_recorded_order() {
     let entries = run(&lab, what_if::with(&by_hand, pause, moves).expect("a short run")).await;
     assert!(verdict(&calm).holds() && verdict(&entries).is_broken());
 }
+
+#[tokio::test]
+async fn a_crash_of_the_publisher_leaves_the_same_message_unreadable() {
+    let (lab, _folder) = open_lab().await;
+    let put_aside = |entries: &[Entry]| {
+        entries.iter().find_map(|entry| match &entry.event {
+            Event::DeadLettered(letter) => Some(letter.message.to_string()),
+            _ => None,
+        })
+    };
+    let calm = run_at(&lab, "/labs/messages?deliveries_max=1&poison=publisher/publish%232").await;
+    let Event::Header(header) = &calm[0].event else { panic!("no header") };
+    assert_eq!(put_aside(&calm).as_deref(), Some("order-1.paid"));
+    for nth in 1..=3 {
+        let at = format!("publisher/publish#{nth}").parse::<schedule::Choice>().expect("a step").into();
+        let crash = Hardship { kind: HardshipKind::Crash, at, for_ms: None };
+        let spec = what_if::with(&header.spec, crash, Vec::new()).expect("by its seed");
+        assert_eq!(put_aside(&run(&lab, spec).await), put_aside(&calm), "before publication {nth}");
+    }
+}
