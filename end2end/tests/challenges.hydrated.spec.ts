@@ -82,7 +82,7 @@ test('on a phone the standstills to choose from stand right below the answer', a
   await expect(lab.at('crash-points-buyer-1/write#1')).toBeInViewport({ ratio: 1 });
   await expect(lab.at('another-crash')).toHaveCount(0);
   await lab.another(() => lab.at('crash-points-buyer-1/release#1').click());
-  await expect(lab.at('another-crash')).toHaveText('Take the standstills back');
+  await expect(lab.at('another-crash')).toHaveText('Choose standstills anew');
 });
 
 test('the last challenge is solved stage by stage, and a weak stage is named', async ({ lab }) => {
@@ -111,13 +111,17 @@ test('standstills are named in the form, and no more than there are', async ({ l
   await says(lab, 'solved', /is broken/);
 });
 
-test('standstills are chosen from the steps of the run, and the oldest makes room', async ({ lab }) => {
+test('standstills are chosen from the steps of the run, as long as one is left', async ({ lab }) => {
   await takes(lab, 'the-late-fence');
   await lab.run();
-  for (const step of ['buyer-1/release#1', 'buyer-1/write#1', 'buyer-2/write#1']) {
-    await says(lab, 'not-yet', /holds in this run/);
-    await lab.another(() => lab.at(`crash-points-${step}`).click());
-  }
+  const stands = (step: string) => lab.another(() => lab.at(`crash-points-${step}`).click());
+  await stands('buyer-1/release#1');
+  await stands('buyer-2/release#1');
+  await says(lab, 'not-yet', /holds in this run/);
+  await expect(lab.at('crash-points')).toHaveCount(0);
+  await lab.another(() => lab.at('another-crash').click());
+  await stands('buyer-1/write#1');
+  await stands('buyer-2/write#1');
   await says(lab, 'solved', /is broken/);
 });
 

@@ -66,3 +66,13 @@ test('a double click holds a message, and does not release it again', async ({ l
   await lab.at('stop').click();
   await expect(lab.state).toHaveAttribute('data-run-state', 'interrupted');
 });
+
+test('a crash is tried on the moves of the hand, and a move on the tray is no place for one', async ({ lab }) => {
+  await begins(lab, TRAY_ADDRESS);
+  await swap(lab, () => lab.at('tray-earlier-order-1.paid').click());
+  await goesBack(lab);
+  await lab.at('crash-points').locator('summary').click();
+  await expect(lab.at('crash-points')).not.toContainText('network/');
+  await lab.another(() => lab.at('crash-points-consumer-1/ack#2').click());
+  await lab.rules('view-never-goes-back', 'broken');
+});

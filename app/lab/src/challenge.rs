@@ -212,8 +212,16 @@ impl Challenge {
         let found = here
             .or_else(|| breaches.iter().find(is_it))
             .or_else(own)
-            .or_else(|| breaches.iter().find(is_near));
-        found.map(|breach| breach.premises(spec, &breaches, catalog))
+            .or_else(|| breaches.iter().find(is_near))?;
+        let premises = found.premises(spec, &breaches, catalog);
+        // Among the promises of five stages, the premises alone do not say which one is meant.
+        let named = catalog.invariant(&found.cell.invariant).filter(|_| self.means == Means::Stages);
+        Some(
+            named.map_or_else(
+                || premises.clone(),
+                |card| format!("\u{201c}{}\u{201d}; {premises}", card.title),
+            ),
+        )
     }
 
     /// By which other trouble the strategy that solved it is known to break, where the settings are these or the database is

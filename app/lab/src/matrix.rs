@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::event::Entry;
 use crate::knobs;
-use crate::schedule::{Choice, Schedule};
+use crate::schedule::{Choice, Schedule, is_step};
 use crate::spec::{Hardship, HardshipKind, Selector, Spec};
 use crate::verdict::Verdict;
 
@@ -94,7 +94,8 @@ impl<'a> Places<'a> {
         if self.actor.is_some_and(|actor| actor != who) || self.seen.contains(&at) {
             return;
         }
-        self.found.extend(at.parse::<Choice>().map(Selector::from));
+        // What a hand did to a message is no step.
+        self.found.extend(at.parse::<Choice>().ok().filter(|at| is_step(&at.label)).map(Selector::from));
         self.seen.insert(at);
     }
 

@@ -117,8 +117,7 @@ fn CompareBody(board: Board, shelf: Shelf) -> impl IntoView {
         >
             <div class="page-head">
                 <h1>{title}{words::SIDE_BY_SIDE}</h1>
-                <p class="compare-scenario" data-testid=testids::COMPARED_IN>{text(move || scenario(board, shelf))}</p>
-                <p>{words::ABOUT}</p>
+                <p><strong data-testid=testids::COMPARED_IN>{text(move || scenario(board, shelf))}</strong>{words::ABOUT}</p>
             </div>
             <form
                 class="panel compare-form"
@@ -146,14 +145,11 @@ fn CompareBody(board: Board, shelf: Shelf) -> impl IntoView {
     }
 }
 
-/// What happens in all runs.
+/// The scenario of all runs, by its title.
 fn scenario(board: Board, shelf: Shelf) -> String {
     let (lab, name) = (board.form.lab(), board.form.value("scenario"));
     shelf.with_value(|catalog| {
-        catalog
-            .scenario(&lab, &name)
-            .map(|card| words::scenario(&card.title, &card.story))
-            .unwrap_or_default()
+        catalog.scenario(&lab, &name).map(|card| words::scenario(&card.title)).unwrap_or_default()
     })
 }
 

@@ -2,9 +2,11 @@
 
 use lab::catalog::ScenarioCard;
 use lab::challenge::{Challenge, Means};
-use lab::event::Event;
+use lab::event::{Entry, Event};
 use lab::matrix;
-use lab::spec::{Hardship, HardshipKind, Selector, Spec};
+use lab::schedule::{self, Schedule};
+use lab::spec::{Hardship, HardshipKind, Spec};
+use lab::what_if;
 use lab::wire::State;
 use leptos::prelude::*;
 
@@ -38,7 +40,8 @@ impl Asked {
     }
 }
 
-/// The panel; nothing where nobody can crash, in a live run, and where somebody crashed already.
+/// The panel; nothing where nobody can crash, in a live run, where somebody crashed already, and where a challenge's
+/// standstills are used up.
 #[component]
 pub fn CrashPoints(
     /// The run.
@@ -92,29 +95,36 @@ fn points(replay: Replay, shelf: Shelf, asked: Option<Asked>) -> Vec<(String, Sp
         let may_crash = card.is_some_and(ScenarioCard::may_crash);
         replay.with_entries(|entries| {
             let has_crashed = entries.iter().any(|entry| matches!(entry.event, Event::Crashed));
-            if !may_crash || has_crashed || !spec.is_scheduled() {
+            let pauses =
+                spec.hardships.iter().filter(|hardship| hardship.kind == HardshipKind::Pause).count();
+            let (kind, has_none_left) = match asked {
+                Some(Asked::Pauses(most)) => (HardshipKind::Pause, pauses as u64 >= most),
+                _ => (HardshipKind::Crash, false),
+            };
+            if !may_crash || has_crashed || has_none_left || !spec.is_scheduled() {
                 return Vec::new();
             }
+            let mut calm = matrix::calm(&spec);
+            // What a hand chose stands in the journal alone.
+            if spec.schedule.is_by_hand() {
+                let Some(choices) = schedule::for_an_address(entries) else { return Vec::new() };
+                calm.schedule = Schedule::Recorded { choices };
+            }
             let mut places = matrix::Places::of(None);
-            entries.iter().for_each(|entry| places.see(entry));
-            let calm = matrix::calm(&spec);
-            let shown = places.found().iter().take(SHOWN_MAX);
-            let struck = |at: &Selector| match asked {
-                Some(Asked::Pauses(most)) => with_pause(&calm, at, most),
-                _ => matrix::with_crash(&calm, at),
+            // Who asks in vain for a lease holds nothing that a standstill could cost it.
+            let counts = |entry: &&Entry| {
+                kind == HardshipKind::Crash || !matches!(entry.event, Event::LeaseRefused { .. })
             };
-            shown.map(|at| (at.to_string(), struck(at))).collect()
+            entries.iter().filter(counts).for_each(|entry| places.see(entry));
+            let struck = places.found().iter().take(SHOWN_MAX).map(|at| Hardship {
+                kind,
+                at: at.clone(),
+                for_ms: None,
+            });
+            let run = |hardship: Hardship| {
+                Some((hardship.at.to_string(), what_if::with(&calm, hardship, Vec::new())?))
+            };
+            struck.filter(|hardship| !calm.hardships.contains(hardship)).filter_map(run).collect()
         })
     })
-}
-
-/// One standstill more; where there are as many as may be, the oldest one makes room.
-fn with_pause(spec: &Spec, at: &Selector, most: u64) -> Spec {
-    let mut spec = spec.clone();
-    spec.hardships.retain(|hardship| hardship.at != *at);
-    spec.hardships.push(Hardship { kind: HardshipKind::Pause, at: at.clone(), for_ms: None });
-    while spec.hardships.len() as u64 > most {
-        spec.hardships.remove(0);
-    }
-    spec
 }

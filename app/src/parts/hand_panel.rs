@@ -28,6 +28,8 @@ const BREACHES_MAX: usize = 2;
 const BESIDE_PX: f64 = 992.0;
 /// Digits choose the first actors only.
 const DIGITS: usize = 9;
+/// The knobs for trouble that a hand can make as well as chance: on the tray, or by a crash.
+const BY_HAND: [&str; 5] = ["lost_acks", "doubled", "held_back", "lost_messages", knobs::CRASHES];
 
 /// Who moves next in a scheduled run that waits for it.
 #[component]
@@ -147,7 +149,10 @@ fn breaches(spec: &Spec, catalog: &Catalog, is_set: bool) -> Vec<(String, String
                 let (needed, set) =
                     (witness.map_or(knob.default, |witness| witness.knob(&knob.name)), spec.knob(&knob.name));
                 let is_alone = set == 1 && needed > 1;
-                !is_alone && (needed == knob.default || set != knob.default)
+                !is_alone
+                    && (needed == knob.default
+                        || set != knob.default
+                        || BY_HAND.contains(&knob.name.as_str()))
             })
     };
     let promises = catalog.strategy(&spec.scenario, &spec.strategy).map_or(&[][..], |card| &card.promises);
@@ -188,6 +193,11 @@ fn title(offer: &Offer) -> String {
     words.to_owned()
 }
 
+/// Whether an actor's last try had no answer. A consumer hears of none that is lost: it only waits for the next message.
+fn is_unanswered(actor: &str, did: Option<MarkKind>) -> bool {
+    did == Some(MarkKind::Unreached) || did == Some(MarkKind::Lost) && !actor.starts_with("consumer")
+}
+
 /// An actor: a button in a run by hand, a line in any other.
 #[component]
 fn ActorChoice(
@@ -225,7 +235,8 @@ fn ActorChoice(
             (Stand::Resting { until_us: Some(_) }, _) if did == Some(MarkKind::Call) => {
                 words::AWAITS_ANSWER.to_owned()
             }
-            (Stand::Resting { until_us: Some(_) }, _) if did == Some(MarkKind::Unreached) => {
+            (Stand::Resting { until_us: None }, _) if did == Some(MarkKind::Call) => words::AWAITS.to_owned(),
+            (Stand::Resting { until_us: Some(_) }, _) if is_unanswered(&sleeper, did) => {
                 words::TRIES_AGAIN.to_owned()
             }
             _ => words::stand(&stand) + &trouble,

@@ -97,6 +97,7 @@ fn press(
         "p" => presenting.update(|presenting| *presenting = !*presenting),
         "Escape" => {
             presenting.set(false);
+            hand.kills.set(false);
             replay.step(0);
         }
         _ => return false,

@@ -7,7 +7,7 @@ use leptos::prelude::*;
 use super::load_sliders::LoadSliders;
 use crate::browser;
 use crate::hand::Hand;
-use crate::live::{Each, effect, piece, piece_when, press, text};
+use crate::live::{Each, effect, piece, press, text};
 use crate::testids;
 use crate::words::outages as words;
 
@@ -86,20 +86,21 @@ fn Switch(hand: Hand, port: Port) -> impl IntoView {
     let switch =
         press(move || if untrack(is_down) { hand.make(Deed::Lift { port }) } else { inject(Manner::Cut) });
     let id = format!("outage-{}", port.name());
-    let stall = {
+    // It stays while it is of no use, or another button would move under the pointer.
+    let stall = (port == Port::Database).then(|| {
         let id = id.clone();
-        move || {
-            let id = id.clone();
-            let stall = press(move || {
+        let stall = press(move || {
+            if !untrack(is_down) {
                 browser::hand_focus_to(&id);
                 inject(Manner::Stall);
-            });
-            let (label, testid) = (words::stall(&words::port(port)), format!("stall-{}", port.name()));
-            view! { <button type="button" class="button" data-testid=testid on:click=stall>{label}</button> }
-        }
-    };
+            }
+        });
+        let (label, testid) = (words::stall(&words::port(port)), format!("stall-{}", port.name()));
+        let is_idle = text(move || if is_down() { "true" } else { "false" });
+        view! { <button type="button" class="button" data-testid=testid aria-disabled=is_idle on:click=stall>{label}</button> }
+    });
     view! {
         <button type="button" class="button" id=id data-testid=testid on:click=switch>{label}</button>
-        {piece_when(move || port == Port::Database && !is_down(), stall)}
+        {stall}
     }
 }

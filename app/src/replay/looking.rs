@@ -77,7 +77,7 @@ impl Replay {
         }
         // What comes of a step comes with it, and would take its place before anybody has read it.
         let is_step = |entry: Entry| match entry.event {
-            Event::OutageBegan(_) | Event::OutageEnded(_) => true,
+            Event::OutageBegan(_) | Event::OutageEnded(_) | Event::Note { .. } => true,
             Event::Departed { .. } => false,
             _ => entry.step.is_some(),
         };

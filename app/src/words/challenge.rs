@@ -33,8 +33,8 @@ pub const ANEW: &str = "Try again from the start";
 /// The same where a crash is to be found.
 pub const ANOTHER_CRASH: &str = "Choose another crash";
 
-/// Takes away the standstills that were tried.
-pub const NO_STANDSTILL: &str = "Take the standstills back";
+/// The same for standstills.
+pub const ANOTHER_STANDSTILL: &str = "Choose standstills anew";
 
 /// How many are solved.
 pub fn solved_of(solved: usize, all: usize) -> String {
@@ -102,7 +102,7 @@ pub fn outcome(
             format!("You changed the situation: set {} back to what was given.", fields.join(", "))
         }
         (Outcome::NotStruck, Goal::Break) => {
-            "Not yet: nobody crashed or stood still. If you named a step, nobody took it.".to_owned()
+            "Not yet: nobody crashed or stood still, and that is how it is to be broken here. If you named a step, nobody took it.".to_owned()
         }
         (Outcome::NotStruck, Goal::Keep) => {
             "Not yet: everything held, but the crash never came, because nobody took that step. Nothing was put to the test.".to_owned()

@@ -24,9 +24,9 @@ pub fn titled(lab: &str) -> String {
 /// Ends the heading, which begins with the lab's title.
 pub const SIDE_BY_SIDE: &str = ", side by side";
 
-/// Below it: what happens in all runs.
-pub fn scenario(title: &str, story: &str) -> String {
-    format!("{title}. {story}")
+/// Below it: the scenario of all runs.
+pub fn scenario(title: &str) -> String {
+    format!("{title}. ")
 }
 
 /// What is meant by side by side.

@@ -7,4 +7,5 @@ pub const ABOUT: &str = "The same run with a crash before one of its steps. Pres
 /// Over the same steps where a challenge asks for a standstill.
 pub const PAUSE_TITLE: &str = "What if it had stood still?";
 /// What each of those is.
-pub const PAUSE_ABOUT: &str = "The same run with a standstill before one of its steps. Press a step, and it runs. If you have none left, your oldest one goes.";
+pub const PAUSE_ABOUT: &str =
+    "The same run with one standstill more, before one of its steps. Press a step, and it runs.";

@@ -25,7 +25,9 @@ pub fn aim(here: &[(String, String)], elsewhere: &[(String, String)]) -> String 
         let each = |(place, (title, premises)): (usize, &(String, String))| {
             // What holds for the next one as well is said behind the last.
             let is_said = breaches.get(place + 1).is_some_and(|(_, next)| next == premises);
-            let premises = if is_said { String::new() } else { format!(" ({premises})") };
+            // One word, as in the table of anomalies, says no more than that it breaks.
+            let premises =
+                if is_said || !premises.contains(' ') { String::new() } else { format!(" ({premises})") };
             format!("\u{201c}{title}\u{201d}{premises}")
         };
         breaches.iter().enumerate().map(each).collect::<Vec<_>>().join(" or ")
@@ -81,6 +83,8 @@ pub const KILL: &str = "Crash the next one";
 pub const AT_NO_STEP: &str = "stands before no step, so it cannot crash now";
 /// Of an actor that has called somebody: to choose it lets its time run out.
 pub const AWAITS_ANSWER: &str = "waits for its answer; press to let it give up waiting";
+/// The same where its time does not run yet.
+pub const AWAITS: &str = "waits for its answer";
 /// Of one that waits between two tries.
 pub const TRIES_AGAIN: &str = "got no answer; press to let it try again now";
 
@@ -88,6 +92,9 @@ pub const TRIES_AGAIN: &str = "got no answer; press to let it try again now";
 pub fn step(step: &str, about: Option<&str>) -> String {
     let label = step.split('#').next().unwrap_or(step);
     let with = |verb: &str| about.map_or_else(|| verb.to_owned(), |about| format!("{verb} {about}"));
+    // The verb says which table it is.
+    let of =
+        |verb: &str| format!("{verb} {}", about.and_then(|about| about.rsplit(' ').next()).unwrap_or("it"));
     match label {
         "begin" => "begin a transaction".to_owned(),
         "commit" => "commit".to_owned(),
@@ -97,7 +104,14 @@ pub fn step(step: &str, about: Option<&str>) -> String {
         "order" | "outbox" => with("write"),
         "receive" => "receive the next message".to_owned(),
         "ack" => with("acknowledge"),
-        "claim" => "read what waits in the outbox".to_owned(),
+        "claim" => format!("read what waits in the {}", about.unwrap_or("outbox")),
+        "reserve" => of("reserve the goods for"),
+        "pay" => of("take the money for"),
+        "refund" => of("give back the money for"),
+        "log" => of("log the progress of"),
+        "remember" => of("remember the id"),
+        "ship" => "write the shipment".to_owned(),
+        "charge" => "write the charge".to_owned(),
         "mark" => with("mark as sent:"),
         "acquire" => with("ask for the lease of"),
         "release" => with("give back the lease of"),
@@ -184,6 +198,8 @@ mod tests {
         assert_eq!(step("read#1", Some("stock sku-001")), "read stock sku-001");
         assert_eq!(step("begin#2", None), "begin a transaction");
         assert_eq!(step("ack#1", Some("order-1")), "acknowledge order-1");
+        assert_eq!(step("pay#1", Some("payments order-1")), "take the money for order-1");
+        assert_eq!(step("claim#1", Some("buffer")), "read what waits in the buffer");
         assert_eq!(step("wave#1", None), "wave");
     }
 }

@@ -26,6 +26,11 @@ pub fn is_down(port: &str, manner: Manner) -> String {
     }
 }
 
+/// Where an outage ends while another one goes on.
+pub fn is_back(port: &str) -> String {
+    format!("{port} is back")
+}
+
 /// The button that lets an actor crash, and the same until it has.
 pub fn crash(actor: &str, is_doomed: bool) -> String {
     if is_doomed { format!("{actor} will crash") } else { format!("Crash {actor}") }

@@ -73,7 +73,7 @@ pub fn rows(rows: u64) -> String {
 
 /// How many operations in a second. In virtual time it compares strategies on one schedule; it is no speed of the engine.
 pub fn operations_per_second(rate: f64) -> String {
-    format!("{} operations/s", decimal(rate))
+    if rate < 0.05 { "under 0.1 operations/s".to_owned() } else { format!("{} operations/s", decimal(rate)) }
 }
 
 /// How many were carried out in a second: the throughput counts those who gave up, too.

@@ -146,6 +146,7 @@ pub(super) fn deed(entry: &Entry) -> String {
         Event::RolledBack => "rolls back.".into(),
         Event::OperationEnded { outcome } => answered(outcome, Asked::of(entry.operation.as_deref())),
         Event::Departed { choice, reason } => passed_over(choice, reason),
+        Event::Note { text } if text.starts_with(lab::names::STANDS_STILL) => text.clone(),
         Event::Note { text } => format!("notes: {text}"),
         _ => mailed(entry),
     }

@@ -149,6 +149,11 @@ pub fn stage(stage: &Stage) -> String {
     } else {
         (MarkKind::BlindWrite, "write over a write not seen", "writes over writes not seen")
     };
+    let waits = if stage.leases.is_used {
+        (MarkKind::Wait, "wait or refused lease", "waits or refused leases")
+    } else {
+        (MarkKind::Wait, "wait seen", "waits seen")
+    };
     let rare = [
         blind,
         (MarkKind::Publish, "message published", "messages published"),
@@ -162,7 +167,7 @@ pub fn stage(stage: &Stage) -> String {
         (MarkKind::Stall, "standstill", "standstills"),
         (MarkKind::Conflict, "conflict", "conflicts"),
         (MarkKind::Refused, "refusal", "refusals"),
-        (MarkKind::Wait, "wait seen", "waits seen"),
+        waits,
     ];
     for (kind, one, many) in rare {
         if marks(kind) > 0 {

@@ -160,7 +160,7 @@ pub enum Statement {
 }
 
 impl Statement {
-    /// What the statement is about, in words: `stock sku-001`. `None` for those about a whole transaction or table.
+    /// What the statement is about, in words: `stock sku-001`. `None` for those about a whole transaction.
     pub fn subject(&self) -> Option<Text> {
         match self {
             Self::Read { row, .. }
@@ -170,6 +170,7 @@ impl Statement {
             | Self::Look { row } => Some(format_smolstr!("{row}")),
             Self::Find { product, .. } => Some(format_smolstr!("{product}")),
             Self::TakeLock { name } => Some(name.clone()),
+            Self::Waiting { table, .. } => Some(table.name.into()),
             Self::Put(put) => Some(format_smolstr!("{}", put.row)),
             _ => None,
         }

@@ -31,10 +31,8 @@ impl Hop<'_> {
     /// Whether a relay still has a row in hand: it has not written down since then that it is done with it.
     fn is_unmarked(&self) -> bool {
         let settles = |deed: &&Deed| {
-            matches!(
-                deed.entry.event,
-                Event::Marked(_) | Event::Stored { .. } | Event::Note { .. } | Event::Crashed
-            )
+            matches!(deed.entry.event, Event::Marked(_) | Event::Stored { .. } | Event::Crashed)
+                || matches!(deed.entry.event, Event::Note { .. }) && deed.entry.step.is_some()
         };
         let since = self.deeds.iter().rev().take_while(|deed| !settles(deed));
         self.is_claimed

@@ -2,6 +2,7 @@
 //! versioned row, and a line from each publication to each delivery.
 
 use super::levels::Change;
+use super::outbox::{ADVANCE, is_step};
 use super::{Arc, LaneKind, Mark, MarkKind, SpanKind, Stage, checkouts};
 use crate::event::{
     CutOff, DeadLettered, Effect, Entry, Event, Fields, Marked, Rebalanced, Record, Redriven, RowRef, Stuck,
@@ -100,6 +101,11 @@ impl Stage {
                 let is_log = rows.first().is_some_and(|row| row.row.table == SAGAS);
                 let label = format!("{}{}", rows.len(), if is_log { " open" } else { "" });
                 self.mark(lane, table, entry, kind, &label);
+            }
+            // Whoever reads the log has done with a row when its slot stands behind it.
+            Event::Note { .. } if is_step(entry, ADVANCE) => {
+                self.goes_on(lane, entry, &[]);
+                return false;
             }
             Event::Looked { row, found } => self.looked(lane, entry, row, found.as_ref()),
             Event::Stored { row, effect, now, committed } => {

@@ -11,7 +11,7 @@ const KEPT_BYTES: &str = "kept_bytes_of_log";
 /// The step in which a relay reads the log.
 const PEEK: &str = "peek";
 /// The step in which a relay moves its slot behind all that it has sent.
-const ADVANCE: &str = "advance";
+pub(super) const ADVANCE: &str = "advance";
 
 /// The outbox as the entries so far tell of it. Only what was committed is in it.
 #[derive(Debug, Clone, Default, PartialEq)]
@@ -212,7 +212,7 @@ impl Stage {
     }
 }
 
-fn is_step(entry: &Entry, label: &str) -> bool {
+pub(super) fn is_step(entry: &Entry, label: &str) -> bool {
     entry.step.as_deref().is_some_and(|step| step.starts_with(label))
 }
 

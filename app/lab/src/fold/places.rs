@@ -1,7 +1,8 @@
 //! What everybody is about at a moment, and what lies in each partition: for a picture of places instead of times.
 
 use super::{Mark, MarkKind, Span, SpanKind, Stage};
-use crate::event::{Entry, Event, Redriven};
+use crate::event::{Entry, Event, Redriven, Text};
+use crate::names::{STANDS_STILL, UNNOTICED};
 
 /// How many of the latest marks are searched for what an actor has read: a frame must not read a long run.
 const MARKS_MAX: usize = 2_000;
@@ -35,8 +36,23 @@ pub struct Lying {
 }
 
 impl Stage {
-    /// The standstill that the actor of a lane is in, where the end of the run is known: its entry comes only when it is over.
+    /// The standstill that the actor of a lane is in, where the end of the run is known or a live run has announced it: its
+    /// own entry comes only when it is over.
     pub fn standstill(&self, lane: usize) -> Option<Span> {
+        if let Some(mark) = self.mark_of(self.lanes[lane].last_seq).filter(|mark| mark.label == STANDS_STILL)
+        {
+            let (kind, label) = (SpanKind::Stall, Text::default());
+            return Some(Span {
+                seq: mark.seq,
+                attempt: mark.attempt,
+                kind,
+                label,
+                from_us: mark.at_us,
+                from_seq: mark.seq,
+                to_us: None,
+                to_seq: None,
+            });
+        }
         let lasts = |span: &Span| {
             span.from_us <= self.end_us
                 && span.from_seq < self.seq
@@ -51,7 +67,7 @@ impl Stage {
         if self.lanes[lane].last_kind == Some(MarkKind::Crash) {
             return (Doing::Dead, "crashed".into());
         }
-        if self.mark_of(self.lanes[lane].last_seq).is_some_and(|mark| mark.label == crate::names::UNNOTICED) {
+        if self.mark_of(self.lanes[lane].last_seq).is_some_and(|mark| mark.label == UNNOTICED) {
             return (Doing::Dead, "gone without a word".into());
         }
         if self.standstill(lane).is_some() {

@@ -3,6 +3,7 @@
 use super::{MarkKind, SpanKind, leases};
 use crate::checks::mail::is_relay;
 use crate::event::{Asked, Entry, Event, Lock, Outcome, Refusal};
+use crate::names::STANDS_STILL;
 
 /// What an entry begins that lasts, and the words for it.
 pub(super) fn lasting(entry: &Entry) -> Option<(SpanKind, String)> {
@@ -78,6 +79,7 @@ pub(super) fn shape(entry: &Entry) -> Option<(MarkKind, String, Option<String>)>
         Event::LeaseRefused { no_majority: None, .. } if is_relay(entry) => {
             (MarkKind::Insufficient, "taken".into(), None)
         }
+        Event::Note { text } if text.starts_with(STANDS_STILL) => (MarkKind::Note, STANDS_STILL.into(), None),
         Event::Note { text } => (MarkKind::Note, text.clone(), None),
         Event::Departed { .. } => (MarkKind::Note, "passed over".into(), None),
         _ => return leases::shape(&entry.event),

@@ -71,6 +71,10 @@ const HALF: Family = Family {
     protections: &[Counted::RolledBack],
 };
 
+/// A single writer loses its partition. It is told where it came.
+const HANDOVER: Family =
+    Family { invariants: &["no-lost-update"], troubles: &[Counted::Rebalances], protections: &[] };
+
 /// A message comes twice.
 const DOUBLES: Family = Family {
     invariants: &["none-applied-twice", "no-double-charge", "no-double-effect"],
@@ -170,7 +174,7 @@ pub(super) fn sentences(
     let mut troubles: Vec<Counted> = Vec::new();
     let mut protections: Vec<Counted> = Vec::new();
     let mut about: Vec<String> = Vec::new();
-    for family in [HALF, OVERLAP, REPEATS, DOUBLES, ORDER, FAILURE, BREAK] {
+    for family in [HALF, HANDOVER, OVERLAP, REPEATS, DOUBLES, ORDER, FAILURE, BREAK] {
         let of_family: Vec<&str> =
             kept.iter().copied().filter(|name| family.invariants.contains(name)).collect();
         if of_family.is_empty() {
@@ -179,7 +183,9 @@ pub(super) fn sentences(
         if !writes::is_tested(&family, spec, seen) {
             let open: Vec<&str> =
                 of_family.into_iter().filter(|name| !about.iter().any(|tested| tested == name)).collect();
-            if open.is_empty() || [HALF, FAILURE].iter().any(|part| part.invariants == family.invariants) {
+            if open.is_empty()
+                || [HALF, HANDOVER, FAILURE].iter().any(|part| part.invariants == family.invariants)
+            {
                 continue;
             }
             let titles = titles(catalog, open.iter().copied(), "held");
@@ -209,6 +215,10 @@ pub(super) fn sentences(
         guards.extend(protection::unheard(seen, &about));
     }
     if !is_broken {
+        // Partitions are taken from whoever stands still.
+        if troubles.contains(&Counted::Rebalances) && !troubles.contains(&Counted::Standstills) {
+            troubles.push(Counted::Standstills);
+        }
         // What was put aside in time is told as a protection.
         troubles.retain(|of| !protections.contains(of) && !told_apart.contains(of));
         told.extend(trouble::sentence(&troubles, seen, &about, !guards.is_empty()));

@@ -117,7 +117,8 @@ fn choose_again(means: Means) -> AnyView {
 fn Calm(challenge: Challenge, replay: Replay, shelf: Shelf) -> impl IntoView {
     let played = replay.run.with_untracked(|run| run.as_ref().map(|run| run.spec.clone()))?;
     let (spec, starting) = (Spec { pace: played.pace, ..challenge.spec }, Starting::default());
-    let words = if challenge.means == Means::Crash { words::ANOTHER_CRASH } else { words::NO_STANDSTILL };
+    let words =
+        if challenge.means == Means::Crash { words::ANOTHER_CRASH } else { words::ANOTHER_STANDSTILL };
     (spec != played).then(|| {
         view! {
             <Play spec shelf starting class="button" testid=testids::ANOTHER_CRASH.to_owned()>{words}</Play>

@@ -1,5 +1,7 @@
 //! Outages: bands behind everything, because everybody is concerned; and a line where a load was set.
 
+use lab::fold::Outage;
+
 use super::{LETTER_PX, Pen};
 use crate::stage::shape::{Anchor, Fill, Ink, Shape};
 use crate::words::{load, outages as words};
@@ -40,6 +42,17 @@ impl Pen<'_> {
                 words::is_down(&words::port(outage.port), outage.manner),
                 Ink::Trouble,
             );
+        }
+        // Where one ends inside another, no edge of a band shows it.
+        for outage in &self.stage.outages {
+            let Some((seq, at_us)) = outage.until else { continue };
+            let goes_on =
+                |other: &Outage| other.from.0 < seq && other.until.is_none_or(|until| until.0 > seq);
+            let x = self.scale.at(seq, at_us);
+            if self.stage.outages.iter().any(goes_on) && (self.scale.left..=self.scale.right).contains(&x) {
+                self.shapes.push(Shape::rule((x, self.top), (x, self.places.height), Ink::Done));
+                self.headline(&mut lines, x, words::is_back(&words::port(outage.port)), Ink::Done);
+            }
         }
         for ((seq, at_us), load) in &self.stage.loads {
             let x = self.scale.at(*seq, *at_us);

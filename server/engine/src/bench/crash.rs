@@ -4,8 +4,7 @@
 
 use futures::future::BoxFuture;
 use lab::event::{Event, Text};
-use lab::names::RELAY;
-use lab::names::UNNOTICED;
+use lab::names::{RELAY, STANDS_STILL, UNNOTICED};
 use lab::spec::{Hardship, HardshipKind};
 
 use super::Tools;
@@ -87,6 +86,10 @@ impl Tools {
             Some(for_ms) => for_ms * 1_000 * self.turn.stretch(),
             None => PAUSE_LEASES * self.longest_lease_us(),
         };
+        if self.turn.live_us().is_some() {
+            let text = format!("{STANDS_STILL} from now on, for {} ms of run time.", for_us / 1_000);
+            self.turn.note(self.draft(Event::Note { text })).await?;
+        }
         let began_us = self.be_silent(for_us).await?;
         // A lock service may take longer to notice than the standstill was to last.
         let late_us = self.turn.live_us().filter(|_| self.lock_client.is_some() && for_us >= self.lease_us());

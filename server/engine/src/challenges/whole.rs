@@ -62,7 +62,8 @@ pub(super) const ALL: [Plan; 4] = [
         name: "the-whole-way",
         title: "The whole way",
         setting: "The last one. An answer is lost, a service that publishes dies before it does, a relay before it marks, a \
-                  consumer before it acknowledges. Keep every promise, from the request to the shipment.",
+                  consumer before it acknowledges. Keep every promise, from the request to the shipment, \
+                  so that it would also hold with a second service and a second consumer.",
         hint: "A request, an event and a delivery each need somebody who remembers them, in the transaction that acts on \
                them. And an order's events must stay in line, also when a second consumer comes.",
         goal: Goal::Keep,

@@ -349,3 +349,14 @@ async fn the_cure_for_a_double_made_by_hand_gets_that_double_whenever_it_was_sen
         assert!(crate::harness::verdict(&entries).holds(), "{strategy}");
     }
 }
+
+#[tokio::test]
+async fn a_single_writer_that_held_is_told_with_the_rebalance_that_it_bore() {
+    let story = story_of(json!({
+        "lab": "concurrency", "strategy": "single-writer", "schedule": { "kind": "seeded" },
+        "workload": { "buyers": 2, "quantity": 1, "rebalance": 1, "pauses": 30 },
+    }));
+    let told: Vec<String> = story.await.why.into_iter().map(|sentence| sentence.text).collect();
+    let is_it = |text: &String| text.contains("partition 0 went from") && text.contains("stood still");
+    assert!(told.iter().any(is_it), "{told:#?}");
+}

@@ -4,7 +4,7 @@ use super::super::deed::{listed, mishap, operation, step, who};
 use super::super::seen::{Seen, Sight};
 use super::super::{Counted, Kind, Sentence};
 use super::told;
-use crate::event::{Entry, Event};
+use crate::event::{Entry, Event, Manner};
 use crate::names::COMMIT;
 
 /// All trouble of these kinds in one sentence, each kind with its first example.
@@ -71,6 +71,8 @@ fn came(of: Counted) -> &'static str {
         Counted::Crashes => "times that somebody crashed",
         Counted::Standstills => "times that somebody stood still",
         Counted::Losses => "times that a message or an answer was lost",
+        Counted::Outages => "outages",
+        Counted::Rebalances => "times that a partition changed hands",
         _ => "times that such a thing came",
     }
 }
@@ -112,7 +114,9 @@ fn words(of: Counted, example: &[Entry]) -> Option<String> {
             format!("partition {} went from {} to {} [{seq}]", change.partition, change.from, change.to)
         }
         (Counted::Outages, Event::OutageBegan(outage)) => {
-            format!("the {} could not be reached [{seq}]", outage.port.name())
+            let how = if outage.manner == Manner::Stall { "stalled" } else { "could not be reached" };
+            let the = if outage.port.node().is_some() { "" } else { "the " };
+            format!("{the}{} {how} [{seq}]", outage.port.name())
         }
         (Counted::Declined, Event::Stored { row, .. }) => {
             format!("a step of {} was declined [{seq}]", row.key)
