@@ -17,19 +17,22 @@ pub struct Starting {
     pub is_on: RwSignal<bool>,
     /// What kept a run from starting.
     pub problem: RwSignal<Option<String>>,
+    /// The challenge that is being solved. The address is known while a view is made, and not at a press.
+    pub challenge: StoredValue<Option<String>>,
 }
 
 /// Nobody has pressed anything.
 impl Default for Starting {
     fn default() -> Self {
-        Self { is_on: RwSignal::new(false), problem: RwSignal::new(None) }
+        let challenge = StoredValue::new(address::said(CHALLENGE_KEY));
+        Self { is_on: RwSignal::new(false), problem: RwSignal::new(None), challenge }
     }
 }
 
 impl Starting {
     /// Starts a run, and goes to the workbench with it. A challenge that is being solved goes on there.
     pub fn start(self, spec: Spec, shelf: Shelf) {
-        let Self { is_on, problem } = self;
+        let (Self { is_on, problem, .. }, challenge) = (self, self.challenge.get_value());
         if is_on.get_untracked() {
             return;
         }
@@ -40,7 +43,7 @@ impl Starting {
                 Ok(run) => {
                     let mut pairs = shelf.with_value(|catalog| lab::query::pairs(&spec, catalog));
                     pairs.push((RUN_KEY.to_owned(), run.id));
-                    pairs.extend(address::said(CHALLENGE_KEY).map(|name| (CHALLENGE_KEY.to_owned(), name)));
+                    pairs.extend(challenge.map(|name| (CHALLENGE_KEY.to_owned(), name)));
                     // Whoever comes back may find this page as it was left.
                     window_event_listener_untyped("pageshow", move |_| {
                         is_on.try_set(false);

@@ -350,15 +350,18 @@ impl Replay {
         self.selected.set(Some(seq));
     }
 
+    /// Whether there is a conflict or a violation to go to (tracked).
+    pub fn has_trouble(&self) -> bool {
+        self.count.track();
+        self.journal.with_value(|journal| journal.trouble_after(0).is_some())
+    }
+
     /// To the next conflict or violation; the run is shown up to it, so that steps go on from there.
     pub fn next_trouble(&self) {
         let shown = self.position.get_untracked().map_or(0, |position| position as u64);
         let from = self.selected.get_untracked().unwrap_or(shown);
         if let Some(seq) = self.journal.with_value(|journal| journal.trouble_after(from)) {
-            self.next_turn();
-            self.playing.set(false);
-            self.lit.set(Vec::new());
-            self.seek(usize::try_from(seq).unwrap_or(usize::MAX));
+            self.go_to(usize::try_from(seq).unwrap_or(usize::MAX));
             self.selected.set(Some(seq));
         }
     }

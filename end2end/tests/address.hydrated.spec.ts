@@ -77,7 +77,7 @@ test('the address leads to the moment, the entry and the picture that are looked
   expect(await lab.page.evaluate(() => window.history.length), 'no step is one of the history').toBe(history);
   await lab.open(`/runs/${run.id}?${query}&present=1`);
   await expect(lab.at('view-1')).toHaveAttribute('aria-pressed', 'true');
-  await expect(lab.at('scrubber')).toHaveJSProperty('value', String(run.entries - 5));
+  await expect(lab.at('scrubber')).toHaveJSProperty('value', '3');
   await expect(lab.page.locator('.stage-caption')).toHaveText(/^Entry 3: /);
   await expect(lab.at('entries')).toBeHidden();
   await lab.page.keyboard.press('Escape');

@@ -113,7 +113,7 @@ test('the cure of the outbox says that its crash struck the relay, which publish
 test('of an anomaly that the script could not bring about nobody says that the order was lucky', async ({ lab }) => {
   await lab.open('/labs/concurrency?scenario=anomalies&strategy=read-committed&anomaly=pmp&engine.store=postgres&schedule=seeded&pace=instant');
   await lab.run();
-  await expect(lab.at('story').locator('.pledges li', { hasText: 'No lost update' })).toContainText('not all that it takes came together');
+  await expect(lab.at('story').locator('.pledges li', { hasText: 'No lost update' })).toContainText('follows the script of another anomaly');
   // The table of all anomalies stands above the picture, and Run far below it.
   await expect(lab.at('connection')).toBeInViewport();
 });

@@ -351,13 +351,18 @@ fn PausedTools(hand: Hand, on_anew: Option<Callback<Anew>>, may_kill: bool) -> i
             </button>
         }
     });
+    // The button goes with the panel: the keyboard's place is then at the verdict.
+    let go_on = press(move || {
+        hand.pressed.set_value(by_hand.then(|| testids::HAND_RESUME.to_owned()));
+        hand.make(Deed::Resume);
+    });
     view! {
         {back}
         {kill}
         <button type="button" class="button" data-testid=testids::HAND_STEP on:click=press(move || hand.make(Deed::Step))>
             {step}
         </button>
-        <button type="button" class="button" data-testid=testids::HAND_RESUME on:click=press(move || hand.make(Deed::Resume))>
+        <button type="button" class="button" data-testid=testids::HAND_RESUME on:click=go_on>
             <Sign icon=Icon::Play />
             {resume}
         </button>

@@ -7,7 +7,7 @@ use leptos::prelude::*;
 
 use super::icon::{Icon, Sign};
 use crate::hand::Hand;
-use crate::live::{Each, Press, attribute, flag, piece, piece_when, press, text};
+use crate::live::{Each, Live, Press, attribute, flag, piece, piece_when, press, text};
 use crate::testids;
 use crate::words::replay_bar as words;
 
@@ -96,6 +96,7 @@ pub fn ReplayBar(
                 icon=Icon::Skip
                 testid=testids::NEXT_TROUBLE
                 act=press(move || replay.next_trouble())
+                is_idle=flag(move || !replay.has_trouble())
             />
             <span class="replay-place">{place}</span>
             {piece_when(move || goes_on.get(), move || view! { <Paces hand /> })}
@@ -173,6 +174,9 @@ pub fn StepButton(
     testid: &'static str,
     /// What it does.
     act: Press,
+    /// Whether it leads nowhere.
+    #[prop(optional)]
+    is_idle: Option<Live<bool>>,
 ) -> impl IntoView {
     view! {
         <button
@@ -181,6 +185,7 @@ pub fn StepButton(
             data-testid=testid
             aria-label=label
             title=label
+            aria-disabled=attribute(move || is_idle.as_ref()?().then_some("true"))
             on:click=act
         >
             <Sign icon=icon />

@@ -16,6 +16,7 @@ use lab::names::OUTBOX;
 
 pub use self::boxes::key;
 use self::columns::{Column, grouped};
+pub use self::plan::CROWD;
 use self::plan::laid_out;
 use super::marks::half_width;
 use super::picture::{Look, Picture};

@@ -126,6 +126,9 @@ fn held(
         Some(witness) if asked.takes_an_order_alone(witness) && !asked.struck("crash") => {
             "the steps came in an order that does no harm"
         }
+        Some(witness) if asked.spec.knob(knobs::ANOMALY) != witness.knob(knobs::ANOMALY) => {
+            "this run follows the script of another anomaly"
+        }
         Some(_) => "chance and the order of the steps were kind",
         None => crate::names::TAKES_MORE,
     };

@@ -1,6 +1,6 @@
 //! The legend: what the marks of this run mean, drawn by the same code that draws them on the stage.
 
-use lab::fold::{Mark, MarkKind, SpanKind, Stage};
+use lab::fold::{LaneKind, Mark, MarkKind, SpanKind, Stage};
 use leptos::prelude::*;
 
 use super::Painter;
@@ -56,6 +56,8 @@ pub struct Signs {
     has_messages: bool,
     has_broker: bool,
     has_outbox: bool,
+    /// Whether the boxes of a map are too many to say in words what each is about.
+    has_crowd: bool,
 }
 
 impl Signs {
@@ -79,16 +81,18 @@ impl Signs {
             has_messages: stage.has_messages(),
             has_broker: stage.count(MarkKind::Publish) > 0,
             has_outbox: !stage.outbox.rows().is_empty(),
+            has_crowd: stage.lanes.iter().filter(|lane| lane.kind == LaneKind::Actor).count() > map::CROWD,
         }
     }
 
     /// Each with what it means, as the items of a list.
     pub fn told(self, view: View) -> impl IntoView {
-        let Self { kinds, lasting, has_messages, has_broker, has_outbox } = self;
+        let Self { kinds, lasting, has_messages, has_broker, has_outbox, has_crowd } = self;
         let has_map = matches!(view, View::Map | View::Both);
         let key = if has_map { map::key(MIDDLE, has_broker, has_outbox) } else { Vec::new() };
         let key = key.into_iter().map(|(shapes, meaning)| sign(picture(shapes), meaning)).each();
-        let about_map = has_map.then(|| view! { <li>{words::MAP_KEY}</li> });
+        let about_map =
+            has_map.then(|| view! { <li>{words::MAP_KEY}{has_crowd.then_some(words::CROWD_KEY)}</li> });
         // A map says in words what it shows; the marks are those of the lanes.
         let kinds = if view == View::Map { Vec::new() } else { kinds };
         let told = kinds.into_iter().filter_map(|kind| Some((kind, words::mark(kind, has_messages)?)));

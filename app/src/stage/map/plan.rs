@@ -26,7 +26,7 @@ const HEAD_ABOVE: f64 = 7.0;
 /// A lower box has room for its name alone.
 const TWO_LINES: f64 = 48.0;
 /// More boxes in a column are a crowd.
-const CROWD: usize = 8;
+pub const CROWD: usize = 8;
 /// How many boxes of a crowd stand above each other before another row of them begins; where a room looks at it, no more than
 /// it can see at once.
 const CROWD_HIGH: usize = 16;

@@ -4,6 +4,9 @@ use super::lease;
 
 /// Under a map.
 pub const MAP_KEY: &str = "The rings and the bold arrow show the step that is told.";
+/// After it, where boxes are too small for words.
+pub const CROWD_KEY: &str =
+    " A tinted box is at work, a hatched one waits or stands still, and a plain one does nothing.";
 /// What the signs of messages in a partition's box mean.
 pub const MESSAGE_SIGNS: [&str; 2] = ["message that waits", "message in a consumer's hand, not acknowledged"];
 /// What the signs of rows in the outbox's box mean.
