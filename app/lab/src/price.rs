@@ -54,7 +54,7 @@ pub struct Price {
     pub wasted: u64,
     /// Steps that had to wait for a lock, and attempts that had to wait for a lease. In live runs a sample.
     pub waits: u64,
-    /// Messages that the broker took.
+    /// Messages that the broker took, from the dead letters too.
     #[serde(default)]
     pub published: u64,
     /// Messages that the broker handed out.
@@ -160,7 +160,7 @@ impl Meter {
             Event::EngineRefused { .. } => self.price.refusals += 1,
             Event::RetryPlanned { .. } => self.price.retries += 1,
             Event::Crashed => self.price.crashes += 1,
-            Event::Published { .. } => {
+            Event::Published { .. } | Event::Redriven(_) => {
                 self.price.published += 1;
                 self.first_us.get_or_insert(entry.at_us);
             }

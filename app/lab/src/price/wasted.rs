@@ -15,18 +15,36 @@ struct Attempt {
     statements: u64,
     /// Whether a rollback throws something away: a write, or what a conflict or a refusal has spoilt already.
     is_at_stake: bool,
+    /// Whether it is a transaction that was begun for no operation, and has not ended.
+    is_open: bool,
 }
 
 impl Wasted {
     /// Takes one entry into account, and tells how many statements it has made worthless.
     pub fn see(&mut self, entry: &Entry) -> u64 {
-        // Whoever looks for work has no operation yet, and loses nothing.
-        let (Some(actor), Some(_)) = (&entry.actor, &entry.operation) else { return 0 };
+        let Some(actor) = &entry.actor else { return 0 };
         let attempt = self.0.entry(actor.clone()).or_default();
-        if (&attempt.operation, attempt.number) != (&entry.operation, entry.attempt) {
-            let (operation, number) = (entry.operation.clone(), entry.attempt);
-            *attempt = Attempt { operation, number, ..Attempt::default() };
+        let begins = matches!(entry.event, Event::TransactionBegan { .. });
+        // A relay's transaction is begun before it knows its rows, and may be about many.
+        if !attempt.is_open {
+            // Whoever looks for work has no operation yet, and loses nothing.
+            if entry.operation.is_none() && !begins {
+                return 0;
+            }
+            if (&attempt.operation, attempt.number) != (&entry.operation, entry.attempt) {
+                let (operation, number) = (entry.operation.clone(), entry.attempt);
+                *attempt = Attempt { operation, number, ..Attempt::default() };
+            }
         }
+        let ends = matches!(
+            entry.event,
+            Event::Committed
+                | Event::RolledBack
+                | Event::Crashed
+                | Event::CutOff(_)
+                | Event::EngineRefused { .. }
+        );
+        attempt.is_open = begins && entry.operation.is_none() || attempt.is_open && !ends;
         attempt.statements += entry.sql.len() as u64;
         let is_thrown_away = match &entry.event {
             Event::Conflict { .. } | Event::Fenced { .. } | Event::EngineRefused { .. } => true,
@@ -37,7 +55,7 @@ impl Wasted {
             | Event::Stored { committed: true, .. } => false,
             event => {
                 let has_written = match event {
-                    Event::Wrote { .. } => true,
+                    Event::Wrote { .. } | Event::Marked(_) => true,
                     Event::Stored { effect, .. } => *effect != Effect::Unchanged,
                     _ => false,
                 };
@@ -66,6 +84,20 @@ mod tests {
             "event": event, "sql": sql,
         });
         serde_json::from_value(entry).unwrap()
+    }
+
+    #[test]
+    fn a_relay_that_dies_in_its_transaction_has_wasted_all_of_it() {
+        let steps = [
+            (None, json!({ "type": "transaction-began", "mode": "read committed" })),
+            (None, json!({ "type": "claimed", "rows": [], "leased": false })),
+            (Some("order-1.placed"), json!({ "type": "marked", "state": "sent", "rows": [] })),
+        ];
+        let mut wasted = Wasted::default();
+        for (operation, event) in steps {
+            assert_eq!(wasted.see(&Entry { operation: operation.map(Text::from), ..sent(1, 1, &event) }), 0);
+        }
+        assert_eq!(wasted.see(&Entry { operation: None, ..sent(1, 0, &json!({ "type": "crashed" })) }), 3);
     }
 
     #[test]

@@ -194,15 +194,13 @@ pub(super) fn sentences(
             untested.push(Sentence::new(Kind::Untested, text, about));
             continue;
         }
-        for name in of_family {
-            if !about.iter().any(|tested| tested == name) {
-                about.push(name.to_owned());
-            }
-        }
-        troubles
-            .extend(family.troubles.iter().filter(|of| !troubles.contains(of)).copied().collect::<Vec<_>>());
-        let new = family.protections.iter().filter(|of| !protections.contains(of)).copied();
-        protections.extend(new.collect::<Vec<_>>());
+        add(&mut about, &of_family.into_iter().map(str::to_owned).collect::<Vec<_>>());
+        add(&mut troubles, family.troubles);
+        add(&mut protections, family.protections);
+    }
+    // Partitions are taken from whoever stands still.
+    if troubles.contains(&Counted::Rebalances) {
+        add(&mut troubles, &[Counted::Standstills]);
     }
     // Why an invariant broke says already what the trouble was.
     told.extend(if is_broken { None } else { writes::overlap(seen, &about) });
@@ -215,10 +213,6 @@ pub(super) fn sentences(
         guards.extend(protection::unheard(seen, &about));
     }
     if !is_broken {
-        // Partitions are taken from whoever stands still.
-        if troubles.contains(&Counted::Rebalances) && !troubles.contains(&Counted::Standstills) {
-            troubles.push(Counted::Standstills);
-        }
         // What was put aside in time is told as a protection.
         troubles.retain(|of| !protections.contains(of) && !told_apart.contains(of));
         told.extend(trouble::sentence(&troubles, seen, &about, !guards.is_empty()));
@@ -234,6 +228,15 @@ pub(super) fn sentences(
         told.extend(untested);
     }
     told
+}
+
+/// Adds those that are not there yet.
+fn add<T: PartialEq + Clone>(all: &mut Vec<T>, more: &[T]) {
+    for one in more {
+        if !all.contains(one) {
+            all.push(one.clone());
+        }
+    }
 }
 
 /// Whether something protected from nothing: a dead letter that had been handled lies there only because nobody heard that.
@@ -291,7 +294,7 @@ fn again(of: Counted) -> &'static str {
             "the engine refused somebody for such a reason"
         }
         Counted::KnownToInbox | Counted::KnownToMemory | Counted::KnownToBroker => "an id was known already",
-        Counted::KnownToProvider => "a key was known already",
+        Counted::KnownToProvider => "such an answer arrived",
         Counted::LeftAlone => "a row was left as it was",
         Counted::Buffered => "an event went into the buffer",
         Counted::GivenBack => "a message was given back",

@@ -224,7 +224,8 @@ impl<'a> Teller<'a> {
             // It is told once, in the sentence that everybody reads.
             let by = if causes.is_empty() { self.by_outsider(judgement, &entries) } else { None };
             let proof = Proof { judgement, entries, overlaps: self.seen.times(Counted::Overlaps) };
-            let text = cause::of(&proof) + &by.unwrap_or_default();
+            let besides = self.scripted_held().filter(|_| causes.is_empty()).unwrap_or_default();
+            let text = besides + &cause::of(&proof) + &by.unwrap_or_default();
             if let Some((_, told)) = causes.iter_mut().find(|(other, _)| *other == seqs)
                 && let Some(joint) = cause::joint(judgement)
             {
@@ -242,6 +243,15 @@ impl<'a> Teller<'a> {
             causes.push((seqs, told));
         }
         causes.into_iter().map(|(_, told)| told).collect()
+    }
+
+    /// That the anomaly did not come for which the script was written: whoever asked for it would take another one for it.
+    fn scripted_held(&self) -> Option<String> {
+        let place = usize::try_from(self.spec.knob(crate::knobs::ANOMALY)).ok()?.checked_sub(1)?;
+        let name = self.catalog.scenario(&self.spec.lab, &self.spec.scenario)?.invariants.get(place)?;
+        let title = promise::title(self.catalog, name);
+        let held = self.verdict.on(name)?.ruling == Ruling::Holds;
+        held.then(|| format!("\u{201c}{title}\u{201d} held, but the same steps show another anomaly. "))
     }
 
     /// That somebody who takes no part in the strategy had a hand in a breach, and whether the strategy relies on everybody: it

@@ -360,3 +360,17 @@ async fn a_single_writer_that_held_is_told_with_the_rebalance_that_it_bore() {
     let is_it = |text: &String| text.contains("partition 0 went from") && text.contains("stood still");
     assert!(told.iter().any(is_it), "{told:#?}");
 }
+
+#[tokio::test]
+async fn an_anomaly_that_was_prevented_is_said_to_be_where_its_script_shows_another_one() {
+    let (lab, _folder) = open_lab().await;
+    let steps =
+        ["begin#1", "write#1", "read#1"].map(|step| [1, 2].map(|who| format!("session-{who}/{step}")));
+    let fields = json!({
+        "scenario": "anomalies", "strategy": "read-committed", "workload": { "anomaly": "g1c" },
+        "schedule": { "kind": "recorded", "choices": steps.concat() },
+    });
+    let entries = run(&lab, spec(&lab, "postgres", fields)).await;
+    let told = &check("G1c", &entries, &lab.catalog()).why[0].text;
+    assert!(told.contains("(G1c)\u{201d} held, but the same steps show another anomaly"), "{told}");
+}

@@ -31,9 +31,7 @@ pub(super) fn conclusion(invariant: &str) -> Option<&'static str> {
             "The later write was computed from a value that no longer stood: the write between is lost"
         }
         "no-read-skew" => "One transaction saw the world in part before and in part after the other one",
-        "no-write-skew" => {
-            "Each relied on what the other one was about to change, and neither saw the change"
-        }
+        "no-write-skew" => "Each relied on a value that the other one changed, and neither saw the change",
         "no-anti-dependency-cycle" => "There is no order in which they could have run one after the other",
         _ => return None,
     })

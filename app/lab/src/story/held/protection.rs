@@ -95,7 +95,7 @@ fn of_writes(of: Counted, entry: &Entry, example: &[Entry]) -> Option<String> {
         ),
         (Counted::Serialization, _) => {
             format!(
-                "The engine refused {actor} [{seq}], because {}: nothing was written",
+                "The engine refused {actor} [{seq}], because {}: nothing of its transaction was kept",
                 refused_because(entry)
             )
         }
@@ -267,7 +267,7 @@ fn of_messages(of: Counted, entry: &Entry, example: &[Entry]) -> Option<String> 
             format!("The broker knew {message} already, and dropped the copy that {actor} published [{seq}]")
         }
         (Counted::KnownToProvider, _) => format!(
-            "The key of {actor}'s call for {} was known, and the first answer was given again instead of doing it again [{seq}]",
+            "The key of {actor}'s call for {} was known, and it was answered from what was kept instead of being done again [{seq}]",
             operation(entry)
         ),
         (Counted::KnownToRow, Event::Stored { row, effect: Effect::Updated, .. }) => format!(
