@@ -109,6 +109,7 @@ impl Hand {
         // Whoever moves wants to see what comes of it.
         self.replay.playing.set(false);
         self.replay.position.set(None);
+        self.replay.selected.set(None);
         let hand = *self;
         spawn_local(async move {
             let answer = client::move_by_hand(&id, &asked).await;
@@ -221,7 +222,8 @@ impl Hand {
     /// One step on: in what was told already, else in a run that was paused.
     pub fn step_on(&self) {
         let replay = self.replay;
-        let is_followed = untrack(|| replay.is_followed());
+        // Who looks at an earlier entry steps through what is there.
+        let is_followed = untrack(|| replay.is_followed() && replay.moment() == replay.shown());
         let offered = self.offered().filter(|_| is_followed);
         match offered {
             Some((Mover::Hand, false, _)) => self.make(Deed::Step),

@@ -319,7 +319,6 @@ impl Replay {
             return;
         }
         let Some(picked) = self.selected.get_untracked().filter(|_| by.unsigned_abs() == 1) else {
-            self.selected.set(None);
             return self.go_to(untrack(|| self.moment()).saturating_add_signed(by));
         };
         // The pick goes along, and so does the end of what is shown, if it was there.
@@ -328,6 +327,12 @@ impl Replay {
             self.seek(to);
         }
         self.select(to as u64);
+    }
+
+    /// Lets go of what is picked or lit, and ends whatever was playing.
+    pub fn unpick(&self) {
+        self.selected.set(None);
+        self.step(0);
     }
 
     /// Shows the run up to this many entries, and ends whatever was playing.

@@ -276,3 +276,13 @@ test('a deadlock stays on the screen until the next move', async ({ lab }) => {
   await expect(lab.at('wait-teller-1-teller-2')).toHaveCount(0);
   await lab.at('stop').click();
 });
+
+test('a move lets go of the entry that was picked, and the panels go on with the run', async ({ lab }) => {
+  await lab.open('/labs/concurrency?strategy=row-lock&schedule=by-hand&choices=buyer-1/begin%231&pace=instant');
+  await lab.at('run').click();
+  await waits(lab);
+  await lab.at('entry-3').click();
+  await expect(lab.at('scrubber')).toHaveValue('3');
+  await lab.at('choose-buyer-2').click();
+  await expect(lab.at('hand').getByTestId('wait-graph')).toContainText('buyer-2 waits');
+});

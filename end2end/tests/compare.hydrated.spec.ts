@@ -227,7 +227,7 @@ test('a repeated request that is only answered again is not counted as carried o
   await lab.open('/compare?lab=whole&scenario=shop&lost-answer=customer-1/request%231&strategies=no-stage,every-stage');
   await expect(lab.at('compared-in')).not.toBeEmpty();
   await lab.at('run').click();
-  await expect(lab.page.getByRole('row', { name: /^Carried out/ }).getByRole('cell')).toHaveText(['2 of 2', '1 of 2']);
+  await expect(lab.page.getByRole('row', { name: /^Carried out/ }).getByRole('cell')).toHaveText(['2', '1']);
   await expect(lab.page.getByRole('row', { name: /only answered again/ }).getByRole('cell')).toHaveText(['0', '1']);
 });
 

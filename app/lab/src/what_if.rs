@@ -62,12 +62,10 @@ pub fn strikes_earlier(kind: HardshipKind, entry: &Entry, entries: &[Entry]) -> 
     })
 }
 
-/// Whether a crash may move other trouble: steps are counted, and whoever starts again takes some of them twice.
-pub fn may_shift(spec: &Spec, crash: &Hardship) -> bool {
-    let actor = &crash.at.actor;
-    crash.kind == HardshipKind::Crash
-        && actor != PUBLISHER
-        && spec.hardships.iter().any(|other| other.at.actor == *actor && other.kind != HardshipKind::Crash)
+/// Whether a crash of this actor may move its other trouble: steps are counted, and whoever starts again takes some of them twice.
+pub fn may_shift(spec: &Spec, actor: &str) -> bool {
+    let is_other = |other: &Hardship| other.at.actor == actor && other.kind != HardshipKind::Crash;
+    actor != PUBLISHER && spec.hardships.iter().any(is_other)
 }
 
 /// The spec with the crashes that these entries tell: in a live run a hand makes them, and the spec knows nothing of it.
@@ -96,22 +94,30 @@ pub fn with_live_crashes(spec: &Spec, entries: &[Entry], moves: &[Choice]) -> Sp
 /// moves that an address cannot hold.
 pub fn with(spec: &Spec, hardship: Hardship, moves: Vec<Choice>) -> Option<Spec> {
     let mut spec = spec.clone();
-    if matches!(spec.schedule, Schedule::Live | Schedule::ByHand { .. }) {
-        let fits = (1..=CHOICES_IN_ADDRESS_MAX).contains(&moves.len());
-        spec.schedule = fits.then_some(Schedule::Recorded { choices: moves })?;
-    }
     // While somebody is gone or stands still the others move: what they did in the same time before is no list to go by.
     let lasts = hardship.kind == HardshipKind::Pause
         || hardship.kind == HardshipKind::Crash && hardship.for_ms.is_some();
+    let fits = (1..=CHOICES_IN_ADDRESS_MAX).contains(&moves.len());
+    match spec.schedule {
+        Schedule::Live | Schedule::ByHand { .. } if !fits => return None,
+        Schedule::Live | Schedule::ByHand { .. } => spec.schedule = Schedule::Recorded { choices: moves },
+        // The seed would miss it among those who can move as soon as it comes to its step, and choose otherwise from there on.
+        Schedule::Seeded if lasts && fits => spec.schedule = Schedule::Recorded { choices: moves },
+        _ => {}
+    }
     if let (Schedule::Recorded { choices }, true) = (&mut spec.schedule, lasts) {
         let struck = choices.iter().position(|choice| Selector::from(choice.clone()) == hardship.at);
         choices.truncate(struck.unwrap_or(choices.len()));
     }
     // The publisher takes the step again, with the same message: trouble that was set for that message follows it.
-    if hardship.kind == HardshipKind::Crash && hardship.at.actor == PUBLISHER {
+    if matches!(hardship.kind, HardshipKind::Crash | HardshipKind::LostConfirm)
+        && hardship.at.actor == PUBLISHER
+    {
         let Selector { actor, step, nth } = &hardship.at;
+        // A step whose confirmation is lost was taken, with all its trouble.
+        let first = nth + u64::from(hardship.kind == HardshipKind::LostConfirm);
         for Hardship { at, .. } in &mut spec.hardships {
-            at.nth += u64::from(at.actor == *actor && at.step == *step && at.nth >= *nth);
+            at.nth += u64::from(at.actor == *actor && at.step == *step && at.nth >= first);
         }
     }
     spec.hardships.push(hardship);

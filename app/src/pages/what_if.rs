@@ -60,10 +60,12 @@ fn others(replay: Replay, shelf: Shelf) -> Option<(Vec<Other>, Option<&'static s
     })?;
     replay
         .with_entries(|entries| struck.retain(|each| !what_if::strikes_earlier(each.kind, &entry, entries)));
-    let may_shift = what_if::may_shift(
-        &spec,
-        struck.iter().find(|each| each.kind == HardshipKind::Crash).or(struck.first())?,
-    );
+    if struck.is_empty() {
+        return None;
+    }
+    let may_shift = struck
+        .iter()
+        .any(|each| each.kind == HardshipKind::Crash && what_if::may_shift(&spec, &each.at.actor));
     let (again, moves) = replay.with_entries(|entries| course(spec, entries, entry.seq));
     let run = |hardship: Hardship| Some((hardship.clone(), what_if::with(&again, hardship, moves.clone())?));
     let others: Vec<Other> = struck.into_iter().filter_map(run).collect();
@@ -75,10 +77,13 @@ fn others(replay: Replay, shelf: Shelf) -> Option<(Vec<Other>, Option<&'static s
     Some((others, caveats.into_iter().find_map(|(is_due, words)| is_due.then_some(words))))
 }
 
-/// How a run went up to an entry, where its seed does not say so: the moves, if an address can hold them, and who crashed.
+/// How a run went up to an entry: the moves, if an address can hold them, and who crashed, where its seed does not say so.
 fn course(spec: Spec, entries: &[Entry], seq: u64) -> (Spec, Vec<Choice>) {
+    // Of a long run the moves up to there will do; the seed decides the rest.
+    let up_to_there = || schedule::for_an_address(entries.get(..seq as usize)?);
+    let moves = schedule::for_an_address(entries).or_else(up_to_there).unwrap_or_default();
     if !matches!(spec.schedule, Schedule::Live | Schedule::ByHand { .. }) {
-        return (spec, Vec::new());
+        return (spec, moves);
     }
     let mut spec = what_if::with_crashes(&spec, entries.iter().take_while(|entry| entry.seq < seq));
     // Those by the clock are among them, and would come once more at other steps.
@@ -86,7 +91,5 @@ fn course(spec: Spec, entries: &[Entry], seq: u64) -> (Spec, Vec<Choice>) {
     {
         *every_ms = 0;
     }
-    // Of a long run the moves up to there will do; the seed decides the rest.
-    let up_to_there = || schedule::for_an_address(entries.get(..seq as usize)?);
-    (spec, schedule::for_an_address(entries).or_else(up_to_there).unwrap_or_default())
+    (spec, moves)
 }

@@ -98,7 +98,7 @@ fn press(
         "Escape" => {
             presenting.set(false);
             hand.kills.set(false);
-            replay.step(0);
+            replay.unpick();
         }
         _ => return false,
     }

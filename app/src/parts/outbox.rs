@@ -18,7 +18,7 @@ pub fn OutboxPanel(
     /// The run.
     replay: Replay,
 ) -> impl IntoView {
-    let is_used = |stage: &Stage| !stage.outbox.rows().is_empty() || stage.outbox.removed > 0;
+    let is_used = |stage: &Stage| stage.outbox.ever() > 0;
     let has_rows = move || replay.with_stage(is_used).unwrap_or_default();
     piece_when(has_rows, move || {
         let summary = text(move || replay.with_stage_at(replay.moment(), told).unwrap_or_default());
@@ -36,7 +36,7 @@ pub fn OutboxPanel(
 /// Depth, age and progress in one line.
 fn told(stage: &Stage) -> String {
     let outbox = &stage.outbox;
-    let all = outbox.rows().len() + outbox.removed;
+    let all = outbox.ever();
     let oldest_us = outbox.oldest_since_us().map(|since_us| stage.end_us.saturating_sub(since_us));
     words::told(outbox.depth(), oldest_us, all) + &words::slot(outbox.kept_bytes)
 }

@@ -33,10 +33,7 @@ pub fn ReplayBar(
         (false, false) => (words::PLAY, Icon::Play),
     };
     let play_label = move || play().0;
-    let play_icon = piece(move || {
-        let icon = play().1;
-        view! { <Sign icon=icon /> }
-    });
+    let play_icon = piece(move || view! { <Sign icon=play().1 /> });
     let scrub = move |event| replay.go_to(event_target_value(&event).parse().unwrap_or_default());
     let place = text(move || match (replay.moment(), replay.count.get()) {
         (shown, all) if shown == all && !replay.is_over() => words::so_far(all),

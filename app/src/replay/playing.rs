@@ -32,6 +32,9 @@ impl Replay {
         if self.light_on() {
             return;
         }
+        if self.selected.get_untracked().is_some() {
+            self.seek(untrack(|| self.moment()));
+        }
         let count = self.count.get_untracked();
         let position = self.position.get_untracked();
         if position.is_some_and(|position| position >= count) && !untrack(|| self.is_over()) {

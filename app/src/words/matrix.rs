@@ -5,7 +5,7 @@ use super::units::count;
 /// Over it.
 pub const TITLE: &str = "Every crash point, every design";
 /// What a cell is.
-pub const ABOUT: &str = "Anybody can die before any step and start again from what is stored. This runs the form once for each step, for real, with a crash there in place of whatever else the form lets strike at a step, and judges each run from its journal. The small words name what fails there: the send, its acknowledgement, the delivery, or the consumer's acknowledgement. Press a cell to watch its run.";
+pub const ABOUT: &str = "Anybody can die before any step and start again from what is stored. This runs the form under the design of each column, once for each step, for real, with a crash there in place of whatever else the form lets strike at a step, and judges each run from its journal. The small words name what fails there: the send, its acknowledgement, the delivery, or the consumer's acknowledgement. Press a cell to watch its run.";
 /// The button.
 pub const TRY: &str = "Try every crash point";
 

@@ -112,7 +112,9 @@ pub(super) fn deed(entry: &Entry) -> String {
             if overwrote.is_empty() {
                 return format!("inserts {row}: {}{when}.", now.amount);
             }
-            let over = writer("after the write of", overwrote);
+            let is_own = entry.operation.as_ref() == Some(overwrote);
+            let over =
+                if is_own { ", after its own write".into() } else { writer("after the write of", overwrote) };
             format!("writes {row}: {}{}{over}{when}.", now.amount, left(row))
         }
         Event::Conflict { row, expected, found, found_op } => {

@@ -22,5 +22,6 @@ pub fn given_up(times: u64) -> String {
 
 /// Before a caveat, in the line above the picture.
 pub fn but(caveat: &str) -> String {
-    format!("But {}", caveat.replacen("Nobody", "nobody", 1))
+    // It comes as HTML. All other caveats begin with a name.
+    format!("But {}", caveat.replacen("Nobody ever applied", "nobody ever applied", 1))
 }

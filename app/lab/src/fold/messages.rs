@@ -102,11 +102,6 @@ impl Stage {
                 let label = format!("{}{}", rows.len(), if is_log { " open" } else { "" });
                 self.mark(lane, table, entry, kind, &label);
             }
-            // Whoever reads the log has done with a row when its slot stands behind it.
-            Event::Note { .. } if is_step(entry, ADVANCE) => {
-                self.goes_on(lane, entry, &[]);
-                return false;
-            }
             Event::Looked { row, found } => self.looked(lane, entry, row, found.as_ref()),
             Event::Stored { row, effect, now, committed } => {
                 self.stored(lane, entry, row, *effect, now, *committed)
@@ -126,8 +121,11 @@ impl Stage {
         self.mark(lane, Some(table), entry, MarkKind::Read, version.as_deref().unwrap_or(label));
     }
 
-    /// Rows that are marked together, in one statement.
+    /// Rows that are marked together, in one statement; or of the log, where the slot moves behind them.
     pub(super) fn see_marked(&mut self, lane: usize, entry: &Entry) {
+        if matches!(entry.event, Event::Note { .. }) && is_step(entry, ADVANCE) {
+            self.goes_on(lane, entry, &[]);
+        }
         if let Event::Marked(Marked { state, rows }) = &entry.event
             && state == SENT
         {

@@ -1,6 +1,6 @@
 //! The outbox in the picture: its rows, and where each stands.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeMap, BinaryHeap, HashMap};
 
 use super::{SpanKind, Stage};
 use crate::event::{Effect, Entry, Event, Fields, Marked, Record, Text, Value};
@@ -75,9 +75,15 @@ pub enum Standing {
 impl Outbox {
     /// The rows in the order of their numbers.
     pub fn rows(&self) -> Vec<&OutboxRow> {
-        let mut rows: Vec<&OutboxRow> = self.rows.values().collect();
-        rows.sort_by_key(|row| row.place);
-        rows
+        let rows: Vec<&OutboxRow> = self.rows.values().collect();
+        // A heap sorts with a tenth of the code of the standard library's sort, and the page has to load it.
+        let places: BinaryHeap<_> = rows.iter().enumerate().map(|(at, row)| (row.place, at)).collect();
+        places.into_sorted_vec().into_iter().map(|(_, at)| rows[at]).collect()
+    }
+
+    /// How many rows it has had, those that were removed among them.
+    pub fn ever(&self) -> usize {
+        self.rows.len() + self.removed
     }
 
     /// How many rows the broker has not got.

@@ -88,8 +88,11 @@ const FIGURES: usize = 16;
 /// What a run cost: the figure's name, the figure, and whether it says anything. What is nothing in all runs is left out.
 fn figures(price: &Price) -> [(&'static str, String, bool); FIGURES] {
     let counted = |name, count: u64| (name, count.to_string(), count > 0);
+    // Customers ask again, and it is no loss if not each of their requests is carried out.
+    let done =
+        if price.calls > 0 { price.done.to_string() } else { words::done(price.done, price.operations) };
     [
-        (DONE, words::done(price.done, price.operations), price.done > 0),
+        (DONE, done, price.done > 0),
         counted(REPLAYED, price.replayed),
         counted(SOLD_OUT, price.sold_out),
         counted(GAVE_UP, price.gave_up),

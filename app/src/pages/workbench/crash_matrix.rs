@@ -45,7 +45,16 @@ fn try_all(trying: Trying, workbench: Workbench, designs: Vec<Design>, tried_wit
     let Some(mut spec) = trying.begin(workbench) else { return };
     // What the form lets strike elsewhere would be blamed on the crash.
     spec.hardships.clear();
-    tried_with.set(words::tried_with(&workbench.form.shelf.with_value(|catalog| settings(&spec, catalog))));
+    tried_with.set(words::tried_with(&workbench.form.shelf.with_value(|catalog| {
+        // What a column sets itself is not the form's to say.
+        let knobs = catalog.scenario(&spec.lab, &spec.scenario).map_or(&[][..], |card| &card.knobs);
+        for knob in
+            knobs.iter().filter(|knob| designs.iter().any(|design| design.knobs.contains_key(&knob.name)))
+        {
+            spec.workload.insert(knob.name.clone(), knob.default);
+        }
+        settings(&spec, catalog)
+    })));
     trying.columns.set(Vec::new());
     spawn_local(async move {
         for design in designs {

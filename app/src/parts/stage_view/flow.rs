@@ -148,7 +148,7 @@ fn line(same: &[(&Deed, String)], seen: &Seen) -> Option<AnyView> {
         Some(_) => " is-write",
         None => "",
     };
-    let breach = seen.breaches.iter().find(|breach| has(&breach.seq));
+    let breach = seen.breaches.iter().find(|breach| has(&breach.origin.unwrap_or(breach.seq)));
     Some(
         view! {
             <p

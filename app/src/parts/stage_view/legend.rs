@@ -80,7 +80,7 @@ impl Signs {
             lasting: LASTING.map(|(kind, ..)| (!is_counted || is_among_columns(kind)) && lasts(kind)),
             has_messages: stage.has_messages(),
             has_broker: stage.count(MarkKind::Publish) > 0,
-            has_outbox: !stage.outbox.rows().is_empty(),
+            has_outbox: stage.outbox.ever() > 0,
             has_crowd: stage.lanes.iter().filter(|lane| lane.kind == LaneKind::Actor).count() > map::CROWD,
         }
     }

@@ -56,6 +56,8 @@ pub struct Breach {
     pub words: Vec<String>,
     /// Whether a message is missing that nobody ever sent.
     pub is_unsent: bool,
+    /// The first deed among the evidence, where what broke it was about no order and no message.
+    pub origin: Option<u64>,
 }
 
 impl Breach {
@@ -67,12 +69,15 @@ impl Breach {
             let card = catalog.invariant(&judgement.invariant);
             let (Some(seq), Some(card)) = (decisive(judgement, entries), card) else { continue };
             let is_unsent = judgement.invariant == NO_EVENT_LOST && !is_sent(judgement, entries);
+            let is_about = |seq: &u64| entry_at(entries, *seq).is_some_and(|entry| entry.operation.is_some());
+            let origin =
+                judgement.evidence.iter().map(|piece| piece.seq).find(is_about).filter(|_| !is_about(&seq));
             match breaches.iter_mut().find(|breach| breach.seq == seq) {
                 Some(breach) => {
                     breach.words.push(card.breach.clone());
                     breach.is_unsent |= is_unsent;
                 }
-                None => breaches.push(Self { seq, words: vec![card.breach.clone()], is_unsent }),
+                None => breaches.push(Self { seq, words: vec![card.breach.clone()], is_unsent, origin }),
             }
         }
         breaches
@@ -158,7 +163,7 @@ impl Pen<'_> {
     pub(super) fn breaches(&mut self) {
         let is_proof = !self.look.lit.is_empty();
         let mut taken = Vec::new();
-        for Breach { seq, words, is_unsent } in &self.look.breaches {
+        for Breach { seq, words, is_unsent, .. } in &self.look.breaches {
             let Some(mark) = self.stage.mark_of(*seq) else { continue };
             let middle = self.scale.x_of(mark);
             if !self.scale.shows(middle, middle) {

@@ -1,7 +1,7 @@
 //! The words at a mark: which, and on which line, so that none is printed over another one.
 
 use lab::fold::{LaneKind, Mark, MarkKind, SpanKind};
-use lab::names::{ORDERS, OUTBOX};
+use lab::names::{ORDERS, OUTBOX, STANDS_STILL};
 
 use super::{Pen, half, leases};
 use crate::stage::marks::{self, ABOVE_PX, WORDS_PX};
@@ -58,6 +58,10 @@ impl Pen<'_> {
         let (mark, entry_px) = (&self.stage.marks[number], self.scale.entry_px(self.stage));
         // What is lit has its words above the veil.
         if self.look.lit.contains(&mark.seq) {
+            return None;
+        }
+        // Once a standstill is over, its bar says it.
+        if mark.label == STANDS_STILL && self.stage.lanes[mark.lane].last_seq != mark.seq {
             return None;
         }
         let spelled = self.spelled_out(mark, entry_px);

@@ -125,7 +125,7 @@ fn what_was_broken_is_said_once_the_entry_that_broke_it_is_there_and_while_no_ev
         picture.shapes.iter().filter(|shape| said(shape)).count()
     };
     let breach = |seq| Look {
-        breaches: vec![Breach { seq, words: vec!["lost update".into()], is_unsent: false }],
+        breaches: vec![Breach { seq, words: vec!["lost update".into()], is_unsent: false, origin: None }],
         ..look(900.0)
     };
     assert_eq!(words(&Picture::of(&lost_update(), &breach(6))), 1);
@@ -257,7 +257,8 @@ fn what_happens_now_is_ringed_and_whoever_does_it_named_in_the_same_ink() {
 fn of_a_long_run_the_end_is_in_view_and_once_it_is_over_what_was_broken() {
     let mut entries = vec![entry(1, None, header(2))];
     entries.extend((2..=150).map(|seq| entry(seq, Some("buyer-1"), Event::Committed)));
-    let breaches = vec![Breach { seq: 40, words: vec!["lost update".into()], is_unsent: false }];
+    let breaches =
+        vec![Breach { seq: 40, words: vec!["lost update".into()], is_unsent: false, origin: None }];
     let look = Look { breaches, ..look(340.0) };
     let mut stage = Stage::of(&entries);
     let mut shows = |is_over| {
@@ -277,7 +278,8 @@ fn in_low_lanes_a_sign_stands_where_it_covers_no_mark() {
         entry(seq, Some(&buyer), Event::Note { text: String::new() })
     }));
     for seq in [2, 20, 49] {
-        let breaches = vec![Breach { seq, words: vec!["lost update".into()], is_unsent: false }];
+        let breaches =
+            vec![Breach { seq, words: vec!["lost update".into()], is_unsent: false, origin: None }];
         let picture = Picture::of(&Stage::of(&entries), &Look { breaches, ..look(1_300.0) });
         let sign = picture.shapes.iter().find_map(|shape| match shape {
             Shape::Bar { x, y, w, h, ink: Ink::Trouble, fill: Fill::Solid } => {

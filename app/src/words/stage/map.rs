@@ -12,8 +12,8 @@ pub const MESSAGE_SIGNS: [&str; 2] = ["message that waits", "message in a consum
 /// What the signs of rows in the outbox's box mean.
 pub const ROW_SIGNS: [&str; 4] = [
     "row to be sent",
-    "row that was sent and is not marked",
-    "row marked as sent",
+    "row that was sent, and may be sent again",
+    "row that the relay has done with",
     "row that cannot be sent, or is held up by one",
 ];
 

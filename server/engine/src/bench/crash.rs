@@ -87,7 +87,7 @@ impl Tools {
             None => PAUSE_LEASES * self.longest_lease_us(),
         };
         if self.turn.live_us().is_some() {
-            let text = format!("{STANDS_STILL} from now on, for {} ms of run time.", for_us / 1_000);
+            let text = format!("{STANDS_STILL} from now on, for {:.1} s.", for_us as f64 / 1e6);
             self.turn.note(self.draft(Event::Note { text })).await?;
         }
         let began_us = self.be_silent(for_us).await?;

@@ -65,6 +65,17 @@ async fn a_row_of_the_log_is_sent_for_good_when_the_slot_stands_behind_it() {
 }
 
 #[tokio::test]
+async fn the_lane_of_the_outbox_falls_where_the_slot_moves() {
+    let entries = played("outbox?strategy=outbox-cdc&engine.store=postgres").await;
+    let mut stage = Stage::default();
+    let moved =
+        up_to(&entries, |entry| entry.step.as_deref() == Some("advance#1") && entry.operation.is_some());
+    moved.iter().for_each(|entry| stage.see(entry));
+    let levels = &stage.lanes[stage.lane("outbox").expect("a lane")].levels;
+    assert_eq!(levels.last().map(|level| level.amount), Some(0));
+}
+
+#[tokio::test]
 async fn the_sale_of_a_request_that_came_again_is_in_its_table_before_the_final_read() {
     let entries =
         played("concurrency?strategy=single-writer&buyers=2&quantity=3&crash=consumer-1/ack#1").await;

@@ -63,7 +63,7 @@ async fn the_others_go_on_while_somebody_stands_still_in_a_recorded_order() {
 }
 
 #[tokio::test]
-async fn a_crash_of_the_publisher_leaves_the_same_message_unreadable() {
+async fn a_publisher_that_sends_again_leaves_the_same_message_unreadable() {
     let (lab, _folder) = open_lab().await;
     let put_aside = |entries: &[Entry]| {
         entries.iter().find_map(|entry| match &entry.event {
@@ -74,10 +74,26 @@ async fn a_crash_of_the_publisher_leaves_the_same_message_unreadable() {
     let calm = run_at(&lab, "/labs/messages?deliveries_max=1&poison=publisher/publish%232").await;
     let Event::Header(header) = &calm[0].event else { panic!("no header") };
     assert_eq!(put_aside(&calm).as_deref(), Some("order-1.paid"));
-    for nth in 1..=3 {
+    for (kind, nth) in
+        [HardshipKind::Crash, HardshipKind::LostConfirm].into_iter().flat_map(|kind| [(kind, 1), (kind, 3)])
+    {
         let at = format!("publisher/publish#{nth}").parse::<schedule::Choice>().expect("a step").into();
-        let crash = Hardship { kind: HardshipKind::Crash, at, for_ms: None };
-        let spec = what_if::with(&header.spec, crash, Vec::new()).expect("by its seed");
-        assert_eq!(put_aside(&run(&lab, spec).await), put_aside(&calm), "before publication {nth}");
+        let spec = what_if::with(&header.spec, Hardship { kind, at, for_ms: None }, Vec::new())
+            .expect("by its seed");
+        assert_eq!(put_aside(&run(&lab, spec).await), put_aside(&calm), "{kind:?} at publication {nth}");
+    }
+}
+
+#[tokio::test]
+async fn before_a_standstill_a_seeded_run_goes_as_it_went() {
+    let (lab, _folder) = open_lab().await;
+    let calm = run_at(&lab, "/labs/concurrency?strategy=transaction-only&buyers=3&quantity=3").await;
+    let Event::Header(header) = &calm[0].event else { panic!("no header") };
+    let moves = schedule::of_journal(&calm);
+    for (place, choice) in moves.iter().enumerate() {
+        let pause = Hardship { kind: HardshipKind::Pause, at: choice.clone().into(), for_ms: None };
+        let entries =
+            run(&lab, what_if::with(&header.spec, pause, moves.clone()).expect("a short run")).await;
+        assert_eq!(schedule::of_journal(&entries)[..place], moves[..place], "before {choice}");
     }
 }
