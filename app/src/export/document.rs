@@ -61,7 +61,8 @@ fn page(
         .and_then(|story| headline(&story.why))
         .map(|first| view! { <p class="lead">{linked(&first.text, entries.len())}</p> });
     let left_out = usize::try_from(run.entries).unwrap_or(usize::MAX).saturating_sub(entries.len());
-    let left_out = (left_out > 0).then(|| own::left_out(entries.len(), left_out));
+    let is_cut = left_out > 0;
+    let left_out = is_cut.then(|| own::left_out(entries.len(), left_out));
     let drawn_from = Stage::of(entries);
     let items = entries.iter().map(|entry| item(entry, &drawn_from)).each();
     let time = if run.spec.is_scheduled() { stage::TIME_VIRTUAL } else { stage::TIME_REAL };
@@ -82,7 +83,7 @@ fn page(
                     {outcome}
                     {first}
                     {drawn(run, entries, &drawn_from, story, catalog)}
-                    <p class="quiet">{time}</p>
+                    <p class="quiet">{time}{is_cut.then(|| own::picture_cut(entries.len(), run.entries))}</p>
                 </section>
                 {story.map(|story| told(story, entries.len()))}
                 {verdict}

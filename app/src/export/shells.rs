@@ -187,6 +187,8 @@ impl Script {
             self.type_in(actor, &told, &[self.shell.leave().to_owned()]);
         } else if entry.step.as_ref().is_some_and(|step| step.starts_with(LISTEN_STEP)) {
             self.type_in(actor, &words::listens(&told), &[LISTEN.to_owned()]);
+        } else if matches!(entry.event, Event::EngineRefused { refusal: Refusal::Deadlock, .. }) {
+            self.step(actor, &words::closes_circle(&told), &entry.sql);
         } else if !entry.sql.is_empty() {
             self.step(actor, &told, &entry.sql);
         } else if !matches!(entry.event, Event::Thought { .. } | Event::Header(_)) {

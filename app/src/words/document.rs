@@ -28,3 +28,8 @@ pub const HAPPENED: &str = "What happened";
 pub fn left_out(held: usize, left_out: usize) -> String {
     format!("The document holds the first {held} entries; {left_out} more are in the journal alone.")
 }
+
+/// The same below the picture, whose end would be taken for the run's.
+pub fn picture_cut(held: usize, all: u64) -> String {
+    format!(" The picture shows the first {held} of {all} entries; the verdict is of all.")
+}

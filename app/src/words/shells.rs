@@ -29,6 +29,11 @@ pub const CIRCLE: &str =
 /// About a live run.
 pub const LIVE: &str = "This run was live: steps that stand one after the other here may have run at the same time. A shell may wait or answer otherwise than it says.";
 
+/// The step that closes a circle of waits.
+pub fn closes_circle(told: &str) -> String {
+    format!("{told} Wait two seconds before this step, or another one gives way.")
+}
+
 /// The head of a step.
 pub fn step(number: usize, terminal: &str, words: &str) -> String {
     format!("Step {number} in {terminal}: {words}")

@@ -37,9 +37,12 @@ pub(super) fn judge(arguments: JudgeArguments) -> Result<Exit, Failure> {
     if let Some(contradiction) = soundness.contradiction.filter(|_| !verdict.is_broken()) {
         return Err(Failure::usage(format!("The journal contradicts itself: {contradiction}.")));
     }
-    let agrees = written.map(|written| is_same(&written, &verdict));
+    let agrees = written.as_ref().map(|written| is_same(written, &verdict));
     match agrees {
         None => drop(cut.get_or_insert_with(|| "the journal ends before its verdict".into())),
+        Some(false) if written.is_some_and(|written| rule_alike(&written, &verdict)) => warn(
+            "The verdict that is written in this journal has the same rulings, and proves them by other entries.",
+        ),
         Some(false) => warn(
             "The verdict that is written in this journal is another one: its entries do not bear it out.",
         ),
@@ -61,16 +64,16 @@ fn complete(header: &mut Header) {
     }
 }
 
-/// Whether two verdicts say the same of every invariant, in whatever words.
+/// Whether two verdicts find each invariant broken as often, by whichever entries.
+pub(super) fn rule_alike(one: &Verdict, other: &Verdict) -> bool {
+    let ruled = |judgement: &Judgement| (judgement.invariant.clone(), judgement.ruling, judgement.count);
+    one.judgements.iter().map(ruled).eq(other.judgements.iter().map(ruled))
+}
+
+/// Whether they also cite the same entries, in whatever words.
 fn is_same(one: &Verdict, other: &Verdict) -> bool {
-    let said = |verdict: &Verdict| -> Vec<_> {
-        let of = |judgement: &Judgement| {
-            let seqs: Vec<u64> = judgement.evidence.iter().map(|piece| piece.seq).collect();
-            (judgement.invariant.clone(), judgement.ruling, judgement.count, seqs)
-        };
-        verdict.judgements.iter().map(of).collect()
-    };
-    said(one) == said(other)
+    let cited = |judgement: &Judgement| judgement.evidence.iter().map(|piece| piece.seq).collect::<Vec<_>>();
+    rule_alike(one, other) && one.judgements.iter().map(cited).eq(other.judgements.iter().map(cited))
 }
 
 /// A journal of another version is refused; one of another catalog is judged, and that is said.

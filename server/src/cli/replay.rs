@@ -8,6 +8,7 @@ use lab::spec::{Pace, Spec};
 use super::arguments::ReplayArguments;
 use super::exit::{Exit, Failure};
 use super::headless::Headless;
+use super::judge::rule_alike;
 use super::{journal, say, warn};
 
 /// What came of it.
@@ -15,6 +16,8 @@ use super::{journal, say, warn};
 enum Finding {
     /// The same journal.
     Exact,
+    /// The same steps, answers and rulings; the rest of the verdict is this program's own work.
+    Reworded,
     /// The same as far as the recorded journal goes, which was cut off.
     ExactSoFar(usize),
     /// Our choices were the same, the engine's answers were not.
@@ -72,6 +75,10 @@ fn remark(recorded: &Header, again: &Header) {
 fn tell(finding: Finding) -> Exit {
     let (sentence, exit) = match finding {
         Finding::Exact => ("exact".into(), Exit::Fine),
+        Finding::Reworded => {
+            warn("The rulings are the same; this program proves, words or prices them otherwise.");
+            ("exact".into(), Exit::Fine)
+        }
         Finding::ExactSoFar(entries) => (
             format!("exact as far as the journal goes: it was cut off after {entries} entries"),
             Exit::Undecided,
@@ -94,6 +101,12 @@ fn compare(recorded: &[Entry], again: &[Entry]) -> Finding {
     let Some(seq) = canon::first_difference(&before, &now) else {
         return if is_whole { Finding::Exact } else { Finding::ExactSoFar(recorded.len()) };
     };
+    if let (Some(Event::Verdict(one)), Some(Event::Verdict(other))) =
+        (event_at(recorded, seq), event_at(again, seq))
+        && rule_alike(one, other)
+    {
+        return Finding::Reworded;
+    }
     if let Some(why) = again.iter().filter(|entry| entry.seq >= seq).find_map(departure) {
         return Finding::Unfit(why);
     }
@@ -102,6 +115,10 @@ fn compare(recorded: &[Entry], again: &[Entry]) -> Finding {
         Some((before, now)) => Finding::Unfit(format!("{before} was to move, but {now} did")),
         None => Finding::Differed(seq),
     }
+}
+
+fn event_at(entries: &[Entry], seq: u64) -> Option<&Event> {
+    entries.iter().rfind(|entry| entry.seq == seq).map(|entry| &entry.event)
 }
 
 fn departure(entry: &Entry) -> Option<String> {

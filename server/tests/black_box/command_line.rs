@@ -189,6 +189,27 @@ fn a_journal_of_a_program_that_knew_fewer_settings_replays_exactly() {
 }
 
 #[test]
+fn a_journal_of_a_program_that_priced_otherwise_replays_exactly() {
+    let folder = Folder::new();
+    let spec = folder.file("spec.json", &SPEC.replacen('{', r#"{"schedule":{"kind":"seeded"},"#, 1));
+    let journal = folder.0.join("run.jsonl");
+    check(&["run", show(&spec), "--journal", show(&journal)], 0, &[]);
+    let older = std::fs::read_to_string(&journal).unwrap().replace(r#""published":0"#, r#""published":1"#);
+    check(&["replay", show(&folder.file("older.jsonl", &older))], 0, &["exact\n", "prices them otherwise"]);
+}
+
+#[test]
+fn a_strategy_of_another_lab_is_refused_with_its_lab_and_scenario() {
+    let spec = r#"{"strategy":"outbox-polling"}"#;
+    let folder = Folder::new();
+    check(
+        &["run", show(&folder.file("spec.json", spec))],
+        2,
+        &["lab is outbox and scenario is order-placed"],
+    );
+}
+
+#[test]
 fn a_run_is_told_as_a_story_below_its_verdict() {
     let folder = Folder::new();
     let alone =

@@ -78,7 +78,11 @@ impl Reader {
             self.name(map, "", "scenario", &scenarios.map(|s| s.name.as_str()).collect::<Vec<_>>())?;
         let strategy = if map.contains_key("strategy") {
             let strategies = catalog.strategies_of(&scenario).map(|strategy| strategy.name.as_str());
-            self.name(map, "", "strategy", &strategies.collect::<Vec<_>>())
+            let strategy = self.name(map, "", "strategy", &strategies.collect::<Vec<_>>());
+            if strategy.is_none() {
+                self.point_to_its_scenario(map.get("strategy"), catalog);
+            }
+            strategy
         } else {
             catalog.first_strategy(&scenario, &engine.store).map(|strategy| strategy.name.clone())
         };
@@ -289,6 +293,17 @@ impl Reader {
             self.fault(&field, format!("{field} is not a known field; {shown} has {}.", known.join(", ")));
         }
         Some(map)
+    }
+
+    /// Adds to the fault of a strategy where it plays, if it does anywhere.
+    fn point_to_its_scenario(&mut self, strategy: Option<&Value>, catalog: &Catalog) {
+        let name = strategy.and_then(Value::as_str).unwrap_or_default();
+        let home = catalog.scenarios.iter().find(|card| catalog.strategy(&card.name, name).is_some());
+        if let Some((home, fault)) =
+            home.zip(self.faults.last_mut().filter(|fault| fault.field == "strategy"))
+        {
+            fault.message += &format!(" It plays where lab is {} and scenario is {}.", home.lab, home.name);
+        }
     }
 
     /// One of a list of names; the first is the default.
