@@ -93,6 +93,8 @@ impl Hand {
             return;
         }
         let needs_offer = matches!(deed, Deed::Choose { .. } | Deed::Tray(_) | Deed::Step);
+        // Whoever pauses may do so to read what is picked.
+        let is_onward = needs_offer || matches!(deed, Deed::Resume);
         let expect = self.shown_offer();
         if expect.is_none() {
             return self.early.set_value(Some((id, deed)));
@@ -109,7 +111,9 @@ impl Hand {
         // Whoever moves wants to see what comes of it.
         self.replay.playing.set(false);
         self.replay.position.set(None);
-        self.replay.selected.set(None);
+        if is_onward {
+            self.replay.selected.set(None);
+        }
         let hand = *self;
         spawn_local(async move {
             let answer = client::move_by_hand(&id, &asked).await;

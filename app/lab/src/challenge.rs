@@ -190,6 +190,11 @@ impl Challenge {
             run.workload.insert(knob.clone(), self.spec.knob(knob));
         }
         if self.means == Means::Strategy {
+            // A strategy that the given database lacks brings its own.
+            let chosen = catalog.strategy(&spec.scenario, &spec.strategy);
+            if chosen.is_some_and(|card| card.is_missing_on(&given.engine.store)) {
+                run.engine.store = given.engine.store;
+            }
             run.strategy = given.strategy;
         }
         Spec { retry: given.retry, ..run }

@@ -232,7 +232,7 @@ fn a_lease_that_one_relay_was_refused_kept_the_order_of_events() {
     check(
         "lease-of-a-relay",
         Kind::Protection,
-        "relay-1 asked for the lease of orders order-1, and somebody stood before it [20]: it left that order alone.",
+        "relay-1 asked for the lease of orders order-1, and it was still taken [20]: it left that order alone.",
     );
 }
 

@@ -82,6 +82,7 @@ fn CompareBody(board: Board, shelf: Shelf) -> impl IntoView {
     board.presenting.set(is_following || value(&query, PRESENT_KEY).is_some());
     board.look_like(address::look(&query));
     keys::listen(Rc::new(move |event| press(event, board)));
+    keys::leave_space_to_the_page();
     if !is_following {
         // The address of a screen that follows is where it was led.
         board.keep_address();
@@ -167,7 +168,10 @@ fn press(event: &KeyboardEvent, board: Board) -> bool {
         "Home" => board.set_clock(0),
         "End" => board.set_clock(u64::MAX),
         "p" => board.presenting.update(|presenting| *presenting = !*presenting),
-        "Escape" => board.presenting.set(false),
+        "Escape" => {
+            board.presenting.set(false);
+            board.unmark();
+        }
         _ => return false,
     }
     true

@@ -56,8 +56,12 @@ pub fn RunKeys(
     presenting: RwSignal<bool>,
 ) -> impl IntoView {
     listen(Rc::new(move |event| press(event, hand, on_run, presenting)));
-    // Whoever pressed "Run" with the pointer and presses Space then wants to pause, and not to run it once more. Whoever goes
-    // by the keyboard keeps the button: such a press has no clicks.
+    leave_space_to_the_page();
+}
+
+/// Whoever pressed "Run" with the pointer and presses Space then wants to pause, and not to run it once more. Whoever goes by
+/// the keyboard keeps the button: such a press has no clicks.
+pub fn leave_space_to_the_page() {
     effect(|| {
         let handle = window_event_listener(click, |event| {
             if event.detail() > 0 {

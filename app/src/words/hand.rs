@@ -150,7 +150,9 @@ pub fn stand(stand: &Stand) -> String {
             "stands still, or is gone; press to let it come back".to_owned()
         }
         Stand::Asleep { .. } => "takes its time; press for its next step".to_owned(),
-        Stand::Resting { until_us: Some(_) } => "rests; press to let it look for work now".to_owned(),
+        Stand::Resting { until_us: Some(_) } => {
+            "rests; press to let time pass until it looks for work".to_owned()
+        }
         Stand::Resting { until_us: None } => "has nothing to do yet".to_owned(),
         Stand::Done => "is done".to_owned(),
     }

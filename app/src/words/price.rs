@@ -96,8 +96,7 @@ pub const SLOWED: &str =
     "The load was turned down by hand in this run: its rates are no speed of the strategy.";
 
 /// Below the figures, where somebody gave up a message.
-pub const GAVE_UP_LATE: &str =
-    "Who gave up may have committed before: that stays, though it is not counted as carried out.";
+pub const GAVE_UP_LATE: &str = "Who gave up may have committed before: unless that was taken back it stays, though it is not counted as carried out.";
 
 /// What the durations are.
 pub fn time(is_scheduled: bool, pace: Pace) -> &'static str {

@@ -63,6 +63,9 @@ const OVERLAP: Family = Family {
     ],
 };
 
+/// What breaks by a write to a row that somebody else has only read: that no two writers met says nothing of it.
+const OF_WHAT_IS_READ: &str = "joint-limit-kept";
+
 /// Somebody dies between two writes that belong together. It is told where it came; that it did not come is told of writes
 /// that meet.
 const HALF: Family = Family {
@@ -181,8 +184,9 @@ pub(super) fn sentences(
             continue;
         }
         if !writes::is_tested(&family, spec, seen) {
-            let open: Vec<&str> =
-                of_family.into_iter().filter(|name| !about.iter().any(|tested| tested == name)).collect();
+            let is_open =
+                |name: &&str| *name != OF_WHAT_IS_READ && !about.iter().any(|tested| tested == name);
+            let open: Vec<&str> = of_family.into_iter().filter(is_open).collect();
             if open.is_empty()
                 || [HALF, HANDOVER, FAILURE].iter().any(|part| part.invariants == family.invariants)
             {

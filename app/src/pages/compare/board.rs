@@ -98,6 +98,12 @@ impl Board {
         });
     }
 
+    /// Takes the rings off all pictures.
+    pub fn unmark(&self) {
+        self.contenders.get_untracked().iter().for_each(|run| run.replay.selected.set(None));
+        self.beside.set(String::new());
+    }
+
     /// Whether runs are being started or go on (tracked).
     pub fn is_busy(&self) -> bool {
         let goes_on = |contender: &Contender| {

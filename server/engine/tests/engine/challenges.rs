@@ -181,3 +181,17 @@ async fn a_strategy_is_not_refused_where_a_weaker_one_is_taken() {
         );
     }
 }
+
+#[tokio::test]
+async fn a_strategy_that_the_given_database_lacks_may_bring_its_own_and_no_other_may() {
+    let (lab, _folder) = open_lab().await;
+    let catalog = lab.catalog();
+    let challenge = catalog.challenge("two-buyers-safe").expect("it is there");
+    let on_postgres = |strategy: &str| {
+        let mut spec = Spec { strategy: strategy.into(), ..challenge.spec.clone() };
+        spec.engine.store = "postgres".into();
+        outcome(&lab, challenge, spec)
+    };
+    assert_eq!(on_postgres("advisory-lock").await, Outcome::Solved);
+    assert_eq!(on_postgres("row-lock").await, Outcome::Changed(vec!["engine.store".into()]));
+}

@@ -125,7 +125,7 @@ fn of_writes(of: Counted, entry: &Entry, example: &[Entry]) -> Option<String> {
         }
         (Counted::LeasesRefused, Event::LeaseRefused { lease, .. }) => {
             let then = if is_relay(entry) { "it left that order alone" } else { "it had to wait" };
-            format!("{actor} asked for the lease of {lease}, and somebody stood before it [{seq}]: {then}")
+            format!("{actor} asked for the lease of {lease}, and it was still taken [{seq}]: {then}")
         }
         (Counted::NoMajority, Event::LeaseRefused { lease, no_majority: Some(node) }) => {
             format!(

@@ -113,7 +113,7 @@ fn answer(ended: &Entry) -> String {
         Outcome::Done => "it tried again and was done",
         Outcome::Refused(Reason::SoldOut) => "it was told that too little is left",
         Outcome::Refused(Reason::NotCovered) => "it was told that the money is not there",
-        Outcome::Refused(_) => "it went away with nothing",
+        Outcome::Refused(_) => "nothing came of this request",
         Outcome::Unknown(_) => "it was not told what became of it",
     };
     format!(" In the end {told} [{}].", ended.seq)
