@@ -140,7 +140,8 @@ async fn a_write_of_somebody_who_has_lost_its_partition_is_luck_and_with_a_fence
     let told = caveat(under("single-writer")).await;
     assert!(told.contains("after its partition had gone to consumer-2"), "{told}");
     let (_, fenced) = played(under("single-writer-fenced")).await;
-    assert!(fenced.why[0].text.contains("among the ids that it remembers"), "{:#?}", fenced.why);
+    assert!(fenced.why[0].text.contains("partition 0 went from"), "{:#?}", fenced.why);
+    assert!(fenced.why[1].text.contains("among the ids that it remembers"), "{:#?}", fenced.why);
 }
 
 #[tokio::test]
