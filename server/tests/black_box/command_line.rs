@@ -174,31 +174,6 @@ fn a_scheduled_run_replays_exactly() {
 }
 
 #[test]
-fn a_journal_of_a_program_that_knew_fewer_settings_replays_exactly() {
-    let folder = Folder::new();
-    let spec = folder.file("spec.json", &SPEC.replacen('{', r#"{"schedule":{"kind":"seeded"},"#, 1));
-    let journal = folder.0.join("run.jsonl");
-    check(&["run", show(&spec), "--journal", show(&journal)], 0, &[]);
-    let whole = std::fs::read_to_string(&journal).unwrap();
-    let (header, rest) = whole.split_once('\n').unwrap();
-    let mut header: serde_json::Value = serde_json::from_str(header).unwrap();
-    let knobs = header["event"]["spec"]["workload"].as_object_mut().unwrap();
-    assert_eq!(knobs.remove("purchases"), Some(1.into()), "it was at its default");
-    let older = folder.file("older.jsonl", &format!("{header}\n{rest}"));
-    check(&["replay", show(&older)], 0, &["exact\n"]);
-}
-
-#[test]
-fn a_journal_of_a_program_that_priced_otherwise_replays_exactly() {
-    let folder = Folder::new();
-    let spec = folder.file("spec.json", &SPEC.replacen('{', r#"{"schedule":{"kind":"seeded"},"#, 1));
-    let journal = folder.0.join("run.jsonl");
-    check(&["run", show(&spec), "--journal", show(&journal)], 0, &[]);
-    let older = std::fs::read_to_string(&journal).unwrap().replace(r#""published":0"#, r#""published":1"#);
-    check(&["replay", show(&folder.file("older.jsonl", &older))], 0, &["exact\n", "prices them otherwise"]);
-}
-
-#[test]
 fn a_strategy_of_another_lab_is_refused_with_its_lab_and_scenario() {
     let spec = r#"{"strategy":"outbox-polling"}"#;
     let folder = Folder::new();

@@ -80,3 +80,28 @@ fn a_journal_that_contradicts_itself_does_not_hold() {
 fn a_url_in_the_wrong_place_is_repeated_without_its_password() {
     check(&["serve", "postgres://u:secret@host/db"], 2, &["postgres://u:***@host/db"]);
 }
+
+#[test]
+fn a_journal_of_a_program_that_knew_fewer_settings_replays_exactly() {
+    let folder = Folder::new();
+    let spec = folder.file("spec.json", &SPEC.replacen('{', r#"{"schedule":{"kind":"seeded"},"#, 1));
+    let journal = folder.0.join("run.jsonl");
+    check(&["run", show(&spec), "--journal", show(&journal)], 0, &[]);
+    let whole = std::fs::read_to_string(&journal).unwrap();
+    let (header, rest) = whole.split_once('\n').unwrap();
+    let mut header: serde_json::Value = serde_json::from_str(header).unwrap();
+    let knobs = header["event"]["spec"]["workload"].as_object_mut().unwrap();
+    assert_eq!(knobs.remove("purchases"), Some(1.into()), "it was at its default");
+    let older = folder.file("older.jsonl", &format!("{header}\n{rest}"));
+    check(&["replay", show(&older)], 0, &["exact\n"]);
+}
+
+#[test]
+fn a_journal_of_a_program_that_priced_otherwise_replays_exactly() {
+    let folder = Folder::new();
+    let spec = folder.file("spec.json", &SPEC.replacen('{', r#"{"schedule":{"kind":"seeded"},"#, 1));
+    let journal = folder.0.join("run.jsonl");
+    check(&["run", show(&spec), "--journal", show(&journal)], 0, &[]);
+    let older = std::fs::read_to_string(&journal).unwrap().replace(r#""published":0"#, r#""published":1"#);
+    check(&["replay", show(&folder.file("older.jsonl", &older))], 0, &["exact\n", "prices them otherwise"]);
+}
