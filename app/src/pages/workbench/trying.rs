@@ -76,8 +76,10 @@ pub fn settings(spec: &Spec, catalog: &Catalog) -> Vec<String> {
     }
     let set = knobs.iter().filter(|knob| spec.knob(&knob.name) != knob.default).map(|knob| {
         let value = spec.knob(&knob.name);
-        [knob.label.clone(), knob.word(value).map_or_else(|| value.to_string(), |word| word.title.clone())]
-            .join(": ")
+        match knob.word(value) {
+            Some(word) => format!("{}: {}", knob.label, word.title),
+            None => format!("{} {value}", knob.label),
+        }
     });
     told.extend(set);
     told.push([SEED, &spec.seed.to_string()].join(" "));
