@@ -17,7 +17,7 @@ pub fn deadlock(actors: &str, is_broken: bool) -> String {
 /// What somebody waits for, short enough to stand on an arrow.
 pub fn awaited(awaited: &Awaited) -> String {
     match awaited {
-        Awaited::Lock(Lock::Row { row }) => row.to_string(),
+        Awaited::Lock(Lock::Row { row } | Lock::Key { row }) => row.to_string(),
         Awaited::Lock(Lock::Unit { of }) => format!("a unit of {}", of.key),
         Awaited::Lock(Lock::Database) => "write lock".to_owned(),
         Awaited::Lock(Lock::Advisory { name }) => name.to_string(),

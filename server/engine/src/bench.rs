@@ -292,7 +292,7 @@ impl Tools {
         tell: impl FnOnce(&Self, &Answer) -> (Event, Vec<u64>) + Send,
     ) -> Result<(Answer, u64), Halt> {
         let was_open = self.session.in_transaction();
-        let lock = need.as_ref().filter(|need| need.waits).map(|need| &need.lock);
+        let lock = need.as_ref().filter(|need| need.waits).map(Need::waited_for);
         self.turn.sent(|| draft.clone(), lock);
         let result = match self.ask_engine(statement).await {
             Err(Halt::Lost(reason)) => return Err(self.cut_off(draft, reason).await?),

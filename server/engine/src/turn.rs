@@ -75,9 +75,9 @@ impl Turn {
     }
 
     /// Tells that a statement that may wait for this lock goes to the engine now. The director knows without.
-    pub fn sent(&self, draft: impl FnOnce() -> Draft, lock: Option<&Lock>) {
+    pub fn sent(&self, draft: impl FnOnce() -> Draft, lock: Option<Lock>) {
         if let (Self::Live { actor, flights, .. }, Some(lock)) = (self, lock) {
-            flights.take_off(*actor, draft(), lock.clone());
+            flights.take_off(*actor, draft(), lock);
         }
     }
 

@@ -65,6 +65,12 @@ pub enum Lock {
         /// Which row.
         row: RowRef,
     },
+    /// A key in a unique index. There may be no row to lock yet: an insert that meets its key in an open transaction waits
+    /// for that one's end (<https://www.postgresql.org/docs/15/index-unique-checks.html>).
+    Key {
+        /// The row that is to be inserted.
+        row: RowRef,
+    },
     /// The lock of some row that stands for a unit of a product. A statement that asks for any unit does not say which one
     /// it waits for, and may wait for several, one after the other.
     Unit {
@@ -87,6 +93,7 @@ impl std::fmt::Display for Lock {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         match self {
             Self::Row { row } => write!(f, "the row lock of {row}"),
+            Self::Key { row } => write!(f, "the unique key of {row}"),
             Self::Unit { of } => write!(f, "the row lock of a unit of {of}"),
             Self::Database => f.write_str("the database's write lock"),
             Self::Advisory { name } => write!(f, "the advisory lock {name}"),

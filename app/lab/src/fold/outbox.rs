@@ -76,7 +76,7 @@ impl Outbox {
     /// The rows in the order of their numbers.
     pub fn rows(&self) -> Vec<&OutboxRow> {
         let rows: Vec<&OutboxRow> = self.rows.values().collect();
-        // A heap sorts with a tenth of the code of the standard library's sort, and the page has to load it.
+        // The standard library's sort is more code than a heap, and the page would have to load it.
         let places: BinaryHeap<_> = rows.iter().enumerate().map(|(at, row)| (row.place, at)).collect();
         places.into_sorted_vec().into_iter().map(|(_, at)| rows[at]).collect()
     }

@@ -133,7 +133,9 @@ impl Stage {
         let has_one_lock = self.has_one_lock;
         self.hand_over(&Text::from(&self.lanes[holder].name), &|awaited| match awaited {
             Awaited::Lock(Lock::Database) => has_one_lock,
-            Awaited::Lock(Lock::Row { row }) => locked.split_once(' ') == Some((&row.table, &row.key)),
+            Awaited::Lock(Lock::Row { row } | Lock::Key { row }) => {
+                locked.split_once(' ') == Some((&row.table, &row.key))
+            }
             Awaited::Lock(Lock::Advisory { name }) => name == locked,
             _ => false,
         });

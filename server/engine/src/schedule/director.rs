@@ -157,9 +157,10 @@ impl Director {
             if let Place::Gate(grant) = self.actors[number].leave() {
                 self.actors[number].place = Place::Queued(grant);
             }
-            self.queues.entry(lock.clone()).or_default().push_back(number);
+            self.queues.entry(lock).or_default().push_back(number);
             self.actors[number].began_us = self.clock_us;
             self.actors[number].waits_since_us = self.clock_us;
+            let lock = self.actors[number].waited_for.clone();
             self.write_of(number, Event::Queued { lock, behind }).await?;
         } else {
             self.strike_before(number).await?;
@@ -309,6 +310,7 @@ impl Director {
                 actor.waits_for.clear();
                 actor.waits = need.as_ref().is_some_and(|need| need.waits);
                 actor.timeout_us = need.as_ref().and_then(|need| need.timeout_us);
+                actor.waited_for = need.as_ref().map_or(Lock::Database, |need| need.waited_for());
                 actor.comes_to(&step);
                 (actor.step, actor.lock, actor.place) =
                     (step, need.map(|need| need.lock), Place::Gate(reply));

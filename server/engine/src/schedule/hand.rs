@@ -6,7 +6,7 @@
 
 use std::time::Duration;
 
-use lab::event::{Event, Lock};
+use lab::event::Event;
 use lab::hand::{Deed, HandMove, Mover, Offer, Stand, Standing, TrayMove};
 use lab::schedule::Choice;
 use tokio::time::{Instant, timeout_at};
@@ -287,7 +287,7 @@ impl Director {
 
     fn stand(&self, actor: &Actor) -> Stand {
         let step = actor.step.clone();
-        let lock = || actor.lock.clone().unwrap_or(Lock::Database);
+        let lock = || actor.waited_for.clone();
         match &actor.place {
             Place::Finished => Stand::Done,
             Place::Gate(_) => Stand::AtStep { step, about: actor.about.clone(), lock: actor.lock.clone() },

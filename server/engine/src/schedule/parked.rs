@@ -28,6 +28,8 @@ pub(super) struct Actor {
     pub waits_for: Vec<Text>,
     /// The lock that this step needs.
     pub lock: Option<Lock>,
+    /// The same as a wait for it is told.
+    pub waited_for: Lock,
     /// Whether the step waits for that lock when it is taken.
     pub waits: bool,
     /// After how many microseconds of that wait the engine refuses it, if ever.
@@ -103,6 +105,7 @@ impl Actor {
             about: None,
             waits_for: Vec::new(),
             lock: None,
+            waited_for: Lock::Database,
             waits: false,
             timeout_us: None,
             waits_since_us: 0,

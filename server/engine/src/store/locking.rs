@@ -29,11 +29,22 @@ pub struct Need {
     pub waits: bool,
     /// After how many microseconds of waiting it is refused, if ever.
     pub timeout_us: Option<u64>,
+    /// Whether the statement only inserts its row.
+    pub inserts: bool,
 }
 
 impl Need {
     /// A lock that is waited for, however long it takes.
     pub(super) fn awaited(lock: Lock) -> Self {
-        Self { lock, waits: true, timeout_us: None }
+        Self { lock, waits: true, timeout_us: None, inserts: false }
+    }
+
+    /// What a wait of the statement is for. An insert stands in one line with all who write its row, but what stops it is
+    /// the unique index.
+    pub fn waited_for(&self) -> Lock {
+        match &self.lock {
+            Lock::Row { row } if self.inserts => Lock::Key { row: row.clone() },
+            lock => lock.clone(),
+        }
     }
 }

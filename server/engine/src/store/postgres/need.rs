@@ -3,14 +3,18 @@
 use lab::event::{Lock, RowRef};
 use smol_str::format_smolstr;
 
+use crate::store::table::WhenThere;
 use crate::store::{Locking, Need, OfSlot, Put, Statement};
 
 pub(super) fn of(statement: &Statement) -> Option<Need> {
     match statement {
+        Statement::Insert { row, .. }
+        | Statement::Put(Put { row, when_there: WhenThere::Leave | WhenThere::Refuse, .. }) => {
+            Some(Need { inserts: true, ..of_row(row) })
+        }
         Statement::Write { row, .. }
         | Statement::Take { row, .. }
         | Statement::RaiseFence { row, .. }
-        | Statement::Insert { row, .. }
         | Statement::Put(Put { row, .. })
         | Statement::Remove { row } => Some(of_row(row)),
         Statement::Read { row, locking } => of_read(row, *locking),

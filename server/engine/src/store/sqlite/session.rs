@@ -271,7 +271,7 @@ impl Session for SqliteSession {
             | Statement::Remove { .. } => true,
             _ => false,
         };
-        writes.then_some(Need { lock: Lock::Database, waits: self.may_wait(), timeout_us: None })
+        writes.then_some(Need { waits: self.may_wait(), ..Need::awaited(Lock::Database) })
     }
 
     fn in_transaction(&self) -> bool {
