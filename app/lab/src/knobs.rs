@@ -19,6 +19,8 @@ pub const JOINS_AT_MS: &str = "joins_at_ms";
 pub const KEPT_MS: &str = "kept_ms";
 /// How long a lease lasts.
 pub const LEASE_MS: &str = "lease_ms";
+/// Whether the outbox gives the number of a removed row to another one. Only a relay that goes by numbers uses it.
+pub const NUMBERS_AGAIN: &str = "numbers_again";
 /// Whether somebody takes no part in the strategy.
 pub const OUTSIDER: &str = "outsider";
 /// How many partitions a strategy has that has any.

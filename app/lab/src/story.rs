@@ -9,6 +9,7 @@
 //! - `cause`: why an invariant broke; `held`: what was seen at work where nothing broke; `caveat`: what went wrong all the same.
 //! - `next`: what to try.
 
+mod again;
 mod apart;
 mod cause;
 mod caveat;

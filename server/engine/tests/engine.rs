@@ -26,6 +26,8 @@ mod classics;
 mod cures;
 #[path = "engine/dead_letters.rs"]
 mod dead_letters;
+#[path = "engine/decisive.rs"]
+mod decisive;
 #[path = "engine/explore.rs"]
 mod explore;
 #[path = "engine/flows.rs"]

@@ -58,6 +58,12 @@ impl Claims {
             Event::Claimed { rows, leased } if *leased || self.open.contains(actor) => {
                 self.take(entry, actor, rows, *leased)
             }
+            // Its entry stands at its end.
+            Event::Paused { .. } => {
+                for (_, text) in self.twice.iter_mut().filter(|((_, by), _)| by == actor) {
+                    *text += &format!(" {actor} had stood still with it [{}].", entry.seq);
+                }
+            }
             Event::Published { message, .. } => self.publish(&message.id, actor),
             _ => {}
         }

@@ -1,27 +1,33 @@
-//! Who looked at the view before writing, and wrote nothing for what it found.
+//! Who looked at the view or at a payment before writing, and wrote nothing for what it found.
 
 use std::collections::BTreeMap;
 
 use super::Counted;
 use super::overlap::Find;
 use crate::event::{Entry, Event, Text};
-use crate::names::VIEW;
+use crate::names::{PAYMENTS, VIEW};
 
 /// Follows consumers until there is an example.
 #[derive(Debug, Default)]
 pub(super) struct Looked {
-    /// By consumer that has done nothing else since it was handed a message: its look at the view, if it has had one.
+    /// By consumer that has done nothing else since it was handed a message: its look, if it has had one.
     untouched: BTreeMap<Text, Option<Entry>>,
     was_found: bool,
 }
 
 impl Looked {
+    /// The look that came right before this entry, which is yet to be seen.
+    pub fn before(&self, entry: &Entry) -> Option<&Entry> {
+        self.untouched.get(entry.actor.as_ref()?)?.as_ref()
+    }
+
     /// Takes one entry into account.
     pub fn see(&mut self, entry: &Entry) -> Option<Find> {
         let actor = entry.actor.as_ref().filter(|_| !self.was_found && entry.step.is_some())?;
         let look = match (self.untouched.remove(actor), &entry.event) {
             (_, Event::Delivered { .. }) => None,
             (Some(None), Event::Looked { row, found: Some(_) }) if row.table == VIEW => Some(entry.clone()),
+            (Some(None), Event::Looked { row, .. }) if row.table == PAYMENTS => Some(entry.clone()),
             (Some(Some(look)), Event::Acked { .. }) => {
                 self.was_found = true;
                 return Some((Counted::LookedFirst, vec![look, entry.clone()]));

@@ -120,6 +120,9 @@ impl Seen {
             let example = match of {
                 Counted::Deadlocks => self.circle(entry),
                 Counted::GaveUp => self.lasting.of(entry).into_iter().chain([entry]).cloned().collect(),
+                Counted::KnownToRow => {
+                    self.looked.before(entry).into_iter().chain([entry]).cloned().collect()
+                }
                 _ => vec![entry.clone()],
             };
             self.add(of, || example);

@@ -4,8 +4,10 @@ mod aside;
 mod background;
 mod lapses;
 mod losses;
+mod overdue;
 mod owners;
 mod returned;
+mod unkept;
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -71,7 +71,7 @@ const SCRIPT_LOOKS_MAX: u32 = 8;
 /// How long the administrator waits before the next try at a slot that is being read, in microseconds of run time.
 const DROP_AGAIN_US: u64 = 5_000;
 /// The knob for a table that gives numbers again.
-pub(crate) const NUMBERS_AGAIN: &str = "numbers_again";
+pub(crate) const NUMBERS_AGAIN: &str = lab::knobs::NUMBERS_AGAIN;
 /// The knob for a slot that is not there from the start.
 pub(crate) const SLOT_LATE: &str = lab::knobs::SLOT_LATE;
 /// The knob for a slot that somebody drops.

@@ -4,11 +4,13 @@ use engine::provider::{Account, Circumstances};
 use lab::canon;
 use lab::event::{Entry, Event, Fields, Refusal, Request, Text, Value};
 use lab::spec::Spec;
+use lab::story::Kind;
 use lab::verdict::Ruling;
 use serde_json::json;
 use std::time::Duration;
 
-use crate::harness::{open_lab, run, spec, verdict};
+use crate::harness::{open_lab, run, run_at, spec, verdict};
+use crate::reasons::{says, told};
 
 /// Longer than any answer on loopback takes.
 const PATIENCE: Duration = Duration::from_secs(20);
@@ -177,4 +179,35 @@ async fn an_inbox_that_sees_one_snapshot_is_refused_by_postgres_and_charges_once
         refused += entries.iter().filter(is_refusal).count();
     }
     assert!(refused > 0, "no two consumers ever met");
+}
+
+#[tokio::test]
+async fn a_rollback_takes_the_id_out_of_the_inbox_and_leaves_the_call() {
+    for (trouble, is_taken_back) in [
+        ("crash=consumer-1/commit#1", true),
+        ("crash=consumer-1/answer#1", true),
+        ("crash=consumer-1/ack#1&kept_ms=100", false),
+    ] {
+        let (holds, story) = told(&format!("duplicates?strategy=inbox&effect=1&{trouble}")).await;
+        assert!(!holds);
+        assert_eq!(says(&story, Kind::Trouble, "took the id back"), is_taken_back, "{:#?}", story.why);
+    }
+}
+
+#[tokio::test]
+async fn the_second_insert_of_an_id_waits_for_its_unique_key_and_not_for_a_row() {
+    let both =
+        ["receive", "begin", "remember"].map(|step| format!("consumer-1/{step}#1,consumer-2/{step}#1"));
+    let address = format!(
+        "/labs/duplicates?strategy=inbox&consumers=2&engine.store=postgres&lost-confirm=publisher/publish#1\
+         &schedule=recorded&choices=publisher/publish#1,publisher/publish#2,{}",
+        both.join(",")
+    );
+    let (lab, _folder) = open_lab().await;
+    let entries = run_at(&lab, &address).await;
+    let waits = entries.iter().filter_map(|entry| match &entry.event {
+        Event::Blocked { lock, by } => Some(format!("{lock}, behind {}", by.join(","))),
+        _ => None,
+    });
+    assert_eq!(waits.collect::<Vec<_>>(), ["the unique key of inbox payment-1, behind consumer-1"]);
 }

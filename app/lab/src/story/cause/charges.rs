@@ -5,9 +5,9 @@ use crate::event::{Effect, Entry, Event, Record};
 use crate::hand::TrayAct;
 use crate::names::{LEDGER, PAYMENTS};
 use crate::near::HashSet;
+use crate::story::again::{had_it_too, in_hand};
 use crate::story::deed::{
-    capitalised, detour, field, had_it_too, in_hand, lapse, listed, mishap, mishap_words, operation, stored,
-    who,
+    capitalised, detour, field, lapse, listed, mishap, mishap_words, operation, stored, who,
 };
 
 /// Somebody paid twice, or too much.
@@ -170,10 +170,22 @@ pub(super) fn missing(proof: &Proof<'_>) -> Option<String> {
     let is_all = done.len() == 1 && proof.first(|entry| matches!(entry.event, Event::Acked { .. })).is_some();
     let gone = if is_all { ", did not charge it then, and was never handed it again" } else { "" };
     Some(format!(
-        "{asked}{}{gone}. So less was charged than was asked for{}.",
+        "{asked}{}{gone}.{} So less was charged than was asked for{}.",
         capitalised(&listed(&done)),
+        older_last(proof).unwrap_or_default(),
         in_the_end(proof, "")
     ))
+}
+
+/// That the amount of an earlier request was set over that of a later one.
+fn older_last(proof: &Proof<'_>) -> Option<&'static str> {
+    let asked = |charge: &Entry| {
+        let is_it = |entry: &Entry| matches!(&entry.event, Event::Published { message, .. } if message.id == operation(charge));
+        proof.first(is_it).map(|published| published.seq)
+    };
+    let [.., newer, last] = proof.all(is_charge)[..] else { return None };
+    (stored(last)?.effect == Effect::Updated && asked(last)? < asked(newer)?)
+        .then_some(" The older request was handled last, and its write did not ask which is newer.")
 }
 
 /// That a request was remembered and never charged for: whoever was handed it again took it for done.

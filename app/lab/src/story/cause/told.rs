@@ -12,9 +12,8 @@ use super::view::{begun_anew, goes_by_stamps};
 use crate::checks::mail::is_relay;
 use crate::event::{DeadLettered, Effect, Entry, Event, Message, UNREADABLE};
 use crate::names::{EVENT, ORDERS, OUTBOX, PROGRESS, SHIPMENTS, STAMP, VIEW};
-use crate::story::deed::{
-    self, came_again, field, gap, listed, mishap, number, operation, sidetrack, stored, who,
-};
+use crate::story::again::came_again;
+use crate::story::deed::{self, field, gap, listed, mishap, number, operation, sidetrack, stored, who};
 
 /// An event got lost on its way.
 pub(super) fn lost(proof: &Proof<'_>) -> Option<String> {
@@ -186,7 +185,13 @@ fn why_left(proof: &Proof<'_>, message: &Message) -> String {
     // Who goes by time stamps looks at no version.
     let own = if goes_by_stamps(proof) { message.version } else { message.source_version() };
     if version.unsigned_abs() >= own {
-        return format!("found the view at version {version} already [{seq}]");
+        // Where the buffer gave up, that write is cited, and more may have followed it.
+        let more = if proof.first(|entry| gap(entry, &proof.entries).is_some()).is_some() {
+            " or later"
+        } else {
+            ""
+        };
+        return format!("found the view at version {version}{more} already [{seq}]");
     }
     let (stamp, own) = (number(now, STAMP).unwrap_or_default(), message.number(STAMP));
     let clock = if stamp == own { "the same time stamp:" } else { "a later time stamp than its own:" };

@@ -8,8 +8,9 @@ use super::Proof;
 use crate::event::{Effect, Entry, Event, Message, Record, Tray};
 use crate::hand::TrayAct;
 use crate::names::{BUFFER, STAMP, VIEW};
+use crate::story::again::{came_again, in_hand};
 use crate::story::deed::{
-    came_again, detour, field, gap, listed, mishap, mishap_words, number, operation, stored, unread, who,
+    detour, field, gap, listed, mishap, mishap_words, number, operation, stored, unread, who,
 };
 
 /// Why an older event looked newer.
@@ -243,8 +244,12 @@ fn too_early(proof: &Proof<'_>, entry: &Entry, latest: &Message) -> Option<Strin
     let (actor, id, seq) = (who(entry), operation(entry), entry.seq);
     let back =
         proof.first(|back| matches!(&back.event, Event::Nacked { message, .. } if *message == latest.id));
-    let back = back.map_or_else(String::new, |back| format!(" gave it back [{}] and", back.seq));
-    Some(format!("{id} may only come after it: {actor}{back} left the view as it was [{seq}]"))
+    let by = match back {
+        None => actor.to_owned(),
+        Some(back) if back.actor == entry.actor => format!("{actor} gave it back [{}] and", back.seq),
+        Some(back) => format!("{} gave it back [{}], and {actor}", who(back), back.seq),
+    };
+    Some(format!("{id} may only come after it: {by} left the view as it was [{seq}]"))
 }
 
 /// What the last write of the view was; `but` opens the sentence if it was another event than the latest.
@@ -276,8 +281,13 @@ pub(super) fn applied_twice(proof: &Proof<'_>) -> Option<String> {
     let [first, .., again] = writes.as_slice() else { return None };
     let id = operation(first);
     let (before, then) = came_again(&proof.entries, id, first, again);
+    // Whoever raced may have looked before there was a first time.
+    let why = match in_hand(&proof.entries, id, first, again) {
+        Some(_) => "that write itself does not check whether the event is there already",
+        None => "nothing remembered the first time",
+    };
     Some(format!(
-        "{before}{} brought {id} into the view [{}]. {then} brought it in once more [{}]: nothing remembered the first time.",
+        "{before}{} brought {id} into the view [{}]. {then} brought it in once more [{}]: {why}.",
         who(first),
         first.seq,
         again.seq

@@ -5,7 +5,7 @@ use super::super::seen::{Seen, Sight, holder};
 use super::super::{Counted, Kind, Saved, Sentence};
 use super::{DOUBLES, saga, told};
 use crate::checks::mail::is_relay;
-use crate::event::{Effect, Entry, Event, Refusal};
+use crate::event::{Effect, Entry, Event, Lock, Refusal};
 use crate::hand::TrayMove;
 use crate::schedule::Choice;
 
@@ -112,6 +112,11 @@ fn of_writes(of: Counted, entry: &Entry, example: &[Entry]) -> Option<String> {
             "The write of {actor} asked whether {wanted} of {} was still there, and it was not [{seq}]: nothing was written",
             row.key
         ),
+        (Counted::Waits, Event::Blocked { lock: Lock::Key { row }, by }) if let [other] = by.as_slice() => {
+            format!(
+                "{actor} wanted to insert {row}, which {other} had written and not committed [{seq}]: the unique index lets it wait until that transaction has ended"
+            )
+        }
         // PostgreSQL names those who wait in front, too, and not which of them holds the lock.
         (Counted::Waits, Event::Blocked { lock, by }) if !by.is_empty() => {
             let others = if by.len() > 1 { " and others" } else { "" };
@@ -272,6 +277,10 @@ fn of_messages(of: Counted, entry: &Entry, example: &[Entry]) -> Option<String> 
         ),
         (Counted::KnownToRow, Event::Stored { row, effect: Effect::Updated, .. }) => format!(
             "{actor} set {row} to what it held already [{seq}]: a statement that says the amount, and adds nothing, may be repeated while no other write comes between"
+        ),
+        (Counted::KnownToRow, Event::Stored { row, .. }) if let [look, _] = example => format!(
+            "{actor} wrote nothing [{seq}] only because {row} had changed since its look [{}]. That is a conflict, and recognises no duplicate: had it looked later, it would have charged again",
+            look.seq
         ),
         (Counted::LeftAlone | Counted::KnownToRow, _) => {
             let row = stored(entry)?.row;

@@ -70,7 +70,7 @@ fn came(of: Counted) -> &'static str {
     match of {
         Counted::Crashes => "times that somebody crashed",
         Counted::Standstills => "times that somebody stood still",
-        Counted::Losses => "times that a message or an answer was lost",
+        Counted::Losses => "times that a message or an answer was lost or too late",
         Counted::Outages => "outages",
         Counted::Rebalances => "times that a partition changed hands",
         _ => "times that such a thing came",

@@ -2,14 +2,16 @@
 //! that did not answer, an order that came to lie in two partitions, a request that came again.
 
 use super::Teller;
+use super::overdue::Overdue;
+use super::unkept::Unkept;
 use crate::checks::history::request_of;
 use crate::checks::{every_event_acted_upon, every_request_answered, no_double_effect, order_kept_per_key};
-use crate::event::{Entry, Event, Message, Port, Text};
+use crate::event::{Effect, Entry, Event, Message, Port, Text};
 use crate::knobs;
-use crate::names::INBOX;
+use crate::names::{INBOX, OUTBOX, WAITS};
 use crate::near::HashMap;
 use crate::story::claims::Claims;
-use crate::story::deed::{operation, step, who};
+use crate::story::deed::{field, operation, step, stored, who};
 use crate::story::{Counted, Sentence};
 use crate::verdict::Ruling;
 
@@ -68,6 +70,12 @@ pub(super) struct Background {
     was_back: bool,
     /// The first publications into a second topic.
     forwarded: Vec<Entry>,
+    /// An id that a rollback took out of the inbox.
+    unkept: Unkept,
+    /// Messages whose deadline passed.
+    overdue: Overdue,
+    /// By row of the outbox that was mended and never published: who did that, and the entry.
+    mended: HashMap<Text, (Text, u64)>,
     /// What relays had for themselves.
     pub claims: Claims,
 }
@@ -77,6 +85,8 @@ impl Background {
     pub fn see(&mut self, entry: &Entry, is_cited: bool) {
         self.outage(entry);
         self.claims.see(entry);
+        self.overdue.see(entry);
+        self.unkept.see(entry, is_cited);
         let Some(actor) = &entry.actor else { return };
         match (&entry.event, &mut self.written) {
             (Event::Wrote { .. }, None) if is_cited => self.written = Some((entry.clone(), None)),
@@ -95,6 +105,7 @@ impl Background {
                 if self.forwarded.len() < FORWARDED_MAX && step(entry) == FORWARD {
                     self.forwarded.push(entry.clone());
                 }
+                self.mended.remove(&message.id);
                 let before = self.published.insert(message.id.clone(), (entry.seq, entry.at_us));
                 let first = self.versions.entry((message.key.clone(), message.version));
                 let (id, seq) = first.or_insert_with(|| (message.id.clone(), entry.seq));
@@ -130,6 +141,11 @@ impl Background {
                 }
             }
             Event::Called { request, .. } => self.others_remember |= request.key.is_some(),
+            Event::Stored { row, effect: Effect::Updated, now, .. }
+                if row.table == OUTBOX && field(now, "state").as_deref() == Some(WAITS) =>
+            {
+                self.mended.insert(row.key.clone(), (actor.clone(), entry.seq));
+            }
             Event::Stored { row, .. } => self.others_remember |= row.table == INBOX,
             _ => {}
         }
@@ -158,6 +174,9 @@ impl Teller<'_> {
     pub(super) fn background(&self) -> impl Iterator<Item = Sentence> {
         let texts = [
             self.wiped().or_else(|| self.expired()),
+            self.background.unkept.told.clone(),
+            self.overdue(&self.background.overdue),
+            self.mended_in_vain(),
             self.twin(),
             self.claimed(),
             self.database_out(),
@@ -227,6 +246,18 @@ impl Teller<'_> {
         Some(format!(
             "{first} [{seq}] and {} [{}] both carry version {}: a version check takes the second one for old.",
             message.id, second.seq, message.version
+        ))
+    }
+
+    /// Why a cited row stayed in the outbox when it could be read again, where the relay goes by the rows' numbers.
+    fn mended_in_vain(&self) -> Option<String> {
+        let card = self.catalog.strategy(&self.spec.scenario, &self.spec.strategy)?;
+        let goes_by_number = self.spec.workload.contains_key(knobs::NUMBERS_AGAIN)
+            && !card.unused.iter().any(|knob| knob == knobs::NUMBERS_AGAIN);
+        let mut rows = self.cited.values().filter_map(stored).filter(|_| goes_by_number);
+        let (id, (by, seq)) = rows.find_map(|put| self.background.mended.get_key_value(&put.row.key))?;
+        Some(format!(
+            "{by} mended {id} [{seq}], in vain: whoever asks only for higher numbers than the last one has passed that row."
         ))
     }
 

@@ -3,7 +3,8 @@
 use super::{Proof, event_of, is_in};
 use crate::event::{Entry, Event};
 use crate::names::{ORDERS, SHIPMENTS};
-use crate::story::deed::{self, comings, detour, first_of_all, listed, then_again, who};
+use crate::story::again::{comings, first_of_all, then_again};
+use crate::story::deed::{self, detour, listed, who};
 
 /// Somebody acted upon an older event after a newer one of the same order.
 pub(in crate::story::cause) fn out_of_order(proof: &Proof<'_>) -> Option<String> {
