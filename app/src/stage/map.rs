@@ -27,6 +27,8 @@ use super::svg::arrow_head;
 const GAP: f64 = 10.0;
 /// From a box to the lines that end there.
 const EDGE_PX: f64 = 3.0;
+/// From line to line of the words at an arrow.
+const LINE_PX: f64 = 14.0;
 /// Below this width columns lie under each other.
 const UPRIGHT_PX: f64 = 620.0;
 /// A box, and one in a crowd: its height.
@@ -108,10 +110,10 @@ pub fn draw(stage: &Stage, look: &Look) -> Picture {
     // In the end nobody does anything any more, unless somebody asks for a step, or one of them broke something.
     let is_at_rest =
         stage.is_over && look.selected.is_none() && look.lit.is_empty() && look.breaches.is_empty();
-    paths(stage, &frames, is_at_rest, &mut shapes);
     let told = looked_at(stage, look)
         .filter(|_| !is_at_rest || look.now.is_some_and(|now| stage.mark_of(now).is_some()))
-        .filter(|_| !is_about_an_outage(stage, look));
+        .filter(|_| !is_nobodys(stage, look));
+    paths(stage, &frames, is_at_rest && told.is_none(), &mut shapes);
     // Whoever is told to crash is shown so, though it has started again since.
     let dead = told.as_ref().filter(|mark| mark.kind == MarkKind::Crash).map(|mark| mark.lane);
     let (of_lanes, of_service) = frames.split_at(stage.lanes.len());
@@ -134,7 +136,10 @@ pub fn draw(stage: &Stage, look: &Look) -> Picture {
         boxes::holder(stage, lane, *frame, &mut shapes);
     }
     if let Some(broker) = broker {
-        signs::never_sent(stage, look, &frames, broker, &mut shapes);
+        // On the arrow of another message the cross would be read as that one's.
+        if told.as_ref().is_none_or(|mark| mark.kind != MarkKind::Publish) {
+            signs::never_sent(stage, look, &frames, broker, &mut shapes);
+        }
         told.iter().for_each(|mark| signs::unreached(mark, &frames, broker, &mut shapes));
     }
     signs::breaches(stage, look, &frames, &mut shapes);
@@ -186,11 +191,12 @@ fn other_end(stage: &Stage, mark: &Mark) -> Option<usize> {
     mark.row_lane.or_else(|| lock_service::place(stage).filter(|_| stage.leases.answered(mark.seq)))
 }
 
-/// Whether the entry that is told begins or ends an outage: that is nobody's step.
-fn is_about_an_outage(stage: &Stage, look: &Look) -> bool {
+/// Whether the entry that is told is nobody's step: it begins or ends an outage, or reads what is left in the end.
+fn is_nobodys(stage: &Stage, look: &Look) -> bool {
     let told = look.selected.or(look.lit.last().copied()).or(look.now);
     let mut moments = stage.outages.iter().flat_map(|outage| [Some(outage.from), outage.until]).flatten();
-    moments.any(|(seq, _)| Some(seq) == told)
+    let is_closing = stage.closing.is_some() && told >= stage.closing && !stage.is_over;
+    is_closing || moments.any(|(seq, _)| Some(seq) == told)
 }
 
 /// By box: the latest entry that it took part in, among the latest [`MARKS_LOOKED_AT`].
@@ -274,13 +280,31 @@ fn step(stage: &Stage, mark: &Mark, frames: &[Frame], out: &mut Vec<Shape>) -> O
     out.push(Shape::Arrow { from, via, to, ink });
     boxes::ring(*actor, ink, out);
     boxes::ring(*other, ink, out);
-    let words = super::marks::in_short(mark);
-    // Words that are longer than the gap between two neighbours would run into their names.
-    let is_tight =
-        (from.1 - to.1).abs() < actor.h / 2.0 && 2.0 * half_width(words, true) > (from.0 - to.0).abs();
-    let y = if is_tight { actor.y + actor.h - 4.0 } else { via.1 - 7.0 };
-    out.push(Shape::label((via.0, y), words, Ink::Text));
+    let is_level = (from.1 - to.1).abs() < actor.h / 2.0;
+    let room = if is_level { (from.0 - to.0).abs() + 2.0 * EDGE_PX } else { f64::INFINITY };
+    label(super::marks::in_short(mark), via, room, actor, out);
     Some((mark.seq, via))
+}
+
+/// The words of a step over the middle of its arrow, in two lines where one is wider than the room between two neighbours;
+/// below the boxes where even that would run into their names.
+fn label(words: &str, (x, y): Point, room: f64, actor: &Frame, out: &mut Vec<Shape>) {
+    let fits = |words: &str| 2.0 * half_width(words, actor.is_large) <= room;
+    let mut put = |y: f64, words: &str| out.push(Shape::label((x, y), words, Ink::Text));
+    if fits(words) {
+        return put(y - LINE_PX / 2.0, words);
+    }
+    let spaces = words.bytes().enumerate().filter(|(_, letter)| *letter == b' ');
+    let mut halves = spaces.map(|(at, _)| (&words[..at], &words[at + 1..]));
+    match halves.find(|(first, second)| fits(first) && fits(second)) {
+        Some((first, second)) => {
+            put(y - 1.5 * LINE_PX, first);
+            put(y - LINE_PX / 2.0, second);
+        }
+        // In a crowd the next box lies there.
+        None if actor.is_crowd => put(actor.y + actor.h - EDGE_PX, words),
+        None => put(actor.y + actor.h + EDGE_PX + LINE_PX, words),
+    }
 }
 
 #[cfg(test)]

@@ -44,7 +44,7 @@ pub(super) fn draw(stage: &Stage, lane: usize, frame: Frame, is_dead: bool, out:
     }
     if row.name == OUTBOX && !is_crowd {
         title(frame, &row.name, out);
-        return outbox(stage, frame, out);
+        return outbox(stage, stage.committed(lane).map_or(amount, Option::unwrap_or_default), frame, out);
     }
     // A row's name is its table and its key; where both do not fit, the key says which one it is. A partition's number would
     // be taken for an amount.
@@ -59,7 +59,7 @@ pub(super) fn draw(stage: &Stage, lane: usize, frame: Frame, is_dead: bool, out:
     let held = match (stage.rows.get(&row.name), key) {
         _ if let Some(committed) = stage.committed(lane) => words::uncommitted(committed, amount),
         (Some(counter), _) => words::row(amount, counter.version, &counter.last_op),
-        (None, Some(_)) if row.name.starts_with(VIEW) => words::version(amount),
+        (None, Some(_)) if row.name.starts_with(VIEW) && amount > 0 => words::version(amount),
         (None, Some(_)) => words::NO_ROW.to_owned(),
         (None, None) => words::in_it(counted(stage, &row.name), amount),
     };
@@ -131,7 +131,11 @@ fn actor(stage: &Stage, lane: usize, frame: Frame, is_dead: bool, out: &mut Vec<
         let ink = if now.is_some() { Ink::Trouble } else { Ink::Text };
         said(frame, &words::has_read(amount, now), ink, out);
     } else {
-        let about = if is_at_work { words::at_work(&about, doing == Doing::InTransaction) } else { about };
+        let about = if is_at_work {
+            words::at_work(&about, doing == Doing::InTransaction, small_letters(frame))
+        } else {
+            about
+        };
         // For whom matters more than for what.
         let is_long = doing == Doing::Waits && about.len() + WRAP_LETTERS > 2 * small_letters(frame);
         let about = if is_long && about.contains("behind") { words::short_wait(&about) } else { about };
@@ -158,7 +162,7 @@ fn partition(stage: &Stage, lane: usize, frame: Frame, out: &mut Vec<Shape>) {
 }
 
 /// The rows as signs, in the order of their numbers: filled when sent, open when not, crossed out when parked.
-fn outbox(stage: &Stage, frame: Frame, out: &mut Vec<Shape>) {
+fn outbox(stage: &Stage, waiting: i64, frame: Frame, out: &mut Vec<Shape>) {
     let rows = stage.outbox.rows();
     let room = signs(frame, rows.len());
     // From the oldest that is not sent; with room to spare, from those that are.
@@ -168,7 +172,7 @@ fn outbox(stage: &Stage, frame: Frame, out: &mut Vec<Shape>) {
     for (at, row) in room.iter().copied().zip(shown) {
         out.extend(row_sign(&stage.outbox.standing(row), at));
     }
-    below(frame, &words::outbox(stage.outbox.depth()), out);
+    below(frame, &words::outbox(waiting), out);
 }
 
 fn circle(at: Point, ink: Ink, fill: Fill) -> Vec<Shape> {
@@ -224,7 +228,10 @@ pub(super) fn title(frame: Frame, name: &str, out: &mut Vec<Shape>) {
 /// What a box says, in a second line where one has no room for it.
 pub(super) fn said(frame: Frame, words: &str, ink: Ink, out: &mut Vec<Shape>) {
     let room = small_letters(frame);
-    let broken = words.char_indices().nth(room).and_then(|(end, _)| words[..end].rsplit_once(' '));
+    let broken = words
+        .char_indices()
+        .nth(room)
+        .and_then(|(end, _)| words[..end].rsplit_once(' ').or(words.split_once(' ')));
     let Some((first, _)) = broken else { return line(frame, words, frame.h * 0.68, ink, out) };
     line(frame, first, frame.h * 0.6, ink, out);
     line(frame, words[first.len()..].trim_start(), frame.h * 0.86, ink, out);

@@ -5,7 +5,7 @@ use lab::fold::Stage;
 
 use super::*;
 use crate::stage::axis::Axis;
-use crate::stage::picture::View;
+use crate::stage::picture::{Breach, View};
 use crate::stage::svg::travelling;
 
 fn look(width: f64) -> Look {
@@ -270,4 +270,35 @@ fn what_is_cut_off_is_said_to_be_for_as_long_as_that_lasts() {
     let events = [(None, began), (None, ended)];
     assert!(says(&after(&events[..1]), "database cut off"));
     assert!(says(&after(&events), "database"));
+}
+
+#[test]
+fn the_final_read_is_nobodys_step() {
+    let stage = Stage::of(&golden("unprotected-sqlite", 13));
+    assert!(is_nobodys(&stage, &Look { now: stage.closing, ..look(1_200.0) }));
+    assert!(!is_nobodys(&stage, &Look { now: stage.closing, selected: Some(9), ..look(1_200.0) }));
+}
+
+#[test]
+fn the_words_of_a_step_stay_between_two_neighbours_or_go_below_them() {
+    let actor = laid_out(&after(&[]), &look(1_200.0)).frames[0];
+    for (room, lines, are_below) in [(200.0, 1, false), (50.0, 2, false), (20.0, 1, true)] {
+        let mut shapes = Vec::new();
+        label("placed, again", actor.middle(), room, &actor, &mut shapes);
+        let is_right = |shape: &Shape| matches!(shape, Shape::Text { at, .. } if (at.1 > actor.y + actor.h) == are_below);
+        assert!(shapes.len() == lines && shapes.iter().all(is_right), "{room}: {shapes:?}");
+    }
+}
+
+#[test]
+fn a_message_that_is_published_is_not_crossed_out_for_one_that_was_never_sent() {
+    let stage = Stage::of(&dual_write());
+    let seq_of = |kind| stage.marks.iter().find(|mark| mark.kind == kind).expect("such a mark").seq;
+    let lost = Breach { seq: seq_of(MarkKind::Write), words: Vec::new(), is_unsent: true, origin: None };
+    let is_crossed = |kind| {
+        let look = Look { selected: Some(seq_of(kind)), breaches: vec![lost.clone()], ..look(1_200.0) };
+        let shapes = draw(&stage, &look).shapes;
+        shapes.iter().any(|shape| matches!(shape, Shape::Text { words, .. } if words == "never sent"))
+    };
+    assert!(is_crossed(MarkKind::Write) && !is_crossed(MarkKind::Publish));
 }

@@ -9,6 +9,8 @@ use crate::words::{load, outages as words};
 /// Where the words stand, from the top, and how far below them those of another outage that begins beside them.
 const WORDS_Y: f64 = 11.0;
 const LINE_PX: f64 = 13.0;
+/// From the edge of a band to its words.
+const INDENT_PX: f64 = 4.0;
 /// More lines of such words would lie on the marks of the second lane.
 const LINES_MAX: usize = 3;
 /// A band is at least this wide, so that an outage between two entries is seen.
@@ -65,13 +67,16 @@ impl Pen<'_> {
 
     /// Words at the top, in the first line where there is room for them; nowhere if that is none of the first few.
     fn headline(&mut self, lines: &mut Vec<f64>, from: f64, words: String, ink: Ink) {
+        let wide = words.chars().count() as f64 * LETTER_PX;
+        // What has just begun stands at the right edge.
+        let from = from.min(self.look.width - wide - INDENT_PX).max(0.0);
         let line = lines.iter().position(|reach| *reach < from).unwrap_or(lines.len());
         if line >= LINES_MAX {
             return;
         }
         lines.resize(lines.len().max(line + 1), 0.0);
-        lines[line] = from + words.chars().count() as f64 * LETTER_PX;
-        let (at, anchor) = ((from + 4.0, self.top + WORDS_Y + line as f64 * LINE_PX), Anchor::Start);
+        lines[line] = from + wide;
+        let (at, anchor) = ((from + INDENT_PX, self.top + WORDS_Y + line as f64 * LINE_PX), Anchor::Start);
         self.shapes.push(Shape::Text { at, words, ink, anchor, large: false });
     }
 }

@@ -34,13 +34,15 @@ pub const HANDLES: &str = "handles";
 /// The map: of an actor that has nothing to do.
 pub const IDLE: &str = "idle";
 
-/// In the box of somebody who works on an operation or a message, if it has a name.
-pub fn at_work(about: &str, is_in_transaction: bool) -> String {
+/// In the box of somebody who works on an operation or a message, if it has a name. A line has room for so many letters.
+pub fn at_work(about: &str, is_in_transaction: bool, letters: usize) -> String {
+    const INSIDE: &str = "in a transaction";
     match (about.is_empty(), is_in_transaction) {
         (true, false) => String::new(),
-        (true, true) => "in a transaction".to_owned(),
+        (true, true) => INSIDE.to_owned(),
         (false, false) => format!("at work on {about}"),
-        (false, true) => format!("{about}, in a transaction"),
+        (false, true) if letters < INSIDE.len() => format!("{about}, uncommitted"),
+        (false, true) => format!("{about}, {INSIDE}"),
     }
 }
 
@@ -126,7 +128,7 @@ pub fn partition(waiting: usize, handed_out: usize) -> String {
     }
 }
 
-/// The map: the rows of the outbox.
-pub fn outbox(depth: usize) -> String {
-    format!("{depth} unsent")
+/// The map: the rows of the outbox that the relay has not done with, as its lane counts them.
+pub fn outbox(waiting: i64) -> String {
+    format!("{waiting} waiting")
 }
