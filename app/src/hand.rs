@@ -199,8 +199,9 @@ impl Hand {
     /// Pauses what moves, and lets go on what stands: the run itself where its schedule can wait, else its picture.
     pub fn play_or_pause(&self) {
         let is_followed = untrack(|| self.replay.is_followed());
+        let looks_back = untrack(|| !self.moves_on() && self.replay.moment() < self.replay.shown());
         match self.offered() {
-            _ if !is_followed => self.replay.toggle(),
+            _ if !is_followed || looks_back => self.replay.toggle(),
             Some((Mover::Schedule, ..) | (Mover::Everybody, _, false)) => self.make(Deed::Pause),
             Some((Mover::Hand, false, _) | (Mover::Everybody, _, true)) => self.make(Deed::Resume),
             Some((Mover::Hand, true, _)) => self.replay.toggle(),

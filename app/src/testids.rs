@@ -253,6 +253,8 @@ pub const PACES: &str = "paces";
 pub const HAND_BACK: &str = "hand-back";
 /// Lets the actor that is pressed next crash.
 pub const HAND_CRASH: &str = "hand-crash";
+/// Takes away the crash that is set for an actor's next step.
+pub const HAND_SPARE: &str = "hand-spare";
 /// The messages on their way.
 pub const TRAY: &str = "tray";
 /// One of them.

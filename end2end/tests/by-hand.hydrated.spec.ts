@@ -286,3 +286,20 @@ test('a move lets go of the entry that was picked, and the panels go on with the
   await lab.at('choose-buyer-2').click();
   await expect(lab.at('hand').getByTestId('wait-graph')).toContainText('buyer-2 waits');
 });
+
+test('an actor who is to crash at its next step can be spared, and the charge is made once', async ({ lab }) => {
+  await begins(lab, '/labs/duplicates?scenario=payments&strategy=none&schedule=by-hand&crash=consumer-1/ack%231');
+  await choose(lab, 'publisher');
+  await choose(lab, 'consumer-1');
+  await expect(lab.at('hand-spare')).toHaveCount(0);
+  await choose(lab, 'consumer-1');
+  const before = lab.runId();
+  await lab.at('hand-spare').click();
+  await expect.poll(() => lab.runId()).not.toBe(before);
+  await waits(lab);
+  await expect(lab.at('choose-consumer-1')).toHaveText(/acknowledge payment-1$/);
+  await expect(lab.at('choose-consumer-1')).toBeFocused();
+  await lab.at('hand-resume').click();
+  await lab.ends();
+  await lab.rules('no-double-charge', 'holds');
+});

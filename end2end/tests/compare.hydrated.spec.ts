@@ -254,3 +254,12 @@ test('a single strategy gets another one beside it, also where the database lack
   await lab.open('/compare?lab=concurrency&scenario=anomalies&strategies=serializable');
   await expect(lab.page.getByRole('checkbox', { checked: true })).toHaveCount(2);
 });
+
+test('the queue before a single writer shows in how long an answer takes', async ({ lab }) => {
+  await lab.open('/compare?lab=concurrency&scenario=stock&strategies=atomic-update,single-writer&buyers=8&quantity=8');
+  await lab.at('run').click();
+  const row = lab.at('outcomes').getByRole('row', { name: /Answered within, p95/ });
+  await expect(row.getByRole('cell')).toHaveText([/\d\sms$/, /\d\sms$/]);
+  const [atomic, single] = (await row.getByRole('cell').allTextContents()).map(parseFloat);
+  expect(single).toBeGreaterThan(atomic!);
+});

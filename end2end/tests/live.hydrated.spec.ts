@@ -36,6 +36,19 @@ test('in a live run the button stops everybody before the next step, and lets th
 });
 
 for (const schedule of ['seeded', 'live']) {
+  test(`a pause of a ${schedule} run keeps the picked entry, and play goes on from that`, async ({ lab }) => {
+    await lab.open(workbench({ strategy: 'unprotected', schedule, pace: 'watch', purchases: 9, quantity: 20 }));
+    await lab.at('run').click();
+    await expect(lab.at('entry-6')).toBeVisible();
+    await lab.at('entry-3').click();
+    await lab.at('play-pause').click();
+    await expect(lab.at('connection')).toContainText('Paused');
+    await expect(lab.at('scrubber')).toHaveValue('3');
+    await lab.at('play-pause').click();
+    await expect(lab.at('scrubber')).toHaveValue(/^[45]$/);
+    await lab.at('stop').click();
+  });
+
   test(`in a ${schedule} run that was paused the bar goes one step on, and pauses again`, async ({ lab }) => {
     await lab.open(workbench({ strategy: 'unprotected', schedule, pace: 'watch' }));
     await lab.at('run').click();

@@ -97,7 +97,8 @@ fn Panel(hand: Hand, on_anew: Option<Callback<Anew>>, shelf: Shelf, aims: bool) 
     let list = piece(move || {
         let (actors, may_choose) = actors.get();
         let rows = actors.into_iter().enumerate().map(|(place, standing)| {
-            view! { <li><ActorChoice hand place standing may_choose kills=may_kill.filter(|_| hand.kills.get()) /></li> }
+            let spare = may_kill.filter(|_| may_choose).and_then(|again| spare(hand, &standing, again));
+            view! { <li><ActorChoice hand place standing may_choose kills=may_kill.filter(|_| hand.kills.get()) />{spare}</li> }
         });
         rows.each()
     });
@@ -221,7 +222,8 @@ fn ActorChoice(
     };
     // Why somebody sleeps stands in the entries, which come a moment later than the offer.
     let sleeper = actor.clone();
-    let trouble = trouble(hand.replay, &actor, &stand, grave.is_some()).unwrap_or_default();
+    let trouble =
+        trouble(hand.replay, &actor, &stand, grave.is_some()).map(words::trouble).unwrap_or_default();
     let told = text(move || {
         let seen = hand.replay.with_stage_at(hand.replay.count.get(), |stage| {
             (stage.waits.of(&sleeper), stage.lane(&sleeper).and_then(|lane| stage.lanes[lane].last_kind))
@@ -290,19 +292,31 @@ fn may_crash(replay: Replay, shelf: Shelf) -> bool {
 }
 
 /// What the spec, or the hand, has in store for the step that an actor stands before.
-fn trouble(replay: Replay, actor: &str, stand: &Stand, dies: bool) -> Option<String> {
+fn trouble(replay: Replay, actor: &str, stand: &Stand, dies: bool) -> Option<HardshipKind> {
     let Stand::AtStep { step, .. } = stand else { return None };
     if dies {
-        return Some(words::trouble(HardshipKind::Crash));
+        return Some(HardshipKind::Crash);
     }
     let place = format!("{actor}/{step}");
     replay.run.with_untracked(|run| {
         // Whoever stands before a step has stood still already.
         let is_ahead =
             |hardship: &&Hardship| hardship.at.to_string() == place && hardship.kind != HardshipKind::Pause;
-        let found = run.as_ref()?.spec.hardships.iter().find(is_ahead)?;
-        Some(words::trouble(found.kind))
+        Some(run.as_ref()?.spec.hardships.iter().find(is_ahead)?.kind)
     })
+}
+
+/// The other way on from a step for which a crash is set.
+fn spare(hand: Hand, standing: &Standing, again: Callback<Anew>) -> Option<AnyView> {
+    let Standing { actor, stand: stand @ Stand::AtStep { step, .. }, .. } = standing else { return None };
+    trouble(hand.replay, actor, stand, false).filter(|kind| *kind == HardshipKind::Crash)?;
+    let (place, choice) = (format!("{actor}/{step}"), format!("choose-{actor}"));
+    let act = press(move || {
+        hand.pressed.set_value(Some(choice.clone()));
+        again.run(Anew::WithoutCrash(place.clone()));
+    });
+    let label = words::spare(actor);
+    Some(view! { <button type="button" class="button spare" data-testid=testids::HAND_SPARE on:click=act>{label}</button> }.into_any())
 }
 
 #[component]

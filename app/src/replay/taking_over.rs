@@ -21,6 +21,8 @@ pub enum Anew {
     },
     /// With one move more: the death of an actor before the step where it stands, `consumer-1/ack#1`.
     WithCrash(String),
+    /// Without the crash that is set for a step, before which its actor stands.
+    WithoutCrash(String),
 }
 
 impl Replay {
@@ -48,15 +50,19 @@ impl Replay {
     /// As [`Replay::taken_over`].
     pub fn played_anew(&self, anew: &Anew) -> Result<Spec, &'static str> {
         let mut choices = self.with_entries(schedule::of_journal);
-        let place = match anew {
-            Anew::WithCrash(place) => place,
+        let spared = match anew {
+            Anew::WithCrash(place) => return self.crashed_at(place, choices),
+            Anew::WithoutCrash(place) => Some(place.clone()),
             Anew::WithoutLastMove { or_crash } => {
-                let last = choices.pop().filter(|_| *or_crash).map(|choice| choice.to_string());
-                let mut spec = self.by_hand_after(choices)?;
-                spec.hardships.retain(|crash| crash.name() != "crash" || Some(crash.at.to_string()) != last);
-                return Ok(spec);
+                choices.pop().filter(|_| *or_crash).map(|choice| choice.to_string())
             }
         };
+        let mut spec = self.by_hand_after(choices)?;
+        spec.hardships.retain(|crash| crash.name() != "crash" || Some(crash.at.to_string()) != spared);
+        Ok(spec)
+    }
+
+    fn crashed_at(&self, place: &str, mut choices: Vec<Choice>) -> Result<Spec, &'static str> {
         let Ok(choice) = place.parse::<Choice>() else { return Err(words::stage::EMPTY) };
         choices.push(choice.clone());
         let Choice { actor, label, occurrence } = choice;

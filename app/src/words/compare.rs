@@ -1,5 +1,6 @@
 //! Runs side by side.
 
+use lab::price::Price;
 use lab::spec::Fault;
 
 use super::NAME;
@@ -167,4 +168,13 @@ pub fn sweep_along(who: &str) -> String {
 /// The name of a line whose runs broke an invariant.
 pub fn broke(strategy: &str) -> String {
     format!("{strategy} (broke)")
+}
+
+/// A figure: within which time nineteen of twenty were answered.
+pub const ANSWERED_WITHIN: &str = "Answered within, p95";
+
+/// That time; a dash where nobody was answered.
+pub fn answered_within(price: &Price) -> String {
+    let is_answered = price.operations_per_second > 0.0 || price.p99_us > 0;
+    if is_answered { duration(price.p95_us) } else { "\u{2013}".to_owned() }
 }

@@ -88,6 +88,11 @@ pub const AWAITS: &str = "waits for its answer";
 /// Of one that waits between two tries.
 pub const TRIES_AGAIN: &str = "got no answer; press to let it try again now";
 
+/// Takes away the crash that is set for an actor's next step.
+pub fn spare(actor: &str) -> String {
+    format!("Spare {actor} this crash")
+}
+
 /// What a step does: `read stock sku-001`.
 pub fn step(step: &str, about: Option<&str>) -> String {
     let label = step.split('#').next().unwrap_or(step);

@@ -83,7 +83,7 @@ pub fn Outcomes(
 }
 
 /// How many figures there are.
-const FIGURES: usize = 16;
+const FIGURES: usize = 17;
 
 /// What a run cost: the figure's name, the figure, and whether it says anything. What is nothing in all runs is left out.
 fn figures(price: &Price) -> [(&'static str, String, bool); FIGURES] {
@@ -107,6 +107,8 @@ fn figures(price: &Price) -> [(&'static str, String, bool); FIGURES] {
         counted(RETRIES, price.retries),
         counted(WASTED, price.wasted),
         counted(LOCK_WAITS, price.waits),
+        // Whoever queues for a single writer waits for no lock: it shows here alone.
+        (words::ANSWERED_WITHIN, words::answered_within(price), price.operations > 0 && price.p95_us > 0),
         (FIRST_TO_LAST, duration(price.elapsed_us), true),
     ]
 }
