@@ -58,6 +58,8 @@ const SECOND_HAND: &str = "the table is made without AUTOINCREMENT, and a row is
 
 const ONE_WRITER: &str = "one writer at a time, so numbers are handed out in the order of the commits; none is used twice (AUTOINCREMENT); every row can be read";
 
+const IN_ORDER: &str = "one writer at a time, so numbers are handed out in the order of the commits; none is used twice (AUTOINCREMENT); every row can be read; one relay; the consumer has an inbox, or minds versions";
+
 const LATE: &str = "two services; the one with the lower number commits later";
 
 /// What it says of itself.
@@ -93,7 +95,7 @@ pub const ABOUT: About = About {
         Cell::breaks("outbox-drained", SQLITE, SECOND_HAND, GIVEN_AGAIN),
         Cell::holds("no-phantom", EVERY_STORE, "order and outbox in one database"),
         Cell::breaks("order-kept-per-key", POSTGRES, LOCKED_LATE, NUMBERED_BEFORE_LOCKED),
-        Cell::holds("order-kept-per-key", SQLITE, ONE_WRITER),
+        Cell::holds("order-kept-per-key", SQLITE, IN_ORDER),
         Cell::holds("no-double-effect", EVERY_STORE, INBOX),
         Cell::holds("every-event-acted-upon", EVERY_STORE, ACTED_UPON),
     ],

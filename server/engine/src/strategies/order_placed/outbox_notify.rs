@@ -55,7 +55,11 @@ pub const ABOUT: About = About {
         Cell::breaks("no-event-lost", POSTGRES, NOTHING_BESIDE, WRITES_ALONE),
         Cell::breaks("no-event-lost", POSTGRES, ONLY_WOKEN, COMMITTED_UNHEARD),
         Cell::holds("no-phantom", POSTGRES, PREMISES),
-        Cell::holds("outbox-drained", POSTGRES, "the broker and the relay come back"),
+        Cell::holds(
+            "outbox-drained",
+            POSTGRES,
+            "the broker and the relay come back; the relay looks now and then unasked",
+        ),
         Cell::breaks("outbox-drained", POSTGRES, ONLY_WOKEN, COMMITTED_UNHEARD),
         Cell::holds(
             "order-kept-per-key",

@@ -67,7 +67,7 @@ const ANOTHER_KEY: &[&str] = &[
 ];
 
 const PREMISES: &str = "one publisher for each order, in order, with versions; one consumer for each partition; every hop by the order";
-const READABLE: &str = "one publisher for each order, in order, with versions; one consumer for each partition; every hop by the order; every event can be read, and none goes to the dead letters";
+const READABLE: &str = "one publisher for each order, in order, with versions that only rise; one consumer for each partition; every hop by the order; every event can be read, and none goes to the dead letters";
 
 const BROUGHT_BACK: &str = "deltas, and a dead letter is redriven after a newer event was applied";
 

@@ -59,8 +59,7 @@ const BEYOND_THE_BOUND: &[&str] = &[
     "consumer-1/apply#1",
 ];
 
-const PREMISES: &str =
-    "versions from the source; every predecessor comes, dead letters by a redrive; no time-out";
+const PREMISES: &str = "versions that rise by one and never begin anew; every predecessor comes, dead letters by a redrive; no time-out";
 const PAST_THE_BOUND: &str =
     "an event is further ahead than the buffer takes, its attempts end before its turn, and nobody redrives";
 
@@ -101,7 +100,11 @@ pub const ABOUT: About = About {
         Cell::breaks("final-view-correct", EVERY_STORE, PAST_THE_BOUND, BEYOND_THE_BOUND),
         Cell::breaks("final-view-correct", EVERY_STORE, ANEW, NUMBERED_ANEW),
         Cell::breaks("final-view-correct", EVERY_STORE, EPOCH, NO_PREDECESSOR),
-        Cell::holds("view-never-goes-back", EVERY_STORE, "versions from the source"),
+        Cell::holds(
+            "view-never-goes-back",
+            EVERY_STORE,
+            "versions from the source that only rise; every consumer goes by them",
+        ),
         Cell::holds("no-event-lost", EVERY_STORE, PREMISES),
         Cell::breaks(
             "no-event-lost",
@@ -112,7 +115,11 @@ pub const ABOUT: About = About {
         Cell::breaks("no-event-lost", EVERY_STORE, ANEW, NUMBERED_ANEW),
         Cell::breaks("no-event-lost", EVERY_STORE, EPOCH, NO_PREDECESSOR),
         Cell::breaks("view-never-goes-back", EVERY_STORE, ANEW_AND_LATE, OLDER_LOOKS_NEWER),
-        Cell::holds("none-applied-twice", EVERY_STORE, "versions from the source"),
+        Cell::holds(
+            "none-applied-twice",
+            EVERY_STORE,
+            "versions from the source that only rise; every consumer goes by them",
+        ),
     ],
     ..About::PLAIN
 };

@@ -21,7 +21,7 @@ const OVERTAKEN: &[&str] = &[
     "consumer-1/apply#1",
 ];
 
-const WHOLE: &str = "every event is a whole document with a version from its source, and can be read";
+const WHOLE: &str = "every event is a whole document with a version that only rises, can be read, and is acknowledged once it is handled";
 
 /// What it says of itself.
 pub const ABOUT: About = About {
@@ -49,12 +49,20 @@ pub const ABOUT: About = About {
         Cell::holds("final-view-correct", EVERY_STORE, WHOLE),
         Cell::breaks("final-view-correct", EVERY_STORE, "deltas", OVERTAKEN),
         Cell::breaks("final-view-correct", EVERY_STORE, ANEW, NUMBERED_ANEW),
-        Cell::holds("view-never-goes-back", EVERY_STORE, "every event has a version from its source"),
+        Cell::holds(
+            "view-never-goes-back",
+            EVERY_STORE,
+            "versions from the source that only rise; every consumer goes by them",
+        ),
         Cell::holds("no-event-lost", EVERY_STORE, WHOLE),
         Cell::breaks("no-event-lost", EVERY_STORE, "deltas", OVERTAKEN),
         Cell::breaks("no-event-lost", EVERY_STORE, ANEW, NUMBERED_ANEW),
         Cell::breaks("view-never-goes-back", EVERY_STORE, ANEW_AND_LATE, OLDER_LOOKS_NEWER),
-        Cell::holds("none-applied-twice", EVERY_STORE, "every event has a version from its source"),
+        Cell::holds(
+            "none-applied-twice",
+            EVERY_STORE,
+            "versions from the source that only rise; every consumer goes by them",
+        ),
     ],
     ..About::PLAIN
 };

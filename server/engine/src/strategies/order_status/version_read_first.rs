@@ -68,7 +68,7 @@ pub const ABOUT: About = About {
         Cell::holds(
             "no-event-lost",
             EVERY_STORE,
-            "whole documents that can be read; the broker hands out again what was not acknowledged",
+            "whole documents that can be read, with versions that only rise; the broker hands out again what was not acknowledged",
         ),
         Cell::breaks("no-event-lost", EVERY_STORE, "deltas", SKIPPED),
         Cell::breaks(

@@ -27,7 +27,7 @@ const OUT_OF_ATTEMPTS: &[&str] = &[
     "consumer-1/apply#1",
 ];
 
-const PREMISES: &str = "versions from the source; attempts outlast the delays and every event can be read, or dead letters are redriven in order";
+const PREMISES: &str = "versions that rise by one and never begin anew; attempts outlast the delays and every event can be read, or dead letters are redriven in order";
 
 /// What it says of itself.
 pub const ABOUT: About = About {
@@ -65,16 +65,24 @@ pub const ABOUT: About = About {
         ),
         Cell::breaks("final-view-correct", EVERY_STORE, ANEW, NUMBERED_ANEW),
         Cell::breaks("final-view-correct", EVERY_STORE, EPOCH, NO_PREDECESSOR),
-        Cell::holds("view-never-goes-back", EVERY_STORE, "versions from the source"),
+        Cell::holds(
+            "view-never-goes-back",
+            EVERY_STORE,
+            "versions from the source that only rise; every consumer goes by them",
+        ),
         Cell::holds(
             "no-event-lost",
             EVERY_STORE,
-            "what is not applied lies with the dead letters: where no attempt limit puts it there, every event can be read",
+            "versions that rise by one and never begin anew; what is not applied lies with the dead letters: where no attempt limit puts it there, every event can be read",
         ),
         Cell::breaks("no-event-lost", EVERY_STORE, ANEW, NUMBERED_ANEW),
         Cell::breaks("no-event-lost", EVERY_STORE, EPOCH, NO_PREDECESSOR),
         Cell::breaks("view-never-goes-back", EVERY_STORE, ANEW_AND_LATE, OLDER_LOOKS_NEWER),
-        Cell::holds("none-applied-twice", EVERY_STORE, "versions from the source"),
+        Cell::holds(
+            "none-applied-twice",
+            EVERY_STORE,
+            "versions from the source that only rise; every consumer goes by them",
+        ),
     ],
     ..About::PLAIN
 };

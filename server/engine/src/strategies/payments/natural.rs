@@ -3,12 +3,13 @@
 //! Idea: the charge for a payment is set, not added: one row, or one charge at the provider, that says the amount.
 //! There is nothing to remember.
 //! What it promises: nobody is charged twice; setting the same amount again changes nothing.
-//! How it still fails: when another write comes between. After a payment was raised, a late duplicate of the
-//! first amount sets it back. Idempotent is not the same as safe to repeat at any time.
+//! How it still fails: when order matters. After a payment was raised, the first amount sets it back, if it
+//! comes late or again. Idempotent is not the same as safe to repeat at any time.
 
 use super::{About, Cell, EVERY_STORE, PROVIDER_CALL, Setting};
 use crate::bench::{Bench, Delivery, Halt};
 
+const NEWEST_LAST: &str = "no older amount is set after a newer one, be it a duplicate or only late";
 /// An older amount is set again after a newer one: the process dies before it acknowledges the first message.
 const OLDER_SET_AGAIN: &[&str] = &[
     "corrections=100",
@@ -37,7 +38,7 @@ pub const ABOUT: About = About {
     title: "Natural: set, do not add",
     idea: "Set what was charged for the payment, in one statement or one call that may be repeated.",
     costs: "Nothing; the effect must be one that can be set.",
-    fails: "A late duplicate of an older amount overwrites a newer one.",
+    fails: "An older amount that comes late, or again, overwrites a newer one.",
     trial: NO_OTHER_WRITE,
     promises: &[
         Cell::holds(
@@ -45,11 +46,7 @@ pub const ABOUT: About = About {
             EVERY_STORE,
             "the amount is said, never added, and corrections only raise it",
         ),
-        Cell::holds(
-            "no-missing-charge",
-            EVERY_STORE,
-            "no other write to the payment comes between two of the same",
-        ),
+        Cell::holds("no-missing-charge", EVERY_STORE, NEWEST_LAST),
         Cell::breaks(
             "no-missing-charge",
             EVERY_STORE,
@@ -70,11 +67,7 @@ pub const AT_PROVIDER: Setting = Setting {
             EVERY_STORE,
             "the provider's call is itself a set: the charge for a payment is this amount",
         ),
-        Cell::holds(
-            "no-missing-charge",
-            EVERY_STORE,
-            "no other write to the payment comes between two of the same",
-        ),
+        Cell::holds("no-missing-charge", EVERY_STORE, NEWEST_LAST),
         Cell::breaks(
             "no-missing-charge",
             EVERY_STORE,

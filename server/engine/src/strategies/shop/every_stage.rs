@@ -21,7 +21,7 @@ pub const RELAY: Option<Relay> = Some(|bench| Box::pin(relay(bench)));
 const CLAIMED: &str =
     "one key for each request, however often it is sent, kept for ever and beside the orders";
 const SENT: &str = "order and outbox in one database; a relay that starts again after a crash; a broker that keeps what it took";
-const IN_LINE: &str = "one relay; the order's row is locked before its message is numbered, and no connection takes numbers ahead (cache 1)";
+const IN_LINE: &str = "one relay; the order's row is locked before its message is numbered, and no connection takes numbers ahead (cache 1); every event can be read, and none is redriven";
 const CAUGHT: &str = "the inbox is in the database that holds the shipments, and its ids are kept for ever";
 
 /// Nobody can read the order's first event, so it is put aside; when it is redriven, the second one was acted upon.

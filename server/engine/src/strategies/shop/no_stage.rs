@@ -64,7 +64,11 @@ pub const ABOUT: About = About {
         Cell::breaks("no-double-order", EVERY_STORE, "an answer that never comes", ANSWER_LOST),
         Cell::holds("no-phantom", EVERY_STORE, "the message is sent only after the commit"),
         Cell::holds("outbox-drained", EVERY_STORE, "there is no outbox"),
-        Cell::holds("every-event-acted-upon", EVERY_STORE, "everything is acted upon, in whatever order"),
+        Cell::holds(
+            "every-event-acted-upon",
+            EVERY_STORE,
+            "no version check; what cannot be read goes to the dead letters",
+        ),
         Cell::breaks("order-kept-per-key", EVERY_STORE, "two consumers share one queue", OVERTAKEN),
         Cell::breaks(
             "order-kept-per-key",

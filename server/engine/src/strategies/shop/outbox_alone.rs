@@ -73,7 +73,11 @@ pub const ABOUT: About = About {
         Cell::breaks("no-event-lost", EVERY_STORE, NOTHING_BESIDE, WRITES_ALONE),
         Cell::holds("no-phantom", EVERY_STORE, PREMISES),
         Cell::holds("outbox-drained", EVERY_STORE, PREMISES),
-        Cell::holds("every-event-acted-upon", EVERY_STORE, "everything is acted upon, in whatever order"),
+        Cell::holds(
+            "every-event-acted-upon",
+            EVERY_STORE,
+            "no version check; what cannot be read goes to the dead letters",
+        ),
         Cell::breaks("order-kept-per-key", EVERY_STORE, "two consumers share one queue", OVERTAKEN),
         Cell::breaks("no-double-effect", EVERY_STORE, "the network delivers an event twice", DELIVERED_TWICE),
         Cell::breaks(

@@ -168,7 +168,7 @@ pub const SETTINGS: &[Setting] = &[
         &["queue=0", "sequence=0"],
         &[
             breaks("order-kept-per-key", "two consumers", OVERTAKEN),
-            holds("every-event-acted-upon", "everything is acted upon, in whatever order"),
+            holds("every-event-acted-upon", "no version check; what cannot be read goes to the dead letters"),
         ],
     ),
     about(
@@ -186,7 +186,7 @@ pub const SETTINGS: &[Setting] = &[
                 "two services, each of which publishes after its own commit",
                 PUBLISHED_LATE,
             ),
-            holds("every-event-acted-upon", "everything is acted upon, in whatever order"),
+            holds("every-event-acted-upon", "no version check; what cannot be read goes to the dead letters"),
         ],
     ),
     about(
@@ -203,8 +203,11 @@ pub const SETTINGS: &[Setting] = &[
     about(
         &["queue=1", "handed_on=1", "sequence=0"],
         &[
-            holds("order-kept-per-key", "the order's row is locked while its event is published"),
-            holds("every-event-acted-upon", "everything is acted upon, in whatever order"),
+            holds(
+                "order-kept-per-key",
+                "the order's row is locked while its event is published; one consumer for a partition at a time; every event can be read, and none is redriven",
+            ),
+            holds("every-event-acted-upon", "no version check; what cannot be read goes to the dead letters"),
         ],
     ),
     about(
@@ -230,7 +233,7 @@ pub const SETTINGS: &[Setting] = &[
 ];
 
 const CAUGHT: &str = "the inbox is in the shipments' database, and its ids are kept for ever";
-const IN_LINE: &str = "an outbox: one relay, which sends in the order of the outbox";
+const IN_LINE: &str = "an outbox: one relay, which sends in the order of the outbox; one consumer for a partition at a time; every event can be read, and none is redriven";
 
 const fn about(knobs: &'static [&'static str], promises: &'static [Cell]) -> Setting {
     Setting { knobs, trial: TROUBLE, promises }
