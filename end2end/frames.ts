@@ -73,14 +73,15 @@ test('the main thread at a steady rate, beside a log of lines', async ({ lab }) 
   }
 });
 
-/** Purchases of each of 20 buyers: a run of some ten thousand entries, and the longest that the stock may have. */
-const LENGTHS = [85, 1_000];
+/** Purchases of each of 64 buyers of one product: with their conflicts, some ten thousand entries and a million. */
+const LENGTHS = [3, 312];
 
 test('a long run opens beside a short one', async ({ lab }) => {
   const runs = [];
   for (const purchases of LENGTHS) {
-    const workload = { buyers: 20, purchases, products: 100, opened: 1, quantity: 1_000_000, think_ms: 0 };
-    runs.push(await lab.api.finished(spec('unprotected', { workload, schedule: { kind: 'live' } })));
+    const workload = { buyers: 64, purchases, products: 1, quantity: 1_000_000, think_ms: 1 };
+    const retry = { policy: 'immediate', attempts_max: 16 };
+    runs.push(await lab.api.finished(spec('optimistic', { workload, retry, schedule: { kind: 'live' } })));
   }
   console.log(`round   entries  ms until the page lives`);
   for (let round = 1; round <= ROUNDS; round++) {
