@@ -61,6 +61,7 @@ pub fn Promises(
                     {bodies.each()}
                 </table>
             </div>
+            <p class="quiet">{words::FOR_GRANTED}</p>
         </div>
     }
     .into_any()

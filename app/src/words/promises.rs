@@ -8,6 +8,8 @@ pub const EMPTY: &str = "Nothing is promised here yet.";
 pub const TABLE: &str = "Promises";
 /// The table in words.
 pub const CAPTION: &str = "What this strategy promises, per invariant, and on which engines";
+/// Below the table.
+pub const FOR_GRANTED: &str = "Whatever holds has two more premises: there is no outsider, and no message is acknowledged before it is handled.";
 /// The columns.
 pub const COLUMNS: [&str; 3] = ["Invariant", "Promise", "Premises"];
 /// Plays a run that shows the promise.

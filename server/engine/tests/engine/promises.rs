@@ -9,7 +9,7 @@ use lab::spec::{Pace, Spec};
 use lab::verdict::Ruling;
 use serde_json::json;
 
-use crate::harness::{STORES, open_lab, run, spec, verdict};
+use crate::harness::{STORES, open_lab, run, run_at, spec, verdict};
 
 /// Seeds that a promise of `holds` must survive here.
 const SEEDS: u64 = 30;
@@ -278,5 +278,35 @@ async fn one_old_consumer_breaks_every_strategy_on_messages() {
             }
             assert!(broken, "{strategy} on {store} survived the old consumer");
         }
+    }
+}
+
+/// A strategy, trouble that leaves its view wrong, and the words by which its premises rule that out.
+const RULED_OUT: [(&str, &str, &str); 5] = [
+    ("version-ignore-stale", "lost_messages=50&deliveries_max=1", "dead letters"),
+    ("version-buffer", "poisoned=50", "can be read"),
+    ("partitioned", "second_hop=2", "every hop"),
+    ("partitioned", "failures=50&retry_topic=1", "retry topic"),
+    ("partitioned-versioned", "deltas=1&failures=50&retry_topic=1", "retry topic"),
+];
+
+#[tokio::test]
+async fn premises_rule_out_what_leaves_the_view_wrong() {
+    const INVARIANT: &str = "final-view-correct";
+    let (lab, _folder) = open_lab().await;
+    let catalog = lab.catalog();
+    'cases: for (strategy, trouble, words) in RULED_OUT {
+        let card = catalog.strategy("order-status", strategy).expect("it is in the catalog");
+        let cell = card.promises.iter().find(|cell| cell.invariant == INVARIANT && keeps(cell));
+        assert!(cell.is_some_and(|cell| cell.premises.contains(words)), "{strategy}: {words}");
+        for seed in 0..SEEDS {
+            let address =
+                format!("/labs/messages?strategy={strategy}&orders=3&steps=4&{trouble}&seed={seed}");
+            let entries = run_at(&lab, &address).await;
+            if verdict(&entries).on(INVARIANT).is_some_and(|judged| judged.ruling == Ruling::Broken) {
+                continue 'cases;
+            }
+        }
+        panic!("{strategy} survived {trouble}");
     }
 }

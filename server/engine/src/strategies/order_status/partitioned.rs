@@ -122,7 +122,7 @@ pub const ABOUT: About = About {
         Cell::holds(
             "final-view-correct",
             EVERY_STORE,
-            "for each order one publisher, one partition and one consumer; nothing is delivered twice, every event can be read, and none goes to the dead letters",
+            "for each order one publisher, and on every hop one partition and one consumer; nothing is delivered twice, every event can be read, and none goes to a retry topic or the dead letters",
         ),
         Cell::breaks(
             "final-view-correct",
@@ -145,7 +145,7 @@ pub const ABOUT: About = About {
         Cell::holds(
             "view-never-goes-back",
             EVERY_STORE,
-            "for each order one publisher with one event in flight, one partition and one consumer; no event comes again behind a newer one, as a copy, by a redrive or from a retry topic",
+            "for each order one publisher with one event in flight, and on every hop one partition and one consumer; no event comes again behind a newer one, as a copy, by a redrive or from a retry topic",
         ),
         Cell::breaks(
             "view-never-goes-back",

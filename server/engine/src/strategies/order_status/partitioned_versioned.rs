@@ -66,8 +66,8 @@ const ANOTHER_KEY: &[&str] = &[
     "consumer-2/apply#1",
 ];
 
-const PREMISES: &str = "one publisher for each order, in order, with versions; one consumer for each partition; every hop by the order";
-const READABLE: &str = "one publisher for each order, in order, with versions that only rise; one consumer for each partition; every hop by the order; every event can be read, and none goes to the dead letters";
+const PREMISES: &str = "one publisher for each order, in order, with versions that only rise; one consumer for each partition; every hop by the order";
+const READABLE: &str = "one publisher for each order, in order, with versions that only rise; on every hop one partition for each order, and one consumer for it; every event can be read, and none goes to a retry topic or the dead letters";
 
 const BROUGHT_BACK: &str = "deltas, and a dead letter is redriven after a newer event was applied";
 

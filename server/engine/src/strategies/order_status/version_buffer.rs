@@ -59,7 +59,7 @@ const BEYOND_THE_BOUND: &[&str] = &[
     "consumer-1/apply#1",
 ];
 
-const PREMISES: &str = "versions that rise by one and never begin anew; every predecessor comes, dead letters by a redrive; no time-out";
+const PREMISES: &str = "versions that rise by one and never begin anew; every event comes and can be read, dead letters by a redrive; no time-out";
 const PAST_THE_BOUND: &str =
     "an event is further ahead than the buffer takes, its attempts end before its turn, and nobody redrives";
 

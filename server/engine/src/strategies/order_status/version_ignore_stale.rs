@@ -22,6 +22,8 @@ const OVERTAKEN: &[&str] = &[
 ];
 
 const WHOLE: &str = "every event is a whole document with a version that only rises, can be read, and is acknowledged once it is handled";
+const NONE_LEFT: &str = "every event is a whole document with a version that only rises, and can be read; none is left with the dead letters";
+const DELTA_OVERTAKEN: &str = "events are deltas, and one is overtaken by a newer one";
 
 /// What it says of itself.
 pub const ABOUT: About = About {
@@ -46,8 +48,8 @@ pub const ABOUT: About = About {
         "numbering=2",
     ],
     promises: &[
-        Cell::holds("final-view-correct", EVERY_STORE, WHOLE),
-        Cell::breaks("final-view-correct", EVERY_STORE, "deltas", OVERTAKEN),
+        Cell::holds("final-view-correct", EVERY_STORE, NONE_LEFT),
+        Cell::breaks("final-view-correct", EVERY_STORE, DELTA_OVERTAKEN, OVERTAKEN),
         Cell::breaks("final-view-correct", EVERY_STORE, ANEW, NUMBERED_ANEW),
         Cell::holds(
             "view-never-goes-back",
@@ -55,7 +57,7 @@ pub const ABOUT: About = About {
             "versions from the source that only rise; every consumer goes by them",
         ),
         Cell::holds("no-event-lost", EVERY_STORE, WHOLE),
-        Cell::breaks("no-event-lost", EVERY_STORE, "deltas", OVERTAKEN),
+        Cell::breaks("no-event-lost", EVERY_STORE, DELTA_OVERTAKEN, OVERTAKEN),
         Cell::breaks("no-event-lost", EVERY_STORE, ANEW, NUMBERED_ANEW),
         Cell::breaks("view-never-goes-back", EVERY_STORE, ANEW_AND_LATE, OLDER_LOOKS_NEWER),
         Cell::holds(

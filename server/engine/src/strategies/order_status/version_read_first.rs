@@ -70,7 +70,12 @@ pub const ABOUT: About = About {
             EVERY_STORE,
             "whole documents that can be read, with versions that only rise; the broker hands out again what was not acknowledged",
         ),
-        Cell::breaks("no-event-lost", EVERY_STORE, "deltas", SKIPPED),
+        Cell::breaks(
+            "no-event-lost",
+            EVERY_STORE,
+            "events are deltas, and one is overtaken by a newer one",
+            SKIPPED,
+        ),
         Cell::breaks(
             "none-applied-twice",
             EVERY_STORE,
