@@ -93,6 +93,8 @@ pub const COMMIT: &str = "commit";
 pub const TAKEN_UP_AGAIN: &str = "~";
 /// How it begins what is written down when somebody begins to stand still in a live run, which would look hung until it ends.
 pub const STANDS_STILL: &str = "stands still";
+/// How the note begins by which a relay that gets nowhere is spared further kills.
+pub const CRASH_LOOP: &str = "a crash loop";
 /// What is written down when a machine is gone and the database has not noticed.
 pub const UNNOTICED: &str = "its machine is gone without a word: the database hears nothing, and keeps what this one has locked until it notices";
 /// Why an invariant held that is known to break, where another order of the same steps is not what it takes.

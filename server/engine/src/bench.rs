@@ -10,6 +10,7 @@ mod commands;
 mod crash;
 mod halt;
 mod leases;
+mod life;
 mod lines;
 mod log;
 mod memory;
@@ -126,10 +127,8 @@ pub struct Tools {
     crashes: u64,
     /// For how long nobody takes its place after the next crash, in microseconds of run time.
     gone_us: u64,
-    /// When the actor's process began, in run time.
-    alive_since_us: u64,
-    /// How many steps it has come to since.
-    steps_alive: u64,
+    /// Its process, since the last crash.
+    life: life::Life,
     /// Whether nobody else could do anything any more when it looked last.
     is_last: bool,
     /// How often it has stood still because the seed said so.
@@ -187,8 +186,7 @@ impl Tools {
             now_us: 0,
             crashes: 0,
             gone_us: 0,
-            alive_since_us: 0,
-            steps_alive: 0,
+            life: life::Life::default(),
             is_last: false,
             pauses: 0,
             dice: Dice::new(seat.spec.seed),
@@ -360,7 +358,7 @@ impl Tools {
         let mut draft = self.draft(Event::Committed);
         draft.began_us = Some(began_us);
         let dies = self.dies_before(&step);
-        self.steps_alive += 1;
+        self.life.steps += 1;
         draft.step = Some(step);
         if dies {
             self.crash(draft).await?;

@@ -42,6 +42,10 @@ impl Outbox {
                     }
                 }
             }
+            // Nothing has left so far, and nothing could.
+            Event::OutageEnded(_) if self.drained_us.is_none() && self.waits_us.len() as u64 == self.peak => {
+                self.peak_us = entry.at_us;
+            }
             Event::FinalRead { .. } => {
                 // A row that was passed over waits still, however quickly the others went.
                 self.drained_us = self.drained_us.filter(|_| self.waits_us.is_empty());

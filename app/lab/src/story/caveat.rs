@@ -13,6 +13,7 @@ use super::{Counted, Kind, Sentence};
 use crate::catalog::{PromiseValue, StrategyCard};
 use crate::checks::{final_view_correct, no_event_lost};
 use crate::event::{Entry, Event, Message, Text};
+use crate::names::CRASH_LOOP;
 use crate::near::HashSet;
 use crate::spec::{HardshipKind, Spec};
 
@@ -35,6 +36,8 @@ pub(super) struct Caveats {
     acknowledged: HashSet<(Text, u64)>,
     /// By dead letter: its partition.
     letters: BTreeMap<Text, u64>,
+    /// The first note of a crash loop.
+    looped: Option<Entry>,
 }
 
 /// A message that a consumer was handed, and what came since.
@@ -69,6 +72,9 @@ impl Caveats {
             }
             Event::DeadLettered(letter) => {
                 self.letters.insert(letter.message.clone(), letter.partition);
+            }
+            Event::Note { text } if text.starts_with(CRASH_LOOP) => {
+                self.looped.get_or_insert_with(|| entry.clone());
             }
             Event::Crashed => {
                 let hand = self.hands.remove(actor).filter(|hand| post.is_ahead_of_the_view(&hand.message));
@@ -110,7 +116,7 @@ pub(super) fn sentences(
         .or_else(|| deposed(seen).filter(|_| spec.is_scheduled()))
         .filter(|_| card.is_some_and(breaks_by_standstill));
     let about: Vec<String> = kept.iter().map(|name| (*name).to_owned()).collect();
-    let texts = covered.chain(overrun).chain(dead_letter(seen));
+    let texts = covered.chain(overrun).chain(crash_loop(seen)).chain(dead_letter(seen));
     let others = texts.map(|text| Sentence::new(Kind::Caveat, text, about.clone()));
     unresolved(seen, &about).into_iter().chain(others).collect()
 }
@@ -182,6 +188,15 @@ fn deposed(seen: &Seen) -> Option<String> {
         write.seq,
         who(moved),
         moved.seq
+    ))
+}
+
+fn crash_loop(seen: &Seen) -> Option<String> {
+    let note = seen.caveats.looped.as_ref()?;
+    Some(format!(
+        "{} was in a crash loop: it kept no progress, and began with the same event again and again, until the lab stopped killing it [{}]. Starting again is not enough: a relay must store what it has sent, and live long enough to do so.",
+        who(note),
+        note.seq
     ))
 }
 

@@ -4,10 +4,11 @@
 
 use futures::future::BoxFuture;
 use lab::event::{Event, Text};
-use lab::names::{RELAY, STANDS_STILL, UNNOTICED};
+use lab::names::{CRASH_LOOP, RELAY, STANDS_STILL, UNNOTICED};
 use lab::spec::{Hardship, HardshipKind};
 
 use super::Tools;
+use super::life::CRASH_LOOP_LIVES;
 use crate::Error;
 use crate::broker::LEASE_US;
 use crate::recorder::Draft;
@@ -44,12 +45,18 @@ impl Tools {
     fn is_killed(&self) -> bool {
         let lives_us = self.spec.knob(KILL_KNOB) * 1_000 * self.turn.stretch();
         let has_lived = || {
-            self.now_us.saturating_sub(self.alive_since_us) >= lives_us
-                && (self.spec.is_scheduled() || self.steps_alive >= LIVE_STEPS_MIN)
+            self.now_us.saturating_sub(self.life.since_us) >= lives_us
+                && (self.spec.is_scheduled() || self.life.steps >= LIVE_STEPS_MIN)
         };
-        let is_relay = self.actor.starts_with(RELAY);
         // Once everybody else is done, nobody kills it any more: it could never look for the last time, and the run would not end.
-        lives_us > 0 && is_relay && !self.is_last && self.crashes < KILLS_MAX && has_lived()
+        // Nor after a crash loop, which would only bury the consumer under copies.
+        let is_spared = self.is_last || self.life.has_looped() || self.crashes >= KILLS_MAX;
+        self.has_short_lives() && !is_spared && has_lived()
+    }
+
+    /// Whether it is a relay that the spec has killed again and again.
+    fn has_short_lives(&self) -> bool {
+        self.actor.starts_with(RELAY) && self.spec.knob(KILL_KNOB) > 0
     }
 
     /// Whether the spec says that a hardship of this kind strikes at this step of the actor.
@@ -172,8 +179,8 @@ impl Tools {
 
     /// A new process is there.
     pub(super) fn begin_life(&mut self) {
-        self.alive_since_us = self.turn.live_us().unwrap_or(self.now_us);
-        self.steps_alive = 0;
+        self.life.since_us = self.turn.live_us().unwrap_or(self.now_us);
+        self.life.steps = 0;
     }
 
     /// Is back after a crash.
@@ -186,6 +193,12 @@ impl Tools {
         }
         self.begin_life();
         self.turn.note(self.draft(Event::Restarted)).await?;
+        if let Some(event) = self.life.end().filter(|_| self.has_short_lives()) {
+            let text = format!(
+                "{CRASH_LOOP}. It began with {event} {CRASH_LOOP_LIVES} times in a row, and kept no progress through its crashes. From here on the lab stops killing it on a timer, so that the run can end."
+            );
+            self.turn.note(self.draft(Event::Note { text })).await?;
+        }
         if self.is_connected { Ok(()) } else { self.reconnect().await }
     }
 }

@@ -80,6 +80,7 @@ impl Tools {
         };
         let was_reached = !matches!(draft.event, Event::Unreachable { .. });
         self.tries_in_vain = if was_reached { 0 } else { self.tries_in_vain + 1 };
+        self.life.see(&draft.event);
         let seq = self.turn.answered(draft, Held::Same).await?;
         match place {
             Ok(place) => {

@@ -114,10 +114,9 @@ fn about() -> About {
             (CUT_BROKER, "relay/publish#1"),
         ],
         only: &[
-            Only {
-                by: Strategy::has_relay,
-                knobs: &["relays", "relay_batch", "mark_together", "poison", "relay_killed_ms"],
-            },
+            Only { by: Strategy::has_relay, knobs: &["relays", "poison", "relay_killed_ms"] },
+            Only { by: |strategy| strategy.about.batches || strategy.reads_log(), knobs: &["relay_batch"] },
+            Only { by: |strategy| strategy.about.batches, knobs: &["mark_together"] },
             // The log has one order: whatever cannot be read holds up all that comes after it.
             Only { by: |strategy| strategy.has_relay() && !strategy.reads_log(), knobs: &["park_row_only"] },
             Only { by: |strategy| strategy.about.by_number, knobs: &[REMOVES_SENT_KNOB, NUMBERS_AGAIN] },

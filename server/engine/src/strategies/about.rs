@@ -36,6 +36,8 @@ pub struct About {
     pub leases: bool,
     /// Whether its relays claim rows for a time.
     pub claims: bool,
+    /// Whether its relay takes as many rows at once as the spec says, and may mark them together.
+    pub batches: bool,
     /// Whether its connections to SQLite share one cache: then they may see what others have not committed.
     pub shares_cache: bool,
     /// Whether it remembers messages in a transaction, which may be asked to see one snapshot.
@@ -65,6 +67,7 @@ impl About {
         gives_back: false,
         leases: false,
         claims: false,
+        batches: false,
         shares_cache: false,
         has_inbox: false,
         trial: &[],

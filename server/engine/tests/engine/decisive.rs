@@ -90,3 +90,10 @@ async fn who_gave_an_event_back_is_named_where_another_one_left_it() {
         format!("{MESSAGES}&strategy=version-requeue&deliveries_max=2&late-message=order-1/event#1");
     check(&address, "consumer-1 gave it back [15], and consumer-2 left the view").await;
 }
+
+#[tokio::test]
+async fn an_outbox_that_drained_after_a_crash_loop_is_not_told_as_a_plain_success() {
+    let address = "outbox?strategy=outbox-polling&services=3&orders=2&changes=2&relay_killed_ms=10";
+    check(&format!("{address}&mark_together=1"), "relay was in a crash loop").await;
+    assert!(!why(address).await.contains("crash loop"), "a mark for each row is progress");
+}

@@ -4,7 +4,7 @@ use lab::event::{Entry, Event};
 use lab::verdict::Ruling;
 use serde_json::{Value, json};
 
-use crate::harness::{STORES, open_lab, run, spec, verdict};
+use crate::harness::{STORES, open_lab, run, run_at, spec, verdict};
 
 /// Two writers meet in about one of four.
 const SEEDS: u64 = 12;
@@ -234,4 +234,42 @@ async fn a_relay_that_removes_what_it_sent_loses_nothing_while_no_number_is_give
             assert!(left.keys().all(|row| row.table != "outbox"), "{store}, seed {seed}: {left:?}");
         }
     }
+}
+
+#[tokio::test]
+async fn a_crash_loop_is_named_and_ended_before_it_buries_the_consumer() {
+    let (lab, _folder) = open_lab().await;
+    for strategy in ["outbox-cdc", "outbox-competing", "outbox-last-id", "outbox-polling&mark_together=1"] {
+        let workload = "services=3&orders=2&changes=2&relay_killed_ms=10&engine.store=postgres&seed=304";
+        let entries = run_at(&lab, &format!("/labs/outbox?strategy={strategy}&{workload}")).await;
+        let is_named =
+            |entry: &Entry| matches!(&entry.event, Event::Note { text } if text.contains("crash loop"));
+        let named = entries.iter().position(is_named).expect(strategy);
+        assert!(entries[named..].iter().all(|entry| entry.event != Event::Crashed), "{strategy}");
+        assert!(entries.len() < 2_000, "{strategy}: {} entries", entries.len());
+    }
+}
+
+#[tokio::test]
+async fn the_knobs_of_a_batch_are_offered_only_where_they_change_the_run() {
+    let (lab, _folder) = open_lab().await;
+    let steps = |entries: &[Entry]| entries.iter().map(|entry| entry.step.clone()).collect::<Vec<_>>();
+    for card in lab.catalog().strategies_of("order-placed") {
+        let address =
+            format!("/labs/outbox?strategy={}&orders=3&outage_ms=50&engine.store=postgres", card.name);
+        let plain = steps(&run_at(&lab, &address).await);
+        for knob in ["relay_batch", "mark_together"] {
+            let is_same = plain == steps(&run_at(&lab, &format!("{address}&{knob}=1")).await);
+            assert_eq!(is_same, card.unused.iter().any(|unused| unused == knob), "{}: {knob}", card.name);
+        }
+    }
+}
+
+#[tokio::test]
+async fn the_drain_rate_does_not_count_the_outage_in_which_the_outbox_filled() {
+    let (lab, _folder) = open_lab().await;
+    let entries = run_at(&lab, "/labs/outbox?strategy=outbox-polling&orders=5&outage_ms=5000").await;
+    let price = &verdict(&entries).price;
+    assert!(price.outbox_peak == 5 && price.outbox_wait_us > 4_900_000, "{price:?}");
+    assert!(price.outbox_drain_per_second > 5.0, "{price:?}");
 }

@@ -56,6 +56,7 @@ pub const ABOUT: About = About {
     costs: "A transaction that stays open for as long as the broker takes.",
     fails: "Two events of one order may be in two hands at once, and be sent in the wrong order.",
     by_key: true,
+    batches: true,
     trial: &[
         "services=2",
         "lost_acks=20",

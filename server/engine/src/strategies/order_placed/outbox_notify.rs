@@ -36,6 +36,7 @@ pub const ABOUT: About = About {
     costs: "A connection that only listens. Commits that notify queue for one lock of the whole server.",
     fails: "A notification that is sent while nobody listens is never heard: the look after listening must find the row.",
     by_key: true,
+    batches: true,
     trial: &[
         "services=2",
         "lost_acks=20",

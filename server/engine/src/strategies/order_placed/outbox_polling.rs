@@ -39,6 +39,7 @@ pub const ABOUT: About = About {
     costs: "A write for each message, and a poll every few milliseconds.",
     fails: "Messages are sent at least once: without an inbox at the consumer there are duplicates. And whoever changes an order without the outbox tells nobody.",
     by_key: true,
+    batches: true,
     trial: &[
         "services=2",
         "lost_acks=20",
