@@ -209,7 +209,7 @@ pub fn leave_behind() {
 }
 
 /// Loads the page anew when the reader goes back or on to an address that says something else, as `is_here` finds.
-pub fn follow_history(is_here: impl Fn(&str) -> bool + 'static) {
+pub fn follow_history(is_here: Box<dyn Fn(&str) -> bool>) {
     let handle = window_event_listener(leptos::ev::popstate, move |_| {
         let location = window().location();
         if !is_here(&location.search().unwrap_or_default()) {

@@ -263,3 +263,17 @@ test('the queue before a single writer shows in how long an answer takes', async
   const [atomic, single] = (await row.getByRole('cell').allTextContents()).map(parseFloat);
   expect(single).toBeGreaterThan(atomic!);
 });
+
+test('going back shows the comparison before, with the seed that it had', async ({ lab }) => {
+  const asked = (key: string) => new URL(lab.page.url()).searchParams.get(key);
+  await compare(lab);
+  const first = asked('runs');
+  const seed = lab.page.locator('input[name="seed"]');
+  await seed.fill('7');
+  await lab.at('run').click();
+  await expect.poll(() => asked('runs') ?? first).not.toBe(first);
+  await lab.page.goBack();
+  await expect(seed).toHaveValue('42');
+  await expect(lab.at('outcomes')).toBeVisible();
+  expect(asked('runs')).toBe(first);
+});

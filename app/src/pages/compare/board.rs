@@ -15,6 +15,7 @@ use crate::browser;
 use crate::client;
 use crate::draft::{START_KEY, encode};
 use crate::form::Form;
+use crate::live::effect;
 use crate::page_data::{COMPARED_MAX, Shown};
 use crate::pages::run::start_feed;
 use crate::replay::Replay;
@@ -55,6 +56,8 @@ pub struct Board {
     pub problem: RwSignal<Option<String>>,
     is_starting: RwSignal<bool>,
     turn: StoredValue<u64>,
+    /// The address of the runs on the screen, as it was before anything was typed for the next; empty without runs.
+    address: StoredValue<String>,
 }
 
 impl Board {
@@ -86,6 +89,7 @@ impl Board {
             problem: RwSignal::new((missing > 0).then(|| words::compare::gone(missing))),
             is_starting: RwSignal::new(false),
             turn: StoredValue::new(0),
+            address: StoredValue::new(String::new()),
         }
     }
 
@@ -162,6 +166,11 @@ impl Board {
 
     fn start(&self, specs: Vec<Spec>) {
         let board = *self;
+        // The runs that were seen before can be gone back to.
+        let left = self.address.get_value();
+        if !left.is_empty() && browser::replace_address(&left) {
+            browser::leave_behind();
+        }
         self.problem.set(None);
         self.form.told.set(Vec::new());
         self.is_starting.set(true);
@@ -210,8 +219,11 @@ impl Board {
     pub fn seen(&self) -> Option<(String, Look)> {
         let is_there = !self.contenders.with(Vec::is_empty);
         // What is typed for the next runs moves nobody who looks at these.
-        let page = || untrack(|| [browser::path(), encode(&self.asked())].concat());
-        is_there.then(|| (page(), self.look()))
+        is_there.then(|| (self.page(), self.look()))
+    }
+
+    fn page(&self) -> String {
+        untrack(|| [browser::path(), encode(&self.asked())].concat())
     }
 
     /// Shows all runs up to the moment that somebody else looks at.
@@ -259,6 +271,14 @@ impl Board {
             address::pairs(&look, board.presenting.get())
         };
         address::keep(Arc::new(move || board.asked()), Arc::new(seen));
+        effect(move || {
+            let id = |run: &Contender| run.replay.run.with_untracked(|run| Some(run.as_ref()?.id.clone()));
+            let first = board.contenders.with(|runs| id(runs.first()?));
+            board.address.set_value(if first.is_some() { board.page() } else { String::new() });
+            browser::follow_history(Box::new(move |query| {
+                first.as_ref().map_or(!query.contains("runs="), |id| query.contains(id))
+            }));
+        });
     }
 }
 

@@ -365,7 +365,7 @@ impl Workbench {
         address::keep(Arc::new(asked), Arc::new(move || replay.told(presenting)));
         effect(move || {
             let id = move || replay.run.with_untracked(|run| run.as_ref().map(|run| run.id.clone()));
-            browser::follow_history(move |query| id().is_none_or(|id| query.contains(&id)));
+            browser::follow_history(Box::new(move |query| id().is_none_or(|id| query.contains(&id))));
         });
     }
 }
