@@ -164,3 +164,15 @@ test('on a low phone no bar covers the classic failure or its proof', async ({ l
   await expect(lab.at('step-forward')).not.toBeInViewport();
   await expect.poll(isFree).toBe(true);
 });
+
+test('what breaks a live run is in view together with its picture', async ({ lab }) => {
+  await lab.open('/labs/outbox?strategy=outbox-polling&orders=50&schedule=live&pace=watch&picture=map');
+  await lab.at('run').tap();
+  const button = (name: string) => lab.page.getByRole('button', { name, exact: true });
+  await expect(button('Cut the broker')).toBeInViewport({ ratio: 1 });
+  await button('Cut the broker').tap();
+  await expect(button('Mend the broker')).toBeInViewport({ ratio: 1 });
+  await expect(lab.page.locator('.stage canvas').first()).toBeInViewport();
+  await button('Stop').tap();
+  await expect(button('Mend the broker')).toBeHidden();
+});
