@@ -19,7 +19,7 @@ pub const PRESS_A_MARK: &str = "Press a mark to read what happened there, and th
 pub const PRESS_A_COLUMN: &str =
     "Too many steps to draw each, so they are counted. Press a column to see single steps there.";
 /// The same on the map.
-pub const PRESS_A_BOX: &str = "This is the end of the run. Press a box to read what happened there last.";
+pub const PRESS_A_BOX: &str = "The boxes show how the run ended. Press one to read what happened there last.";
 /// While so much happens at once that no step is told.
 pub const TOO_FAST: &str = "Too much at once to tell each step: pause the run to read, or press the picture.";
 /// Under SQL that was picked.

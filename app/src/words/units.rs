@@ -18,7 +18,7 @@ pub fn duration(us: u64) -> String {
     match us {
         0..1_000 => format!("{us} \u{b5}s"),
         1_000..10_000 => format!("{} ms", decimal(us as f64 / 1e3)),
-        10_000..1_000_000 => format!("{} ms", us / 1_000),
+        10_000..999_500 => format!("{} ms", (us + 500) / 1_000),
         _ => format!("{} s", decimal(us as f64 / 1e6)),
     }
 }

@@ -173,6 +173,10 @@ fn outbox(stage: &Stage, waiting: i64, frame: Frame, out: &mut Vec<Shape>) {
         out.extend(row_sign(&stage.outbox.standing(row), at));
     }
     below(frame, &words::outbox(waiting), out);
+    // Below an upright box the arrows leave.
+    if let Some(since_us) = stage.outbox.oldest_since_us().filter(|_| !frame.is_upright) {
+        line(frame, &words::oldest(stage.end_us.saturating_sub(since_us)), frame.h + 18.0, Ink::Wait, out);
+    }
 }
 
 fn circle(at: Point, ink: Ink, fill: Fill) -> Vec<Shape> {

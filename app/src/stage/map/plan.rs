@@ -15,8 +15,10 @@ const ALLEY: f64 = 44.0;
 const ALLEY_SHARE: f64 = 0.33;
 /// The same where there are so many columns that the boxes would have no room for their names.
 const NARROW_ALLEY_SHARE: f64 = 0.24;
-/// More columns than these are many.
+/// More columns than these are many; in large type these are, too.
 const COLUMNS_WIDE: usize = 6;
+/// More columns than these below each other move closer together: a phone shows few at once.
+const COLUMNS_HIGH: usize = 4;
 /// No column is wider, its arrows included.
 const COLUMN_WIDTH_MAX: f64 = 460.0;
 /// Room above a column for what it is.
@@ -94,7 +96,8 @@ fn put(column: Column, lanes: &[usize], frame: &dyn Fn(usize) -> Frame, plan: &m
 
 fn side_by_side(groups: &[(Column, Vec<usize>)], look: &Look, plan: &mut Plan) {
     let count = groups.len().max(1) as f64;
-    let alley = if groups.len() > COLUMNS_WIDE { NARROW_ALLEY_SHARE } else { ALLEY_SHARE };
+    let is_many = groups.len() + usize::from(look.large) > COLUMNS_WIDE;
+    let alley = if is_many { NARROW_ALLEY_SHARE } else { ALLEY_SHARE };
     let column = ((look.width - 2.0 * GAP) / (count - alley)).min(COLUMN_WIDTH_MAX);
     let whole = column * (1.0 - alley);
     let height = |lanes: &Vec<usize>| {
@@ -137,7 +140,12 @@ fn below_each_other(groups: &[(Column, Vec<usize>)], look: &Look, is_tight: bool
         // Locks and leases stand on the upper edges of their boxes.
         top += if is_tight { HEAD - 4.0 } else { HEAD + 2.0 };
         let h = if is_tight { HEIGHTS[1] } else { box_height(lanes.len(), look) };
-        let across = if is_passed_by { 1 } else { lanes.len().clamp(1, 3) };
+        let across = match lanes.len() {
+            _ if is_passed_by => 1,
+            // They take two rows either way.
+            4 => 2,
+            boxes => boxes.clamp(1, 3),
+        };
         let is_crowd = is_tight || lanes.len() > CROWD;
         let gap = if is_crowd { GAP } else { SIGN_GAP };
         let w = (look.width - left) / across as f64 - GAP;
@@ -148,7 +156,7 @@ fn below_each_other(groups: &[(Column, Vec<usize>)], look: &Look, is_tight: bool
         };
         put(*kind, lanes, &frame, plan);
         top += lanes.len().max(1).div_ceil(across) as f64 * (h + gap)
-            + if is_tight { 0.0 } else { ALLEY - HEAD };
+            + if is_tight || groups.len() > COLUMNS_HIGH { 0.0 } else { ALLEY - HEAD };
     }
     plan.height = top;
 }

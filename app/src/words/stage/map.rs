@@ -121,11 +121,16 @@ pub fn in_it(counted: &str, amount: i64) -> String {
 /// The map: the messages of a partition.
 pub fn partition(waiting: usize, handed_out: usize) -> String {
     match (waiting, handed_out) {
-        (0, 0) => "nothing waits".to_owned(),
+        (0, 0) => "none waiting".to_owned(),
         (_, 0) => format!("{waiting} waiting"),
         (0, _) => format!("{handed_out} handed out"),
         _ => format!("{waiting} wait, {handed_out} out"),
     }
+}
+
+/// The map: for how long the oldest row of the outbox has waited.
+pub fn oldest(us: u64) -> String {
+    ["oldest ", &crate::words::units::duration(us)].concat()
 }
 
 /// The map: the rows of the outbox that the relay has not done with, as its lane counts them.
