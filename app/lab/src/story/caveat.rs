@@ -194,7 +194,7 @@ fn deposed(seen: &Seen) -> Option<String> {
 fn crash_loop(seen: &Seen) -> Option<String> {
     let note = seen.caveats.looped.as_ref()?;
     Some(format!(
-        "{} was in a crash loop: it kept no progress, and began with the same event again and again, until the lab stopped killing it [{}]. Starting again is not enough: a relay must store what it has sent, and live long enough to do so.",
+        "{} was in a crash loop: each time it had to start over, until the lab stopped killing it [{}]. Starting again is not enough: a relay must store what it has sent, and live long enough to do so.",
         who(note),
         note.seq
     ))

@@ -8,7 +8,6 @@ use lab::names::{CRASH_LOOP, RELAY, STANDS_STILL, UNNOTICED};
 use lab::spec::{Hardship, HardshipKind};
 
 use super::Tools;
-use super::life::CRASH_LOOP_LIVES;
 use crate::Error;
 use crate::broker::LEASE_US;
 use crate::recorder::Draft;
@@ -193,9 +192,9 @@ impl Tools {
         }
         self.begin_life();
         self.turn.note(self.draft(Event::Restarted)).await?;
-        if let Some(event) = self.life.end().filter(|_| self.has_short_lives()) {
+        if let Some(what) = self.life.end().filter(|_| self.has_short_lives()) {
             let text = format!(
-                "{CRASH_LOOP}. It began with {event} {CRASH_LOOP_LIVES} times in a row, and kept no progress through its crashes. From here on the lab stops killing it on a timer, so that the run can end."
+                "{CRASH_LOOP}. {what} From here on the lab stops killing it on a timer, so that the run can end."
             );
             self.turn.note(self.draft(Event::Note { text })).await?;
         }

@@ -345,6 +345,7 @@ impl Tools {
         let every_us = every_us.max(longer_us.min(BETWEEN_TRIES_MAX_US));
         let woken = self.turn.poll(self.now_us, every_us * self.turn.stretch()).await?;
         self.now_us = self.now_us.max(woken.at_us);
+        self.life.has_come_to_work = true;
         self.is_last = woken.alone;
         Ok(woken.alone)
     }

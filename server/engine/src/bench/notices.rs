@@ -96,6 +96,7 @@ impl Tools {
             self.turn.note(self.draft(Event::Note { text })).await?;
         }
         self.listener = Some(listener);
+        self.life.has_come_to_work = true;
         self.is_last = heard == Heard::Silence;
         Ok(heard)
     }

@@ -97,3 +97,11 @@ async fn an_outbox_that_drained_after_a_crash_loop_is_not_told_as_a_plain_succes
     check(&format!("{address}&mark_together=1"), "relay was in a crash loop").await;
     assert!(!why(address).await.contains("crash loop"), "a mark for each row is progress");
 }
+
+#[tokio::test]
+async fn a_relay_that_dies_before_it_comes_to_send_is_in_a_crash_loop_too() {
+    for lives_ms in [1, 3] {
+        let address = "outbox?strategy=outbox-notify&engine.store=postgres&orders=2&seed=1";
+        check(&format!("{address}&relay_killed_ms={lives_ms}"), "relay was in a crash loop").await;
+    }
+}

@@ -156,7 +156,7 @@ fn trouble() -> Vec<Knob> {
         knob(
             "relay_killed_ms",
             "Relay killed after",
-            "A relay's process dies at its next step whenever it has lived so long, until it has nothing to send and all others are done, or has begun with the same event ten times in a row (a crash loop); in a live run after eight steps at the earliest. 0 for never. It takes several orders to show.",
+            "A relay's process dies at its next step whenever it has lived so long, until it has nothing to send and all others are done, or has had to start over ten times in a row (a crash loop); in a live run after eight steps at the earliest. 0 for never. It takes several orders to show.",
             "ms",
             [0, 10_000, 0],
         ),
