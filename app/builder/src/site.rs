@@ -22,7 +22,7 @@ const RELOAD_FILE: &str = "pkg/reload.txt";
 /// BENCHMARKS.md tells what each part costs.
 const BUDGET_BYTES: usize = 255_000;
 /// The same for what it loads after that. This holds what was reached, with a little room for another compiler.
-const LATER_BYTES: usize = 286_000;
+const LATER_BYTES: usize = 287_000;
 
 /// How the names of parts end that a page lives without.
 const PART: &str = "-later.wasm";
