@@ -73,7 +73,7 @@ pub struct Price {
     #[serde(default)]
     pub outbox_wait_us: u64,
     /// Rows that left the outbox in a second of run time, from its deepest to the moment when it was empty again; 0 if
-    /// it never was, or is not in the end. An outage that ends while it is at its deepest does not count.
+    /// it never was, or is not in the end. The time for which an outage held it up does not count.
     #[serde(default)]
     pub outbox_drain_per_second: f64,
     /// Requests to a service over HTTP.

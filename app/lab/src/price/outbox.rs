@@ -1,7 +1,7 @@
 //! What an outbox cost: how deep it was, how long a row waited in it, and how fast it was emptied.
 
 use super::Price;
-use crate::event::{Effect, Entry, Event, Text};
+use crate::event::{Effect, Entry, Event, Port, Text};
 use crate::names::OUTBOX;
 use crate::near::HashMap;
 
@@ -14,7 +14,12 @@ pub(super) struct Outbox {
     open: HashMap<Text, Vec<Text>>,
     peak: u64,
     wait_us: u64,
+    /// When it was deepest, moved on by the time that outages have held it up since.
     peak_us: u64,
+    /// How many outages there are now.
+    outages: u64,
+    /// In an outage: since when no row has left, and there has been no new peak.
+    stands_since_us: u64,
     drained_us: Option<u64>,
 }
 
@@ -35,6 +40,7 @@ impl Outbox {
             }
             Event::Published { message, .. } => {
                 if let Some(since_us) = self.waits_us.remove(&message.id) {
+                    self.stands_since_us = entry.at_us;
                     let waited_us = entry.at_us.saturating_sub(since_us);
                     self.wait_us = self.wait_us.max(waited_us);
                     if self.waits_us.is_empty() {
@@ -42,9 +48,18 @@ impl Outbox {
                     }
                 }
             }
-            // Nothing has left so far, and nothing could.
-            Event::OutageEnded(_) if self.drained_us.is_none() && self.waits_us.len() as u64 == self.peak => {
-                self.peak_us = entry.at_us;
+            Event::OutageBegan(outage) if stops_relays(outage.port) => {
+                if self.outages == 0 {
+                    self.stands_since_us = entry.at_us;
+                }
+                self.outages += 1;
+            }
+            Event::OutageEnded(outage) if stops_relays(outage.port) => {
+                self.outages = self.outages.saturating_sub(1);
+                if self.outages == 0 && self.drained_us.is_none() {
+                    let stood_us = entry.at_us.saturating_sub(self.stands_since_us);
+                    self.peak_us = self.peak_us.saturating_add(stood_us);
+                }
             }
             Event::FinalRead { .. } => {
                 // A row that was passed over waits still, however quickly the others went.
@@ -62,7 +77,7 @@ impl Outbox {
         let depth = self.waits_us.len() as u64;
         if depth > self.peak {
             self.peak = depth;
-            (self.peak_us, self.drained_us) = (at_us, None);
+            (self.peak_us, self.stands_since_us, self.drained_us) = (at_us, at_us, None);
         }
     }
 
@@ -73,4 +88,9 @@ impl Outbox {
         price.outbox_drain_per_second = (drain.unwrap_or_default() * 10.0).round() / 10.0;
         (price.outbox_peak, price.outbox_wait_us) = (self.peak, self.wait_us);
     }
+}
+
+/// A lock service does without one of its nodes.
+fn stops_relays(port: Port) -> bool {
+    matches!(port, Port::Broker | Port::Database)
 }

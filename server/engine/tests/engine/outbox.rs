@@ -266,10 +266,13 @@ async fn the_knobs_of_a_batch_are_offered_only_where_they_change_the_run() {
 }
 
 #[tokio::test]
-async fn the_drain_rate_does_not_count_the_outage_in_which_the_outbox_filled() {
+async fn the_drain_rate_does_not_count_an_outage_whenever_that_begins() {
     let (lab, _folder) = open_lab().await;
-    let entries = run_at(&lab, "/labs/outbox?strategy=outbox-polling&orders=5&outage_ms=5000").await;
-    let price = &verdict(&entries).price;
-    assert!(price.outbox_peak == 5 && price.outbox_wait_us > 4_900_000, "{price:?}");
-    assert!(price.outbox_drain_per_second > 5.0, "{price:?}");
+    for at_ms in (0..40).step_by(4) {
+        let address = "/labs/outbox?strategy=outbox-polling&orders=5&outage_ms=5000";
+        let entries = run_at(&lab, &format!("{address}&outage_at_ms={at_ms}")).await;
+        let price = &verdict(&entries).price;
+        assert!(at_ms > 0 || price.outbox_wait_us > 4_900_000, "{price:?}");
+        assert!(price.outbox_drain_per_second > 5.0, "at {at_ms} ms: {price:?}");
+    }
 }
