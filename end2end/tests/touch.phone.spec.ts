@@ -173,6 +173,8 @@ test('what breaks a live run is in view together with its picture', async ({ lab
   await button('Cut the broker').tap();
   await expect(button('Mend the broker')).toBeInViewport({ ratio: 1 });
   await expect(lab.page.locator('.stage canvas').first()).toBeInViewport();
+  await button('Crash warehouse').focus();
+  await expect(button('Crash warehouse')).toBeInViewport({ ratio: 0.9 });
   await button('Stop').tap();
   await expect(button('Mend the broker')).toBeHidden();
 });

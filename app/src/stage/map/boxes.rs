@@ -175,7 +175,9 @@ fn outbox(stage: &Stage, waiting: i64, frame: Frame, out: &mut Vec<Shape>) {
     below(frame, &words::outbox(waiting), out);
     // Below an upright box the arrows leave.
     if let Some(since_us) = stage.outbox.oldest_since_us().filter(|_| !frame.is_upright) {
-        line(frame, &words::oldest(stage.end_us.saturating_sub(since_us)), frame.h + 18.0, Ink::Wait, out);
+        // It stands outside the box, so it may be wider.
+        let room = Frame { w: 3.0 * frame.w, ..frame };
+        line(room, &words::oldest(stage.end_us.saturating_sub(since_us)), frame.h + 18.0, Ink::Wait, out);
     }
 }
 
