@@ -30,5 +30,5 @@ function words(field: string, value: number): string {
 function duration(us: number): string {
   if (us < 1_000) return `${us} \u{b5}s`;
   if (us < 10_000) return `${(us / 1e3).toFixed(1)} ms`;
-  return us < 1_000_000 ? `${Math.trunc(us / 1_000)} ms` : `${(us / 1e6).toFixed(1)} s`;
+  return us < 999_500 ? `${Math.round(us / 1_000)} ms` : `${(us / 1e6).toFixed(1)} s`;
 }
