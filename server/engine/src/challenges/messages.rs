@@ -35,7 +35,7 @@ pub(super) const ALL: [Plan; 4] = [
         strategy: "version-ignore-stale",
         invariant: "no-event-lost",
         knobs: &[],
-        premises: "deltas",
+        premises: "events are deltas, and one is overtaken by a newer one",
         also: &[],
     },
     Plan {
@@ -52,7 +52,7 @@ pub(super) const ALL: [Plan; 4] = [
         strategy: "version-ignore-stale",
         invariant: "no-event-lost",
         knobs: &[],
-        premises: "deltas",
+        premises: "events are deltas, and one is overtaken by a newer one",
         also: &[],
     },
     Plan {
