@@ -170,7 +170,10 @@ impl Replay {
         let news = self.journal.try_update_value(|journal| journal.take(entries)).unwrap_or_default();
         if let Some(verdict) = news.verdict {
             self.verdict.set(Some(verdict));
-            self.state.set(Some(State::Finished));
+            // A run that was cut off has a verdict too, which may come a batch later.
+            if self.state.get_untracked() != Some(State::Interrupted) {
+                self.state.set(Some(State::Finished));
+            }
         }
         if news.interrupted {
             self.state.set(Some(State::Interrupted));
