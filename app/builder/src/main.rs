@@ -4,6 +4,7 @@
 //! second run over unchanged inputs writes nothing.
 
 mod alike;
+mod budget;
 mod compress;
 mod disk;
 mod glue;
@@ -45,6 +46,9 @@ struct Arguments {
     /// For the edit loop: no compressed copies, and the script that reloads the page.
     #[arg(long)]
     quick: bool,
+    /// Fail if the page is over its budget, which is set for the compiler of continuous integration.
+    #[arg(long, conflicts_with = "quick")]
+    budget: bool,
 }
 
 fn main() -> Result<()> {
@@ -56,8 +60,12 @@ fn main() -> Result<()> {
     if arguments.quick {
         site.add("pkg/reload.js", RELOAD_SCRIPT.into());
     }
-    print!("{}", site.write(&arguments.site)?);
-    Ok(())
+    let (report, loaded) = site.write(&arguments.site)?;
+    print!("{report}");
+    if !arguments.quick {
+        println!("{}", loaded.report());
+    }
+    if arguments.budget { loaded.within_budget() } else { Ok(()) }
 }
 
 fn add_glue(site: &mut Site, wasm: &Path) -> Result<()> {

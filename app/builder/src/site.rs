@@ -7,9 +7,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::Path;
 
-use anyhow::{Context, Result, ensure};
+use anyhow::{Result, ensure};
 use xxhash_rust::xxh3::xxh3_64;
 
+use crate::budget::{Loaded, kilobytes};
 use crate::disk::{files_below, sweep, write_if_changed};
 use crate::{OUTPUT_NAME, compress};
 
@@ -17,12 +18,6 @@ use crate::{OUTPUT_NAME, compress};
 const HASH_FILE: &str = "hash.txt";
 /// `./dev watch` writes here what tells an open page to reload; it is not the builder's to remove.
 const RELOAD_FILE: &str = "pkg/reload.txt";
-
-/// What a browser may have to load before one can press Run: program, glue and style together, compressed, in bytes.
-/// BENCHMARKS.md tells what each part costs.
-const BUDGET_BYTES: usize = 255_000;
-/// The same for what it loads after that. This holds what was reached, with a little room for another compiler.
-const LATER_BYTES: usize = 287_000;
 
 /// How the names of parts end that a page lives without.
 const PART: &str = "-later.wasm";
@@ -82,14 +77,15 @@ impl Site {
         self.files.insert(path.to_owned(), content);
     }
 
-    /// Makes the folder match the plan; answers with a report for people, a line for each hashed file.
+    /// Makes the folder match the plan; answers with a report for people, a line for each hashed file, and with what a browser
+    /// loads of the compressed copies.
     ///
     /// The order keeps a running server whole: new files, then the hashes that point to them, then the sweep
     /// of the old ones.
-    pub fn write(&self, folder: &Path) -> Result<String> {
+    pub fn write(&self, folder: &Path) -> Result<(String, Loaded)> {
         claim(folder)?;
         let mut report = String::new();
-        let (mut loaded, mut later) = (0, 0);
+        let mut loaded = Loaded::default();
         let mut wanted = BTreeSet::from([HASH_FILE.to_owned(), RELOAD_FILE.to_owned()]);
         for (path, content) in &self.files {
             let changed = write_if_changed(&folder.join(path), content)?;
@@ -99,8 +95,8 @@ impl Site {
             if self.compressed && compress::is_worth_it(path) {
                 let compressed = write_copy(&folder.join(&copy), content, changed)?;
                 match (self.is_hashed(path), path.ends_with(PART)) {
-                    (true, true) => later += compressed,
-                    (true, false) => loaded += compressed,
+                    (true, true) => loaded.later += compressed,
+                    (true, false) => loaded.first += compressed,
                     _ => {}
                 }
                 sizes += &format!(", brotli {}", kilobytes(compressed));
@@ -112,30 +108,12 @@ impl Site {
         }
         write_if_changed(&folder.join(HASH_FILE), self.hashes.as_bytes())?;
         sweep(folder, &wanted)?;
-        if self.compressed {
-            for (when, size, budget) in [("at first", loaded, BUDGET_BYTES), ("later", later, LATER_BYTES)] {
-                let line =
-                    within_budget(when, size, budget).with_context(|| format!("of these files\n{report}"))?;
-                report += &line;
-            }
-        }
-        Ok(report)
+        Ok((report, loaded))
     }
 
     fn is_hashed(&self, path: &str) -> bool {
         path.strip_prefix("pkg/").is_some_and(|name| name.starts_with(&format!("{OUTPUT_NAME}.")))
     }
-}
-
-/// A line for the report, or what to do about a page that has become too large.
-fn within_budget(when: &str, loaded: usize, budget: usize) -> Result<String> {
-    let (loaded_kb, budget_kb) = (kilobytes(loaded), kilobytes(budget));
-    ensure!(
-        loaded <= budget,
-        "a browser would load {loaded_kb} of code {when}, and {budget_kb} is the most: make the page smaller, or raise \
-         the budget in site.rs and say why"
-    );
-    Ok(format!("    {loaded_kb} of code {when}, of {budget_kb} at most\n"))
 }
 
 /// Refuses a folder that somebody else filled: we are about to remove from it what we do not know.
@@ -163,10 +141,6 @@ fn write_copy(path: &Path, content: &[u8], changed: bool) -> Result<usize> {
             Ok(compressed.len())
         }
     }
-}
-
-fn kilobytes(bytes: usize) -> String {
-    format!("{:.1} kB", bytes as f64 / 1000.0)
 }
 
 #[cfg(test)]
@@ -236,13 +210,6 @@ mod tests {
         site_with_style("a {}", true).write(&folder.0).unwrap();
         site_with_style("a {}", false).write(&folder.0).unwrap();
         assert!(folder.files().iter().all(|path| !path.ends_with(".br")));
-    }
-
-    #[test]
-    fn a_page_over_its_budget_is_refused() {
-        assert!(within_budget("later", LATER_BYTES, LATER_BYTES).is_ok());
-        let refused = within_budget("at first", BUDGET_BYTES + 1, BUDGET_BYTES).unwrap_err().to_string();
-        assert!(refused.contains(&format!("{}.0 kB is the most", BUDGET_BYTES / 1_000)), "{refused}");
     }
 
     #[test]
