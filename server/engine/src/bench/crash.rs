@@ -107,11 +107,8 @@ impl Tools {
 
     /// Is gone before this step, if the spec says for how long: where the database does not notice that at once, nothing
     /// changes for it until then.
-    pub(super) async fn vanish_before(&mut self, step: &Text) -> Result<(), Error> {
-        let place = format!("{}/{step}", self.actor);
-        let crashes = self.spec.hardships.iter().filter(|hardship| hardship.kind == HardshipKind::Crash);
-        let asked =
-            crashes.filter(|hardship| hardship.at.to_string() == place).find_map(|crash| crash.for_ms);
+    pub(super) async fn vanish_before(&mut self, step: &str) -> Result<(), Error> {
+        let asked = self.asked_at(step, HardshipKind::Crash).and_then(|crash| crash.for_ms);
         let Some(for_ms) = asked else { return Ok(()) };
         let for_us = for_ms * 1_000 * self.turn.stretch();
         if self.ground.notices_deaths() {
