@@ -321,7 +321,7 @@ fn logged(spec: &Spec, strategy: &Strategy) -> Option<Logged> {
 }
 
 /// Who acts: a relay only where the strategy leaves something to it, a consumer only where it takes messages, a
-/// forwarder only where there are partitions, and who drops a slot only where there is one.
+/// forwarder only where there are partitions, a supervisor only where there is a log, and who drops a slot only where there is one.
 pub(crate) fn cast(scenario: &Scenario, strategy: &Strategy, spec: &Spec) -> Vec<Actor> {
     let mut actors = (scenario.actors)(spec);
     let waits_on_relays = |actor: &Actor| matches!(actor.role, Role::Relay | Role::Person);
@@ -329,6 +329,7 @@ pub(crate) fn cast(scenario: &Scenario, strategy: &Strategy, spec: &Spec) -> Vec
     actors.retain(|actor| strategy.leaves_to_relay(spec) || !waits_on_relays(actor));
     actors.retain(|actor| strategy.takes_messages() || !consumes(actor));
     actors.retain(|actor| strategy.about.by_key || actor.role != Role::Forwarder);
+    actors.retain(|actor| strategy.recovers() || actor.role != Role::Supervisor);
     let has_slot = strategy.beside() == Beside::Slot;
     actors.retain(|actor| has_slot || actor.role != Role::Administrator);
     actors

@@ -133,7 +133,8 @@ impl About {
     /// The knobs that change nothing under a strategy.
     pub fn unused(&self, strategy: &Strategy) -> Vec<String> {
         let unused = self.only.iter().filter(|only| !(only.by)(strategy));
-        unused.flat_map(|only| only.knobs).map(|name| (*name).to_owned()).collect()
+        let names = unused.flat_map(|only| only.knobs).chain(strategy.about.ignores);
+        names.map(|name| (*name).to_owned()).collect()
     }
 }
 

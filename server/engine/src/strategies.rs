@@ -233,6 +233,11 @@ impl Strategy {
         matches!(self.play, Play::Place { relay: Some(_), .. } | Play::Serve { relay: Some(_), .. })
     }
 
+    /// Whether it can go on with orders that were left open.
+    pub fn recovers(&self) -> bool {
+        matches!(self.play, Play::CheckOut { recover: Some(_), .. })
+    }
+
     /// Whether the spec chooses how each of its stages is protected.
     pub fn is_chosen(&self) -> bool {
         matches!(self.play, Play::Serve { is_chosen: true, .. })

@@ -13,7 +13,7 @@ use lab::spec::Spec;
 use smol_str::format_smolstr;
 
 use super::acting::OUTSIDER_KNOB;
-use super::{About, Actor, Life, Role, Scenario, acting, knob, no_rows};
+use super::{About, Actor, Life, Only, Role, Scenario, acting, knob, no_rows};
 use crate::Error;
 use crate::bench::{Bench, Halt, SAGAS_TABLE};
 use crate::store::{Column, Table};
@@ -63,7 +63,7 @@ fn about() -> About {
             ("pause", "coordinator-1/pay#1"),
             ("lost-answer", "coordinator-1/pay#1"),
         ],
-        only: &[],
+        only: &[Only { by: Strategy::recovers, knobs: &["supervisor"] }],
     }
 }
 

@@ -162,7 +162,7 @@ fn troubles() -> Vec<Knob> {
         knob(
             "lease_ms",
             "Lease",
-            "Only distributed locks use it. In the lease table: how long a holder may keep it, for nobody renews it. With ZooKeeper and Raft the client renews it, and loses it by a silence of this length; in a live run, of a second at least.",
+            "Distributed locks use it, and a standstill lasts two. In the lease table: how long a holder may keep it, for nobody renews it. With ZooKeeper and Raft the client renews it, and loses it by a silence of this length; in a live run, of a second at least.",
             "ms",
             [20, 10_000, 200],
         ),

@@ -42,6 +42,8 @@ pub struct About {
     pub shares_cache: bool,
     /// Whether it remembers messages in a transaction, which may be asked to see one snapshot.
     pub has_inbox: bool,
+    /// Knobs of its scenario that change nothing under it, beside those of which the scenario knows that.
+    pub ignores: &'static [&'static str],
     /// Trouble that its promises of `holds` survive, as [`Cell::witness`] writes it.
     pub trial: &'static [&'static str],
     /// What it promises, on each engine.
@@ -70,6 +72,7 @@ impl About {
         batches: false,
         shares_cache: false,
         has_inbox: false,
+        ignores: &[],
         trial: &[],
         promises: &[],
     };

@@ -21,6 +21,7 @@ pub const ABOUT: About = About {
     idea: "Call one service after the other; if one declines, the order is cancelled and the rest stays as it is.",
     costs: "Nothing.",
     fails: "As soon as a service declines, or is not heard, after another one has done its part, or the coordinator dies.",
+    ignores: &["stuck"],
     retries: true,
     trial: &["crashes=4"],
     promises: &[

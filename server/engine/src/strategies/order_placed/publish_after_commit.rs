@@ -45,6 +45,7 @@ pub const ABOUT: About = About {
     idea: "Commit the order, then publish the message.",
     costs: "Nothing.",
     fails: "A crash or an outage after the commit: the order is there and nobody was told.",
+    ignores: &["row_last"],
     retries: true,
     by_key: true,
     trial: &["services=2", "lost_acks=20", "lost_confirms=20", "orders=2", "changes=2", "crashes=8"],

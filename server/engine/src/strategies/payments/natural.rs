@@ -39,6 +39,7 @@ pub const ABOUT: About = About {
     idea: "Set what was charged for the payment, in one statement or one call that may be repeated.",
     costs: "Nothing; the effect must be one that can be set.",
     fails: "An older amount that comes late, or again, overwrites a newer one.",
+    ignores: &["kept_ms"],
     trial: NO_OTHER_WRITE,
     promises: &[
         Cell::holds(

@@ -24,6 +24,7 @@ pub const ABOUT: About = About {
     idea: "Charge for every delivery.",
     costs: "Nothing.",
     fails: "A second delivery is a second charge.",
+    ignores: &["kept_ms"],
     trial: TROUBLE,
     promises: &[
         Cell::breaks(

@@ -24,6 +24,7 @@ pub const ABOUT: About = About {
     idea: "Messages are numbered. One is written only over the one before it; one that comes too early is handed out again later.",
     costs: "Messages that come too early wait for their next delivery.",
     fails: "When one consumer does not look at versions, or acknowledges before it charges and dies in between. A message whose predecessor never comes is handed out again for ever.",
+    ignores: &["kept_ms", "lost_answers", "late_answers"],
     trial: TROUBLE,
     promises: &[
         Cell::holds(

@@ -22,6 +22,7 @@ pub const ABOUT: About = About {
     idea: "Read the row's version, add to the amount, write if the version is unchanged.",
     costs: "A read for each delivery, and repetitions under contention.",
     fails: "A duplicate reads the newest version and passes the gate.",
+    ignores: &["kept_ms", "lost_answers", "late_answers"],
     mistake: true,
     trial: TROUBLE,
     promises: &[
