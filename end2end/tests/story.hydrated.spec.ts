@@ -1,4 +1,5 @@
 // The story: what was promised, why it held or broke in this very run, and what to try next.
+import type { Locator } from '@playwright/test';
 import { expect, test, workbench } from './lab.js';
 
 test('the story of a lost update names both buyers, and its entries are picked', async ({ lab }) => {
@@ -73,6 +74,21 @@ test('a proof among eight buyers fits a low window', async ({ lab }) => {
   await lab.at('show-first').click();
   for (const part of [lab.page.locator('.stage-caption'), lab.at('stage')]) await expect(part).toBeInViewport({ ratio: 1 });
 });
+
+for (const [width, height] of [[1024, 768], [1100, 800]] as const) {
+  test(`at ${width} px the bar and the tools take a line each, and the outbox's map is in view with its verdict`, async ({ lab }) => {
+    await lab.page.setViewportSize({ width, height });
+    await lab.open('/labs/outbox?strategy=outbox-polling&services=2&schedule=seeded&seed=1&pace=instant');
+    await lab.run();
+    await expect(lab.at('headline')).not.toBeEmpty();
+    const map = lab.page.getByRole('button', { name: 'Map', exact: true });
+    await map.click();
+    const top = async (part: Locator) => Math.round((await part.boundingBox())!.y);
+    expect(await top(lab.at('take-over'))).toBe(await top(lab.at('play-pause')));
+    expect(await top(lab.page.locator('.present-button'))).toBeLessThanOrEqual(await top(map));
+    for (const part of [lab.at('headline'), lab.at('stage')]) await expect(part).toBeInViewport({ ratio: 1 });
+  });
+}
 
 test('the way of one order leads through both of its tries to the consumer', async ({ lab }) => {
   await lab.page.emulateMedia({ reducedMotion: 'reduce' });

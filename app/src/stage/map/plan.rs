@@ -15,6 +15,8 @@ const ALLEY: f64 = 44.0;
 const ALLEY_SHARE: f64 = 0.33;
 /// The same where there are so many columns that the boxes would have no room for their names.
 const NARROW_ALLEY_SHARE: f64 = 0.24;
+/// An arrow between two columns needs so much to show its way.
+const ALLEY_MIN: f64 = 24.0;
 /// More columns than these are many; in large type these are, too.
 const COLUMNS_WIDE: usize = 6;
 /// More columns than these below each other move closer together: a phone shows few at once.
@@ -98,8 +100,12 @@ fn side_by_side(groups: &[(Column, Vec<usize>)], look: &Look, plan: &mut Plan) {
     let count = groups.len().max(1) as f64;
     let is_many = groups.len() + usize::from(look.large) > COLUMNS_WIDE;
     let alley = if is_many { NARROW_ALLEY_SHARE } else { ALLEY_SHARE };
-    let column = ((look.width - 2.0 * GAP) / (count - alley)).min(COLUMN_WIDTH_MAX);
-    let whole = column * (1.0 - alley);
+    let room = look.width - 2.0 * GAP;
+    let column = (room / (count - alley)).min(COLUMN_WIDTH_MAX);
+    // Where room is short, arrows get shorter before a name is cut.
+    let shared = column * (1.0 - alley);
+    let whole = shared.max(NAME_WIDTH.min((room - (count - 1.0) * ALLEY_MIN) / count));
+    let column = column - (whole - shared) / (count - 1.0).max(1.0);
     let height = |lanes: &Vec<usize>| {
         let high = high(lanes.len(), whole, look);
         let (h, gap, _) = fitting(lanes.len(), high, look);

@@ -137,6 +137,16 @@ fn nobody_moves_aside_when_a_table_or_a_partition_appears() {
 }
 
 #[test]
+fn arrows_get_shorter_before_a_name_is_cut() {
+    let stages: Vec<Stage> = excerpts("stories").map(|entries| Stage::of(&entries)).collect();
+    let stage = stages.iter().find(|stage| grouped(stage).len() == 6 && stage.lane("partition 0").is_some());
+    let stage = stage.expect("a way of six columns");
+    let shapes = draw(stage, &look(720.0)).shapes;
+    assert!(shapes.iter().any(|shape| matches!(shape, Shape::Text { words, .. } if words == "partition 0")));
+    assert!(laid_out(stage, &look(720.0)).frames.iter().all(|frame| frame.x + frame.w <= 720.0));
+}
+
+#[test]
 fn a_services_answer_is_an_arrow_to_whoever_called_it() {
     let call = |entry: &Entry| matches!(&entry.event, Event::Called { to: Some(_), .. });
     let entries = excerpts("stories").find(|entries| entries.iter().any(call)).expect("a call of a service");
