@@ -113,6 +113,32 @@ test('a server that goes away and comes back: the page says so, and shows the ru
   }
 });
 
+test('a run that was stopped stays so when its verdict comes later than that news', async ({ lab }) => {
+  let letGo = (): void => undefined;
+  const seen = new Promise<void>((resolve) => (letGo = resolve));
+  await lab.page.routeWebSocket(/\/feed\?/, (socket) => {
+    let sent = Promise.resolve();
+    const send = (frame: Frame, when?: Promise<void>) => {
+      sent = sent.then(() => when).then(() => socket.send(JSON.stringify(frame)));
+    };
+    socket.connectToServer().onMessage((message) => {
+      const frame = JSON.parse(String(message)) as Frame;
+      const last = frame.entries?.at(-1);
+      if (last?.event.type !== 'verdict') return send(frame);
+      if (frame.entries!.length > 1) send({ ...frame, entries: frame.entries!.slice(0, -1) });
+      send({ ...frame, entries: [last] }, seen);
+    });
+  });
+  await lab.open(CLASSIC_ADDRESS.replace('pace=instant', 'pace=watch'));
+  await lab.at('run').click();
+  await expect(lab.at('entry-4')).toBeVisible();
+  await lab.at('stop').click();
+  await expect(lab.state).toHaveAttribute('data-run-state', 'interrupted');
+  letGo();
+  await lab.rules('no-lost-update', 'undecided');
+  await expect(lab.state).toHaveAttribute('data-run-state', 'interrupted');
+});
+
 test('a server that does not answer is told in a sentence, and the button can be pressed again', async ({ lab }) => {
   lab.watch.allow(/ERR_(FAILED|CONNECTION_REFUSED)/);
   await lab.open(CLASSIC_ADDRESS);
