@@ -13,6 +13,8 @@ pub const CRASHES: &str = "crashes";
 pub const DATABASE_MANNER: &str = "database_manner";
 /// After how many deliveries a message goes to the dead letters.
 pub const DELIVERIES_MAX: &str = "deliveries_max";
+/// What a charge is: 0 for a row of the ledger, 1 for a call to the provider.
+pub const EFFECT: &str = "effect";
 /// When the last consumer joins.
 pub const JOINS_AT_MS: &str = "joins_at_ms";
 /// How long ids are kept; 0 for ever.
@@ -21,6 +23,8 @@ pub const KEPT_MS: &str = "kept_ms";
 pub const LEASE_MS: &str = "lease_ms";
 /// Whether the outbox gives the number of a removed row to another one. Only a relay that goes by numbers uses it.
 pub const NUMBERS_AGAIN: &str = "numbers_again";
+/// Among transfers, between which accounts they go; elsewhere, how many orders there are.
+pub const ORDERS: &str = "orders";
 /// Whether somebody takes no part in the strategy.
 pub const OUTSIDER: &str = "outsider";
 /// How many partitions a strategy has that has any.
@@ -45,16 +49,18 @@ pub const SLOT_DROPPED_AT_MS: &str = "slot_dropped_at_ms";
 pub const SLOT_LATE: &str = "slot_late";
 
 /// All of them.
-pub const ALL: [&str; 20] = [
+pub const ALL: [&str; 22] = [
     ACKNOWLEDGED,
     ANOMALY,
     CONSUMERS,
     CRASHES,
     DATABASE_MANNER,
     DELIVERIES_MAX,
+    EFFECT,
     JOINS_AT_MS,
     KEPT_MS,
     LEASE_MS,
+    ORDERS,
     OUTSIDER,
     PARTITIONS,
     PAUSES,

@@ -35,6 +35,7 @@ mod snapshot;
 mod teller;
 mod turns;
 mod undone;
+mod unresolved;
 
 use serde::{Deserialize, Serialize};
 

@@ -66,11 +66,11 @@ fn check_never(name: &str, words: &str) {
 }
 
 #[test]
-fn a_parcel_that_was_sent_is_the_damage_where_the_goods_were_given_back() {
+fn a_parcel_that_was_sent_is_the_damage_where_the_money_was_given_back() {
     check(
         "parcel-sent-and-unpaid",
         Kind::Cause,
-        "the goods were given back [9] and coordinator-1 wrote down the order as cancelled [10]. The parcel was sent and cannot be called back, and nobody pays for it [12].",
+        "the money was given back [8] and coordinator-1 wrote down the order as cancelled [10]. The parcel was sent and cannot be called back, and nobody pays for it [12].",
     );
 }
 

@@ -168,6 +168,21 @@ impl Payment<'_> {
         charging(mail, &ids)
     }
 
+    /// Where a call was refused whose key belongs to another message: the call that took the key, this one, and its refusal.
+    pub fn key_taken(&self, mail: &Mail) -> Option<Vec<Evidence>> {
+        let troubles = self.asked.iter().flat_map(|asked| mail.troubles_of(&asked.message.id));
+        troubles.filter(|trouble| trouble.is_refused).find_map(|refusal| {
+            let before = || mail.calls.iter().filter(|call| call.seq < refusal.seq);
+            let refused = before().rfind(|call| call.actor == refusal.actor)?;
+            let key = refused.request.key.as_ref()?;
+            // A key that has expired was taken anew.
+            let has_key =
+                |call: &&Call| call.request.key.as_ref() == Some(key) && call.operation != refused.operation;
+            let first = before().filter(has_key).rfind(|call| call.seq < refused.seq)?;
+            Some(vec![called(first), called(refused), refusal.evidence()])
+        })
+    }
+
     /// What kept the payment's messages from being charged, in order.
     pub fn hindrances(&self, mail: &Mail) -> Vec<Evidence> {
         let ids: Vec<&str> = self.asked.iter().map(|asked| asked.message.id.as_str()).collect();

@@ -158,6 +158,8 @@ enum Weight {
     Concluded,
     /// Was taken back or declined.
     Undone,
+    /// Goods were given back: unlike a refund, that breaks no rule.
+    Released,
     /// Was made up for by something later.
     Passing,
 }
@@ -168,6 +170,7 @@ fn weight(stored: &Stored, all: &[&Stored]) -> Weight {
         _ if is_old => Weight::Passing,
         (_, TAKEN) => Weight::Stands,
         (ORDERS, _) => Weight::Concluded,
+        (RESERVATIONS, CANCELLED) => Weight::Released,
         _ => Weight::Undone,
     }
 }

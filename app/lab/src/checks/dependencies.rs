@@ -3,6 +3,8 @@
 //! These are Adya's dependencies (Weak Consistency, 1999), by which the anomalies are defined. An edge says who must come
 //! before whom in any serial order; a cycle says that there is none. Only committed transactions have edges.
 
+mod commits;
+
 use std::collections::{BTreeMap, VecDeque};
 
 use super::Finding;
@@ -355,6 +357,7 @@ pub(super) fn told_cycle(cycle: Vec<Edge>) -> Vec<Evidence> {
 }
 
 fn and_the_end(history: &History, mut pieces: Vec<Evidence>) -> Vec<Evidence> {
+    pieces.extend(history.dependencies.commits_among(&pieces));
     let mut rows: Vec<_> = history.final_rows.iter().collect();
     rows.sort_by_key(|(row, _)| *row);
     let held: Vec<String> =

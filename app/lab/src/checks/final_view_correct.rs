@@ -146,6 +146,7 @@ fn evidence(history: &History, source: &Source<'_>, view: Option<&Record>) -> Ve
     pieces.extend(trouble.map(Trouble::evidence));
     pieces.extend(gap);
     pieces.extend(detour);
+    pieces.extend(aside.and_then(|aside| late_predecessor(mail, aside)));
     pieces.extend(decisive.and_then(|last| written_over(mail, message, last)).map(told));
     let before = decisive.filter(|_| !has_reason).and_then(|last| changed_before(mail, last));
     if let Some((last, before)) = decisive.zip(before) {
@@ -245,6 +246,16 @@ fn put_aside<'a>(history: &'a History, latest: &Message, view: Option<&Record>) 
     };
     let first = is_too_early(history, latest, view).then(|| put_aside_first(history, latest)).flatten();
     first.or_else(|| last_of(mail, latest, is_lacking))
+}
+
+/// Why the event before one that was put aside came into the view only after that.
+fn late_predecessor(mail: &Mail, aside: &Trouble) -> Option<Evidence> {
+    let event = &mail.publication(&aside.operation)?.message;
+    let is_before = |other: &&Published| {
+        other.message.key == event.key && event.version.checked_sub(1) == Some(other.message.version)
+    };
+    let write = mail.applied(&mail.published.iter().find(is_before)?.message.id, VIEW).next()?;
+    mail.detour(write).filter(|why| aside.is_too_early && (why.seq..write.seq).contains(&aside.seq))
 }
 
 /// What went wrong with the latest event, if nobody ever came to the view with it; and with any event of its order, if

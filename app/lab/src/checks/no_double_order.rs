@@ -83,15 +83,20 @@ fn evidence(history: &History, wish: &str, all: &[Happened<'_>]) -> Vec<Evidence
             && (calls.iter().any(|call| has_part(&call.actor))
                 || writes.iter().any(|write| has_part(&write.actor)))
     };
-    let trouble = calls.first().and_then(|call| mail.troubles_of(&call.operation).find(is_of_it));
-    let trouble = trouble.map(Trouble::evidence);
+    let mut troubles =
+        calls.iter().take(1).flat_map(|call| mail.troubles_of(&call.operation)).filter(is_of_it);
+    let trouble = troubles.next();
     // Whoever wrote last may have looked for the key before it was there.
     let looked = writes.first().zip(writes.get(1)).and_then(|(first, last)| {
         let asked = calls.iter().find(|call| attempt_of(call) == attempt_in(&last.operation));
         let key = key_of(asked?);
         mail.passage.looked(&last.actor, key, first.committed, last.seq)
     });
-    let has_looked = looked.is_some();
+    // Who cannot reach somebody tries on: that alone is no reason to ask again.
+    let is_delay = looked.is_none() && trouble.is_some_and(|trouble| trouble.is_unreached);
+    let unanswered = troubles.find(|trouble| is_delay && trouble.is_of_asker);
+    let trouble = trouble.into_iter().chain(unanswered).map(Trouble::evidence);
+    let is_full = looked.is_some() || unanswered.is_some();
     let writes = writes.into_iter().map(|stored| {
         let sentence = format!("{} carries it out as {}.", stored.actor, stored.operation);
         Evidence { seq: stored.seq, sentence }
@@ -100,7 +105,7 @@ fn evidence(history: &History, wish: &str, all: &[Happened<'_>]) -> Vec<Evidence
     pieces.sort_by_key(|piece| piece.seq);
     let events: Vec<&str> = all.iter().map(|happened| happened.id).collect();
     // The two writes say it already.
-    if history.final_seq.is_some() && !has_looked {
+    if history.final_seq.is_some() && !is_full {
         let sentence =
             format!("The customer ordered once, and in the end the orders hold {}.", events.join(" and "));
         let seq = all.first().map_or_else(|| history.final_seq(), |first| history.seq_of(ORDERS, first.key));

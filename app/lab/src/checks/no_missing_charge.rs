@@ -45,6 +45,9 @@ fn evidence(history: &History, payment: &Payment<'_>) -> Vec<Evidence> {
     let mail = &history.mail;
     let mut pieces = payment.left_out(mail).unwrap_or_else(|| {
         let mut pieces: Vec<Evidence> = payment.asked_for().take(SHOWN).collect();
+        if let Some(calls) = payment.key_taken(mail) {
+            return [pieces, calls].concat();
+        }
         pieces.extend(payment.charging(mail).into_iter().rev().take(SHOWN));
         let left = EVIDENCE_MAX - 1 - pieces.len();
         pieces.extend(payment.hindrances(mail).into_iter().take(left.min(SHOWN)));

@@ -4,7 +4,7 @@ use super::history::History;
 use super::mail::{Published, Stored};
 use super::{Check, Finding, counted};
 use crate::names::VIEW;
-use crate::verdict::Evidence;
+use crate::verdict::{EVIDENCE_MAX, Evidence};
 
 /// The check.
 pub const CHECK: Check = Check {
@@ -45,6 +45,7 @@ fn evidence(history: &History, published: &Published, writes: &[&Stored]) -> Vec
     }
     if let [first, again, ..] = writes {
         pieces.extend(history.mail.came_again(id, first.seq, again.seq).pieces());
+        pieces.extend(again.look_before(first).filter(|_| pieces.len() < EVIDENCE_MAX));
     }
     pieces.sort_by_key(|piece| piece.seq);
     pieces

@@ -4,11 +4,11 @@
 use std::collections::BTreeMap;
 
 use super::cause::compares_stamps;
-use super::deed::{operation, stored, who};
-use super::held::told;
+use super::deed::{operation, who};
 use super::leases::Leases;
 use super::post::Post;
 use super::seen::Seen;
+use super::unresolved::{self, Standing};
 use super::{Counted, Kind, Sentence};
 use crate::catalog::{PromiseValue, StrategyCard};
 use crate::checks::{final_view_correct, no_event_lost};
@@ -25,6 +25,8 @@ const DROPPED_MAX: usize = 16;
 pub(super) struct Caveats {
     /// Who wrote without its lease.
     pub leases: Leases,
+    /// What services have done for orders.
+    pub standing: Standing,
     /// By consumer: what it has in hand.
     hands: BTreeMap<Text, Hand>,
     /// The first write of somebody who had lost its partition: that loss, and the write.
@@ -54,6 +56,7 @@ impl Caveats {
     /// Takes one entry into account; `post` has done so already.
     pub fn see(&mut self, entry: &Entry, post: &Post) {
         self.leases.see(entry);
+        self.standing.see(entry);
         let Some(actor) = &entry.actor else { return };
         match &entry.event {
             Event::Delivered { message, partition, .. } => {
@@ -118,18 +121,7 @@ pub(super) fn sentences(
     let about: Vec<String> = kept.iter().map(|name| (*name).to_owned()).collect();
     let texts = covered.chain(overrun).chain(crash_loop(seen)).chain(dead_letter(seen));
     let others = texts.map(|text| Sentence::new(Kind::Caveat, text, about.clone()));
-    unresolved(seen, &about).into_iter().chain(others).collect()
-}
-
-/// What nobody but a person can bring to an end.
-fn unresolved(seen: &Seen, about: &[String]) -> Option<Sentence> {
-    told(Kind::Caveat, Counted::Unresolved, seen.sight(Counted::Unresolved)?, about, |entry| {
-        Some(format!(
-            "{} is not resolved: a service could not be reached to cancel its part, and it is on record that it needs a person [{}]",
-            stored(entry)?.row.key,
-            entry.seq
-        ))
-    })
+    unresolved::sentence(Kind::Caveat, seen, &about).into_iter().chain(others).collect()
 }
 
 /// Whether a lease or a partition that is lost is a danger to a strategy: a fence makes it none.

@@ -19,6 +19,8 @@ pub(super) use departure::{is_remedy, is_tried_with_crashes};
 
 /// The most titles that one sentence lists.
 const TITLES_MAX: usize = 4;
+/// The scenario in which tellers move money.
+const TRANSFER: &str = "transfer";
 
 /// All promises about what the run was, each with its outcome; `cited` has the entries that the verdict cites.
 pub(super) fn pledges(
@@ -118,6 +120,9 @@ fn held(
     let is_put_aside = met.is_some_and(|cell| cell.invariant == no_event_lost::CHECK.name)
         && asked.seen.mishaps.left_letter().is_some();
     let why = match met.and_then(|cell| cell.witness.as_ref()) {
+        _ if met.or(breaks).is_some_and(|cell| asked.seen.caveats.standing.would_break(&cell.invariant)) => {
+            "an order that would break it needs a person, and is not judged"
+        }
         Some(witness) if !witness.hardships.is_empty() => "what came did no lasting harm",
         Some(witness) if asked.takes_an_order_alone(witness) && is_put_aside => {
             "an event that nobody handled lies with the dead letters, and that counts as no loss"
@@ -128,6 +133,9 @@ fn held(
         }
         Some(witness) if asked.spec.knob(knobs::ANOMALY) != witness.knob(knobs::ANOMALY) => {
             "this run follows the script of another anomaly"
+        }
+        Some(witness) if !asked.has_same_transfers(witness) => {
+            "to break it may take other transfers, or another order of the steps"
         }
         Some(_) => "chance and the order of the steps were kind",
         None => crate::names::TAKES_MORE,
@@ -275,7 +283,14 @@ impl Circumstances<'_> {
     fn takes_an_order_alone(&self, witness: &Spec) -> bool {
         let knobs = self.scenario.map_or(&[][..], |card| &card.knobs);
         let is_by_chance = |knob: &Knob| knob.unit == "%" && witness.knob(&knob.name) != knob.default;
-        self.spec.knob(knobs::ANOMALY) == witness.knob(knobs::ANOMALY) && !knobs.iter().any(is_by_chance)
+        self.spec.knob(knobs::ANOMALY) == witness.knob(knobs::ANOMALY)
+            && self.has_same_transfers(witness)
+            && !knobs.iter().any(is_by_chance)
+    }
+
+    /// Whether money goes between the same accounts as in a witness. In other scenarios the knob of that name is an amount.
+    fn has_same_transfers(&self, witness: &Spec) -> bool {
+        self.spec.scenario != TRANSFER || self.spec.knob(knobs::ORDERS) == witness.knob(knobs::ORDERS)
     }
 
     /// Whether a hardship of this kind struck anybody.

@@ -4,6 +4,7 @@
 use std::collections::BTreeMap;
 
 use super::Counted;
+use super::deed::operation;
 use super::overlap::Find;
 use crate::event::{Entry, Event};
 use crate::names::TEST;
@@ -19,7 +20,7 @@ pub(super) struct Snapshot {
     is_found: bool,
 }
 
-/// A transaction's first look, and what somebody else has written since.
+/// A transaction's first look, and what somebody else has written that was not committed by then.
 #[derive(Debug)]
 struct Glance {
     look: Entry,
@@ -83,7 +84,11 @@ impl Snapshot {
 
     fn looked(&mut self, actor: &str, entry: &Entry) -> Option<Find> {
         let Some(glance) = self.open.get_mut(actor) else {
-            self.open.insert(actor.to_owned(), Glance { look: entry.clone(), writes: Vec::new() });
+            // What is written and hidden from it is as new to it as what is written later.
+            let others =
+                self.pending.iter().filter(|write| write.actor != entry.actor && !shows(entry, write));
+            let writes = others.map(|write| Write { entry: write.clone(), commit: None }).collect();
+            self.open.insert(actor.to_owned(), Glance { look: entry.clone(), writes });
             return self.spared(entry);
         };
         // A look at one row tells of a write of that row alone.
@@ -109,5 +114,14 @@ impl Snapshot {
         let write = self.pending.iter().rev().find(is_hidden)?.clone();
         self.is_found = true;
         Some((Counted::Glances, vec![write, look.clone()]))
+    }
+}
+
+/// Whether a look showed what a transaction had written.
+pub(super) fn shows(look: &Entry, write: &Entry) -> bool {
+    match &look.event {
+        Event::Read { found, .. } => found.iter().any(|found| found.last_op == operation(write)),
+        Event::Found { rows, .. } => rows.iter().any(|row| row.counter.last_op == operation(write)),
+        _ => false,
     }
 }

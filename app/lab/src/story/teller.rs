@@ -17,8 +17,10 @@ use super::held;
 use super::next;
 use super::promise;
 use super::seen::{OUTSIDER, Seen};
+use super::unresolved;
 use super::{Counted, Kind, SENTENCES_MAX, Sentence, Story};
 use crate::catalog::{Catalog, Promise, PromiseValue};
+use crate::checks::view_never_goes_back;
 use crate::event::{Entry, Event, Text};
 use crate::schedule::Choices;
 use crate::spec::{Hardship, HardshipKind, Selector, Spec};
@@ -195,6 +197,8 @@ impl<'a> Teller<'a> {
         why.extend(self.background().chain(self.unheard()));
         why.extend(self.held_up().or_else(|| self.mended()));
         why.extend(self.half_done());
+        // Where all holds it is the first caveat; else a breach comes first.
+        why.extend(unresolved::sentence(Kind::Trouble, &self.seen, &[]).filter(|_| !all_hold));
         why.extend(self.idle());
         why.extend(self.undecided());
         // Every broken invariant is told, however many there are.
@@ -260,7 +264,14 @@ impl<'a> Teller<'a> {
     /// keeps all who take part from that, or is known to break by whoever does not.
     fn by_outsider(&self, judgement: &Judgement, entries: &[&Entry]) -> Option<String> {
         let (outsider, _) = self.seen.outsider.as_ref()?;
-        let did = entries.iter().rfind(|entry| entry.actor.as_ref() == Some(outsider))?;
+        // What is put aside is so under any strategy, and a view goes back by its last write alone.
+        let is_deed = |entry: &&&Entry| !matches!(entry.event, Event::DeadLettered(_) | Event::Stuck(_));
+        let last_write = entries.iter().rfind(|entry| matches!(entry.event, Event::Stored { .. }));
+        let went_back = last_write.filter(|_| judgement.invariant == view_never_goes_back::CHECK.name);
+        if went_back.is_some_and(|write| write.actor.as_ref() != Some(outsider)) {
+            return None;
+        }
+        let did = entries.iter().filter(is_deed).rfind(|entry| entry.actor.as_ref() == Some(outsider))?;
         let card = self.catalog.strategy(&self.spec.scenario, &self.spec.strategy)?;
         let breaks_by_outsider =
             |cell: &Promise| cell.witness.as_ref().is_some_and(|witness| witness.knob(OUTSIDER) > 0);

@@ -18,7 +18,7 @@ use crate::store::WhenThere;
 use crate::store::table::Overwrite;
 
 /// The knob that says what a charge is.
-pub(crate) const EFFECT: &str = "effect";
+pub(crate) const EFFECT: &str = lab::knobs::EFFECT;
 /// Its value for a call to the provider.
 pub(crate) const PROVIDER_CALL: u64 = 1;
 /// The knob for lost answers that the seed decides, in per cent of the calls.

@@ -1,6 +1,11 @@
 //! A story tells what decided a run, also where that is no mishap, or lies outside the evidence.
 
-use crate::reasons::told;
+use lab::story::Kind;
+
+use crate::reasons::{says, told};
+
+/// The workbench of orders that need three services.
+const CHECKOUT: &str = "concurrency?scenario=checkout";
 
 /// Two consumers, in an order that follows.
 const TWO: &str = "consumers=2&schedule=recorded&choices=publisher/publish#1,consumer-1/receive#1";
@@ -74,7 +79,7 @@ const MESSAGES: &str = "messages?orders=1&steps=3&consumers=2&held_back=0";
 #[tokio::test]
 async fn who_looked_first_and_wrote_late_has_forgotten_nothing() {
     let address = format!("{MESSAGES}&strategy=version-read-first&pause=consumer-1/apply#1");
-    check(&address, "that write itself does not check").await;
+    check(&address, "and the write does not check again").await;
 }
 
 #[tokio::test]
@@ -104,4 +109,130 @@ async fn a_relay_that_dies_before_it_comes_to_send_is_in_a_crash_loop_too() {
         let address = "outbox?strategy=outbox-notify&engine.store=postgres&orders=2&seed=1";
         check(&format!("{address}&relay_killed_ms={lives_ms}"), "relay was in a crash loop").await;
     }
+}
+
+#[tokio::test]
+async fn a_snapshot_hides_what_was_written_before_the_first_look_and_committed_after_it() {
+    let address =
+        "concurrency?scenario=anomalies&strategy=repeatable-read&anomaly=pmp&engine.store=postgres&seed=11";
+    let words = "session-1 looked [6], session-2 committed [7], and session-1 looked again and was still shown the state";
+    let (holds, story) = told(address).await;
+    assert!(holds && says(&story, Kind::Protection, words), "{:#?}", story.why);
+}
+
+#[tokio::test]
+async fn money_that_stays_taken_is_told_of_an_order_that_needs_a_person() {
+    let trouble = "stuck=100&lost_answers=40&retry.attempts_max=1&seed=13";
+    let (holds, story) = told(&format!("{CHECKOUT}&strategy=compensation-in-memory&{trouble}")).await;
+    assert!(holds && says(&story, Kind::Caveat, "the money is still taken [5]"), "{:#?}", story.why);
+    let spared = story.promise.iter().filter(|pledge| pledge.text.contains("is not judged"));
+    let spared: Vec<&str> = spared.map(|pledge| pledge.invariant.as_str()).collect();
+    assert_eq!(spared, ["no-order-half-way", "nobody-charged-for-nothing"], "what is kept is paid");
+}
+
+#[tokio::test]
+async fn an_order_that_needs_a_person_is_told_beside_a_breach_too() {
+    let trouble = "declined=50&stuck=70&crashes=12&outsider=1&retry.attempts_max=1&seed=7";
+    let (holds, story) = told(&format!("{CHECKOUT}&strategy=saga-log&{trouble}")).await;
+    assert!(!holds && says(&story, Kind::Trouble, "order-1 is not resolved"), "{:#?}", story.why);
+}
+
+#[tokio::test]
+async fn a_parcel_that_nobody_pays_for_is_told_with_the_refund() {
+    let trouble = "lost_answers=40&retry.attempts_max=1&seed=15";
+    let (_, story) = told(&format!("{CHECKOUT}&strategy=compensation-in-memory&{trouble}")).await;
+    assert!(says(&story, Kind::Cause, "the money was given back"), "{:#?}", story.why);
+}
+
+#[tokio::test]
+async fn no_order_of_steps_gets_the_credit_for_transfers_of_another_pattern() {
+    let address =
+        "concurrency?scenario=transfer&strategy=versions-of-moved&orders=2&engine.store=postgres&seed=3";
+    let (_, story) = told(address).await;
+    let limit =
+        story.promise.iter().find(|pledge| pledge.invariant == "joint-limit-kept").expect("it is judged");
+    assert!(limit.text.contains("other transfers"), "{}", limit.text);
+}
+
+#[tokio::test]
+async fn a_refused_key_is_told_with_the_call_that_took_it() {
+    let trouble = "payments=2&consumers=2&corrections=70&held_back=40&late_answers=40&lost_acks=50&seed=131";
+    let (_, story) = told(&format!("duplicates?strategy=idempotency-key-reused&effect=1&{trouble}")).await;
+    assert!(says(&story, Kind::Cause, "for payment-1 with the key payment-1 [9]"), "{:#?}", story.why);
+}
+
+#[tokio::test]
+async fn no_cure_changes_a_knob_that_does_nothing_in_its_run() {
+    let trouble = "late_answers=40&kept_ms=100&lost_acks=40&engine.store=postgres&seed=19";
+    let (holds, story) = told(&format!("duplicates?strategy=inbox-select-first&{trouble}")).await;
+    let titles: Vec<&str> = story.next.iter().map(|step| step.title.as_str()).collect();
+    let is_idle = |title: &&str| title.contains("Late answers") || title.starts_with("Version gate, ");
+    assert!(!holds && !titles.iter().any(is_idle), "{titles:#?}");
+    assert!(titles.iter().any(|title| title.starts_with("Inbox")), "{titles:#?}");
+}
+
+#[tokio::test]
+async fn only_whoever_was_called_keeps_an_answer_away_by_standing_still() {
+    let stages = "strategy=stage-by-stage&request=2&handed_on=0&queue=1&receipt=1&sequence=1";
+    let trouble =
+        "customers=2&changes=1&services=2&consumers=1&pauses=10&lost_acks=40&crashes=8&rebalance=1&seed=44";
+    let (holds, story) = told(&format!("whole?{stages}&{trouble}")).await;
+    assert!(!holds && !says(&story, Kind::Trouble, "got no answer in time"), "{:#?}", story.why);
+}
+
+#[tokio::test]
+async fn an_outage_makes_a_customer_ask_again_by_keeping_its_answer_away() {
+    let stages = "strategy=stage-by-stage&request=2&handed_on=1&queue=1&receipt=1&sequence=0";
+    let trouble = "customers=1&changes=1&services=2&consumers=2&outage_ms=300&lost_answers=40&seed=40";
+    let (_, story) = told(&format!("whole?{stages}&{trouble}")).await;
+    assert!(says(&story, Kind::Cause, "the broker [10] and customer-1 got no answer"), "{:#?}", story.why);
+}
+
+#[tokio::test]
+async fn an_outsider_who_wrote_the_newer_version_did_not_turn_the_view_back() {
+    let trouble =
+        "orders=1&steps=3&deltas=1&clock_skew_ms=100&lost_messages=30&held_back=40&outsider=1&seed=16";
+    let (holds, story) = told(&format!("messages?strategy=newest-timestamp&{trouble}")).await;
+    assert!(!holds && !says(&story, Kind::Cause, "takes no part"), "{:#?}", story.why);
+}
+
+#[tokio::test]
+async fn a_read_skew_is_told_with_the_commit_between_the_two_reads() {
+    let address = "concurrency?scenario=anomalies&strategy=read-committed&anomaly=g-single&engine.store=postgres&seed=18";
+    let (_, story) = told(address).await;
+    assert!(says(&story, Kind::Cause, "as 10 [9], session-2 committed [10] and"), "{:#?}", story.why);
+}
+
+#[tokio::test]
+async fn a_read_of_what_is_not_committed_is_called_so() {
+    let (_, story) =
+        told("concurrency?scenario=anomalies&strategy=read-uncommitted&anomaly=otv&seed=11").await;
+    assert!(says(&story, Kind::Trouble, "though it was not committed"), "{:#?}", story.why);
+}
+
+#[tokio::test]
+async fn who_applies_a_copy_after_a_look_had_looked_too_early() {
+    let (_, story) = told("messages?strategy=version-read-first&doubled=60&seed=2").await;
+    assert!(says(&story, Kind::Cause, "[11]: it had looked at the view [9] before"), "{:#?}", story.why);
+}
+
+#[tokio::test]
+async fn a_dead_letter_that_came_too_early_is_told_with_what_made_its_predecessor_late() {
+    let (_, story) = told("messages?strategy=version-requeue&lost_messages=40&deliveries_max=3&seed=5").await;
+    assert!(says(&story, Kind::Cause, "lost a delivery of order-1.placed [4]"), "{:#?}", story.why);
+}
+
+#[tokio::test]
+async fn what_came_after_a_dead_letter_is_not_why_it_is_one() {
+    let trouble = "orders=1&steps=3&consumers=1&deliveries_max=2&lost_messages=40&held_back=50&seed=57";
+    let (holds, story) = told(&format!("messages?strategy=version-requeue&{trouble}")).await;
+    assert!(!holds && !says(&story, Kind::Cause, "[17]"), "{:#?}", story.why);
+}
+
+#[tokio::test]
+async fn no_commit_is_told_where_another_one_has_no_room() {
+    let address =
+        "concurrency?scenario=anomalies&strategy=read-committed&anomaly=otv&engine.store=postgres&seed=77";
+    let (holds, story) = told(address).await;
+    assert!(!holds && !says(&story, Kind::Cause, "committed [10]"), "{:#?}", story.why);
 }

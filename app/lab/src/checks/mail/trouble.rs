@@ -1,7 +1,7 @@
 //! What went wrong on the way of messages, in words.
 
 use super::{Mail, Stored, passage};
-use crate::event::{CutOff, DeadLettered, Entry, Event, Redriven, Refusal, Stuck, Text, Tray};
+use crate::event::{CutOff, DeadLettered, Entry, Event, Redriven, Refusal, Stuck, TOO_EARLY, Text, Tray};
 use crate::hand::TrayAct;
 use crate::names::COMMIT;
 use crate::verdict::Evidence;
@@ -22,10 +22,14 @@ pub struct Trouble {
     pub words: String,
     /// Whether it is only that somebody who asked was not answered: what comes of other trouble, not its cause.
     pub is_of_asker: bool,
+    /// Whether a service answered that it refuses a call.
+    pub is_refused: bool,
     /// Whether somebody did not reach whom it asked.
     pub is_unreached: bool,
     /// Whether a message was put aside, and perhaps sent again later.
     pub is_put_aside: bool,
+    /// Whether that was for lack of its predecessor.
+    pub is_too_early: bool,
     /// Whether a message keeps its place for ever, and all behind it in its partition theirs.
     pub is_stuck: bool,
     /// Whether a process or a connection broke off, and with it the work on all that its actor had in hand.
@@ -55,8 +59,10 @@ impl Trouble {
             words,
             is_of_asker: matches!(event, Event::NoAnswer { .. } | Event::CallAnswered { .. })
                 || entry.actor.as_ref().is_some_and(|actor| actor.starts_with(CUSTOMER)),
+            is_refused: matches!(event, Event::CallAnswered { .. }),
             is_unreached: matches!(event, Event::Unreachable { .. }),
             is_put_aside: matches!(event, Event::DeadLettered(_) | Event::Stuck(_)),
+            is_too_early: matches!(event, Event::DeadLettered(letter) if letter.reason == TOO_EARLY),
             is_stuck: matches!(event, Event::Stuck(stuck) if stuck.behind > 0),
             is_break: matches!(event, Event::Crashed | Event::CutOff(_)),
             is_unheard: matches!(event, Event::AckLost { .. }),

@@ -48,6 +48,7 @@ fn deed(entry: &Entry) -> Option<String> {
             format!("{actor} looked for {asked} and found {} [{seq}]", found(rows))
         }
         Event::Wrote { row, now, .. } => format!("{actor} wrote {row} as {} [{seq}]", now.amount),
+        Event::Committed => format!("{actor} committed [{seq}]"),
         Event::RolledBack => format!("{actor} rolled back [{seq}]"),
         _ => return None,
     })

@@ -1,12 +1,13 @@
 //! A view that shows what is not so.
 
+mod aside;
 mod order;
 
 use std::cmp::{Ordering, Reverse};
 
+use self::aside::{is_last_attempt, is_put_aside, late_predecessor};
 use super::Proof;
-use crate::event::{Effect, Entry, Event, Message, Record, Tray};
-use crate::hand::TrayAct;
+use crate::event::{Effect, Entry, Event, Message, Record};
 use crate::names::{BUFFER, STAMP, VIEW};
 use crate::story::again::{came_again, in_hand};
 use crate::story::deed::{
@@ -104,10 +105,17 @@ pub(super) fn wrong_in_the_end(proof: &Proof<'_>) -> Option<String> {
             || is_last_attempt(proof, entry)
             || !has_come && is_loss(entry) && is_of_latest(entry)
     };
-    let aside = proof.told(|entry| mishap_words(entry).filter(|_| is_why(entry)).or_else(|| unread(entry)));
+    let aside = proof.told(|entry| {
+        let words = mishap_words(entry).filter(|_| is_why(entry));
+        words.or_else(|| unread(entry)).or_else(|| late_predecessor(proof, entry))
+    });
     let but = if aside.is_empty() { "But what" } else { "What" };
-    // What was put aside is reason enough where the latest event is there.
-    let is_said = !aside.is_empty() && view.is_some_and(|view| is_latest(view, message));
+    let is_letter = proof
+        .first(|entry| matches!(&entry.event, Event::DeadLettered(letter) if letter.message == message.id))
+        .is_some();
+    // What was put aside is reason enough where the latest event is there, or is that one and waited in vain.
+    let is_said = !aside.is_empty() && view.is_some_and(|view| is_latest(view, message))
+        || is_letter && proof.first(|entry| late_predecessor(proof, entry).is_some()).is_some();
     let written = proof.last(is_view).filter(|_| !is_said).map(|entry| {
         too_early(proof, entry, message)
             .or_else(|| order::twice(proof).filter(|_| view.is_some_and(|view| is_latest(view, message))))
@@ -286,8 +294,12 @@ pub(super) fn applied_twice(proof: &Proof<'_>) -> Option<String> {
         Some(_) => "that write itself does not check whether the event is there already",
         None => "nothing remembered the first time",
     };
+    let why = match order::looked_before(proof, again) {
+        Some(looked) => format!("{looked}, and the write does not check again"),
+        None => format!(": {why}"),
+    };
     Some(format!(
-        "{before}{} brought {id} into the view [{}]. {then} brought it in once more [{}]: {why}.",
+        "{before}{} brought {id} into the view [{}]. {then} brought it in once more [{}]{why}.",
         who(first),
         first.seq,
         again.seq
@@ -351,18 +363,6 @@ fn apart(proof: &Proof<'_>, newer: &str, older: &str) -> Option<String> {
             " They came out of two partitions, [{newer_seq}] and [{older_seq}], and nothing keeps order between partitions."
         )
     })
-}
-
-fn is_put_aside(entry: &Entry) -> bool {
-    matches!(entry.event, Event::DeadLettered(_) | Event::Stuck(_))
-}
-
-/// Whether the network lost a delivery of a message that went to the dead letters after that.
-fn is_last_attempt(proof: &Proof<'_>, entry: &Entry) -> bool {
-    let Event::Tray(Tray { act: TrayAct::Drop, message, .. }) = &entry.event else { return false };
-    let is_its_end =
-        |end: &Entry| matches!(&end.event, Event::DeadLettered(letter) if letter.message == *message);
-    proof.first(is_its_end).is_some_and(|end| end.seq > entry.seq)
 }
 
 fn is_view(entry: &Entry) -> bool {

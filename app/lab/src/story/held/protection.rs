@@ -2,7 +2,7 @@
 
 use super::super::deed::{field, gave_back, mishap, operation, refused_because, stored, who, wrote};
 use super::super::seen::{Seen, Sight, holder};
-use super::super::{Counted, Kind, Saved, Sentence};
+use super::super::{Counted, Kind, Saved, Sentence, snapshot};
 use super::{DOUBLES, saga, told};
 use crate::checks::mail::is_relay;
 use crate::event::{Effect, Entry, Event, Lock, Refusal};
@@ -228,34 +228,28 @@ fn glance(example: &[Entry]) -> Option<String> {
     let commit = between.first();
     let is_committed = commit.is_some() || matches!(write.event, Event::Wrote { committed: true, .. });
     let shown = match (is_shown(example), is_committed) {
-        (true, _) => "and was shown what had come",
+        (true, true) => "and was shown what had come",
+        (true, false) => "and was shown that write, though it was not committed",
         (false, is_committed) if is_fixed || is_committed => {
             "and was still shown the state of its first look"
         }
         (false, _) => "and was shown what was committed by then, which that write was not",
     };
-    let committed = commit.map_or_else(String::new, |commit| format!(" and committed [{}]", commit.seq));
-    Some(format!(
-        "{} looked [{}], {} wrote {} as {} [{}]{committed}, and {} looked again {shown} [{}]",
-        who(first),
-        first.seq,
-        who(write),
-        write_of.row,
-        write_of.amount,
-        write.seq,
-        who(again),
-        again.seq
-    ))
+    let looked = format!("{} looked [{}]", who(first), first.seq);
+    let written = format!("{} wrote {} as {} [{}]", who(write), write_of.row, write_of.amount, write.seq);
+    let before = match (commit, write.seq < first.seq) {
+        (None, false) => format!("{looked}, {written}"),
+        (Some(commit), false) => format!("{looked}, {written} and committed [{}]", commit.seq),
+        (None, true) => format!("{written}, {looked}"),
+        (Some(commit), true) => format!("{written}, {looked}, {} committed [{}]", who(commit), commit.seq),
+    };
+    Some(format!("{before}, and {} looked again {shown} [{}]", who(again), again.seq))
 }
 
 /// Whether the last look of an example showed its write.
 fn is_shown(example: &[Entry]) -> bool {
-    let Some(write) = example.iter().find(|entry| wrote(entry).is_some()) else { return false };
-    match example.last().map(|look| &look.event) {
-        Some(Event::Read { found, .. }) => found.iter().any(|found| found.last_op == operation(write)),
-        Some(Event::Found { rows, .. }) => rows.iter().any(|row| row.counter.last_op == operation(write)),
-        _ => false,
-    }
+    let write = example.iter().find(|entry| wrote(entry).is_some());
+    example.last().zip(write).is_some_and(|(look, write)| snapshot::shows(look, write))
 }
 
 fn of_messages(of: Counted, entry: &Entry, example: &[Entry]) -> Option<String> {

@@ -20,6 +20,8 @@ const CRASH_KNOBS: [&str; 2] = [DATABASE_OUTAGE_KNOB, knobs::RELAY_KILLED_MS];
 /// Knobs whose value is trouble, though their unit does not say so. More than one relay is what a promise for one does not
 /// cover.
 const TROUBLE_KNOBS: [&str; 2] = ["poison", "relays"];
+/// Knobs whose trouble strikes calls alone.
+const CALL_KNOBS: [&str; 2] = ["lost_answers", "late_answers"];
 /// The name of a knob's value that leaves it to the seed.
 const DRAWN_WORD: &str = "drawn";
 /// The hardship of a message that no consumer can read.
@@ -211,9 +213,11 @@ impl<'a> Circumstances<'a> {
         self.is_unused(knob) || self.card.is_some_and(names)
     }
 
-    /// Whether a knob changes nothing under the strategy.
+    /// Whether a knob changes nothing under the strategy, or because nobody calls the provider.
     pub fn is_unused(&self, knob: &str) -> bool {
-        self.card.is_some_and(|card| card.unused.iter().any(|unused| unused == knob))
+        let nobody_calls = self.spec.workload.get(knobs::EFFECT) == Some(&0);
+        nobody_calls && CALL_KNOBS.contains(&knob)
+            || self.card.is_some_and(|card| card.unused.iter().any(|unused| unused == knob))
     }
 
     /// Kinds of the run's hardships with which the promise was never tried.

@@ -91,21 +91,21 @@ impl Teller<'_> {
             wait: wait.cloned(),
         };
         let handed = self.returned.from(holder, about).filter(|other| is_meanwhile(pause, other));
-        if let Some(other) = handed.or_else(|| self.unanswered(pause, about)) {
+        if let Some(other) = handed.or_else(|| self.unanswered(pause, pause)) {
             return Some(waited(other, None));
         }
         let mut behind = self.returned.behind(holder).filter(|wait| is_meanwhile(pause, wait));
-        behind.find_map(|wait| {
-            let request = wait.operation.as_deref().map(request_of)?;
-            Some(waited(self.unanswered(pause, request)?, Some(wait)))
-        })
+        behind.find_map(|wait| Some(waited(self.unanswered(pause, wait)?, Some(wait))))
     }
 
-    /// That a caller got no answer to this request while somebody stood still, if the verdict cites that.
-    fn unanswered(&self, pause: &Entry, request: &str) -> Option<&Entry> {
+    /// That a caller got no answer while somebody stood still, if the verdict cites that. `held_up` is an entry of whoever was
+    /// called, at work on that request: another try of it, or its message, keeps no answer away.
+    fn unanswered(&self, pause: &Entry, held_up: &Entry) -> Option<&Entry> {
+        let (actor, request) = (held_up.actor.as_ref()?, request_of(held_up.operation.as_deref()?));
         self.cited.values().filter(|other| is_meanwhile(pause, other)).find(|other| {
             matches!(&other.event, Event::NoAnswer(call) if !call.answered)
                 && other.operation.as_deref().map(request_of) == Some(request)
+                && self.returned.was_called(actor, other)
         })
     }
 

@@ -17,7 +17,7 @@ pub(super) struct Waited {
     pub wait: Option<Entry>,
 }
 
-/// Follows who has which message, and who waits for whose lock.
+/// Follows who has which message, and who waits for whose lock or answer.
 #[derive(Debug, Default)]
 pub(super) struct Returned {
     /// By message: who was handed it last.
@@ -28,6 +28,10 @@ pub(super) struct Returned {
     copied: HashSet<Text>,
     /// By actor: its latest wait for a lock.
     waits: BTreeMap<Text, Entry>,
+    /// By caller: the actor whom it called last.
+    called: BTreeMap<Text, Text>,
+    /// By entry that tells of no answer: the actor who was called.
+    silent: HashMap<u64, Text>,
 }
 
 impl Returned {
@@ -41,6 +45,12 @@ impl Returned {
                 }
             }
             (Event::Blocked { .. }, Some(actor)) => drop(self.waits.insert(actor.clone(), entry.clone())),
+            (Event::Called { to: Some(to), .. }, Some(actor)) => {
+                drop(self.called.insert(actor.clone(), to.clone()))
+            }
+            (Event::NoAnswer(_), Some(actor)) => {
+                self.silent.extend(self.called.get(actor).map(|to| (entry.seq, to.clone())));
+            }
             (Event::Tray(moved), _) if moved.act == TrayAct::Double => {
                 self.copied.insert(moved.message.clone());
             }
@@ -53,6 +63,11 @@ impl Returned {
         let is_behind =
             move |wait: &&Entry| matches!(&wait.event, Event::Blocked { by, .. } if by.contains(holder));
         self.waits.values().filter(is_behind)
+    }
+
+    /// Whether this is the actor whose answer did not come in that entry.
+    pub fn was_called(&self, actor: &Text, unanswered: &Entry) -> bool {
+        self.silent.get(&unanswered.seq) == Some(actor)
     }
 
     /// The delivery with which a message went from this actor to another one.

@@ -1,0 +1,25 @@
+//! The commits without which nobody sees why a write was hidden from somebody, and then was not.
+
+use std::collections::BTreeSet;
+
+use super::{Dependencies, piece};
+use crate::verdict::{EVIDENCE_MAX, Evidence};
+
+impl Dependencies {
+    /// The commits of cited writes after which others went on, where one of them came between what others did. All or none,
+    /// beside the final read: with some of them told, the other writes would seem to be read before their commit.
+    pub(super) fn commits_among(&self, pieces: &[Evidence]) -> Vec<Evidence> {
+        let cited: BTreeSet<u64> = pieces.iter().map(|piece| piece.seq).collect();
+        let (mut commits, mut is_between) = (Vec::new(), false);
+        for writer in self.committed() {
+            let wrote = writer.writes().find(|(seq, _)| cited.contains(seq));
+            let (Some((wrote, _)), Some((end, _))) = (wrote, writer.end) else { continue };
+            let is_of_another = |seq: &u64| writer.deeds.iter().all(|deed| deed.seq != *seq);
+            if cited.range(end..).any(is_of_another) {
+                is_between |= cited.range(wrote..).take_while(|seq| **seq < end).any(is_of_another);
+                commits.push(piece(end, format!("{} commits.", writer.name)));
+            }
+        }
+        if is_between && cited.len() + commits.len() < EVIDENCE_MAX { commits } else { Vec::new() }
+    }
+}

@@ -1,0 +1,74 @@
+//! Orders that are on record as needing a person. No invariant judges them, so the story says what stands of one.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::deed::{Stored, field, listed, stored};
+use super::held::told;
+use super::seen::Seen;
+use super::{Counted, Kind, Sentence};
+use crate::checks::{no_order_half_way, nobody_charged_for_nothing, nothing_kept_unpaid};
+use crate::event::{Effect, Entry, Text};
+use crate::names::{NEEDS_A_PERSON, ORDERS, PARCELS, PAYMENTS, RESERVATIONS, TAKEN};
+
+/// The services' tables, each with what it means that its step stands.
+const SERVICES: [(&str, &str); 3] = [
+    (RESERVATIONS, "the goods are still kept"),
+    (PAYMENTS, "the money is still taken"),
+    (PARCELS, "the parcel is sent"),
+];
+
+/// What services have done. It holds at most as many orders as a run has.
+#[derive(Debug, Default)]
+pub(super) struct Standing {
+    /// By order and service: the entry of its step, unless that was taken back.
+    steps: BTreeMap<Text, [Option<u64>; SERVICES.len()]>,
+    /// The orders that need a person.
+    unresolved: BTreeSet<Text>,
+}
+
+impl Standing {
+    /// Takes one entry into account.
+    pub fn see(&mut self, entry: &Entry) {
+        let Some(Stored { row, effect, now }) = stored(entry) else { return };
+        if row.table == ORDERS && field(now, "status").as_deref() == Some(NEEDS_A_PERSON) {
+            self.unresolved.insert(row.key.clone());
+        }
+        let service = SERVICES.iter().position(|(table, _)| row.table == *table);
+        // The duplicates' payments are in a table of the same name, and have no state.
+        if let (Some(service), Some(state), false) =
+            (service, field(now, "state"), effect == Effect::Unchanged)
+        {
+            self.steps.entry(row.key.clone()).or_default()[service] = (state == TAKEN).then_some(entry.seq);
+        }
+    }
+
+    /// Whether an order that needs a person would break this invariant if it were judged.
+    pub fn would_break(&self, invariant: &str) -> bool {
+        self.unresolved.iter().filter_map(|order| self.steps.get(order)).any(|steps| {
+            let [is_kept, is_paid, is_sent] = steps.map(|step| step.is_some());
+            match invariant {
+                _ if invariant == nobody_charged_for_nothing::CHECK.name => is_paid && !is_sent,
+                _ if invariant == nothing_kept_unpaid::CHECK.name => (is_kept || is_sent) && !is_paid,
+                _ => invariant == no_order_half_way::CHECK.name && (is_kept || is_paid || is_sent),
+            }
+        })
+    }
+
+    fn of(&self, order: &Text) -> Vec<String> {
+        let steps = self.steps.get(order).into_iter().flatten().zip(SERVICES);
+        steps.filter_map(|(seq, (_, words))| Some(format!("{words} [{}]", (*seq)?))).collect()
+    }
+}
+
+/// What nobody but a person can bring to an end.
+pub(super) fn sentence(kind: Kind, seen: &Seen, about: &[String]) -> Option<Sentence> {
+    told(kind, Counted::Unresolved, seen.sight(Counted::Unresolved)?, about, |entry| {
+        let order = &stored(entry)?.row.key;
+        let stands = seen.caveats.standing.of(order);
+        let though = if stands.is_empty() { String::new() } else { format!(", though {}", listed(&stands)) };
+        Some(format!(
+            "{order} is not resolved: a service could not be reached to cancel its part, and it is on record that it needs a person [{}]. No invariant judges it{though}",
+            entry.seq
+        ))
+    })
+}
