@@ -6,7 +6,7 @@
 mod accounts;
 mod acts;
 pub mod charges;
-mod checkouts;
+pub(crate) mod checkouts;
 pub mod dependencies;
 pub mod every_event_acted_upon;
 pub mod every_request_answered;

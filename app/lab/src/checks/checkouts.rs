@@ -4,18 +4,21 @@ use super::history::{History, Operation};
 use super::mail::{Stored, Trouble};
 use super::{Finding, counted};
 use crate::event::{Effect, Fields, Record, Value};
-use crate::names::{CANCELLED, CONFIRMED, NEEDS_A_PERSON, ORDERS, PARCELS, PAYMENTS, RESERVATIONS, TAKEN};
+use crate::names::{CANCELLED, NEEDS_A_PERSON, ORDERS, PARCELS, PAYMENTS, RESERVATIONS, TAKEN};
 use crate::near::HashMap;
 use crate::verdict::{EVIDENCE_MAX, Evidence};
 
 /// The request for the order and what is left in the end are always told.
 const ROOM: usize = EVIDENCE_MAX - 2;
 
-/// An order in the end.
+/// Whether an order breaks a rule.
+pub(crate) type Breaks = fn(&Checkout<'_>) -> bool;
+
+/// What stands of an order.
 #[derive(Debug, Clone, Copy)]
-pub(super) struct Checkout<'a> {
-    asked: &'a Operation,
-    status: &'a str,
+pub(crate) struct Checkout<'a> {
+    /// What it is written down as; empty if nobody ever said.
+    pub status: &'a str,
     /// Whether the warehouse keeps goods for it.
     pub is_kept: bool,
     /// Whether it is paid.
@@ -29,26 +32,16 @@ impl Checkout<'_> {
     fn needs_a_person(&self) -> bool {
         self.status == NEEDS_A_PERSON
     }
-
-    /// Whether what was done fits neither an order that was delivered nor one that came to nothing.
-    pub fn is_half_way(&self) -> bool {
-        let done = [self.is_kept, self.is_paid, self.is_sent];
-        match self.status {
-            CONFIRMED => !done.iter().all(|done| *done),
-            // Cancelled, or nobody ever said.
-            _ => done.iter().any(|done| *done),
-        }
-    }
 }
 
 /// The orders that break a rule, once everybody is done. Orders that need a person break none.
-pub(super) fn finding(history: &History, expected: &str, breaks: impl Fn(&Checkout<'_>) -> bool) -> Finding {
-    let all: Vec<Checkout<'_>> = if history.final_seq.is_some() { checkouts(history) } else { Vec::new() };
-    let waiting = all.iter().filter(|checkout| checkout.needs_a_person()).count();
-    let broken: Vec<&Checkout<'_>> =
-        all.iter().filter(|checkout| !checkout.needs_a_person() && breaks(checkout)).collect();
+pub(super) fn finding(history: &History, expected: &str, breaks: Breaks) -> Finding {
+    let all = if history.final_seq.is_some() { checkouts(history) } else { Vec::new() };
+    let waiting = all.iter().filter(|(_, checkout)| checkout.needs_a_person()).count();
+    let broken: Vec<_> =
+        all.iter().filter(|(_, checkout)| !checkout.needs_a_person() && breaks(checkout)).collect();
     let mut found = match broken.first() {
-        Some(first) => format!("{}: {}", first.asked.id, told(first)),
+        Some((asked, first)) => format!("{}: {}", asked.id, told(first)),
         None => format!("no breach in {}", counted(all.len() - waiting, "order")),
     };
     if waiting > 0 {
@@ -58,7 +51,7 @@ pub(super) fn finding(history: &History, expected: &str, breaks: impl Fn(&Checko
         expected: expected.to_owned(),
         found,
         count: broken.len() as u64,
-        evidence: broken.first().map(|first| evidence(history, first)).unwrap_or_default(),
+        evidence: broken.first().map(|(asked, first)| evidence(history, asked, first)).unwrap_or_default(),
     }
 }
 
@@ -67,7 +60,8 @@ pub(super) fn needs_a_person(history: &History) -> bool {
     history.mail.table(ORDERS).any(|order| order.text("status") == NEEDS_A_PERSON)
 }
 
-fn checkouts(history: &History) -> Vec<Checkout<'_>> {
+/// Each order in the end, with the request for it.
+fn checkouts(history: &History) -> Vec<(&Operation, Checkout<'_>)> {
     let records = history.mail.records.iter().map(|(_, record)| record);
     let rows: HashMap<(&str, &str), &Record> =
         records.map(|record| ((record.row.table.as_str(), record.row.key.as_str()), record)).collect();
@@ -82,7 +76,7 @@ fn checkouts(history: &History) -> Vec<Checkout<'_>> {
     orders
         .map(|asked| {
             let (is_kept, is_paid, is_sent) = checkout(asked);
-            Checkout { asked, status: of(ORDERS, &asked.id, "status"), is_kept, is_paid, is_sent }
+            (asked, Checkout { status: of(ORDERS, &asked.id, "status"), is_kept, is_paid, is_sent })
         })
         .collect()
 }
@@ -98,8 +92,7 @@ fn told(checkout: &Checkout<'_>) -> String {
     )
 }
 
-fn evidence(history: &History, checkout: &Checkout<'_>) -> Vec<Evidence> {
-    let asked = checkout.asked;
+fn evidence(history: &History, asked: &Operation, checkout: &Checkout<'_>) -> Vec<Evidence> {
     let services = [RESERVATIONS, PAYMENTS, PARCELS, ORDERS];
     let of_it = |s: &&Stored| s.row.key == asked.id && services.contains(&s.row.table.as_str());
     // A second try that found its work done says nothing new of it.

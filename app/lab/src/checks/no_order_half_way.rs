@@ -1,8 +1,9 @@
 //! No order half way: in the end each order is whole, or nothing is left of it.
 
-use super::checkouts::finding;
+use super::checkouts::{Checkout, finding};
 use super::history::History;
 use super::{Check, Finding};
+use crate::names::CONFIRMED;
 
 /// The check.
 pub const CHECK: Check = Check {
@@ -14,5 +15,15 @@ pub const CHECK: Check = Check {
 };
 
 fn judge(history: &History) -> Finding {
-    finding(history, "each order whole, or nothing left of it", |checkout| checkout.is_half_way())
+    finding(history, "each order whole, or nothing left of it", breaks)
+}
+
+/// What was done fits neither an order that was delivered nor one that came to nothing.
+pub(crate) fn breaks(order: &Checkout<'_>) -> bool {
+    let done = [order.is_kept, order.is_paid, order.is_sent];
+    match order.status {
+        CONFIRMED => done.contains(&false),
+        // Cancelled, or nobody ever said.
+        _ => done.contains(&true),
+    }
 }

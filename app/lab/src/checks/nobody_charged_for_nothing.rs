@@ -1,6 +1,6 @@
 //! Nobody charged for nothing: whoever paid gets a parcel.
 
-use super::checkouts::finding;
+use super::checkouts::{Checkout, finding};
 use super::history::History;
 use super::{Check, Finding};
 
@@ -14,5 +14,9 @@ pub const CHECK: Check = Check {
 };
 
 fn judge(history: &History) -> Finding {
-    finding(history, "a parcel for each payment", |checkout| checkout.is_paid && !checkout.is_sent)
+    finding(history, "a parcel for each payment", breaks)
+}
+
+pub(crate) fn breaks(order: &Checkout<'_>) -> bool {
+    order.is_paid && !order.is_sent
 }

@@ -1,6 +1,6 @@
 //! Nothing kept unpaid: goods that are kept or sent were paid for.
 
-use super::checkouts::finding;
+use super::checkouts::{Checkout, finding};
 use super::history::History;
 use super::{Check, Finding};
 
@@ -14,7 +14,9 @@ pub const CHECK: Check = Check {
 };
 
 fn judge(history: &History) -> Finding {
-    finding(history, "nothing kept or sent that was not paid", |checkout| {
-        (checkout.is_kept || checkout.is_sent) && !checkout.is_paid
-    })
+    finding(history, "nothing kept or sent that was not paid", breaks)
+}
+
+pub(crate) fn breaks(order: &Checkout<'_>) -> bool {
+    (order.is_kept || order.is_sent) && !order.is_paid
 }

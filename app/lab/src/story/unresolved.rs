@@ -6,6 +6,7 @@ use super::deed::{Stored, field, listed, stored};
 use super::held::told;
 use super::seen::Seen;
 use super::{Counted, Kind, Sentence};
+use crate::checks::checkouts::{Breaks, Checkout};
 use crate::checks::{no_order_half_way, nobody_charged_for_nothing, nothing_kept_unpaid};
 use crate::event::{Effect, Entry, Text};
 use crate::names::{NEEDS_A_PERSON, ORDERS, PARCELS, PAYMENTS, RESERVATIONS, TAKEN};
@@ -15,6 +16,13 @@ const SERVICES: [(&str, &str); 3] = [
     (RESERVATIONS, "the goods are still kept"),
     (PAYMENTS, "the money is still taken"),
     (PARCELS, "the parcel is sent"),
+];
+
+/// The invariants that judge an order by what stands of it, each with its rule.
+const RULES: [(&str, Breaks); 3] = [
+    (no_order_half_way::CHECK.name, no_order_half_way::breaks),
+    (nobody_charged_for_nothing::CHECK.name, nobody_charged_for_nothing::breaks),
+    (nothing_kept_unpaid::CHECK.name, nothing_kept_unpaid::breaks),
 ];
 
 /// What services have done. It holds at most as many orders as a run has.
@@ -44,13 +52,10 @@ impl Standing {
 
     /// Whether an order that needs a person would break this invariant if it were judged.
     pub fn would_break(&self, invariant: &str) -> bool {
+        let Some((_, breaks)) = RULES.iter().find(|(name, _)| *name == invariant) else { return false };
         self.unresolved.iter().filter_map(|order| self.steps.get(order)).any(|steps| {
             let [is_kept, is_paid, is_sent] = steps.map(|step| step.is_some());
-            match invariant {
-                _ if invariant == nobody_charged_for_nothing::CHECK.name => is_paid && !is_sent,
-                _ if invariant == nothing_kept_unpaid::CHECK.name => (is_kept || is_sent) && !is_paid,
-                _ => invariant == no_order_half_way::CHECK.name && (is_kept || is_paid || is_sent),
-            }
+            breaks(&Checkout { status: NEEDS_A_PERSON, is_kept, is_paid, is_sent })
         })
     }
 
