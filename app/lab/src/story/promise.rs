@@ -19,8 +19,6 @@ pub(super) use departure::{is_remedy, is_tried_with_crashes};
 
 /// The most titles that one sentence lists.
 const TITLES_MAX: usize = 4;
-/// The scenario in which tellers move money.
-const TRANSFER: &str = "transfer";
 
 /// All promises about what the run was, each with its outcome; `cited` has the entries that the verdict cites.
 pub(super) fn pledges(
@@ -288,9 +286,11 @@ impl Circumstances<'_> {
             && !knobs.iter().any(is_by_chance)
     }
 
-    /// Whether money goes between the same accounts as in a witness. In other scenarios the knob of that name is an amount.
+    /// Whether money goes between the same accounts as in a witness. Where the knob's values have no names it is an amount.
     fn has_same_transfers(&self, witness: &Spec) -> bool {
-        self.spec.scenario != TRANSFER || self.spec.knob(knobs::ORDERS) == witness.knob(knobs::ORDERS)
+        let knobs = self.scenario.map_or(&[][..], |card| &card.knobs);
+        let is_pattern = knobs.iter().any(|knob| knob.name == knobs::ORDERS && !knob.words.is_empty());
+        !is_pattern || self.spec.knob(knobs::ORDERS) == witness.knob(knobs::ORDERS)
     }
 
     /// Whether a hardship of this kind struck anybody.

@@ -8,11 +8,12 @@
 use lab::catalog::Knob;
 use lab::dice::Dice;
 use lab::event::{Counter, CounterRow, RowRef};
+use lab::knobs::ORDERS;
 use lab::names::ACCOUNTS;
 use lab::spec::Spec;
 use smol_str::format_smolstr;
 
-use super::{About, Actor, Life, Role, SETUP, Scenario, knob};
+use super::{About, Actor, Life, Role, SETUP, Scenario, knob, named};
 use crate::Error;
 use crate::bench::{Bench, Halt, Transfer};
 use crate::strategies::{Play, Strategy};
@@ -21,6 +22,10 @@ use crate::strategies::{Play, Strategy};
 const FROM_JOINT_PERCENT: i64 = 150;
 /// From a person with one account goes most of what it holds: covered once, and not twice.
 const FROM_ONLY_PERCENT: i64 = 80;
+/// The values of the knob for the pattern; at 0 the seed draws each transfer.
+const JOINT: u64 = 1;
+const SINGLE: u64 = 2;
+const CROSSING: u64 = 3;
 
 /// The registry's entry.
 pub static SCENARIO: Scenario = Scenario {
@@ -70,13 +75,7 @@ fn knobs() -> Vec<Knob> {
             "transfers",
             [1, 1_000, 1],
         ),
-        knob(
-            "orders",
-            "Which transfers",
-            "0: drawn by the seed. 1: from both accounts of one person. 2: all from the only account of one person. 3: two people to each other.",
-            "",
-            [0, 3, 1],
-        ),
+        pattern(),
         knob("pairs", "People with two accounts", "How many have accounts a and b.", "persons", [1, 20, 1]),
         knob("singles", "People with one account", "How many have a single account.", "persons", [2, 100, 2]),
         knob(
@@ -102,6 +101,18 @@ fn knobs() -> Vec<Knob> {
         ),
         knob("crashes", "Crashes", "Chance that a teller's process dies before a step.", "%", [0, 50, 0]),
     ]
+}
+
+/// Between which accounts the money goes.
+fn pattern() -> Knob {
+    let help = "Two accounts of one person can show write skew, one account a lost update, and crossing transfers a deadlock.";
+    let patterns = [
+        ("drawn", "Drawn by the seed"),
+        ("joint", "From both accounts of one person"),
+        ("single", "All from one account"),
+        ("crossing", "Two people to each other"),
+    ];
+    Knob { default: JOINT, ..named(ORDERS, "Which transfers", help, &patterns) }
 }
 
 fn rows(spec: &Spec) -> Vec<CounterRow> {
@@ -166,10 +177,10 @@ fn order(spec: &Spec, accounts: &[CounterRow], actor: usize, place: u64) -> Tran
     let only: Vec<&CounterRow> = accounts.iter().filter(|row| row.unit_of.is_none()).collect();
     // Each goes to somebody else as far as there are others, so that they meet only where they shall.
     let another = only[actor % only.len()];
-    let (from, to) = match spec.knob("orders") {
-        1 => (&accounts[actor % 2], another),
-        2 => (only[0], only[1 + actor % (only.len() - 1)]),
-        3 => (only[actor % 2], only[(actor + 1) % 2]),
+    let (from, to) = match spec.knob(ORDERS) {
+        JOINT => (&accounts[actor % 2], another),
+        SINGLE => (only[0], only[1 + actor % (only.len() - 1)]),
+        CROSSING => (only[actor % 2], only[(actor + 1) % 2]),
         _ => drawn(spec, accounts, actor, place),
     };
     let balance = from.counter.amount;
