@@ -6,6 +6,7 @@ mod call;
 mod data;
 mod entry;
 mod header;
+mod lease;
 mod load;
 mod message;
 mod name;
@@ -20,6 +21,7 @@ pub use call::{NoAnswer, Request};
 pub use data::{Asked, Basis, Counter, CounterRow, Lock, Outcome, Reason, Refusal, RowRef, Sale, Sql, Value};
 pub use entry::{ENTRIES_MAX, Entry, SOURCE_BYTES};
 pub use header::Header;
+pub use lease::{FenceRaised, LeaseReleased};
 pub use load::Load;
 pub use message::{Effect, Fields, Message, Pruned, Record};
 pub use outage::{CutOff, Manner, OutageBegan, OutageEnded, Port, Reconnected};
@@ -102,27 +104,9 @@ pub enum Event {
         no_majority: Option<u64>,
     },
     /// The holder gave its lease back.
-    LeaseReleased {
-        /// Which lease.
-        lease: Text,
-        /// Its token.
-        token: i64,
-        /// Whether the service took it back as the holder's own; if not, it was gone or nobody heard of it, and nothing
-        /// changed.
-        was_held: bool,
-        /// The node that was told, if it reaches no majority: then nobody else has heard of it.
-        #[serde(default, skip_serializing_if = "Option::is_none")]
-        no_majority: Option<u64>,
-    },
+    LeaseReleased(LeaseReleased),
     /// A row's fence was raised to a lease's token, and the row read in the same statement.
-    FenceRaised {
-        /// Which row.
-        row: RowRef,
-        /// The token.
-        token: i64,
-        /// What the row held; nothing if its fence was higher already, and then it was left alone.
-        found: Option<Counter>,
-    },
+    FenceRaised(FenceRaised),
     /// A write was refused by the row's fence: somebody with a higher token has been there. Nothing was written.
     Fenced {
         /// Which row.

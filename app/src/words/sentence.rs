@@ -140,8 +140,8 @@ pub(super) fn deed(entry: &Entry) -> String {
         Event::Locked { lock } => format!("takes {lock}."),
         Event::LeaseGranted { .. }
         | Event::LeaseRefused { .. }
-        | Event::LeaseReleased { .. }
-        | Event::FenceRaised { .. }
+        | Event::LeaseReleased(_)
+        | Event::FenceRaised(_)
         | Event::Fenced { .. }
         | Event::Paused { .. } => leased(entry),
         Event::Committed => "commits.".into(),

@@ -74,7 +74,7 @@ fn grants_exclude_each_other(entries: &[Entry]) -> usize {
                 assert!(*token > last, "token {token} after {last}");
                 (holder, last, grants) = (entry.actor.clone(), *token, grants + 1);
             }
-            Event::LeaseReleased { .. } => holder = None,
+            Event::LeaseReleased(_) => holder = None,
             _ => {}
         }
     }

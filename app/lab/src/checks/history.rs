@@ -6,7 +6,7 @@
 use super::add;
 use super::dependencies::Dependencies;
 use super::mail::Mail;
-use crate::event::{Basis, Counter, Entry, Event, Outcome, Record, RowRef, Sale, Text};
+use crate::event::{Basis, Counter, Entry, Event, FenceRaised, Outcome, Record, RowRef, Sale, Text};
 use crate::long::Long;
 use crate::names::TAKEN_UP_AGAIN;
 use crate::near::{HashMap, HashSet};
@@ -128,7 +128,9 @@ impl History {
             Event::OperationBegan { row, quantity, .. } => self.began(entry, row, *quantity),
             Event::OperationEnded { outcome } => self.ended(entry, outcome),
             Event::Read { row, found: Some(counter), .. }
-            | Event::FenceRaised { row, found: Some(counter), .. } => self.read(entry, row, counter),
+            | Event::FenceRaised(FenceRaised { row, found: Some(counter), .. }) => {
+                self.read(entry, row, counter)
+            }
             Event::Blocked { .. } => {
                 self.waits.insert(entry.actor.clone().unwrap_or_default(), (entry.step.clone(), entry.seq));
             }

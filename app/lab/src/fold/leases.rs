@@ -1,7 +1,7 @@
 //! How leases and fences look: who holds a lease is a span, whatever the fence refuses a mark.
 
 use super::{MarkKind, Span, SpanKind, Stage};
-use crate::event::{Entry, Event, Text};
+use crate::event::{Entry, Event, FenceRaised, LeaseReleased, Text};
 use crate::sorted::Sorted;
 
 /// How a statement sets a row's fence beside its other columns.
@@ -102,20 +102,20 @@ impl Leases {
                 self.believed.insert(lane, u64::try_from(*token).unwrap_or_default());
                 self.latest.insert(lease.clone(), (*token, until_us.unwrap_or(u64::MAX)));
             }
-            Event::LeaseReleased { lease, token, was_held: true, .. } => {
+            Event::LeaseReleased(LeaseReleased { lease, token, was_held: true, .. }) => {
                 self.believed.remove(&lane);
                 let began_us = entry.began_us.unwrap_or(entry.at_us);
                 let is_over = |(latest, until_us): &(i64, u64)| latest == token && *until_us < began_us;
                 self.overdue.extend(self.latest.get(lease).is_some_and(is_over).then_some(entry.seq));
             }
-            Event::LeaseRefused { .. } | Event::LeaseReleased { .. } => {
+            Event::LeaseRefused { .. } | Event::LeaseReleased(_) => {
                 self.believed.remove(&lane);
             }
             Event::Crashed => {
                 self.believed.remove(&lane);
                 return;
             }
-            Event::FenceRaised { row, token, found: Some(_) } => {
+            Event::FenceRaised(FenceRaised { row, token, found: Some(_) }) => {
                 return self.raise(&row.key, *token, entry, is_open.then_some(lane));
             }
             // A write that raises the fence itself says so in its statement alone.
@@ -165,7 +165,7 @@ impl Stage {
                 self.leases.ends.insert(lease.clone(), (lane, until_us.unwrap_or(u64::MAX)));
             }
             // In a live run the next one's grant may be written down first: that lease is not the one that is given back.
-            Event::LeaseReleased { lease, no_majority: None, .. }
+            Event::LeaseReleased(LeaseReleased { lease, no_majority: None, .. })
                 if self.leases.ends.get(lease).is_some_and(|(holder, _)| *holder == lane) =>
             {
                 self.end_lease(lease, entry);
@@ -213,7 +213,8 @@ impl Stage {
             // On an axis of entries one that ran out must not reach the entry after that, which may be much later.
             let last = entry.seq - u64::from(until_us < entry.at_us);
             span.to_seq = Some(last);
-            let is_given_back = matches!(entry.event, Event::LeaseReleased { was_held: true, .. });
+            let is_given_back =
+                matches!(entry.event, Event::LeaseReleased(LeaseReleased { was_held: true, .. }));
             if until_us < entry.at_us || until_us == u64::MAX && !is_given_back {
                 self.leases.lost.push(last);
             }
@@ -237,15 +238,17 @@ pub(super) fn shape(event: &Event) -> Option<(MarkKind, String, Option<String>)>
         Event::LeaseGranted { token, .. } => (MarkKind::Begin, format!("lease {token}"), None),
         Event::LeaseRefused { no_majority: Some(_), .. } => (MarkKind::Unreached, "no majority".into(), None),
         Event::LeaseRefused { .. } => (MarkKind::Wait, "waits".into(), None),
-        Event::LeaseReleased { was_held: true, .. } => (MarkKind::Begin, "lease given back".into(), None),
-        Event::LeaseReleased { no_majority: Some(_), .. } => {
+        Event::LeaseReleased(LeaseReleased { was_held: true, .. }) => {
+            (MarkKind::Begin, "lease given back".into(), None)
+        }
+        Event::LeaseReleased(LeaseReleased { no_majority: Some(_), .. }) => {
             (MarkKind::Unreached, "no majority".into(), None)
         }
-        Event::LeaseReleased { .. } => (MarkKind::Note, "the lease was gone".into(), None),
-        Event::FenceRaised { row, found: Some(found), .. } => {
+        Event::LeaseReleased(_) => (MarkKind::Note, "the lease was gone".into(), None),
+        Event::FenceRaised(FenceRaised { row, found: Some(found), .. }) => {
             (MarkKind::Read, found.amount.to_string(), Some(row.to_string()))
         }
-        Event::FenceRaised { row, token, found: None } | Event::Fenced { row, token } => {
+        Event::FenceRaised(FenceRaised { row, token, found: None }) | Event::Fenced { row, token } => {
             (MarkKind::Conflict, format!("token {token} is too old"), Some(row.to_string()))
         }
         Event::Paused { .. } => (MarkKind::Stall, "stood still".into(), None),

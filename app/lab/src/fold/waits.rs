@@ -300,8 +300,12 @@ mod tests {
             stage.see(&entry(place as u64 + 1, actor, event));
         }
         assert_eq!(arrows(&stage.waits), ["b > a"]);
-        let released =
-            Event::LeaseReleased { lease: "x".into(), token: 1, was_held: true, no_majority: None };
+        let released = Event::LeaseReleased(crate::event::LeaseReleased {
+            lease: "x".into(),
+            token: 1,
+            was_held: true,
+            no_majority: None,
+        });
         stage.see(&entry(3, "a", released));
         assert!(stage.waits.arrows().is_empty());
     }

@@ -2,8 +2,8 @@
 
 use crate::checks::mail::Slot;
 use crate::event::{
-    Counter, DeadLettered, Effect, Entry, Event, FAILED, Fields, Pruned, Refusal, RowRef, Stuck, TOO_EARLY,
-    TOO_FAR_AHEAD, Tray, UNREADABLE, Value,
+    Counter, DeadLettered, Effect, Entry, Event, FAILED, FenceRaised, Fields, Pruned, Refusal, RowRef, Stuck,
+    TOO_EARLY, TOO_FAR_AHEAD, Tray, UNREADABLE, Value,
 };
 use crate::hand::TrayAct;
 use crate::names::{BUFFER, COMMIT, EVENT, OUTBOX, PARKED, VIEW, WAITS};
@@ -24,9 +24,8 @@ pub(super) fn step(entry: &Entry) -> &str {
 /// What an entry read of one row.
 pub(super) fn read(entry: &Entry) -> Option<(&RowRef, &Counter)> {
     match &entry.event {
-        Event::Read { row, found: Some(found), .. } | Event::FenceRaised { row, found: Some(found), .. } => {
-            Some((row, found))
-        }
+        Event::Read { row, found: Some(found), .. }
+        | Event::FenceRaised(FenceRaised { row, found: Some(found), .. }) => Some((row, found)),
         _ => None,
     }
 }

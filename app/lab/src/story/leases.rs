@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::deed::who;
-use crate::event::{Entry, Event, Text};
+use crate::event::{Entry, Event, LeaseReleased, Text};
 use crate::knobs;
 
 /// Why it matters that somebody wrote without its lease.
@@ -74,7 +74,7 @@ impl Leases {
                 }
             }
             Event::Wrote { .. } => self.wrote(actor, entry),
-            Event::LeaseReleased { was_held, .. } => {
+            Event::LeaseReleased(LeaseReleased { was_held, .. }) => {
                 let write = self.held.remove(actor).and_then(|held| held.write).filter(|_| !was_held);
                 self.given_up = self.given_up.take().or(write.map(|write| [write, entry.clone()]));
             }

@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, HashMap};
 
 use super::Counted;
 use super::deed::step;
-use crate::event::{Entry, Event, Port, Refusal, RowRef, Text};
+use crate::event::{Entry, Event, FenceRaised, Port, Refusal, RowRef, Text};
 use crate::names::{ACCOUNTS, COMMIT};
 
 /// Follows everybody's work. What it holds is bounded by the actors and the rows that each has in hand.
@@ -100,7 +100,7 @@ impl Overlap {
             Event::Read { row, found: Some(_), locking } => {
                 self.looked(actor, entry, row, *locking).into_iter().collect()
             }
-            Event::FenceRaised { row, found: Some(_), .. } => {
+            Event::FenceRaised(FenceRaised { row, found: Some(_), .. }) => {
                 self.looked(actor, entry, row, false).into_iter().collect()
             }
             Event::Found { rows, .. } => {

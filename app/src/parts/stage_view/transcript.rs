@@ -93,7 +93,7 @@ fn is_listed(entry: &Entry) -> bool {
                 Event::AckLost { .. } | Event::ConfirmLost { .. } | Event::Nacked { .. }
             )
             || matches!(entry.event, Event::DeadLettered(_) | Event::Redriven(_))
-            || matches!(entry.event, Event::LeaseGranted { .. } | Event::LeaseReleased { .. });
+            || matches!(entry.event, Event::LeaseGranted { .. } | Event::LeaseReleased(_));
     entry.actor.is_some() && (stops || is_outside || !entry.sql.is_empty())
 }
 

@@ -1,6 +1,6 @@
 //! The sentences for leases, fences and standstills.
 
-use lab::event::{Entry, Event};
+use lab::event::{Entry, Event, FenceRaised, LeaseReleased};
 
 use super::writer;
 use crate::words::units::duration;
@@ -28,17 +28,21 @@ pub(super) fn leased(entry: &Entry) -> String {
         Event::LeaseRefused { lease, .. } => {
             format!("asks for the lease of {lease}, and hears that somebody else has it.")
         }
-        Event::LeaseReleased { lease, was_held: true, .. } => format!("gives the lease of {lease} back."),
-        Event::LeaseReleased { lease, no_majority: Some(node), .. } => format!(
+        Event::LeaseReleased(LeaseReleased { lease, was_held: true, .. }) => {
+            format!("gives the lease of {lease} back.")
+        }
+        Event::LeaseReleased(LeaseReleased { lease, no_majority: Some(node), .. }) => format!(
             "gives the lease of {lease} back to node {node}, which reaches no majority: nobody else hears of it."
         ),
-        Event::LeaseReleased { lease, .. } => format!("gives the lease of {lease} back, but it had run out."),
-        Event::FenceRaised { row, token, found: Some(found) } => format!(
+        Event::LeaseReleased(LeaseReleased { lease, .. }) => {
+            format!("gives the lease of {lease} back, but it had run out.")
+        }
+        Event::FenceRaised(FenceRaised { row, token, found: Some(found) }) => format!(
             "sets the fence of {row} to {token} and reads it: {} left{}.",
             found.amount,
             writer("last written by", &found.last_op)
         ),
-        Event::FenceRaised { row, token, found: None } => {
+        Event::FenceRaised(FenceRaised { row, token, found: None }) => {
             format!("finds the fence of {row} above its token {token}, and reads nothing.")
         }
         Event::Fenced { row, token } => {

@@ -3,7 +3,7 @@
 //! The lease table is one row for each name. Whoever asks writes himself into it, in one statement that does nothing
 //! while an earlier lease has not run out; the engine raises the token with every grant.
 
-use lab::event::{Counter, Event, RowRef, Text, Value};
+use lab::event::{Counter, Event, FenceRaised, LeaseReleased, RowRef, Text, Value};
 use smol_str::format_smolstr;
 
 use super::records::{fields, integer};
@@ -146,7 +146,7 @@ impl Tools {
             };
             let was_held = given_back == GivenBack::Held;
             let (lease, token) = (lease.name.clone(), lease.token);
-            draft.event = Event::LeaseReleased { lease, token, was_held, no_majority };
+            draft.event = Event::LeaseReleased(LeaseReleased { lease, token, was_held, no_majority });
             return Ok(self.turn.answered(draft, Held::Same).await.map(drop)?);
         }
         let statement = Statement::Put(Put {
@@ -157,7 +157,7 @@ impl Tools {
         let event = |_: &Self, answer: &Answer| {
             let was_held = !answer.records.is_empty();
             let (lease, token) = (lease.name.clone(), lease.token);
-            (Event::LeaseReleased { lease, token, was_held, no_majority: None }, Vec::new())
+            (Event::LeaseReleased(LeaseReleased { lease, token, was_held, no_majority: None }), Vec::new())
         };
         self.step("release", &statement, event).await.map(drop)
     }
@@ -178,7 +178,10 @@ impl Tools {
     ) -> Result<Option<Counter>, Halt> {
         let statement = Statement::RaiseFence { row: row.clone(), token, or_equal };
         let event = |_: &Self, answer: &Answer| {
-            (Event::FenceRaised { row: row.clone(), token, found: answer.row.clone() }, Vec::new())
+            (
+                Event::FenceRaised(FenceRaised { row: row.clone(), token, found: answer.row.clone() }),
+                Vec::new(),
+            )
         };
         let (answer, seq) = self.step("fence", &statement, event).await?;
         self.reads.insert(row.clone(), seq);

@@ -1,6 +1,6 @@
 //! A list of moves that was made for one strategy brings no trouble of its own to another.
 
-use lab::event::{Entry, Event};
+use lab::event::{Entry, Event, LeaseReleased};
 use lab::{canon, schedule};
 
 use crate::harness::{open_lab, run_at, verdict};
@@ -21,7 +21,9 @@ async fn the_holder_of_a_lease_is_not_held_up_for_somebody_who_waits_for_it() {
     let lost_update = "buyer-1/read#1,buyer-2/read#1,buyer-1/write#1,buyer-2/write#1";
     for strategy in ["distributed-lock", "distributed-lock-fenced-late", "distributed-lock-fenced"] {
         let entries = played(&format!("concurrency?strategy={strategy}"), lost_update).await;
-        let is_lost = |entry: &Entry| matches!(entry.event, Event::LeaseReleased { was_held: false, .. });
+        let is_lost = |entry: &Entry| {
+            matches!(entry.event, Event::LeaseReleased(LeaseReleased { was_held: false, .. }))
+        };
         assert!(verdict(&entries).holds() && !entries.iter().any(is_lost), "{strategy}");
     }
 }

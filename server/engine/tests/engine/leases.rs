@@ -1,6 +1,6 @@
 //! Leases, fences and standstills, on both stores.
 
-use lab::event::{Entry, Event};
+use lab::event::{Entry, Event, LeaseReleased};
 use lab::verdict::Ruling;
 use serde_json::{Value, json};
 
@@ -48,7 +48,9 @@ async fn a_late_holder_is_turned_away_by_the_fence_and_tries_again() {
             entries.iter().filter(|entry| matches!(entry.event, Event::Fenced { .. })).collect();
         assert_eq!(fenced.len(), 1, "on {store}");
         assert_eq!(fenced[0].actor.as_deref(), Some("buyer-1"));
-        let gave_back = |entry: &&Entry| matches!(entry.event, Event::LeaseReleased { was_held: false, .. });
+        let gave_back = |entry: &&Entry| {
+            matches!(entry.event, Event::LeaseReleased(LeaseReleased { was_held: false, .. }))
+        };
         assert!(entries.iter().any(|entry| gave_back(&entry)), "the old lease was gone on {store}");
         assert!(verdict(&entries).holds(), "on {store}");
         assert_eq!(verdict(&entries).price.done, 2, "both have bought in the end on {store}");

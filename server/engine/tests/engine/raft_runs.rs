@@ -3,7 +3,7 @@
 use engine::Lab;
 use futures::future::join_all;
 use lab::canon;
-use lab::event::{Entry, Event, Manner, OutageBegan, OutageEnded, Port};
+use lab::event::{Entry, Event, LeaseReleased, Manner, OutageBegan, OutageEnded, Port};
 use lab::hand::{Deed, Down, HandMove};
 use lab::spec::Spec;
 use lab::verdict::Ruling;
@@ -55,7 +55,8 @@ fn ruling(entries: &[Entry]) -> Ruling {
 fn lacks_majority(entry: &Entry) -> bool {
     matches!(
         entry.event,
-        Event::LeaseRefused { no_majority: Some(_), .. } | Event::LeaseReleased { no_majority: Some(_), .. }
+        Event::LeaseRefused { no_majority: Some(_), .. }
+            | Event::LeaseReleased(LeaseReleased { no_majority: Some(_), .. })
     )
 }
 

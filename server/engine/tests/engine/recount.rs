@@ -3,7 +3,7 @@
 
 use std::collections::HashSet;
 
-use lab::event::{Entry, Event, Port, Refusal, RowRef};
+use lab::event::{Entry, Event, FenceRaised, Port, Refusal, RowRef};
 use lab::story::Counted;
 use serde_json::Value;
 
@@ -263,7 +263,7 @@ fn overtaken(entries: &[Entry]) -> u64 {
 fn is_look(entry: &Entry, row: &RowRef) -> bool {
     match &entry.event {
         Event::OperationBegan { row: of, to, .. } => of == row || to.as_ref() == Some(row),
-        Event::Read { row: of, found, .. } | Event::FenceRaised { row: of, found, .. } => {
+        Event::Read { row: of, found, .. } | Event::FenceRaised(FenceRaised { row: of, found, .. }) => {
             of == row && found.is_some()
         }
         Event::Found { rows, .. } => rows.iter().any(|found| found.row == *row),

@@ -5,7 +5,7 @@ use super::super::seen::{Seen, Sight, holder};
 use super::super::{Counted, Kind, Saved, Sentence, snapshot};
 use super::{DOUBLES, saga, told};
 use crate::checks::mail::is_relay;
-use crate::event::{Effect, Entry, Event, Lock, Refusal};
+use crate::event::{Effect, Entry, Event, FenceRaised, Lock, Refusal};
 use crate::hand::TrayMove;
 use crate::schedule::Choice;
 
@@ -90,7 +90,10 @@ fn of_writes(of: Counted, entry: &Entry, example: &[Entry]) -> Option<String> {
         (Counted::Conflicts, Event::Conflict { row, expected, found, .. }) => format!(
             "{actor} found version {found} of {row} where it expected {expected}, and wrote nothing [{seq}]"
         ),
-        (Counted::Fenced, Event::Fenced { row, token } | Event::FenceRaised { row, token, .. }) => format!(
+        (
+            Counted::Fenced,
+            Event::Fenced { row, token } | Event::FenceRaised(FenceRaised { row, token, .. }),
+        ) => format!(
             "The fence of {row} turned {actor} away, because its token {token} was too old [{seq}]: nothing was written"
         ),
         (Counted::Serialization, _) => {

@@ -1,6 +1,8 @@
 //! What an entry is by itself, whatever came before it.
 
-use crate::event::{Effect, Entry, Event, Fields, Outcome, Port, Reason, Refusal, RowRef, Value};
+use crate::event::{
+    Effect, Entry, Event, FenceRaised, Fields, Outcome, Port, Reason, Refusal, RowRef, Value,
+};
 use crate::hand::{KEEPS_ORDER, TrayAct};
 use crate::names::{
     BUFFER, CANCELLED, DECLINED, INBOX, NEEDS_A_PERSON, ORDERS, PARCELS, PAYMENTS, PREVIOUS_STATE, PROGRESS,
@@ -31,7 +33,7 @@ pub(super) fn counted(entry: &Entry) -> Option<Counted> {
         Event::Blocked { .. } | Event::Queued { .. } => Counted::Waits,
         Event::LeaseRefused { no_majority: Some(_), .. } => Counted::NoMajority,
         Event::LeaseRefused { .. } => Counted::LeasesRefused,
-        Event::Fenced { .. } | Event::FenceRaised { found: None, .. } => Counted::Fenced,
+        Event::Fenced { .. } | Event::FenceRaised(FenceRaised { found: None, .. }) => Counted::Fenced,
         Event::Insufficient { .. } => Counted::Guards,
         Event::EngineRefused { refusal, .. } => return refused(*refusal),
         Event::Recalled { known: true, .. } => Counted::KnownToMemory,

@@ -2,7 +2,7 @@
 
 use super::Teller;
 use crate::checks::mail::is_relay;
-use crate::event::{Entry, Event, Text};
+use crate::event::{Entry, Event, LeaseReleased, Text};
 
 impl Teller<'_> {
     /// Keeps what may have taken somebody's lease or partition away without its knowing.
@@ -22,7 +22,7 @@ impl Teller<'_> {
                 self.leased.insert(actor.clone());
                 self.holders.insert(actor.clone(), entry.clone());
             }
-            Event::LeaseReleased { was_held, no_majority, .. } => {
+            Event::LeaseReleased(LeaseReleased { was_held, no_majority, .. }) => {
                 let grant = self.holders.remove(actor);
                 self.run_out.remove(actor);
                 let is_gone = !was_held && no_majority.is_none();

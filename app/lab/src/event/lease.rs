@@ -1,0 +1,35 @@
+//! What becomes of a lease after it was granted.
+
+use serde::Deserialize;
+
+use super::{Counter, RowRef, Text};
+
+/// The holder gave its lease back.
+#[derive(Debug, Clone, PartialEq, Deserialize)]
+#[cfg_attr(not(feature = "page"), derive(serde::Serialize))]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
+pub struct LeaseReleased {
+    /// Which lease.
+    pub lease: Text,
+    /// Its token.
+    pub token: i64,
+    /// Whether the service took it back as the holder's own; if not, it was gone or nobody heard of it, and nothing
+    /// changed.
+    pub was_held: bool,
+    /// The node that was told, if it reaches no majority: then nobody else has heard of it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub no_majority: Option<u64>,
+}
+
+/// A row's fence was raised to a lease's token, and the row read in the same statement.
+#[derive(Debug, Clone, PartialEq, Deserialize)]
+#[cfg_attr(not(feature = "page"), derive(serde::Serialize))]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
+pub struct FenceRaised {
+    /// Which row.
+    pub row: RowRef,
+    /// The token.
+    pub token: i64,
+    /// What the row held; nothing if its fence was higher already, and then it was left alone.
+    pub found: Option<Counter>,
+}
