@@ -145,6 +145,6 @@ test('a slider sets the load of the relay while the run goes on, by keyboard, to
 test('a standstill in a live run is shown while it lasts', async ({ lab }) => {
   await lab.open('/labs/concurrency?strategy=unprotected&buyers=1&pause=buyer-1/write%231&schedule=live&pace=watch');
   await lab.at('run').click();
-  await expect(lab.page.locator('.stage-caption')).toContainText(/buyer-1 stands still from now on, for [\d.]+ s/);
+  await expect(lab.page.locator('.stage-caption')).toContainText(/buyer-1 stands still from now on, for [\d.]+\sm?s/);
   await expect(lab.state).toHaveAttribute('data-run-state', 'running');
 });

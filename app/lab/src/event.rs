@@ -337,6 +337,18 @@ pub enum Event {
     },
     /// The actor's process died before this step: its connection is gone, and with it whatever was not committed.
     Crashed,
+    /// The actor's machine is gone without a word, and the database has not noticed: `crashed` comes when it does.
+    Vanished,
+    /// The actor starts over in life after life, and from here on no timer kills it, so that the run can end.
+    CrashLooped {
+        /// What repeats, in a sentence.
+        reason: String,
+    },
+    /// In a live run, which would look hung meanwhile: the actor's process stands still from now on. `paused` ends that.
+    PauseBegan {
+        /// For how long at least, in microseconds of run time.
+        for_us: u64,
+    },
     /// The actor's process stood still before this step, as in a long collection of garbage, and knows nothing of it.
     Paused {
         /// For how long, in microseconds of run time.

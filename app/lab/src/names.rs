@@ -91,11 +91,9 @@ pub const COMMIT: &str = "commit";
 /// What stands between a request and the number of its delivery, where a request came again and was written down as
 /// another sale.
 pub const TAKEN_UP_AGAIN: &str = "~";
-/// How it begins what is written down when somebody begins to stand still in a live run, which would look hung until it ends.
+/// The label of a standstill, and of the mark by which a live run announces one.
 pub const STANDS_STILL: &str = "stands still";
-/// How the note begins by which a relay that gets nowhere is spared further kills.
-pub const CRASH_LOOP: &str = "a crash loop";
-/// What is written down when a machine is gone and the database has not noticed.
-pub const UNNOTICED: &str = "its machine is gone without a word: the database hears nothing, and keeps what this one has locked until it notices";
+/// The label of the mark where a machine is gone and the database has not noticed.
+pub const UNNOTICED: &str = "gone without a word";
 /// Why an invariant held that is known to break, where another order of the same steps is not what it takes.
 pub const TAKES_MORE: &str = "not all that it takes came together";

@@ -77,9 +77,12 @@ impl Replay {
         }
         // What comes of a step comes with it, and would take its place before anybody has read it.
         let is_step = |entry: Entry| match entry.event {
-            Event::OutageBegan(_) | Event::OutageEnded(_) | Event::Note { .. } => true,
+            Event::OutageBegan(_)
+            | Event::OutageEnded(_)
+            | Event::Note { .. }
+            | Event::CrashLooped { .. } => true,
             Event::Departed { .. } => false,
-            _ => entry.step.is_some(),
+            _ => entry.step.is_some() || entry.is_announcement(),
         };
         let mut recent = (1..=latest).rev().take(ASIDE_MAX);
         recent.find(|seq| self.entry(*seq).is_some_and(is_step)).or(Some(latest))

@@ -143,12 +143,18 @@ pub(super) fn deed(entry: &Entry) -> String {
         | Event::LeaseReleased(_)
         | Event::FenceRaised(_)
         | Event::Fenced { .. }
+        | Event::PauseBegan { .. }
         | Event::Paused { .. } => leased(entry),
         Event::Committed => "commits.".into(),
         Event::RolledBack => "rolls back.".into(),
         Event::OperationEnded { outcome } => answered(outcome, Asked::of(entry.operation.as_deref())),
         Event::Departed { choice, reason } => passed_over(choice, reason),
-        Event::Note { text } if text.starts_with(lab::names::STANDS_STILL) => text.clone(),
+        Event::Vanished => {
+            "is gone without a word: the database hears nothing, and keeps its locks until it notices.".into()
+        }
+        Event::CrashLooped { reason } => {
+            format!("is in a crash loop. {reason} The lab stops killing it, so that the run can end.")
+        }
         Event::Note { text } => format!("notes: {text}"),
         _ => mailed(entry),
     }

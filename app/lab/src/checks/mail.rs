@@ -256,7 +256,7 @@ impl Mail {
     /// Whether an entry acknowledges what its actor was handed just before, with nothing done in between.
     fn is_early_ack(&mut self, entry: &Entry) -> bool {
         let Some(actor) = &entry.actor else { return false };
-        if matches!(entry.event, Event::Paused { .. } | Event::Note { .. }) {
+        if entry.is_announcement() || matches!(entry.event, Event::Paused { .. } | Event::Note { .. }) {
             return false;
         }
         let before = self.untouched.remove(actor);

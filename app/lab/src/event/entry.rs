@@ -61,6 +61,11 @@ pub struct Entry {
 }
 
 impl Entry {
+    /// Whether it only announces a crash or a standstill, whose own entry comes later: its actor has done nothing by it.
+    pub fn is_announcement(&self) -> bool {
+        matches!(self.event, Event::Vanished | Event::PauseBegan { .. })
+    }
+
     /// The move in which it was written, as a schedule names it; nothing for what the run itself says.
     #[must_use]
     pub fn choice(&self) -> Option<Choice> {

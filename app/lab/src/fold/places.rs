@@ -68,10 +68,10 @@ impl Stage {
             return (Doing::Dead, "crashed".into());
         }
         if self.mark_of(self.lanes[lane].last_seq).is_some_and(|mark| mark.label == UNNOTICED) {
-            return (Doing::Dead, "gone without a word".into());
+            return (Doing::Dead, UNNOTICED.into());
         }
         if self.standstill(lane).is_some() {
-            return (Doing::Stands, "stands still".into());
+            return (Doing::Stands, STANDS_STILL.into());
         }
         if self.lanes[lane].last_kind == Some(MarkKind::Stall) && self.lanes[lane].last_seq == self.seq {
             return (Doing::Stands, "stood still, and goes on".into());

@@ -3,7 +3,7 @@
 use super::{MarkKind, SpanKind, leases};
 use crate::checks::mail::is_relay;
 use crate::event::{Asked, Entry, Event, Lock, Outcome, Refusal};
-use crate::names::STANDS_STILL;
+use crate::names::{STANDS_STILL, UNNOTICED};
 
 /// What an entry begins that lasts, and the words for it.
 pub(super) fn lasting(entry: &Entry) -> Option<(SpanKind, String)> {
@@ -20,7 +20,7 @@ pub(super) fn lasting(entry: &Entry) -> Option<(SpanKind, String)> {
             (SpanKind::Wait, format!("queued by the schedule behind {behind} for {lock}"))
         }
         Event::Thought { .. } => (SpanKind::Pause, "thinks".into()),
-        Event::Paused { .. } => (SpanKind::Stall, "stands still".into()),
+        Event::Paused { .. } => (SpanKind::Stall, STANDS_STILL.into()),
         // A relay does not wait: it goes on to the next order.
         Event::LeaseRefused { lease, .. } if !is_relay(entry) => {
             (SpanKind::Wait, format!("waits for the lease of {lease}"))
@@ -79,7 +79,9 @@ pub(super) fn shape(entry: &Entry) -> Option<(MarkKind, String, Option<String>)>
         Event::LeaseRefused { no_majority: None, .. } if is_relay(entry) => {
             (MarkKind::Insufficient, "taken".into(), None)
         }
-        Event::Note { text } if text.starts_with(STANDS_STILL) => (MarkKind::Note, STANDS_STILL.into(), None),
+        Event::PauseBegan { .. } => (MarkKind::Note, STANDS_STILL.into(), None),
+        Event::Vanished => (MarkKind::Note, UNNOTICED.into(), None),
+        Event::CrashLooped { .. } => (MarkKind::Note, "crash loop".into(), None),
         Event::Note { text } => (MarkKind::Note, text.clone(), None),
         Event::Departed { .. } => (MarkKind::Note, "passed over".into(), None),
         _ => return leases::shape(&entry.event),

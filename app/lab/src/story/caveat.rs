@@ -13,7 +13,6 @@ use super::{Counted, Kind, Sentence};
 use crate::catalog::{PromiseValue, StrategyCard};
 use crate::checks::{final_view_correct, no_event_lost};
 use crate::event::{Entry, Event, Message, Text};
-use crate::names::CRASH_LOOP;
 use crate::near::HashSet;
 use crate::spec::{HardshipKind, Spec};
 
@@ -38,7 +37,7 @@ pub(super) struct Caveats {
     acknowledged: HashSet<(Text, u64)>,
     /// By dead letter: its partition.
     letters: BTreeMap<Text, u64>,
-    /// The first note of a crash loop.
+    /// The first crash loop.
     looped: Option<Entry>,
 }
 
@@ -76,7 +75,7 @@ impl Caveats {
             Event::DeadLettered(letter) => {
                 self.letters.insert(letter.message.clone(), letter.partition);
             }
-            Event::Note { text } if text.starts_with(CRASH_LOOP) => {
+            Event::CrashLooped { .. } => {
                 self.looped.get_or_insert_with(|| entry.clone());
             }
             Event::Crashed => {
@@ -184,11 +183,11 @@ fn deposed(seen: &Seen) -> Option<String> {
 }
 
 fn crash_loop(seen: &Seen) -> Option<String> {
-    let note = seen.caveats.looped.as_ref()?;
+    let looped = seen.caveats.looped.as_ref()?;
     Some(format!(
         "{} was in a crash loop: each time it had to start over, until the lab stopped killing it [{}]. Starting again is not enough: a relay must store what it has sent, and live long enough to do so.",
-        who(note),
-        note.seq
+        who(looped),
+        looped.seq
     ))
 }
 

@@ -48,6 +48,7 @@ pub(super) fn leased(entry: &Entry) -> String {
         Event::Fenced { row, token } => {
             format!("is turned away by the fence of {row}: token {token} is too old. Nothing is written.")
         }
+        Event::PauseBegan { for_us } => format!("stands still from now on, for {}.", duration(*for_us)),
         Event::Paused { for_us } => {
             format!("wakes up: it has stood still for {}, and does not know it.", duration(*for_us))
         }

@@ -4,7 +4,7 @@
 
 use futures::future::BoxFuture;
 use lab::event::{Event, Text};
-use lab::names::{CRASH_LOOP, RELAY, STANDS_STILL, UNNOTICED};
+use lab::names::RELAY;
 use lab::spec::{Hardship, HardshipKind};
 
 use super::Tools;
@@ -93,8 +93,7 @@ impl Tools {
             None => PAUSE_LEASES * self.longest_lease_us(),
         };
         if self.turn.live_us().is_some() {
-            let text = format!("{STANDS_STILL} from now on, for {:.1} s.", for_us as f64 / 1e6);
-            self.turn.note(self.draft(Event::Note { text })).await?;
+            self.turn.note(self.draft(Event::PauseBegan { for_us })).await?;
         }
         let began_us = self.be_silent(for_us).await?;
         // A lock service may take longer to notice than the standstill was to last.
@@ -116,7 +115,7 @@ impl Tools {
             return Ok(());
         }
         // It names no step: nobody has come to one.
-        self.turn.note(self.draft(Event::Note { text: UNNOTICED.into() })).await?;
+        self.turn.note(self.draft(Event::Vanished)).await?;
         // Nor does a lock service hear anything.
         self.be_silent(for_us).await.map(drop)
     }
@@ -189,11 +188,8 @@ impl Tools {
         }
         self.begin_life();
         self.turn.note(self.draft(Event::Restarted)).await?;
-        if let Some(what) = self.life.end().filter(|_| self.has_short_lives()) {
-            let text = format!(
-                "{CRASH_LOOP}. {what} From here on the lab stops killing it on a timer, so that the run can end."
-            );
-            self.turn.note(self.draft(Event::Note { text })).await?;
+        if let Some(reason) = self.life.end().filter(|_| self.has_short_lives()) {
+            self.turn.note(self.draft(Event::CrashLooped { reason })).await?;
         }
         if self.is_connected { Ok(()) } else { self.reconnect().await }
     }

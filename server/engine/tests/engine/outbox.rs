@@ -242,8 +242,7 @@ async fn a_crash_loop_is_named_and_ended_before_it_buries_the_consumer() {
     for strategy in ["outbox-cdc", "outbox-competing", "outbox-last-id", "outbox-polling&mark_together=1"] {
         let workload = "services=3&orders=2&changes=2&relay_killed_ms=10&engine.store=postgres&seed=304";
         let entries = run_at(&lab, &format!("/labs/outbox?strategy={strategy}&{workload}")).await;
-        let is_named =
-            |entry: &Entry| matches!(&entry.event, Event::Note { text } if text.contains("crash loop"));
+        let is_named = |entry: &Entry| matches!(entry.event, Event::CrashLooped { .. });
         let named = entries.iter().position(is_named).expect(strategy);
         assert!(entries[named..].iter().all(|entry| entry.event != Event::Crashed), "{strategy}");
         assert!(entries.len() < 2_000, "{strategy}: {} entries", entries.len());

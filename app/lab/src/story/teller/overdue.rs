@@ -32,7 +32,8 @@ impl Overdue {
     pub fn see(&mut self, entry: &Entry) {
         let Some(actor) = &entry.actor else { return };
         // A death and a standstill have sentences of their own, and who takes the next message has let go of this one.
-        let goes_on = !matches!(entry.event, Event::Crashed | Event::Paused { .. } | Event::Delivered { .. });
+        let goes_on = !entry.is_announcement()
+            && !matches!(entry.event, Event::Crashed | Event::Paused { .. } | Event::Delivered { .. });
         if let Some(both) =
             self.passed_on.remove(actor).filter(|[own, _]| goes_on && own.id == operation(entry))
         {
