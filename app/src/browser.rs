@@ -11,33 +11,15 @@ use web_sys::{HtmlDialogElement, HtmlElement};
 use crate::draft::PRESENTED;
 
 mod focus;
+mod kept;
 
 pub use focus::{focus, focused, hand_focus_to, is_typing, let_go_of_button};
+pub use kept::{Kept, keep, kept, remember};
+#[cfg(feature = "hydrate")]
+pub use kept::{keep_in_tab, kept_in_tab};
 
 /// Told to the window when the theme changes.
 pub const THEME_EVENT: &str = "themechange";
-
-/// What the browser keeps for its reader: lists of names.
-#[derive(Debug, Clone, Copy)]
-pub enum Kept {
-    /// The challenges that were solved.
-    Solved,
-    /// The lessons whose runs were all played, and the parts of others.
-    Lessons,
-    /// The kinds of keys that were switched off.
-    KeysOff,
-}
-
-impl Kept {
-    /// Under which name it is kept.
-    const fn name(self) -> &'static str {
-        match self {
-            Self::Solved => "solved",
-            Self::Lessons => "lessons",
-            Self::KeysOff => "keys-off",
-        }
-    }
-}
 
 /// Whether the reader asked for less motion.
 pub fn prefers_less_motion() -> bool {
@@ -341,30 +323,6 @@ pub async fn drawn() {
 pub fn fell() {
     if let Some(told) = element::<HtmlElement>(FALLEN) {
         let _ = told.remove_attribute("hidden");
-    }
-}
-
-/// The names that this browser keeps.
-pub fn kept(what: Kept) -> Vec<String> {
-    let Ok(Some(storage)) = window().local_storage() else { return Vec::new() };
-    let kept = storage.get_item(what.name()).ok().flatten().unwrap_or_default();
-    kept.split(',').filter(|name| !name.is_empty()).map(str::to_owned).collect()
-}
-
-/// Keeps these names, and no others.
-pub fn keep(what: Kept, names: &[String]) {
-    // A browser that keeps nothing shows no ticks, and everything else goes on.
-    if let Ok(Some(storage)) = window().local_storage() {
-        let _ = storage.set_item(what.name(), &names.join(","));
-    }
-}
-
-/// Keeps one name more.
-pub fn remember(what: Kept, name: &str) {
-    let mut names = kept(what);
-    if !names.iter().any(|known| known == name) {
-        names.push(name.to_owned());
-        keep(what, &names);
     }
 }
 

@@ -59,6 +59,17 @@ pub async fn sweep(spec: &Spec) -> Result<Sweep, Problem> {
     return Err(unreachable_problem(&words::no_browser(&spec.scenario)));
 }
 
+/// What [`sweep`] answered for this very spec, if that was the strategy's latest in this tab.
+pub fn swept(spec: &Spec) -> Option<Sweep> {
+    #[cfg(feature = "hydrate")]
+    return browser::swept(spec);
+    #[cfg(not(feature = "hydrate"))]
+    {
+        let _ = spec;
+        None
+    }
+}
+
 /// Asks the server to stop a run.
 ///
 /// # Errors
@@ -183,7 +194,18 @@ mod browser {
     }
 
     pub(super) async fn sweep(spec: &Spec) -> Result<Sweep, Problem> {
-        told(ask(Method::POST, "/api/v1/sweep", json(spec)).await)
+        let answer = ask(Method::POST, "/api/v1/sweep", json(spec)).await?;
+        crate::browser::keep_in_tab(&sweep_key(spec), &(json(spec) + &answer));
+        told(Ok(answer))
+    }
+
+    pub(super) fn swept(spec: &Spec) -> Option<Sweep> {
+        read(crate::browser::kept_in_tab(&sweep_key(spec))?.strip_prefix(&json(spec))?).ok()
+    }
+
+    /// A tab keeps one answer for each strategy, the latest, behind the spec that it is of.
+    fn sweep_key(spec: &Spec) -> String {
+        ["sweep ", &spec.strategy].concat()
     }
 
     /// A move that may not have arrived is sent once more: the same move acts once.

@@ -2,6 +2,7 @@
 
 use lab::spec::Spec;
 use lab::sweep::{self, Swept, VALUES};
+use leptos::ev::Custom;
 use leptos::prelude::*;
 use leptos::task::spawn_local;
 
@@ -38,6 +39,21 @@ pub fn SweepPanel(
             problem.set(None);
             of.set_value(Vec::new());
             measured.set(Measured::new());
+        }
+    });
+    // A phone that is turned has room for other plots.
+    effect(move || {
+        let handle =
+            window_event_listener(Custom::<web_sys::Event>::new("resize"), move |_| measured.notify());
+        on_cleanup(move || handle.remove());
+    });
+    // To measure takes a while: who comes back from a run's own page, or loads this one anew, finds the plots again.
+    effect(move || {
+        let specs = untrack(|| board.specs()).unwrap_or_default();
+        let swept = |spec| Some((title(shelf, spec), client::swept(spec)?.points));
+        if let Some(before) = specs.iter().map(swept).collect() {
+            of.set_value(specs);
+            measured.set(before);
         }
     });
     let label = Memo::new(move |_| {
@@ -101,10 +117,7 @@ async fn measure_all(
     problem.set(None);
     measured.set(Measured::new());
     for (number, spec) in (1..).zip(&specs) {
-        let title = shelf.with_value(|catalog| {
-            let card = catalog.strategy(&spec.scenario, &spec.strategy);
-            card.map_or_else(|| spec.strategy.clone(), |card| card.title.clone())
-        });
+        let title = title(shelf, spec);
         going.set(Some(words::measuring(&title, number, specs.len())));
         match client::sweep(spec).await {
             _ if of.with_value(Vec::is_empty) => break,
@@ -114,6 +127,13 @@ async fn measure_all(
         }
     }
     going.set(None);
+}
+
+fn title(shelf: Shelf, spec: &Spec) -> String {
+    shelf.with_value(|catalog| {
+        let card = catalog.strategy(&spec.scenario, &spec.strategy);
+        card.map_or_else(|| spec.strategy.clone(), |card| card.title.clone())
+    })
 }
 
 fn drawn(measured: &Measured, label: &str) -> Vec<AnyView> {
