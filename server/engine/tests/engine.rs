@@ -66,6 +66,8 @@ mod opened;
 mod outages;
 #[path = "engine/outbox.rs"]
 mod outbox;
+#[path = "engine/owners.rs"]
+mod owners;
 #[path = "engine/partitions.rs"]
 mod partitions;
 #[path = "engine/payments.rs"]

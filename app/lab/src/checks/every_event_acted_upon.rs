@@ -3,7 +3,7 @@
 //! Judged when everything is quiet: before that an event may be late.
 
 use super::history::History;
-use super::mail::{Published, Stored, Trouble};
+use super::mail::{Delivery, Mail, Published, Stored, Trouble};
 use super::{Check, Finding, counted};
 use crate::event::Effect;
 use crate::names::{DEAD_LETTERS, EVENT, PROGRESS, SHIPMENTS};
@@ -55,7 +55,8 @@ fn evidence(history: &History, published: &Published) -> Vec<Evidence> {
     let is_why = |trouble: &&Trouble| trouble.is_put_aside && (handed.is_none() || trouble.operation == *id);
     let aside = mail.troubles.iter().rfind(is_why);
     let stuck = aside.and_then(|trouble| mail.passage.detour(trouble.seq));
-    pieces.extend(stuck.or_else(|| mail.passage.detour(handed?.seq)));
+    let late = stuck.or_else(|| mail.passage.detour(handed?.seq));
+    pieces.extend(late.or_else(|| broken_off(mail, handed?)));
     pieces.extend(handed.map(|delivery| {
         let sentence = format!("{} is handed {id}.", delivery.actor);
         Evidence { seq: delivery.seq, sentence }
@@ -72,4 +73,14 @@ fn evidence(history: &History, published: &Published) -> Vec<Evidence> {
     let sentence = format!("In the end there is no shipment for {id}.");
     pieces.push(Evidence { seq: history.final_seq(), sentence });
     pieces
+}
+
+/// The crash or the cut by which nothing came of an earlier delivery of the same message.
+fn broken_off(mail: &Mail, handed: &Delivery) -> Option<Evidence> {
+    let is_earlier = |other: &&Delivery| other.message == handed.message && other.seq < handed.seq;
+    let earlier = mail.deliveries.iter().rfind(is_earlier)?;
+    let ends_it = |trouble: &&Trouble| {
+        trouble.is_break && trouble.actor == earlier.actor && (earlier.seq..handed.seq).contains(&trouble.seq)
+    };
+    mail.troubles_of(&handed.message).find(ends_it).map(Trouble::evidence)
 }

@@ -106,8 +106,12 @@ fn evidence(history: &History, wish: &str, all: &[Happened<'_>]) -> Vec<Evidence
     let events: Vec<&str> = all.iter().map(|happened| happened.id).collect();
     // The two writes say it already.
     if history.final_seq.is_some() && !is_full {
-        let sentence =
-            format!("The customer ordered once, and in the end the orders hold {}.", events.join(" and "));
+        let (asked, made) = if events.iter().all(|event| event.ends_with(PLACED)) {
+            ("ordered once", "the orders hold")
+        } else {
+            ("asked for one change", "these were made:")
+        };
+        let sentence = format!("The customer {asked}, and in the end {made} {}.", events.join(" and "));
         let seq = all.first().map_or_else(|| history.final_seq(), |first| history.seq_of(ORDERS, first.key));
         pieces.push(Evidence { seq, sentence });
     }

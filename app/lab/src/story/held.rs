@@ -223,7 +223,7 @@ pub(super) fn sentences(
         told.extend(trouble::too_early(seen, &about));
         told.extend(trouble::gave_up(seen, &about));
         if told.is_empty() && guards.is_empty() && !about.is_empty() {
-            guards.extend(writes::in_turn(seen, &about));
+            guards.extend(writes::in_turn(spec, seen, &about));
         }
     }
     told.extend(guards);

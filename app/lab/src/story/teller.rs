@@ -54,8 +54,10 @@ pub struct Teller<'a> {
     stood: BTreeMap<Text, Entry>,
     /// By actor who has a lease: its grant.
     holders: BTreeMap<Text, Entry>,
-    /// Everybody who ever had a lease.
-    leased: BTreeSet<Text>,
+    /// By everybody who ever had a lease: when the latest one ends; nothing where it lasts as long as a session.
+    leased: BTreeMap<Text, Option<u64>>,
+    /// By actor: the last standstill that began while its latest lease was in force.
+    stood_in_lease: BTreeMap<Text, Entry>,
     /// By actor whose lease ran out: the grant to the next one.
     run_out: BTreeMap<Text, Entry>,
     /// The first who stood still with one.
@@ -76,6 +78,8 @@ pub struct Teller<'a> {
     background: Background,
     /// The latest partition that changed its owner.
     moved: Option<Entry>,
+    /// By cited delivery: the change of owner by which its message came once more.
+    handed_over: BTreeMap<u64, Entry>,
     /// By cited entry: the standstill, or the loss of a partition or a lease, before somebody did this without knowing of it.
     lapses: BTreeMap<u64, Vec<Entry>>,
     /// By actor: its cited write that is not committed yet.
@@ -101,7 +105,8 @@ impl<'a> Teller<'a> {
             awaited: spec.hardships.iter().collect(),
             stood: BTreeMap::new(),
             holders: BTreeMap::new(),
-            leased: BTreeSet::new(),
+            leased: BTreeMap::new(),
+            stood_in_lease: BTreeMap::new(),
             run_out: BTreeMap::new(),
             stood_holding: None,
             stood_leased: BTreeSet::new(),
@@ -112,6 +117,7 @@ impl<'a> Teller<'a> {
             losses: Losses::default(),
             background: Background::default(),
             moved: None,
+            handed_over: BTreeMap::new(),
             lapses: BTreeMap::new(),
             uncommitted: BTreeMap::new(),
             late_commits: BTreeMap::new(),

@@ -10,6 +10,9 @@ use crate::story::deed::{
     capitalised, detour, field, lapse, listed, mishap, mishap_words, operation, stored, who,
 };
 
+/// The method of a call that says what is to be charged in all.
+const SETS: &str = "PUT";
+
 /// Somebody paid twice, or too much.
 pub(super) fn doubled(proof: &Proof<'_>) -> Option<String> {
     let asked = asked(proof);
@@ -184,8 +187,16 @@ fn older_last(proof: &Proof<'_>) -> Option<&'static str> {
         proof.first(is_it).map(|published| published.seq)
     };
     let [.., newer, last] = proof.all(is_charge)[..] else { return None };
-    (stored(last)?.effect == Effect::Updated && asked(last)? < asked(newer)?)
-        .then_some(" The older request was handled last, and its write did not ask which is newer.")
+    let told = match &last.event {
+        Event::Called { request, .. } if request.method == SETS => {
+            " Such a call sets the amount, and does not add to it. The older request came last, and the provider does not ask which is newer."
+        }
+        _ if stored(last)?.effect == Effect::Updated => {
+            " The older request was handled last, and its write did not ask which is newer."
+        }
+        _ => return None,
+    };
+    (asked(last)? < asked(newer)?).then_some(told)
 }
 
 /// That a request was remembered and never charged for: whoever was handed it again took it for done.

@@ -1,7 +1,7 @@
 //! Requests that were answered wrongly, twice, or never.
 
 use super::Proof;
-use crate::event::{Entry, Event, Outcome};
+use crate::event::{Effect, Entry, Event, Outcome};
 use crate::names::ORDERS;
 use crate::story::deed::{listed, mishap_words, operation, stored, who};
 
@@ -94,13 +94,17 @@ pub(super) fn ordered_twice(proof: &Proof<'_>) -> Option<String> {
     } else {
         "nobody recognised the request when it came again"
     };
+    let is_change =
+        writes.iter().filter_map(|entry| stored(entry)).all(|record| record.effect == Effect::Updated);
+    let twice =
+        if is_change { "one change was made more than once" } else { "more than one order for one purchase" };
     let end = if looked.is_some() { String::new() } else { proof.at_the_end() };
     let because = looked.map_or_else(
         || unknown.to_owned(),
         |look| format!("{} had looked for it before it was written down [{}]", who(look), look.seq),
     );
     Some(format!(
-        "{} asked for {}{} [{}]{done}.{why}{again} {}: more than one order for one purchase{end}, because {because}.",
+        "{} asked for {}{} [{}]{done}.{why}{again} {}: {twice}{end}, because {because}.",
         who(first),
         operation(first),
         key_of(first),

@@ -164,9 +164,10 @@ pub(super) fn tells(seen: &Seen, of: Counted) -> bool {
 }
 
 /// Requests that met, where nothing else was seen that kept them apart.
-pub(super) fn in_turn(seen: &Seen, about: &[String]) -> Option<Sentence> {
+pub(super) fn in_turn(spec: &Spec, seen: &Seen, about: &[String]) -> Option<Sentence> {
     let turns = seen.turns.met.as_ref().map(<[Entry; 2]>::as_slice);
-    let at_once = seen.sight(Counted::AtOnce).map(|sight| sight.first.as_slice());
+    let at_once =
+        seen.sight(Counted::AtOnce).filter(|_| is_unseen(spec, seen)).map(|sight| sight.first.as_slice());
     let [first, second] = turns.or(at_once)? else { return None };
     let end = if turns.is_some() {
         let past = past(seen, "the partition");

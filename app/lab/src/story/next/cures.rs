@@ -84,7 +84,7 @@ impl Asked<'_> {
             let cure = again
                 .cure(card, broken, again.under(card, same))
                 .or_else(|| calm.cure(card, broken, same.without_trouble()))?;
-            let cure = match self.before_the_ack(card, &cure.spec, cure.same) {
+            let cure = match self.at_its_steps(card, &cure.spec, cure.same) {
                 Some((spec, same)) => Cure { spec, same, ..cure },
                 None => cure,
             };
@@ -115,9 +115,16 @@ impl Asked<'_> {
                 cures.retain(|cure| has_it(cure) || is_known(cure) && is_as_it_was(cure));
             }
         }
+        // Whoever has tried a lease is asking how to make one safe.
+        let has_leases = self.circumstances.card.is_some_and(|own| own.leases);
         cures.sort_by_key(|cure| {
             let name = &cure.card.name;
-            (*name != self.spec.strategy, *name != self.scenario.cure, cure.breaches)
+            (
+                *name != self.spec.strategy,
+                has_leases && !cure.card.leases,
+                *name != self.scenario.cure,
+                cure.breaches,
+            )
         });
         cures.into_iter().map(|cure| self.offer(&cure)).collect()
     }
@@ -253,6 +260,9 @@ impl Asked<'_> {
                 " What a hand did to messages is not repeated: without it, nothing may be put to the test.";
         } else if self.circumstances.seen.was_tray_used && cure.card.name != self.spec.strategy {
             text += " What a hand did to a message is done again if that message is on its way just then; else it is passed over.";
+        }
+        if self.crashes_instead(&cure.spec) {
+            text += " It has no commit to lose, so its consumer crashes before the acknowledgement instead.";
         }
         if self.is_spared_in(&cure.spec) {
             text +=

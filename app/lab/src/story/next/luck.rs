@@ -7,7 +7,7 @@ use crate::hand::NETWORK;
 use crate::knobs;
 use crate::names::{COMMIT, RELAY};
 use crate::schedule::Schedule;
-use crate::spec::{EVENT, Hardship, HardshipKind, Spec};
+use crate::spec::{EVENT, Hardship, HardshipKind, Selector, Spec};
 use crate::story::promise::Circumstances;
 use crate::story::seen::{OUTSIDER, role};
 
@@ -20,6 +20,12 @@ const CONSUMER: &str = "consumer";
 const ACK: &str = "ack";
 /// Steps that some strategies have between a consumer's work and that one.
 const LAST_STEPS: [&str; 2] = [COMMIT, "memorise"];
+/// What strikes a commit through the database.
+const OF_THE_DATABASE: [HardshipKind; 2] = [HardshipKind::CutDatabase, HardshipKind::LostAnswer];
+/// The step in which a buyer reads, the one in which it does so while it raises a fence, and the bench's word for that.
+const READ: &str = "read";
+const FENCE: &str = "fence";
+const RAISES_FENCE: &str = "raise_fence";
 /// Those who buy, and the knobs for how much they want.
 const BUYER: &str = "buyer";
 const WANTED_KNOBS: [&str; 2] = ["buyers", "purchases"];
@@ -132,26 +138,18 @@ impl Asked<'_> {
         if is_spared || may_miss && !is_spread_alike { same.without_trouble() } else { same }
     }
 
-    /// The run for a strategy that lacks the step before which a consumer was struck, after its work: it is struck before its
-    /// acknowledgement, the last moment at which the work is done and the broker does not know.
-    pub(super) fn before_the_ack(
+    /// The run for a strategy that lacks a step before which somebody was struck: it is struck before the one that stands for it.
+    pub(super) fn at_its_steps(
         &self,
         other: &StrategyCard,
         offered: &Spec,
         same: Same,
     ) -> Option<(Spec, Same)> {
         let own = self.catalog.strategy(&self.spec.scenario, &self.spec.strategy)?;
-        let is_lacking = |step: &str| LAST_STEPS.contains(&step) && takes(own, step) && !takes(other, step);
-        let is_missed =
-            |hardship: &Hardship| role(&hardship.at.actor) == CONSUMER && is_lacking(&hardship.at.step);
-        if !offered.hardships.iter().any(is_missed) {
-            return None;
-        }
+        offered.hardships.iter().find_map(|hardship| moved(hardship, own, other))?;
         let mut spec = Spec { hardships: Vec::new(), ..offered.clone() };
-        for mut hardship in offered.hardships.iter().cloned() {
-            if is_missed(&hardship) {
-                hardship.at.step = ACK.into();
-            }
+        for hardship in &offered.hardships {
+            let hardship = moved(hardship, own, other).unwrap_or_else(|| hardship.clone());
             if !spec.hardships.contains(&hardship) {
                 spec.hardships.push(hardship);
             }
@@ -162,9 +160,22 @@ impl Asked<'_> {
         };
         let is_luck = same == Same::Order
             && !self.circumstances.seen.was_cut_by_hand
+            && !self.crashes_instead(&spec)
             && spec.workload.iter().all(is_set_alike)
             && spec.hardships.iter().all(|hardship| self.is_shared(hardship));
         Some((spec, if is_luck { Same::Luck } else { same }))
+    }
+
+    /// Whether a run that is offered has a crash where this one lost a commit.
+    pub(super) fn crashes_instead(&self, offered: &Spec) -> bool {
+        let is_replaced = |lost: &Hardship| {
+            !offered.hardships.contains(lost) && offered.hardships.contains(&before_the_ack(lost))
+        };
+        self.spec
+            .hardships
+            .iter()
+            .filter(|hardship| OF_THE_DATABASE.contains(&hardship.kind) && hardship.at.step == COMMIT)
+            .any(is_replaced)
     }
 
     /// The run for those who do the work in other steps: the seed decides their order, and no trouble that names a step finds
@@ -283,6 +294,31 @@ impl Asked<'_> {
 /// Whether its list of moves does something to a message.
 pub(super) fn has_tray_moves(spec: &Spec) -> bool {
     spec.schedule.choices().iter().any(|choice| choice.actor == NETWORK)
+}
+
+/// The same hardship for a strategy that lacks its step; nothing if it has that step, or none that stands for it.
+fn moved(hardship: &Hardship, own: &StrategyCard, other: &StrategyCard) -> Option<Hardship> {
+    let step = hardship.at.step.as_str();
+    if !takes(own, step) || takes(other, step) {
+        return None;
+    }
+    match role(&hardship.at.actor) {
+        CONSUMER if LAST_STEPS.contains(&step) => Some(before_the_ack(hardship)),
+        BUYER if step == READ && takes(other, RAISES_FENCE) => {
+            Some(Hardship { at: Selector { step: FENCE.into(), ..hardship.at.clone() }, ..hardship.clone() })
+        }
+        _ => None,
+    }
+}
+
+/// The same at the last moment at which a consumer's work is done and the broker does not know. An acknowledgement asks nothing of
+/// the database: there it takes a crash to have the message come again.
+fn before_the_ack(hardship: &Hardship) -> Hardship {
+    let at = Selector { step: ACK.into(), ..hardship.at.clone() };
+    if OF_THE_DATABASE.contains(&hardship.kind) {
+        return Hardship { kind: HardshipKind::Crash, at, for_ms: None };
+    }
+    Hardship { at, ..hardship.clone() }
 }
 
 /// Whether a strategy's own code takes a step.

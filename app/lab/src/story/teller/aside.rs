@@ -115,7 +115,7 @@ impl Teller<'_> {
         let outsider = self.seen.outsider.as_ref().map(|(outsider, _)| outsider);
         let actors: BTreeSet<&Text> =
             self.cited_by(judgement).filter_map(|entry| entry.actor.as_ref()).collect();
-        let holders = actors.iter().filter(|actor| self.leased.contains(**actor));
+        let holders = actors.iter().filter(|actor| self.leased.contains_key(**actor));
         holders.count() > 1 && outsider.is_none_or(|outsider| !actors.contains(outsider))
     }
 

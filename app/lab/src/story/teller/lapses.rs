@@ -10,35 +10,17 @@ impl Teller<'_> {
         let Some(actor) = &entry.actor else { return };
         let is_wanted = self.is_late_commit(actor, entry) || self.wanted.contains(&entry.seq);
         match &entry.event {
-            Event::LeaseGranted { lease, .. } => {
-                let is_it = |grant: &Entry| matches!(&grant.event, Event::LeaseGranted { lease: held, .. } if held == lease);
-                let before = self.holders.iter().find(|(_, grant)| is_it(grant));
-                let before = before.map(|(holder, _)| holder.clone());
-                if let Some(before) = before.filter(|before| before != actor) {
-                    self.holders.remove(&before);
-                    self.run_out.insert(before, entry.clone());
-                }
-                self.run_out.remove(actor);
-                self.leased.insert(actor.clone());
-                self.holders.insert(actor.clone(), entry.clone());
-            }
+            Event::LeaseGranted { lease, until_us, .. } => self.granted(actor, entry, lease, *until_us),
             Event::LeaseReleased(LeaseReleased { was_held, no_majority, .. }) => {
-                let grant = self.holders.remove(actor);
                 self.run_out.remove(actor);
-                let is_gone = !was_held && no_majority.is_none();
-                let first = self.stood_holding.as_ref().filter(|pause| pause.actor == entry.actor);
-                let since = grant.filter(|_| is_gone).map_or(u64::MAX, |grant| grant.seq);
-                if let Some(pause) =
-                    first.into_iter().chain(self.stood.get(actor)).find(|pause| pause.seq > since)
-                {
-                    self.slept_over.entry(pause.seq).or_insert(entry.seq);
+                if self.holders.remove(actor).is_some() && !was_held && no_majority.is_none() {
+                    self.session_ended(actor, entry);
                 }
             }
-            Event::Paused { .. } if !self.seen.caveats.leases.is_too_short(entry) => {
-                self.stood_still(actor, entry)
+            Event::Paused { for_us } if !self.seen.caveats.leases.is_too_short(entry) => {
+                self.stood_still(actor, entry, *for_us)
             }
-            // What it is handed afterwards it has not slept over.
-            Event::Delivered { .. } => drop(self.stood.remove(actor)),
+            Event::Delivered { .. } => self.handed(actor, entry, is_wanted),
             Event::OperationBegan { .. } | Event::TransactionBegan { .. } | Event::Conflict { .. } => {
                 self.readers.remove(actor);
             }
@@ -51,13 +33,54 @@ impl Teller<'_> {
                 let is_of_it = |pause: &&Entry| {
                     pause.operation.is_none() || pause.operation == entry.operation || is_relay(entry)
                 };
-                let pause = self.stood.get(actor).filter(is_of_it);
+                let pauses =
+                    [&self.stood_in_lease, &self.stood].map(|stood| stood.get(actor).filter(is_of_it));
                 let is_old_owner = |moved: &&Entry| matches!(&moved.event, Event::Rebalanced(change) if change.from == *actor);
                 let moved = self.moved.as_ref().filter(is_old_owner);
                 let next = self.run_out.get(actor);
-                self.lapses.insert(entry.seq, pause.into_iter().chain(moved).chain(next).cloned().collect());
+                self.lapses.insert(
+                    entry.seq,
+                    pauses.into_iter().flatten().chain(moved).chain(next).cloned().collect(),
+                );
             }
             _ => {}
+        }
+    }
+
+    /// Whoever had the lease before has lost it.
+    fn granted(&mut self, actor: &Text, grant: &Entry, lease: &Text, until_us: Option<u64>) {
+        let is_it =
+            |held: &Entry| matches!(&held.event, Event::LeaseGranted { lease: name, .. } if name == lease);
+        let before = self.holders.iter().find(|(_, held)| is_it(held)).map(|(holder, _)| holder.clone());
+        if let Some(before) = before.filter(|before| before != actor) {
+            self.holders.remove(&before);
+            self.session_ended(&before, grant);
+            self.run_out.insert(before, grant.clone());
+        }
+        self.run_out.remove(actor);
+        self.stood_in_lease.remove(actor);
+        self.leased.insert(actor.clone(), until_us);
+        self.holders.insert(actor.clone(), grant.clone());
+    }
+
+    /// An entry shows that somebody's lease is gone. If that was to last as long as its session, a standstill has ended it.
+    fn session_ended(&mut self, actor: &Text, shown: &Entry) {
+        if let (Some(pause), Some(None)) = (self.stood_in_lease.get(actor), self.leased.get(actor)) {
+            self.slept_over.entry(pause.seq).or_insert(shown.seq);
+        }
+    }
+
+    /// What somebody is handed after a standstill it has not slept over. It may come because its partition has changed hands.
+    fn handed(&mut self, actor: &Text, delivery: &Entry, is_cited: bool) {
+        self.stood.remove(actor);
+        self.stood_in_lease.remove(actor);
+        let Some(moved) = self.moved.as_ref().filter(|_| is_cited) else { return };
+        if let (Event::Rebalanced(change), Event::Delivered { message, partition, .. }) =
+            (&moved.event, &delivery.event)
+            && (change.partition, &change.to) == (*partition, actor)
+            && self.returned.from(&change.from, &message.id) == Some(delivery)
+        {
+            self.handed_over.insert(delivery.seq, moved.clone());
         }
     }
 
@@ -78,26 +101,43 @@ impl Teller<'_> {
         false
     }
 
-    /// What somebody reads after a standstill it has not slept over, unless it had a lease or a partition to lose.
+    /// What somebody reads after a standstill it has not slept over, unless it had a partition to lose. One that may have cost it
+    /// a lease is kept apart.
     fn reads_anew(&mut self, actor: &Text) {
-        if !self.leased.contains(actor) && !self.seen.consumers.iter().any(|other| actor == other) {
+        if !self.seen.consumers.iter().any(|other| actor == other) {
             self.stood.remove(actor);
         }
     }
 
     /// Keeps who stood still, and whether a lease ran out over it. Its entry stands at its end.
-    fn stood_still(&mut self, actor: &Text, entry: &Entry) {
+    fn stood_still(&mut self, actor: &Text, entry: &Entry, for_us: u64) {
         self.stood.insert(actor.clone(), entry.clone());
         let waited = self.waited_in_vain(entry);
         self.waited_for.extend(waited);
-        let (grant, next) = (self.holders.get(actor), self.run_out.get(actor));
-        let is_over = |grant: &&Entry| matches!(grant.event, Event::LeaseGranted { until_us: Some(until), .. } if until <= entry.at_us);
-        if let Some(shown) = next.or_else(|| grant.filter(is_over)) {
+        if !self.was_in_force(actor, entry.at_us.saturating_sub(for_us)) {
+            return;
+        }
+        let is_over =
+            self.leased.get(actor).copied().flatten().is_some_and(|until_us| until_us <= entry.at_us);
+        if let Some(shown) = self.run_out.get(actor).or_else(|| self.holders.get(actor).filter(|_| is_over)) {
             self.slept_over.insert(entry.seq, shown.seq);
         }
-        if grant.or(next).is_some() {
-            self.stood_leased.insert(entry.seq);
-            self.stood_holding.get_or_insert_with(|| entry.clone());
-        }
+        self.stood_leased.insert(entry.seq);
+        self.stood_in_lease.insert(actor.clone(), entry.clone());
+        self.stood_holding.get_or_insert_with(|| entry.clone());
+    }
+
+    /// Whether the lease that somebody believes to have was still in force at a moment.
+    fn was_in_force(&self, actor: &Text, at_us: u64) -> bool {
+        let next = self.run_out.get(actor);
+        let believes = next.is_some() || self.holders.contains_key(actor);
+        believes
+            && match self.leased.get(actor).copied().flatten() {
+                Some(until_us) => at_us < until_us,
+                // An earlier standstill that counts has ended its session.
+                None => {
+                    !self.stood_in_lease.contains_key(actor) && next.is_none_or(|next| at_us < next.at_us)
+                }
+            }
     }
 }

@@ -15,6 +15,8 @@ pub(super) struct Overdue {
     passed_on: HashMap<Text, [Handed; 2]>,
     /// By message: the first such two where the slow one went on with it.
     found: HashMap<Text, [Handed; 2]>,
+    /// By the slow one's delivery: the answer to a call for which it had been waiting.
+    answers: HashMap<u64, u64>,
 }
 
 /// A delivery.
@@ -37,6 +39,9 @@ impl Overdue {
         if let Some(both) =
             self.passed_on.remove(actor).filter(|[own, _]| goes_on && own.id == operation(entry))
         {
+            if matches!(entry.event, Event::CallAnswered { .. }) {
+                self.answers.insert(both[0].seq, entry.seq);
+            }
             self.found.entry(both[0].id.clone()).or_insert(both);
         }
         match &entry.event {
@@ -74,9 +79,14 @@ impl Teller<'_> {
         let is_told = self.verdict.on(no_double_charge::CHECK.name).is_some()
             && self.cited.contains_key(&next.seq)
             && first_cited(slow)?.seq < next.seq;
-        (!is_told).then(|| format!(
+        let deadline = (!is_told).then(|| format!(
             "{} was handed {} [{}] and had not acknowledged it by the deadline. A broker cannot tell a slow consumer from a dead one, so it handed the message to {}, too [{}].",
             slow.to, slow.id, slow.seq, next.to, next.seq
-        ))
+        ));
+        let waited = overdue.answers.get(&slow.seq).map(|answer| format!(
+            "When the broker's deadline passed [{}], {} was still waiting for the answer to its call, which came later [{answer}].",
+            next.seq, slow.to
+        ));
+        deadline.into_iter().chain(waited).reduce(|deadline, waited| format!("{deadline} {waited}"))
     }
 }

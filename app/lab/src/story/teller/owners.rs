@@ -4,7 +4,7 @@ use super::Teller;
 use crate::event::{Entry, Event, Rebalanced, Text};
 use crate::spec::Pace;
 use crate::story::{Counted, Sentence, deed};
-use crate::verdict::Ruling;
+use crate::verdict::{Evidence, Judgement, Ruling};
 
 /// A lease is not taken away when a link breaks, though the times of a scheduled run make it seem so.
 const AFTER_A_LEASE: &str =
@@ -14,15 +14,25 @@ const AFTER_A_LEASE: &str =
 const SLOWED: &str = " At this pace every step waits so that you can follow, and that uses a lease up.";
 
 impl Teller<'_> {
-    /// What came before the last thing that the first broken judgement cites.
-    fn lapse_before_the_breach(&self, is_it: impl Fn(&Event) -> bool) -> Option<&Entry> {
-        let mut cited = self.ruled(Ruling::Broken).flat_map(|judgement| judgement.evidence.iter().rev());
-        cited.find_map(|piece| self.lapses.get(&piece.seq)?.iter().find(|entry| is_it(&entry.event)))
+    /// The change of owner that has most to do with a breach: by which a cited message came again, else before the last cited act,
+    /// else before any.
+    fn deciding_rebalance(&self) -> Option<&Entry> {
+        let is_move = |entry: &&Entry| matches!(entry.event, Event::Rebalanced(_));
+        let before = |piece: &Evidence| self.lapses.get(&piece.seq);
+        let deciding = |judgement: &Judgement| {
+            let pieces = || judgement.evidence.iter().rev();
+            let again = pieces().find_map(|piece| self.handed_over.get(&piece.seq));
+            again.or_else(|| pieces().find_map(before)?.iter().find(is_move))
+        };
+        self.ruled(Ruling::Broken).find_map(deciding).or_else(|| {
+            let pieces = self.ruled(Ruling::Broken).flat_map(|judgement| judgement.evidence.iter().rev());
+            pieces.filter_map(before).flatten().find(is_move)
+        })
     }
 
-    /// Who lost its partition without being told, where something broke by what it did afterwards.
+    /// Who lost its partition without being told, where something broke by that.
     pub(super) fn rebalance(&self) -> Option<Sentence> {
-        let entry = self.lapse_before_the_breach(|event| matches!(event, Event::Rebalanced(_)))?;
+        let entry = self.deciding_rebalance()?;
         let Event::Rebalanced(change) = &entry.event else { return None };
         let Rebalanced { partition, from, to, joined, .. } = change;
         let why = if *joined { format!("{to} joined") } else { format!("{from} had not been heard of") };
