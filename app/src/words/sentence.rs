@@ -149,12 +149,6 @@ pub(super) fn deed(entry: &Entry) -> String {
         Event::RolledBack => "rolls back.".into(),
         Event::OperationEnded { outcome } => answered(outcome, Asked::of(entry.operation.as_deref())),
         Event::Departed { choice, reason } => passed_over(choice, reason),
-        Event::Vanished => {
-            "is gone without a word: the database hears nothing, and keeps its locks until it notices.".into()
-        }
-        Event::CrashLooped { reason } => {
-            format!("is in a crash loop. {reason} The lab stops killing it, so that the run can end.")
-        }
         Event::Note { text } => format!("notes: {text}"),
         _ => mailed(entry),
     }
@@ -246,6 +240,19 @@ fn mailed(entry: &Entry) -> String {
         | Event::Memorised { .. }
         | Event::Pruned(_) => call::of(entry),
         Event::Stored { row, effect, now, committed } => stored(row, *effect, now, *committed),
+        _ => died(entry),
+    }
+}
+
+/// The end of a process, and the start of the next one.
+fn died(entry: &Entry) -> String {
+    match &entry.event {
+        Event::Vanished => {
+            "is gone without a word: the database hears nothing, and keeps its locks until it notices.".into()
+        }
+        Event::CrashLooped { reason } => {
+            format!("is in a crash loop. {reason} The lab stops killing it, so that the run can end.")
+        }
         Event::Crashed => crashed(entry),
         Event::Restarted => "starts again, and knows only what is stored.".into(),
         other => other.name().into(),

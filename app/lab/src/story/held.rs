@@ -327,9 +327,12 @@ fn untested_text(family: &Family, spec: &Spec, seen: &Seen, titles: &str) -> Str
         (format!("Up to the end [{end}] nobody asked again for what it had asked for before"), no_test)
     } else if family.invariants == DOUBLES.invariants {
         let what = first.map_or_else(
-            || format!("Nothing was handed out twice up to the end [{end}]"),
+            || format!("Nothing reached a consumer twice up to the end [{end}]"),
             |entry| {
-                format!("{}, and from there to the end nothing was handed out twice [{end}]", handed(entry))
+                format!(
+                    "{}, and from there to the end nothing reached a consumer twice [{end}]",
+                    handed(entry)
+                )
             },
         );
         (what, no_test)

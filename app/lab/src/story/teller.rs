@@ -28,6 +28,7 @@ use crate::verdict::{Judgement, Ruling, Verdict};
 use crate::what_if::is_always_answered;
 use background::Background;
 use losses::Losses;
+use owners::RanOut;
 use returned::{Returned, Waited};
 
 /// The entry that holds the spec.
@@ -78,6 +79,8 @@ pub struct Teller<'a> {
     background: Background,
     /// The latest partition that changed its owner.
     moved: Option<Entry>,
+    /// By consumer who was handed nothing since: how it came by its latest partition.
+    taken_over: BTreeMap<Text, Entry>,
     /// By cited delivery: the change of owner by which its message came once more.
     handed_over: BTreeMap<u64, Entry>,
     /// By cited entry: the standstill, or the loss of a partition or a lease, before somebody did this without knowing of it.
@@ -117,6 +120,7 @@ impl<'a> Teller<'a> {
             losses: Losses::default(),
             background: Background::default(),
             moved: None,
+            taken_over: BTreeMap::new(),
             handed_over: BTreeMap::new(),
             lapses: BTreeMap::new(),
             uncommitted: BTreeMap::new(),
@@ -173,11 +177,12 @@ impl<'a> Teller<'a> {
         if !self.background.claims.passed_over.is_empty() {
             self.seen.forget(Counted::HeldInOutbox);
         }
-        let mut why = self.causes();
+        let ran_out = self.ran_out();
+        let mut why = self.causes(ran_out.as_ref());
         let told_causes = why.len();
         let causes: BTreeSet<u64> = why.iter().flat_map(|cause| cause.entries.clone()).collect();
         // A lost lease says already how somebody stood still.
-        let (holder, ran_out) = self.ran_out().unzip();
+        let (holder, ran_out) = ran_out.map(|lease| (lease.holder, lease.told)).unzip();
         let cut = self.cut_node(ran_out.as_ref());
         let stood = self.standstills(holder.as_ref());
         let kept: Vec<&str> =
@@ -228,13 +233,18 @@ impl<'a> Teller<'a> {
     }
 
     /// One sentence for each broken invariant; invariants that the same entries break share one.
-    fn causes(&self) -> Vec<Sentence> {
+    fn causes(&self, ran_out: Option<&RanOut>) -> Vec<Sentence> {
         let mut causes: Vec<(Vec<u64>, Sentence)> = Vec::new();
         for judgement in self.ruled(Ruling::Broken) {
             let seqs: Vec<u64> = judgement.evidence.iter().map(|piece| piece.seq).collect();
             let entries: Vec<&Entry> = seqs.iter().filter_map(|seq| self.cited.get(seq)).collect();
             // It is told once, in the sentence that everybody reads.
-            let by = if causes.is_empty() { self.by_outsider(judgement, &entries) } else { None };
+            let by_lease = || Some(ran_out.filter(|_| self.is_among_holders(judgement))?.in_short.clone());
+            let by = if causes.is_empty() {
+                self.by_outsider(judgement, &entries).or_else(by_lease)
+            } else {
+                None
+            };
             let proof = Proof { judgement, entries, overlaps: self.seen.times(Counted::Overlaps) };
             let besides = self.scripted_held().filter(|_| causes.is_empty()).unwrap_or_default();
             let text = besides + &cause::of(&proof) + &by.unwrap_or_default();

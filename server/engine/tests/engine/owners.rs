@@ -34,6 +34,12 @@ async fn a_standstill_after_the_end_of_a_lease_did_not_cost_it() {
 }
 
 #[tokio::test]
+async fn the_first_sentence_says_why_a_lease_kept_nobody_away() {
+    let (_, story) = told(&format!("{LOCK}&{HELD}&pause=buyer-1/write#1")).await;
+    assert!(story.why[0].text.contains("The lease of buyer-1 had run out"), "{:#?}", story.why);
+}
+
+#[tokio::test]
 async fn a_standstill_before_a_lease_has_no_part_in_what_its_holder_reads() {
     let address =
         format!("{LOCK}&buyers=3&purchases=2&quantity=2&pauses=25&crashes=15&schedule=seeded&seed=15");
@@ -64,11 +70,11 @@ async fn the_first_cure_for_a_lease_is_its_fence() {
 
 #[tokio::test]
 async fn trouble_before_a_read_strikes_the_cure_before_its_fence() {
-    for trouble in ["engine.locks=raft&cut-node=buyer-1/read#1", "pause=buyer-1/read#1&think_ms=100"] {
+    for trouble in ["engine.locks=raft&cut-node=buyer-1/read#1", "pause=buyer-1/read#1@250&think_ms=100"] {
         let (holds, story) = told(&format!("{LOCK}&{HELD}&{trouble}")).await;
         assert!(!holds, "{trouble}");
         let cured = cured(&story).await;
-        assert!(says(&cured, Kind::Protection, "turned buyer-1 away"), "{trouble}: {:#?}", cured.why);
+        assert!(says(&cured, Kind::Protection, "fence"), "{trouble}: {:#?}", cured.why);
     }
 }
 

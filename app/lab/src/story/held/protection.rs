@@ -5,7 +5,7 @@ use super::super::seen::{Seen, Sight, holder};
 use super::super::{Counted, Kind, Saved, Sentence, snapshot};
 use super::{DOUBLES, saga, told};
 use crate::checks::mail::is_relay;
-use crate::event::{Effect, Entry, Event, FenceRaised, Lock, Refusal};
+use crate::event::{Effect, Entry, Event, Lock, Refusal, RowRef};
 use crate::hand::TrayMove;
 use crate::schedule::Choice;
 
@@ -90,12 +90,8 @@ fn of_writes(of: Counted, entry: &Entry, example: &[Entry]) -> Option<String> {
         (Counted::Conflicts, Event::Conflict { row, expected, found, .. }) => format!(
             "{actor} found version {found} of {row} where it expected {expected}, and wrote nothing [{seq}]"
         ),
-        (
-            Counted::Fenced,
-            Event::Fenced { row, token } | Event::FenceRaised(FenceRaised { row, token, .. }),
-        ) => format!(
-            "The fence of {row} turned {actor} away, because its token {token} was too old [{seq}]: nothing was written"
-        ),
+        (Counted::Fenced, Event::Fenced { row, token }) => fenced(entry, row, *token),
+        (Counted::Fenced, Event::FenceRaised(raised)) => fenced(entry, &raised.row, raised.token),
         (Counted::Serialization, _) => {
             format!(
                 "The engine refused {actor} [{seq}], because {}: nothing of its transaction was kept",
@@ -156,6 +152,13 @@ fn of_writes(of: Counted, entry: &Entry, example: &[Entry]) -> Option<String> {
         (Counted::Glances, _) => glance(example)?,
         _ => return None,
     })
+}
+
+fn fenced(entry: &Entry, row: &RowRef, token: i64) -> String {
+    let (actor, seq) = (who(entry), entry.seq);
+    format!(
+        "The fence of {row} turned {actor} away, because its token {token} was too old [{seq}]: nothing was written"
+    )
 }
 
 /// Somebody did not get a lock, at once or after a wait.

@@ -138,7 +138,7 @@ impl Asked<'_> {
         if is_spared || may_miss && !is_spread_alike { same.without_trouble() } else { same }
     }
 
-    /// The run for a strategy that lacks a step before which somebody was struck: it is struck before the one that stands for it.
+    /// The run for a strategy that lacks a step: order and trouble name the one that stands for it.
     pub(super) fn at_its_steps(
         &self,
         other: &StrategyCard,
@@ -146,8 +146,17 @@ impl Asked<'_> {
         same: Same,
     ) -> Option<(Spec, Same)> {
         let own = self.catalog.strategy(&self.spec.scenario, &self.spec.strategy)?;
-        offered.hardships.iter().find_map(|hardship| moved(hardship, own, other))?;
         let mut spec = Spec { hardships: Vec::new(), ..offered.clone() };
+        // Else its reads would come whenever, and not where they met the writes of others.
+        if let (Schedule::Recorded { choices }, true) = (&mut spec.schedule, reads_at_the_fence(own, other)) {
+            choices
+                .iter_mut()
+                .filter(|choice| choice.label == READ)
+                .for_each(|choice| choice.label = FENCE.into());
+        }
+        if offered.hardships.iter().all(|hardship| moved(hardship, own, other).is_none()) {
+            return Some((Spec { hardships: offered.hardships.clone(), ..spec }, same));
+        }
         for hardship in &offered.hardships {
             let hardship = moved(hardship, own, other).unwrap_or_else(|| hardship.clone());
             if !spec.hardships.contains(&hardship) {
@@ -304,11 +313,16 @@ fn moved(hardship: &Hardship, own: &StrategyCard, other: &StrategyCard) -> Optio
     }
     match role(&hardship.at.actor) {
         CONSUMER if LAST_STEPS.contains(&step) => Some(before_the_ack(hardship)),
-        BUYER if step == READ && takes(other, RAISES_FENCE) => {
+        BUYER if step == READ && reads_at_the_fence(own, other) => {
             Some(Hardship { at: Selector { step: FENCE.into(), ..hardship.at.clone() }, ..hardship.clone() })
         }
         _ => None,
     }
+}
+
+/// Whether another strategy raises a fence where this one only reads.
+fn reads_at_the_fence(own: &StrategyCard, other: &StrategyCard) -> bool {
+    takes(own, READ) && !takes(other, READ) && takes(other, RAISES_FENCE)
 }
 
 /// The same at the last moment at which a consumer's work is done and the broker does not know. An acknowledgement asks nothing of

@@ -245,7 +245,7 @@ impl Teller<'_> {
     pub(super) fn departed(&self) -> Option<Sentence> {
         let sight = self.seen.sight(Counted::Departures).filter(|sight| sight.times > DEPARTURES_UNTOLD)?;
         let text = format!(
-            "The recorded order of moves could not be kept to the letter from [{}] on: {} of its moves were passed over. Each of them is an entry that says why.",
+            "The recorded order of moves could not be kept to the letter from [{}] on: a move was passed over {} times. Each time an entry says why.",
             sight.first.first()?.seq,
             sight.times
         );

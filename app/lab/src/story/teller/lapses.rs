@@ -25,7 +25,12 @@ impl Teller<'_> {
                 self.readers.remove(actor);
             }
             Event::Read { .. } if self.readers.insert(actor.clone()) => self.reads_anew(actor),
-            Event::Rebalanced(_) => self.moved = Some(entry.clone()),
+            // What was left over in the partition has not come to its new owner.
+            Event::DeadLettered(_) | Event::NothingThere => drop(self.taken_over.remove(actor)),
+            Event::Rebalanced(change) => {
+                self.taken_over.insert(change.to.clone(), entry.clone());
+                self.moved = Some(entry.clone());
+            }
             Event::Wrote { .. } | Event::Stored { .. } | Event::Published { .. } | Event::Committed
                 if is_wanted =>
             {
@@ -74,13 +79,12 @@ impl Teller<'_> {
     fn handed(&mut self, actor: &Text, delivery: &Entry, is_cited: bool) {
         self.stood.remove(actor);
         self.stood_in_lease.remove(actor);
-        let Some(moved) = self.moved.as_ref().filter(|_| is_cited) else { return };
-        if let (Event::Rebalanced(change), Event::Delivered { message, partition, .. }) =
+        let Some(moved) = self.taken_over.remove(actor).filter(|_| is_cited) else { return };
+        if let (Event::Rebalanced(change), Event::Delivered { partition, delivery: 2.., .. }) =
             (&moved.event, &delivery.event)
-            && (change.partition, &change.to) == (*partition, actor)
-            && self.returned.from(&change.from, &message.id) == Some(delivery)
+            && change.partition == *partition
         {
-            self.handed_over.insert(delivery.seq, moved.clone());
+            self.handed_over.insert(delivery.seq, moved);
         }
     }
 

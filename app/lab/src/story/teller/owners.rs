@@ -13,6 +13,16 @@ const AFTER_A_LEASE: &str =
 /// In a live run the lab's own waiting is time like any other.
 const SLOWED: &str = " At this pace every step waits so that you can follow, and that uses a lease up.";
 
+/// A lease that had run out where something broke.
+pub(super) struct RanOut {
+    /// Who believed to have it.
+    pub holder: Text,
+    /// What the first sentence of the story says of it: without that, a lock would seem to fail as no lock does.
+    pub in_short: String,
+    /// All about it.
+    pub told: Sentence,
+}
+
 impl Teller<'_> {
     /// The change of owner that has most to do with a breach: by which a cited message came again, else before the last cited act,
     /// else before any.
@@ -44,7 +54,7 @@ impl Teller<'_> {
     }
 
     /// Whose lease had run out where something broke by what it did afterwards, and whether it had stood still.
-    pub(super) fn ran_out(&self) -> Option<(Text, Sentence)> {
+    pub(super) fn ran_out(&self) -> Option<RanOut> {
         let by_holders = self.ruled(Ruling::Broken).filter(|judgement| self.is_among_holders(judgement));
         let cited = by_holders
             .flat_map(|judgement| judgement.evidence.iter().rev().map(move |piece| (judgement, piece)));
@@ -92,7 +102,11 @@ impl Teller<'_> {
             deed::step(act),
             act.seq
         );
-        Some((act.actor.clone()?, self.where_it_matters(text)?))
+        let in_short = format!(
+            " The lease of {holder} had run out, and {next_holder} had been granted the next one [{}].",
+            next.seq
+        );
+        Some(RanOut { holder: act.actor.clone()?, in_short, told: self.where_it_matters(text)? })
     }
 
     /// Whether nobody had written a row between somebody's read and this write of it.
