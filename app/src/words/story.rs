@@ -20,6 +20,15 @@ pub fn given_up(times: u64) -> String {
     )
 }
 
+/// After the first sentence, where an invariant held that is known to break, and so many more.
+pub fn all_the_same(title: &str, more: usize) -> String {
+    let more = if more == 0 { String::new() } else { format!(" and {more} more") };
+    format!(" This strategy can still break \u{201c}{title}\u{201d}{more}.")
+}
+
+/// Before the title of an invariant that held, below another one that broke.
+pub const NOT_BROKEN: &str = "Not broken here: ";
+
 /// Before a caveat, in the line above the picture.
 pub fn but(caveat: &str) -> String {
     // It comes as HTML. All other caveats begin with a name.

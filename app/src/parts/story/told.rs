@@ -32,7 +32,8 @@ pub fn html(story: &Story) -> String {
             Kind::Caveat => words::story::but(&line(sentence)),
             _ => line(sentence),
         });
-        let first = first.unwrap_or_default() + &given_up(&story.why).unwrap_or_default();
+        let first: String =
+            [first, given_up(&story.why), all_the_same(story)].into_iter().flatten().collect();
         let next = story.next.iter().filter_map(|step| Some((&step.title, step.spec.as_ref()?)));
         let next = serde_json::to_string(&next.collect::<Vec<_>>()).unwrap_or_default();
         let mut parts = vec![first, told(story).to_html(), next, luck(story), saves(story)];
@@ -52,10 +53,16 @@ fn saves(story: &Story) -> String {
 /// tick would be read as a promise.
 fn luck(story: &Story) -> String {
     let lucky: Vec<&Pledge> = story.promise.iter().filter(|pledge| pledge.is_known_to_break()).collect();
+    // Right below a breach it would else be read as the reason for that.
+    let beside = if story.why.iter().any(|sentence| sentence.kind == Kind::Cause) {
+        words::story::NOT_BROKEN
+    } else {
+        ""
+    };
     let alike = lucky.chunk_by(|one, other| one.text == other.text).map(|pledges| {
         let names = pledges.iter().fold(" ".to_owned(), |names, pledge| names + &pledge.invariant + " ");
         let titles: Vec<&str> = pledges.iter().map(|pledge| pledge.title.as_str()).collect();
-        let (titles, text) = (titles.join(" \u{b7} "), pledges[0].text.clone());
+        let (titles, text) = (format!("{beside}{}.", titles.join(" \u{b7} ")), pledges[0].text.clone());
         view! { <p class="luck" data-invariants=names><b>{titles}</b>" "{text}</p> }.to_html()
     });
     alike.collect()
@@ -67,6 +74,14 @@ fn given_up(why: &[Sentence]) -> Option<String> {
     let mut counts = why.iter().flat_map(|sentence| &sentence.counts);
     let times = counts.find(|count| count.of == Counted::GaveUp)?.times;
     Some(format!(" {}", words::story::given_up(times)))
+}
+
+/// What is known to break though it held: whoever reads one line about a protection at work would take the strategy for a cure.
+fn all_the_same(story: &Story) -> Option<String> {
+    headline(&story.why).filter(|sentence| matches!(sentence.kind, Kind::Protection | Kind::Trouble))?;
+    let mut lucky = story.promise.iter().filter(|pledge| pledge.is_known_to_break());
+    let said = words::story::all_the_same(&lucky.next()?.title, lucky.count());
+    Some(view! { <span class="all-the-same">{said}</span> }.to_html())
 }
 
 /// A sentence as it stands above the picture.
@@ -238,6 +253,18 @@ mod tests {
             html.split(super::super::BREAK).next().is_some_and(|line| line.contains("But 83 operations")),
             "{html}"
         );
+    }
+
+    #[test]
+    fn the_line_above_the_picture_says_what_held_by_luck_alone() {
+        let text = "It held.".to_owned();
+        let (entries, about, counts) = Default::default();
+        let why = vec![Sentence { saved: None, kind: Kind::Protection, text, entries, about, counts }];
+        let (invariant, title) = ("no-phantom".to_owned(), "No phantom event".to_owned());
+        let lucky = Pledge { invariant, title, outcome: Kept::HeldThisTime, text: "Known to break.".into() };
+        let html = html(&Story { promise: vec![lucky], why, next: Vec::new() });
+        let line = html.split(super::super::BREAK).next();
+        assert!(line.is_some_and(|line| line.contains("can still break \u{201c}No phantom event")), "{html}");
     }
 
     #[test]
