@@ -6,7 +6,7 @@
 use anyhow::{Result, ensure};
 
 /// BENCHMARKS.md tells what each part costs.
-const BUDGET: Loaded = Loaded { first: 255_000, later: 287_000 };
+const BUDGET: Loaded = Loaded { first: 255_500, later: 288_500 };
 
 /// What a browser loads, compressed, in bytes.
 #[derive(Debug, Clone, Copy, Default)]

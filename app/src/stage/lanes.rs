@@ -22,8 +22,8 @@ const ROW_MARGIN_SHARE: f64 = 0.25;
 
 /// Room below a row for whoever has it locked; its own margin is the rest.
 const LOCK_ROOM: f64 = 8.0;
-/// From there up to the upper edge of the lock's bar.
-const LOCK_UP: f64 = 7.0;
+/// From a row's lowest amount to the lock's bar: further down it would be read as the next row's.
+const LOCK_GAP: f64 = 2.0;
 
 /// What does not shrink with the lanes, roughly.
 const FIXED: f64 = TOP + GAP + BOTTOM;
@@ -133,7 +133,7 @@ impl Place {
 
     /// The upper edge of the bar that says who has a row locked.
     pub fn lock(&self) -> f64 {
-        self.top + self.height - LOCK_UP
+        self.level(self.low) + LOCK_GAP
     }
 
     /// Where nothing at all stands.

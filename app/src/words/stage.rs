@@ -84,7 +84,7 @@ pub fn part((from, to): (f64, f64)) -> String {
 }
 
 /// Below it: leads to all that is known of the entry.
-pub const MORE: &str = "What led to it, and what it led to";
+pub const MORE: &str = "Causes and effects";
 
 /// Under the entry that is told of a run that is over.
 pub const DECIDED: &str = "The run is over, and this entry tells most of it. ";

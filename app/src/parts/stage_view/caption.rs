@@ -89,7 +89,8 @@ pub(super) fn Caption(
             {piece_when(is_proof, move || view! { <ProofSteps replay /> })}
             <p class="stage-caption" class:is-silent=flag(move || seen.get().is_none())>{text(told)}</p>
             <div class:is-passing=flag(move || !is_picked()) data-testid=testids::STAGE_SQL>{sent}</div>
-            <p class="stage-hint quiet">{text(why_this)}{hint}</p>
+            // The caption is of one entry, and a map is of the end: there is room to say that, however low the window.
+            <p class="stage-hint quiet" class:is-needed=flag(move || is_at_rest() && replay.view.get() == View::Map)>{text(why_this)}{hint}</p>
             <div class="ways-from">
                 {children()}
                 <ItsWay replay />

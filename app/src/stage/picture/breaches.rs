@@ -135,7 +135,12 @@ impl Sign {
     }
 }
 
-impl Pen<'_> {
+impl<'a> Pen<'a> {
+    /// The mark of an entry, if it lies in the part that is shown.
+    fn shown_mark(&self, seq: u64) -> Option<&'a Mark> {
+        self.stage.mark_of(seq).filter(|mark| self.scale.shows(self.scale.x_of(mark), self.scale.x_of(mark)))
+    }
+
     /// The way that a message did not go: to whoever is last among the actors. The place where it ends, and how wide that is with
     /// its words.
     fn never_sent(&mut self, (x, y): Point) -> Option<(Point, f64)> {
@@ -163,18 +168,15 @@ impl Pen<'_> {
     pub(super) fn breaches(&mut self) {
         let is_proof = !self.look.lit.is_empty();
         let mut taken = Vec::new();
-        for Breach { seq, words, is_unsent, .. } in &self.look.breaches {
-            let Some(mark) = self.stage.mark_of(*seq) else { continue };
+        // No sign may stand on the end of such a way, whichever breach it is of.
+        for Breach { seq, .. } in self.look.breaches.iter().filter(|breach| breach.is_unsent) {
+            if let Some(mark) = self.shown_mark(*seq).filter(|_| !is_proof || self.look.lit.contains(seq)) {
+                taken.extend(self.never_sent((self.scale.x_of(mark), self.places.middle(mark.lane))));
+            }
+        }
+        for Breach { seq, words, .. } in self.look.breaches.iter().filter(|_| !is_proof) {
+            let Some(mark) = self.shown_mark(*seq) else { continue };
             let middle = self.scale.x_of(mark);
-            if !self.scale.shows(middle, middle) {
-                continue;
-            }
-            if *is_unsent && (!is_proof || self.look.lit.contains(seq)) {
-                taken.extend(self.never_sent((middle, self.places.middle(mark.lane))));
-            }
-            if is_proof {
-                continue;
-            }
             // What looks like any other mark, and is not.
             if !is_trouble(mark.kind) {
                 let (x, y, w) = (middle - FRAME_R, self.places.middle(mark.lane) - FRAME_R, 2.0 * FRAME_R);
@@ -193,8 +195,7 @@ impl Pen<'_> {
         // Where marks stand close, several signs would push each other onto the lanes of others.
         let most = if self.scale.entry_px(self.stage) < WORDS_PX { 1 } else { self.look.saves.len() };
         for (seq, words) in self.look.saves.iter().take(most) {
-            let is_shown = |mark: &&Mark| self.scale.shows(self.scale.x_of(mark), self.scale.x_of(mark));
-            if let Some(mark) = self.stage.mark_of(*seq).filter(is_shown) {
+            if let Some(mark) = self.shown_mark(*seq) {
                 self.put_up(std::slice::from_ref(words), mark, Ink::Done, &mut taken);
             }
         }
@@ -221,18 +222,28 @@ impl Pen<'_> {
         let (mut least, mut best) = (usize::MAX, (x, y + near));
         for step in 0..STEPS {
             let far = near + step as f64 * STEP_PX;
+            // Between low lanes there is no room: above or below its own, it would lie along somebody else's.
+            let (along, aside) = (y - h / 2.0, x + FRAME_R + LEFT_PX + step as f64 * STEP_PX);
+            let is_low = self.places.lanes[lane].height < h + 2.0 * BELOW_PX;
             for (top, left) in [
                 (y + far, x - LEFT_PX),
                 (y - far - h, x - LEFT_PX),
                 (y + far, x + LEFT_PX),
                 (y + far, x - LEFT_PX - w),
                 (y - far - h, x - 2.0 * LEFT_PX - w),
-            ] {
+            ]
+            .into_iter()
+            .chain(is_low.then_some((along, aside)))
+            {
                 let left = left.min(self.look.width - w).max(self.gutter);
                 let signs = taken
                     .iter()
                     .filter(|((x, y), other)| *x < left + w && left < x + other && (y - top).abs() < h + 2.0);
-                let covered = signs.count() * SIGN_WEIGHT + self.covered((left, top), sign) + step;
+                let lanes = (0..self.places.lanes.len()).filter(|other| {
+                    is_low && *other != lane && (top..top + h).contains(&self.places.middle(*other))
+                });
+                let hidden = signs.count() * SIGN_WEIGHT + lanes.count() * STEPS;
+                let covered = hidden + self.covered((left, top), sign) + step;
                 if covered < least && top >= self.top && top + h <= self.places.height {
                     (least, best) = (covered, (left, top));
                 }

@@ -10,6 +10,8 @@ const BELOW_PX: f64 = 2.0;
 const LARGE_TIMES: f64 = 1.25;
 /// Words may touch others by so much: letters are narrower than their room.
 const TOUCH_PX: f64 = 3.0;
+/// What a mark takes around its middle.
+const MARK_R: f64 = 8.0;
 /// Of more words than these none goes: a frame must suffice.
 const WORDS_MAX: usize = 400;
 
@@ -17,12 +19,25 @@ const WORDS_MAX: usize = 400;
 type Frame = [f64; 4];
 
 impl Pen<'_> {
+    /// Whether words would stay where they are, and lie on no mark.
+    pub(super) fn has_room_for(&self, words: &Shape) -> bool {
+        let Some((_, _, own)) = frame(0, words, self.times()) else { return true };
+        let marks = self.spots.iter().map(|(_, (x, y))| [x - MARK_R, y - MARK_R, x + MARK_R, y + MARK_R]);
+        let written = self.shapes.iter().filter_map(|shape| frame(0, shape, self.times()));
+        let weighty = written.filter(|(_, weight, _)| *weight != Weight::Mark).map(|(.., frame)| frame);
+        !marks.chain(weighty).any(|other| is_over(&other, &own))
+    }
+
+    fn times(&self) -> f64 {
+        if self.look.large { LARGE_TIMES } else { 1.0 }
+    }
+
     /// Takes away small words that would lie over others, those that say less first.
     pub(super) fn legible(&mut self) {
         // What lies behind a veil is not read, and some of it is written on top of it once more.
         let is_veil = |shape: &Shape| matches!(shape, Shape::Bar { ink: Ink::Veil, .. });
         let first = self.shapes.iter().rposition(is_veil).map_or(0, |veil| veil + 1);
-        let times = if self.look.large { LARGE_TIMES } else { 1.0 };
+        let times = self.times();
         let written: Vec<_> = self
             .shapes
             .iter()

@@ -9,6 +9,10 @@ use crate::words;
 /// From a mark to where its number ends, left of it and below: above it stands what it is about, right of it what follows.
 const LEFT_PX: f64 = 9.0;
 const BELOW_PX: f64 = 19.0;
+/// Where a sign or another mark stands there: how far beside the mark on its own line, and how far above it.
+const ALONG_PX: f64 = 13.0;
+const BASE_PX: f64 = 4.0;
+const ABOVE_PX: f64 = 11.0;
 /// Where entries have less room than this, a number stands on its own mark's line and not on its neighbour's; with less than the
 /// second, nowhere.
 const BESIDE_PX: f64 = 36.0;
@@ -29,10 +33,23 @@ impl Pen<'_> {
             } else {
                 (LEFT_PX, Anchor::End)
             };
-            if let Some((_, (x, y))) = self.spots.iter().rev().find(|(spot, _)| spot == seq) {
-                let (at, words) = ((x - left, y + BELOW_PX), words::cited(*seq));
-                self.shapes.push(Shape::Text { at, words, ink: Ink::Read, anchor, large: false });
-            }
+            let Some(&(_, (x, y))) = self.spots.iter().rev().find(|(spot, _)| spot == seq) else { continue };
+            let places = [
+                ((x - left, y + BELOW_PX), anchor),
+                ((x - ALONG_PX, y + BASE_PX), Anchor::End),
+                ((x + LEFT_PX, y + BELOW_PX), Anchor::Start),
+                ((x + ALONG_PX, y + BASE_PX), Anchor::Start),
+                ((x - LEFT_PX, y - ABOVE_PX), Anchor::End),
+            ];
+            let number = |(at, anchor)| Shape::Text {
+                at,
+                words: words::cited(*seq),
+                ink: Ink::Read,
+                anchor,
+                large: false,
+            };
+            let free = places.into_iter().map(number).find(|number| self.has_room_for(number));
+            self.shapes.push(free.unwrap_or_else(|| number(places[0])));
         }
     }
 }
@@ -40,7 +57,7 @@ impl Pen<'_> {
 #[cfg(test)]
 mod tests {
     use super::super::tests::{look, lost_update};
-    use super::super::{Look, Picture};
+    use super::super::{Breach, Look, Picture};
     use super::*;
 
     fn numbers(look: &Look) -> Vec<String> {
@@ -50,6 +67,16 @@ mod tests {
             _ => None,
         });
         words.filter(|words| words.starts_with('#')).collect()
+    }
+
+    #[test]
+    fn a_sign_leaves_the_number_of_its_own_entry_a_place() {
+        let breaches =
+            vec![Breach { seq: 6, words: vec!["lost update".into()], is_unsent: false, origin: None }];
+        for (width, large) in [(360.0, false), (600.0, true), (900.0, true)] {
+            let look = Look { cited: vec![6], breaches: breaches.clone(), large, ..look(width) };
+            assert_eq!(numbers(&look), ["#6"], "{width}");
+        }
     }
 
     #[test]
