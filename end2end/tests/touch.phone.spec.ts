@@ -178,3 +178,18 @@ test('what breaks a live run is in view together with its picture', async ({ lab
   await button('Stop').tap();
   await expect(button('Mend the broker')).toBeHidden();
 });
+
+test("what breaks a live run is in view on the run's own page, too", async ({ lab }) => {
+  await lab.open('/labs/outbox?strategy=outbox-polling&orders=50&schedule=live&pace=watch');
+  await lab.at('run').tap();
+  await lab.page.waitForURL(/[?&]run=/);
+  const id = new URL(lab.page.url()).searchParams.get('run');
+  await lab.open(`/runs/${id}?picture=map`);
+  const button = (name: string) => lab.page.getByRole('button', { name, exact: true });
+  await expect(button('Cut the broker')).toBeInViewport({ ratio: 1 });
+  await button('Cut the broker').tap();
+  await expect(button('Mend the broker')).toBeInViewport({ ratio: 1 });
+  await expect(lab.page.locator('.stage canvas').first()).toBeInViewport();
+  await lab.page.request.post(new URL(`/api/v1/runs/${id}/cancel`, lab.page.url()).href, { data: {} });
+  await expect(button('Mend the broker')).toBeHidden();
+});
