@@ -262,7 +262,7 @@ impl Circumstances<'_> {
         self.scenario.map_or(&[][..], |card| &card.knobs).iter().all(|knob| {
             let needed = witness.knob(&knob.name);
             let is = self.spec.knob(&knob.name);
-            if !knob.words.is_empty() {
+            if !knob.words.is_empty() && !picks_transfers(knob) {
                 let is_aside = !cell.knobs.is_empty() && knob.name != ACKNOWLEDGED;
                 return is_aside || needed == knob.default || is == needed;
             }
@@ -286,17 +286,22 @@ impl Circumstances<'_> {
             && !knobs.iter().any(is_by_chance)
     }
 
-    /// Whether money goes between the same accounts as in a witness. Where the knob's values have no names it is an amount.
+    /// Whether money goes between the same accounts as in a witness.
     fn has_same_transfers(&self, witness: &Spec) -> bool {
         let knobs = self.scenario.map_or(&[][..], |card| &card.knobs);
-        let is_pattern = knobs.iter().any(|knob| knob.name == knobs::ORDERS && !knob.words.is_empty());
-        !is_pattern || self.spec.knob(knobs::ORDERS) == witness.knob(knobs::ORDERS)
+        !knobs.iter().any(picks_transfers) || self.spec.knob(knobs::ORDERS) == witness.knob(knobs::ORDERS)
     }
 
     /// Whether a hardship of this kind struck anybody.
     pub fn struck(&self, kind: &str) -> bool {
         self.seen.struck.contains(&kind)
     }
+}
+
+/// Whether a knob says between which accounts money goes; one of that name without named values is an amount. What breaks with
+/// some transfers may well break with others.
+fn picks_transfers(knob: &Knob) -> bool {
+    knob.name == knobs::ORDERS && !knob.words.is_empty()
 }
 
 /// A knob and its value in words.

@@ -61,7 +61,7 @@ pub struct Teller<'a> {
     stood_in_lease: BTreeMap<Text, Entry>,
     /// By actor whose lease ran out: the grant to the next one.
     run_out: BTreeMap<Text, Entry>,
-    /// The first who stood still with one.
+    /// The first standstill with a lease in force; one over which a lease ran out, if there is such.
     stood_holding: Option<Entry>,
     /// All such standstills.
     stood_leased: BTreeSet<u64>,

@@ -34,6 +34,40 @@ async fn a_standstill_after_the_end_of_a_lease_did_not_cost_it() {
 }
 
 #[tokio::test]
+async fn of_two_standstills_the_one_is_told_that_let_the_next_holder_in() {
+    let address =
+        format!("{LOCK}&{HELD}&think_ms=300&quantity=2&seed=1&pause=buyer-1/read#1@1,buyer-1/write#1@2000");
+    check(&address, Kind::Trouble, "buyer-1 stood still for a while [21]").await;
+    let address = format!("{LOCK}-fenced&{HELD}&seed=1&pause=buyer-1/fence#1@10,buyer-1/write#1");
+    check(&address, Kind::Trouble, "[21]. Its lease ran out meanwhile").await;
+}
+
+#[tokio::test]
+async fn the_first_sentence_names_no_holder_who_had_no_part() {
+    let pauses = "pauses=25&pause=buyer-2/write#1@120,buyer-1/write#1@120,buyer-1/read#1@500";
+    let (_, story) = told(&format!("{LOCK}&buyers=3&quantity=4&think_ms=0&{pauses}&seed=329")).await;
+    let first = &story.why[0].text;
+    assert!(first.contains("The lease of buyer-2 had run out") && !first.contains("buyer-1"), "{first}");
+}
+
+#[tokio::test]
+async fn an_owner_who_crashed_has_nothing_to_notice() {
+    let address = "messages?strategy=partitioned&rebalance=1&crash=consumer-1/ack#1&seed=1";
+    let story = check(address, Kind::Trouble, "from consumer-1 to consumer-2").await;
+    assert!(!says(&story, Kind::Trouble, "does not notice"), "{:#?}", story.why);
+}
+
+#[tokio::test]
+async fn transfers_of_another_pattern_than_the_witness_may_break_all_the_same() {
+    let (_, story) = told("concurrency?scenario=transfer&strategy=unprotected&orders=crossing&seed=1").await;
+    assert!(
+        story.promise[0].text.contains("may take other transfers, or another order"),
+        "{:#?}",
+        story.promise
+    );
+}
+
+#[tokio::test]
 async fn the_first_sentence_says_why_a_lease_kept_nobody_away() {
     let (_, story) = told(&format!("{LOCK}&{HELD}&pause=buyer-1/write#1")).await;
     assert!(story.why[0].text.contains("The lease of buyer-1 had run out"), "{:#?}", story.why);

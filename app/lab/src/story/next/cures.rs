@@ -84,10 +84,8 @@ impl Asked<'_> {
             let cure = again
                 .cure(card, broken, again.under(card, same))
                 .or_else(|| calm.cure(card, broken, same.without_trouble()))?;
-            let cure = match self.at_its_steps(card, &cure.spec, cure.same) {
-                Some((spec, same)) => Cure { spec, same, ..cure },
-                None => cure,
-            };
+            let (spec, same) = self.at_its_steps(card, &cure.spec, cure.same);
+            let cure = Cure { spec, same, ..cure };
             // With fewer at work, an order or a trouble that names the others finds nobody.
             let is_smaller = cure.settings.iter().any(|(knob, _)| is_crowd(&knob.name));
             if is_smaller { anew.cure(card, broken, Same::Askers) } else { Some(cure) }

@@ -139,26 +139,21 @@ impl Asked<'_> {
     }
 
     /// The run for a strategy that lacks a step: order and trouble name the one that stands for it.
-    pub(super) fn at_its_steps(
-        &self,
-        other: &StrategyCard,
-        offered: &Spec,
-        same: Same,
-    ) -> Option<(Spec, Same)> {
-        let own = self.catalog.strategy(&self.spec.scenario, &self.spec.strategy)?;
-        let mut spec = Spec { hardships: Vec::new(), ..offered.clone() };
+    pub(super) fn at_its_steps(&self, other: &StrategyCard, offered: &Spec, same: Same) -> (Spec, Same) {
+        let mut spec = offered.clone();
+        let Some(own) = self.catalog.strategy(&self.spec.scenario, &self.spec.strategy) else {
+            return (spec, same);
+        };
         // Else its reads would come whenever, and not where they met the writes of others.
-        if let (Schedule::Recorded { choices }, true) = (&mut spec.schedule, reads_at_the_fence(own, other)) {
-            choices
-                .iter_mut()
-                .filter(|choice| choice.label == READ)
-                .for_each(|choice| choice.label = FENCE.into());
+        if reads_at_the_fence(own, other)
+            && let Schedule::Recorded { choices } = &mut spec.schedule
+        {
+            for choice in choices.iter_mut().filter(|choice| choice.label == READ) {
+                choice.label = FENCE.into();
+            }
         }
-        if offered.hardships.iter().all(|hardship| moved(hardship, own, other).is_none()) {
-            return Some((Spec { hardships: offered.hardships.clone(), ..spec }, same));
-        }
-        for hardship in &offered.hardships {
-            let hardship = moved(hardship, own, other).unwrap_or_else(|| hardship.clone());
+        for hardship in std::mem::take(&mut spec.hardships) {
+            let hardship = moved(&hardship, own, other).unwrap_or(hardship);
             if !spec.hardships.contains(&hardship) {
                 spec.hardships.push(hardship);
             }
@@ -168,11 +163,12 @@ impl Asked<'_> {
             DRAWN_KNOBS.contains(&knob.as_str()) || self.spec.knob(knob) == *value
         };
         let is_luck = same == Same::Order
+            && spec.hardships != offered.hardships
             && !self.circumstances.seen.was_cut_by_hand
             && !self.crashes_instead(&spec)
             && spec.workload.iter().all(is_set_alike)
             && spec.hardships.iter().all(|hardship| self.is_shared(hardship));
-        Some((spec, if is_luck { Same::Luck } else { same }))
+        (spec, if is_luck { Same::Luck } else { same })
     }
 
     /// Whether a run that is offered has a crash where this one lost a commit.

@@ -332,7 +332,7 @@ fn came_between(pause: &Entry, act: &Entry, other: &Entry) -> bool {
 }
 
 /// Whether somebody else did something while one stood still. The entry of a standstill stands at its end.
-fn is_meanwhile(pause: &Entry, other: &Entry) -> bool {
+pub(super) fn is_meanwhile(pause: &Entry, other: &Entry) -> bool {
     let Event::Paused { for_us } = pause.event else { return false };
     other.actor != pause.actor && other.seq < pause.seq && other.at_us + for_us > pause.at_us
 }

@@ -70,7 +70,7 @@ impl Teller<'_> {
 
     /// An entry shows that somebody's lease is gone. If that was to last as long as its session, a standstill has ended it.
     fn session_ended(&mut self, actor: &Text, shown: &Entry) {
-        if let (Some(pause), Some(None)) = (self.stood_in_lease.get(actor), self.leased.get(actor)) {
+        if let Some(pause) = self.stood_in_lease.get(actor).filter(|_| self.until_us(actor).is_none()) {
             self.slept_over.entry(pause.seq).or_insert(shown.seq);
         }
     }
@@ -121,14 +121,21 @@ impl Teller<'_> {
         if !self.was_in_force(actor, entry.at_us.saturating_sub(for_us)) {
             return;
         }
-        let is_over =
-            self.leased.get(actor).copied().flatten().is_some_and(|until_us| until_us <= entry.at_us);
+        let is_over = self.until_us(actor).is_some_and(|until_us| until_us <= entry.at_us);
         if let Some(shown) = self.run_out.get(actor).or_else(|| self.holders.get(actor).filter(|_| is_over)) {
             self.slept_over.insert(entry.seq, shown.seq);
         }
         self.stood_leased.insert(entry.seq);
         self.stood_in_lease.insert(actor.clone(), entry.clone());
-        self.stood_holding.get_or_insert_with(|| entry.clone());
+        let did_harm = |pause: &Entry| self.slept_over.contains_key(&pause.seq);
+        if self.stood_holding.as_ref().is_none_or(|first| did_harm(entry) && !did_harm(first)) {
+            self.stood_holding = Some(entry.clone());
+        }
+    }
+
+    /// When somebody's latest lease ends, if it has an end of its own.
+    fn until_us(&self, actor: &Text) -> Option<u64> {
+        *self.leased.get(actor)?
     }
 
     /// Whether the lease that somebody believes to have was still in force at a moment.
@@ -136,7 +143,7 @@ impl Teller<'_> {
         let next = self.run_out.get(actor);
         let believes = next.is_some() || self.holders.contains_key(actor);
         believes
-            && match self.leased.get(actor).copied().flatten() {
+            && match self.until_us(actor) {
                 Some(until_us) => at_us < until_us,
                 // An earlier standstill that counts has ended its session.
                 None => {

@@ -87,6 +87,7 @@ impl Teller<'_> {
             "When the broker's deadline passed [{}], {} was still waiting for the answer to its call, which came later [{answer}].",
             next.seq, slow.to
         ));
-        deadline.into_iter().chain(waited).reduce(|deadline, waited| format!("{deadline} {waited}"))
+        let told: Vec<String> = deadline.into_iter().chain(waited).collect();
+        (!told.is_empty()).then(|| told.join(" "))
     }
 }

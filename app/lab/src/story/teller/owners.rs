@@ -1,7 +1,9 @@
 //! Who had lost a lease or a partition and did not notice, where something broke by what it did afterwards.
 
 use super::Teller;
+use super::aside::is_meanwhile;
 use crate::event::{Entry, Event, Rebalanced, Text};
+use crate::knobs::LEASE_MS;
 use crate::spec::Pace;
 use crate::story::{Counted, Sentence, deed};
 use crate::verdict::{Evidence, Judgement, Ruling};
@@ -31,7 +33,11 @@ impl Teller<'_> {
         let before = |piece: &Evidence| self.lapses.get(&piece.seq);
         let deciding = |judgement: &Judgement| {
             let pieces = || judgement.evidence.iter().rev();
-            let again = pieces().find_map(|piece| self.handed_over.get(&piece.seq));
+            // A delivery before the first write has repeated nothing.
+            let is_write = |entry: &&Entry| matches!(entry.event, Event::Wrote { .. } | Event::Stored { .. });
+            let written = self.cited_by(judgement).find(is_write).map_or(u64::MAX, |write| write.seq);
+            let mut later = pieces().filter(|piece| piece.seq > written);
+            let again = later.find_map(|piece| self.handed_over.get(&piece.seq));
             again.or_else(|| pieces().find_map(before)?.iter().find(is_move))
         };
         self.ruled(Ruling::Broken).find_map(deciding).or_else(|| {
@@ -46,8 +52,11 @@ impl Teller<'_> {
         let Event::Rebalanced(change) = &entry.event else { return None };
         let Rebalanced { partition, from, to, joined, .. } = change;
         let why = if *joined { format!("{to} joined") } else { format!("{from} had not been heard of") };
+        // Whoever has died, or does nothing more, has nothing to notice.
+        let goes_on = self.lapses.values().flatten().any(|lapse| lapse.seq == entry.seq);
+        let unaware = if goes_on { format!(" {from} does not notice.") } else { String::new() };
         let text = format!(
-            "Partition {partition} went from {from} to {to} [{}], because {why}. {from} does not notice.",
+            "Partition {partition} went from {from} to {to} [{}], because {why}.{unaware}",
             entry.seq
         );
         self.where_it_matters(text)
@@ -77,9 +86,9 @@ impl Teller<'_> {
         let found: Vec<_> = found.collect();
         // The lease that matters went to somebody who had a part in the first breach.
         let matters = found.iter().find(|(judgement, has_part, ..)| *has_part && *judgement == found[0].0);
-        let &(_, _, act, next, lapses) = matters.or(found.first())?;
+        let &(_, has_part, act, next, lapses) = matters.or(found.first())?;
         let (holder, next_holder) = (deed::who(act), deed::who(next));
-        let pause = lapses.iter().find(|entry| self.stood_leased.contains(&entry.seq));
+        let pause = self.deciding_pause(lapses, next);
         let lease = pause.map_or_else(
             || format!("The lease of {holder}"),
             |pause| format!("{holder} stood still for a while [{}]. Its lease", pause.seq),
@@ -102,11 +111,28 @@ impl Teller<'_> {
             deed::step(act),
             act.seq
         );
-        let in_short = format!(
-            " The lease of {holder} had run out, and {next_holder} had been granted the next one [{}].",
-            next.seq
-        );
+        // The next holder may have been a bystander.
+        let granted = if has_part {
+            format!(", and {next_holder} had been granted the next one")
+        } else {
+            String::new()
+        };
+        let in_short = format!(" The lease of {holder} had run out{granted} [{}].", next.seq);
         Some(RanOut { holder: act.actor.clone()?, in_short, told: self.where_it_matters(text)? })
+    }
+
+    /// The standstill that has most to do with a lease having gone to the next one: in which it ended, else in which the next one
+    /// was granted, else one that used up half of it.
+    fn deciding_pause<'e>(&self, lapses: &'e [Entry], next: &Entry) -> Option<&'e Entry> {
+        let lease_us = self.spec.knob(LEASE_MS) * 1_000 * self.spec.stretch();
+        let is_long = |pause: &&Entry| {
+            self.stood_leased.contains(&pause.seq)
+                && matches!(pause.event, Event::Paused { for_us } if 2 * for_us >= lease_us)
+        };
+        let ended_in = lapses.iter().find(|pause| self.slept_over.contains_key(&pause.seq));
+        ended_in
+            .or_else(|| lapses.iter().find(|pause| is_meanwhile(pause, next)))
+            .or_else(|| lapses.iter().find(is_long))
     }
 
     /// Whether nobody had written a row between somebody's read and this write of it.
