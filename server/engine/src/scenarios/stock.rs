@@ -31,7 +31,7 @@ pub static SCENARIO: Scenario = Scenario {
     tables: &[],
     actors,
     live,
-    trial: &[("buyers", 3), ("purchases", 2), ("quantity", 4), ("think_ms", 3)],
+    trial: &[("buyers", 3), ("purchases", 2), ("quantity", 4), ("think_ms", 3), ("crashes", 3)],
 };
 
 fn about() -> About {
