@@ -167,12 +167,14 @@ impl Leases {
     }
 }
 
-fn name(grant: &Entry) -> Option<&Text> {
+/// Which lease an entry grants.
+pub(super) fn name(grant: &Entry) -> Option<&Text> {
     let Event::LeaseGranted { lease, .. } = &grant.event else { return None };
     Some(lease)
 }
 
-fn until_us(grant: &Entry) -> Option<u64> {
+/// When a granted lease ends; nothing where it lasts as long as a session.
+pub(super) fn until_us(grant: &Entry) -> Option<u64> {
     let Event::LeaseGranted { until_us, .. } = grant.event else { return None };
     until_us
 }

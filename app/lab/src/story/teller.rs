@@ -7,6 +7,7 @@ mod losses;
 mod overdue;
 mod owners;
 mod returned;
+mod tenures;
 mod unkept;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -21,12 +22,13 @@ use super::unresolved;
 use super::{Counted, Kind, SENTENCES_MAX, Sentence, Story};
 use crate::catalog::{Catalog, Promise, PromiseValue};
 use crate::checks::view_never_goes_back;
-use crate::event::{Entry, Event, Text};
+use crate::event::{Entry, Event};
 use crate::schedule::Choices;
 use crate::spec::{Hardship, HardshipKind, Selector, Spec};
 use crate::verdict::{Judgement, Ruling, Verdict};
 use crate::what_if::is_always_answered;
 use background::Background;
+use lapses::Lapses;
 use losses::Losses;
 use owners::RanOut;
 use returned::{Returned, Waited};
@@ -51,44 +53,16 @@ pub struct Teller<'a> {
     first_handed_us: Option<u64>,
     /// The hardships that the spec asks for and nobody has come to.
     awaited: Vec<&'a Hardship>,
-    /// By actor: when it stood still last.
-    stood: BTreeMap<Text, Entry>,
-    /// By actor who has a lease: its grant.
-    holders: BTreeMap<Text, Entry>,
-    /// By everybody who ever had a lease: when the latest one ends; nothing where it lasts as long as a session.
-    leased: BTreeMap<Text, Option<u64>>,
-    /// By actor: the last standstill that began while its latest lease was in force.
-    stood_in_lease: BTreeMap<Text, Entry>,
-    /// By actor whose lease ran out: the grant to the next one.
-    run_out: BTreeMap<Text, Entry>,
-    /// The first standstill with a lease in force; one over which a lease ran out, if there is such.
-    stood_holding: Option<Entry>,
-    /// All such standstills.
-    stood_leased: BTreeSet<u64>,
-    /// By standstill over which a lease ran out: the entry that shows it.
-    slept_over: BTreeMap<u64, u64>,
     /// The standstills of those whom others waited for, each with what came of it.
     waited_for: Vec<Waited>,
     /// What was handed out again, and to whom.
     returned: Returned,
-    /// Who has read a row since its operation or its attempt began.
-    readers: BTreeSet<Text>,
     /// Why an answer of the broker got lost, and what came of that.
     losses: Losses,
     /// What lay behind a breach.
     background: Background,
-    /// The latest partition that changed its owner.
-    moved: Option<Entry>,
-    /// By consumer who was handed nothing since: how it came by its latest partition.
-    taken_over: BTreeMap<Text, Entry>,
-    /// By cited delivery: the change of owner by which its message came once more.
-    handed_over: BTreeMap<u64, Entry>,
-    /// By cited entry: the standstill, or the loss of a partition or a lease, before somebody did this without knowing of it.
-    lapses: BTreeMap<u64, Vec<Entry>>,
-    /// By actor: its cited write that is not committed yet.
-    uncommitted: BTreeMap<Text, u64>,
-    /// By cited write: its commit, if the lease had run out by then.
-    late_commits: BTreeMap<u64, Entry>,
+    /// What those whom the verdict cites did not know.
+    lapses: Lapses,
 }
 
 impl<'a> Teller<'a> {
@@ -106,25 +80,11 @@ impl<'a> Teller<'a> {
             end_us: 0,
             first_handed_us: None,
             awaited: spec.hardships.iter().collect(),
-            stood: BTreeMap::new(),
-            holders: BTreeMap::new(),
-            leased: BTreeMap::new(),
-            stood_in_lease: BTreeMap::new(),
-            run_out: BTreeMap::new(),
-            stood_holding: None,
-            stood_leased: BTreeSet::new(),
-            slept_over: BTreeMap::new(),
             waited_for: Vec::new(),
             returned: Returned::default(),
-            readers: BTreeSet::new(),
             losses: Losses::default(),
             background: Background::default(),
-            moved: None,
-            taken_over: BTreeMap::new(),
-            handed_over: BTreeMap::new(),
-            lapses: BTreeMap::new(),
-            uncommitted: BTreeMap::new(),
-            late_commits: BTreeMap::new(),
+            lapses: Lapses::default(),
         }
     }
 
@@ -153,9 +113,13 @@ impl<'a> Teller<'a> {
         }
         self.returned.see(entry);
         self.losses.see(entry, |seq| self.wanted.contains(&seq));
-        self.background.see(entry, self.wanted.contains(&entry.seq));
-        self.lapse(entry);
-        if self.wanted.contains(&entry.seq) {
+        let is_cited = self.wanted.contains(&entry.seq);
+        self.background.see(entry, is_cited);
+        if !self.seen.caveats.leases.is_too_short(entry) {
+            self.lapses.see(entry, is_cited, &self.seen.consumers);
+            self.waited_for.extend(self.waited_in_vain(entry));
+        }
+        if is_cited {
             self.cited.insert(entry.seq, entry.clone());
         }
     }

@@ -36,7 +36,7 @@ impl Teller<'_> {
             }
             pauses.retain(|pause| pause.actor.as_ref() != told);
         } else {
-            pauses.extend(self.stood_holding.as_ref());
+            pauses.extend(self.lapses.tenures.example.as_ref());
         }
         let room = STANDSTILLS_MAX - told.iter().len();
         let standstills = pauses.into_iter().take(room).filter_map(|pause| {
@@ -50,7 +50,7 @@ impl Teller<'_> {
         // A lease keeps nobody away who does not ask for one.
         let may_matter = !self.verdict.is_broken()
             || self.ruled(Ruling::Broken).any(|judgement| self.is_among_holders(judgement));
-        let run_out = self.slept_over.get(&pause.seq).filter(|_| may_matter);
+        let run_out = self.lapses.tenures.ran_out_over(pause).filter(|_| may_matter);
         let and = run_out.map(|seq| format!("Its lease ran out meanwhile [{seq}], and it did not notice."));
         let and = and
             .or_else(|| waited.map(in_vain))
@@ -64,7 +64,7 @@ impl Teller<'_> {
         self.ruled(Ruling::Broken).flat_map(|judgement| {
             judgement.evidence.iter().rev().filter_map(|piece| {
                 let act = self.cited.get(&piece.seq)?;
-                let mut lapses = self.lapses.get(&piece.seq)?.iter();
+                let mut lapses = self.lapses.before.get(&piece.seq)?.iter();
                 lapses.find(|pause| self.cited_by(judgement).any(|other| came_between(pause, act, other)))
             })
         })
@@ -83,6 +83,7 @@ impl Teller<'_> {
 
     /// What became of those who waited for somebody while it stood still.
     pub(super) fn waited_in_vain(&self, pause: &Entry) -> Option<Waited> {
+        let Event::Paused { .. } = pause.event else { return None };
         let about = pause.operation.as_deref().map(request_of)?;
         let holder = pause.actor.as_ref()?;
         let waited = |other: &Entry, wait: Option<&Entry>| Waited {
@@ -115,7 +116,7 @@ impl Teller<'_> {
         let outsider = self.seen.outsider.as_ref().map(|(outsider, _)| outsider);
         let actors: BTreeSet<&Text> =
             self.cited_by(judgement).filter_map(|entry| entry.actor.as_ref()).collect();
-        let holders = actors.iter().filter(|actor| self.leased.contains_key(**actor));
+        let holders = actors.iter().filter(|actor| self.lapses.tenures.had_one(actor));
         holders.count() > 1 && outsider.is_none_or(|outsider| !actors.contains(outsider))
     }
 

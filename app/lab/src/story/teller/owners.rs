@@ -30,14 +30,14 @@ impl Teller<'_> {
     /// else before any.
     fn deciding_rebalance(&self) -> Option<&Entry> {
         let is_move = |entry: &&Entry| matches!(entry.event, Event::Rebalanced(_));
-        let before = |piece: &Evidence| self.lapses.get(&piece.seq);
+        let before = |piece: &Evidence| self.lapses.before.get(&piece.seq);
         let deciding = |judgement: &Judgement| {
             let pieces = || judgement.evidence.iter().rev();
             // A delivery before the first write has repeated nothing.
             let is_write = |entry: &&Entry| matches!(entry.event, Event::Wrote { .. } | Event::Stored { .. });
             let written = self.cited_by(judgement).find(is_write).map_or(u64::MAX, |write| write.seq);
             let mut later = pieces().filter(|piece| piece.seq > written);
-            let again = later.find_map(|piece| self.handed_over.get(&piece.seq));
+            let again = later.find_map(|piece| self.lapses.handed_over.get(&piece.seq));
             again.or_else(|| pieces().find_map(before)?.iter().find(is_move))
         };
         self.ruled(Ruling::Broken).find_map(deciding).or_else(|| {
@@ -53,7 +53,7 @@ impl Teller<'_> {
         let Rebalanced { partition, from, to, joined, .. } = change;
         let why = if *joined { format!("{to} joined") } else { format!("{from} had not been heard of") };
         // Whoever has died, or does nothing more, has nothing to notice.
-        let goes_on = self.lapses.values().flatten().any(|lapse| lapse.seq == entry.seq);
+        let goes_on = self.lapses.before.values().flatten().any(|lapse| lapse.seq == entry.seq);
         let unaware = if goes_on { format!(" {from} does not notice.") } else { String::new() };
         let text = format!(
             "Partition {partition} went from {from} to {to} [{}], because {why}.{unaware}",
@@ -68,9 +68,10 @@ impl Teller<'_> {
         let cited = by_holders
             .flat_map(|judgement| judgement.evidence.iter().rev().map(move |piece| (judgement, piece)));
         let found = cited.filter_map(|(judgement, piece)| {
-            let mut acts = self.cited.get(&piece.seq).into_iter().chain(self.late_commits.get(&piece.seq));
+            let mut acts =
+                self.cited.get(&piece.seq).into_iter().chain(self.lapses.late_commits.get(&piece.seq));
             let (act, lapses, next) = acts.find_map(|act| {
-                let lapses = self.lapses.get(&act.seq)?;
+                let lapses = self.lapses.before.get(&act.seq)?;
                 Some((
                     act,
                     lapses,
@@ -126,10 +127,10 @@ impl Teller<'_> {
     fn deciding_pause<'e>(&self, lapses: &'e [Entry], next: &Entry) -> Option<&'e Entry> {
         let lease_us = self.spec.knob(LEASE_MS) * 1_000 * self.spec.stretch();
         let is_long = |pause: &&Entry| {
-            self.stood_leased.contains(&pause.seq)
+            self.lapses.tenures.began_in_one(pause)
                 && matches!(pause.event, Event::Paused { for_us } if 2 * for_us >= lease_us)
         };
-        let ended_in = lapses.iter().find(|pause| self.slept_over.contains_key(&pause.seq));
+        let ended_in = lapses.iter().find(|pause| self.lapses.tenures.ran_out_over(pause).is_some());
         ended_in
             .or_else(|| lapses.iter().find(|pause| is_meanwhile(pause, next)))
             .or_else(|| lapses.iter().find(is_long))
