@@ -14,9 +14,7 @@ mod focus;
 mod kept;
 
 pub use focus::{focus, focused, hand_focus_to, is_typing, let_go_of_button};
-pub use kept::{Kept, keep, kept, remember};
-#[cfg(feature = "hydrate")]
-pub use kept::{keep_in_tab, kept_in_tab};
+pub use kept::{Kept, keep, keep_in_tab, kept, kept_in_tab, remember};
 
 /// Told to the window when the theme changes.
 pub const THEME_EVENT: &str = "themechange";

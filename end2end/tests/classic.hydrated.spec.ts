@@ -153,3 +153,15 @@ test('what was said before the run is answered by the entry that settles it', as
   await lab.another(() => lab.at('try-next').click());
   await expect(lab.at('answer')).toHaveCount(0);
 });
+
+test('what was said stays with its run through a reload and through Back', async ({ lab }) => {
+  await lab.open(CLASSIC_ADDRESS);
+  await lab.at('predict-it-holds').click();
+  await lab.run();
+  await lab.page.reload();
+  await expect(lab.at('answer')).toContainText('You said that it holds, but it broke');
+  await lab.another(() => lab.at('try-next').click());
+  await expect(lab.at('answer')).toHaveCount(0);
+  await lab.page.goBack();
+  await expect(lab.at('answer')).toContainText('You said that it holds, but it broke');
+});

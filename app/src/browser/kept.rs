@@ -49,13 +49,11 @@ pub fn remember(what: Kept, name: &str) {
 }
 
 /// The text that this tab keeps under a name.
-#[cfg(feature = "hydrate")]
 pub fn kept_in_tab(name: &str) -> Option<String> {
     window().session_storage().ok()??.get_item(name).ok()?
 }
 
 /// Keeps a text until the tab is closed, if the browser allows it.
-#[cfg(feature = "hydrate")]
 pub fn keep_in_tab(name: &str, text: &str) {
     if let Ok(Some(storage)) = window().session_storage() {
         let _ = storage.set_item(name, text);

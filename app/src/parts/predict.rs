@@ -5,7 +5,8 @@ use lab::verdict::{Evidence, Ruling, Verdict};
 use leptos::prelude::*;
 
 use super::story;
-use crate::live::{piece, press, text};
+use crate::browser;
+use crate::live::{effect, piece, press, text};
 use crate::replay::Replay;
 use crate::stage::picture::decisive;
 use crate::testids;
@@ -71,6 +72,7 @@ pub fn Answer(
     /// The run.
     replay: Replay,
 ) -> impl IntoView {
+    effect(move || keep_with_its_run(said, replay));
     let answer = piece(move || {
         let (words, settles) = replay.verdict.with(|verdict| {
             let (guess, verdict) = (said.get()?, verdict.as_ref()?);
@@ -89,6 +91,20 @@ pub fn Answer(
         Some(view! { <p class="predict-answer panel" data-testid=testids::ANSWER>{words} " " {link}</p> })
     });
     view! { <div class="said" aria-live="polite">{answer}</div> }
+}
+
+/// What was said is there again after Back and after a reload. The tab keeps it, not the address: whoever is sent the link has
+/// said nothing.
+fn keep_with_its_run(said: RwSignal<Option<Guess>>, replay: Replay) {
+    let Some(key) = replay.run.with(|run| run.as_ref().map(|run| ["said-", &run.id].concat())) else { return };
+    let (now, kept) = (said.get(), browser::kept_in_tab(&key));
+    for (guess, name, _) in Guess::ALL {
+        if now == Some(guess) {
+            browser::keep_in_tab(&key, name);
+        } else if now.is_none() && kept.as_deref() == Some(name) {
+            said.set(Some(guess));
+        }
+    }
 }
 
 /// What to say to a guess, and the entry that settles the matter, if one does.
