@@ -18,7 +18,7 @@ jobs:
     runs-on: ubuntu-24.04
     # Debian 12 with rustup, a C compiler and git: what .ci/run asks for. It installs the rest itself.
     container: rust:1-bookworm
-    timeout-minutes: 45
+    timeout-minutes: 90
     defaults:
       run:
         shell: bash
