@@ -8,6 +8,7 @@ mod columns;
 mod lock_service;
 mod plan;
 mod signs;
+mod writing;
 
 pub(super) use boxes::is_partition;
 

@@ -7,7 +7,7 @@ use wasm_bindgen::JsCast;
 use web_sys::{CanvasRenderingContext2d, HtmlCanvasElement};
 
 use super::picture::Picture;
-use super::shape::{Anchor, Fill, Ink, Point, Shape};
+use super::shape::{Anchor, Fill, Ink, Point, Shape, TYPE_PX};
 use super::svg::{HATCH_APART, arrow_head};
 use crate::words::units::whole;
 
@@ -37,7 +37,7 @@ impl Colours {
             (*ink, style.get_property_value(&name).unwrap_or_default().trim().to_owned())
         };
         let face = style.get_property_value("font-family").unwrap_or_default();
-        let (small, big) = if large { (15, 18) } else { (12, 13) };
+        let [small, big] = TYPE_PX[usize::from(large)];
         let around =
             canvas.parent_element().and_then(|frame| web_sys::window()?.get_computed_style(&frame).ok()?);
         // The browser's own reader of numbers: Rust's would be a twentieth of the page's program.

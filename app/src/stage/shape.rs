@@ -1,5 +1,8 @@
 //! What a picture is made of: a handful of shapes in a handful of inks.
 
+/// The sizes of type, of words and of names; then the same for the back of a room.
+pub const TYPE_PX: [[u32; 2]; 2] = [[12, 13], [15, 18]];
+
 /// A place on the picture, in CSS pixels from the top left.
 pub type Point = (f64, f64);
 

@@ -4,9 +4,10 @@ use lab::fold::{Doing, LaneKind, MarkKind, PROVIDER, RETRY_TOPIC, SECOND_TOPIC, 
 use lab::names::{OUTBOX, VIEW};
 
 use super::Frame;
+use super::writing::{below, letters, line, said, small_letters, title};
 use crate::stage::marks::{lock, lock_width};
-use crate::stage::picture::{clip, counted, squeeze};
-use crate::stage::shape::{Anchor, Fill, Ink, Point, Shape};
+use crate::stage::picture::counted;
+use crate::stage::shape::{Fill, Ink, Point, Shape};
 use crate::words::stage as words;
 
 /// Half of a small sign that stands for a row of the outbox or for a message.
@@ -15,8 +16,6 @@ const SIGN: f64 = 4.0;
 const LOCK_UP: f64 = 8.0;
 /// About so many letters of room are lost where words are broken into two lines.
 const WRAP_LETTERS: usize = 6;
-/// A rough width of one letter of a name, and in large type.
-const LETTERS_PX: [f64; 2] = [7.2, 8.6];
 
 /// Whether messages lie in the lane of this name.
 pub fn is_partition(name: &str) -> bool {
@@ -121,7 +120,9 @@ fn actor(stage: &Stage, lane: usize, frame: Frame, is_dead: bool, out: &mut Vec<
     }
     title(frame, &stage.lanes[lane].name, out);
     if doing == Doing::Dead {
-        out.extend(Shape::cross((x + w - 14.0, y + 14.0), 6.0, Ink::Trouble));
+        // A name that fills its line leaves the corner alone.
+        let inside = if stage.lanes[lane].name.len() + 2 > letters(frame) { 0.0 } else { 14.0 };
+        out.extend(Shape::cross((x + w - inside, y + inside), 6.0, Ink::Trouble));
     }
     if is_crowd {
         return;
@@ -212,43 +213,4 @@ fn signs(frame: Frame, count: usize) -> Vec<(f64, f64)> {
     let room = ((frame.w - 2.0 * step) / step).max(1.0) as usize;
     let y = frame.y + frame.h * 0.55;
     (0..count.min(room)).map(|place| (frame.x + step + place as f64 * step, y)).collect()
-}
-
-/// How many letters of a name a box has room for.
-fn letters(frame: Frame) -> usize {
-    ((frame.w - 16.0) / LETTERS_PX[usize::from(frame.is_large)]) as usize
-}
-
-/// The same of small ones.
-fn small_letters(frame: Frame) -> usize {
-    ((frame.w - 16.0) / (LETTERS_PX[usize::from(frame.is_large)] - 0.8)) as usize
-}
-
-pub(super) fn title(frame: Frame, name: &str, out: &mut Vec<Shape>) {
-    let down = if frame.is_crowd { frame.h / 2.0 + 4.0 } else { 20.0 };
-    let words = squeeze(name, letters(frame));
-    let at = (frame.x + 8.0, frame.y + down);
-    out.push(Shape::Text { at, words, ink: Ink::Text, anchor: Anchor::Start, large: true });
-}
-
-/// What a box says, in a second line where one has no room for it.
-pub(super) fn said(frame: Frame, words: &str, ink: Ink, out: &mut Vec<Shape>) {
-    let room = small_letters(frame);
-    let broken = words
-        .char_indices()
-        .nth(room)
-        .and_then(|(end, _)| words[..end].rsplit_once(' ').or(words.split_once(' ')));
-    let Some((first, _)) = broken else { return line(frame, words, frame.h * 0.68, ink, out) };
-    line(frame, first, frame.h * 0.6, ink, out);
-    line(frame, words[first.len()..].trim_start(), frame.h * 0.86, ink, out);
-}
-
-fn below(frame: Frame, said: &str, out: &mut Vec<Shape>) {
-    line(frame, said, frame.h - 8.0, Ink::Faint, out);
-}
-
-fn line(frame: Frame, said: &str, down: f64, ink: Ink, out: &mut Vec<Shape>) {
-    let words = clip(said, small_letters(frame));
-    let at = (frame.x + 8.0, frame.y + down);
-    out.push(Shape::Text { at, words, ink, anchor: Anchor::Start, large: false });
 }

@@ -141,9 +141,13 @@ fn arrows_get_shorter_before_a_name_is_cut() {
     let stages: Vec<Stage> = excerpts("stories").map(|entries| Stage::of(&entries)).collect();
     let stage = stages.iter().find(|stage| grouped(stage).len() == 6 && stage.lane("partition 0").is_some());
     let stage = stage.expect("a way of six columns");
-    let shapes = draw(stage, &look(720.0)).shapes;
-    assert!(shapes.iter().any(|shape| matches!(shape, Shape::Text { words, .. } if words == "partition 0")));
-    assert!(laid_out(stage, &look(720.0)).frames.iter().all(|frame| frame.x + frame.w <= 720.0));
+    for width in [640.0, 720.0] {
+        let shapes = draw(stage, &look(width)).shapes;
+        assert!(
+            shapes.iter().any(|shape| matches!(shape, Shape::Text { words, .. } if words == "partition 0"))
+        );
+        assert!(laid_out(stage, &look(width)).frames.iter().all(|frame| frame.x + frame.w <= width));
+    }
 }
 
 #[test]
