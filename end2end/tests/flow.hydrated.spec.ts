@@ -51,3 +51,11 @@ test('of many orders one is shown: the one that is chosen, else that of the entr
   await lab.at('flow-subject').selectOption('order-1');
   await expect(title).toContainText('order-1');
 });
+
+test('a room sees the line that broke an invariant, however far down the flow it is', async ({ lab }) => {
+  await lab.page.setViewportSize({ width: 1280, height: 720 });
+  await lab.open(`${SHOP}&strategy=no-stage&crash=service-1/commit%231,consumer-1/ack%231`);
+  await lab.run();
+  await lab.page.keyboard.press('p');
+  await expect(lab.at('flow').getByText('doubled', { exact: true })).toBeInViewport({ ratio: 0.95 });
+});

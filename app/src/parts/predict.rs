@@ -96,7 +96,9 @@ pub fn Answer(
 /// What was said is there again after Back and after a reload. The tab keeps it, not the address: whoever is sent the link has
 /// said nothing.
 fn keep_with_its_run(said: RwSignal<Option<Guess>>, replay: Replay) {
-    let Some(key) = replay.run.with(|run| run.as_ref().map(|run| ["said-", &run.id].concat())) else { return };
+    let Some(key) = replay.run.with(|run| run.as_ref().map(|run| ["said-", &run.id].concat())) else {
+        return;
+    };
     let (now, kept) = (said.get(), browser::kept_in_tab(&key));
     for (guess, name, _) in Guess::ALL {
         if now == Some(guess) {

@@ -108,7 +108,7 @@ pub fn StageView(
             {soon(has_run, move || view! { <Caption replay painter hover shelf>{children()}</Caption> }.into_any())}
             {piece_when(move || replay.view.get() == View::Code && !is_empty(), move || view! { <Code replay shelf hover /> })}
             {piece_when(move || replay.view.get() == View::Sql && !is_empty(), move || view! { <Transcript replay hover /> })}
-            {piece_when(move || replay.view.get() == View::Flow && !is_empty(), move || view! { <Flows replay shelf hover /> })}
+            {piece_when(move || replay.view.get() == View::Flow && !is_empty(), move || view! { <Flows replay shelf hover presenting /> })}
             <div
                 class="stage-scroll"
                 class:is-empty=flag(is_empty)

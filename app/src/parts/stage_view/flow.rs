@@ -38,7 +38,12 @@ struct Seen<'a> {
 
 /// The flows of a small run, or that of the entry that is told.
 #[component]
-pub(super) fn Flows(replay: Replay, shelf: Shelf, hover: RwSignal<Option<u64>>) -> impl IntoView {
+pub(super) fn Flows(
+    replay: Replay,
+    shelf: Shelf,
+    hover: RwSignal<Option<u64>>,
+    presenting: RwSignal<bool>,
+) -> impl IntoView {
     let is_too_fast = Memo::new(move |_| is_too_fast(replay, hover));
     let all = Memo::new(move |_| {
         replay.count.track();
@@ -75,9 +80,10 @@ pub(super) fn Flows(replay: Replay, shelf: Shelf, hover: RwSignal<Option<u64>>) 
         })
     });
     effect(move || {
-        // A tree that is simply there is read from its root.
+        // A tree that is simply there is read from its root. A room cannot scroll to what broke, and is shown that.
+        let shows_breach = presenting.get() && !replay.breaches(shelf).is_empty();
         let is_at_rest = replay.is_over() && replay.position.get().is_none() && replay.focus().is_none();
-        if looked_at(replay, Some(hover)).is_some() && !is_at_rest {
+        if looked_at(replay, Some(hover)).is_some() && (shows_breach || !is_at_rest) {
             browser::reveal_within(BOX, NOW);
         }
     });
