@@ -76,6 +76,8 @@ pub struct Delivery {
     pub redriven: bool,
     /// Whether it is a copy that only the network knows of.
     pub copy: bool,
+    /// The how-many-th card of its message it is on the tray, from 1.
+    pub card: u64,
 }
 
 /// A message that is not handed out any more.

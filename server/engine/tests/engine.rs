@@ -56,6 +56,8 @@ mod loads;
 mod lock_contract;
 #[path = "engine/lock_timeout.rs"]
 mod lock_timeout;
+#[path = "engine/meddled.rs"]
+mod meddled;
 #[path = "engine/nats.rs"]
 mod nats;
 #[path = "engine/on_the_way.rs"]

@@ -156,7 +156,7 @@ impl Tray for Embedded {
         self.ledger().letter_on(card)
     }
 
-    fn loses_ack(&self, place: Place) -> bool {
-        self.ledger().loses_ack(place)
+    fn loses_ack(&self, delivery: &Delivery) -> bool {
+        self.ledger().loses_ack(delivery)
     }
 }

@@ -166,7 +166,7 @@ impl Ledger {
     /// It need not be handed out again.
     pub fn ack(&mut self, place: Place) {
         for at in self.all_at(place) {
-            if self.kept[at].by.is_some() && self.kept[at].is_in_line() {
+            if self.kept[at].awaits_ack() {
                 self.end(at, State::Done);
             }
         }
@@ -194,7 +194,7 @@ impl Ledger {
     /// Whether an acknowledgement ends a message: it is neither acknowledged nor dead, and was handed out itself. Of one whose
     /// copy alone was, nobody acknowledges anything yet.
     pub fn ends_with_ack(&self, place: Place) -> bool {
-        self.slot(place).is_some_and(|at| self.kept[at].is_in_line() && self.kept[at].by.is_some())
+        self.slot(place).is_some_and(|at| self.kept[at].awaits_ack())
     }
 
     /// Whether a message was acknowledged, or redriven. Of one that just died the broker has yet to be told.
@@ -223,6 +223,7 @@ impl Ledger {
             attempt: before + kept.deliveries - kept.before,
             redriven: kept.redriven,
             copy: kept.copy,
+            card: kept.number,
         }
     }
 

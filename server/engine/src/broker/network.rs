@@ -318,7 +318,7 @@ impl Network {
         let is_lost = deliveries.iter().filter(is_named).count() > 0 || is_drawn;
         // Each is asked: a loss that the user's hand has ordered is used up by this one.
         let loses =
-            |tray: &dyn Tray| deliveries.iter().filter(|delivery| tray.loses_ack(delivery.place)).count() > 0;
+            |tray: &dyn Tray| deliveries.iter().filter(|delivery| tray.loses_ack(delivery)).count() > 0;
         let by_hand = self.broker.tray().is_some_and(loses);
         if is_lost || by_hand || self.is_down(now_us) {
             return Ok(false);

@@ -3,7 +3,7 @@
 use lab::event::Text;
 use lab::hand::{Card, TrayMove};
 
-use super::{DeadLetter, Place};
+use super::{DeadLetter, Delivery, Place};
 
 /// Messages between a broker and its consumers, in reach of the hand. Times are run times in microseconds.
 pub trait Tray: Send + Sync {
@@ -21,8 +21,8 @@ pub trait Tray: Send + Sync {
     /// # Errors
     /// When there is none, or the broker has no room for it.
     fn letter_on(&self, card: &str) -> Result<DeadLetter, TrayRefused>;
-    /// Whether the hand loses the acknowledgement of what lies here; asked once for each.
-    fn loses_ack(&self, place: Place) -> bool;
+    /// Whether the hand loses the acknowledgement of a delivery; asked once for each.
+    fn loses_ack(&self, delivery: &Delivery) -> bool;
 }
 
 /// A move on the tray that was made.

@@ -79,6 +79,11 @@ impl Kept {
         matches!(self.state, State::Open | State::Stuck)
     }
 
+    /// Whether an acknowledgement ends it. The broker cannot tell a delivery that was lost from one that arrived.
+    pub fn awaits_ack(&self) -> bool {
+        self.is_in_line() && (self.by.is_some() || self.lost)
+    }
+
     /// Whether it is handed out beside the message before it: it is due, and has not been handed out too often.
     pub fn goes_along(&self, now_us: u64, attempts_max: u64) -> bool {
         self.state == State::Open && !self.held && self.from_us <= now_us && !self.is_used_up(attempts_max)

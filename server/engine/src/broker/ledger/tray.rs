@@ -10,7 +10,7 @@ use lab::hand::{Card, CardAt, KEEPS_ORDER, TrayAct, TrayMove};
 
 use super::{Kept, Ledger, State};
 use crate::broker::tray::{TrayDone, TrayRefused};
-use crate::broker::{Place, Topology};
+use crate::broker::{Delivery, Place, Topology};
 
 impl Ledger {
     /// The messages that are not done, in the order in which they are handed out, and behind them the dead letters.
@@ -95,11 +95,11 @@ impl Ledger {
         Ok(TrayDone { message, again_at_us, lost: again_at_us.map(|_| self.kept[at].place) })
     }
 
-    /// Whether the acknowledgement of what lies here is lost by hand; asked once for each.
-    pub fn loses_ack(&mut self, place: Place) -> bool {
+    /// Whether the acknowledgement of a delivery is lost by hand; asked once for each.
+    pub fn loses_ack(&mut self, delivery: &Delivery) -> bool {
         // Whoever has lost the partition, and the lease with it, acknowledges all the same.
-        let marked = |at: &usize| self.kept[*at].by.is_some() && self.kept[*at].loses_ack;
-        let found = self.all_at(place).into_iter().find(marked);
+        let marked = |at: &usize| self.kept[*at].number == delivery.card && self.kept[*at].loses_ack;
+        let found = self.all_at(delivery.place).into_iter().find(marked);
         found.map(|at| self.kept[at].loses_ack = false).is_some()
     }
 

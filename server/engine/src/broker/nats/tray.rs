@@ -4,7 +4,7 @@ use lab::hand::{Card, TrayMove};
 
 use super::NatsRun;
 use crate::broker::tray::{Tray, TrayDone, TrayRefused};
-use crate::broker::{DeadLetter, Place};
+use crate::broker::{DeadLetter, Delivery};
 
 impl Tray for NatsRun {
     fn cards(&self, now_us: u64) -> Vec<Card> {
@@ -28,7 +28,7 @@ impl Tray for NatsRun {
         self.desk().ledger.letter_on(card)
     }
 
-    fn loses_ack(&self, place: Place) -> bool {
-        self.desk().ledger.loses_ack(place)
+    fn loses_ack(&self, delivery: &Delivery) -> bool {
+        self.desk().ledger.loses_ack(delivery)
     }
 }
