@@ -56,6 +56,10 @@ impl Director {
             return Ok(Chosen::Mover(None));
         }
         let Some(choice) = self.chooser.peek().cloned() else {
+            if self.may_be_moved() && self.desk.holds_too_long() {
+                self.clear_tray().await?;
+                return Ok(Chosen::Passed);
+            }
             let able: Vec<usize> =
                 (0..self.actors.len()).filter(|&number| self.actors[number].may_move()).collect();
             return Ok(Chosen::Mover(self.chooser.pick(&able)));

@@ -1,7 +1,8 @@
 //! The tray as the director sees it: moves on messages are choices like any other, made by the network.
 //!
 //! A move on the tray costs no time. When nobody could go on but for what the hand holds, a run by hand asks the hand,
-//! and any other lets everything go: in the end the network is whole again.
+//! and any other lets everything go: in the end the network is whole again. So it is when nobody is asked any more and another
+//! message keeps coming back: that one may wait for what is held, and then everybody would never be at rest.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -18,18 +19,23 @@ use crate::broker::tray::TrayRefused;
 use crate::broker::{Broker, Place};
 use crate::recorder::Draft;
 
+/// A message that is handed out so often keeps coming back; a second time it comes after any single mishap.
+const CIRCLING_DELIVERIES: u64 = 3;
+
 /// The broker whose messages lie on the tray, if there is one.
 #[derive(Default)]
 pub(super) struct Desk {
     broker: Option<Arc<dyn Broker>>,
     /// How often each move was made, so that each choice has a name of its own.
     made: HashMap<String, u64>,
+    /// Whether a message has kept coming back since the last move on the tray.
+    is_circling: bool,
 }
 
 impl Desk {
     /// The tray before this broker.
     pub fn before(broker: Arc<dyn Broker>) -> Self {
-        Self { broker: Some(broker), made: HashMap::new() }
+        Self { broker: Some(broker), ..Self::default() }
     }
 
     /// The messages on the tray; `None` where there is none.
@@ -40,6 +46,16 @@ impl Desk {
     /// Whether the hand holds something back.
     pub fn holds(&self) -> bool {
         self.broker.as_ref().and_then(|broker| broker.tray()).is_some_and(|tray| tray.holds())
+    }
+
+    /// Takes what an actor did into account.
+    pub fn see(&mut self, event: &Event) {
+        self.is_circling |= matches!(event, Event::Delivered { delivery: CIRCLING_DELIVERIES.., .. });
+    }
+
+    /// Whether a message keeps coming back while another one is held; true once for each such delivery.
+    pub fn holds_too_long(&mut self) -> bool {
+        std::mem::take(&mut self.is_circling) && self.holds()
     }
 
     /// Makes a move on the tray, and says what there is to write down.
@@ -111,6 +127,7 @@ impl Director {
             Ok(event) => event,
             Err(refused) => return Ok(Err(refused)),
         };
+        self.desk.is_circling = false;
         let label = asked.to_string();
         let times = self.desk.made.entry(label.clone()).or_default();
         *times += 1;

@@ -377,6 +377,7 @@ impl Director {
 
     async fn write_down(&mut self, mut draft: Draft) -> Result<u64, Error> {
         draft.at_us = self.clock_us;
+        self.desk.see(&draft.event);
         if let Some(step) = &draft.step {
             self.tempo.see(step, &draft.event);
         }

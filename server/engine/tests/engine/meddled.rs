@@ -1,10 +1,14 @@
 //! What a hand did to messages strikes the card that was meant, lets the run end, and is told as it was.
 
 use lab::event::Event;
+use lab::story::Story;
 
 use crate::harness::{nats_url, open_lab, run_at, verdict};
 use crate::nats::open_at;
+use crate::reasons::told;
 
+/// Two messages are on their way.
+const SENT: &str = "schedule=recorded&choices=publisher/publish#1,publisher/publish#2";
 /// One payment is on its way, and a copy of it.
 const DOUBLED: &str = "schedule=recorded&choices=publisher/publish#1,network/double:payment-1#1";
 
@@ -27,4 +31,20 @@ async fn a_lost_message_does_not_come_again_once_its_copy_is_acknowledged() {
         );
         assert!(verdict(&run_at(&lab, &address).await).holds(), "{broker}");
     }
+}
+
+/// Whether every invariant holds in the run that is offered first, and its story.
+async fn next(story: &Story) -> (bool, Story) {
+    told(&story.next[0].address.trim_start_matches("/labs/").replace("%23", "#")).await
+}
+
+#[tokio::test]
+async fn what_is_held_goes_on_when_another_message_keeps_coming_back_for_it() {
+    let gate = format!("duplicates?strategy=version-gate&corrections=100&{SENT},network/hold:payment-1#1");
+    assert!(told(&gate).await.0);
+    let requeue =
+        format!("messages?strategy=version-requeue&consumers=1&{SENT},network/hold:order-1.placed#1");
+    assert!(told(&requeue).await.0);
+    let (holds, story) = told(&format!("{requeue}&deliveries_max=2")).await;
+    assert!(!holds && next(&story).await.0, "{:#?}", story.next[0]);
 }
