@@ -65,6 +65,7 @@ pub(super) fn steps(
 ) -> Vec<Step> {
     let Some(scenario) = catalog.scenario(&spec.lab, &spec.scenario) else { return Vec::new() };
     let card = catalog.strategy(&spec.scenario, &spec.strategy);
+    let spec = &luck::with_operator(spec, seen);
     let circumstances = Circumstances { spec, seen, scenario: Some(scenario), card };
     let asked = Asked { spec, catalog, scenario, circumstances, choices };
     let broken: Vec<&str> = verdict

@@ -24,6 +24,7 @@ use super::snapshot::Snapshot;
 use super::turns::Turns;
 use super::undone::Undone;
 use crate::event::{Effect, Entry, Event, Header, Port, Refusal, Text};
+use crate::hand::NETWORK;
 use kinds::{counted, hardship};
 use mishaps::Mishaps;
 
@@ -96,6 +97,8 @@ pub(super) struct Seen {
     pub was_cut_by_hand: bool,
     /// Whether a hand did something to a message: only a list of moves says so.
     pub was_tray_used: bool,
+    /// The first dead letter that a hand sent again, and where.
+    pub redriven_by_hand: Option<(Text, u64)>,
     /// Whether any step was cut off, or did not reach what it needed.
     pub has_failed_step: bool,
 }
@@ -231,9 +234,12 @@ impl Seen {
         }
     }
 
-    /// Keeps with the first dead letter that it was sent again.
+    /// Keeps with the first dead letter that it was sent again, and whether a hand has sent any.
     fn redriven(&mut self, entry: &Entry) {
         let Event::Redriven(again) = &entry.event else { return };
+        if entry.actor.as_deref() == Some(NETWORK) {
+            self.redriven_by_hand.get_or_insert((again.message.clone(), entry.seq));
+        }
         let Some(sight) = self.sights.get_mut(&Counted::DeadLettered) else { return };
         let is_it = |letter: &Entry| matches!(&letter.event, Event::DeadLettered(dead) if dead.message == again.message);
         if sight.first.len() == 1 && is_it(&sight.first[0]) {

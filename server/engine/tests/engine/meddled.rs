@@ -1,7 +1,7 @@
 //! What a hand did to messages strikes the card that was meant, lets the run end, and is told as it was.
 
 use lab::event::Event;
-use lab::story::Story;
+use lab::story::{Kept, Story};
 
 use crate::harness::{nats_url, open_lab, run_at, verdict};
 use crate::nats::open_at;
@@ -47,4 +47,31 @@ async fn what_is_held_goes_on_when_another_message_keeps_coming_back_for_it() {
     assert!(told(&requeue).await.0);
     let (holds, story) = told(&format!("{requeue}&deliveries_max=2")).await;
     assert!(!holds && next(&story).await.0, "{:#?}", story.next[0]);
+}
+
+/// Whether an invariant broke outside the premises of its promise or as is known, and none within them.
+fn is_explained(story: &Story) -> bool {
+    let has = |outcome| story.promise.iter().any(|pledge| pledge.outcome == outcome);
+    (has(Kept::OutsideItsPremises) || has(Kept::Broke)) && !has(Kept::Contradicted)
+}
+
+#[tokio::test]
+async fn a_redrive_by_hand_contradicts_no_promise_and_the_cure_meets_it_too() {
+    let moves = "network/drop:order-1.placed#1,consumer-1/ack#1,network/redrive:order-1.placed#1";
+    for strategy in ["partitioned", "partitioned-versioned&deltas=1"] {
+        let (_, story) =
+            told(&format!("messages?strategy={strategy}&consumers=1&deliveries_max=1&{SENT},{moves}")).await;
+        assert!(is_explained(&story), "{:#?}", story.promise);
+        let (holds, cure) = next(&story).await;
+        assert!(holds && cure.why.iter().any(|told| told.text.contains("sent again")), "{:#?}", cure.why);
+    }
+}
+
+#[tokio::test]
+async fn a_hand_that_outlasts_all_attempts_contradicts_no_promise() {
+    let nacks: String =
+        (1..=engine::broker::ledger::NACKS_MAX).map(|nth| format!(",consumer-1/nack#{nth}")).collect();
+    let moves = format!("network/hold:order-1.placed#1{nacks},consumer-1/receive#13");
+    let (_, story) = told(&format!("messages?strategy=version-requeue&consumers=1&{SENT},{moves}")).await;
+    assert!(is_explained(&story), "{:#?}", story.promise);
 }

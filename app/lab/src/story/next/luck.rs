@@ -9,7 +9,7 @@ use crate::names::{COMMIT, RELAY};
 use crate::schedule::Schedule;
 use crate::spec::{EVENT, Hardship, HardshipKind, Selector, Spec};
 use crate::story::promise::Circumstances;
-use crate::story::seen::{OUTSIDER, role};
+use crate::story::seen::{OUTSIDER, Seen, role};
 
 /// Knobs by which the seed lets processes die and stand still. It draws by the names of the steps, and another strategy has
 /// others: its processes would die elsewhere.
@@ -294,6 +294,16 @@ impl Asked<'_> {
         let is_first = choices.first().is_some_and(|choice| choice.actor == actor);
         role(actor) != BUYER || is_first || wanted <= self.spec.knob(knobs::QUANTITY)
     }
+}
+
+/// The spec with an operator, where a hand has sent every dead letter again. Under another strategy a letter dies at another
+/// moment: the hand's move would find none, and the run would hold because nothing came back.
+pub(super) fn with_operator(spec: &Spec, seen: &Seen) -> Spec {
+    let mut spec = spec.clone();
+    if seen.redriven_by_hand.is_some() && seen.mishaps.left_letter().is_none() {
+        spec.workload.entry(knobs::REDRIVE.to_owned()).and_modify(|is_on| *is_on = 1);
+    }
+    spec
 }
 
 /// Whether its list of moves does something to a message.

@@ -81,6 +81,7 @@ impl<'a> Circumstances<'a> {
         found.extend(self.strange_letter(cell).map(|(message, seq)| {
             format!("a message that was put aside and that nobody sent again (\u{201c}{message}\u{201d}, entry {seq})")
         }));
+        found.extend(self.strange_redrive(cell).into_iter().chain(self.kept_waiting()));
         // It counts as a crash, like the outages that a spec asks for.
         found.extend(
             (self.seen.was_cut_by_hand && !is_tried_with_crashes(cell))
@@ -92,6 +93,27 @@ impl<'a> Circumstances<'a> {
             format!("a message that was handed out again (\u{201c}{message}\u{201d}, entry {seq})")
         }));
         found
+    }
+
+    /// A dead letter that a hand sent again, where the promise was never tried with any that came back.
+    fn strange_redrive(self, cell: &Promise) -> Option<String> {
+        let was_tried = cell.trial.as_ref().is_some_and(|trial| trial.knob(knobs::REDRIVE) > 0);
+        let (message, seq) = self.seen.redriven_by_hand.as_ref().filter(|_| !was_tried)?;
+        Some(format!(
+            "a dead letter that was sent again, behind all others (\u{201c}{message}\u{201d}, entry {seq})"
+        ))
+    }
+
+    /// A message that everybody could read and that the lab gave up: a hand can keep the one before it away for any time.
+    fn kept_waiting(self) -> Option<String> {
+        let sight =
+            self.seen.sight(Counted::Stuck).filter(|_| self.seen.was_tray_used && !self.has_poison())?;
+        let entry = sight.first.last()?;
+        let Event::Stuck(stuck) = &entry.event else { return None };
+        Some(format!(
+            "a message that was given back until the lab handed it out no more (\u{201c}{}\u{201d}, entry {})",
+            stuck.message, entry.seq
+        ))
     }
 
     /// The first message that came again, where the promise was never tried with such.
