@@ -51,7 +51,7 @@ test('what may not overtake is refused with the reason, and what is held, double
   await lab.at('tray-double-order-1.placed').click();
   await expect(lab.at('tray-card')).toHaveCount(3);
   await lab.at('tray-drop-order-1.placed').click();
-  await expect(lab.at('tray-card').first()).toContainText('comes at');
+  await expect(lab.at('tray-card').first()).toContainText('due at');
   await lab.at('hand-back').click();
   await expect(lab.at('tray-card').first()).toContainText('may be received');
 });

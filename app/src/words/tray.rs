@@ -9,14 +9,14 @@ pub const TITLE: &str = "Messages on their way";
 /// What the tray is, and what it is not.
 pub const ABOUT: &str = "They lie in the lab's own network, before the consumers; whoever asks is handed the first one. Hold: \
     it stays here until you release it. Double: it comes twice. Drop: it is lost, and the broker hands it out again after 500 ms \
-    of run time. Lose its ack: whoever handles it says so in vain, and it comes again.";
+    of run time, if it has an attempt left. Lose its ack: whoever handles it says so in vain, and it comes again.";
 
 /// Where a card of the tray is.
 pub fn card(at: &CardAt, partition: Option<u64>, loses_ack: bool) -> String {
     let mut words = match at {
         CardAt::Ready => "may be received".to_owned(),
         CardAt::Held => "held".to_owned(),
-        CardAt::Late { until_us } => format!("comes at {}", duration(*until_us)),
+        CardAt::Late { until_us } => format!("due at {}", duration(*until_us)),
         CardAt::Behind { card } => format!("with the broker, behind {card}"),
         CardAt::InHand { by } => format!("handed to {by}, not acknowledged"),
         CardAt::Dead { reason } => format!("dead letter: {reason}"),
@@ -30,7 +30,7 @@ pub fn card(at: &CardAt, partition: Option<u64>, loses_ack: bool) -> String {
 /// Where no message is.
 pub const EMPTY: &str = "No message is on its way.";
 /// Where nobody has anything left to do, and there are dead letters.
-pub const LETTERS_ALONE: &str = "Nobody has anything left to do. Redrive a dead letter: it can be read by now. Or let \
+pub const LETTERS_ALONE: &str = "Nobody has anything left to do. Redrive a dead letter (one that was unreadable is no longer). Or let \
     chance go on, and the run ends.";
 /// Where nobody has anything left to do, and the hand holds messages.
 pub const HELD_ALONE: &str = "Everybody waits for what you hold: release it.";

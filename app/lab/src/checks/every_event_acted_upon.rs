@@ -3,7 +3,7 @@
 //! Judged when everything is quiet: before that an event may be late.
 
 use super::history::History;
-use super::mail::{Delivery, Mail, Published, Stored, Trouble};
+use super::mail::{Delivery, Mail, Published, Trouble};
 use super::{Check, Finding, counted};
 use crate::event::Effect;
 use crate::names::{DEAD_LETTERS, EVENT, PROGRESS, SHIPMENTS};
@@ -50,7 +50,13 @@ fn evidence(history: &History, published: &Published) -> Vec<Evidence> {
     let mail = &history.mail;
     let id = &published.message.id;
     let mut pieces = vec![Evidence { seq: published.seq, sentence: format!("{id} is published.") }];
-    let handed = mail.deliveries.iter().rev().find(|delivery| delivery.message == *id);
+    let left_aside = mail.stored.iter().find(|stored| {
+        stored.operation == *id && stored.row.table == PROGRESS && stored.effect == Effect::Unchanged
+    });
+    let led_to_it = |delivery: &Delivery| {
+        left_aside.is_none_or(|stored| delivery.seq < stored.seq && delivery.actor == stored.actor)
+    };
+    let handed = mail.deliveries.iter().rfind(|delivery| delivery.message == *id && led_to_it(delivery));
     // What was never handed out lies behind another one that nobody can handle.
     let is_why = |trouble: &&Trouble| trouble.is_put_aside && (handed.is_none() || trouble.operation == *id);
     let aside = mail.troubles.iter().rfind(is_why);
@@ -62,10 +68,7 @@ fn evidence(history: &History, published: &Published) -> Vec<Evidence> {
         Evidence { seq: delivery.seq, sentence }
     }));
     pieces.extend(aside.map(Trouble::evidence));
-    let left_aside = |stored: &&Stored| {
-        stored.operation == *id && stored.row.table == PROGRESS && stored.effect == Effect::Unchanged
-    };
-    if let Some(stored) = mail.stored.iter().find(left_aside) {
+    if let Some(stored) = left_aside {
         let sentence =
             format!("{} knows of that version or a later one, and leaves {id} aside.", stored.actor);
         pieces.push(Evidence { seq: stored.seq, sentence });

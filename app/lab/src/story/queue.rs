@@ -21,7 +21,7 @@ pub(super) struct Queue {
     was_found: bool,
 }
 
-/// A message that the network holds back.
+/// A message that the network holds back, or has lost on its way.
 #[derive(Debug)]
 struct Late {
     message: Message,
@@ -53,6 +53,9 @@ impl Queue {
                 self.recent.push_back(entry.clone());
             }
             Event::Tray(moved) if moved.act == TrayAct::Hold => self.held(entry, &moved.message),
+            Event::Tray(moved) if moved.act == TrayAct::Drop && moved.again_at_us.is_some() => {
+                self.held(entry, &moved.message)
+            }
             // Nothing has waited for it.
             Event::Tray(moved) if moved.act == TrayAct::Release => {
                 self.late.retain(|_, late| {

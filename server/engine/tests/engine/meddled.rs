@@ -1,11 +1,11 @@
 //! What a hand did to messages strikes the card that was meant, lets the run end, and is told as it was.
 
 use lab::event::Event;
-use lab::story::{Kept, Story};
+use lab::story::{Kept, Kind, Story};
 
 use crate::harness::{nats_url, open_lab, run_at, verdict};
 use crate::nats::open_at;
-use crate::reasons::told;
+use crate::reasons::{says, told};
 
 /// Two messages are on their way.
 const SENT: &str = "schedule=recorded&choices=publisher/publish#1,publisher/publish#2";
@@ -74,4 +74,36 @@ async fn a_hand_that_outlasts_all_attempts_contradicts_no_promise() {
     let moves = format!("network/hold:order-1.placed#1{nacks},consumer-1/receive#13");
     let (_, story) = told(&format!("messages?strategy=version-requeue&consumers=1&{SENT},{moves}")).await;
     assert!(is_explained(&story), "{:#?}", story.promise);
+}
+
+async fn check(address: &str, kind: Kind, words: &str) {
+    let (_, story) = told(address).await;
+    assert!(says(&story, kind, words), "{address}: {:#?}", story.why);
+}
+
+#[tokio::test]
+async fn a_partition_that_waits_for_a_lost_message_has_protected_its_order() {
+    let address = format!("messages?strategy=partitioned&consumers=1&{SENT},network/drop:order-1.placed#1");
+    check(
+        &address,
+        Kind::Protection,
+        "The network lost a delivery of order-1.placed [5]. order-1.paid lay behind",
+    )
+    .await;
+}
+
+#[tokio::test]
+async fn a_hold_that_let_nothing_pass_is_not_blamed_for_a_swap() {
+    let moves = "network/hold:order-1.placed#1,network/release:order-1.placed#1,network/put:order-1.paid:order-1.placed#1";
+    check(&format!("messages?strategy=arrival-order&consumers=1&{SENT},{moves}"), Kind::Cause, "[7]").await;
+}
+
+#[tokio::test]
+async fn of_an_event_that_is_left_aside_twice_the_first_delivery_is_told() {
+    let asked = "customer-1/request#1,service-1/respond#1,customer-1/request#2,service-1/publish#2";
+    let moves = "network/lose-ack:order-1.placed#1,network/put:order-1.placed#1";
+    let address = format!(
+        "whole?strategy=stage-by-stage&sequence=by-version&changes=1&schedule=recorded&choices={asked},{moves}"
+    );
+    check(&address, Kind::Cause, "behind all others").await;
 }

@@ -27,7 +27,7 @@ pub struct Passage {
     away: HashMap<Text, BTreeMap<(u64, u64), Remark>>,
     /// The latest entry in which a message was handed out.
     handed_last: u64,
-    /// The entries in which a hand held a message or put it behind: that made it late only if another one came first.
+    /// The entries in which a hand put a message behind: that made it late only if another one came first.
     by_hand: HashSet<u64>,
     /// The moves that put a message in front of one that has not come yet.
     passing: Vec<Passing>,
@@ -180,10 +180,9 @@ impl Passage {
         self.go(until, late);
     }
 
-    /// A copy that was held back may come now.
+    /// A copy that was held back may come now. If no other one came meanwhile, it has kept its place.
     fn released(&mut self, message: &str) {
-        if let Some(late) = self.come(message, u64::MAX) {
-            self.by_hand.insert(late.seq);
+        if let Some(late) = self.come(message, u64::MAX).filter(|late| late.seq < self.handed_last) {
             self.go(0, late);
         }
     }

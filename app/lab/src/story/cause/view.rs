@@ -11,7 +11,7 @@ use crate::event::{Effect, Entry, Event, Message, Record};
 use crate::names::{BUFFER, STAMP, VIEW};
 use crate::story::again::{came_again, in_hand};
 use crate::story::deed::{
-    detour, field, gap, listed, mishap, mishap_words, number, operation, stored, unread, who,
+    capitalised, detour, field, gap, listed, mishap, mishap_words, number, operation, stored, unread, who,
 };
 
 /// Why an older event looked newer.
@@ -125,7 +125,8 @@ pub(super) fn wrong_in_the_end(proof: &Proof<'_>) -> Option<String> {
     let last = if aside.is_empty() { written.or_else(mishap) } else { written };
     let gap = proof.told(|entry| gap(entry, &proof.entries));
     let gap = (!gap.is_empty()).then(|| listed(&gap));
-    let last: String = aside.into_iter().chain(gap).chain(last).map(|told| format!(" {told}.")).collect();
+    let last: String =
+        aside.into_iter().chain(gap).chain(last).map(|told| format!(" {}.", capitalised(&told))).collect();
     let anew = begun_anew(proof, message);
     Some(format!(
         "The latest event of {} is {}, version {} [{seq}].{anew}{last} In the end the view {shown} [{}].",

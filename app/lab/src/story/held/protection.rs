@@ -6,7 +6,7 @@ use super::super::{Counted, Kind, Saved, Sentence, snapshot};
 use super::{DOUBLES, saga, told};
 use crate::checks::mail::is_relay;
 use crate::event::{Effect, Entry, Event, Lock, Refusal, RowRef};
-use crate::hand::TrayMove;
+use crate::hand::{TrayAct, TrayMove};
 use crate::schedule::Choice;
 
 /// The modes of a transaction in which each statement has a snapshot of its own, or none.
@@ -303,8 +303,10 @@ fn of_messages(of: Counted, entry: &Entry, example: &[Entry]) -> Option<String> 
         (Counted::WaitedBehind, Event::Delivered { message, .. }) => {
             let [held, published, _] = example else { return None };
             let Event::Tray(late) = &held.event else { return None };
+            let (did, back) =
+                if late.act == TrayAct::Drop { ("lost a delivery of", "") } else { ("held", " back") };
             format!(
-                "The network held {} back [{}]. {} lay behind it in their partition [{}] and waited until it was its turn [{seq}]: a partition is read in order",
+                "The network {did} {}{back} [{}]. {} lay behind it in their partition [{}] and waited until it was its turn [{seq}]: a partition is read in order",
                 late.message, held.seq, message.id, published.seq
             )
         }
