@@ -148,3 +148,20 @@ test('a standstill in a live run is shown while it lasts', async ({ lab }) => {
   await expect(lab.page.locator('.stage-caption')).toContainText(/buyer-1 stands still from now on, for [\d.]+\sm?s/);
   await expect(lab.state).toHaveAttribute('data-run-state', 'running');
 });
+
+test('the cure and the comparison meet the outage that a hand made', async ({ lab }) => {
+  await lab.open('/labs/outbox?strategy=publish-after-commit&orders=2&schedule=live&pace=watch');
+  await lab.at('run').click();
+  await lab.at('cut-broker').click();
+  await expect(lab.at('lift-broker')).toBeVisible();
+  await lab.at('pace-instant').click();
+  await lab.ends(90_000);
+  await lab.rules('no-event-lost', 'broken');
+  await expect(lab.page.locator('a[href^="/compare"][href*="cut"]')).toHaveCount(2);
+  await expect(lab.at('try-next')).toContainText('through the same outage');
+  await lab.another(async () => {
+    await lab.at('try-next').click();
+    await lab.at('pace-instant').click();
+  });
+  await expect(lab.page.locator('.headline')).toContainText('when relay could not reach the broker');
+});

@@ -1,5 +1,6 @@
 //! The user's hand: what it may do next (an offer), and what it does (a move).
 
+mod cut;
 mod read;
 mod tray;
 
@@ -7,6 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::event::{Load, Lock, Manner, Port, Text};
 use crate::spec::{Faults, Pace};
+pub use cut::CutMove;
 pub use tray::{Card, CardAt, KEEPS_ORDER, NETWORK, TrayAct, TrayMove};
 
 /// No move's id is longer, in bytes.

@@ -4,7 +4,8 @@ use std::collections::HashSet;
 
 use serde::{Deserialize, Serialize};
 
-use crate::event::{Entry, Event, Text};
+use crate::event::{Entry, Event, Manner, Text};
+use crate::hand::CutMove;
 
 /// How the reason begins for which a choice is passed over whose actor only waits for work.
 pub const NOTHING_FOR: &str = "there is nothing for";
@@ -146,7 +147,8 @@ pub const CHOICES_IN_ADDRESS_MAX: usize = 150;
 
 /// The schedule that a journal followed: each step at its first appearance, because that is when it was chosen.
 /// A step that had to wait appears a second time, with its answer, and is not a second choice. A choice that could not
-/// be followed was made all the same: time may have passed for it.
+/// be followed was made all the same: time may have passed for it. What a hand cut off is among them; a stall is not, because
+/// nothing but time comes of it, and a list has none.
 pub fn of_journal(entries: &[Entry]) -> Vec<Choice> {
     let mut choices = Choices::default();
     entries.iter().for_each(|entry| choices.see(entry));
@@ -171,6 +173,7 @@ pub struct Choices {
     seen: HashSet<(Text, Text)>,
     list: Vec<Choice>,
     max: Option<usize>,
+    is_live: bool,
 }
 
 impl Choices {
@@ -184,12 +187,22 @@ impl Choices {
         if self.is_full() {
             return;
         }
-        if let Event::Departed { choice, .. } = &entry.event {
-            self.list.extend(choice.parse::<Choice>().ok());
-        } else if let (Some(actor), Some(step)) = (&entry.actor, &entry.step)
-            && self.seen.insert((actor.clone(), step.clone()))
-        {
-            self.list.extend(entry.choice());
+        match (&entry.event, &entry.actor, &entry.step) {
+            (Event::Header(header), ..) => self.is_live = !header.spec.is_scheduled(),
+            (Event::Departed { choice, .. }, ..) => self.list.extend(choice.parse::<Choice>().ok()),
+            (Event::OutageBegan(began), ..) if began.by_hand && began.manner == Manner::Cut => {
+                CutMove::Cut(began.port).add_to(&mut self.list);
+            }
+            // What its time lifts in a scheduled run is lifted so in a replay, too.
+            (Event::OutageEnded(ended), ..)
+                if (ended.by_hand || self.is_live) && CutMove::leaves_down(&self.list, ended.port) =>
+            {
+                CutMove::Lift(ended.port).add_to(&mut self.list);
+            }
+            (_, Some(actor), Some(step)) if self.seen.insert((actor.clone(), step.clone())) => {
+                self.list.extend(entry.choice())
+            }
+            _ => {}
         }
     }
 

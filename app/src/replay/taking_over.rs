@@ -1,6 +1,7 @@
 //! A run by hand that begins with the moves of the run on the screen.
 
 use lab::event::{Entry, Event};
+use lab::hand::CutMove;
 use lab::matrix::with_crash;
 use lab::schedule::{self, CHOICES_IN_ADDRESS_MAX, Choice, Schedule};
 use lab::spec::{Selector, Spec};
@@ -39,7 +40,7 @@ impl Replay {
         let all = self.with_entries(schedule::of_journal).len();
         if choices.len() == all && self.state.get_untracked() == Some(State::Finished) {
             choices.truncate(all.saturating_sub(self.with_entries(left_over)));
-            choices.pop();
+            take_back(&mut choices);
         }
         self.by_hand_after(choices)
     }
@@ -54,7 +55,7 @@ impl Replay {
             Anew::WithCrash(place) => return self.crashed_at(place, choices),
             Anew::WithoutCrash(place) => Some(place.clone()),
             Anew::WithoutLastMove { or_crash } => {
-                choices.pop().filter(|_| *or_crash).map(|choice| choice.to_string())
+                take_back(&mut choices).filter(|_| *or_crash).map(|choice| choice.to_string())
             }
         };
         let mut spec = self.by_hand_after(choices)?;
@@ -79,6 +80,11 @@ impl Replay {
         let spec = self.with_entries(|entries| with_live_crashes(&spec, entries, &choices));
         Ok(Spec { schedule: Schedule::ByHand { choices }, ..spec })
     }
+}
+
+/// Takes the last move off a list. To lift an outage is none: the end of the list would do that again.
+fn take_back(choices: &mut Vec<Choice>) -> Option<Choice> {
+    std::iter::from_fn(|| choices.pop()).find(|choice| !matches!(CutMove::of(choice), Some(CutMove::Lift(_))))
 }
 
 /// How many choices nobody came to before everybody was done: they stand behind the last step.

@@ -8,6 +8,7 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use lab::event::{Event, Manner, OutageBegan, OutageEnded, Port};
+use lab::hand::CutMove;
 use lab::spec::{DATABASE_OUTAGE_KNOB, Hardship, HardshipKind, RAFT, Spec};
 use tokio::sync::Notify;
 
@@ -122,6 +123,25 @@ impl Outages {
     /// What is down, if this is.
     pub fn down(&self, port: Port) -> Option<Down> {
         self.state().down.get(&port).copied()
+    }
+
+    /// Whether a hand has this cut off.
+    pub(crate) fn is_down_by_hand(&self, port: Port) -> bool {
+        self.down(port).is_some_and(|down| down.by_hand)
+    }
+
+    /// Whether a hand may cut this off in the run of this spec.
+    pub(crate) fn may_cut(&self, spec: &Spec, port: Port) -> bool {
+        match port {
+            Port::Database => may_strike(spec, CUT_DATABASE) && self.cable.is_some(),
+            Port::Broker => may_strike(spec, CUT_BROKER),
+            Port::Node1 | Port::Node2 | Port::Node3 => {
+                let strategy = crate::strategies::find(&spec.scenario, &spec.strategy);
+                strategy.is_some_and(|strategy| strategy.about.leases)
+                    && spec.engine.locks == RAFT
+                    && self.links().is_some()
+            }
+        }
     }
 
     /// Everything that is down.
@@ -305,21 +325,11 @@ pub(crate) fn struck_before<'a>(
 pub(crate) fn need_cable(spec: &Spec) -> bool {
     let asked =
         |hardship: &Hardship| matches!(hardship.kind, HardshipKind::CutDatabase | HardshipKind::LostAnswer);
-    let is_asked = spec.knob(DATABASE_OUTAGE_KNOB) > 0 || spec.hardships.iter().any(asked);
+    let is_asked = spec.knob(DATABASE_OUTAGE_KNOB) > 0
+        || spec.hardships.iter().any(asked)
+        || CutMove::is_in(spec.schedule.choices());
     // Where no database can be cut off, a lost answer is that of somebody else.
     (is_asked || !spec.is_scheduled()) && may_strike(spec, CUT_DATABASE)
-}
-
-/// Whether a hand may cut this off in a live run of this spec, as far as the spec knows.
-pub(crate) fn may_be_cut(spec: &Spec, port: Port) -> bool {
-    match port {
-        Port::Database => may_strike(spec, CUT_DATABASE),
-        Port::Broker => may_strike(spec, CUT_BROKER),
-        Port::Node1 | Port::Node2 | Port::Node3 => {
-            let strategy = crate::strategies::find(&spec.scenario, &spec.strategy);
-            strategy.is_some_and(|strategy| strategy.about.leases) && spec.engine.locks == RAFT
-        }
-    }
 }
 
 /// Whether the spec's scenario knows this kind of hardship.

@@ -24,6 +24,8 @@ mod checkout;
 mod classics;
 #[path = "engine/cures.rs"]
 mod cures;
+#[path = "engine/cuts.rs"]
+mod cuts;
 #[path = "engine/dead_letters.rs"]
 mod dead_letters;
 #[path = "engine/decisive.rs"]

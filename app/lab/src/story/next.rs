@@ -303,11 +303,11 @@ impl Asked<'_> {
         // What a hand did stands in no spec.
         // What the seed draws strikes each strategy at steps of its own, and stays as it is.
         // And the seed may find an order that does no harm, where that of the moment did.
-        let is_telling = is_broken || !self.circumstances.seen.mishaps.struck().is_empty();
+        let seen = self.circumstances.seen;
+        let is_telling = is_broken || seen.was_cut_by_hand || !seen.mishaps.struck().is_empty();
         let is_played_again =
             self.spec.schedule.is_by_hand() || !self.spec.is_scheduled() && !self.is_drawn() && is_telling;
         let again = is_played_again.then(|| self.again()).filter(|(_, same)| *same != luck::Same::Seed);
-        let seen = self.circumstances.seen;
         let is_unlisted = |struck: &Hardship| !self.spec.hardships.iter().any(|known| known.at == struck.at);
         let may_miss =
             again.is_none() && !self.spec.is_scheduled() && seen.mishaps.struck().iter().any(is_unlisted);

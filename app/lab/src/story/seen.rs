@@ -23,7 +23,7 @@ use super::saga::Saga;
 use super::snapshot::Snapshot;
 use super::turns::Turns;
 use super::undone::Undone;
-use crate::event::{Effect, Entry, Event, Header, Port, Refusal, Text};
+use crate::event::{Effect, Entry, Event, Header, Manner, Port, Refusal, Text};
 use crate::hand::NETWORK;
 use kinds::{counted, hardship};
 use mishaps::Mishaps;
@@ -95,6 +95,8 @@ pub(super) struct Seen {
     pub cut: Option<(u64, String)>,
     /// Whether a hand made an outage: no spec says so.
     pub was_cut_by_hand: bool,
+    /// Whether one of them was a stall: no list of moves says so either.
+    pub was_stalled_by_hand: bool,
     /// Whether a hand did something to a message: only a list of moves says so.
     pub was_tray_used: bool,
     /// The first dead letter that a hand sent again, and where.
@@ -163,6 +165,7 @@ impl Seen {
             Event::OutageBegan(outage) => {
                 self.was_out.insert(outage.port);
                 self.was_cut_by_hand |= outage.by_hand;
+                self.was_stalled_by_hand |= outage.by_hand && outage.manner == Manner::Stall;
             }
             Event::Header(header) => {
                 self.stranger = stranger(header);

@@ -41,7 +41,7 @@ impl Played {
         let outcome = challenge.map(|name| view! { <ChallengeOutcome name replay shelf /> });
         start_feed(replay);
         start_story(replay);
-        effect(move || workbench.note_crashes());
+        effect(move || workbench.note_trouble());
         view! {
             <RunKeys hand=workbench.hand presenting on_run=Some(Callback::new(move |()| workbench.run())) />
             <Screen

@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use lab::catalog::{PromiseValue, StrategyCard};
+use lab::hand::CutMove;
 use lab::schedule::{self, Schedule};
 use lab::spec::{Pace, Spec};
 use lab::verdict::Verdict;
@@ -58,9 +59,9 @@ pub struct Workbench {
     instead: StoredValue<Option<Spec>>,
     /// What was on the screen before the run that is there now, the latest first, without its pace.
     played: StoredValue<Vec<Spec>>,
-    /// The spec of a live run in which somebody crashed, and one that repeats it. It is worked out by the code that shows runs,
+    /// The spec of a live run with a crash or a cut, and one that repeats it. It is worked out by the code that shows runs,
     /// which the page loads later.
-    crashed: RwSignal<Option<(Spec, Spec)>>,
+    troubled: RwSignal<Option<(Spec, Spec)>>,
 }
 
 impl Workbench {
@@ -77,7 +78,7 @@ impl Workbench {
             is_stopped: StoredValue::new(false),
             instead: StoredValue::new(None),
             played: StoredValue::new(Vec::new()),
-            crashed: RwSignal::new(None),
+            troubled: RwSignal::new(None),
         }
     }
 
@@ -301,20 +302,21 @@ impl Workbench {
         (is_list && !others.is_empty()).then_some((Spec { schedule, ..spec }, others))
     }
 
-    /// Keeps in mind how a live run in which somebody crashed comes again (tracked).
-    pub fn note_crashes(&self) {
+    /// Keeps in mind how a live run with a crash or a cut comes again (tracked).
+    pub fn note_trouble(&self) {
         let live = self.replay.run.with(|run| run.as_ref().map(|run| run.spec.clone()));
-        self.crashed.set(live.filter(|live| !live.is_scheduled()).and_then(|live| {
+        self.troubled.set(live.filter(|live| !live.is_scheduled()).and_then(|live| {
             let (moved, _) = self.same_moves()?;
-            (moved.hardships != live.hardships).then_some((live, moved))
+            (moved.hardships != live.hardships || CutMove::is_in(moved.schedule.choices()))
+                .then_some((live, moved))
         }));
     }
 
     /// What the form asks for, to be compared: with the moves that were made, where they are made by hand or a hand has
-    /// crashed somebody in a live run (tracked).
+    /// broken something in a live run (tracked).
     pub fn to_compare(&self) -> Option<Spec> {
         let spec = self.form.spec.get().ok()?;
-        if let Some((_, moved)) = self.crashed.get().filter(|(live, _)| *live == spec) {
+        if let Some((_, moved)) = self.troubled.get().filter(|(live, _)| *live == spec) {
             return Some(moved);
         }
         if !matches!(spec.schedule, Schedule::ByHand { .. }) {

@@ -56,13 +56,7 @@ impl OutageClock {
         broker: Arc<dyn Broker>,
         listener: Option<Listener>,
     ) -> Self {
-        let is_here = |port: Port| match port {
-            Port::Database => outages.cable().is_some(),
-            Port::Broker => true,
-            Port::Node1 | Port::Node2 | Port::Node3 => outages.links().is_some(),
-        };
-        let may_cut = |port: &Port| outages::may_be_cut(spec, *port) && is_here(*port);
-        let may_cut: Vec<Port> = Port::ALL.into_iter().filter(may_cut).collect();
+        let may_cut = Port::ALL.into_iter().filter(|port| outages.may_cut(spec, *port)).collect();
         let may_crash = if outages::may_strike(spec, "crash") { crashes.offered() } else { Vec::new() };
         let has_other_clocks = broker.is_reached().is_some()
             || spec.engine.locks != Engines::default().locks

@@ -3,6 +3,8 @@
 use std::collections::{HashMap, VecDeque};
 
 use lab::dice::Dice;
+use lab::event::Port;
+use lab::hand::CutMove;
 use lab::schedule::{Choice, Schedule};
 
 /// Picks the next mover of a scheduled run.
@@ -106,10 +108,15 @@ impl Chooser {
 }
 
 impl List {
-    fn of(choices: &[Choice]) -> Self {
+    /// What the list leaves cut off is lifted at its end: nobody could do that later.
+    fn of(given: &[Choice]) -> Self {
+        let mut choices = given.to_vec();
+        for port in Port::ALL.into_iter().filter(|port| CutMove::leaves_down(given, *port)) {
+            CutMove::Lift(port).add_to(&mut choices);
+        }
         let mut times = HashMap::new();
         choices.iter().for_each(|choice| *times.entry(choice.clone()).or_default() += 1);
-        Self { choices: choices.iter().cloned().collect(), times }
+        Self { choices: choices.into(), times }
     }
 
     fn next(&mut self) -> Option<Choice> {

@@ -1,7 +1,7 @@
 //! How the next mover is found: by the hand where it is waited for, else by the list or the seed.
 
 use lab::event::Event;
-use lab::hand::NETWORK;
+use lab::hand::{CutMove, NETWORK};
 use lab::schedule::{Choice, NOTHING_FOR};
 
 use super::director::Director;
@@ -20,7 +20,7 @@ const REST_US_MAX: u64 = 60_000_000;
 enum Chosen {
     /// This one; nobody, when nobody may move.
     Mover(Option<usize>),
-    /// Nobody yet: a choice was passed over, or was about the tray.
+    /// Nobody yet: a choice was passed over, or was the network's.
     Passed,
 }
 
@@ -51,7 +51,8 @@ impl Director {
 
     /// A recorded choice that cannot be followed is written down and passed over; one whose step comes later stays.
     async fn choose_by_schedule(&mut self) -> Result<Chosen, Error> {
-        if self.chooser.peek().is_some_and(|choice| choice.actor == NETWORK) && !self.may_be_moved() {
+        let is_on_tray = |choice: &Choice| choice.actor == NETWORK && CutMove::of(choice).is_none();
+        if self.chooser.peek().is_some_and(is_on_tray) && !self.may_be_moved() {
             // The move was made when somebody could move again: time passes first.
             return Ok(Chosen::Mover(None));
         }
@@ -64,10 +65,13 @@ impl Director {
                 (0..self.actors.len()).filter(|&number| self.actors[number].may_move()).collect();
             return Ok(Chosen::Mover(self.chooser.pick(&able)));
         };
-        if let Some(relay) = self.brings_card(&choice).await? {
+        if let Some(relay) = self.relay_before(&choice).await? {
             return Ok(Chosen::Mover(Some(relay)));
         }
         let followed = match choice.actor.as_str() {
+            NETWORK if let Some(made) = CutMove::of(&choice) => {
+                self.follow_cut(made).await?.map(|()| Chosen::Passed)
+            }
             NETWORK => self.follow_on_tray(&choice).await?.map(|()| Chosen::Passed),
             _ => match self.follow(&choice).await? {
                 Ok(number) => match self.fit(number, &choice) {

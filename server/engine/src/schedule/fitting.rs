@@ -4,8 +4,9 @@
 //! that comes from another strategy, knows some steps only: between them the actor takes what its strategy puts there, such
 //! as the beginning of a transaction, so that what the list is about happens in the list's order.
 
-use lab::hand::{NETWORK, TrayMove};
-use lab::names::{COMMIT, RELAY};
+use lab::event::Port;
+use lab::hand::{CutMove, NETWORK, TrayMove};
+use lab::names::{COMMIT, RELAY, WAREHOUSE};
 use lab::schedule::Choice;
 
 use super::director::Director;
@@ -55,7 +56,10 @@ impl Director {
     /// names every step and every choice that was passed over, must come to the same answer.
     pub(super) fn is_awaited_in_vain(&self, number: usize, choice: &Choice) -> bool {
         let (actor, label) = (&self.actors[number], choice.label.as_str());
+        let takes_messages = actor.name.starts_with(CONSUMER) || actor.name == WAREHOUSE;
         let is_astray = match &actor.place {
+            // The list itself ends that outage, further on.
+            Place::Resting(_) if takes_messages && self.outages.is_down_by_hand(Port::Broker) => return true,
             Place::Resting(rest) => {
                 !rest.polls && actor.name.starts_with(CONSUMER) && ![RECEIVE, WAKE].contains(&label)
             }
@@ -67,22 +71,17 @@ impl Director {
         is_astray && !self.actors.iter().any(stands_still) && self.actors.iter().any(Actor::may_move)
     }
 
-    /// Who moves before a choice about a card which is not on the tray yet. A list from a strategy without relays does
-    /// not say when they move, and what a hand did to a message would else be lost on the cure. A journal's own list names its
-    /// relays, so it is left as it is.
-    pub(super) async fn brings_card(&mut self, choice: &Choice) -> Result<Option<usize>, Error> {
-        let Some(asked) = (choice.actor == NETWORK).then(|| TrayMove::of_label(&choice.label)).flatten()
-        else {
+    /// Who moves before a choice of the network. A list from a strategy without relays does not say when they move, and what a
+    /// hand did would else be lost on the cure. A journal's own list names its relays, so it is left as it is.
+    pub(super) async fn relay_before(&mut self, choice: &Choice) -> Result<Option<usize>, Error> {
+        if choice.actor != NETWORK || !self.needs_relay(choice) {
             return Ok(None);
-        };
-        let cards = self.desk.cards(self.clock_us).unwrap_or_default();
-        let is_there = |name: &String| cards.iter().any(|card| card.name == *name);
+        }
         let relays: Vec<&Actor> = self.actors.iter().filter(|actor| actor.name.starts_with(RELAY)).collect();
         let is_known = relays.iter().any(|relay| self.chooser.knows(&relay.name));
-        let is_missed = !asked.before.iter().chain([&asked.card]).all(is_there);
         let Detour { passed, sent } = self.detour;
         let may_go_on = passed < PASSED_MAX && sent < SENT_MAX;
-        let Some(relay) = relays.first().filter(|_| is_missed && !is_known && may_go_on) else {
+        let Some(relay) = relays.first().filter(|_| !is_known && may_go_on) else {
             return Ok(None);
         };
         let wake = Choice { actor: relay.name.to_string(), label: WAKE.into(), occurrence: 1 };
@@ -96,6 +95,25 @@ impl Director {
             Some(service) => Ok(Some(service)),
             None => Ok(self.follow(&wake).await?.ok()),
         }
+    }
+
+    /// Whether a choice is about a card which is not on the tray yet, or lifts an outage of the broker that a service has met in
+    /// place of a relay.
+    fn needs_relay(&self, choice: &Choice) -> bool {
+        if CutMove::of(choice) == Some(CutMove::Lift(Port::Broker)) {
+            let has_published = |actor: &Actor| {
+                self.chooser.is_past(&Choice {
+                    actor: actor.name.to_string(),
+                    label: PUBLISH.into(),
+                    occurrence: 1,
+                })
+            };
+            return self.detour.sent == 0 && self.actors.iter().any(has_published);
+        }
+        let Some(asked) = TrayMove::of_label(&choice.label) else { return false };
+        let cards = self.desk.cards(self.clock_us).unwrap_or_default();
+        let is_there = |name: &String| cards.iter().any(|card| card.name == *name);
+        !asked.before.iter().chain([&asked.card]).all(is_there)
     }
 
     /// Whether an actor stands before a commit whose message, says the list, is sent already: no relay sees its row before that.

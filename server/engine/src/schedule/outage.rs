@@ -1,6 +1,7 @@
-//! Outages in a scheduled run: they begin and end at decided moments of run time, and before decided steps.
+//! Outages in a scheduled run: they begin and end at decided moments of run time, before decided steps, and where a list says so.
 
 use lab::event::{Manner, Port};
+use lab::hand::{BY_HAND_OUTAGE_S_MAX, CutMove};
 
 use super::director::Director;
 use super::parked::{Actor, Place};
@@ -35,6 +36,29 @@ impl Director {
             }
         }
         Ok(())
+    }
+
+    /// Begins or lifts an outage that a hand once made; why not, if that cannot be done.
+    pub(super) async fn follow_cut(&mut self, made: CutMove) -> Result<Result<(), String>, Error> {
+        let draft = match made {
+            CutMove::Cut(port) if !self.outages.may_cut(&self.spec, port) => {
+                return Ok(Err(format!("this run has no {} that can be cut off", port.name())));
+            }
+            CutMove::Cut(port) if self.outages.down(port).is_some() => {
+                return Ok(Err(format!("there is an outage of {} already", port.name())));
+            }
+            CutMove::Cut(port) => {
+                let until_us = self.clock_us + BY_HAND_OUTAGE_S_MAX * 1_000_000;
+                self.outages.begin(port, Manner::Cut, until_us, true).await?
+            }
+            CutMove::Lift(port) if self.outages.is_down_by_hand(port) => {
+                self.outages.lift(port, true).await?
+            }
+            CutMove::Lift(_) => None,
+        };
+        let Some(draft) = draft else { return Ok(Err("no such outage by hand goes on".to_owned())) };
+        self.turn_to(draft).await?;
+        self.wake_waiting(false).await.map(Ok)
     }
 
     /// Everybody is done: nothing stays down.

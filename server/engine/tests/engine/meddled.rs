@@ -34,7 +34,7 @@ async fn a_lost_message_does_not_come_again_once_its_copy_is_acknowledged() {
 }
 
 /// Whether every invariant holds in the run that is offered first, and its story.
-async fn next(story: &Story) -> (bool, Story) {
+pub async fn next(story: &Story) -> (bool, Story) {
     told(&story.next[0].address.trim_start_matches("/labs/").replace("%23", "#")).await
 }
 
@@ -76,7 +76,7 @@ async fn a_hand_that_outlasts_all_attempts_contradicts_no_promise() {
     assert!(is_explained(&story), "{:#?}", story.promise);
 }
 
-async fn check(address: &str, kind: Kind, words: &str) {
+pub async fn check(address: &str, kind: Kind, words: &str) {
     let (_, story) = told(address).await;
     assert!(says(&story, kind, words), "{address}: {:#?}", story.why);
 }

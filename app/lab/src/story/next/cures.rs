@@ -2,12 +2,13 @@
 
 use std::collections::BTreeSet;
 
-use super::luck::{Same, has_tray_moves};
+use super::luck::{Same, cuts_a_node, has_tray_moves};
 use super::{Asked, is_crowd};
 use crate::catalog::{Knob, Promise, PromiseValue, StrategyCard};
+use crate::hand::CutMove;
 use crate::knobs;
 use crate::knobs::ACKNOWLEDGED;
-use crate::spec::{HardshipKind, Spec};
+use crate::spec::Spec;
 use crate::story::Step;
 use crate::story::promise::{Circumstances, is_remedy, is_tried_with_crashes, set, titles};
 
@@ -72,10 +73,10 @@ impl Asked<'_> {
         let (again, same) = self.again();
         // Without what the seed drew, where a promise was never tried with it.
         let calm = Spec { schedule: again.schedule.clone(), ..self.spec.clone() };
-        // What a hand did to messages stands in the list alone, and finds them behind a relay too.
-        let [anew, crashing] = [self.anew(), self.anew_with_crashes()].map(|spec| {
-            if has_tray_moves(&again) { Spec { schedule: again.schedule.clone(), ..spec } } else { spec }
-        });
+        // What a hand cut off or did to messages stands in the list alone, and finds them behind a relay too.
+        let is_listed = has_tray_moves(&again) || CutMove::is_in(again.schedule.choices());
+        let [anew, crashing] = [self.anew(), self.anew_with_crashes()]
+            .map(|spec| if is_listed { Spec { schedule: again.schedule.clone(), ..spec } } else { spec });
         let [again, calm, anew, crashing] = [&again, &calm, &anew, &crashing].map(|spec| self.about(spec));
         let cure = |card| {
             if !self.has_same_steps(card) {
@@ -130,7 +131,7 @@ impl Asked<'_> {
     /// What a strategy needs to keep what broke; `None` if it promises nothing of the kind.
     fn cure<'c>(&'c self, card: &'c StrategyCard, broken: &[&str], same: Same) -> Option<Cure<'c>> {
         // Nobody can be cut off from a lock service that nobody asks.
-        if !card.leases && self.spec.hardships.iter().any(|hardship| hardship.kind == HardshipKind::CutNode) {
+        if !card.leases && cuts_a_node(self.spec) {
             return None;
         }
         let circumstances = Circumstances { card: Some(card), ..self.circumstances };
@@ -249,7 +250,11 @@ impl Asked<'_> {
         {
             text += " No strategy reads what cannot be read: to take that away may be all that helps here.";
         }
-        if self.circumstances.seen.was_cut_by_hand {
+        let is_cut_again =
+            CutMove::is_in(cure.spec.schedule.choices()) && !self.circumstances.seen.was_stalled_by_hand;
+        if is_cut_again {
+            text += " What a hand cut off is cut off again, between the same moves.";
+        } else if self.circumstances.seen.was_cut_by_hand {
             text +=
                 " The outage that a hand made is not repeated: without one, nothing may be put to the test.";
         }
@@ -266,7 +271,9 @@ impl Asked<'_> {
             text +=
                 " Nobody crashes or stands still in that run, so it may put less to the test than this one.";
         }
-        let mut step = self.step(self.titled(&title, cure.same), text, &cure.spec);
+        let title =
+            if is_cut_again { title + ", through the same outage" } else { self.titled(&title, cure.same) };
+        let mut step = self.step(title, text, &cure.spec);
         // A button has no room for a warning.
         step.spec = step.spec.filter(|_| cure.given_up.is_empty());
         step

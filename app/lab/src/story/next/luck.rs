@@ -3,7 +3,7 @@
 use super::cures::is_own;
 use super::{Asked, CROWD_KNOBS};
 use crate::catalog::{Knob, StrategyCard};
-use crate::hand::NETWORK;
+use crate::hand::{CutMove, NETWORK};
 use crate::knobs;
 use crate::names::{COMMIT, RELAY};
 use crate::schedule::Schedule;
@@ -308,7 +308,14 @@ pub(super) fn with_operator(spec: &Spec, seen: &Seen) -> Spec {
 
 /// Whether its list of moves does something to a message.
 pub(super) fn has_tray_moves(spec: &Spec) -> bool {
-    spec.schedule.choices().iter().any(|choice| choice.actor == NETWORK)
+    spec.schedule.choices().iter().any(|choice| choice.actor == NETWORK && CutMove::of(choice).is_none())
+}
+
+/// Whether a hardship or a move cuts a node of the lock service off.
+pub(super) fn cuts_a_node(spec: &Spec) -> bool {
+    let mut moves = spec.schedule.choices().iter().filter_map(CutMove::of);
+    moves.any(|made| matches!(made, CutMove::Cut(port) if port.node().is_some()))
+        || spec.hardships.iter().any(|hardship| hardship.kind == HardshipKind::CutNode)
 }
 
 /// The same hardship for a strategy that lacks its step; nothing if it has that step, or none that stands for it.

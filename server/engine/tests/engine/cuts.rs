@@ -1,0 +1,54 @@
+//! An outage by hand comes again from a list of moves, and a story tells what an outage did.
+
+use lab::canon;
+use lab::event::Event;
+use lab::schedule::{Schedule, of_journal};
+use lab::spec::Spec;
+use lab::story::Kind;
+
+use crate::harness::{open_lab, run, run_at};
+use crate::meddled::next;
+use crate::reasons::{says, told};
+
+/// A service commits its order, and finds the broker cut off so many times.
+fn unreached(times: u64) -> String {
+    let tries: String = (1..=times).map(|nth| format!(",service-1/publish#{nth}")).collect();
+    format!("schedule=recorded&choices=service-1/commit#1,network/cut:broker#1{tries},network/lift:broker#1")
+}
+
+#[tokio::test]
+async fn an_outage_in_a_list_lasts_for_its_moves_and_the_outbox_meets_it_too() {
+    assert!(told(&format!("outbox?strategy=publish-after-commit&{}", unreached(7))).await.0);
+    let (holds, story) = told(&format!("outbox?strategy=publish-after-commit&{}", unreached(8))).await;
+    assert!(!holds && story.next[0].title.ends_with("through the same outage"), "{:#?}", story.next);
+    let (holds, cure) = next(&story).await;
+    assert!(
+        holds && says(&cure, Kind::Protection, "when relay could not reach the broker"),
+        "{:#?}",
+        cure.why
+    );
+}
+
+#[tokio::test]
+async fn whatever_a_list_cuts_off_its_run_ends_and_replays() {
+    let (lab, _folder) = open_lab().await;
+    let lists = [
+        unreached(3),
+        "schedule=recorded&choices=service-1/order#1,network/cut:database#1,service-1/commit#1".to_owned(),
+        "schedule=recorded&choices=network/lift:broker#1,network/cut:node-1#1,network/cut:broker#1,network/cut:broker#2".to_owned(),
+    ];
+    for (list, store) in lists.iter().flat_map(|list| crate::harness::STORES.map(|store| (list, store))) {
+        for strategy in ["publish-after-commit", "outbox-polling"] {
+            let address = format!("/labs/outbox?strategy={strategy}&engine.store={store}&{list}");
+            let first = run_at(&lab, &address).await;
+            assert!(
+                first.len() < 60 && first.iter().any(|entry| matches!(entry.event, Event::FinalRead { .. })),
+                "{address}"
+            );
+            let Event::Header(header) = &first[0].event else { panic!("no header") };
+            let schedule = Schedule::Recorded { choices: of_journal(&first) };
+            let again = run(&lab, Spec { schedule, ..header.spec.clone() }).await;
+            assert_eq!(canon::form(&first[1..]), canon::form(&again[1..]), "{address}");
+        }
+    }
+}
