@@ -8,7 +8,7 @@
 use super::history::History;
 use super::mail::{Delivery, Happened, Mail, Published, Stored, Trouble};
 use super::{Check, Finding, counted};
-use crate::event::{Effect, Message};
+use crate::event::{Effect, Message, Outcome, Reason};
 use crate::names::{BUFFER, DEAD_LETTERS, EVENT, ORDERS, STAMP, VIEW};
 use crate::near::{HashMap, HashSet};
 use crate::verdict::Evidence;
@@ -102,9 +102,7 @@ fn unsent_evidence(history: &History, happened: &Happened<'_>) -> Vec<Evidence> 
             pieces.extend(mail.left_in_outbox(id));
         }
         if pieces.len() == 1 {
-            let of_it = mail.troubles_of(&stored.operation);
-            let troubles = of_it.filter(|trouble| trouble.seq > stored.seq && !trouble.is_of_asker);
-            pieces.extend(troubles.take(3).map(Trouble::evidence));
+            pieces.extend(kept_from_sending(history, stored));
             // Trouble before the commit would have left no order behind.
             if pieces.get(1).is_some_and(|trouble| (stored.seq + 1..trouble.seq).contains(&stored.committed))
             {
@@ -125,6 +123,23 @@ fn unsent_evidence(history: &History, happened: &Happened<'_>) -> Vec<Evidence> 
     let sentence = format!("In the end {key} is in the table, and {id} was never published.");
     pieces.push(Evidence { seq: history.seq_of(ORDERS, key), sentence });
     pieces
+}
+
+/// What befell the writer of an order afterwards. One try in vain stands for all: the event is lost by what ended them.
+fn kept_from_sending(history: &History, stored: &Stored) -> Vec<Evidence> {
+    let of_it = history.mail.troubles_of(&stored.operation);
+    let mut troubles: Vec<&Trouble> =
+        of_it.filter(|trouble| trouble.seq > stored.seq && !trouble.is_of_asker).collect();
+    troubles.dedup_by(|later, first| later.is_unreached && first.is_unreached);
+    let operation = history.operations.iter().find(|operation| operation.id == stored.operation);
+    let gave_up = match operation.and_then(|operation| operation.ended.as_ref()) {
+        Some((seq, Outcome::Refused(Reason::GaveUp))) => Some(Evidence {
+            seq: *seq,
+            sentence: format!("{} has no attempt left, and gives up.", stored.actor),
+        }),
+        _ => None,
+    };
+    troubles.into_iter().map(Trouble::evidence).chain(gave_up).take(3).collect()
 }
 
 /// The write that the view stood at when somebody came with this event, if that was its version or a later one, or, by the

@@ -208,7 +208,7 @@ pub(super) fn sentences(
     }
     // Why an invariant broke says already what the trouble was.
     told.extend(if is_broken { None } else { writes::overlap(seen, &about) });
-    protections.retain(|of| !may_be_harm(*of, broken) && !is_idle(*of, seen));
+    let protections = worth_telling(protections, broken, seen);
     let found = protections.iter().filter(|of| told.is_empty() || !writes::tells(seen, **of));
     let found = found.filter_map(|of| protection::sentence(*of, seen.sight(*of)?, &about));
     let mut guards: Vec<Sentence> = found.chain(protection::refused_insert(seen, &about)).collect();
@@ -232,6 +232,16 @@ pub(super) fn sentences(
         told.extend(untested);
     }
     told
+}
+
+/// The protections that did good, the most telling first.
+fn worth_telling(mut protections: Vec<Counted>, broken: &[&str], seen: &Seen) -> Vec<Counted> {
+    protections.retain(|of| !may_be_harm(*of, broken) && !is_idle(*of, seen));
+    // An outage is what an outbox is for; a message that came twice by it is the lesser news.
+    if seen.any(&[Counted::Outages]) {
+        protections.sort_by_key(|of| *of != Counted::KeptInOutbox);
+    }
+    protections
 }
 
 /// Adds those that are not there yet.

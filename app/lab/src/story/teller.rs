@@ -2,6 +2,7 @@
 
 mod aside;
 mod background;
+mod downtime;
 mod lapses;
 mod losses;
 mod overdue;

@@ -1,10 +1,12 @@
-//! What an actor had written and not committed when it died: the database takes it back, and nothing half done is left.
+//! What an actor had written and not committed when it died or lost its connection: the database takes it back, and nothing half done is left.
 
 use std::collections::BTreeMap;
 
 use super::Counted;
+use super::deed::step;
 use super::overlap::Find;
 use crate::event::{Effect, Entry, Event};
+use crate::names::COMMIT;
 
 /// Follows open transactions until there is an example.
 #[derive(Debug, Default)]
@@ -27,10 +29,12 @@ impl Undone {
             Event::Wrote { committed: false, .. } | Event::Stored { committed: false, .. } => {
                 self.open.entry(actor.to_owned()).or_insert_with(|| entry.clone());
             }
-            Event::Committed | Event::RolledBack | Event::EngineRefused { .. } | Event::CutOff(_) => {
+            Event::Committed | Event::RolledBack | Event::EngineRefused { .. } => {
                 self.open.remove(actor);
             }
-            Event::Crashed => {
+            // That may have gone through.
+            Event::CutOff(_) if step(entry) == COMMIT => drop(self.open.remove(actor)),
+            Event::Crashed | Event::CutOff(_) => {
                 let write = self.open.remove(actor)?;
                 self.is_found = true;
                 return Some((Counted::RolledBack, vec![write, entry.clone()]));

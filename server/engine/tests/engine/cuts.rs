@@ -7,7 +7,7 @@ use lab::spec::Spec;
 use lab::story::Kind;
 
 use crate::harness::{open_lab, run, run_at};
-use crate::meddled::next;
+use crate::meddled::{check, next};
 use crate::reasons::{says, told};
 
 /// A service commits its order, and finds the broker cut off so many times.
@@ -51,4 +51,35 @@ async fn whatever_a_list_cuts_off_its_run_ends_and_replays() {
             assert_eq!(canon::form(&first[1..]), canon::form(&again[1..]), "{address}");
         }
     }
+}
+
+#[tokio::test]
+async fn an_event_is_lost_by_what_ended_the_attempts() {
+    let address = "outbox?strategy=publish-after-commit&outage_ms=2000";
+    check(address, Kind::Cause, "gave up when its attempts had run out").await;
+    check(&format!("{address}&crash=service-1/publish#4"), Kind::Cause, "service-1 crashed").await;
+}
+
+#[tokio::test]
+async fn a_transaction_that_a_cut_rolled_back_is_told() {
+    let address = "outbox?strategy=outbox-polling&engine.store=postgres&cut-database=service-1/outbox#1";
+    check(address, Kind::Protection, "lost its connection before its commit").await;
+}
+
+#[tokio::test]
+async fn through_an_outage_the_outbox_is_told_before_the_inbox() {
+    let (_, story) = told("outbox?strategy=outbox-polling&orders=6&outage_ms=500&outage_at_ms=25").await;
+    let first = story.why.iter().find(|told| told.kind == Kind::Protection).expect("a protection");
+    assert!(
+        first.text.contains("lay in the outbox") && says(&story, Kind::Protection, "among the ids"),
+        "{:#?}",
+        story.why
+    );
+}
+
+#[tokio::test]
+async fn of_two_outages_the_one_is_told_that_did_the_harm() {
+    let cuts = "cut-database=consumer-1/remember#1,consumer-1/charge#2";
+    let address = format!("duplicates?strategy=dedup-then-effect&payments=3&engine.store=postgres&{cuts}");
+    check(&address, Kind::Trouble, "did not answer for a while [19]").await;
 }

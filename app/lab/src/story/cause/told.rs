@@ -94,10 +94,17 @@ fn never_sent(proof: &Proof<'_>, written: &Entry) -> Option<String> {
 fn around(proof: &Proof<'_>, written: &Entry) -> Vec<String> {
     let parts = [("Before that,", true), ("Then", false)].map(|(when, is_before)| {
         let is_then = |entry: &Entry| (entry.seq < written.seq) == is_before;
-        let mishaps = proof.told(|entry| deed::mishap_words(entry).filter(|_| is_then(entry)));
+        let mishaps = proof
+            .told(|entry| deed::mishap_words(entry).or_else(|| gave_up(entry)).filter(|_| is_then(entry)));
         (!mishaps.is_empty()).then(|| format!(" {when} {}", listed(&mishaps)))
     });
     parts.into_iter().flatten().collect()
+}
+
+/// Evidence of a lost event has the end of an operation only where its attempts had run out.
+fn gave_up(entry: &Entry) -> Option<String> {
+    matches!(entry.event, Event::OperationEnded { .. })
+        .then(|| format!("{} gave up when its attempts had run out", who(entry)))
 }
 
 /// What the writer of a change left out and others do: then it was no bad luck.

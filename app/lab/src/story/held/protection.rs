@@ -201,8 +201,9 @@ fn circle(example: &[Entry]) -> Option<String> {
 fn rolled_back(crash: &Entry, example: &[Entry]) -> Option<String> {
     let write = example.first()?;
     let row = wrote(write).map(|wrote| wrote.row).or_else(|| Some(stored(write)?.row))?;
+    let ended = if matches!(crash.event, Event::Crashed) { "died" } else { "lost its connection" };
     Some(format!(
-        "{} had written {row} [{}] and died before its commit [{}]: the database took it back, and nothing of that transaction is left",
+        "{} had written {row} [{}] and {ended} before its commit [{}]: the database took it back, and nothing of that transaction is left",
         who(crash),
         write.seq,
         crash.seq

@@ -2,17 +2,18 @@
 //! that did not answer, an order that came to lie in two partitions, a request that came again.
 
 use super::Teller;
+use super::downtime::Downtime;
 use super::overdue::Overdue;
 use super::unkept::Unkept;
 use crate::checks::history::request_of;
 use crate::checks::{every_event_acted_upon, every_request_answered, no_double_effect, order_kept_per_key};
-use crate::event::{Effect, Entry, Event, Message, Port, Text};
+use crate::event::{Effect, Entry, Event, Message, Text};
 use crate::knobs;
 use crate::names::{INBOX, OUTBOX, WAITS};
 use crate::near::HashMap;
+use crate::story::Sentence;
 use crate::story::claims::Claims;
 use crate::story::deed::{field, operation, step, stored, who};
-use crate::story::{Counted, Sentence};
 use crate::verdict::Ruling;
 
 /// The knobs by which the events of an order come to lie in two partitions, each with what it does.
@@ -26,8 +27,6 @@ const REKEYED: &str = "the forwarder publishes events on by their step, not by t
 /// The step in which it does, and how many of the first such steps are kept.
 const FORWARD: &str = "forward";
 const FORWARDED_MAX: usize = 250;
-/// What a move of a scheduled run takes, in microseconds of run time.
-const MOVE_US: u64 = 1_000;
 
 /// An id that went with a process.
 #[derive(Debug, Clone, Copy)]
@@ -60,10 +59,8 @@ pub(super) struct Background {
     blank: Option<(Entry, Wiped)>,
     /// A cited publication with a version that another message had already: that one, and its entry.
     twin: Option<(Entry, Text, u64)>,
-    /// The run time at which the database's first outage ended; the end of time while it lasts.
-    out_until_us: Option<u64>,
-    /// Whether anybody was cut off by it, or came to its statement the moment that it was over.
-    was_hindered: bool,
+    /// The database's outages.
+    downtime: Downtime,
     /// The first cited write, and the crash of whoever had its request in hand still.
     written: Option<(Entry, Option<Entry>)>,
     /// Whether that request was handed out again before any such crash.
@@ -83,7 +80,7 @@ pub(super) struct Background {
 impl Background {
     /// Takes one entry into account, which the verdict cites or not.
     pub fn see(&mut self, entry: &Entry, is_cited: bool) {
-        self.outage(entry);
+        self.downtime.see(entry, is_cited);
         self.claims.see(entry);
         self.overdue.see(entry);
         self.unkept.see(entry, is_cited);
@@ -150,23 +147,6 @@ impl Background {
             _ => {}
         }
     }
-
-    fn outage(&mut self, entry: &Entry) {
-        match (&entry.event, self.out_until_us) {
-            (Event::OutageBegan(began), None) if began.port == Port::Database => {
-                self.out_until_us = Some(u64::MAX)
-            }
-            (Event::OutageEnded(ended), Some(u64::MAX)) if ended.port == Port::Database => {
-                self.out_until_us = Some(entry.at_us)
-            }
-            (Event::CutOff(cut), Some(_)) => self.was_hindered |= cut.port == Port::Database,
-            (_, Some(until_us)) if !entry.sql.is_empty() && entry.actor.is_some() => {
-                self.was_hindered |=
-                    entry.began_us.unwrap_or(entry.at_us) <= until_us.saturating_add(MOVE_US);
-            }
-            _ => {}
-        }
-    }
 }
 
 impl Teller<'_> {
@@ -179,7 +159,7 @@ impl Teller<'_> {
             self.mended_in_vain(),
             self.twin(),
             self.claimed(),
-            self.database_out(),
+            self.background.downtime.told(),
             self.apart().or_else(|| self.forwarded_apart()),
             self.came_again(),
             self.dilemma(),
@@ -331,15 +311,6 @@ impl Teller<'_> {
             "A dead letter that comes back [{}] after later events of its order is either acted upon out of order or left out. To keep both, the later ones would have had to wait for it.",
             redriven.seq
         ))
-    }
-
-    fn database_out(&self) -> Option<String> {
-        let began = self.seen.sight(Counted::Outages)?.first.last()?;
-        let is_database = matches!(&began.event, Event::OutageBegan(outage) if outage.port == Port::Database);
-        let is_amid = self.cited.values().any(|cited| cited.actor.is_some() && cited.seq > began.seq);
-        (is_database && is_amid && self.background.was_hindered && !self.cited.contains_key(&began.seq)).then(|| {
-            format!("The database did not answer for a while [{}]: whoever needed it was late, or had to begin again.", began.seq)
-        })
     }
 }
 
