@@ -84,6 +84,8 @@ pub const NEEDS_A_PERSON: &str = "needs a person";
 pub const SETUP: &str = "setup";
 /// What the names of relays begin with.
 pub const RELAY: &str = "relay";
+/// Who publishes where there is no database before the broker.
+pub const PUBLISHER: &str = "publisher";
 /// The consumer of the outbox lab, where there is only one.
 pub const WAREHOUSE: &str = "warehouse";
 /// The step that commits a transaction.

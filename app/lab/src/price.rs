@@ -13,7 +13,8 @@ use crate::near::{HashMap, HashSet};
 use serde::{Deserialize, Serialize};
 
 use crate::checks::mail::{Mail, is_relay};
-use crate::event::{Entry, Event, Outcome, Pruned, Reason, Text};
+use crate::event::{Entry, Event, Outcome, Port, Pruned, Reason, Text};
+use crate::names::PUBLISHER;
 use ids::Ids;
 use outbox::Outbox;
 use partitions::Partitions;
@@ -44,7 +45,8 @@ pub struct Price {
     pub conflicts: u64,
     /// Times that the engine refused instead of doing wrong.
     pub refusals: u64,
-    /// Attempts after the first, and requests of customers that were sent again.
+    /// Attempts after the first, requests of customers that were sent again, and the tries of a relay or a publisher that did not
+    /// reach the broker.
     pub retries: u64,
     /// Statements whose work was thrown away: all that an attempt at an operation, or at a message, had sent since it began
     /// or last committed when it met with a conflict, a refusal of the engine, the death of its process or a cut, or when it
@@ -159,6 +161,9 @@ impl Meter {
             Event::Conflict { .. } | Event::Fenced { .. } => self.price.conflicts += 1,
             Event::EngineRefused { .. } => self.price.refusals += 1,
             Event::RetryPlanned { .. } => self.price.retries += 1,
+            Event::Unreachable { port } if port == Port::Broker.name() && insists(entry) => {
+                self.price.retries += 1
+            }
             Event::Crashed => self.price.crashes += 1,
             Event::Published { .. } | Event::Redriven(_) => {
                 self.price.published += 1;
@@ -275,6 +280,11 @@ impl Meter {
 fn percentile(values: &mut [u64], percent: usize) -> u64 {
     let rank = (values.len() * percent).div_ceil(100);
     if values.is_empty() { 0 } else { *values.select_nth_unstable(rank.saturating_sub(1)).1 }
+}
+
+/// Whether it is of somebody who tries the broker again and again, by no retry policy.
+fn insists(entry: &Entry) -> bool {
+    is_relay(entry) || entry.actor.as_deref() == Some(PUBLISHER)
 }
 
 #[cfg(test)]

@@ -2,6 +2,7 @@
 
 use crate::event::{Entry, Event, Message};
 use crate::knobs;
+use crate::names::PUBLISHER;
 use crate::schedule::{self, CHOICES_IN_ADDRESS_MAX, Choice, Schedule};
 use crate::sorted::Sorted;
 use crate::spec::{EVENT, Hardship, HardshipKind, Selector, Spec};
@@ -10,8 +11,6 @@ use crate::spec::{EVENT, Hardship, HardshipKind, Selector, Spec};
 const POSTGRES: &str = "postgres";
 /// For how long a machine is gone, in milliseconds of run time.
 const GONE_MS: u64 = 3_000;
-/// Who publishes where there is no database before the broker.
-const PUBLISHER: &str = "publisher";
 /// Who calls the services of a checkout, and the steps in which they do their part.
 const COORDINATOR: &str = "coordinator";
 const SERVED: [&str; 3] = ["reserve", "pay", "ship"];

@@ -61,7 +61,7 @@ impl Outbox {
                     self.peak_us = self.peak_us.saturating_add(stood_us);
                 }
             }
-            Event::FinalRead { .. } => {
+            Event::FinalRead { .. } | Event::Interrupted { .. } => {
                 // A row that was passed over waits still, however quickly the others went.
                 self.drained_us = self.drained_us.filter(|_| self.waits_us.is_empty());
                 let waited_us = self.waits_us.values().map(|since_us| entry.at_us.saturating_sub(*since_us));

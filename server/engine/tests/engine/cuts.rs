@@ -6,7 +6,7 @@ use lab::schedule::{Schedule, of_journal};
 use lab::spec::Spec;
 use lab::story::Kind;
 
-use crate::harness::{open_lab, run, run_at};
+use crate::harness::{open_lab, run, run_at, verdict};
 use crate::meddled::{check, next};
 use crate::reasons::{says, told};
 
@@ -82,4 +82,16 @@ async fn of_two_outages_the_one_is_told_that_did_the_harm() {
     let cuts = "cut-database=consumer-1/remember#1,consumer-1/charge#2";
     let address = format!("duplicates?strategy=dedup-then-effect&payments=3&engine.store=postgres&{cuts}");
     check(&address, Kind::Trouble, "did not answer for a while [19]").await;
+}
+
+#[tokio::test]
+async fn a_relays_tries_in_vain_have_a_price_and_so_has_a_row_that_waits_when_the_run_is_stopped() {
+    let (lab, _folder) = open_lab().await;
+    let entries = run_at(&lab, "/labs/outbox?strategy=outbox-polling&outage_ms=200").await;
+    let in_vain: Vec<_> =
+        entries.iter().filter(|entry| matches!(entry.event, Event::Unreachable { .. })).collect();
+    assert_eq!(verdict(&entries).price.retries, in_vain.len() as u64);
+    let mut stopped = entries[..in_vain.last().expect("a try").seq as usize].to_vec();
+    stopped.last_mut().expect("an entry").event = Event::Interrupted { reason: "stopped".into() };
+    assert!(lab::checks::judge(&stopped).price.outbox_wait_us > 100_000);
 }
