@@ -19,7 +19,7 @@ pub const IDLE_S_MAX: u64 = 600;
 /// A run that is not by hand stays paused for so many seconds, then it goes on: it holds a turn that others wait for.
 pub const PAUSED_S_MAX: u64 = 120;
 
-/// An outage that a hand injects is lifted after so many seconds: the run holds a turn that others wait for.
+/// An outage that a hand injects is lifted after so many seconds, pauses not counted: the run holds a turn that others wait for.
 pub const BY_HAND_OUTAGE_S_MAX: u64 = 60;
 
 /// The lowest load that a hand may set, in per cent: below it a run would hardly end.

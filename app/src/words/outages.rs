@@ -7,7 +7,7 @@ pub const TITLE: &str = "Break something";
 /// The buttons.
 pub const BUTTONS: &str = "Trouble in this run";
 /// Under the buttons.
-pub const ABOUT: &str = "A crash comes before the next step, if there is one, and who crashes starts again from what is stored. An outage is for this run alone, and lasts a minute at most. Connections to PostgreSQL are really cut; the networks before the broker and between the nodes of the lock service are simulated.";
+pub const ABOUT: &str = "A crash comes before the next step, if there is one, and who crashes starts again from what is stored. An outage is for this run alone, and lasts a minute at most, pauses aside. Connections to PostgreSQL are really cut; the networks before the broker and between the nodes of the lock service are simulated.";
 
 /// In place of a caption, while a crowd is at work and something cannot be reached.
 pub const GOES_ON: &str =

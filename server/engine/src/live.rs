@@ -3,6 +3,7 @@
 
 mod clock;
 mod crashes;
+mod lifts;
 mod loads;
 mod outage;
 

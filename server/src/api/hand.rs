@@ -97,7 +97,7 @@ pub const MOVE: Call = Call {
             text: "Then it goes on by itself.",
         },
         Limit {
-            name: "seconds that an injected outage lasts",
+            name: "seconds that an injected outage lasts, pauses not counted",
             max: BY_HAND_OUTAGE_S_MAX,
             text: "Then it is lifted: the run holds a turn that others wait for.",
         },

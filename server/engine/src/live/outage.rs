@@ -5,10 +5,11 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use lab::event::{Event, Manner, OutageBegan, OutageEnded, Port, Text};
-use lab::hand::{BY_HAND_OUTAGE_S_MAX, Deed, Down, HandMove, Mover, Offer};
+use lab::hand::{Deed, Down, HandMove, Mover, Offer};
 use lab::spec::{Engines, Pace, Spec};
 use tokio::time::Instant;
 
+use super::lifts::Lifts;
 use super::{Crashes, Loads};
 use crate::Error;
 use crate::bench::{EFFECT, PROVIDER_CALL};
@@ -42,7 +43,7 @@ pub struct OutageClock {
     /// Whether a real broker, a lock service or the payment provider takes part, none of which hears of the run's clock.
     has_other_clocks: bool,
     /// What a hand cut off, and when it is lifted at the latest.
-    by_hand: Vec<(Port, Instant)>,
+    lifts: Lifts,
 }
 
 impl OutageClock {
@@ -77,7 +78,7 @@ impl OutageClock {
             broker,
             is_away,
             has_other_clocks,
-            by_hand: Vec::new(),
+            lifts: Lifts::default(),
         }
     }
 
@@ -114,9 +115,10 @@ impl OutageClock {
 
     /// When there is something to do though nobody asks. While the run stands still nothing is due in it.
     fn next_look(&mut self) -> Option<Duration> {
-        let lifts = self.by_hand.iter().map(|(_, until)| *until);
-        let next =
-            lifts.chain(self.stands_until).min().map(|at| at.saturating_duration_since(Instant::now()));
+        let next = self
+            .stands_until
+            .or(self.lifts.next().map(|(_, due)| due))
+            .map(|at| at.saturating_duration_since(Instant::now()));
         if self.stands_until.is_some() {
             return next;
         }
@@ -148,9 +150,8 @@ impl OutageClock {
             self.stand_still(false);
             self.tell();
         }
-        let is_over = |(_, until): &(Port, Instant)| *until <= Instant::now();
-        while let Some(over) = self.by_hand.iter().position(is_over) {
-            let (port, _) = self.by_hand.remove(over);
+        while let Some((port, _)) = self.lifts.next().filter(|(_, due)| *due <= Instant::now()) {
+            self.lifts.forget(port);
             if let Some(draft) = self.outages.lift(port, false).await? {
                 self.recorder.write(draft).await?;
                 self.tell();
@@ -191,16 +192,13 @@ impl OutageClock {
         let done = match &asked.deed {
             Deed::Inject { port, manner } => match self.may_inject(*port, *manner) {
                 Ok(()) => {
-                    // The run's clock may stand, or go faster.
-                    let until = Instant::now() + Duration::from_secs(BY_HAND_OUTAGE_S_MAX);
-                    self.by_hand.retain(|(other, _)| other != port);
-                    self.by_hand.push((*port, until));
+                    self.lifts.plan(*port, Instant::now());
                     Ok(self.outages.begin(*port, *manner, u64::MAX, true).await?)
                 }
                 Err(refusal) => Err(refusal),
             },
             Deed::Lift { port } => {
-                self.by_hand.retain(|(other, _)| other != port);
+                self.lifts.forget(*port);
                 Ok(self.outages.lift(*port, true).await?)
             }
             Deed::Crash { actor } => self.doom(actor).map(|()| None),
@@ -234,6 +232,7 @@ impl OutageClock {
 
     /// Stops everybody before the next step, or lets them go on. No entry says so: the run time stands still, too.
     fn stand_still(&mut self, is_paused: bool) -> Option<Draft> {
+        self.lifts.pause(is_paused, Instant::now());
         let clock = self.recorder.clock();
         if !is_paused {
             clock.pause(false);
