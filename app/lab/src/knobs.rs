@@ -9,6 +9,8 @@ pub const ANOMALY: &str = "anomaly";
 pub const CONSUMERS: &str = "consumers";
 /// Crashes that the seed decides, in per cent of the steps.
 pub const CRASHES: &str = "crashes";
+/// For how long the broker cannot be reached, in milliseconds of run time.
+pub const OUTAGE_MS: &str = "outage_ms";
 /// Whether an outage of the database cuts or stalls.
 pub const DATABASE_MANNER: &str = "database_manner";
 /// After how many deliveries a message goes to the dead letters.

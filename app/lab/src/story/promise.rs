@@ -121,6 +121,7 @@ fn held(
         _ if met.or(breaks).is_some_and(|cell| asked.seen.caveats.standing.would_break(&cell.invariant)) => {
             "an order that would break it needs a person, and is not judged"
         }
+        Some(witness) if witness.knob(knobs::OUTAGE_MS) > 0 => "nobody's attempts ran out in the outage",
         Some(witness) if !witness.hardships.is_empty() => "what came did no lasting harm",
         Some(witness) if asked.takes_an_order_alone(witness) && is_put_aside => {
             "an event that nobody handled lies with the dead letters, and that counts as no loss"

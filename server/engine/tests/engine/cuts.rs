@@ -95,3 +95,10 @@ async fn a_relays_tries_in_vain_have_a_price_and_so_has_a_row_that_waits_when_th
     stopped.last_mut().expect("an entry").event = Event::Interrupted { reason: "stopped".into() };
     assert!(lab::checks::judge(&stopped).price.outbox_wait_us > 100_000);
 }
+
+#[tokio::test]
+async fn a_dual_write_that_outlives_an_outage_is_said_to_be_lucky() {
+    let (holds, story) = told("outbox?strategy=publish-after-commit&outage_ms=50").await;
+    let said = "for longer than the service tries. It held this time: nobody's attempts ran out";
+    assert!(holds && story.promise.iter().any(|pledge| pledge.text.contains(said)), "{:#?}", story.promise);
+}

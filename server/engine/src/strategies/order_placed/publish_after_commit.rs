@@ -18,6 +18,9 @@ pub const RELAY: Option<Relay> = None;
 /// The order is committed, and the process dies before it can publish.
 const DIES_BEFORE_PUBLISH: &[&str] = &["crash service-1/publish#1", "service-1/begin#1"];
 
+/// The order is committed, and the broker is away through every attempt to publish.
+const OUTLASTED: &[&str] = &["outage_ms=2000", "service-1/begin#1"];
+
 /// The first service has committed and not published; the second changes the order and publishes.
 const IS_OVERTAKEN: &[&str] = &[
     "services=2",
@@ -51,6 +54,12 @@ pub const ABOUT: About = About {
     trial: &["services=2", "lost_acks=20", "lost_confirms=20", "orders=2", "changes=2", "crashes=8"],
     promises: &[
         Cell::breaks("no-event-lost", EVERY_STORE, "a crash between commit and publish", DIES_BEFORE_PUBLISH),
+        Cell::breaks(
+            "no-event-lost",
+            EVERY_STORE,
+            "the broker is away for longer than the service tries",
+            OUTLASTED,
+        ),
         Cell::breaks(
             "no-event-lost",
             EVERY_STORE,
