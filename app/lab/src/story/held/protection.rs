@@ -44,7 +44,7 @@ pub(super) fn in_short(of: Counted) -> Option<&'static str> {
         Counted::LeftAlone => "not newer: ignored",
         Counted::Buffered => "kept for its turn",
         Counted::WaitedBehind | Counted::OneConsumer => "in its turn",
-        Counted::KeptInOutbox => "still in the outbox",
+        Counted::KeptInOutbox => "kept by the outbox",
         Counted::TooLate => "too late: refused",
         Counted::TakenBack => "taken back",
         Counted::TakenUp => "known from the log",
