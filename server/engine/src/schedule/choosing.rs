@@ -73,6 +73,9 @@ impl Director {
                 self.follow_cut(made).await?.map(|()| Chosen::Passed)
             }
             NETWORK => self.follow_on_tray(&choice).await?.map(|()| Chosen::Passed),
+            _ if let Some(wake) = self.in_place_of_a_relay(&choice) => {
+                self.follow(&wake).await?.map(|number| Chosen::Mover(Some(number)))
+            }
             _ => match self.follow(&choice).await? {
                 Ok(number) => match self.fit(number, &choice) {
                     Fit::Now => Ok(Chosen::Mover(Some(number))),

@@ -384,6 +384,9 @@ impl Director {
         if let Some(actor) = self.actors.iter_mut().find(|actor| Some(&actor.name) == draft.actor.as_ref()) {
             actor.operation.clone_from(&draft.operation);
             actor.attempt = draft.attempt;
+            if draft.step.is_some() {
+                actor.is_unreached = matches!(draft.event, Event::Unreachable { .. });
+            }
             actor.backs_off = matches!(draft.event, Event::LeaseRefused { .. } | Event::RetryPlanned { .. });
         }
         self.recorder.write(draft).await

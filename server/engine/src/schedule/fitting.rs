@@ -25,6 +25,8 @@ const CONSUMER: &str = "consumer-";
 const RECEIVE: &str = "receive";
 /// The step in which a message is sent.
 const PUBLISH: &str = "publish";
+/// The step in which somebody who was cut off asks for a new connection.
+const CONNECT: &str = "connect";
 /// Steps with which no second attempt begins unless the first one did.
 const GUARDED: [&str; 2] = ["read", "write"];
 
@@ -84,7 +86,7 @@ impl Director {
         let Some(relay) = relays.first().filter(|_| !is_known && may_go_on) else {
             return Ok(None);
         };
-        let wake = Choice { actor: relay.name.to_string(), label: WAKE.into(), occurrence: 1 };
+        let wake = wake(relay);
         // Whoever sends one message after the other is getting somewhere.
         self.detour = if relay.step.starts_with(PUBLISH) {
             Detour { passed: 0, sent: sent + 1 }
@@ -113,7 +115,28 @@ impl Director {
         let Some(asked) = TrayMove::of_label(&choice.label) else { return false };
         let cards = self.desk.cards(self.clock_us).unwrap_or_default();
         let is_there = |name: &String| cards.iter().any(|card| card.name == *name);
-        !asked.before.iter().chain([&asked.card]).all(is_there)
+        !asked.before.iter().chain([&asked.card]).all(is_there) && !self.outages.is_down_by_hand(Port::Broker)
+    }
+
+    /// Who tries the broker where a list has a relay try it in vain, and the strategy has none. A list has no time: the number of
+    /// those tries is all that says how long the outage was.
+    pub(super) fn in_place_of_a_relay(&self, choice: &Choice) -> Option<Choice> {
+        let is_missed = choice.actor.starts_with(RELAY)
+            && choice.label == PUBLISH
+            && self.outages.is_down_by_hand(Port::Broker)
+            && !self.actors.iter().any(|actor| actor.name.starts_with(RELAY));
+        let publishes = |actor: &&Actor| {
+            is_missed && actor.step.starts_with(PUBLISH) && (actor.may_move() || actor.backs_off)
+        };
+        self.actors.iter().find(publishes).map(wake)
+    }
+
+    /// Whether an actor is about to try again what the list has cut off. On its way to a later step it would use up all its
+    /// attempts, however short the outage.
+    fn tries_in_vain(&self, actor: &Actor) -> bool {
+        let needs =
+            |(step, port): (&str, Port)| actor.step.starts_with(step) && self.outages.is_down_by_hand(port);
+        actor.is_unreached && [(PUBLISH, Port::Broker), (CONNECT, Port::Database)].into_iter().any(needs)
     }
 
     /// Whether an actor stands before a commit whose message, says the list, is sent already: no relay sees its row before that.
@@ -133,7 +156,10 @@ impl Director {
         }
         let why = if actor.has_taken(choice) {
             format!("{} has taken {chosen} before", actor.name)
-        } else if self.detour.passed >= PASSED_MAX || self.chooser.lists(&actor.name, &actor.step) {
+        } else if self.detour.passed >= PASSED_MAX
+            || self.chooser.lists(&actor.name, &actor.step)
+            || self.tries_in_vain(actor)
+        {
             format!("{} comes to {} first", actor.name, actor.step)
         } else {
             self.detour.passed += 1;
@@ -141,4 +167,9 @@ impl Director {
         };
         Fit::Never(why)
     }
+}
+
+/// The choice that lets an actor take whichever step comes.
+fn wake(actor: &Actor) -> Choice {
+    Choice { actor: actor.name.to_string(), label: WAKE.into(), occurrence: 1 }
 }

@@ -48,6 +48,8 @@ pub(super) struct Actor {
     pub attempt: Option<u64>,
     /// Whether its latest entry said that it has to try again.
     pub backs_off: bool,
+    /// Whether its last step did not reach the broker or the database.
+    pub is_unreached: bool,
 }
 
 /// Where an actor stands.
@@ -115,6 +117,7 @@ impl Actor {
             operation: None,
             attempt: None,
             backs_off: false,
+            is_unreached: false,
         }
     }
 

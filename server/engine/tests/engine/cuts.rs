@@ -10,16 +10,17 @@ use crate::harness::{open_lab, run, run_at, verdict};
 use crate::meddled::{check, next};
 use crate::reasons::{says, told};
 
-/// A service commits its order, and finds the broker cut off so many times.
-fn unreached(times: u64) -> String {
-    let tries: String = (1..=times).map(|nth| format!(",service-1/publish#{nth}")).collect();
+/// A service commits its order, and somebody finds the broker cut off so many times.
+fn unreached(who: &str, times: u64) -> String {
+    let tries: String = (1..=times).map(|nth| format!(",{who}/publish#{nth}")).collect();
     format!("schedule=recorded&choices=service-1/commit#1,network/cut:broker#1{tries},network/lift:broker#1")
 }
 
 #[tokio::test]
 async fn an_outage_in_a_list_lasts_for_its_moves_and_the_outbox_meets_it_too() {
-    assert!(told(&format!("outbox?strategy=publish-after-commit&{}", unreached(7))).await.0);
-    let (holds, story) = told(&format!("outbox?strategy=publish-after-commit&{}", unreached(8))).await;
+    assert!(told(&format!("outbox?strategy=publish-after-commit&{}", unreached("service-1", 7))).await.0);
+    let (holds, story) =
+        told(&format!("outbox?strategy=publish-after-commit&{}", unreached("service-1", 8))).await;
     assert!(!holds && story.next[0].title.ends_with("through the same outage"), "{:#?}", story.next);
     let (holds, cure) = next(&story).await;
     assert!(
@@ -33,7 +34,9 @@ async fn an_outage_in_a_list_lasts_for_its_moves_and_the_outbox_meets_it_too() {
 async fn whatever_a_list_cuts_off_its_run_ends_and_replays() {
     let (lab, _folder) = open_lab().await;
     let lists = [
-        unreached(3),
+        unreached("service-1", 3),
+unreached("relay", 9),
+"schedule=recorded&choices=service-1/commit#1,network/cut:broker#1,network/hold:order-1.placed#1".to_owned(),
         "schedule=recorded&choices=service-1/order#1,network/cut:database#1,service-1/commit#1".to_owned(),
         "schedule=recorded&choices=network/lift:broker#1,network/cut:node-1#1,network/cut:broker#1,network/cut:broker#2".to_owned(),
     ];
@@ -101,4 +104,12 @@ async fn a_dual_write_that_outlives_an_outage_is_said_to_be_lucky() {
     let (holds, story) = told("outbox?strategy=publish-after-commit&outage_ms=50").await;
     let said = "for longer than the service tries. It held this time: nobody's attempts ran out";
     assert!(holds && story.promise.iter().any(|pledge| pledge.text.contains(said)), "{:#?}", story.promise);
+}
+
+#[tokio::test]
+async fn under_the_list_of_an_outbox_a_dual_write_loses_by_a_long_outage_and_not_by_a_short_one() {
+    let address = "outbox?strategy=publish-after-commit&orders=2";
+    assert!(!told(&format!("{address}&{}", unreached("relay", 9))).await.0);
+    let short = unreached("relay", 2).replace(",network/lift", ",service-1/begin#2,network/lift");
+    assert!(told(&format!("{address}&{short}")).await.0);
 }

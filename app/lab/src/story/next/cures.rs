@@ -250,8 +250,9 @@ impl Asked<'_> {
         {
             text += " No strategy reads what cannot be read: to take that away may be all that helps here.";
         }
-        let is_cut_again =
-            CutMove::is_in(cure.spec.schedule.choices()) && !self.circumstances.seen.was_stalled_by_hand;
+        let is_cut_again = self.circumstances.seen.was_cut_by_hand
+            && CutMove::is_in(cure.spec.schedule.choices())
+            && !self.circumstances.seen.was_stalled_by_hand;
         if is_cut_again {
             text += " What a hand cut off is cut off again, between the same moves.";
         } else if self.circumstances.seen.was_cut_by_hand {
