@@ -10,7 +10,7 @@ use crate::catalog::{Catalog, Knob, Promise, PromiseValue, ScenarioCard, Strateg
 use crate::checks::mail::Slot;
 use crate::checks::no_event_lost;
 use crate::checks::no_oversell;
-use crate::event::Entry;
+use crate::event::{Entry, Event};
 use crate::knobs;
 use crate::knobs::ACKNOWLEDGED;
 use crate::spec::{Hardship, HardshipKind, Spec};
@@ -121,7 +121,7 @@ fn held(
         _ if met.or(breaks).is_some_and(|cell| asked.seen.caveats.standing.would_break(&cell.invariant)) => {
             "an order that would break it needs a person, and is not judged"
         }
-        Some(witness) if witness.knob(knobs::OUTAGE_MS) > 0 => "nobody's attempts ran out in the outage",
+        Some(witness) if has_outage(witness) => "nobody's attempts ran out in the outage",
         Some(witness) if !witness.hardships.is_empty() => "what came did no lasting harm",
         Some(witness) if asked.takes_an_order_alone(witness) && is_put_aside => {
             "an event that nobody handled lies with the dead letters, and that counts as no loss"
@@ -212,6 +212,10 @@ impl Circumstances<'_> {
     /// either. Where values have names it is this very value; and where a cell says which values it is about, its witness
     /// only keeps the others out of the way, but for when messages are acknowledged, which is trouble.
     pub fn meets(&self, cell: &Promise) -> bool {
+        // A hand or a hardship makes one as well as the knob, whose own may come when the run is over.
+        if cell.witness.as_ref().is_some_and(has_outage) {
+            return self.struck("cut-broker");
+        }
         self.may_meet(cell) && self.had(cell, |hardship| self.seen.mishaps.struck_at(hardship))
     }
 
@@ -225,6 +229,9 @@ impl Circumstances<'_> {
         // Whoever drops a slot has the next one made.
         if witness.knob(knobs::SLOT_LATE) > 0 {
             return Some(has(Slot::Made) && !has(Slot::Dropped));
+        }
+        if has_outage(witness) {
+            return Some(evidence.iter().any(|entry| matches!(entry.event, Event::OperationEnded { .. })));
         }
         // Among the sales that were too many are innocent ones.
         if cell.invariant == no_oversell::CHECK.name {
@@ -297,6 +304,11 @@ impl Circumstances<'_> {
     pub fn struck(&self, kind: &str) -> bool {
         self.seen.struck.contains(&kind)
     }
+}
+
+/// Whether a witness breaks by an outage of the broker, in which somebody gives up.
+fn has_outage(witness: &Spec) -> bool {
+    witness.knob(knobs::OUTAGE_MS) > 0
 }
 
 /// Whether a knob says between which accounts money goes; one of that name without named values is an amount. What breaks with

@@ -35,8 +35,8 @@ async fn whatever_a_list_cuts_off_its_run_ends_and_replays() {
     let (lab, _folder) = open_lab().await;
     let lists = [
         unreached("service-1", 3),
-unreached("relay", 9),
-"schedule=recorded&choices=service-1/commit#1,network/cut:broker#1,network/hold:order-1.placed#1".to_owned(),
+        unreached("relay", 9),
+        "schedule=recorded&choices=service-1/commit#1,network/cut:broker#1,network/hold:order-1.placed#1".to_owned(),
         "schedule=recorded&choices=service-1/order#1,network/cut:database#1,service-1/commit#1".to_owned(),
         "schedule=recorded&choices=network/lift:broker#1,network/cut:node-1#1,network/cut:broker#1,network/cut:broker#2".to_owned(),
     ];
@@ -112,4 +112,19 @@ async fn under_the_list_of_an_outbox_a_dual_write_loses_by_a_long_outage_and_not
     assert!(!told(&format!("{address}&{}", unreached("relay", 9))).await.0);
     let short = unreached("relay", 2).replace(",network/lift", ",service-1/begin#2,network/lift");
     assert!(told(&format!("{address}&{short}")).await.0);
+}
+
+#[tokio::test]
+async fn a_promise_names_the_outage_that_came_and_none_that_did_not() {
+    for (given, is_named) in
+        [(unreached("service-1", 8), true), ("outage_ms=2000&outage_at_ms=5000".to_owned(), false)]
+    {
+        let (_, story) = told(&format!("outbox?strategy=publish-after-commit&{given}")).await;
+        assert_eq!(
+            story.promise.iter().any(|pledge| pledge.text.contains("the broker is away")),
+            is_named,
+            "{:#?}",
+            story.promise
+        );
+    }
 }
