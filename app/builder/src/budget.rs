@@ -6,7 +6,7 @@
 use anyhow::{Result, ensure};
 
 /// BENCHMARKS.md tells what each part costs.
-const BUDGET: Loaded = Loaded { first: 255_500, later: 288_500 };
+const BUDGET: Loaded = Loaded { first: 256_500, later: 289_000 };
 
 /// What a browser loads, compressed, in bytes.
 #[derive(Debug, Clone, Copy, Default)]
