@@ -25,9 +25,11 @@ mod runner;
 pub mod runs;
 pub mod scenarios;
 pub mod schedule;
+pub mod script;
 pub mod store;
 pub mod strategies;
 pub mod sweep;
+pub mod system;
 pub mod turn;
 
 use std::path::PathBuf;

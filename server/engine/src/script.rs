@@ -1,0 +1,1 @@
+//! Runs a user's SQL script in every interleaving of its sessions.

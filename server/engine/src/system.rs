@@ -1,0 +1,1 @@
+//! Runs the dashboard's standing shop.
