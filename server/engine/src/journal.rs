@@ -4,6 +4,7 @@
 //! into the next one, whichever run it belongs to. An entry reaches a feed only after its commit.
 
 mod chunk;
+pub(crate) mod clock;
 mod feed;
 mod file;
 mod keeper;
@@ -20,7 +21,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use futures::TryStreamExt;
-use lab::event::Entry;
+use lab::event::{Entry, Event};
 use lab::spec::Spec;
 use lab::verdict::Verdict;
 use lab::wire::{RunSummary, State};
@@ -34,8 +35,9 @@ use chunk::Chunk;
 pub use chunk::Lines;
 pub use feed::{CutShort, Feed};
 use file::File;
+pub(crate) use keeper::BYTES_MAX;
 pub use keeper::PINNED_BYTES_MAX;
-use keeper::{BYTES_MAX, Item, Keeper};
+use keeper::{Item, Keeper};
 use owed::Owed;
 pub(crate) use reserve::FREE_BYTES_MIN;
 use shelf::Shelf;
@@ -53,6 +55,13 @@ const RUNS_BYTES_MAX: usize = 1_000_000;
 const READERS_MAX: u32 = 4;
 /// The most entries that one page of [`Journal::entries`] gives.
 pub const PAGE_MAX: usize = 5_000;
+/// How many runs may be running or queued; one more is refused. Enough for a class of thirty.
+pub(crate) const RUNS_OPEN_MAX: usize = 256;
+/// How many more runs are accepted from those who have priority.
+pub(crate) const FIRST_OPEN_MAX: usize = 16;
+
+/// Makes the header entry for a run that ended before it wrote one.
+pub(crate) type HeaderOf = fn(&Spec) -> Option<Event>;
 
 /// What an entry that was told survives.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
@@ -77,16 +86,13 @@ pub struct Journal {
 }
 
 impl Journal {
-    /// Opens the journal in a folder that exists, and marks what an earlier process left running.
-    ///
-    /// # Errors
-    /// When the file cannot be opened or written.
-    pub async fn open(folder: &Path, durability: Durability) -> Result<Self, OpenError> {
-        Self::open_with(folder, durability, BYTES_MAX).await
-    }
-
-    /// The same with other room, in bytes of specs and compressed entries.
-    async fn open_with(folder: &Path, durability: Durability, room: i64) -> Result<Self, OpenError> {
+    /// As [`Journal::open`]. `room` limits the bytes of specs and compressed entries.
+    pub(crate) async fn open_with(
+        folder: &Path,
+        durability: Durability,
+        room: i64,
+        header_of: HeaderOf,
+    ) -> Result<Self, OpenError> {
         let path = folder.join(FILE);
         let unusable = |why: String| whole::unusable(&path, &why);
         whole::check(&path).map_err(OpenError::Data)?;
@@ -95,7 +101,8 @@ impl Journal {
         let options = SqliteConnectOptions::new().filename(&path);
         migrate(&options).await.map_err(|error| unusable(error.to_string()))?;
         let mut file = File::open(&path, durability).map_err(|error| unusable(error.to_string()))?;
-        let cut_off = recovery::finish_cut_off(&mut file).map_err(|error| unusable(error.to_string()))?;
+        let cut_off =
+            recovery::finish_cut_off(&mut file, header_of).map_err(|error| unusable(error.to_string()))?;
         if cut_off > 0 {
             tracing::warn!(
                 runs = cut_off,
@@ -106,7 +113,7 @@ impl Journal {
             SqlitePoolOptions::new().max_connections(READERS_MAX).connect_lazy_with(options.read_only(true));
         let (queue, requests) = mpsc::channel(QUEUE_MAX);
         let (shelves, owed) = (Shelves::default(), Owed::default());
-        Keeper::start(file, requests, shelves.clone(), owed.clone(), room)
+        Keeper::start(file, requests, shelves.clone(), owed.clone(), room, header_of)
             .map_err(|error| unusable(error.to_string()))?;
         Ok(Self { queue, readers, shelves, owed })
     }

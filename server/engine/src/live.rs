@@ -1,7 +1,6 @@
 //! Who waits in a live run: a look at the engine every now and then, so that the stage can show waits while they
 //! last. What nobody looked at in time is not told; a live run's waits are a sample and not a count.
 
-mod clock;
 mod crashes;
 mod lifts;
 mod loads;
@@ -13,9 +12,9 @@ use std::time::{Duration, Instant};
 use lab::event::{Event, Lock, Text};
 
 use crate::Error;
+pub use crate::journal::clock::Clock;
 use crate::recorder::{Draft, Recorder};
 use crate::store::{LockWatch, Waiting};
-pub use clock::Clock;
 pub use crashes::Crashes;
 pub use loads::{Duty, Loads, Work};
 pub use outage::OutageClock;

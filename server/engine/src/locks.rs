@@ -1,6 +1,6 @@
 //! The lock port: a service outside the database that grants a name to one client at a time.
 //!
-//! The lease table (`crate::bench`) needs no port of its own: it is a row in the run's database. Whatever stands behind
+//! The lease table needs no port of its own: it is a row in the run's database. Whatever stands behind
 //! this port has a clock of its own, so a scheduled run can decide who asks when, and not how long an answer takes.
 
 pub mod raft;

@@ -2,7 +2,7 @@
 //!
 //! The database is cut for real, between the actors and the server; the broker by the simulated network before it, and a
 //! node of the lock service by its simulated links to the others. In a scheduled run the director begins and lifts each at its run time, and a stall is its doing too: it lets no
-//! statement go. In a live run `crate::live` does, by the clock.
+//! statement go. In a live run the outage clock does.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -12,7 +12,6 @@ use lab::hand::CutMove;
 use lab::spec::{DATABASE_OUTAGE_KNOB, Hardship, HardshipKind, RAFT, Spec};
 use tokio::sync::Notify;
 
-use crate::bench::LEASE_KNOB;
 use crate::locks::{Links, LockService, raft};
 use crate::recorder::Draft;
 use crate::store::PortError;
@@ -65,8 +64,25 @@ struct State {
     is_cut_due: bool,
 }
 
+/// The faults that make sense for a run's scenario and strategy.
+#[derive(Debug)]
+pub(crate) struct SupportedFaults {
+    /// The kinds of fault that the scenario lists.
+    pub kinds: Vec<&'static str>,
+    /// Whether the strategy takes leases, so that cutting off a lock node affects it.
+    pub takes_leases: bool,
+}
+
+impl SupportedFaults {
+    /// Whether the scenario lists this kind of fault.
+    pub fn includes(&self, kind: &str) -> bool {
+        self.kinds.contains(&kind)
+    }
+}
+
 /// One run's outages. The network asks them, too.
 pub struct Outages {
+    pub(crate) supported: SupportedFaults,
     cable: Option<Arc<dyn Cable>>,
     /// The lock service, whose nodes may be cut off.
     locks: Option<Arc<dyn LockService>>,
@@ -81,8 +97,13 @@ pub struct Outages {
 }
 
 impl Outages {
-    /// What the spec asks for; the database through this cable, if it can be cut, and the nodes of this lock service.
-    pub fn new(spec: &Spec, cable: Option<Arc<dyn Cable>>, locks: Option<Arc<dyn LockService>>) -> Self {
+    /// As [`Outages::new`], with the supported faults already looked up.
+    pub(crate) fn supporting(
+        supported: SupportedFaults,
+        spec: &Spec,
+        cable: Option<Arc<dyn Cable>>,
+        locks: Option<Arc<dyn LockService>>,
+    ) -> Self {
         let stretch = spec.stretch();
         let window = |port, at: &str, lasts: &str, manner| {
             let (from_us, for_us) = (spec.knob(at) * 1_000 * stretch, spec.knob(lasts) * 1_000 * stretch);
@@ -98,8 +119,8 @@ impl Outages {
         // In a live run it is the service's own clock that counts.
         let real_us = locks.as_ref().and_then(|locks| locks.links()).map(|links| links.lease().as_micros());
         let lease_us = real_us.filter(|_| is_live).and_then(|lease_us| u64::try_from(lease_us).ok());
-        let node_us = u64::from(CUT_LEASES) * lease_us.unwrap_or(spec.knob(LEASE_KNOB) * 1_000);
-        Self { cable, locks, is_live, node_us, stretch, state, changed: Notify::new() }
+        let node_us = u64::from(CUT_LEASES) * lease_us.unwrap_or(spec.knob(lab::knobs::LEASE_MS) * 1_000);
+        Self { supported, cable, locks, is_live, node_us, stretch, state, changed: Notify::new() }
     }
 
     /// The actors begin now: what the spec has put at run times counts from here.
@@ -133,13 +154,10 @@ impl Outages {
     /// Whether a hand may cut this off in the run of this spec.
     pub(crate) fn may_cut(&self, spec: &Spec, port: Port) -> bool {
         match port {
-            Port::Database => may_strike(spec, CUT_DATABASE) && self.cable.is_some(),
-            Port::Broker => may_strike(spec, CUT_BROKER),
+            Port::Database => self.supported.includes(CUT_DATABASE) && self.cable.is_some(),
+            Port::Broker => self.supported.includes(CUT_BROKER),
             Port::Node1 | Port::Node2 | Port::Node3 => {
-                let strategy = crate::strategies::find(&spec.scenario, &spec.strategy);
-                strategy.is_some_and(|strategy| strategy.about.leases)
-                    && spec.engine.locks == RAFT
-                    && self.links().is_some()
+                self.supported.takes_leases && spec.engine.locks == RAFT && self.links().is_some()
             }
         }
     }
@@ -322,18 +340,12 @@ pub(crate) fn struck_before<'a>(
 }
 
 /// Whether this run's connections to its database may have to be cut: the spec says so, or a hand may.
-pub(crate) fn need_cable(spec: &Spec) -> bool {
+pub(crate) fn need_cable(spec: &Spec, supported: &SupportedFaults) -> bool {
     let asked =
         |hardship: &Hardship| matches!(hardship.kind, HardshipKind::CutDatabase | HardshipKind::LostAnswer);
     let is_asked = spec.knob(DATABASE_OUTAGE_KNOB) > 0
         || spec.hardships.iter().any(asked)
         || CutMove::is_in(spec.schedule.choices());
     // Where no database can be cut off, a lost answer is that of somebody else.
-    (is_asked || !spec.is_scheduled()) && may_strike(spec, CUT_DATABASE)
-}
-
-/// Whether the spec's scenario knows this kind of hardship.
-pub(crate) fn may_strike(spec: &Spec, kind: &str) -> bool {
-    crate::scenarios::find(&spec.scenario)
-        .is_some_and(|scenario| (scenario.about)().hardships.iter().any(|(known, _)| *known == kind))
+    (is_asked || !spec.is_scheduled()) && supported.includes(CUT_DATABASE)
 }

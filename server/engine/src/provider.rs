@@ -200,3 +200,11 @@ fn message(
 fn lost_io(error: std::io::Error) -> NoAnswer {
     NoAnswer(format!("the provider was not reached: {error}"))
 }
+
+/// The value of the `effect` parameter that makes a charge a call to the provider.
+const PROVIDER_CALL: u64 = 1;
+
+/// Whether a run of this spec calls the provider.
+pub(crate) fn is_used_by(spec: &lab::spec::Spec) -> bool {
+    spec.knob(lab::knobs::EFFECT) == PROVIDER_CALL
+}

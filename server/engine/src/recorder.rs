@@ -8,7 +8,7 @@ use lab::event::{ENTRIES_MAX, Entry, Event, Sql, Text};
 use tokio::sync::mpsc;
 
 use crate::Error;
-use crate::live::Clock;
+use crate::journal::clock::Clock;
 
 /// How many entries may wait for the journal before whoever writes must wait.
 pub const QUEUE_MAX: usize = 4_096;

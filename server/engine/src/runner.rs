@@ -15,7 +15,9 @@ use tokio::task::JoinSet;
 use tokio_util::sync::CancellationToken;
 
 use crate::Error;
-use crate::bench::{ACKNOWLEDGED_KNOB, Bench, INBOX_TABLE, LEASE_TABLE, Replies, Requests, Seat, Told};
+use crate::bench::{
+    ACKNOWLEDGED_KNOB, Bench, INBOX_TABLE, LEASE_TABLE, OUTBOX_TABLE, Replies, Requests, Seat, Told,
+};
 use crate::broker::Broker;
 use crate::live::{Crashes, Flights, Loads, OutageClock, Work};
 use crate::locks::LockService;
@@ -23,7 +25,7 @@ use crate::outages::Outages;
 use crate::provider::{self, Account};
 use crate::quiet::Quiet;
 use crate::recorder::{Draft, Recorder};
-use crate::scenarios::order_placed::{NUMBERS_AGAIN, OUTBOX_TABLE, SLOT_LATE};
+use crate::scenarios::order_placed::{NUMBERS_AGAIN, SLOT_LATE};
 use crate::scenarios::{self, Actor, Role, Scenario};
 use crate::schedule::chooser::Chooser;
 use crate::schedule::director::{Director, GONE, Plan};

@@ -1,6 +1,7 @@
 //! The keeper of runs: takes specs, gives each run its engines when its turn comes, and knows where each stands.
 
 mod admission;
+mod constructors;
 mod fitting;
 mod grounds;
 mod hands;
@@ -30,7 +31,6 @@ use crate::schedule::listener::Patience;
 use crate::{Config, Error, OpenError, StartError, catalog};
 pub use admission::Rank;
 use admission::{Admitted, Open};
-pub(crate) use admission::{FIRST_OPEN_MAX, RUNS_OPEN_MAX};
 pub use grounds::LOCK_FILE;
 use grounds::{ByHand, Grounds, Reserved};
 use turns::{Turn, Turns};

@@ -10,7 +10,7 @@ mod desk;
 pub mod director;
 mod fitting;
 mod hand;
-mod holders;
+pub(crate) mod holders;
 pub mod listener;
 pub mod message;
 mod outage;

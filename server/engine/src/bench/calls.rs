@@ -17,10 +17,6 @@ use crate::schedule::message::Held;
 use crate::store::WhenThere;
 use crate::store::table::Overwrite;
 
-/// The knob that says what a charge is.
-pub(crate) const EFFECT: &str = lab::knobs::EFFECT;
-/// Its value for a call to the provider.
-pub(crate) const PROVIDER_CALL: u64 = 1;
 /// The knob for lost answers that the seed decides, in per cent of the calls.
 pub(super) const LOST_KNOB: &str = "lost_answers";
 /// The knob for late answers, likewise.
@@ -131,7 +127,7 @@ impl Tools {
     }
 
     fn calls_provider(&self) -> bool {
-        self.spec.knob(EFFECT) == PROVIDER_CALL
+        crate::provider::is_used_by(&self.spec)
     }
 
     fn payment_row(&self, payment: &Message, amount: i64, version: u64) -> Fields {

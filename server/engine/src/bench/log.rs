@@ -3,9 +3,8 @@
 use lab::event::{Event, Message, Record, RowRef};
 use lab::names::OUTBOX;
 
-use super::outbox::claimed;
+use super::outbox::{OUTBOX_TABLE, claimed};
 use super::{Halt, Tools};
-use crate::scenarios::order_placed::OUTBOX_TABLE;
 use crate::store::{Answer, OfSlot, Statement};
 
 impl Tools {

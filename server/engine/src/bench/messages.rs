@@ -21,8 +21,6 @@ pub(crate) use lab::names::STAMP;
 const POISON: &str = "poison";
 /// The knob for messages that the seed poisons, in per cent.
 const POISON_KNOB: &str = lab::knobs::POISONED;
-/// The field of a message that decides its partition instead of its key.
-pub(crate) const ROUTE: &str = "routed_by";
 /// The knob for events whose first handling fails, in per cent.
 const FAILURES_KNOB: &str = "failures";
 /// The knob for what becomes of them: 1 for a retry topic.

@@ -5,9 +5,22 @@ use lab::names::{EVENT, ORDERS, OUTBOX, PARKED, PREVIOUS_EVENT, REVISION, SENT, 
 
 use super::records::{fields, integer};
 use super::{Halt, Tools};
-use crate::scenarios::order_placed::OUTBOX_TABLE;
 use crate::store::table::{Overwrite, PLACE};
-use crate::store::{Answer, Claim, Locking, Mark, Statement, WhenThere, Which};
+use crate::store::{Answer, Claim, Column, Locking, Mark, Statement, Table, WhenThere, Which};
+
+/// The outbox: what is still to be sent, in the order in which the engine numbered it.
+pub(crate) static OUTBOX_TABLE: Table = Table {
+    name: OUTBOX,
+    columns: &[
+        ("key", Column::Text),
+        (REVISION, Column::Integer),
+        ("status", Column::Text),
+        ("state", Column::Text),
+        ("claimed_by", Column::Text),
+        ("until_us", Column::Integer),
+    ],
+    numbered: true,
+};
 
 /// What the first event of an order says.
 const PLACED: &str = "placed";

@@ -11,16 +11,15 @@ use std::time::Duration;
 
 use hashbrown::{HashMap, HashSet};
 use lab::event::{Effect, Event, Lock, RowRef, Text};
+use lab::names::SETUP;
 use tokio::sync::oneshot;
 use tokio::time::{sleep, timeout};
 
 use super::Tools;
 use crate::Error;
 use crate::recorder::Draft;
-use crate::scenarios::SETUP;
 use crate::schedule::message::Held;
 use crate::store::{Answer, Isolation, Locking, Need, Statement};
-use crate::strategies::SQLITE;
 
 /// How long to wait for somebody to be heard. Whose answer was lost is never heard at all.
 const HEARD_WITHIN: Duration = Duration::from_millis(250);
@@ -205,7 +204,7 @@ impl Tools {
     }
 
     fn is_on_sqlite(&self) -> bool {
-        SQLITE.contains(&self.spec.engine.store.as_str())
+        self.spec.engine.store == "sqlite"
     }
 }
 

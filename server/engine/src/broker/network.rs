@@ -15,10 +15,11 @@ use lab::spec::HardshipKind;
 use super::named::Named;
 use super::tray::Tray;
 use super::{Broker, DeadLetter, Delivery, Place, Prospect, Refused, Taken, Topology};
-use crate::bench::ROUTE;
 use crate::outages::Outages;
 use crate::store::PortError;
 
+/// The field of a message that decides its partition instead of its key.
+pub(crate) const ROUTE: &str = "routed_by";
 /// How long a message that the network holds back is late, in microseconds of run time.
 pub const HELD_BACK_US: u64 = 60_000;
 /// From this delivery on no acknowledgement is lost, so that every run ends.

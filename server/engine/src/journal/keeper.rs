@@ -16,7 +16,7 @@ use super::shelves::Shelves;
 use crate::Error;
 
 /// What all runs together may take, in bytes of specs and compressed entries; beyond it the oldest ones go.
-pub(super) const BYTES_MAX: i64 = 512 * 1024 * 1024;
+pub(crate) const BYTES_MAX: i64 = 512 * 1024 * 1024;
 /// What pinned runs may take of it: the other half is for new ones.
 pub const PINNED_BYTES_MAX: i64 = BYTES_MAX / 2;
 /// The most requests that share one commit.
@@ -96,6 +96,7 @@ pub(super) struct Keeper {
     owed: Owed,
     /// What all runs together may take, in bytes of specs and compressed entries.
     room: i64,
+    header_of: super::HeaderOf,
 }
 
 impl Keeper {
@@ -106,8 +107,9 @@ impl Keeper {
         shelves: Shelves,
         owed: Owed,
         room: i64,
+        header_of: super::HeaderOf,
     ) -> Result<(), Error> {
-        let mut keeper = Self { file, packer: Packer::new()?, shelves, owed, room };
+        let mut keeper = Self { file, packer: Packer::new()?, shelves, owed, room, header_of };
         let work = move || {
             let mut group = Vec::with_capacity(GROUP_MAX);
             while requests.blocking_recv_many(&mut group, GROUP_MAX) > 0 {
@@ -152,7 +154,7 @@ impl Keeper {
 
     /// Ends a run in a commit of its own: that is rare, and must not fail with others.
     fn cut_off(&mut self, run: &str, reason: &str) -> Result<(), Error> {
-        let added = recovery::finish(&mut self.file, &mut self.packer, run, reason);
+        let added = recovery::finish(&mut self.file, &mut self.packer, run, reason, self.header_of);
         let kept = added.map(|added| {
             if let (Some(added), Some(shelf)) = (added, self.shelves.get(run)) {
                 shelf.put(Arc::new(added));
@@ -233,7 +235,9 @@ impl Keeper {
             self.owed.note(false);
         }
         while let Some(run) = self.owed.next() {
-            if let Err(error) = recovery::finish(&mut self.file, &mut self.packer, &run, OWED_REASON) {
+            if let Err(error) =
+                recovery::finish(&mut self.file, &mut self.packer, &run, OWED_REASON, self.header_of)
+            {
                 self.reopen();
                 return Err(error);
             }

@@ -4,7 +4,7 @@
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use crate::runs::{FIRST_OPEN_MAX, RUNS_OPEN_MAX};
+use super::{FIRST_OPEN_MAX, RUNS_OPEN_MAX};
 
 /// How many are remembered: as many as may go on or wait. A restart would find them all.
 const RUNS_MAX: usize = RUNS_OPEN_MAX + FIRST_OPEN_MAX;

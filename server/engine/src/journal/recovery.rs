@@ -9,21 +9,21 @@ use lab::spec::Spec;
 use lab::wire::State;
 use rusqlite::{OptionalExtension, Row, params};
 
+use super::HeaderOf;
 use super::chunk::{Chunk, Packer};
 use super::file::{self, File};
 use crate::Error;
 use crate::recorder::Draft;
-use crate::runner::header;
 
 /// Why such a run ended.
 const REASON: &str = "the program ended before the run did";
 
 /// Finishes what was cut off. Returns how many runs that were.
-pub(super) fn finish_cut_off(file: &mut File) -> Result<usize, Error> {
+pub(super) fn finish_cut_off(file: &mut File, header_of: HeaderOf) -> Result<usize, Error> {
     let mut packer = Packer::new()?;
     let runs = cut_off(file)?;
     for run in &runs {
-        if let Err(error) = finish(file, &mut packer, run, REASON) {
+        if let Err(error) = finish(file, &mut packer, run, REASON, header_of) {
             // One run that cannot be read must not keep the others from being there.
             tracing::warn!(run, %error, "a run that was cut off could not be judged");
             file::mark(file.connection(), run, State::Interrupted, None)?;
@@ -43,6 +43,7 @@ pub(super) fn finish(
     packer: &mut Packer,
     run: &str,
     reason: &str,
+    header_of: HeaderOf,
 ) -> Result<Option<Chunk>, Error> {
     let mut judge = Judge::default();
     let (mut last, mut interrupted, mut verdict) = (None::<Entry>, false, None);
@@ -60,7 +61,7 @@ pub(super) fn finish(
     let mut added = Vec::new();
     // A run that never began has no entries at all, and a journal begins with its header.
     if last.is_none()
-        && let Some(header) = header::of_unbegun(&read_spec(file, run)?)
+        && let Some(header) = header_of(&read_spec(file, run)?)
     {
         let header = follow(None, header);
         judge.see(&header);

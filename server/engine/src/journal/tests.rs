@@ -26,9 +26,25 @@ impl Drop for Folder {
     }
 }
 
+fn header_of(spec: &Spec) -> Option<Event> {
+    Some(Event::Header(Box::new(lab::event::Header {
+        spec: spec.clone(),
+        catalog: String::new(),
+        program: String::new(),
+        engines: Default::default(),
+        actors: Vec::new(),
+        invariants: Vec::new(),
+        remarks: Vec::new(),
+    })))
+}
+
 fn run(id: &str) -> RunSummary {
-    let catalog = crate::catalog::catalog(Default::default());
-    let spec = Spec::read(&serde_json::json!({}), &catalog).expect("defaults are a spec");
+    let spec = serde_json::json!({
+        "version": 1, "lab": "concurrency", "scenario": "stock", "strategy": "unprotected", "workload": {},
+        "retry": lab::retry::Retry::default(), "engine": lab::spec::Engines::default(),
+        "schedule": { "kind": "live" }, "pace": "instant", "seed": 1,
+    });
+    let spec = serde_json::from_value(spec).expect("a spec");
     RunSummary {
         id: id.into(),
         state: State::Running,
@@ -82,7 +98,7 @@ async fn nearly_full_and(folder: &Folder, besides: &str) -> Journal {
     let readers = SqlitePoolOptions::new().connect_lazy_with(options.read_only(true));
     let (queue, requests) = mpsc::channel(QUEUE_MAX);
     let (shelves, owed) = (Shelves::default(), Owed::default());
-    Keeper::start(file, requests, shelves.clone(), owed.clone(), BYTES_MAX).expect("it starts");
+    Keeper::start(file, requests, shelves.clone(), owed.clone(), BYTES_MAX, header_of).expect("it starts");
     Journal { queue, readers, shelves, owed }
 }
 
@@ -208,7 +224,7 @@ async fn a_full_disk_is_told_in_a_sentence_with_the_remedy() {
 async fn the_oldest_run_that_is_not_pinned_makes_room() {
     let folder = Folder::new("pinned");
     // Any entry is more than a byte, so whatever may go goes whenever a run ends.
-    let journal = Journal::open_with(&folder.0, Durability::Process, 1).await.expect("it opens");
+    let journal = Journal::open_with(&folder.0, Durability::Process, 1, header_of).await.expect("it opens");
     for id in ["a", "b", "c"] {
         journal.create(&run(id)).await.expect("it is made");
         journal.append(id, &[large(1)]).await.expect("it is taken");
@@ -251,7 +267,8 @@ async fn a_feed_of_a_run_that_is_forgotten_meanwhile_does_not_say_that_this_was_
 #[tokio::test]
 async fn a_long_spec_takes_room_like_entries() {
     let folder = Folder::new("room-for-specs");
-    let journal = Journal::open_with(&folder.0, Durability::Process, 150_000).await.expect("it opens");
+    let journal =
+        Journal::open_with(&folder.0, Durability::Process, 150_000, header_of).await.expect("it opens");
     for id in ["a", "b"] {
         let mut long = run(id);
         long.spec.scenario = "x".repeat(100_000);

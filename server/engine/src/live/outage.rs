@@ -12,9 +12,8 @@ use tokio::time::Instant;
 use super::lifts::Lifts;
 use super::{Crashes, Loads};
 use crate::Error;
-use crate::bench::{EFFECT, PROVIDER_CALL};
 use crate::broker::Broker;
-use crate::outages::{self, Outages};
+use crate::outages::Outages;
 use crate::recorder::{Draft, Recorder};
 use crate::schedule::listener::{HandRefusal, Listener};
 
@@ -58,10 +57,10 @@ impl OutageClock {
         listener: Option<Listener>,
     ) -> Self {
         let may_cut = Port::ALL.into_iter().filter(|port| outages.may_cut(spec, *port)).collect();
-        let may_crash = if outages::may_strike(spec, "crash") { crashes.offered() } else { Vec::new() };
+        let may_crash = if outages.supported.includes("crash") { crashes.offered() } else { Vec::new() };
         let has_other_clocks = broker.is_reached().is_some()
             || spec.engine.locks != Engines::default().locks
-            || spec.knob(EFFECT) == PROVIDER_CALL;
+            || crate::provider::is_used_by(spec);
         let patience = listener.as_ref().map_or(Duration::ZERO, Listener::longest_pause);
         let (pace, stands_until, is_away) = (spec.pace, None, false);
         Self {

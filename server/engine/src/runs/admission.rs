@@ -10,13 +10,8 @@ use tokio_util::sync::CancellationToken;
 use super::Lab;
 use super::turns::Turn;
 use crate::StartError;
+use crate::journal::{FIRST_OPEN_MAX, RUNS_OPEN_MAX};
 use crate::schedule::listener::{Hand, Listener};
-
-/// How many runs may go on or wait; one more is refused. A class of thirty may each have some.
-pub(crate) const RUNS_OPEN_MAX: usize = 256;
-
-/// So many more are taken of those that come first.
-pub(crate) const FIRST_OPEN_MAX: usize = 16;
 
 /// What the specs of all these runs may take together, in bytes of JSON: only a long recorded schedule takes any, and in memory
 /// it takes six times as much, twice while its run goes on.

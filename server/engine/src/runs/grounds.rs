@@ -8,7 +8,7 @@ use lab::spec::{RAFT, Spec, ZOOKEEPER};
 use provider::Provider;
 use tokio::sync::OnceCell;
 
-use crate::bench::{EFFECT, LEASE_KNOB, PROVIDER_CALL, kept_us};
+use crate::bench::{LEASE_KNOB, kept_us};
 use crate::broker::Broker;
 use crate::broker::embedded::Embedded;
 use crate::broker::nats::Nats;
@@ -177,7 +177,7 @@ impl Grounds {
         if let Some(reserved) = reserved {
             let opened = PostgresGround::open(self.database()?, id, reserved, scheduled).await;
             let mut ground = opened.map_err(broken)?;
-            if crate::outages::need_cable(spec) {
+            if crate::outages::need_cable(spec, &super::constructors::supported_faults(spec)) {
                 ground.lay_cable().await.map_err(broken)?;
             }
             return Ok(Arc::new(ground));
@@ -226,7 +226,7 @@ impl Grounds {
 
     /// An account at the payment provider for this run alone, if its charges are calls.
     pub async fn account(&self, id: &str, spec: &Spec) -> Result<Option<Account>, StartError> {
-        if spec.knob(EFFECT) != PROVIDER_CALL {
+        if !crate::provider::is_used_by(spec) {
             return Ok(None);
         }
         let started = self.provider.get_or_try_init(Provider::start).await;

@@ -10,7 +10,7 @@ mod knobs;
 pub(super) use self::knobs::outsider as outsider_knob;
 
 use lab::event::{Message, Outcome, Reason, Refusal, RowRef, Value};
-use lab::names::{EVENT, ORDERS, OUTBOX, PREVIOUS_EVENT, RELAY, REVISION, SHIPMENTS, WAREHOUSE};
+use lab::names::{EVENT, ORDERS, PREVIOUS_EVENT, RELAY, REVISION, SHIPMENTS, WAREHOUSE};
 use lab::spec::Spec;
 use smol_str::format_smolstr;
 
@@ -18,8 +18,8 @@ use super::acting::OUTSIDER_KNOB;
 use super::{About, Actor, Life, Only, Role, Scenario, acting, no_rows};
 use crate::Error;
 use crate::bench::{
-    Bench, Delivery, Halt, INBOX_TABLE, Isolation, PROGRESS_TABLE, REMOVES_SENT_KNOB, UNASKED_KNOB, event_of,
-    fields,
+    Bench, Delivery, Halt, INBOX_TABLE, Isolation, OUTBOX_TABLE, PROGRESS_TABLE, REMOVES_SENT_KNOB,
+    UNASKED_KNOB, event_of, fields,
 };
 use crate::outages::{CUT_BROKER, CUT_DATABASE};
 use crate::store::{Column, Table};
@@ -35,20 +35,6 @@ pub(crate) static ORDERS_TABLE: Table = Table {
         (PREVIOUS_EVENT, Column::Text),
     ],
     numbered: false,
-};
-
-/// The outbox: what is still to be sent, in the order in which the engine numbered it.
-pub(crate) static OUTBOX_TABLE: Table = Table {
-    name: OUTBOX,
-    columns: &[
-        ("key", Column::Text),
-        (REVISION, Column::Integer),
-        ("status", Column::Text),
-        ("state", Column::Text),
-        ("claimed_by", Column::Text),
-        ("until_us", Column::Integer),
-    ],
-    numbered: true,
 };
 
 /// The shipments: one row for each time that the warehouse acted.

@@ -12,7 +12,8 @@ use lab::names::{SOURCE_VERSION, VIEW};
 
 use super::{About, Actor, Life, Only, Role, Scenario, acting, no_rows};
 use crate::Error;
-use crate::bench::{ACKNOWLEDGED_KNOB, BUFFER_TABLE, Bench, ROUTE, STAMP, fields, integer};
+use crate::bench::{ACKNOWLEDGED_KNOB, BUFFER_TABLE, Bench, STAMP, fields, integer};
+use crate::broker::network::ROUTE;
 use crate::store::{Column, Table};
 use crate::strategies::{Play, Strategy};
 

@@ -9,6 +9,7 @@
 use lab::catalog::Knob;
 use lab::dice::Dice;
 use lab::event::{Message, Value};
+use lab::knobs::EFFECT;
 use lab::names::{LEDGER, PAYMENTS};
 use smol_str::format_smolstr;
 
@@ -17,7 +18,7 @@ use super::{
     About, Actor, Life, Only, Role, Scenario, acting, database_outage, knob, named, no_rows, or_at_zero,
 };
 use crate::Error;
-use crate::bench::{Bench, EFFECT, INBOX_TABLE, KEPT, ONE_SNAPSHOT_KNOB, fields};
+use crate::bench::{Bench, INBOX_TABLE, KEPT, ONE_SNAPSHOT_KNOB, fields};
 use crate::outages::{CUT_BROKER, CUT_DATABASE};
 use crate::store::{Column, Table};
 use crate::strategies::{Play, Strategy};

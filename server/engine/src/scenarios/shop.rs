@@ -13,12 +13,12 @@ use lab::names::RELAY;
 use lab::spec::Spec;
 use smol_str::format_smolstr;
 
-use super::order_placed::{ORDERS_TABLE, OUTBOX_TABLE, SHIPMENTS_TABLE};
+use super::order_placed::{ORDERS_TABLE, SHIPMENTS_TABLE};
 use super::{About, Actor, Life, Only, Role, Scenario, acting, no_rows, order_placed};
 use crate::Error;
 use crate::bench::{
-    Asked, Bench, HANDED_ON_KNOB, Halt, INBOX_TABLE, PROGRESS_TABLE, QUEUE_KNOB, RECEIPT_KNOB, REQUEST_KNOB,
-    REQUESTS_TABLE, Recognises, Reply, SEQUENCE_KNOB,
+    Asked, Bench, HANDED_ON_KNOB, Halt, INBOX_TABLE, OUTBOX_TABLE, PROGRESS_TABLE, QUEUE_KNOB, RECEIPT_KNOB,
+    REQUEST_KNOB, REQUESTS_TABLE, Recognises, Reply, SEQUENCE_KNOB,
 };
 use crate::outages::{CUT_BROKER, CUT_DATABASE};
 use crate::strategies::{Play, Strategy};

@@ -18,6 +18,7 @@ use crate::bench::{
     TRANSACTION_KNOB, WRITING_KNOB,
 };
 use crate::outages::CUT_NODE;
+pub use crate::schedule::holders::is_unit_of;
 use crate::strategies::{Play, Strategy};
 
 /// Each purchase takes one unit: enough for every lesson here, and easy to count along.
@@ -230,12 +231,6 @@ pub fn unit_rows(products: &[CounterRow]) -> Vec<CounterRow> {
         })
     };
     products.iter().flat_map(units).collect()
-}
-
-/// Whether a row is one of a product's units.
-pub fn is_unit_of(unit: &RowRef, product: &RowRef) -> bool {
-    let behind = unit.key.strip_prefix(product.key.as_str()).unwrap_or_default();
-    unit.table == product.table && behind.starts_with('.')
 }
 
 /// The buyers in order, then whoever does not take part in the strategy, then whoever takes the buyers' commands.

@@ -5,9 +5,7 @@
 
 use std::collections::BTreeMap;
 
-use lab::event::Lock;
-
-use crate::scenarios::stock::is_unit_of;
+use lab::event::{Lock, RowRef};
 
 /// Declared locks, and by whom each is held until its transaction ends.
 #[derive(Debug, Default)]
@@ -46,10 +44,14 @@ fn is_part(unit: &Lock, product: &Lock) -> bool {
     matches!((unit, product), (Lock::Row { row: unit }, Lock::Unit { of: product }) if is_unit_of(unit, product))
 }
 
+/// Whether a row is one of a product's units.
+pub fn is_unit_of(unit: &RowRef, product: &RowRef) -> bool {
+    let behind = unit.key.strip_prefix(product.key.as_str()).unwrap_or_default();
+    unit.table == product.table && behind.starts_with('.')
+}
+
 #[cfg(test)]
 mod tests {
-    use lab::event::RowRef;
-
     use super::*;
 
     fn row(key: &str) -> Lock {
