@@ -41,15 +41,15 @@ use lab::spec::Spec;
 use smol_str::format_smolstr;
 
 use crate::Error;
-use crate::broker::network::Network;
-use crate::live::{Crashes, Work};
-use crate::locks::{LockClient, LockService};
-use crate::outages::Outages;
-use crate::provider::Account;
-use crate::recorder::Draft;
+use crate::backends::broker::network::Network;
+use crate::backends::locks::{LockClient, LockService};
+use crate::backends::outages::Outages;
+use crate::backends::provider::Account;
+use crate::backends::store::{Answer, Ground, Listener, Need, Session, Statement};
+use crate::journal::recorder::Draft;
+use crate::schedule::live::{Crashes, Work};
 use crate::schedule::message::Held;
-use crate::store::{Answer, Ground, Listener, Need, Session, Statement};
-use crate::turn::Turn;
+use crate::schedule::turn::Turn;
 
 pub(crate) use batch::{ACKNOWLEDGED_KNOB, TOGETHER_KNOB};
 pub(crate) use buffer::BUFFER_TABLE;
@@ -59,8 +59,8 @@ pub use checkout::{End, Service};
 
 pub use accounts::{Accounts, Change, Transfer, in_key_order};
 
-pub use crate::broker::Delivery;
-pub use crate::store::{Isolation, Locking};
+pub use crate::backends::broker::Delivery;
+pub use crate::backends::store::{Isolation, Locking};
 pub use calls::attempt_of;
 pub use commands::{Command, Replies};
 pub use halt::Halt;

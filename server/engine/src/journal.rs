@@ -9,6 +9,7 @@ mod feed;
 mod file;
 mod keeper;
 mod owed;
+pub mod recorder;
 mod recovery;
 mod reserve;
 mod shelf;

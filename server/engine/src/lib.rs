@@ -1,45 +1,44 @@
 //! Runs experiments on real backends.
 //!
-//! Start reading at [`runs`] (who keeps runs), then [`runner`] (one run), [`bench`] (what an actor may touch),
-//! [`schedule`] (who moves next), [`store`] (the databases), [`broker`] (the messages), [`locks`] (the lock services),
-//! [`provider`] (the payment provider), [`strategies`] and [`scenarios`] (what is tried), [`lessons`] and [`challenges`]
-//! (in which order to learn it), and [`journal`] (what is kept and told).
+//! The crate is a stack of layers. Each imports only those below it, by their real paths.
+//!
+//! | layer | job |
+//! |---|---|
+//! | [`search`] | many runs for one answer |
+//! | [`runs`], [`script`], [`system`] | admit and execute a run, a user's SQL script, the dashboard's shop |
+//! | [`content`] | scenarios, lessons, challenges, the catalog |
+//! | [`strategies`] | the code under test, one file each |
+//! | [`mod@bench`] | the steps that an actor can take |
+//! | [`schedule`] | which actor moves next |
+//! | [`backends`] | databases, brokers, lock services, the payment provider |
+//! | [`journal`] | records, stores and publishes entries |
 
+pub mod backends;
 pub mod bench;
-pub mod broker;
-pub mod catalog;
-pub mod challenges;
-mod designs;
-pub mod explore;
+pub mod content;
 pub mod journal;
-pub mod lessons;
-pub mod live;
-pub mod locks;
-pub mod matrix;
-pub mod outages;
-pub mod proofs;
-pub mod provider;
-pub mod quiet;
-pub mod recorder;
-mod runner;
 pub mod runs;
-pub mod scenarios;
 pub mod schedule;
 pub mod script;
-pub mod store;
+pub mod search;
 pub mod strategies;
-pub mod sweep;
 pub mod system;
-pub mod turn;
 
 use std::path::PathBuf;
 
 use lab::spec::Fault;
 
 pub use journal::{CutShort, Feed, Lines, PINNED_BYTES_MAX};
-pub use runner::header::actors;
+pub use runs::runner::header::actors;
 pub use runs::{Forgetting, LOCK_FILE, Lab, Rank};
 pub use schedule::listener::{HandRefusal, Patience};
+
+// Short paths for other crates. Code in this crate imports by the real path, so that its layer is visible.
+pub use backends::{broker, locks, outages, provider, store};
+pub use content::{catalog, challenges, lessons, proofs, scenarios};
+pub use journal::recorder;
+pub use schedule::{live, quiet, turn};
+pub use search::{explore, matrix, sweep};
 
 /// What the lab is opened with.
 #[derive(Debug, Clone, Default)]

@@ -8,6 +8,7 @@ mod hands;
 mod headless;
 mod keeping;
 mod leftovers;
+pub(crate) mod runner;
 mod turns;
 
 use std::collections::HashMap;
@@ -24,11 +25,12 @@ use tokio_util::sync::{CancellationToken, DropGuard};
 use tokio_util::task::TaskTracker;
 use uuid::Uuid;
 
+use crate::content::catalog;
+use crate::journal::recorder::{self, Recorder};
 use crate::journal::{self, Durability, Feed, Journal};
-use crate::recorder::{self, Recorder};
-use crate::runner::Run;
+use crate::runs::runner::Run;
 use crate::schedule::listener::Patience;
-use crate::{Config, Error, OpenError, StartError, catalog};
+use crate::{Config, Error, OpenError, StartError};
 pub use admission::Rank;
 use admission::{Admitted, Open};
 pub use grounds::LOCK_FILE;

@@ -6,7 +6,7 @@ use lab::event::{Counter, Event, RowRef, Sale, Text};
 
 use super::{Halt, Purchase, Tools, Written};
 use crate::Error;
-use crate::store::{Guard, Statement};
+use crate::backends::store::{Guard, Statement};
 
 /// One transfer: so much money from one account to another.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -4,8 +4,8 @@ use lab::event::{Refusal, Sql};
 
 use super::{Halt, Tools};
 use crate::Error;
-use crate::store::{Answer, PortError, Statement};
-use crate::turn::Turn;
+use crate::backends::store::{Answer, PortError, Statement};
+use crate::schedule::turn::Turn;
 
 /// The engine answered with an error.
 pub(super) struct Refused {

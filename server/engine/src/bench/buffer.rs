@@ -7,7 +7,7 @@ use lab::names::{BUFFER, VIEW};
 use super::outbox::claimed;
 use super::records::{fields, on_view, version};
 use super::{Halt, STAMP, Tools};
-use crate::store::{Column, Locking, Statement, Table, WhenThere, Which};
+use crate::backends::store::{Column, Locking, Statement, Table, WhenThere, Which};
 
 /// The buffer: events that came before their predecessors, by order and version. `since_us` is run time.
 pub const BUFFER_TABLE: Table = Table {

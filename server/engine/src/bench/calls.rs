@@ -12,10 +12,10 @@ use lab::spec::HardshipKind;
 use super::records::fields;
 use super::{Delivery, Halt, Tools};
 use crate::Error;
-use crate::provider::{Answered, CHARGES_PATH, Call, Circumstances};
+use crate::backends::provider::{Answered, CHARGES_PATH, Call, Circumstances};
+use crate::backends::store::WhenThere;
+use crate::backends::store::table::Overwrite;
 use crate::schedule::message::Held;
-use crate::store::WhenThere;
-use crate::store::table::Overwrite;
 
 /// The knob for lost answers that the seed decides, in per cent of the calls.
 pub(super) const LOST_KNOB: &str = "lost_answers";
@@ -127,7 +127,7 @@ impl Tools {
     }
 
     fn calls_provider(&self) -> bool {
-        crate::provider::is_used_by(&self.spec)
+        crate::backends::provider::is_used_by(&self.spec)
     }
 
     fn payment_row(&self, payment: &Message, amount: i64, version: u64) -> Fields {
@@ -166,7 +166,7 @@ impl Tools {
     async fn take_answer(
         &mut self,
         mut call: Call,
-        early: Option<Result<Answered, crate::provider::NoAnswer>>,
+        early: Option<Result<Answered, crate::backends::provider::NoAnswer>>,
         patience: Duration,
         is_lost: bool,
     ) -> Result<Answered, Halt> {

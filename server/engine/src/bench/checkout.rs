@@ -13,8 +13,8 @@ use lab::spec::HardshipKind;
 use super::calls::LOST_KNOB;
 use super::outbox::claimed;
 use super::{Halt, Tools, fields};
-use crate::store::table::Overwrite;
-use crate::store::{Locking, Statement, Table, WhenThere, Which};
+use crate::backends::store::table::Overwrite;
+use crate::backends::store::{Locking, Statement, Table, WhenThere, Which};
 
 /// The knob for calls that never reach their service, in per cent.
 const UNANSWERED_KNOB: &str = "unanswered";
@@ -249,10 +249,10 @@ fn keeping(keep: &'static [(&'static str, &'static str)]) -> Overwrite {
 pub(crate) static SAGAS_TABLE: Table = Table {
     name: SAGAS,
     columns: &[
-        ("state", crate::store::Column::Text),
-        ("next", crate::store::Column::Text),
-        ("coordinator", crate::store::Column::Text),
-        ("previous_next", crate::store::Column::Text),
+        ("state", crate::backends::store::Column::Text),
+        ("next", crate::backends::store::Column::Text),
+        ("coordinator", crate::backends::store::Column::Text),
+        ("previous_next", crate::backends::store::Column::Text),
     ],
     numbered: false,
 };

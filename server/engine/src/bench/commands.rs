@@ -10,7 +10,7 @@ use lab::names::TAKEN_UP_AGAIN;
 
 use super::{Delivery, Halt, Purchase, Tools, Written, fields};
 use crate::Error;
-use crate::store::Guard;
+use crate::backends::store::Guard;
 
 /// The field of a command that says how many units are wanted.
 const QUANTITY: &str = "quantity";

@@ -9,10 +9,10 @@ use lab::spec::{Hardship, HardshipKind};
 
 use super::Tools;
 use crate::Error;
-use crate::broker::LEASE_US;
-use crate::recorder::Draft;
+use crate::backends::broker::LEASE_US;
+use crate::backends::store::{Answer, Isolation, Need, PortError, Session, Statement};
+use crate::journal::recorder::Draft;
 use crate::schedule::message::Held;
-use crate::store::{Answer, Isolation, Need, PortError, Session, Statement};
 
 /// The knob for crashes that the seed decides, in per cent of the steps.
 const KNOB: &str = lab::knobs::CRASHES;

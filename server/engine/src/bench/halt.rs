@@ -3,7 +3,7 @@
 use lab::event::Refusal;
 
 use crate::Error;
-use crate::store::PortError;
+use crate::backends::store::PortError;
 
 /// Why an attempt cannot go on. A strategy may catch `Refused`; it passes everything else on.
 #[derive(Debug)]

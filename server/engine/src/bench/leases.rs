@@ -9,10 +9,10 @@ use smol_str::format_smolstr;
 use super::records::{fields, integer};
 use super::{Halt, Purchase, Tools, Written};
 use crate::Error;
-use crate::locks::{Asked, GivenBack, LockClient};
+use crate::backends::locks::{Asked, GivenBack, LockClient};
+use crate::backends::store::table::Overwrite;
+use crate::backends::store::{Answer, Column, Guard, Put, Statement, Table, WhenThere};
 use crate::schedule::message::Held;
-use crate::store::table::Overwrite;
-use crate::store::{Answer, Column, Guard, Put, Statement, Table, WhenThere};
 
 /// The table of leases. Times are run times in microseconds.
 pub const LEASE_TABLE: Table = Table {

@@ -7,8 +7,8 @@ use std::ops::{Deref, DerefMut};
 use std::panic::Location;
 
 use super::{Seat, Tools};
-use crate::store::Session;
-use crate::turn::Turn;
+use crate::backends::store::Session;
+use crate::schedule::turn::Turn;
 
 /// What one actor holds during a run.
 pub struct Bench {

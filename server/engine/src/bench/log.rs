@@ -5,7 +5,7 @@ use lab::names::OUTBOX;
 
 use super::outbox::{OUTBOX_TABLE, claimed};
 use super::{Halt, Tools};
-use crate::store::{Answer, OfSlot, Statement};
+use crate::backends::store::{Answer, OfSlot, Statement};
 
 impl Tools {
     /// The rows of the outbox that were committed behind the slot, in the order of the commits, whatever became of them

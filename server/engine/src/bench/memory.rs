@@ -7,7 +7,7 @@ use lab::names::INBOX;
 
 use super::records::fields;
 use super::{Halt, Tools};
-use crate::store::{Answer, Column, Isolation, Statement, Table, WhenThere};
+use crate::backends::store::{Answer, Column, Isolation, Statement, Table, WhenThere};
 
 /// The column that says when, in run time.
 const HANDLED_US: &str = "handled_us";

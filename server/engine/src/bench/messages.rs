@@ -9,10 +9,10 @@ use lab::spec::HardshipKind;
 use super::told::sender_heard;
 use super::{Delivery, Halt, Tools};
 use crate::Error;
-use crate::broker::network::{Arrived, GivenBack};
-use crate::broker::{DeadLetter, Place, Prospect, Refused, Taken};
-use crate::live::Work;
-use crate::recorder::Draft;
+use crate::backends::broker::network::{Arrived, GivenBack};
+use crate::backends::broker::{DeadLetter, Place, Prospect, Refused, Taken};
+use crate::journal::recorder::Draft;
+use crate::schedule::live::Work;
 use crate::schedule::message::Held;
 
 /// The field of a message that holds its sender's time; before it is sent, by how much the sender's clock is ahead.

@@ -4,8 +4,8 @@ use lab::event::Event;
 
 use super::{Halt, Tools};
 use crate::Error;
+use crate::backends::store::{Answer, Statement};
 use crate::schedule::message::Held;
-use crate::store::{Answer, Statement};
 
 /// The knob for whether a relay that is notified also looks without that.
 pub(crate) const UNASKED_KNOB: &str = "looks_unasked";

@@ -8,10 +8,10 @@ use lab::spec::HardshipKind;
 use super::crash::Nobody;
 use super::{Halt, Tools};
 use crate::Error;
-use crate::outages;
-use crate::recorder::Draft;
+use crate::backends::outages;
+use crate::backends::store::PortError;
+use crate::journal::recorder::Draft;
 use crate::schedule::message::Held;
-use crate::store::PortError;
 
 /// How long an actor waits before it tries to connect again for the first time, in microseconds of run time; each
 /// further time it waits twice as long.
@@ -75,7 +75,7 @@ impl Tools {
         Ok(Halt::Lost("the connection was cut before the answer came".into()))
     }
 
-    fn drop_session(&mut self) -> Box<dyn crate::store::Session> {
+    fn drop_session(&mut self) -> Box<dyn crate::backends::store::Session> {
         self.is_connected = false;
         self.listener = None;
         self.reads.clear();

@@ -5,8 +5,8 @@ use lab::names::{EVENT, ORDERS, OUTBOX, PARKED, PREVIOUS_EVENT, REVISION, SENT, 
 
 use super::records::{fields, integer};
 use super::{Halt, Tools};
-use crate::store::table::{Overwrite, PLACE};
-use crate::store::{Answer, Claim, Column, Locking, Mark, Statement, Table, WhenThere, Which};
+use crate::backends::store::table::{Overwrite, PLACE};
+use crate::backends::store::{Answer, Claim, Column, Locking, Mark, Statement, Table, WhenThere, Which};
 
 /// The outbox: what is still to be sent, in the order in which the engine numbered it.
 pub(crate) static OUTBOX_TABLE: Table = Table {

@@ -4,8 +4,8 @@ use lab::event::{Effect, Event, Fields, Message, Record, RowRef, Value};
 use lab::names::{EVENT, PROGRESS, REVISION, SHIPMENTS, VIEW};
 
 use super::{Delivery, Halt, STAMP, Tools};
-use crate::store::table::Overwrite;
-use crate::store::{Answer, Put, Statement, Table, WhenThere};
+use crate::backends::store::table::Overwrite;
+use crate::backends::store::{Answer, Put, Statement, Table, WhenThere};
 
 impl Tools {
     /// Writes what an event says into the view, whatever is there.
@@ -157,5 +157,8 @@ pub(crate) fn fields<const N: usize>(pairs: [(&str, Value); N]) -> Fields {
 }
 
 /// How far each order has come.
-pub const PROGRESS_TABLE: Table =
-    Table { name: PROGRESS, columns: &[(REVISION, crate::store::Column::Integer)], numbered: false };
+pub const PROGRESS_TABLE: Table = Table {
+    name: PROGRESS,
+    columns: &[(REVISION, crate::backends::store::Column::Integer)],
+    numbered: false,
+};

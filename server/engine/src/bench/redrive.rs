@@ -5,8 +5,8 @@ use std::sync::Arc;
 use lab::event::{Event, Redriven};
 
 use super::{Halt, Tools};
-use crate::broker::DeadLetter;
-use crate::broker::network::MayPublish;
+use crate::backends::broker::DeadLetter;
+use crate::backends::broker::network::MayPublish;
 
 impl Tools {
     /// Keeps the operator at its post for as long as it is held: whoever holds it may still publish.

@@ -19,9 +19,9 @@ use super::records::fields;
 use super::told::sender_heard;
 use super::{Halt, Tools};
 use crate::Error;
-use crate::live::Work;
+use crate::backends::store::{Column, Table, WhenThere};
+use crate::schedule::live::Work;
 use crate::schedule::message::Held;
-use crate::store::{Column, Table, WhenThere};
 
 /// The table of requests that were carried out.
 const REQUESTS: &str = "requests";

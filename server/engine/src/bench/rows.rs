@@ -4,7 +4,7 @@ use lab::event::{CounterRow, Event, RowRef};
 use lab::names::TEST;
 
 use super::{Halt, Purchase, Tools};
-use crate::store::{Answer, Guard, Statement};
+use crate::backends::store::{Answer, Guard, Statement};
 
 impl Tools {
     /// Reads rows in one statement: all, or those whose amount is a multiple of a number.

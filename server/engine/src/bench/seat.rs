@@ -5,12 +5,12 @@ use std::sync::Arc;
 use lab::spec::Spec;
 
 use super::{Replies, Requests, Told};
-use crate::broker::network::Network;
-use crate::live::Crashes;
-use crate::locks::LockService;
-use crate::outages::Outages;
-use crate::provider::Account;
-use crate::store::Ground;
+use crate::backends::broker::network::Network;
+use crate::backends::locks::LockService;
+use crate::backends::outages::Outages;
+use crate::backends::provider::Account;
+use crate::backends::store::Ground;
+use crate::schedule::live::Crashes;
 
 /// Where an actor sits: what all actors of a run share, and its own number.
 #[derive(Clone)]

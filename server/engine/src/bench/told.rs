@@ -17,9 +17,9 @@ use tokio::time::{sleep, timeout};
 
 use super::Tools;
 use crate::Error;
-use crate::recorder::Draft;
+use crate::backends::store::{Answer, Isolation, Locking, Need, Statement};
+use crate::journal::recorder::Draft;
 use crate::schedule::message::Held;
-use crate::store::{Answer, Isolation, Locking, Need, Statement};
 
 /// How long to wait for somebody to be heard. Whose answer was lost is never heard at all.
 const HEARD_WITHIN: Duration = Duration::from_millis(250);

@@ -3,7 +3,7 @@
 use lab::event::{Event, RowRef, Text};
 
 use super::{Halt, Locking, Purchase, Tools};
-use crate::store::{Answer, Statement};
+use crate::backends::store::{Answer, Statement};
 
 impl Tools {
     /// Finds as many unsold units as are wanted, each in a statement of its own, in the order of their keys. `None` when

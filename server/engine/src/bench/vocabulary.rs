@@ -4,8 +4,8 @@ use lab::event::{Basis, Counter, Event, Lock, RowRef, Sale};
 use smol_str::format_smolstr;
 
 use super::{Halt, Purchase, Tools};
-use crate::live::Work;
-use crate::store::{Answer, Guard, Isolation, Locking, Statement};
+use crate::backends::store::{Answer, Guard, Isolation, Locking, Statement};
+use crate::schedule::live::Work;
 
 /// The knob for writes that are opened into their parts.
 pub(crate) const OPENED_KNOB: &str = "opened";

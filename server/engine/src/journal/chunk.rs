@@ -140,7 +140,7 @@ fn unreadable(why: impl std::fmt::Display) -> Error {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::recorder::Draft;
+    use crate::journal::recorder::Draft;
     use lab::event::Event;
 
     fn entry(seq: u64) -> Entry {

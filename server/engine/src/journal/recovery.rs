@@ -13,7 +13,7 @@ use super::HeaderOf;
 use super::chunk::{Chunk, Packer};
 use super::file::{self, File};
 use crate::Error;
-use crate::recorder::Draft;
+use crate::journal::recorder::Draft;
 
 /// Why such a run ended.
 const REASON: &str = "the program ended before the run did";

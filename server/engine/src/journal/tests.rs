@@ -7,7 +7,7 @@ use lab::event::{Entry, Event};
 use lab::spec::Spec;
 
 use super::*;
-use crate::recorder::Draft;
+use crate::journal::recorder::Draft;
 
 /// A folder that goes away with the test.
 struct Folder(PathBuf);

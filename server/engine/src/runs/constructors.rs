@@ -8,12 +8,12 @@ use std::sync::Arc;
 use lab::spec::Spec;
 
 use crate::OpenError;
+use crate::backends::locks::LockService;
+use crate::backends::outages::{Outages, SupportedFaults};
+use crate::backends::store::cable::Cable;
+use crate::content::scenarios;
 use crate::journal::{BYTES_MAX, Durability, Journal};
-use crate::locks::LockService;
-use crate::outages::{Outages, SupportedFaults};
-use crate::runner::header;
-use crate::scenarios;
-use crate::store::cable::Cable;
+use crate::runs::runner::header;
 use crate::strategies;
 
 impl Journal {

@@ -5,7 +5,8 @@ use lab::catalog::{Catalog, Promise, PromiseValue};
 use lab::spec::{EVENT, Fault, Spec};
 
 use super::grounds::STORE;
-use crate::{StartError, scenarios};
+use crate::StartError;
+use crate::content::scenarios;
 
 /// Whether the strategy exists on the engine that the spec names, with its settings.
 pub(super) fn has_meaning(spec: &Spec, catalog: &Catalog) -> Result<(), StartError> {

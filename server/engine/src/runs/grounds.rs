@@ -8,19 +8,19 @@ use lab::spec::{RAFT, Spec, ZOOKEEPER};
 use provider::Provider;
 use tokio::sync::OnceCell;
 
+use crate::backends::broker::Broker;
+use crate::backends::broker::embedded::Embedded;
+use crate::backends::broker::nats::Nats;
+use crate::backends::locks::LockService;
+use crate::backends::locks::raft::RaftRun;
+use crate::backends::locks::zookeeper::ZooKeeper;
+use crate::backends::provider::Account;
+use crate::backends::store::Ground;
+use crate::backends::store::postgres::{self, Database, PostgresGround};
+use crate::backends::store::sqlite::SqliteGround;
 use crate::bench::{LEASE_KNOB, kept_us};
-use crate::broker::Broker;
-use crate::broker::embedded::Embedded;
-use crate::broker::nats::Nats;
-use crate::catalog::Missing;
-use crate::locks::LockService;
-use crate::locks::raft::RaftRun;
-use crate::locks::zookeeper::ZooKeeper;
-use crate::provider::Account;
-use crate::scenarios::{Actor, Role};
-use crate::store::Ground;
-use crate::store::postgres::{self, Database, PostgresGround};
-use crate::store::sqlite::SqliteGround;
+use crate::content::catalog::Missing;
+use crate::content::scenarios::{Actor, Role};
 use crate::strategies::{Beside, Strategy};
 use crate::{Config, OpenError, StartError};
 
@@ -173,11 +173,11 @@ impl Grounds {
         reserved: Reserved,
     ) -> Result<Arc<dyn Ground>, StartError> {
         let scheduled = spec.is_scheduled();
-        let broken = |error: crate::store::PortError| StartError::unreachable(error.to_string());
+        let broken = |error: crate::backends::store::PortError| StartError::unreachable(error.to_string());
         if let Some(reserved) = reserved {
             let opened = PostgresGround::open(self.database()?, id, reserved, scheduled).await;
             let mut ground = opened.map_err(broken)?;
-            if crate::outages::need_cable(spec, &super::constructors::supported_faults(spec)) {
+            if crate::backends::outages::need_cable(spec, &super::constructors::supported_faults(spec)) {
                 ground.lay_cable().await.map_err(broken)?;
             }
             return Ok(Arc::new(ground));
@@ -211,7 +211,7 @@ impl Grounds {
     pub async fn broker(&self, id: &str, spec: &Spec) -> Result<Arc<dyn Broker>, StartError> {
         let strategy = crate::strategies::find(&spec.scenario, &spec.strategy);
         let strategy = strategy.ok_or_else(|| StartError::Broken("no such strategy".into()))?;
-        let terms = crate::runner::terms(spec, strategy);
+        let terms = crate::runs::runner::terms(spec, strategy);
         if !needs_nats(spec) {
             return Ok(Arc::new(Embedded::new(terms)));
         }
@@ -226,7 +226,7 @@ impl Grounds {
 
     /// An account at the payment provider for this run alone, if its charges are calls.
     pub async fn account(&self, id: &str, spec: &Spec) -> Result<Option<Account>, StartError> {
-        if !crate::provider::is_used_by(spec) {
+        if !crate::backends::provider::is_used_by(spec) {
             return Ok(None);
         }
         let started = self.provider.get_or_try_init(Provider::start).await;
@@ -267,9 +267,9 @@ fn beside(spec: &Spec) -> Beside {
 
 /// How many connections a spec's actors have: one each, and another one for each that listens.
 pub(super) fn connections(spec: &Spec) -> u64 {
-    let cast = crate::scenarios::find(&spec.scenario)
+    let cast = crate::content::scenarios::find(&spec.scenario)
         .zip(crate::strategies::find(&spec.scenario, &spec.strategy))
-        .map(|(scenario, strategy)| crate::runner::cast(scenario, strategy, spec));
+        .map(|(scenario, strategy)| crate::runs::runner::cast(scenario, strategy, spec));
     let actors = cast.unwrap_or_default();
     let listens = |actor: &&Actor| beside(spec) == Beside::Listener && actor.role == Role::Relay;
     (actors.len() + actors.iter().filter(listens).count()) as u64
@@ -305,7 +305,7 @@ mod tests {
 
     #[test]
     fn whoever_listens_has_a_second_connection_in_the_budget() {
-        let catalog = crate::catalog::catalog(crate::catalog::Missing::default());
+        let catalog = crate::content::catalog::catalog(crate::content::catalog::Missing::default());
         let of = |strategy: &str| {
             let asked = json!({
                 "lab": "outbox", "scenario": "order-placed", "strategy": strategy,

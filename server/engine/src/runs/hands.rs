@@ -35,7 +35,7 @@ impl Lab {
     /// long as it likes.
     pub const BY_HAND_ACTORS_MAX: u32 = 128;
     /// The longest that a run by hand may take, in seconds.
-    pub const BY_HAND_S_MAX: u64 = crate::runner::BY_HAND_MAX.as_secs();
+    pub const BY_HAND_S_MAX: u64 = crate::runs::runner::BY_HAND_MAX.as_secs();
 
     /// The user's hand makes a move in a run. Answered with the offer that follows it.
     ///

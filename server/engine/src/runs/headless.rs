@@ -7,7 +7,7 @@ use lab::spec::Spec;
 use uuid::Uuid;
 
 use super::{Admitted, CHUNK_MAX, GATHER, Lab};
-use crate::recorder;
+use crate::journal::recorder;
 use crate::schedule::listener::Hand;
 use crate::{NO_ROOM, StartError};
 

@@ -9,8 +9,8 @@ use tokio::runtime::Handle;
 
 use super::CHUNK_MAX;
 use crate::Error;
+use crate::journal::recorder::{Entries, QUEUE_MAX};
 use crate::journal::{Journal, UNKEPT};
-use crate::recorder::{Entries, QUEUE_MAX};
 
 /// Between two batches of a quiet run: half the time between two frames of a display delays nobody.
 const PAUSE_MIN: Duration = Duration::from_millis(8);

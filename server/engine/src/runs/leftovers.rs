@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use tokio_util::sync::CancellationToken;
 
-use crate::store::postgres::Database;
+use crate::backends::store::postgres::Database;
 
 /// How often to look for what dead runs left at a server.
 const LOOK_EVERY: Duration = Duration::from_secs(60);

@@ -15,9 +15,9 @@ use lab::schedule::Choice;
 use super::director::Director;
 use super::parked::{self, Actor};
 use crate::Error;
-use crate::broker::tray::TrayRefused;
-use crate::broker::{Broker, Place};
-use crate::recorder::Draft;
+use crate::backends::broker::tray::TrayRefused;
+use crate::backends::broker::{Broker, Place};
+use crate::journal::recorder::Draft;
 
 /// A message that is handed out so often keeps coming back; a second time it comes after any single mishap.
 const CIRCLING_DELIVERIES: u64 = 3;

@@ -17,10 +17,10 @@ use super::message::{Held, Message, Woken};
 use super::parked::{Actor, Place, Rest};
 use super::tempo::Tempo;
 use crate::Error;
-use crate::broker::Broker;
-use crate::outages::Outages;
-use crate::recorder::{Draft, Recorder};
-use crate::store::LockWatch;
+use crate::backends::broker::Broker;
+use crate::backends::outages::Outages;
+use crate::backends::store::LockWatch;
+use crate::journal::recorder::{Draft, Recorder};
 
 /// What a director says that has nobody left to direct: then an actor knows why.
 pub const GONE: &str = "the actors are gone";

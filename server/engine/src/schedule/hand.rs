@@ -15,7 +15,7 @@ use super::director::Director;
 use super::listener::HandRefusal;
 use super::parked::{Actor, Place};
 use crate::Error;
-use crate::broker::tray::TrayRefused;
+use crate::backends::broker::tray::TrayRefused;
 
 /// The label of a choice that only let somebody's time come.
 pub(super) const WAKE: &str = "wake";

@@ -3,8 +3,8 @@
 use lab::event::{RowRef, Text};
 use tokio::sync::oneshot;
 
-use crate::recorder::Draft;
-use crate::store::Need;
+use crate::backends::store::Need;
+use crate::journal::recorder::Draft;
 
 /// A message from an actor.
 #[derive(Debug)]

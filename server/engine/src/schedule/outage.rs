@@ -6,8 +6,8 @@ use lab::hand::{BY_HAND_OUTAGE_S_MAX, CutMove};
 use super::director::Director;
 use super::parked::{Actor, Place};
 use crate::Error;
-use crate::outages;
-use crate::recorder::Draft;
+use crate::backends::outages;
+use crate::journal::recorder::Draft;
 
 impl Director {
     /// When time has something to do next: somebody wakes, or an outage begins or ends while somebody waits for time.

@@ -7,7 +7,7 @@ use lab::schedule::Choice;
 use tokio::sync::oneshot;
 
 use super::message::{Held, Woken};
-use crate::recorder::Draft;
+use crate::journal::recorder::Draft;
 
 /// One actor as the director sees it.
 #[derive(Debug)]

@@ -13,7 +13,7 @@ use tokio::time::{Instant, timeout};
 use super::director::{Director, GONE};
 use super::parked::{Actor, Place};
 use crate::Error;
-use crate::store::Waiting;
+use crate::backends::store::Waiting;
 
 /// How long to listen for an answer before asking the engine who waits.
 const LISTEN: Duration = Duration::from_millis(2);

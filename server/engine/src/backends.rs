@@ -1,0 +1,7 @@
+//! Connects runs to databases, brokers, lock services and the payment provider, and injects their outages.
+
+pub mod broker;
+pub mod locks;
+pub mod outages;
+pub mod provider;
+pub mod store;

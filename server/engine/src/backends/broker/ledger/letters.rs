@@ -1,0 +1,57 @@
+//! Dead letters: what was handed out too often, and how it comes back.
+
+use super::{Kept, Ledger, State};
+use crate::backends::broker::tray::TrayRefused;
+use crate::backends::broker::{DeadLetter, Place};
+
+impl Ledger {
+    /// The dead letters: by version, then as they were published.
+    pub fn dead_letters(&self) -> Vec<DeadLetter> {
+        let mut letters: Vec<DeadLetter> = self.kept.iter().filter_map(Kept::letter).collect();
+        letters.sort_by_key(|letter| letter.message.version);
+        letters
+    }
+
+    /// Puts a dead letter at a new place, behind everything; it is counted from there.
+    pub fn redrive(&mut self, letter: &DeadLetter, place: Place, now_us: u64) {
+        let Some(old) = self.slot(letter.place) else { return };
+        self.end(old, State::Done);
+        let (seq, deliveries) = (self.kept[old].seq, self.kept[old].deliveries);
+        self.keep(letter.message.clone(), place, now_us, now_us);
+        if let Some(kept) = self.at(place) {
+            (kept.seq, kept.deliveries, kept.before, kept.redriven) = (seq, deliveries, deliveries, true);
+        }
+    }
+
+    /// Puts a message to the dead letters; its copies are no letters of their own.
+    pub(super) fn bury(&mut self, at: usize, reason: String) -> DeadLetter {
+        let place = self.kept[at].place;
+        let deliveries = self.kept[at].deliveries + self.deliveries_of_others(at);
+        for each in self.all_at(place) {
+            let is_copy = self.kept[each].copy;
+            self.end(each, if is_copy { State::Done } else { State::Dead(reason.clone()) });
+        }
+        let letter = self.kept[at].letter_for(reason);
+        DeadLetter { deliveries, ..letter }
+    }
+
+    /// The dead letter on a card.
+    ///
+    /// # Errors
+    /// When there is none, or no room to put it behind all others.
+    pub fn letter_on(&self, card: &str) -> Result<DeadLetter, TrayRefused> {
+        let named = self.kept.iter().filter(|kept| kept.name() == card);
+        let Some(letter) = named.filter_map(Kept::letter).next() else {
+            let sentence = format!("{card:?} is no dead letter, so there is nothing to redrive.");
+            return Err(TrayRefused::NoSuchCard(sentence));
+        };
+        let full = || TrayRefused::NotNow("The broker keeps no more messages.".into());
+        self.next_place(letter.place.partition).map(|_| letter).ok_or_else(full)
+    }
+
+    /// Whether it is a copy of a message that was acknowledged: when nobody handles the copy, nothing is lost.
+    pub(super) fn is_of_a_done(&self, at: usize) -> bool {
+        let original = self.slot(self.kept[at].place);
+        self.kept[at].copy && original.is_some_and(|original| !self.kept[original].is_in_line())
+    }
+}

@@ -1,0 +1,129 @@
+//! The broker port of one run's place in NATS.
+
+use std::collections::BTreeSet;
+
+use async_nats::connection::State;
+use async_nats::jetstream::AckKind;
+use futures::future::BoxFuture;
+use lab::event::Message;
+
+use super::NatsRun;
+use crate::backends::broker::tray::Tray;
+use crate::backends::broker::{Broker, DeadLetter, Delivery, Place, Prospect, Refused, Taken};
+use crate::backends::store::PortError;
+
+impl Broker for NatsRun {
+    fn version(&self) -> String {
+        let version = &self.nats.version;
+        format!(
+            "{version}, JetStream; it hands out again by its own clock, not by the run time; its network is simulated"
+        )
+    }
+
+    fn publish<'a>(
+        &'a self,
+        message: &'a Message,
+        partition: u64,
+        now_us: u64,
+        from_us: u64,
+    ) -> BoxFuture<'a, Result<Place, Refused>> {
+        Box::pin(self.keep(message, partition, now_us, from_us))
+    }
+
+    fn published_as(&self, place: Place, seq: u64) {
+        self.desk().ledger.published_as(place, seq);
+    }
+
+    fn publication(&self, place: Place) -> Option<u64> {
+        self.desk().ledger.publication(place)
+    }
+
+    fn prospect(&self, consumer: u64, now_us: u64) -> Prospect {
+        self.desk().ledger.prospect(consumer, now_us)
+    }
+
+    fn take(&self, consumer: u64, now_us: u64) -> BoxFuture<'_, Result<Option<Taken>, PortError>> {
+        Box::pin(self.hand_out(consumer, now_us))
+    }
+
+    fn take_behind<'a>(
+        &'a self,
+        first: &'a Delivery,
+        now_us: u64,
+        at_most: u64,
+    ) -> BoxFuture<'a, Result<Vec<Delivery>, PortError>> {
+        Box::pin(self.hand_out_behind(first, now_us, at_most))
+    }
+
+    fn release<'a>(&'a self, delivery: &'a Delivery, now_us: u64) -> BoxFuture<'a, Result<(), PortError>> {
+        Box::pin(async move {
+            if !self.desk().ledger.release(delivery, now_us) {
+                return Ok(());
+            }
+            self.settle(&[delivery.place], AckKind::Nak(None)).await
+        })
+    }
+
+    fn lose(&self, delivery: &Delivery) -> u64 {
+        self.desk().ledger.lose_delivery(delivery.place)
+    }
+
+    fn double(&self, delivery: &Delivery, now_us: u64) {
+        self.desk().ledger.double_delivery(delivery.place, now_us);
+    }
+
+    fn ack<'a>(&'a self, deliveries: &'a [Delivery]) -> BoxFuture<'a, Result<(), PortError>> {
+        Box::pin(async move {
+            // A message and its copy may be acknowledged together.
+            let places: BTreeSet<Place> = deliveries.iter().map(|delivery| delivery.place).collect();
+            // What somebody else has acknowledged is done at the server, and may still have a copy in the network.
+            let is_open = |place: &&Place| self.desk().ledger.ends_with_ack(**place);
+            let open: Vec<Place> = places.iter().filter(is_open).copied().collect();
+            self.settle(&open, AckKind::Ack).await?;
+            let mut desk = self.desk();
+            places.into_iter().for_each(|place| desk.ledger.ack(place));
+            Ok(())
+        })
+    }
+
+    /// NATS has the message back at once; from when on somebody asks for it, run time decides.
+    fn nack<'a>(
+        &'a self,
+        delivery: &'a Delivery,
+        again_us: u64,
+        reason: &'a str,
+    ) -> BoxFuture<'a, Result<Option<DeadLetter>, PortError>> {
+        Box::pin(async move {
+            let dead = self.desk().ledger.nack(delivery.place, again_us, reason);
+            match &dead {
+                Some(letter) => self.bury(letter).await?,
+                None => self.settle(&[delivery.place], AckKind::Nak(None)).await?,
+            }
+            Ok(dead)
+        })
+    }
+
+    fn dead_letters(&self) -> BoxFuture<'_, Result<Vec<DeadLetter>, PortError>> {
+        Box::pin(self.read_dead_letters())
+    }
+
+    fn redrive<'a>(&'a self, letter: &'a DeadLetter, now_us: u64) -> BoxFuture<'a, Result<Place, PortError>> {
+        Box::pin(self.publish_anew(letter, now_us))
+    }
+
+    fn is_reached(&self) -> Option<bool> {
+        Some(self.nats.client().connection_state() == State::Connected)
+    }
+
+    fn tray(&self) -> Option<&dyn Tray> {
+        Some(self)
+    }
+
+    fn settled(&self) -> BoxFuture<'_, Result<(), PortError>> {
+        Box::pin(self.agree())
+    }
+
+    fn tear_down(&self) -> BoxFuture<'_, Result<(), PortError>> {
+        Box::pin(async move { self.nats.remove(&self.stream.cached_info().config.name).await })
+    }
+}

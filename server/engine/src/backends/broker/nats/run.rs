@@ -1,0 +1,326 @@
+//! One run's stream in NATS, and the ledger that says in run time which message is due.
+//!
+//! The ledger decides for whom it is time, as in the embedded broker; the message itself, and that it comes again, is
+//! NATS' doing. When NATS hands out another message than the one that is due, it is laid aside until it is: the
+//! simulated network holds some back, and a lease of NATS may end while the run's own clock stands still.
+
+use std::future::Future;
+use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use async_nats::jetstream::message::PublishMessage;
+use async_nats::jetstream::publish::PublishAck;
+use async_nats::jetstream::stream::{Config, ConsumerErrorKind, Stream};
+use async_nats::jetstream::{AckKind, Message as Handed};
+use lab::event::Message;
+use tokio::sync::Mutex as Turns;
+use tokio::time::Instant;
+
+use super::desk::Desk;
+use super::partition::Partition;
+use super::{MARK, Nats, PREFIX};
+use crate::backends::broker::{DeadLetter, Delivery, MESSAGES_MAX, Place, Refused, Taken, Terms};
+use crate::backends::store::PortError;
+
+/// How long NATS may be away in the middle of a run before the run is broken off: some times as long as the client waits
+/// for one answer (five seconds), so that what was under way when it went is asked again when it is back.
+const AWAY_MAX: Duration = Duration::from_secs(20);
+/// For how long NATS knows an id: longer than any run, whose own time says when it need not know it any more.
+const WINDOW: Duration = Duration::from_hours(24);
+/// How long to wait before what failed is tried again, or looked at again.
+const AGAIN: Duration = Duration::from_millis(20);
+
+/// One run's place in NATS.
+pub struct NatsRun {
+    pub(super) nats: Nats,
+    pub(super) stream: Stream,
+    subject: String,
+    ack_wait: Duration,
+    /// By the partition's number.
+    partitions: Vec<Partition>,
+    /// The ledger's order must be the stream's, so one is published at a time.
+    publishing: Turns<()>,
+    desk: Mutex<Desk>,
+}
+
+impl NatsRun {
+    pub(super) async fn open(
+        nats: Nats,
+        run: &str,
+        terms: Terms,
+        ack_wait: Duration,
+    ) -> Result<Self, PortError> {
+        let (subject, name) = (format!("interleave.run.{run}"), format!("{PREFIX}{run}"));
+        let config = Config {
+            name: name.clone(),
+            subjects: vec![format!("{subject}.>")],
+            description: Some(format!("{MARK}{}", nats.maker)),
+            max_messages: i64::try_from(2 * MESSAGES_MAX).unwrap_or(i64::MAX),
+            duplicate_window: WINDOW,
+            ..Config::default()
+        };
+        let stream = nats.create(config).await?;
+        let mut partitions = Vec::new();
+        for partition in 0..terms.topology.partitions_max() {
+            let filter = format!("{subject}.partition.{partition}");
+            match Partition::open(&stream, partition, filter, terms, ack_wait).await {
+                Ok(opened) => partitions.push(opened),
+                Err(error) => {
+                    // Nobody else removes it while this server lives. If that fails too, the first failure says more.
+                    let _ = nats.remove(&name).await;
+                    let has_answered = matches!(error.kind(), ConsumerErrorKind::JetStream(_));
+                    return Err(if has_answered { nats.refuses(error) } else { nats.lost(error) });
+                }
+            }
+        }
+        Ok(Self {
+            nats,
+            stream,
+            subject,
+            ack_wait,
+            partitions,
+            publishing: Turns::new(()),
+            desk: Mutex::new(Desk::new(terms)),
+        })
+    }
+
+    pub(super) fn desk(&self) -> MutexGuard<'_, Desk> {
+        self.desk.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Tries again until it succeeds, or NATS has been away for too long.
+    async fn insist<T, E: std::fmt::Display, F: Future<Output = Result<T, E>>>(
+        &self,
+        mut attempt: impl FnMut() -> F,
+    ) -> Result<T, PortError> {
+        let until = Instant::now() + AWAY_MAX;
+        loop {
+            match attempt().await {
+                Ok(value) => return Ok(value),
+                Err(error) if Instant::now() > until => return Err(self.nats.lost(error)),
+                Err(_) => tokio::time::sleep(AGAIN).await,
+            }
+        }
+    }
+
+    /// Publishes, under an id by which NATS knows a second attempt as the same.
+    async fn send(&self, subject: &str, id: &str, message: &Message) -> Result<PublishAck, PortError> {
+        let payload = serde_json::to_vec(message).map_err(|error| PortError::Broken(error.to_string()))?;
+        let sent = || async {
+            let outgoing = PublishMessage::build().payload(payload.clone().into()).message_id(id);
+            self.nats.context.send_publish(subject.to_owned(), outgoing).await?.await
+        };
+        self.insist(sent).await
+    }
+
+    pub(super) async fn keep(
+        &self,
+        message: &Message,
+        partition: u64,
+        now_us: u64,
+        from_us: u64,
+    ) -> Result<Place, Refused> {
+        let _turn = self.publishing.lock().await;
+        let place = self.desk().ledger.next_place(partition).ok_or(Refused::Full)?;
+        // Within the window it goes out under its first id, and NATS drops it. When the window is over, run time decides,
+        // which the clock of NATS knows nothing of.
+        let known = self.desk().known_at(&message.id, now_us);
+        let kept = self.send_to(place, known.unwrap_or(place), message).await.map_err(Refused::Lost)?;
+        if known.is_some() && kept.duplicate {
+            return Err(Refused::Known);
+        }
+        self.desk().keep(message, place, kept.sequence, now_us, from_us);
+        Ok(place)
+    }
+
+    /// Publishes to a place, under the id that belongs to this one.
+    async fn send_to(&self, place: Place, named: Place, message: &Message) -> Result<PublishAck, PortError> {
+        let subject = |partition| format!("{}.partition.{partition}", self.subject);
+        let id = format!("{}.{}", subject(named.partition), named.offset);
+        self.send(&subject(place.partition), &id, message).await
+    }
+
+    pub(super) async fn hand_out(&self, consumer: u64, now_us: u64) -> Result<Option<Taken>, PortError> {
+        let due = self.desk().ledger.take(consumer, now_us);
+        match due {
+            Some(Taken::Delivery(delivery)) => {
+                self.hand_over(delivery).await.map(|handed| handed.map(Taken::Delivery))
+            }
+            Some(Taken::Dead(letter)) => {
+                self.bury(&letter).await?;
+                Ok(Some(Taken::Dead(letter)))
+            }
+            other => Ok(other),
+        }
+    }
+
+    /// The delivery that is due, with the message as NATS hands it out. Nothing where its last owner, who had lost the partition,
+    /// acknowledged it meanwhile.
+    async fn hand_over(&self, mut delivery: Delivery) -> Result<Option<Delivery>, PortError> {
+        if delivery.copy {
+            return Ok(Some(delivery));
+        }
+        let is_open = || self.desk().ledger.ends_with_ack(delivery.place);
+        // What the hand dropped is taken from NATS and thrown away, so that it is NATS which hands it out again.
+        let dropped = self.desk().dropped.remove(&delivery.place).unwrap_or_default();
+        for _ in 0..dropped {
+            self.fetch(delivery.place, is_open).await?;
+        }
+        let Some(handed) = self.fetch(delivery.place, is_open).await? else { return Ok(None) };
+        delivery.message = read(&handed.payload)?;
+        self.desk().in_hand.insert(delivery.place, handed);
+        Ok(Some(delivery))
+    }
+
+    pub(super) async fn hand_out_behind(
+        &self,
+        first: &Delivery,
+        now_us: u64,
+        at_most: u64,
+    ) -> Result<Vec<Delivery>, PortError> {
+        let due = self.desk().ledger.take_behind(first.place, now_us, at_most);
+        let mut deliveries = Vec::with_capacity(due.len());
+        for delivery in due {
+            deliveries.extend(self.hand_over(delivery).await?);
+        }
+        Ok(deliveries)
+    }
+
+    /// Waits until NATS has handed out the message that is due. For one that it has handed out before, that is when
+    /// its own lease is over. Nothing once nobody waits for it any more.
+    async fn fetch(&self, place: Place, is_awaited: impl Fn() -> bool) -> Result<Option<Handed>, PortError> {
+        let partition = usize::try_from(place.partition)
+            .ok()
+            .and_then(|partition| self.partitions.get(partition))
+            .ok_or_else(|| PortError::Broken("there is no such partition".into()))?;
+        let until = Instant::now() + AWAY_MAX + self.ack_wait;
+        let mut reason = "it did not answer".to_owned();
+        loop {
+            // Others who wait for this consumer may have been handed what is due here.
+            let mut turn = partition.handed.lock().await;
+            if let Some(handed) = self.desk().aside.remove(&place) {
+                return Ok(Some(handed));
+            }
+            if !is_awaited() {
+                return Ok(None);
+            }
+            if Instant::now() > until {
+                return Err(self.nats.lost(format!("a message that it keeps was not handed out: {reason}")));
+            }
+            match partition.next(&mut turn).await {
+                Ok(Some(handed)) => {
+                    let done = self.desk().lay_aside(handed)?;
+                    if let Some(done) = done {
+                        // A server that was killed may have forgotten that it was acknowledged, and hands out nothing else
+                        // before it is. If this is lost as well, it comes again.
+                        drop(done.ack().await);
+                    }
+                }
+                Ok(None) => {}
+                Err(error) => {
+                    reason = error.to_string();
+                    tokio::time::sleep(AGAIN).await;
+                }
+            }
+        }
+    }
+
+    /// Tells NATS what becomes of messages that it handed out to one consumer, by the latest that it handed out of each. It
+    /// hears of them in their order, so its answer to the last one says that it has heard of all.
+    pub(super) async fn settle(&self, places: &[Place], kind: AckKind) -> Result<(), PortError> {
+        // Two who acknowledge the same message at the same time are one too many.
+        let is_ack = matches!(kind, AckKind::Ack);
+        let mut replies = Vec::with_capacity(places.len());
+        for place in places {
+            let latest = self.desk().give_up(place);
+            let handed = match latest {
+                Some(handed) => handed,
+                None if matches!(kind, AckKind::Nak(_)) => continue,
+                // Somebody else gave it back meanwhile, so NATS hands it out again, and would do so for ever.
+                None => {
+                    match self.fetch(*place, || !is_ack || self.desk().ledger.ends_with_ack(*place)).await? {
+                        Some(handed) => handed,
+                        None => continue,
+                    }
+                }
+            };
+            let unanswerable = || PortError::Broken("NATS wants no answer".into());
+            replies.push(handed.message.reply.ok_or_else(unanswerable)?);
+        }
+        let Some((last, others)) = replies.split_last() else { return Ok(()) };
+        // The client's own way to wait for the answer subscribes anew for each message.
+        let client = self.nats.client();
+        let told = || async {
+            for reply in others {
+                client.publish(reply.clone(), kind.into()).await.map_err(|error| error.to_string())?;
+            }
+            client.request(last.clone(), kind.into()).await.map_err(|error| error.to_string())
+        };
+        self.insist(told).await.map(drop)
+    }
+
+    pub(super) async fn bury(&self, letter: &DeadLetter) -> Result<(), PortError> {
+        let subject = format!("{}.dead", self.subject);
+        let id = format!("{subject}.{}.{}", letter.place.partition, letter.place.offset);
+        let kept = self.send(&subject, &id, &letter.message).await?;
+        self.desk().dead.insert(letter.place, kept.sequence);
+        self.settle(&[letter.place], AckKind::Term).await
+    }
+
+    /// The dead letters as NATS keeps them.
+    pub(super) async fn read_dead_letters(&self) -> Result<Vec<DeadLetter>, PortError> {
+        let mut letters = self.desk().ledger.dead_letters();
+        for letter in &mut letters {
+            let sequence = self.desk().dead.get(&letter.place).copied().unwrap_or_default();
+            let kept = self.insist(|| self.stream.get_raw_message(sequence)).await?;
+            letter.message = read(&kept.payload)?;
+        }
+        Ok(letters)
+    }
+
+    pub(super) async fn publish_anew(&self, letter: &DeadLetter, now_us: u64) -> Result<Place, PortError> {
+        let _turn = self.publishing.lock().await;
+        let full = || PortError::Broken("the broker keeps no more messages".into());
+        let place = self.desk().ledger.next_place(letter.place.partition).ok_or_else(full)?;
+        let kept = self.send_to(place, place, &letter.message).await?;
+        let buried = self.desk().dead.remove(&letter.place);
+        if let Some(buried) = buried {
+            self.insist(|| self.stream.delete_message(buried)).await?;
+        }
+        let mut desk = self.desk();
+        desk.places.insert(kept.sequence, place);
+        desk.ledger.redrive(letter, place, now_us);
+        Ok(place)
+    }
+
+    /// How many messages NATS has not handed out, or waits for an acknowledgement of.
+    async fn unfinished(&self) -> Result<u64, PortError> {
+        let mut unfinished = 0;
+        for Partition { consumer, .. } in &self.partitions {
+            let info = self.insist(|| consumer.get_info()).await?;
+            unfinished += info.num_pending + info.num_ack_pending as u64;
+        }
+        Ok(unfinished)
+    }
+
+    pub(super) async fn agree(&self) -> Result<(), PortError> {
+        let until = Instant::now() + AWAY_MAX;
+        loop {
+            let (told, known) = (self.unfinished().await?, self.desk().ledger.unfinished());
+            if told == known {
+                return Ok(());
+            }
+            if Instant::now() > until {
+                let sentence =
+                    format!("NATS at {} still has {told} messages open, and {known} are", self.nats.address);
+                return Err(PortError::Lost(sentence));
+            }
+            tokio::time::sleep(AGAIN).await;
+        }
+    }
+}
+
+fn read(payload: &[u8]) -> Result<Message, PortError> {
+    serde_json::from_slice(payload)
+        .map_err(|error| PortError::Broken(format!("NATS gave back no message: {error}")))
+}

@@ -1,0 +1,43 @@
+//! Which lock a statement needs on PostgreSQL, as far as that is known before it is sent.
+
+use lab::event::{Lock, RowRef};
+use smol_str::format_smolstr;
+
+use crate::backends::store::table::WhenThere;
+use crate::backends::store::{Locking, Need, OfSlot, Put, Statement};
+
+pub(super) fn of(statement: &Statement) -> Option<Need> {
+    match statement {
+        Statement::Insert { row, .. }
+        | Statement::Put(Put { row, when_there: WhenThere::Leave | WhenThere::Refuse, .. }) => {
+            Some(Need { inserts: true, ..of_row(row) })
+        }
+        Statement::Write { row, .. }
+        | Statement::Take { row, .. }
+        | Statement::RaiseFence { row, .. }
+        | Statement::Put(Put { row, .. })
+        | Statement::Remove { row } => Some(of_row(row)),
+        Statement::Read { row, locking } => of_read(row, *locking),
+        // Which unit it will wait for is not known before; those who wait for one of a product stand in one queue.
+        Statement::Find { product, locking: Locking::Wait, .. } => {
+            Some(Need::awaited(Lock::Unit { of: product.clone() }))
+        }
+        Statement::Slot(OfSlot::Make) => Some(Need::awaited(Lock::OpenTransactions)),
+        Statement::TakeLock { name } => Some(Need::awaited(Lock::Advisory { name: name.clone() })),
+        _ => None,
+    }
+}
+
+fn of_read(row: &RowRef, locking: Locking) -> Option<Need> {
+    match locking {
+        Locking::None => None,
+        Locking::Wait => Some(of_row(row)),
+        Locking::Within(ms) => Some(Need { timeout_us: Some(ms * 1_000), ..of_row(row) }),
+        Locking::NoWait | Locking::SkipLocked => Some(Need { waits: false, ..of_row(row) }),
+        Locking::ByName => Some(Need::awaited(Lock::Advisory { name: format_smolstr!("{row}") })),
+    }
+}
+
+fn of_row(row: &RowRef) -> Need {
+    Need::awaited(Lock::Row { row: row.clone() })
+}

@@ -1,0 +1,364 @@
+//! One actor's connection to PostgreSQL.
+
+use std::sync::Arc;
+
+use futures::future::BoxFuture;
+use lab::event::{Counter, CounterRow, Effect, Record, Refusal, RowRef, Sale, Sql, Text, Value};
+use sqlx::postgres::{PgArguments, PgColumn, PgRow};
+use sqlx::query::Query;
+use sqlx::{Arguments, AssertSqlSafe, Column, ColumnIndex, Connection, PgConnection, Postgres, Row, Type};
+
+use super::counting::Counting;
+use super::errors::{lost, refused};
+use super::idle::Lent;
+use super::{need, slot, sql};
+use crate::backends::store::counters::STOCK;
+use crate::backends::store::phrases::Phrases;
+use crate::backends::store::table::{KEY, Put, Table};
+use crate::backends::store::{
+    Answer, Contents, Counters, Isolation, Layout, Locking, Need, OfSlot, PortError, Session, Statement,
+    changes, records,
+};
+
+/// What most values take at most on their way, in bytes.
+const VALUE_BYTES: usize = 24;
+
+/// One actor's connection.
+pub(super) struct PostgresSession {
+    connection: Lent,
+    open: bool,
+    slot: slot::Reader,
+    phrases: Phrases,
+    counting: Counting,
+}
+
+impl PostgresSession {
+    pub(super) fn new(connection: Lent, slot: slot::Reader) -> Self {
+        Self { connection, open: false, slot, phrases: Phrases::default(), counting: Counting::default() }
+    }
+
+    async fn ask(&mut self, statement: &Statement) -> Result<Answer, PortError> {
+        match statement {
+            Statement::Begin { isolation } => self.control(sql::begin(*isolation), true).await,
+            Statement::Commit => self.control(sql::COMMIT, false).await,
+            Statement::Rollback => self.control(sql::ROLLBACK, false).await,
+            Statement::Read { row, locking: Locking::Within(ms) } => self.read_within(row, *ms).await,
+            Statement::Read { row, locking } => {
+                let read = self.counting.read(row, *locking);
+                self.read(vec![read]).await
+            }
+            Statement::Find { product, after, locking } => {
+                let sql = vec![sql::find(&product.key, after.as_deref(), *locking)];
+                let rows = self.fetch(&sql).await?;
+                let found = rows.first().map(unit_row).transpose()?;
+                Ok(Answer::of_find(sql, found))
+            }
+            Statement::Notify => self.say(changes::plain(sql::NOTIFY)).await,
+            Statement::Slot(asked) => self.ask_slot(asked).await,
+            Statement::TakeLock { name } => self.say(sql::advisory_lock(name)).await,
+            Statement::Write { row, amount, guard, sale } => {
+                let update = self.counting.write(row, *amount, *guard, sale);
+                self.write(update, row).await
+            }
+            Statement::RaiseFence { row, token, or_equal } => {
+                self.read(vec![changes::raise_fence(row, *token, *or_equal)]).await
+            }
+            Statement::Take { row, guarded, sale } => {
+                let update = self.counting.take(row, *guarded, sale);
+                self.write(update, row).await
+            }
+            Statement::Select { table, multiple_of } => {
+                let counters = Counters::of(table);
+                let sql = vec![changes::select(counters, *multiple_of)];
+                let rows = self.fetch(&sql).await?;
+                let rows = rows.iter().map(|row| grouped(counters, row)).collect::<Result<_, _>>()?;
+                Ok(Answer { sql, rows, ..Answer::default() })
+            }
+            Statement::Insert { row, amount, operation } => {
+                self.insert(changes::insert(row, *amount, operation)).await
+            }
+            Statement::Put(put) => self.put(put).await,
+            Statement::Prune { table, column, before } => {
+                let sql = vec![records::prune(table, column, *before)];
+                let rows = self.fetch(&sql).await?;
+                let records = rows.iter().map(|row| record(table, row)).collect::<Result<_, _>>()?;
+                Ok(Answer { sql, records: records::in_order(records), ..Answer::default() })
+            }
+            Statement::Remove { row } => self.remove(row).await,
+            Statement::Mark(mark) => {
+                let sql = vec![records::mark(mark)];
+                self.fetch(&sql).await?;
+                Ok(Answer { sql, ..Answer::default() })
+            }
+            Statement::Look { row } => {
+                let sql = vec![records::look(row)];
+                let rows = self.fetch(&sql).await?;
+                let records = rows.iter().map(|found| record(&row.table, found)).collect::<Result<_, _>>()?;
+                Ok(Answer { sql, records, ..Answer::default() })
+            }
+            Statement::Waiting { table, which, limit, locking } => {
+                let sql = vec![records::waiting(table, which, *limit, sql::row_lock(*locking))];
+                self.records(table, sql).await
+            }
+            Statement::Claim { table, which, limit, claim } => {
+                let lock = sql::row_lock(Locking::SkipLocked);
+                let sql = vec![records::claim(table, which, *limit, claim, lock)];
+                self.records(table, sql).await
+            }
+        }
+    }
+
+    async fn ask_slot(&mut self, asked: &OfSlot) -> Result<Answer, PortError> {
+        match self.slot.ask(&mut self.connection, asked).await {
+            Ok(answer) => Ok(answer),
+            Err(error) => Err(self.settled(error).await),
+        }
+    }
+
+    async fn control(&mut self, text: &'static str, open: bool) -> Result<Answer, PortError> {
+        let sql = vec![changes::plain(text)];
+        // As one message: a prepared statement takes four, and there is nothing to plan.
+        let result = match sqlx::raw_sql(text).execute(&mut *self.connection).await {
+            Ok(_) => Ok(()),
+            Err(error) => Err(self.settled(refused(error, &sql)).await),
+        };
+        // A refused commit has ended the transaction all the same.
+        self.open = open && result.is_ok();
+        result?;
+        Ok(Answer { sql, ..Answer::default() })
+    }
+
+    async fn read(&mut self, ran: Vec<Sql>) -> Result<Answer, PortError> {
+        let rows = self.fetch(&ran).await?;
+        Ok(Answer {
+            row: rows.first().map(|row| counter(row, 0)).transpose()?,
+            sql: ran,
+            ..Answer::default()
+        })
+    }
+
+    /// PostgreSQL has one code for a lock that was not waited for and for one that was waited for too long; here it is the second.
+    async fn read_within(&mut self, row: &RowRef, ms: u64) -> Result<Answer, PortError> {
+        let mut ran = vec![sql::lock_timeout(ms)];
+        self.fetch(&ran).await?;
+        ran.push(self.counting.read(row, Locking::Within(ms)));
+        let mut answer = self.read(ran).await;
+        if let Err(PortError::Refused { refusal: refusal @ Refusal::Busy, .. }) = &mut answer {
+            *refusal = Refusal::LockTimeout;
+        }
+        answer
+    }
+
+    /// A write that wrote nothing is followed by a read in a statement of its own, whose snapshot is newer.
+    async fn write(&mut self, update: Sql, row: &RowRef) -> Result<Answer, PortError> {
+        let mut ran = vec![update];
+        let rows = self.fetch(&ran).await?;
+        if let Some(written) = rows.first() {
+            let overwrote = Some(text(written, "previous_op")?);
+            return Ok(Answer { row: Some(counter(written, 0)?), overwrote, sql: ran, ..Answer::default() });
+        }
+        ran.push(self.counting.read(row, Locking::None));
+        self.read(ran).await
+    }
+
+    async fn records(&mut self, table: &Table, sql: Vec<Sql>) -> Result<Answer, PortError> {
+        let rows = self.fetch(&sql).await?;
+        let records = rows.iter().map(|row| record(table.name, row)).collect::<Result<_, _>>()?;
+        Ok(Answer { sql, records: records::in_order(records), ..Answer::default() })
+    }
+
+    async fn insert(&mut self, insert: Sql) -> Result<Answer, PortError> {
+        let sql = vec![insert];
+        let rows = self.fetch(&sql).await?;
+        let row = rows.first().map(|row| counter(row, 0)).transpose()?;
+        // There was nothing to replace.
+        Ok(Answer { sql, row, overwrote: Some(Text::default()), ..Answer::default() })
+    }
+
+    async fn remove(&mut self, row: &RowRef) -> Result<Answer, PortError> {
+        let sql = vec![records::remove(row)];
+        let rows = self.fetch(&sql).await?;
+        let records: Vec<Record> =
+            rows.iter().map(|found| record(&row.table, found)).collect::<Result<_, _>>()?;
+        let effect = Some(if records.is_empty() { Effect::Unchanged } else { Effect::Removed });
+        Ok(Answer { sql, records, effect, ..Answer::default() })
+    }
+
+    async fn say(&mut self, sql: Sql) -> Result<Answer, PortError> {
+        let sql = vec![sql];
+        self.fetch(&sql).await?;
+        Ok(Answer { sql, ..Answer::default() })
+    }
+
+    async fn put(&mut self, put: &Put) -> Result<Answer, PortError> {
+        let sql = vec![self.phrases.put(put)];
+        let rows = self.fetch(&sql).await?;
+        let records: Vec<Record> =
+            rows.iter().map(|row| record(&put.row.table, row)).collect::<Result<_, _>>()?;
+        let effect = Some(records::effect(put, records.first()));
+        Ok(Answer { sql, records, effect, ..Answer::default() })
+    }
+
+    /// Runs the last of `ran` until the server is ready for the next query: only then are its locks settled.
+    async fn fetch(&mut self, ran: &[Sql]) -> Result<Vec<PgRow>, PortError> {
+        let Some(last) = ran.last() else {
+            return Ok(Vec::new());
+        };
+        match query(last).fetch_all(&mut *self.connection).await {
+            Ok(rows) => Ok(rows),
+            Err(error) => Err(self.settled(refused(error, ran)).await),
+        }
+    }
+
+    /// The server tells an error before it lets go of what the transaction held; it is ready again afterwards.
+    async fn settled(&mut self, error: PortError) -> PortError {
+        if !matches!(error, PortError::Refused { .. }) {
+            return error;
+        }
+        match self.connection.ping().await {
+            Ok(()) => error,
+            Err(broken) => lost(broken),
+        }
+    }
+}
+
+impl Session for PostgresSession {
+    fn run<'a>(&'a mut self, statement: &'a Statement) -> BoxFuture<'a, Result<Answer, PortError>> {
+        Box::pin(async move {
+            let answer = self.ask(statement).await;
+            let is_well = matches!(answer, Ok(_) | Err(PortError::Refused { .. }));
+            if is_well && !self.open {
+                self.connection.rest();
+            }
+            answer
+        })
+    }
+
+    fn need(&self, statement: &Statement) -> Option<Need> {
+        need::of(statement)
+    }
+
+    fn in_transaction(&self) -> bool {
+        self.open
+    }
+
+    fn begin_mode(&self, isolation: Isolation) -> &'static str {
+        match isolation {
+            Isolation::Standard | Isolation::ToWrite => "read committed",
+            Isolation::ReadUncommitted => "read uncommitted",
+            Isolation::RepeatableRead => "repeatable read",
+            Isolation::Serializable => "serializable",
+        }
+    }
+
+    /// The socket is closed without a word. The server notices in its own time; the ground waits for that.
+    fn break_off(self: Box<Self>) -> BoxFuture<'static, ()> {
+        Box::pin(async move {
+            if let Err(error) = self.connection.close_hard().await {
+                tracing::debug!(%error, "a connection broke off badly");
+            }
+        })
+    }
+}
+
+/// The server process behind a connection.
+pub(super) async fn backend_pid(connection: &mut PgConnection) -> Result<i32, PortError> {
+    let row = sqlx::query("select pg_backend_pid()").fetch_one(connection).await.map_err(lost)?;
+    row.try_get(0).map_err(lost)
+}
+
+/// Everything in the run's schema, in order.
+pub(super) async fn contents(connection: &mut PgConnection, layout: &Layout) -> Result<Contents, PortError> {
+    let mut contents = match layout.counters() {
+        Some(counters) => counted(connection, counters).await?,
+        None => Contents::default(),
+    };
+    for table in &layout.tables {
+        let sql = changes::plain(&format!("select * from {} order by {KEY} collate \"C\"", table.name));
+        for row in query(&sql).fetch_all(&mut *connection).await.map_err(lost)? {
+            contents.records.push(record(table.name, &row)?);
+        }
+        contents.sql.push(sql);
+    }
+    Ok(contents)
+}
+
+async fn counted(connection: &mut PgConnection, counters: &Counters) -> Result<Contents, PortError> {
+    let mut sql = vec![sql::all_rows(counters)];
+    let rows = query(&sql[0]).fetch_all(&mut *connection).await.map_err(lost)?;
+    let rows = rows.iter().map(|row| grouped(counters, row)).collect::<Result<_, _>>()?;
+    if !counters.has_records() {
+        return Ok(Contents { rows, sql, ..Contents::default() });
+    }
+    let records = sql::all_records(counters);
+    let sales = query(&records).fetch_all(&mut *connection).await.map_err(lost)?;
+    sql.push(records);
+    let sale = |row: &PgRow| -> Result<Sale, PortError> {
+        Ok(Sale { operation: text(row, 0)?, key: text(row, 1)?, quantity: row.try_get(2).map_err(lost)? })
+    };
+    Ok(Contents {
+        rows,
+        sales: sales.iter().map(sale).collect::<Result<_, _>>()?,
+        sql,
+        ..Contents::default()
+    })
+}
+
+/// A counter row with what it is a part of.
+fn grouped(counters: &Counters, row: &PgRow) -> Result<CounterRow, PortError> {
+    let of_table = |key| RowRef { table: counters.table.into(), key };
+    let found = of_table(text(row, 0)?);
+    let group = of_table(text(row, 1)?);
+    Ok(CounterRow { unit_of: (group != found).then_some(group), row: found, counter: counter(row, 2)? })
+}
+
+/// A query with its values bound.
+pub(super) fn query(sql: &Sql) -> Query<'static, Postgres, PgArguments> {
+    let mut room = PgArguments::default();
+    room.reserve(sql.values.len(), sql.values.len() * VALUE_BYTES);
+    let query = sqlx::query_with(AssertSqlSafe(Arc::<str>::from(sql.text.clone())), room);
+    sql.values.iter().fold(query, |query, value| match value {
+        Value::Integer(number) => query.bind(*number),
+        Value::Text(text) => query.bind(text.as_str()),
+        Value::Null => query.bind(None::<&str>),
+    })
+}
+
+/// A counter from the columns that every statement returns, from this place on.
+fn counter(row: &PgRow, from: usize) -> Result<Counter, PortError> {
+    Ok(Counter {
+        amount: row.try_get(from).map_err(lost)?,
+        version: row.try_get(from + 1).map_err(lost)?,
+        last_op: text(row, from + 2)?,
+    })
+}
+
+fn unit_row(row: &PgRow) -> Result<(RowRef, Counter), PortError> {
+    let key = text(row, 0)?;
+    Ok((RowRef { table: STOCK.table.into(), key }, counter(row, 1)?))
+}
+
+/// A row of any table, column by column.
+fn record(table: &str, row: &PgRow) -> Result<Record, PortError> {
+    let key = text(row, KEY)?;
+    let columns = row.columns().iter().filter(|column| column.name() != KEY);
+    let fields = columns.map(|column| Ok((column.name().into(), value(row, column)?)));
+    let fields = fields.collect::<Result<_, PortError>>()?;
+    Ok(Record { row: RowRef { table: table.into(), key }, fields })
+}
+
+/// Columns hold whole numbers or texts. Which it is must be known before: the driver writes a sentence about each value
+/// that is asked for as something else.
+fn value(row: &PgRow, column: &PgColumn) -> Result<Value, PortError> {
+    let place = column.ordinal();
+    if *column.type_info() == <i64 as Type<Postgres>>::type_info() {
+        let number = row.try_get::<Option<i64>, _>(place).map_err(lost)?;
+        return Ok(number.map_or(Value::Null, Value::Integer));
+    }
+    let text = row.try_get::<Option<&str>, _>(place).map_err(lost)?;
+    Ok(text.map_or(Value::Null, |text| Value::Text(text.into())))
+}
+
+fn text(row: &PgRow, column: impl ColumnIndex<PgRow>) -> Result<Text, PortError> {
+    row.try_get::<&str, _>(column).map(Text::from).map_err(lost)
+}

@@ -1,0 +1,46 @@
+//! Everything that a run's file holds.
+
+use lab::event::Sale;
+
+use super::link::{Link, Row};
+use super::session::{grouped, lost, record};
+use super::sql;
+use crate::backends::store::table::KEY;
+use crate::backends::store::{Contents, Counters, Layout, PortError, changes};
+
+/// Everything in the database, in order.
+pub(super) async fn contents(link: &Link, layout: &Layout) -> Result<Contents, PortError> {
+    let mut contents = match layout.counters() {
+        Some(counters) => counted(link, counters).await?,
+        None => Contents::default(),
+    };
+    for table in &layout.tables {
+        let sql = changes::plain(&format!("select * from {} order by {KEY}", table.name));
+        for row in link.fetch(&sql, true).await.map_err(|error| lost(&error))? {
+            contents.records.push(record(table.name, row)?);
+        }
+        contents.sql.push(sql);
+    }
+    Ok(contents)
+}
+
+async fn counted(link: &Link, counters: &Counters) -> Result<Contents, PortError> {
+    let mut sql = vec![sql::all_rows(counters)];
+    let rows = link.fetch(&sql[0], true).await.map_err(|error| lost(&error))?;
+    let rows = rows.iter().map(|row| grouped(counters, row)).collect::<Result<_, _>>()?;
+    if !counters.has_records() {
+        return Ok(Contents { rows, sql, ..Contents::default() });
+    }
+    let records = sql::all_records(counters);
+    let sales = link.fetch(&records, true).await.map_err(|error| lost(&error))?;
+    sql.push(records);
+    let sale = |row: &Row| -> Result<Sale, PortError> {
+        Ok(Sale { operation: row.text(0)?, key: row.text(1)?, quantity: row.integer(2)? })
+    };
+    Ok(Contents {
+        rows,
+        sales: sales.iter().map(sale).collect::<Result<_, _>>()?,
+        sql,
+        ..Contents::default()
+    })
+}

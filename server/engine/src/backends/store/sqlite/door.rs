@@ -1,0 +1,94 @@
+//! The write lock of a run's file: who has it, and who waits for it. SQLite itself tells nobody.
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::{Duration, Instant};
+
+use futures::future::BoxFuture;
+use tokio::sync::Notify;
+use tokio::time::timeout;
+
+use crate::backends::store::{LockWatch, PortError, Waiting};
+
+/// Whoever opens the file from outside tells nobody when the lock is free: then a statement looks again after so long.
+const LOOK_AGAIN: Duration = Duration::from_millis(5);
+/// The same where one of the run's own actors has it, who tells.
+const LOOK_AT_HOLDER_AGAIN: Duration = Duration::from_millis(100);
+
+/// Shared by all connections to a file.
+#[derive(Debug, Default)]
+pub(super) struct Door {
+    freed: Notify,
+    inside: Mutex<Inside>,
+}
+
+#[derive(Debug, Default)]
+struct Inside {
+    holder: Option<usize>,
+    /// By actor: since when.
+    waiting: BTreeMap<usize, Instant>,
+}
+
+impl Door {
+    fn lock(&self) -> MutexGuard<'_, Inside> {
+        self.inside.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// An actor's open transaction has written.
+    pub fn enter(&self, actor: usize) {
+        self.lock().holder = Some(actor);
+    }
+
+    /// An actor has no transaction open: one of those who wait may look.
+    pub fn leave(&self, actor: usize) {
+        let mut inside = self.lock();
+        inside.holder = inside.holder.filter(|holder| *holder != actor);
+        drop(inside);
+        self.freed.notify_one();
+    }
+
+    /// Waits until it is worth asking again.
+    pub async fn wait(&self) {
+        let is_known = self.lock().holder.is_some();
+        let at_most = if is_known { LOOK_AT_HOLDER_AGAIN } else { LOOK_AGAIN };
+        let _ = timeout(at_most, self.freed.notified()).await;
+    }
+
+    /// From now on an actor waits, until nobody has what this returns.
+    pub fn queue(&self, actor: usize) -> InLine<'_> {
+        self.lock().waiting.insert(actor, Instant::now());
+        InLine { door: self, actor }
+    }
+}
+
+/// Somebody who waits.
+pub(super) struct InLine<'a> {
+    door: &'a Door,
+    actor: usize,
+}
+
+impl Drop for InLine<'_> {
+    fn drop(&mut self) {
+        self.door.lock().waiting.remove(&self.actor);
+    }
+}
+
+/// Sees who waits for whom in a live run.
+pub(super) struct DoorWatch(pub Arc<Door>);
+
+impl LockWatch for DoorWatch {
+    fn waiting(&mut self) -> BoxFuture<'_, Result<Vec<Waiting>, PortError>> {
+        let inside = self.0.lock();
+        let for_us = |since: &Instant| u64::try_from(since.elapsed().as_micros()).unwrap_or(u64::MAX);
+        // Where nobody is known to have it, it is free again, or somebody from outside has it.
+        let waits = inside.waiting.iter().filter_map(|(&actor, since)| {
+            Some(Waiting { actor, by: vec![inside.holder?], for_us: for_us(since) })
+        });
+        let waits = waits.collect();
+        Box::pin(async move { Ok(waits) })
+    }
+
+    fn settled_after_us(&self) -> u64 {
+        0
+    }
+}

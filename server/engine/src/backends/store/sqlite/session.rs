@@ -1,0 +1,360 @@
+//! One actor's connection to SQLite, and what SQLite's codes mean.
+
+use futures::future::BoxFuture;
+use lab::event::{Counter, CounterRow, Effect, Lock, Record, Refusal, RowRef, Sale, Sql, Text, Value};
+use rusqlite::ffi;
+
+use super::link::{Link, Row};
+use super::sql;
+use crate::backends::store::counters::STOCK;
+use crate::backends::store::phrases::Phrases;
+use crate::backends::store::table::{KEY, Put, Table};
+use crate::backends::store::{
+    Answer, Counters, Isolation, Locking, Need, PortError, Session, Statement, changes, records,
+};
+
+/// Two rows would have the same key.
+const DUPLICATES: [i32; 2] = [ffi::SQLITE_CONSTRAINT_PRIMARYKEY, ffi::SQLITE_CONSTRAINT_UNIQUE];
+
+/// One actor's connection.
+pub(super) struct SqliteSession {
+    link: Link,
+    /// Whether it reads what others have not committed.
+    shares_cache: bool,
+    open: bool,
+    /// Whether the open transaction has read: then it holds a snapshot, and SQLite never lets it wait.
+    has_read: bool,
+    phrases: Phrases,
+}
+
+impl SqliteSession {
+    pub(super) fn new(link: Link, shares_cache: bool) -> Self {
+        Self { link, shares_cache, open: false, has_read: false, phrases: Phrases::default() }
+    }
+
+    async fn ask(&mut self, statement: &Statement) -> Result<Answer, PortError> {
+        match statement {
+            Statement::Begin { isolation } => self.begin(begin(*isolation)).await,
+            Statement::Commit => self.end(sql::COMMIT).await,
+            Statement::Rollback => self.end(sql::ROLLBACK).await,
+            // There are no row locks here: whoever wants to write a row has locked the whole database already.
+            Statement::Read { row, locking: Locking::None | Locking::Wait } => {
+                self.read(sql::read(row)).await
+            }
+            Statement::Find { product, after, locking: Locking::None } => {
+                self.find(sql::find(&product.key, after.as_deref())).await
+            }
+            Statement::Notify | Statement::Slot(_) => {
+                Err(PortError::Broken("SQLite notifies nobody, and keeps no log for others".into()))
+            }
+            Statement::Write { row, amount, guard, sale } => {
+                let update = sql::write(row, *amount, *guard, &sale.operation);
+                self.write(update, row, sale).await
+            }
+            Statement::RaiseFence { row, token, or_equal } => {
+                self.read(changes::raise_fence(row, *token, *or_equal)).await
+            }
+            Statement::Take { row, guarded, sale } => {
+                self.write(sql::take(row, *guarded, sale), row, sale).await
+            }
+            Statement::Select { table, multiple_of } => self.select(Counters::of(table), *multiple_of).await,
+            Statement::Insert { row, amount, operation } => {
+                self.insert(changes::insert(row, *amount, operation)).await
+            }
+            Statement::Put(put) => self.put(put).await,
+            Statement::Prune { table, column, before } => {
+                let sql = vec![records::prune(table, column, *before)];
+                let rows = self.fetch(&sql).await?;
+                let records = rows.into_iter().map(|row| record(table, row)).collect::<Result<_, _>>()?;
+                Ok(Answer { sql, records: records::in_order(records), ..Answer::default() })
+            }
+            Statement::Remove { row } => self.remove(row).await,
+            Statement::Mark(mark) => {
+                let sql = vec![records::mark(mark)];
+                self.fetch(&sql).await?;
+                Ok(Answer { sql, ..Answer::default() })
+            }
+            Statement::Look { row } => {
+                let sql = vec![records::look(row)];
+                let rows = self.fetch(&sql).await?;
+                self.has_read = true;
+                let records =
+                    rows.into_iter().map(|found| record(&row.table, found)).collect::<Result<_, _>>()?;
+                Ok(Answer { sql, records, ..Answer::default() })
+            }
+            Statement::Waiting { table, which, limit, locking: Locking::None } => {
+                let sql = vec![records::waiting(table, which, *limit, "")];
+                self.records(table, sql).await
+            }
+            Statement::Claim { table, which, limit, claim } => {
+                let sql = vec![records::claim(table, which, *limit, claim, "")];
+                self.records(table, sql).await
+            }
+            Statement::Read { .. }
+            | Statement::Find { .. }
+            | Statement::Waiting { .. }
+            | Statement::TakeLock { .. } => {
+                Err(PortError::Broken("SQLite has no row locks, only that of the whole database".into()))
+            }
+        }
+    }
+
+    async fn select(&mut self, counters: &Counters, multiple_of: Option<i64>) -> Result<Answer, PortError> {
+        let sql = vec![changes::select(counters, multiple_of)];
+        let rows = self.fetch(&sql).await?;
+        self.has_read = true;
+        let rows = rows.iter().map(|row| grouped(counters, row)).collect::<Result<_, _>>()?;
+        Ok(Answer { sql, rows, ..Answer::default() })
+    }
+
+    async fn find(&mut self, sql: Sql) -> Result<Answer, PortError> {
+        let sql = vec![sql];
+        let rows = self.fetch(&sql).await?;
+        self.has_read = true;
+        let found = rows.first().map(unit_row).transpose()?;
+        Ok(Answer::of_find(sql, found))
+    }
+
+    async fn begin(&mut self, text: &'static str) -> Result<Answer, PortError> {
+        let mut sql = Vec::new();
+        if self.shares_cache {
+            sql.push(changes::plain(sql::READ_UNCOMMITTED));
+            self.execute(&sql).await?;
+        }
+        sql.push(changes::plain(text));
+        self.execute(&sql).await?;
+        self.open = true;
+        self.has_read = false;
+        Ok(Answer { sql, ..Answer::default() })
+    }
+
+    async fn end(&mut self, text: &'static str) -> Result<Answer, PortError> {
+        let sql = vec![changes::plain(text)];
+        self.execute(&sql).await?;
+        self.open = false;
+        Ok(Answer { sql, ..Answer::default() })
+    }
+
+    async fn read(&mut self, sql: Sql) -> Result<Answer, PortError> {
+        let sql = vec![sql];
+        let rows = self.fetch(&sql).await?;
+        self.has_read = true;
+        Ok(Answer { row: rows.first().map(|row| counter(row, 0)).transpose()?, sql, ..Answer::default() })
+    }
+
+    /// A write and its sale. Outside a transaction it brings its own, opened with the write lock, so that having
+    /// to wait is known before anything is read.
+    async fn write(&mut self, update: Sql, row: &RowRef, sale: &Sale) -> Result<Answer, PortError> {
+        if self.open {
+            return self.write_inside(Vec::new(), update, row, sale).await;
+        }
+        let begin = vec![changes::plain(sql::BEGIN_IMMEDIATE)];
+        self.execute(&begin).await?;
+        self.link.took_lock();
+        let result = self.write_inside(begin, update, row, sale).await;
+        let last = if result.is_ok() { sql::COMMIT } else { sql::ROLLBACK };
+        let end = changes::plain(last);
+        self.execute(std::slice::from_ref(&end)).await?;
+        match result {
+            Ok(mut answer) => {
+                answer.sql.push(end);
+                Ok(answer)
+            }
+            Err(error) => Err(error.and_ran(end)),
+        }
+    }
+
+    async fn write_inside(
+        &mut self,
+        mut ran: Vec<Sql>,
+        update: Sql,
+        row: &RowRef,
+        sale: &Sale,
+    ) -> Result<Answer, PortError> {
+        ran.push(update);
+        let rows = self.fetch(&ran).await?;
+        if let Some(written) = rows.first() {
+            // It stands behind what every statement returns.
+            let overwrote = written.text(COUNTER_COLUMNS)?;
+            let counters = Counters::of(&row.table);
+            let row = Some(counter(written, 0)?);
+            if counters.has_records() {
+                ran.push(sql::insert_sale(counters, sale));
+                self.execute(&ran).await?;
+            }
+            return Ok(Answer { sql: ran, row, overwrote: Some(overwrote), ..Answer::default() });
+        }
+        ran.push(sql::read(row));
+        let found = self.fetch(&ran).await?;
+        self.has_read = true;
+        Ok(Answer {
+            row: found.first().map(|row| counter(row, 0)).transpose()?,
+            sql: ran,
+            ..Answer::default()
+        })
+    }
+
+    async fn insert(&mut self, insert: Sql) -> Result<Answer, PortError> {
+        let sql = vec![insert];
+        let rows = self.fetch(&sql).await?;
+        let row = rows.first().map(|row| counter(row, 0)).transpose()?;
+        // There was nothing to replace.
+        Ok(Answer { sql, row, overwrote: Some(Text::default()), ..Answer::default() })
+    }
+
+    async fn remove(&mut self, row: &RowRef) -> Result<Answer, PortError> {
+        let sql = vec![records::remove(row)];
+        let rows = self.fetch(&sql).await?;
+        let records: Vec<Record> =
+            rows.into_iter().map(|found| record(&row.table, found)).collect::<Result<_, _>>()?;
+        let effect = Some(if records.is_empty() { Effect::Unchanged } else { Effect::Removed });
+        Ok(Answer { sql, records, effect, ..Answer::default() })
+    }
+
+    async fn records(&mut self, table: &Table, sql: Vec<Sql>) -> Result<Answer, PortError> {
+        let rows = self.fetch(&sql).await?;
+        self.has_read = true;
+        let records = rows.into_iter().map(|row| record(table.name, row)).collect::<Result<_, _>>()?;
+        Ok(Answer { sql, records: records::in_order(records), ..Answer::default() })
+    }
+
+    async fn put(&mut self, put: &Put) -> Result<Answer, PortError> {
+        let sql = vec![self.phrases.put(put)];
+        let rows = self.fetch(&sql).await?;
+        let records: Vec<Record> =
+            rows.into_iter().map(|row| record(&put.row.table, row)).collect::<Result<_, _>>()?;
+        let effect = Some(records::effect(put, records.first()));
+        Ok(Answer { sql, records, effect, ..Answer::default() })
+    }
+
+    /// Whoever has read holds a snapshot, and is refused where others wait; on a shared cache nobody holds one.
+    fn may_wait(&self) -> bool {
+        self.shares_cache || !self.open || !self.has_read
+    }
+
+    async fn execute(&mut self, ran: &[Sql]) -> Result<(), PortError> {
+        self.fetch(ran).await.map(drop)
+    }
+
+    /// Runs the last of `ran`; the others are there for the trace when it is refused.
+    async fn fetch(&mut self, ran: &[Sql]) -> Result<Vec<Row>, PortError> {
+        let Some(last) = ran.last() else {
+            return Ok(Vec::new());
+        };
+        let may_wait = self.may_wait();
+        self.link.fetch(last, may_wait).await.map_err(|error| refused(&error, may_wait, ran))
+    }
+}
+
+impl Session for SqliteSession {
+    fn run<'a>(&'a mut self, statement: &'a Statement) -> BoxFuture<'a, Result<Answer, PortError>> {
+        Box::pin(async move {
+            let answer = self.ask(statement).await?;
+            if self.open && self.need(statement).is_some() {
+                self.link.took_lock();
+            }
+            Ok(answer)
+        })
+    }
+
+    fn need(&self, statement: &Statement) -> Option<Need> {
+        let writes = match statement {
+            Statement::Begin { isolation } => *isolation == Isolation::ToWrite,
+            Statement::Write { .. }
+            | Statement::Take { .. }
+            | Statement::RaiseFence { .. }
+            | Statement::Claim { .. }
+            | Statement::Prune { .. }
+            | Statement::Insert { .. }
+            | Statement::Put(_)
+            | Statement::Mark(_)
+            | Statement::Remove { .. } => true,
+            _ => false,
+        };
+        writes.then_some(Need { waits: self.may_wait(), ..Need::awaited(Lock::Database) })
+    }
+
+    fn in_transaction(&self) -> bool {
+        self.open
+    }
+
+    fn begin_mode(&self, isolation: Isolation) -> &'static str {
+        match isolation {
+            Isolation::ToWrite => "immediate",
+            _ if self.shares_cache => "read uncommitted",
+            _ => "deferred",
+        }
+    }
+
+    fn break_off(self: Box<Self>) -> BoxFuture<'static, ()> {
+        Box::pin(async move { drop(self.link) })
+    }
+}
+
+/// Every transaction here is serializable; only when it takes the write lock can be chosen.
+/// (<https://sqlite.org/isolation.html>)
+fn begin(isolation: Isolation) -> &'static str {
+    if isolation == Isolation::ToWrite { sql::BEGIN_IMMEDIATE } else { sql::BEGIN_DEFERRED }
+}
+
+/// A counter row with what it is a part of.
+pub(super) fn grouped(counters: &Counters, row: &Row) -> Result<CounterRow, PortError> {
+    let of_table = |key| RowRef { table: counters.table.into(), key };
+    let (found, group) = (of_table(row.text(0)?), of_table(row.text(1)?));
+    Ok(CounterRow { unit_of: (group != found).then_some(group), row: found, counter: counter(row, 2)? })
+}
+
+/// An error where no refusal is possible.
+pub(super) fn lost(error: &rusqlite::Error) -> PortError {
+    PortError::Broken(format!("SQLite: {error}"))
+}
+
+/// What SQLite's extended codes mean (<https://sqlite.org/rescode.html>).
+fn refused(error: &rusqlite::Error, may_wait: bool, ran: &[Sql]) -> PortError {
+    let Some(code) = error.sqlite_error().map(|error| error.extended_code) else { return lost(error) };
+    let refusal = match code {
+        ffi::SQLITE_BUSY | ffi::SQLITE_LOCKED_SHAREDCACHE => Refusal::Busy,
+        // The snapshot that was read is older than the latest commit, so it can never be written from.
+        ffi::SQLITE_BUSY_SNAPSHOT => Refusal::StaleSnapshot,
+        ffi::SQLITE_CONSTRAINT_CHECK => Refusal::Constraint,
+        code if DUPLICATES.contains(&code) => Refusal::Duplicate,
+        _ => return lost(error),
+    };
+    PortError::Refused {
+        refusal,
+        may_wait: may_wait && refusal == Refusal::Busy,
+        code: code.to_string(),
+        message: error.to_string(),
+        sql: ran.to_vec(),
+    }
+}
+
+/// How many columns a counter has in what statements return.
+const COUNTER_COLUMNS: usize = 3;
+
+/// A counter from the columns that every statement returns, from this place on.
+fn counter(row: &Row, from: usize) -> Result<Counter, PortError> {
+    Ok(Counter { amount: row.integer(from)?, version: row.integer(from + 1)?, last_op: row.text(from + 2)? })
+}
+
+fn unit_row(row: &Row) -> Result<(RowRef, Counter), PortError> {
+    Ok((RowRef { table: STOCK.table.into(), key: row.text(0)? }, counter(row, 1)?))
+}
+
+/// A row of any table, column by column.
+pub(super) fn record(table: &str, row: Row) -> Result<Record, PortError> {
+    let mut key = None;
+    let columns = row.columns.iter().zip(row.values);
+    let fields = columns.filter_map(|(name, value)| {
+        if name != KEY {
+            return Some((name.clone(), value));
+        }
+        key = Some(value);
+        None
+    });
+    let fields = fields.collect();
+    let Some(Value::Text(key)) = key else {
+        return Err(PortError::Broken(format!("SQLite: a row of {table} without a key")));
+    };
+    Ok(Record { row: RowRef { table: table.into(), key }, fields })
+}

@@ -1,0 +1,259 @@
+//! Order placed: an order in the database, a message at the broker, and a gap between the two.
+//!
+//! Idea: services place orders, and others must hear of each. Database and broker have no transaction in common, so
+//! whoever writes to both may die in between. A consumer with an inbox ships what it hears of.
+//! What it shows: an order that nobody hears of, a message about an order that does not exist, and an outbox that grows
+//! during an outage and drains afterwards.
+
+mod knobs;
+
+pub(super) use self::knobs::outsider as outsider_knob;
+
+use lab::event::{Message, Outcome, Reason, Refusal, RowRef, Value};
+use lab::names::{EVENT, ORDERS, PREVIOUS_EVENT, RELAY, REVISION, SHIPMENTS, WAREHOUSE};
+use lab::spec::Spec;
+use smol_str::format_smolstr;
+
+use super::acting::OUTSIDER_KNOB;
+use super::{About, Actor, Life, Only, Role, Scenario, acting, no_rows};
+use crate::Error;
+use crate::backends::outages::{CUT_BROKER, CUT_DATABASE};
+use crate::backends::store::{Column, Table};
+use crate::bench::{
+    Bench, Delivery, Halt, INBOX_TABLE, Isolation, OUTBOX_TABLE, PROGRESS_TABLE, REMOVES_SENT_KNOB,
+    UNASKED_KNOB, event_of, fields,
+};
+use crate::strategies::{Place, Play, Strategy};
+
+/// The orders. `previous_event` keeps, by the engine's own hand, which event the latest one replaced.
+pub(crate) static ORDERS_TABLE: Table = Table {
+    name: ORDERS,
+    columns: &[
+        ("status", Column::Text),
+        (REVISION, Column::Integer),
+        (EVENT, Column::Text),
+        (PREVIOUS_EVENT, Column::Text),
+    ],
+    numbered: false,
+};
+
+/// The shipments: one row for each time that the warehouse acted.
+pub(crate) static SHIPMENTS_TABLE: Table =
+    Table { name: SHIPMENTS, columns: &[(EVENT, Column::Text)], numbered: false };
+
+/// How long it takes until a person looks after parked rows, in microseconds of run time.
+const MEND_US: u64 = 100_000;
+/// The person looks so often, and then goes home: six seconds are longer than all standstills and leases before a row is parked.
+const MENDS_MAX: u64 = 60;
+/// How many parked rows the person mends at a time.
+const MEND_ROWS: u64 = 100;
+
+/// How long the old script waits before it looks for the first order, in microseconds of run time; twice as long each
+/// further time.
+const SCRIPT_US: u64 = 10_000;
+/// It looks so often, which is two and a half seconds, and then goes home.
+const SCRIPT_LOOKS_MAX: u32 = 8;
+
+/// How long the administrator waits before the next try at a slot that is being read, in microseconds of run time.
+const DROP_AGAIN_US: u64 = 5_000;
+/// The knob for a table that gives numbers again.
+pub(crate) const NUMBERS_AGAIN: &str = lab::knobs::NUMBERS_AGAIN;
+/// The knob for a slot that is not there from the start.
+pub(crate) const SLOT_LATE: &str = lab::knobs::SLOT_LATE;
+/// The knob for a slot that somebody drops.
+const SLOT_DROPPED: &str = lab::knobs::SLOT_DROPPED_AT_MS;
+
+/// The registry's entry.
+pub static SCENARIO: Scenario = Scenario {
+    name: "order-placed",
+    about,
+    rows: no_rows,
+    tables: &[&INBOX_TABLE, &ORDERS_TABLE, &OUTBOX_TABLE, &PROGRESS_TABLE, &SHIPMENTS_TABLE],
+    actors,
+    live,
+    trial: &[],
+};
+
+fn about() -> About {
+    About {
+        lab: "outbox",
+        title: "Order placed",
+        story: "A service writes an order into its database, and tells the warehouse of it through a broker. The two have no \
+                transaction in common: if the service dies in between, the order is there and nobody hears of it. An \
+                outbox keeps the message in the order's own transaction, and a second process, the relay, sends it. In \
+                the run that opens this lab whoever is about to publish dies.",
+        knobs: knobs::all(),
+        invariants: vec![
+            "no-event-lost",
+            "no-phantom",
+            "outbox-drained",
+            "every-event-acted-upon",
+            "order-kept-per-key",
+            "no-double-effect",
+        ],
+        hardships: &[
+            ("crash", "service-1/begin#1"),
+            ("pause", "relay/publish#1"),
+            ("lost-answer", "service-1/commit#1"),
+            ("lost-confirm", "relay/publish#1"),
+            (CUT_DATABASE, "service-1/commit#1"),
+            (CUT_BROKER, "relay/publish#1"),
+        ],
+        only: &[
+            Only { by: Strategy::has_relay, knobs: &["relays", "poison", "relay_killed_ms"] },
+            Only { by: |strategy| strategy.about.batches || strategy.reads_log(), knobs: &["relay_batch"] },
+            Only { by: |strategy| strategy.about.batches, knobs: &["mark_together"] },
+            // The log has one order: whatever cannot be read holds up all that comes after it.
+            Only { by: |strategy| strategy.has_relay() && !strategy.reads_log(), knobs: &["park_row_only"] },
+            Only { by: |strategy| strategy.about.by_number, knobs: &[REMOVES_SENT_KNOB, NUMBERS_AGAIN] },
+            Only { by: Strategy::listens, knobs: &[UNASKED_KNOB] },
+            Only { by: Strategy::reads_log, knobs: &[SLOT_LATE, SLOT_DROPPED] },
+        ],
+    }
+}
+
+fn actors(spec: &Spec) -> Vec<Actor> {
+    let service =
+        |number| Actor { name: format!("service-{}", number + 1).into(), role: Role::Service(number) };
+    let relays = spec.knob("relays");
+    let relay = |number| {
+        let name = if relays == 1 { RELAY.into() } else { format_smolstr!("{RELAY}-{}", number + 1) };
+        Actor { name, role: Role::Relay }
+    };
+    let person = (spec.knob("poison") > 0).then(|| Actor { name: "person".into(), role: Role::Person });
+    let administrator = (spec.knob(SLOT_DROPPED) > 0)
+        .then(|| Actor { name: "administrator".into(), role: Role::Administrator });
+    let warehouse = Actor { name: WAREHOUSE.into(), role: Role::Consumer(0) };
+    let writers = (0..spec.knob("services")).map(service).chain(outsider(spec));
+    writers.chain((0..relays).map(relay)).chain(person).chain(administrator).chain([warehouse]).collect()
+}
+
+fn live(bench: Bench, strategy: &'static Strategy, actor: Actor) -> Life {
+    match (actor.role, &strategy.play) {
+        (Role::Service(number), Play::Place { place, .. }) => Box::pin(place_all(bench, *place, number)),
+        (Role::Script, _) => Box::pin(change_alone(bench)),
+        (Role::Relay, Play::Place { relay: Some(relay), .. }) => {
+            Box::pin(acting::keep_sending(bench, *relay))
+        }
+        (Role::Person, _) => Box::pin(mend_all(bench)),
+        (Role::Administrator, _) => Box::pin(drop_slot(bench)),
+        _ => Box::pin(acting::consume(bench, 0, |bench, delivery| Box::pin(act_on(bench, delivery)))),
+    }
+}
+
+/// A service's life: it places an order, then changes others, and so on.
+async fn place_all(mut bench: Bench, place: Place, service: u64) -> Result<(), Error> {
+    bench.start().await?;
+    let [services, orders, changes] = ["services", "orders", "changes"].map(|knob| bench.spec().knob(knob));
+    for number in 0..orders {
+        for change in 0..=changes {
+            // The n-th change of an order comes from the n-th service after the one that placed it.
+            let placed_by = (service + services - change % services) % services;
+            let key = format!("order-{}", number * services + placed_by + 1);
+            carry_out(&mut bench, place, happening(key, change)).await?;
+        }
+    }
+    bench.finish().await
+}
+
+/// An old script that nobody has told of the strategy, if the spec asks for one.
+pub(super) fn outsider(spec: &Spec) -> Option<Actor> {
+    (spec.knob(OUTSIDER_KNOB) == 1).then(|| Actor { name: "outsider".into(), role: Role::Script })
+}
+
+/// Its life: it changes the first order, once.
+pub(super) async fn change_alone(mut bench: Bench) -> Result<(), Error> {
+    bench.start().await?;
+    let change = happening("order-1".into(), bench.spec().knob("changes") + 1);
+    carry_out(&mut bench, |bench, event| Box::pin(write_alone(bench, event)), change).await?;
+    bench.finish().await
+}
+
+/// Writes the order's row as soon as there is one, and nothing beside it.
+async fn write_alone(bench: &mut Bench, event: &Message) -> Result<Outcome, Halt> {
+    for looks in 0..SCRIPT_LOOKS_MAX {
+        bench.rest(SCRIPT_US << looks).await?;
+        if bench.write_order(event).await?.is_some() {
+            return Ok(Outcome::Done);
+        }
+    }
+    Ok(Outcome::Refused(Reason::NotThere))
+}
+
+/// What happens to an order. Its place among the events of its order is not known yet.
+fn happening(key: String, change: u64) -> Message {
+    let (name, status) = match change {
+        0 => ("placed".to_owned(), "placed"),
+        change => (format!("changed-{change}"), "changed"),
+    };
+    let body = fields([("status", Value::Text(status.into()))]);
+    Message { id: format!("{key}.{name}").into(), key: key.into(), version: 0, body }
+}
+
+/// One operation of whoever writes orders. Whoever dies loses the answer to it.
+async fn carry_out(bench: &mut Bench, place: Place, event: Message) -> Result<(), Error> {
+    let row = RowRef { table: ORDERS.into(), key: event.key.clone() };
+    let operation = if event.id.ends_with(".placed") { event.key.clone() } else { event.id.clone() };
+    bench.begin_operation(operation, row, 1).await?;
+    let result = place(bench, &event).await;
+    // Whoever lost its process or its connection tells the asker that it does not know, and begins again.
+    let after = match &result {
+        Err(Halt::Crashed) => Err(Halt::Crashed),
+        Err(Halt::Lost(reason)) => Err(Halt::Lost(reason.clone())),
+        _ => Ok(()),
+    };
+    bench.end_operation(result).await?;
+    acting::go_on(bench, after).await
+}
+
+/// The life of a person who mends what was parked: a look every now and then, and home when there is nothing more to
+/// mend.
+async fn mend_all(mut bench: Bench) -> Result<(), Error> {
+    bench.start().await?;
+    let mut left = bench.spec().knob("poison");
+    for _ in 0..MENDS_MAX {
+        if left == 0 {
+            break;
+        }
+        bench.rest(MEND_US).await?;
+        let mended = mend_parked(&mut bench, &mut left).await;
+        acting::go_on(&mut bench, mended).await?;
+    }
+    bench.finish().await
+}
+
+async fn mend_parked(bench: &mut Bench, left: &mut u64) -> Result<(), Halt> {
+    for row in &bench.parked(MEND_ROWS).await? {
+        bench.mend(&event_of(row)).await?;
+        *left = left.saturating_sub(1);
+    }
+    Ok(())
+}
+
+/// The life of an administrator who tidies up: what looks as if nobody needed it is dropped.
+async fn drop_slot(mut bench: Bench) -> Result<(), Error> {
+    bench.start().await?;
+    let at_us = bench.spec().knob(SLOT_DROPPED) * 1_000;
+    bench.rest(at_us).await?;
+    loop {
+        match bench.drop_slot().await {
+            // Whoever reads it has it for himself at that moment.
+            Err(Halt::Refused(Refusal::Busy)) => bench.rest(DROP_AGAIN_US).await?,
+            Err(Halt::Refused(_)) | Ok(()) => return bench.finish().await,
+            Err(halt) => acting::go_on(&mut bench, Err(halt)).await?,
+        }
+    }
+}
+
+/// The warehouse: one transaction for the inbox and the shipment.
+async fn act_on(bench: &mut Bench, delivery: &Delivery) -> Result<(), Halt> {
+    let (has_inbox, minds_versions) =
+        (bench.spec().knob("keeps_inbox") > 0, bench.spec().knob("version_check") > 0);
+    bench.begin(Isolation::Standard).await?;
+    let is_new = !has_inbox || bench.remember(&delivery.message).await?;
+    if is_new && (!minds_versions || bench.is_newest(&delivery.message).await?) {
+        bench.ship(delivery).await?;
+    }
+    bench.commit().await?;
+    bench.ack(delivery).await
+}

@@ -1,0 +1,166 @@
+//! Order status: events of an order, and a view that tells where it stands.
+//!
+//! Idea: one publisher tells, step by step, what becomes of each order. Consumers bring the events into a view. Between
+//! the two lie a broker, a network and several hands, and any of them may change the order of arrival.
+//! What it shows: a view that goes back, events that are lost or counted twice, and what versions and partitions
+//! can do about it, each alone and together.
+
+mod knobs;
+
+use lab::event::{Message, Value};
+use lab::names::{SOURCE_VERSION, VIEW};
+
+use super::{About, Actor, Life, Only, Role, Scenario, acting, no_rows};
+use crate::Error;
+use crate::backends::broker::network::ROUTE;
+use crate::backends::store::{Column, Table};
+use crate::bench::{ACKNOWLEDGED_KNOB, BUFFER_TABLE, Bench, STAMP, fields, integer};
+use crate::strategies::{Play, Strategy};
+
+/// What becomes of an order, in order.
+const STEPS: [&str; 5] = ["placed", "paid", "packed", "shipped", "delivered"];
+
+/// One customer places all orders but every so many-th, whose customers place no other.
+const OTHERS_EVERY: u64 = 4;
+/// What a source puts in front of its numbers each time that it begins anew.
+const EPOCH: u64 = 1_000;
+/// The countries. Their names lie in two partitions wherever there are two: a collision would be another lesson.
+const COUNTRIES: [&str; 2] = ["spain", "germany"];
+
+/// The view. `previous_version` keeps, by the engine's own hand, which version the latest write replaced.
+static VIEW_TABLE: Table = Table {
+    name: VIEW,
+    columns: &[
+        ("status", Column::Text),
+        ("version", Column::Integer),
+        ("steps", Column::Integer),
+        ("stamp_us", Column::Integer),
+        ("previous_version", Column::Integer),
+    ],
+    numbered: false,
+};
+
+/// The registry's entry.
+pub static SCENARIO: Scenario = Scenario {
+    name: "order-status",
+    about,
+    rows: no_rows,
+    tables: &[&BUFFER_TABLE, &VIEW_TABLE],
+    actors: acting::publisher_and_consumers,
+    live,
+    trial: &[],
+};
+
+fn about() -> About {
+    About {
+        lab: "messages",
+        title: "Order status",
+        story: "A shop publishes an event for each step of an order: placed, paid, packed, shipped, delivered. \
+                Consumers bring the events into the view that customers see. The events of one order are numbered \
+                by the shop.",
+        knobs: knobs::all(),
+        invariants: vec!["final-view-correct", "view-never-goes-back", "no-event-lost", "none-applied-twice"],
+        hardships: &[
+            ("crash", "consumer-1/receive#1"),
+            ("pause", "consumer-1/apply#1"),
+            ("poison", "publisher/publish#1"),
+            ("lost-confirm", "publisher/publish#1"),
+            ("late-message", "order-1/event#1"),
+            ("double-message", "order-1/event#2"),
+            ("lost-message", "order-1/event#1"),
+            ("lost-ack", "order-1/event#1"),
+        ],
+        only: &[
+            Only {
+                by: Strategy::has_partitions,
+                knobs: &[
+                    "partitions",
+                    "routed_by",
+                    "second_hop",
+                    "wrong_key",
+                    "grows_at_ms",
+                    "rebalance",
+                    "joins_at_ms",
+                    "retry_topic",
+                    "together",
+                ],
+            },
+            Only { by: |strategy| strategy.about.by_clock, knobs: &["clock_skew_ms"] },
+            Only { by: |strategy| strategy.about.buffers, knobs: &["buffer_span", "buffer_ms"] },
+            Only { by: Strategy::may_ack_first, knobs: &[ACKNOWLEDGED_KNOB] },
+        ],
+    }
+}
+
+fn live(bench: Bench, strategy: &'static Strategy, actor: Actor) -> Life {
+    match (actor.role, &strategy.play) {
+        (Role::Consumer(number), Play::Handle(handle)) => Box::pin(acting::consume(bench, number, *handle)),
+        (Role::Outsider(number), Play::Handle(handle)) => {
+            Box::pin(acting::consume(bench, number as u64, *handle))
+        }
+        (Role::Operator, _) => Box::pin(acting::redrive(bench)),
+        (Role::Forwarder, _) => Box::pin(acting::forward(bench)),
+        _ => Box::pin(tell(bench, strategy)),
+    }
+}
+
+/// The publisher's life: step by step, every order.
+async fn tell(mut bench: Bench, strategy: &'static Strategy) -> Result<(), Error> {
+    bench.start().await?;
+    let spec = bench.spec();
+    let (orders, steps, deltas) = (spec.knob("orders"), spec.knob("steps"), spec.knob("deltas") == 1);
+    // What the strategy does not look at is not there.
+    let skew_us = if strategy.about.by_clock { spec.knob("clock_skew_ms") * 1_000 } else { 0 };
+    let routed_by = if strategy.has_partitions() { spec.knob("routed_by") } else { 0 };
+    let numbering = spec.knob("numbering");
+    let in_flight_max = spec.knob("in_flight");
+    let mut in_flight = acting::InFlight::default();
+    for step in 1..=steps {
+        for order in 1..=orders {
+            // The first event, the third and so on come from the machine whose clock is ahead.
+            let ahead_us = if step % 2 == 1 { skew_us } else { 0 };
+            let mut event = event(order, step, deltas, ahead_us);
+            if let Some(version) = numbered_anew(step, steps, numbering) {
+                event.body.insert(SOURCE_VERSION.into(), integer(version));
+            }
+            if let Some(route) = route(order, routed_by) {
+                event.body.insert(ROUTE.into(), Value::Text(route.into()));
+            }
+            in_flight.publish(&mut bench, &event, in_flight_max).await?;
+        }
+    }
+    in_flight.land(&mut bench).await?;
+    bench.finish().await
+}
+
+/// The version that the source gives to a step, if it has forgotten its count half way.
+fn numbered_anew(step: u64, steps: u64, numbering: u64) -> Option<u64> {
+    let since = step.saturating_sub(steps.div_ceil(2));
+    match numbering {
+        1 if since > 0 => Some(since),
+        2 if since > 0 => Some(EPOCH + since),
+        _ => None,
+    }
+}
+
+/// What an order's events are routed by instead of their own key.
+fn route(order: u64, routed_by: u64) -> Option<String> {
+    match routed_by {
+        1 if order.is_multiple_of(OTHERS_EVERY) => Some(format!("customer-{}", 1 + order / OTHERS_EVERY)),
+        1 => Some("customer-1".into()),
+        2 => Some(COUNTRIES[usize::from(order.is_multiple_of(2))].into()),
+        _ => None,
+    }
+}
+
+/// The event of one step: the whole state, or only what was added. Its sender's clock is ahead by so much.
+fn event(order: u64, step: u64, delta: bool, ahead_us: u64) -> Message {
+    let status = STEPS.get(usize::try_from(step - 1).unwrap_or_default()).copied().unwrap_or_default();
+    let key = format!("order-{order}");
+    let ahead_us = i64::try_from(ahead_us).unwrap_or_default();
+    let mut body = fields([("status", Value::Text(status.into())), (STAMP, Value::Integer(ahead_us))]);
+    if !delta {
+        body.insert("steps".into(), Value::Integer(i64::try_from(step).unwrap_or_default()));
+    }
+    Message { id: format!("{key}.{status}").into(), key: key.into(), version: step, body }
+}

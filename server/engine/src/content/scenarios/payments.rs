@@ -1,0 +1,204 @@
+//! Payments: each is asked for once and may be delivered more than once.
+//!
+//! Idea: a publisher asks for payments, consumers charge for them: in a ledger of the same database, or at a payment
+//! provider. The broker delivers at least once: whatever is not acknowledged comes again.
+//! What it shows: a crash between two statements, or in the middle of a call, seen from both sides: charged twice, or
+//! never. And that remembering ends: in memory with the process, in a table with its retention, at the provider with
+//! its keys.
+
+use lab::catalog::Knob;
+use lab::dice::Dice;
+use lab::event::{Message, Value};
+use lab::knobs::EFFECT;
+use lab::names::{LEDGER, PAYMENTS};
+use smol_str::format_smolstr;
+
+use super::acting::OUTSIDER_KNOB;
+use super::{
+    About, Actor, Life, Only, Role, Scenario, acting, database_outage, knob, named, no_rows, or_at_zero,
+};
+use crate::Error;
+use crate::backends::outages::{CUT_BROKER, CUT_DATABASE};
+use crate::backends::store::{Column, Table};
+use crate::bench::{Bench, INBOX_TABLE, KEPT, ONE_SNAPSHOT_KNOB, fields};
+use crate::strategies::{Play, Strategy};
+
+/// What each payment is about, in cents.
+const AMOUNT: i64 = 1_000;
+/// By how much a correction raises it.
+const RAISE: i64 = 200;
+
+/// The ledger: a row for each charge. Nothing in it forbids a second charge.
+static LEDGER_TABLE: Table = Table {
+    name: LEDGER,
+    columns: &[("payment", Column::Text), ("request", Column::Text), ("amount", Column::Integer)],
+    numbered: false,
+};
+
+/// The payments: a row for each, with what was charged for it in all.
+static PAYMENTS_TABLE: Table = Table {
+    name: PAYMENTS,
+    columns: &[
+        ("payment", Column::Text),
+        ("request", Column::Text),
+        ("amount", Column::Integer),
+        ("version", Column::Integer),
+        ("previous_version", Column::Integer),
+    ],
+    numbered: false,
+};
+
+/// The registry's entry.
+pub static SCENARIO: Scenario = Scenario {
+    name: "payments",
+    about,
+    rows: no_rows,
+    tables: &[&INBOX_TABLE, &LEDGER_TABLE, &PAYMENTS_TABLE],
+    actors: acting::publisher_and_consumers,
+    live,
+    trial: &[],
+};
+
+fn about() -> About {
+    About {
+        lab: "duplicates",
+        title: "Charge once",
+        story: "A shop asks for payments by message. The broker delivers each at least once: whatever is not \
+                acknowledged comes again. A charge is a row in the ledger, or a call to a payment provider, and money \
+                that is gone.",
+        knobs: knobs(),
+        invariants: vec!["no-double-charge", "no-missing-charge"],
+        hardships: &[
+            ("crash", "consumer-1/receive#1"),
+            ("lost-confirm", "publisher/publish#1"),
+            ("late-message", "payment-1/event#1"),
+            ("double-message", "payment-1/event#1"),
+            ("lost-message", "payment-1/event#1"),
+            ("lost-ack", "payment-1/event#1"),
+            ("lost-answer", "consumer-1/call#1"),
+            ("late-answer", "consumer-1/call#1"),
+            (CUT_DATABASE, "consumer-1/charge#1"),
+            (CUT_BROKER, "publisher/publish#1"),
+        ],
+        only: &[
+            Only { by: |strategy| strategy.about.has_inbox, knobs: &[ONE_SNAPSHOT_KNOB] },
+            // Where the broker protects, consumers have nothing to take part in.
+            Only { by: |strategy| !strategy.has_broker_window(), knobs: &[OUTSIDER_KNOB] },
+        ],
+    }
+}
+
+/// The knobs, in the order of the form.
+fn knobs() -> Vec<Knob> {
+    let percent = |name: &str, label: &str, help: &str, max: u64| knob(name, label, help, "%", [0, max, 0]);
+    let mut knobs = vec![
+        named(
+            EFFECT,
+            "What a charge is",
+            "A row in the consumer's own database, or a call to a payment provider of ours, over HTTP.",
+            &[("ledger-row", "A ledger row"), ("provider-call", "A call to the provider")],
+        ),
+        knob("payments", "Payments", "How many payments are asked for.", "payments", [1, 200, 1]),
+        knob("consumers", "Consumers", "How many take payments from the broker.", "consumers", [1, 8, 1]),
+        percent("corrections", "Corrections", "Payments whose amount a second message raises.", 100),
+        or_at_zero(
+            "ever",
+            knob(
+                KEPT,
+                "Ids are kept for",
+                "How long whoever remembers an id keeps it: memory, broker, inbox or provider; 0 is for ever.",
+                "ms",
+                [0, 600_000, 0],
+            ),
+        ),
+        one_snapshot(),
+        acting::acknowledged(),
+        percent(
+            "lost_acks",
+            "Lost acknowledgements",
+            "Acknowledgements that the simulated network loses.",
+            100,
+        ),
+        percent(
+            "lost_confirms",
+            "Lost confirmations",
+            "Publications of which the publisher does not learn.",
+            100,
+        ),
+        percent("held_back", "Held back", "Messages that the simulated network delays by 60 ms.", 100),
+        percent("doubled", "Doubled", "Messages that the simulated network delivers twice.", 100),
+        percent(
+            "lost_messages",
+            "Lost on the way",
+            "Messages whose first delivery the simulated network loses. The broker hands them out again after 500 ms.",
+            100,
+        ),
+        percent(
+            "lost_answers",
+            "Lost answers",
+            "Calls that the provider serves and whose answer is lost.",
+            100,
+        ),
+        percent(
+            "late_answers",
+            "Late answers",
+            "Calls whose answer comes later than the broker waits: a second consumer, if there is one, is handed the message meanwhile.",
+            100,
+        ),
+        knob(
+            OUTSIDER_KNOB,
+            "Old consumer",
+            "The last consumer is of an old release: it charges whatever comes, whatever the strategy. Take two at least: a single one would be the old one.",
+            "",
+            [0, 1, 0],
+        ),
+        percent("crashes", "Crashes", "Chance that a process, the publisher's too, dies before a step.", 50),
+    ];
+    knobs.extend(database_outage());
+    knobs
+}
+
+fn one_snapshot() -> Knob {
+    knob(
+        ONE_SNAPSHOT_KNOB,
+        "One snapshot",
+        "The inbox's transactions run at REPEATABLE READ. PostgreSQL then refuses the second of two consumers who at the same time have the \
+         same message, instead of letting it find the id, and the message comes again. On SQLite every transaction sees \
+         one snapshot.",
+        "",
+        [0, 1, 0],
+    )
+}
+
+fn live(bench: Bench, strategy: &'static Strategy, actor: Actor) -> Life {
+    match (actor.role, &strategy.play) {
+        (Role::Consumer(number), Play::Handle(handle) | Play::HandleWindowed(handle)) => {
+            Box::pin(acting::consume(bench, number, *handle))
+        }
+        (Role::Outsider(number), Play::Handle(handle)) => {
+            Box::pin(acting::consume(bench, number as u64, *handle))
+        }
+        _ => Box::pin(ask(bench)),
+    }
+}
+
+/// The publisher's life: every payment, once, and its correction, if it has one, right after it.
+async fn ask(mut bench: Bench) -> Result<(), Error> {
+    bench.start().await?;
+    let (dice, corrected) = (Dice::new(bench.spec().seed), bench.spec().knob("corrections"));
+    for number in 1..=bench.spec().knob("payments") {
+        let payment = format!("payment-{number}");
+        acting::publish(&mut bench, &asked(&payment, 1, AMOUNT, AMOUNT)).await?;
+        if dice.below(&["correction", &payment], 100) < corrected {
+            acting::publish(&mut bench, &asked(&payment, 2, AMOUNT + RAISE, RAISE)).await?;
+        }
+    }
+    bench.finish().await
+}
+
+/// A message that asks for a payment: how much it is in all, and how much of that this message adds.
+fn asked(payment: &str, version: u64, amount: i64, adds: i64) -> Message {
+    let id = if version == 1 { payment.into() } else { format_smolstr!("{payment}.raised") };
+    let body = fields([("amount", Value::Integer(amount)), ("adds", Value::Integer(adds))]);
+    Message { id, key: payment.into(), version, body }
+}

@@ -1,0 +1,374 @@
+//! One run, from its spec to its verdict.
+
+pub(crate) mod header;
+mod messages;
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use lab::dice::Dice;
+use lab::event::{Event, SOURCE_BYTES, Text};
+use lab::spec::Spec;
+use tokio::sync::mpsc;
+use tokio::task::JoinSet;
+use tokio_util::sync::CancellationToken;
+
+use crate::Error;
+use crate::backends::broker::Broker;
+use crate::backends::locks::LockService;
+use crate::backends::outages::Outages;
+use crate::backends::provider::{self, Account};
+use crate::backends::store::{Contents, Ground, Layout, LockWatch, Logged, PortError, Session, Table};
+use crate::bench::{
+    ACKNOWLEDGED_KNOB, Bench, INBOX_TABLE, LEASE_TABLE, OUTBOX_TABLE, Replies, Requests, Seat, Told,
+};
+use crate::content::scenarios::order_placed::{NUMBERS_AGAIN, SLOT_LATE};
+use crate::content::scenarios::{self, Actor, Role, Scenario};
+use crate::journal::recorder::{Draft, Recorder};
+use crate::schedule::chooser::Chooser;
+use crate::schedule::director::{Director, GONE, Plan};
+use crate::schedule::listener::Listener;
+use crate::schedule::live::{Crashes, Flights, Loads, OutageClock, Work};
+use crate::schedule::quiet::Quiet;
+use crate::schedule::turn::Turn;
+use crate::strategies::{self, Beside, Play, Strategy};
+pub(crate) use messages::terms;
+use messages::{dead_letter, network};
+
+/// What the journal says of the lock service.
+const LOCKS: &str = "lease table, in the run's own database; its clock is the run time";
+/// The longest that a run may take.
+const RUN_MAX: Duration = Duration::from_secs(15 * 60);
+/// The longest that a run by hand may take: people stop to talk.
+pub(crate) const BY_HAND_MAX: Duration = Duration::from_secs(60 * 60);
+/// How long an engine may take to remove a run's database.
+const TEAR_DOWN_MAX: Duration = Duration::from_secs(10);
+/// How many sales, and how many records of other tables, one final-read entry carries: whoever follows the feed is sent an
+/// entry whole.
+const PAGE: usize = 500;
+/// How many messages may wait for the director: each actor sends one and waits for its answer.
+const MESSAGES_MAX: usize = 128;
+
+/// A run that may begin.
+pub(crate) struct Run {
+    /// What is asked.
+    pub spec: Arc<Spec>,
+    /// The database that the run has for itself.
+    pub ground: Arc<dyn Ground>,
+    /// The lock service that the run's leases come from; without one they are a table of its database.
+    pub locks: Option<Arc<dyn LockService>>,
+    /// The broker that the run has for itself.
+    pub broker: Arc<dyn Broker>,
+    /// The run's account at the payment provider, where charges are calls.
+    pub account: Option<Account>,
+    /// Where entries go.
+    pub recorder: Recorder,
+    /// Ends the run early.
+    pub cancel: CancellationToken,
+    /// The user's hand; taken by the director.
+    pub listener: Option<Listener>,
+}
+
+impl Run {
+    /// Carries the run out. Its last entry is the verdict, whatever happened. True when it came to its end; where it was
+    /// cancelled, its journal says why.
+    ///
+    /// # Errors
+    /// When not even the last entries could be written.
+    pub async fn carry_out(mut self, why_cancelled: impl Fn() -> &'static str) -> Result<bool, Error> {
+        let listener = self.listener.take();
+        let most = if self.spec.schedule.is_by_hand() { BY_HAND_MAX } else { RUN_MAX };
+        let played = tokio::select! {
+            played = self.play(listener) => played,
+            () = self.cancel.cancelled() => Err(Error::new(why_cancelled())),
+            () = tokio::time::sleep(most) => {
+                Err(Error::new(format!("the run took longer than {} s, the most that a run may take", most.as_secs())))
+            }
+        };
+        // Before anything else can fail: the run's database goes, whatever became of the run.
+        match tokio::time::timeout(TEAR_DOWN_MAX, self.tear_down()).await {
+            Ok(Ok(())) => {}
+            Ok(Err(error)) => tracing::warn!(%error, "a run's database was not removed"),
+            Err(_) => tracing::warn!("a run's database was not removed: its engine does not answer"),
+        }
+        let finished = played.is_ok();
+        let at_us = match played {
+            Ok(at_us) => at_us,
+            Err(error) => {
+                if let (0, Some(header)) = (self.recorder.last_seq(), header::of_unbegun(&self.spec)) {
+                    self.recorder.write(Draft::of_run(0, header)).await?;
+                }
+                self.recorder
+                    .write(Draft::of_run(0, Event::Interrupted { reason: error.to_string() }))
+                    .await?;
+                0
+            }
+        };
+        self.recorder.close(at_us).await?;
+        Ok(finished)
+    }
+
+    async fn tear_down(&self) -> Result<(), PortError> {
+        // One service that does not answer must not keep the others' things from being removed.
+        let broker = self.broker.tear_down().await;
+        let locks = match &self.locks {
+            Some(locks) => locks.tear_down().await,
+            None => Ok(()),
+        };
+        let account = match &self.account {
+            Some(account) => account.close().await,
+            None => Ok(()),
+        };
+        self.ground.tear_down().await.and(account).and(locks).and(broker)
+    }
+
+    async fn play(&self, listener: Option<Listener>) -> Result<u64, Error> {
+        let scenario = scenarios::find(&self.spec.scenario).ok_or_else(|| Error::new("no such scenario"))?;
+        let strategy = strategies::find(&self.spec.scenario, &self.spec.strategy)
+            .ok_or_else(|| Error::new("no such strategy"))?;
+        let actors = cast(scenario, strategy, &self.spec);
+        let rows = (scenario.rows)(&self.spec);
+        let layout = Layout {
+            rows: if strategy.has_unit_rows() { scenarios::stock::unit_rows(&rows) } else { rows },
+            never_below_zero: strategy.about.never_below_zero,
+            numbers_again: strategy.about.by_number && self.spec.knob(NUMBERS_AGAIN) == 1,
+            tables: tables(scenario, strategy, self.locks.is_none()),
+            logged: logged(&self.spec, strategy),
+        };
+        self.set_up(strategy, &layout).await?;
+        let at_us = self.act(scenario, strategy, &actors, listener).await?;
+        self.read_provider(at_us).await?;
+        self.read_everything(&layout, at_us).await?;
+        Ok(at_us)
+    }
+
+    async fn set_up(&self, strategy: &Strategy, layout: &Layout) -> Result<(), Error> {
+        let mut ran = self.ground.set_up(layout).await?;
+        let mut engines = BTreeMap::from([("store".to_owned(), self.ground.version())]);
+        if strategy.takes_messages() {
+            engines.insert("broker".to_owned(), self.broker.version());
+        }
+        if let Some(locks) = &self.locks {
+            engines.insert("locks".to_owned(), locks.version());
+        } else if layout.tables.contains(&&LEASE_TABLE) {
+            engines.insert("locks".to_owned(), LOCKS.to_owned());
+        }
+        if self.account.is_some() {
+            engines.insert("provider".to_owned(), provider::NAME.to_owned());
+        }
+        let header = header::of(&self.spec, engines, self.ground.remarks());
+        let header = header.ok_or_else(|| Error::new("no such scenario"))?;
+        let raw = BTreeMap::from([(SOURCE_BYTES.to_owned(), strategy.source.len().to_string())]);
+        self.recorder.write(Draft { raw, ..Draft::of_run(0, header) }).await?;
+        let Contents { rows, sql, .. } = self.ground.contents(layout).await?;
+        ran.extend(sql);
+        let draft = Draft { sql: ran, ..Draft::of_run(0, Event::Setup { rows }) };
+        self.recorder.write(draft).await.map(drop)
+    }
+
+    /// Lets the actors act. Returns the run time at the end.
+    async fn act(
+        &self,
+        scenario: &Scenario,
+        strategy: &'static Strategy,
+        actors: &[Actor],
+        mut listener: Option<Listener>,
+    ) -> Result<u64, Error> {
+        let chooser = Chooser::of(&self.spec.schedule, Dice::new(self.spec.seed));
+        let (to_director, inbox) = mpsc::channel(MESSAGES_MAX);
+        let outages = Arc::new(Outages::new(&self.spec, self.ground.cable(), self.locks.clone()));
+        let (flights, quiet) = (Flights::new(actors.len()), Quiet::new(actors.len()));
+        let names: Vec<Text> = actors.iter().map(|actor| actor.name.clone()).collect();
+        let doomed = Crashes::new(&names);
+        let seat = self.seat(strategy, &outages, &doomed);
+        let hand = if chooser.is_none() { listener.take() } else { None };
+        let (recorder, broker) = (self.recorder.clone(), self.broker.clone());
+        let loads = Loads::new(
+            actors.iter().filter(|actor| work(actor, strategy).is_some()).map(|actor| &actor.name),
+        );
+        let mut clock =
+            OutageClock::new(&self.spec, outages.clone(), doomed, loads.clone(), recorder, broker, hand);
+        let sessions = self.connect(&names).await?;
+        // Everybody is connected before anything is cut.
+        if chooser.is_none() {
+            self.recorder.clock().go_at(self.spec.pace, self.spec.pace);
+            clock.begin().await?;
+        }
+        let mut tasks = JoinSet::new();
+        for (number, (actor, session)) in actors.iter().zip(sessions).enumerate() {
+            let turn = match chooser {
+                Some(_) => Turn::Directed { actor: number, director: to_director.clone() },
+                None => Turn::Live {
+                    actor: number,
+                    recorder: self.recorder.clone(),
+                    flights: flights.clone(),
+                    pace: self.spec.pace,
+                    quiet: quiet.clone(),
+                    duty: work(actor, strategy)
+                        .and_then(|work| loads.duty(&actor.name, work, self.recorder.clock())),
+                },
+            };
+            let bench = Bench::new(&actor.name, session, turn, Seat { number, ..seat.clone() });
+            let bench = bench.telling_lines_of(strategy.source_path);
+            let strategy = match actor.role {
+                Role::Outsider(_) => strategies::outsider(strategy)
+                    .ok_or_else(|| Error::new("nobody writes without the protection of this strategy"))?,
+                _ => strategy,
+            };
+            tasks.spawn((scenario.live)(bench, strategy, actor.clone()));
+        }
+        drop(to_director);
+        let watch = self.ground.watch().await?;
+        let Some(chooser) = chooser else {
+            tokio::select! {
+                joined = self.join_watched(&mut tasks, &flights, &names, watch) => joined?,
+                failed = clock.run() => failed?,
+            }
+            clock.end().await?;
+            return Ok(self.recorder.elapsed_us());
+        };
+        let listener =
+            listener.ok_or_else(|| Error::new("a scheduled run has one director, and this is a second"))?;
+        let recorder = self.recorder.clone();
+        let plan = Plan { spec: self.spec.clone(), chooser, outages };
+        let director = Director::new(&names, inbox, watch, recorder, listener, plan);
+        let director =
+            if scenario.has_messages() { director.with_tray(self.broker.clone()) } else { director };
+        direct(&mut tasks, director).await
+    }
+
+    /// What all actors share, at the first one's place.
+    fn seat(&self, strategy: &Strategy, outages: &Arc<Outages>, doomed: &Crashes) -> Seat {
+        Seat {
+            number: 0,
+            spec: self.spec.clone(),
+            ground: self.ground.clone(),
+            network: Arc::new(network(&self.spec, strategy, self.broker.clone(), outages.clone())),
+            outages: outages.clone(),
+            doomed: doomed.clone(),
+            locks: self.locks.clone(),
+            account: self.account.clone(),
+            told: Told::default(),
+            replies: Replies::default(),
+            requests: Requests::default(),
+            takes_messages: strategy.takes_messages(),
+            acks_first: self.spec.knob(ACKNOWLEDGED_KNOB) == 1 && strategy.may_ack_first(),
+        }
+    }
+
+    /// A session for each actor.
+    async fn connect(&self, names: &[Text]) -> Result<Vec<Box<dyn Session>>, Error> {
+        let mut sessions = Vec::with_capacity(names.len());
+        for (number, name) in names.iter().enumerate() {
+            sessions.push(self.ground.session(number, name).await?);
+        }
+        Ok(sessions)
+    }
+
+    /// Waits for the actors of a live run, and tells meanwhile who waits for whom.
+    async fn join_watched(
+        &self,
+        tasks: &mut JoinSet<Result<(), Error>>,
+        flights: &Flights,
+        names: &[Text],
+        watch: Option<Box<dyn LockWatch>>,
+    ) -> Result<(), Error> {
+        let Some(watch) = watch else { return join(tasks).await };
+        tokio::select! {
+            joined = join(tasks) => joined,
+            failed = flights.watch(names, watch, &self.recorder) => failed,
+        }
+    }
+
+    /// What the provider's ledger says, asked for as anybody would ask.
+    async fn read_provider(&self, at_us: u64) -> Result<(), Error> {
+        let Some(account) = &self.account else { return Ok(()) };
+        let (request, records) = account.ledger().await?;
+        let event = Event::ServiceRead { request, records };
+        self.recorder.write(Draft::of_run(at_us, event)).await.map(drop)
+    }
+
+    async fn read_everything(&self, layout: &Layout, at_us: u64) -> Result<(), Error> {
+        let sentence = |error: PortError| Error::new(error.into_sentence());
+        self.broker.settled().await.map_err(sentence)?;
+        let Contents { rows, sales, mut records, sql } = self.ground.contents(layout).await?;
+        records.extend(self.broker.dead_letters().await.map_err(sentence)?.iter().map(dead_letter));
+        let pages = sales.len().max(records.len()).div_ceil(PAGE).max(1);
+        let (mut rows, mut sales, mut records) = (rows, sales.chunks(PAGE), records.chunks(PAGE));
+        for page in 1..=pages {
+            let event = Event::FinalRead {
+                rows: std::mem::take(&mut rows),
+                sales: sales.next().unwrap_or_default().to_vec(),
+                records: records.next().unwrap_or_default().to_vec(),
+                more: page < pages,
+            };
+            self.recorder.write(Draft { sql: sql.clone(), ..Draft::of_run(at_us, event) }).await?;
+        }
+        Ok(())
+    }
+}
+
+/// The scenario's tables, the lease table where the strategy asks for leases, and an inbox where it carries out commands.
+fn tables(scenario: &Scenario, strategy: &Strategy, has_lease_table: bool) -> Vec<&'static Table> {
+    let leases = (strategy.about.leases && has_lease_table).then_some(&LEASE_TABLE);
+    let inbox = strategy.keeps_inbox().then_some(&INBOX_TABLE);
+    scenario.tables.iter().copied().chain(leases).chain(inbox).collect()
+}
+
+/// What of the database's log is read: the outbox, where the strategy has a slot.
+fn logged(spec: &Spec, strategy: &Strategy) -> Option<Logged> {
+    let has_slot = spec.knob(SLOT_LATE) == 0;
+    (strategy.beside() == Beside::Slot).then_some(Logged { table: &OUTBOX_TABLE, has_slot })
+}
+
+/// Who acts: a relay only where the strategy leaves something to it, a consumer only where it takes messages, a
+/// forwarder only where there are partitions, a supervisor only where there is a log, and who drops a slot only where there is one.
+pub(crate) fn cast(scenario: &Scenario, strategy: &Strategy, spec: &Spec) -> Vec<Actor> {
+    let mut actors = (scenario.actors)(spec);
+    let waits_on_relays = |actor: &Actor| matches!(actor.role, Role::Relay | Role::Person);
+    let consumes = |actor: &Actor| matches!(actor.role, Role::Consumer(_));
+    actors.retain(|actor| strategy.leaves_to_relay(spec) || !waits_on_relays(actor));
+    actors.retain(|actor| strategy.takes_messages() || !consumes(actor));
+    actors.retain(|actor| strategy.about.by_key || actor.role != Role::Forwarder);
+    actors.retain(|actor| strategy.recovers() || actor.role != Role::Supervisor);
+    let has_slot = strategy.beside() == Beside::Slot;
+    actors.retain(|actor| has_slot || actor.role != Role::Administrator);
+    actors
+}
+
+/// The work before which an actor rests when a hand lowers its load; none where that would be a hardship: for a relay whose lease
+/// runs out meanwhile, and for a service whose customer waits.
+fn work(actor: &Actor, strategy: &Strategy) -> Option<Work> {
+    match actor.role {
+        Role::Buyer(_) | Role::Teller(_) | Role::Coordinator(_) | Role::Customer(_) => Some(Work::Operation),
+        Role::Service(_) if !matches!(strategy.play, Play::Serve { .. }) => Some(Work::Operation),
+        Role::Publisher => Some(Work::Publication),
+        Role::Relay if !strategy.about.leases && !strategy.about.claims => Some(Work::Publication),
+        Role::Consumer(_) | Role::Forwarder => Some(Work::Delivery),
+        _ => None,
+    }
+}
+
+/// Lets the director direct until everybody is done.
+async fn direct(tasks: &mut JoinSet<Result<(), Error>>, director: Director) -> Result<u64, Error> {
+    // If an actor breaks, the director would wait for it for ever; if the director breaks, so would the actors.
+    match tokio::try_join!(join(tasks), director.run()) {
+        Ok((_, at_us)) => Ok(at_us),
+        Err(error) if error == Error::new(GONE) => Err(join(tasks).await.err().unwrap_or(error)),
+        Err(error) => Err(error),
+    }
+}
+
+async fn join(tasks: &mut JoinSet<Result<(), Error>>) -> Result<(), Error> {
+    while let Some(ended) = tasks.join_next().await {
+        ended.map_err(|error| Error::new(format!("an actor's task ended badly: {error}")))??;
+    }
+    Ok(())
+}
+
+impl From<PortError> for Error {
+    fn from(error: PortError) -> Self {
+        Self::new(error.to_string())
+    }
+}

@@ -1,0 +1,71 @@
+//! What a run's broker is asked to be, the network before it, and what it could not deliver.
+
+use std::sync::Arc;
+
+use lab::dice::Dice;
+use lab::event::{Record, RowRef, Value};
+use lab::names::DEAD_LETTERS;
+use lab::spec::Spec;
+
+use crate::backends::broker::named::Named;
+use crate::backends::broker::network::{Network, Troubles};
+use crate::backends::broker::{Broker, DeadLetter, LEASE_US, Terms, Topology};
+use crate::backends::outages::Outages;
+use crate::bench::{SECOND_HOP_KNOB, TOGETHER_KNOB, fields, kept_us};
+use crate::strategies::Strategy;
+
+/// What the run's broker is asked to be.
+pub(crate) fn terms(spec: &Spec, strategy: &Strategy) -> Terms {
+    Terms {
+        topology: topology(spec, strategy),
+        lease_us: LEASE_US * spec.stretch(),
+        rebalances: spec.knob("rebalance") == 1,
+        attempts_max: spec.knob("deliveries_max"),
+        window_us: strategy.has_broker_window().then(|| kept_us(spec, spec.stretch()).unwrap_or(u64::MAX)),
+        together_max: spec.knob(TOGETHER_KNOB).max(1),
+        joins_us: Some(spec.knob("joins_at_ms") * 1_000 * spec.stretch()).filter(|at_us| *at_us > 0),
+    }
+}
+
+fn topology(spec: &Spec, strategy: &Strategy) -> Topology {
+    if strategy.is_partitioned(spec) {
+        Topology::Partitioned {
+            partitions: spec.knob("partitions"),
+            consumers: spec.knob("consumers"),
+            second_hop: spec.knob(SECOND_HOP_KNOB) > 0,
+        }
+    } else {
+        Topology::Shared
+    }
+}
+
+/// The simulated network that the spec asks for.
+pub(super) fn network(
+    spec: &Spec,
+    strategy: &Strategy,
+    broker: Arc<dyn Broker>,
+    outages: Arc<Outages>,
+) -> Network {
+    let stretch = spec.stretch();
+    let troubles = Troubles {
+        held_back: spec.knob("held_back"),
+        lost_acks: spec.knob("lost_acks"),
+        doubled: spec.knob("doubled"),
+        lost_messages: spec.knob("lost_messages"),
+        wrong_key: spec.knob("wrong_key"),
+        grows_at_us: Some(spec.knob("grows_at_ms") * 1_000 * stretch).filter(|at_us| *at_us > 0),
+    };
+    Network::new(broker, topology(spec, strategy), troubles, outages, Dice::new(spec.seed), stretch)
+        .with_named(Named::of(spec))
+}
+
+/// A dead letter as the final read shows it.
+pub(super) fn dead_letter(letter: &DeadLetter) -> Record {
+    Record {
+        row: RowRef { table: DEAD_LETTERS.into(), key: letter.message.id.clone() },
+        fields: fields([
+            ("deliveries", Value::Integer(i64::try_from(letter.deliveries).unwrap_or(i64::MAX))),
+            ("reason", Value::Text(letter.reason.as_str().into())),
+        ]),
+    }
+}

@@ -1,0 +1,332 @@
+//! Outages in a live run: each begins and ends when the clock says so, or when a hand does; and a real broker that goes away
+//! by itself is noticed. The hand may also let an actor crash, set a load, stop the run and let it go on, and say how fast.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use lab::event::{Event, Manner, OutageBegan, OutageEnded, Port, Text};
+use lab::hand::{Deed, Down, HandMove, Mover, Offer};
+use lab::spec::{Engines, Pace, Spec};
+use tokio::time::Instant;
+
+use super::lifts::Lifts;
+use super::{Crashes, Loads};
+use crate::Error;
+use crate::backends::broker::Broker;
+use crate::backends::outages::Outages;
+use crate::journal::recorder::{Draft, Recorder};
+use crate::schedule::listener::{HandRefusal, Listener};
+
+/// How often to look whether a real broker is still there.
+const LOOK_EVERY: Duration = Duration::from_millis(50);
+
+/// Keeps the time of one live run's outages, and listens to the hand.
+pub struct OutageClock {
+    outages: Arc<Outages>,
+    recorder: Recorder,
+    listener: Option<Listener>,
+    may_cut: Vec<Port>,
+    crashes: Crashes,
+    may_crash: Vec<Text>,
+    loads: Loads,
+    /// What the run's time-outs were made for.
+    pace: Pace,
+    /// When a run that a hand stopped goes on by itself.
+    stands_until: Option<Instant>,
+    /// How long it may stand still.
+    patience: Duration,
+    /// Where the run's messages are.
+    broker: Arc<dyn Broker>,
+    /// Whether a real broker was gone when it was looked at last.
+    is_away: bool,
+    /// Whether a real broker, a lock service or the payment provider takes part, none of which hears of the run's clock.
+    has_other_clocks: bool,
+    /// What a hand cut off, and when it is lifted at the latest.
+    lifts: Lifts,
+}
+
+impl OutageClock {
+    /// For a run of this spec.
+    pub fn new(
+        spec: &Spec,
+        outages: Arc<Outages>,
+        crashes: Crashes,
+        loads: Loads,
+        recorder: Recorder,
+        broker: Arc<dyn Broker>,
+        listener: Option<Listener>,
+    ) -> Self {
+        let may_cut = Port::ALL.into_iter().filter(|port| outages.may_cut(spec, *port)).collect();
+        let may_crash = if outages.supported.includes("crash") { crashes.offered() } else { Vec::new() };
+        let has_other_clocks = broker.is_reached().is_some()
+            || spec.engine.locks != Engines::default().locks
+            || crate::backends::provider::is_used_by(spec);
+        let patience = listener.as_ref().map_or(Duration::ZERO, Listener::longest_pause);
+        let (pace, stands_until, is_away) = (spec.pace, None, false);
+        Self {
+            outages,
+            recorder,
+            listener,
+            may_cut,
+            crashes,
+            may_crash,
+            loads,
+            pace,
+            stands_until,
+            patience,
+            broker,
+            is_away,
+            has_other_clocks,
+            lifts: Lifts::default(),
+        }
+    }
+
+    /// Begins what is due before anybody moves.
+    ///
+    /// # Errors
+    /// When the journal takes nothing any more, or the server cannot be told of a cut.
+    pub async fn begin(&mut self) -> Result<(), Error> {
+        self.outages.begin_with(self.recorder.elapsed_us());
+        self.tell();
+        self.keep_up().await
+    }
+
+    /// Keeps the time for as long as it is asked to.
+    ///
+    /// # Errors
+    /// As [`OutageClock::begin`].
+    pub async fn run(&mut self) -> Result<(), Error> {
+        loop {
+            self.keep_up().await?;
+            let asked = tokio::select! {
+                () = sleep(self.next_look()) => None,
+                () = self.outages.changed.notified() => None,
+                asked = next(&mut self.listener) => Some(asked),
+            };
+            match asked {
+                Some(Some(asked)) => self.make(&asked).await?,
+                // Nobody can ask any more.
+                Some(None) => self.listener = None,
+                None => {}
+            }
+        }
+    }
+
+    /// When there is something to do though nobody asks. While the run stands still nothing is due in it.
+    fn next_look(&mut self) -> Option<Duration> {
+        let next = self
+            .stands_until
+            .or(self.lifts.next().map(|(_, due)| due))
+            .map(|at| at.saturating_duration_since(Instant::now()));
+        if self.stands_until.is_some() {
+            return next;
+        }
+        let due = self.outages.next_us();
+        let left_us = due.map(|due| due.saturating_sub(self.recorder.elapsed_us()).max(1));
+        let due = left_us.and_then(|left_us| self.recorder.clock().lasts(left_us));
+        let look = self.broker.is_reached().map(|_| LOOK_EVERY);
+        due.into_iter().chain(look).chain(next).min()
+    }
+
+    /// Everybody is done: nothing stays down, and nothing is asked any more.
+    ///
+    /// # Errors
+    /// As [`OutageClock::begin`].
+    pub async fn end(&mut self) -> Result<(), Error> {
+        for draft in self.outages.lift_all() {
+            self.recorder.write(draft).await?;
+        }
+        self.tell_noticed().await?;
+        let offer = Offer { mover: Mover::Nobody, ..self.offer() };
+        if let Some(listener) = &mut self.listener {
+            listener.tell(offer);
+        }
+        Ok(())
+    }
+
+    async fn keep_up(&mut self) -> Result<(), Error> {
+        if self.stands_until.is_some_and(|until| until <= Instant::now()) {
+            self.stand_still(false);
+            self.tell();
+        }
+        while let Some((port, _)) = self.lifts.next().filter(|(_, due)| *due <= Instant::now()) {
+            self.lifts.forget(port);
+            if let Some(draft) = self.outages.lift(port, false).await? {
+                self.recorder.write(draft).await?;
+                self.tell();
+            }
+        }
+        while let Some(draft) = self.outages.due(self.recorder.elapsed_us()).await? {
+            self.recorder.write(draft).await?;
+            self.outages.cut_as_told().await?;
+            self.tell();
+        }
+        self.tell_noticed().await
+    }
+
+    async fn tell_noticed(&mut self) -> Result<(), Error> {
+        if let Some(event) = self.noticed() {
+            self.recorder.write(Draft::of_run(self.recorder.elapsed_us(), event)).await?;
+        }
+        Ok(())
+    }
+
+    /// That a real broker went away or came back, which nobody here has done.
+    fn noticed(&mut self) -> Option<Event> {
+        let is_away = self.broker.is_reached() == Some(false);
+        // While the run itself cuts it off, nobody could tell the difference.
+        if is_away == self.is_away || self.outages.down(Port::Broker).is_some() {
+            return None;
+        }
+        self.is_away = is_away;
+        let (port, manner, by_hand) = (Port::Broker, Manner::Cut, false);
+        Some(if is_away {
+            Event::OutageBegan(OutageBegan { port, manner, by_hand, simulated: false })
+        } else {
+            Event::OutageEnded(OutageEnded { port, by_hand })
+        })
+    }
+
+    async fn make(&mut self, asked: &HandMove) -> Result<(), Error> {
+        let done = match &asked.deed {
+            Deed::Inject { port, manner } => match self.may_inject(*port, *manner) {
+                Ok(()) => {
+                    self.lifts.plan(*port, Instant::now());
+                    Ok(self.outages.begin(*port, *manner, u64::MAX, true).await?)
+                }
+                Err(refusal) => Err(refusal),
+            },
+            Deed::Lift { port } => {
+                self.lifts.forget(*port);
+                Ok(self.outages.lift(*port, true).await?)
+            }
+            Deed::Crash { actor } => self.doom(actor).map(|()| None),
+            Deed::Load { actors, percent } => self.set_load(actors, *percent),
+            Deed::Pause => Ok(self.stand_still(true)),
+            Deed::Resume => Ok(self.stand_still(false)),
+            Deed::Pace { pace } => self.go_at(*pace).map(|()| None),
+            Deed::Choose { .. } | Deed::Tray(_) | Deed::Step => Err(HandRefusal::NoHand(
+                "This run is live: nobody decides who moves next; a hand may only pause it and let it go on, say how fast, \
+                 set a load, inject an outage and lift it, and let an actor crash."
+                    .into(),
+            )),
+        };
+        match done {
+            Ok(draft) => {
+                // Written before it is answered, so that whoever asked finds it in the journal.
+                if let Some(draft) = draft {
+                    self.recorder.write(draft).await?;
+                    self.outages.cut_as_told().await?;
+                }
+                self.tell();
+            }
+            Err(refusal) => {
+                if let Some(listener) = &mut self.listener {
+                    listener.answer(Err(refusal));
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// Stops everybody before the next step, or lets them go on. No entry says so: the run time stands still, too.
+    fn stand_still(&mut self, is_paused: bool) -> Option<Draft> {
+        self.lifts.pause(is_paused, Instant::now());
+        let clock = self.recorder.clock();
+        if !is_paused {
+            clock.pause(false);
+            self.stands_until = None;
+        } else if !clock.is_paused() {
+            clock.pause(true);
+            self.stands_until = Some(Instant::now() + self.patience);
+        }
+        None
+    }
+
+    fn go_at(&self, pace: Pace) -> Result<(), HandRefusal> {
+        if pace.stretch() > self.pace.stretch() {
+            return Err(HandRefusal::NotNow(format!(
+                "This run was started at the pace {}, and its time-outs were made for that; it goes no slower.",
+                self.pace.name()
+            )));
+        }
+        // Beside something with a clock of its own the run's clock stays the real one: only its steps come sooner.
+        let started_at = if self.has_other_clocks { pace } else { self.pace };
+        self.recorder.clock().go_at(pace, started_at);
+        Ok(())
+    }
+
+    fn set_load(&self, actors: &str, percent: u64) -> Result<Option<Draft>, HandRefusal> {
+        let load = self.loads.set(actors, percent).map_err(HandRefusal::NotNow)?;
+        Ok(load.map(|load| Draft::of_run(self.recorder.elapsed_us(), Event::LoadSet(load))))
+    }
+
+    fn doom(&self, actor: &str) -> Result<(), HandRefusal> {
+        if self.may_crash.is_empty() {
+            return Err(HandRefusal::NotNow("Nobody crashes in this scenario.".into()));
+        }
+        self.crashes.doom(actor).map_err(HandRefusal::NotNow)
+    }
+
+    fn may_inject(&self, port: Port, manner: Manner) -> Result<(), HandRefusal> {
+        if !self.may_cut.contains(&port) {
+            let why = match port {
+                Port::Database => {
+                    "This run has no connection to cut: that takes PostgreSQL, and the lab on duplicates, the outbox or the whole way. SQLite is a file in this process."
+                }
+                Port::Broker => "This run has no broker.",
+                Port::Node1 | Port::Node2 | Port::Node3 => {
+                    "This run takes no leases from Raft in this process, so it has no nodes whose links could be cut."
+                }
+            };
+            return Err(HandRefusal::NotNow(why.into()));
+        }
+        if port != Port::Database && manner == Manner::Stall {
+            let what = if port == Port::Broker { "before the broker" } else { "between the nodes" };
+            return Err(HandRefusal::NotNow(format!(
+                "The simulated network {what} knows no stall; inject it with the manner cut."
+            )));
+        }
+        Ok(())
+    }
+
+    fn tell(&mut self) {
+        let offer = self.offer();
+        if let Some(listener) = &mut self.listener {
+            listener.tell(offer);
+        }
+    }
+
+    fn offer(&self) -> Offer {
+        let down = self.outages.all_down().into_iter().map(|(port, manner)| Down { port, manner });
+        Offer {
+            number: 0,
+            mover: Mover::Everybody,
+            may_choose: false,
+            pace: self.recorder.clock().pace(),
+            paused: self.recorder.clock().is_paused(),
+            seq: self.recorder.last_seq(),
+            at_us: self.recorder.elapsed_us(),
+            actors: Vec::new(),
+            tray: None,
+            may_cut: self.may_cut.clone(),
+            may_crash: self.may_crash.clone(),
+            loads: self.loads.offered(),
+            down: down.collect(),
+        }
+    }
+}
+
+async fn sleep(at_most: Option<Duration>) {
+    match at_most {
+        Some(at_most) => tokio::time::sleep(at_most).await,
+        None => std::future::pending().await,
+    }
+}
+
+async fn next(listener: &mut Option<Listener>) -> Option<HandMove> {
+    match listener {
+        Some(listener) => listener.next().await,
+        None => std::future::pending().await,
+    }
+}

@@ -1,0 +1,282 @@
+//! How an actor gets its turn: at once in a live run, from the director in a scheduled one.
+//!
+//! A strategy never sees this; a new kind of schedule needs no change to any strategy.
+
+use lab::event::{Lock, Text};
+use lab::spec::Pace;
+use tokio::sync::{mpsc, oneshot};
+
+use crate::Error;
+use crate::backends::store::{Listener, Need, PortError};
+use crate::journal::recorder::{Draft, Recorder};
+use crate::schedule::live::{Duty, Flights, Work};
+use crate::schedule::message::{Held, Message, Woken};
+use crate::schedule::quiet::Quiet;
+
+/// One actor's way to its turns.
+#[derive(Debug)]
+pub enum Turn {
+    /// Granted at once; waits are real and stretched by the pace.
+    Live {
+        /// The actor's number.
+        actor: usize,
+        /// Where entries go.
+        recorder: Recorder,
+        /// The statements that are with the engine.
+        flights: Flights,
+        /// The pace at which it was started; how fast it goes now, its clock says.
+        pace: Pace,
+        /// Who rests.
+        quiet: Quiet,
+        /// What it keeps to, where a hand may set its load.
+        duty: Option<Duty>,
+    },
+    /// Granted by the director; waits are virtual.
+    Directed {
+        /// The actor's number.
+        actor: usize,
+        /// To the director.
+        director: mpsc::Sender<Message>,
+    },
+}
+
+impl Turn {
+    /// Waits until the actor may begin at all.
+    pub async fn start(&self) -> Result<(), Error> {
+        match self {
+            Self::Live { .. } => Ok(()),
+            Self::Directed { actor, director } => {
+                request(director, |reply| Message::Start { actor: *actor, reply }).await
+            }
+        }
+    }
+
+    /// Asks for the turn to take a step. Returns the run time at which it was granted.
+    pub async fn ask(
+        &self,
+        step: &str,
+        line: Option<u32>,
+        about: Option<Text>,
+        need: Option<Need>,
+        asks_database: bool,
+    ) -> Result<u64, Error> {
+        match self {
+            Self::Live { recorder, .. } => {
+                recorder.clock().keep_pace().await;
+                Ok(recorder.elapsed_us())
+            }
+            Self::Directed { actor, director } => {
+                let step = step.into();
+                let actor = *actor;
+                let gate = |reply| Message::Gate { actor, step, line, about, need, asks_database, reply };
+                request(director, gate).await
+            }
+        }
+    }
+
+    /// Tells that a statement that may wait for this lock goes to the engine now. The director knows without.
+    pub fn sent(&self, draft: impl FnOnce() -> Draft, lock: Option<Lock>) {
+        if let (Self::Live { actor, flights, .. }, Some(lock)) = (self, lock) {
+            flights.take_off(*actor, draft(), lock);
+        }
+    }
+
+    /// Tells that the step found its lock taken, and waits until it is worth asking the engine again.
+    pub async fn wait_for_lock(&self) -> Result<(), Error> {
+        match self {
+            Self::Live { .. } => Err(Error::new("a live statement has waited when it is answered")),
+            Self::Directed { actor, director } => {
+                request(director, |reply| Message::Blocked { actor: *actor, reply }).await
+            }
+        }
+    }
+
+    /// Hands in the answered step's entry and returns its seq, once the director has taken it.
+    pub async fn answered(&self, draft: Draft, held: Held) -> Result<u64, Error> {
+        match self {
+            Self::Live { actor, recorder, flights, .. } => {
+                flights.land(*actor);
+                recorder.write(draft).await
+            }
+            Self::Directed { actor, director } => {
+                let draft = Box::new(draft);
+                request(director, |reply| Message::Answered { actor: *actor, draft, held, reply }).await
+            }
+        }
+    }
+
+    /// Writes an entry that is no step.
+    pub async fn note(&self, draft: Draft) -> Result<u64, Error> {
+        match self {
+            Self::Live { recorder, .. } => recorder.write(draft).await,
+            Self::Directed { director, .. } => {
+                let draft = Box::new(draft);
+                request(director, |reply| Message::Note { draft, reply }).await
+            }
+        }
+    }
+
+    /// Whether a director says who moves, and time is virtual.
+    pub fn is_directed(&self) -> bool {
+        matches!(self, Self::Directed { .. })
+    }
+
+    /// The run time of a live run, in microseconds; virtual time is known only from the director's answers.
+    pub fn live_us(&self) -> Option<u64> {
+        let Self::Live { recorder, .. } = self else { return None };
+        Some(recorder.elapsed_us())
+    }
+
+    /// By how much waits are stretched: the pace of a live run, whose time is real. Virtual time needs no stretching.
+    pub fn stretch(&self) -> u64 {
+        match self {
+            Self::Live { pace, .. } => pace.stretch(),
+            Self::Directed { .. } => 1,
+        }
+    }
+
+    /// Sleeps for this much run time. Returns when it began, in run time.
+    pub async fn sleep(&self, for_us: u64) -> Result<u64, Error> {
+        self.pass(for_us, false).await
+    }
+
+    /// The same against the actor's will: a hand is told that it stands still.
+    pub async fn be_silent(&self, for_us: u64) -> Result<u64, Error> {
+        self.pass(for_us, true).await
+    }
+
+    async fn pass(&self, for_us: u64, is_silent: bool) -> Result<u64, Error> {
+        match self {
+            Self::Live { recorder, .. } => {
+                let began_us = recorder.elapsed_us();
+                recorder.clock().sleep(for_us).await;
+                Ok(began_us)
+            }
+            Self::Directed { actor, director } => {
+                request(director, |reply| Message::Sleep { actor: *actor, for_us, is_silent, reply }).await
+            }
+        }
+    }
+
+    /// Rests before a piece of work, as long as the actor's load asks for. Returns the run time after that, where it has a load.
+    pub async fn rest_before(&mut self, work: Work) -> Option<u64> {
+        let Self::Live { duty: Some(duty), .. } = self else { return None };
+        duty.rest_before(work).await
+    }
+
+    /// Waits until somebody else has done something, or until this run time. `now_us` is where the actor stands;
+    /// `has_work` says whether something has come in the meantime.
+    pub async fn wait(
+        &mut self,
+        now_us: u64,
+        until_us: Option<u64>,
+        has_work: impl Fn() -> bool + Send,
+    ) -> Result<Woken, Error> {
+        match self {
+            Self::Live { actor, recorder, quiet, duty, .. } => {
+                let since_us = recorder.elapsed_us();
+                let clock = recorder.clock();
+                let alone = match until_us.map(|until_us| until_us.saturating_sub(now_us).max(1)) {
+                    None => Some(quiet.wait(*actor, None, has_work).await),
+                    Some(left_us) => {
+                        clock.within(left_us, |left| quiet.wait(*actor, Some(left), has_work)).await
+                    }
+                };
+                clock.goes_on().await;
+                duty.iter_mut().for_each(|duty| duty.has_waited(since_us));
+                let alone = alone.unwrap_or_else(|| quiet.is_disturbed(*actor));
+                Ok(Woken { at_us: recorder.elapsed_us(), alone })
+            }
+            Self::Directed { actor, director } => {
+                let actor = *actor;
+                let rest = |reply| Message::Rest { actor, until_us, polls: false, listens: false, reply };
+                request(director, rest).await
+            }
+        }
+    }
+
+    /// Waits for so much run time before it looks for work again.
+    pub async fn poll(&mut self, now_us: u64, every_us: u64) -> Result<Woken, Error> {
+        match self {
+            Self::Live { actor, recorder, quiet, duty, .. } => {
+                let since_us = recorder.elapsed_us();
+                let clock = recorder.clock();
+                let alone = clock.within(every_us, |every| quiet.poll(*actor, every)).await;
+                clock.goes_on().await;
+                duty.iter_mut().for_each(|duty| duty.has_waited(since_us));
+                let alone = alone.unwrap_or_else(|| quiet.is_disturbed(*actor));
+                Ok(Woken { at_us: recorder.elapsed_us(), alone })
+            }
+            Self::Directed { actor, director } => {
+                let (actor, until_us) = (*actor, Some(now_us + every_us));
+                let rest = |reply| Message::Rest { actor, until_us, polls: true, listens: false, reply };
+                request(director, rest).await
+            }
+        }
+    }
+
+    /// Waits until this run time before it looks for work again, or until something may have been said to it. In a live run it
+    /// knows whether something was, or that the listener's connection broke; the listener has forgotten that by then.
+    pub async fn poll_or_hear(
+        &mut self,
+        now_us: u64,
+        until_us: u64,
+        listener: &mut dyn Listener,
+    ) -> Result<(Woken, Result<bool, PortError>), Error> {
+        match self {
+            Self::Live { actor, recorder, quiet, duty, .. } => {
+                let since_us = recorder.elapsed_us();
+                let (clock, every_us) = (recorder.clock(), until_us.saturating_sub(now_us));
+                let polled =
+                    clock.within(every_us, |every| quiet.poll_or(*actor, every, listener.wait())).await;
+                clock.goes_on().await;
+                duty.iter_mut().for_each(|duty| duty.has_waited(since_us));
+                let (alone, was_heard) = match polled {
+                    Some(Ok((alone, was_heard))) => (alone, Ok(was_heard)),
+                    Some(Err(lost)) => (false, Err(lost)),
+                    None => (quiet.is_disturbed(*actor), Ok(false)),
+                };
+                Ok((Woken { at_us: recorder.elapsed_us(), alone }, was_heard))
+            }
+            Self::Directed { actor, director } => {
+                let (actor, until_us) = (*actor, Some(until_us));
+                let rest = |reply| Message::Rest { actor, until_us, polls: true, listens: true, reply };
+                Ok((request(director, rest).await?, Ok(false)))
+            }
+        }
+    }
+
+    /// Tells those who wait that something happened. The director knows without.
+    pub fn changed(&self) {
+        if let Self::Live { quiet, .. } = self {
+            quiet.changed();
+        }
+    }
+
+    /// Tells that the actor is done.
+    pub async fn finish(&self) -> Result<(), Error> {
+        match self {
+            Self::Live { actor, quiet, .. } => {
+                quiet.finish(*actor);
+                quiet.changed();
+                Ok(())
+            }
+            Self::Directed { actor, director } => {
+                director.send(Message::Finished { actor: *actor }).await.map_err(|_| gone())
+            }
+        }
+    }
+}
+
+async fn request<T>(
+    director: &mpsc::Sender<Message>,
+    message: impl FnOnce(oneshot::Sender<T>) -> Message,
+) -> Result<T, Error> {
+    let (reply, answer) = oneshot::channel();
+    director.send(message(reply)).await.map_err(|_| gone())?;
+    answer.await.map_err(|_| gone())
+}
+
+fn gone() -> Error {
+    Error::new("the run is over")
+}

@@ -1,0 +1,45 @@
+//! The sweep, carried out: one live run after the other, so that none disturbs another's measure.
+
+use lab::spec::{Fault, Faults, Spec};
+use lab::sweep::{self, Swept, VALUES};
+
+use crate::runs::Lab;
+use crate::search::matrix::MatrixError;
+
+/// A run that takes less than this is made so many times: one hiccup of the machine would halve its rate.
+const STEADY_US: u64 = 150_000;
+const RUNS_MAX: usize = 3;
+
+impl Lab {
+    /// Runs a spec under more and more contention, and tells how many requests were carried out in a second. Nothing is
+    /// kept. Whoever drops the future breaks its run off.
+    ///
+    /// # Errors
+    /// When nothing in the scenario says how many ask at the same time, and as [`Lab::start`].
+    pub async fn sweep(&self, spec: &Spec) -> Result<Vec<Swept>, MatrixError> {
+        let catalog = self.catalog();
+        let card = catalog.scenario(&spec.lab, &spec.scenario);
+        let at = |value| card.and_then(|card| sweep::at(spec, card, value));
+        let mut points = Vec::new();
+        for value in VALUES {
+            let Some(spec) = at(value) else { return Err(unfit(&spec.scenario)) };
+            let mut runs = Vec::new();
+            while runs.len() < RUNS_MAX {
+                let verdict = lab::checks::judge(&self.run_headless(spec.clone(), |_| ()).await?);
+                runs.push(Swept::of(value, &verdict));
+                if runs.len() == 1 && verdict.price.elapsed_us > STEADY_US {
+                    break;
+                }
+            }
+            points.extend(Swept::middle(runs));
+        }
+        Ok(points)
+    }
+}
+
+fn unfit(scenario: &str) -> MatrixError {
+    let message = format!(
+        "scenario is {scenario:?}, in which no knob says how many are at work at the same time, with enough for all of them to do; stock and order-status have one."
+    );
+    MatrixError::Unfit(Faults(vec![Fault { field: "scenario".into(), message }]))
+}
