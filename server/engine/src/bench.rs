@@ -1,34 +1,34 @@
 //! The bench: all that an actor may touch. Each call is a step: it asks for its turn, runs, and is written down.
 
 mod accounts;
-mod ask;
 mod batch;
 mod buffer;
 mod calls;
+mod causal_order;
+mod change_log;
 mod checkout;
 mod commands;
+mod context;
 mod crash;
+mod custom_purchase;
+mod deduplication;
+mod execute;
 mod halt;
 mod leases;
-mod life;
-mod lines;
-mod log;
-mod memory;
 mod messages;
-mod notices;
+mod notifications;
 mod operations;
 mod outage;
 mod outbox;
-mod own;
 mod records;
 mod redrive;
 mod requests;
+mod restarts;
 mod rows;
-mod seat;
+mod source_lines;
 mod stages;
-mod told;
+mod transactions;
 mod units;
-mod vocabulary;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -62,29 +62,29 @@ pub use accounts::{Accounts, Change, Transfer, in_key_order};
 pub use crate::backends::broker::Delivery;
 pub use crate::backends::store::{Isolation, Locking};
 pub use calls::attempt_of;
+pub use causal_order::Told;
+use causal_order::{held, taken};
 pub use commands::{Command, Replies};
+pub use context::Seat;
+pub(crate) use custom_purchase::{NO_ROW_KNOB, READING_KNOB, TRANSACTION_KNOB, WRITING_KNOB};
+pub use custom_purchase::{Own, Writing};
+pub use deduplication::INBOX_TABLE;
+pub(crate) use deduplication::{KEPT, ONE_SNAPSHOT_KNOB, kept_us};
 pub use halt::Halt;
 pub use leases::Lease;
 pub(crate) use leases::{LEASE_KNOB, LEASE_TABLE};
-pub use lines::Bench;
-pub use memory::INBOX_TABLE;
-pub(crate) use memory::{KEPT, ONE_SNAPSHOT_KNOB, kept_us};
 pub(crate) use messages::{LookedOver, SECOND_HOP_KNOB, STAMP};
-pub(crate) use notices::UNASKED_KNOB;
+pub(crate) use notifications::UNASKED_KNOB;
 pub(crate) use outbox::{OUTBOX_TABLE, REMOVES_SENT_KNOB};
 pub use outbox::{Sent, event_of, is_parked, is_readable, order_of, place_of};
-pub(crate) use own::{NO_ROW_KNOB, READING_KNOB, TRANSACTION_KNOB, WRITING_KNOB};
-pub use own::{Own, Writing};
 pub(crate) use records::{PROGRESS_TABLE, fields, integer};
 pub(crate) use requests::Reply;
 pub use requests::{Asked, REQUESTS_TABLE, Requests};
-pub use seat::Seat;
+pub use source_lines::Bench;
 pub(crate) use stages::{HANDED_ON_KNOB, QUEUE_KNOB, RECEIPT_KNOB, REQUEST_KNOB, SEQUENCE_KNOB};
 pub use stages::{HandsOn, Recognises};
-pub use told::Told;
-use told::{held, taken};
-pub use vocabulary::Written;
-pub(crate) use vocabulary::{LOCK_TIMEOUT_KNOB, OPENED_KNOB};
+pub use transactions::Written;
+pub(crate) use transactions::{LOCK_TIMEOUT_KNOB, OPENED_KNOB};
 
 /// One purchase: so many units of one product.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -114,7 +114,7 @@ pub struct Tools {
     /// The run's account at the payment provider, where a charge is a call.
     account: Option<Account>,
     /// What the process has in mind of handled messages.
-    memory: memory::Memory,
+    memory: deduplication::Memory,
     /// When each message was sent first whose confirmation was lost once.
     unconfirmed: HashMap<Text, u64>,
     /// How often in a row it has not reached the broker.
@@ -127,7 +127,7 @@ pub struct Tools {
     /// For how long nobody takes its place after the next crash, in microseconds of run time.
     gone_us: u64,
     /// Its process, since the last crash.
-    life: life::Life,
+    life: restarts::Life,
     /// Whether nobody else could do anything any more when it looked last.
     is_last: bool,
     /// How often it has stood still because the seed said so.
@@ -178,14 +178,14 @@ impl Tools {
             lock_client: None,
             listener: None,
             account: seat.account,
-            memory: memory::Memory::new(),
+            memory: deduplication::Memory::new(),
             unconfirmed: HashMap::new(),
             tries_in_vain: 0,
             turn,
             now_us: 0,
             crashes: 0,
             gone_us: 0,
-            life: life::Life::default(),
+            life: restarts::Life::default(),
             is_last: false,
             pauses: 0,
             dice: Dice::new(seat.spec.seed),

@@ -7,16 +7,16 @@ mod chunk;
 pub(crate) mod clock;
 mod feed;
 mod file;
-mod keeper;
-mod owed;
+mod integrity;
+mod pending_ends;
 pub mod recorder;
 mod recovery;
 mod reserve;
-mod shelf;
-mod shelves;
+mod tail;
+mod tails;
 #[cfg(test)]
 mod tests;
-mod whole;
+mod writer;
 
 use std::path::Path;
 use std::sync::Arc;
@@ -36,14 +36,14 @@ use chunk::Chunk;
 pub use chunk::Lines;
 pub use feed::{CutShort, Feed};
 use file::File;
-pub(crate) use keeper::BYTES_MAX;
-pub use keeper::PINNED_BYTES_MAX;
-use keeper::{Item, Keeper};
-use owed::Owed;
+pub use integrity::check_folder;
+use pending_ends::Owed;
 pub(crate) use reserve::FREE_BYTES_MIN;
-use shelf::Shelf;
-use shelves::Shelves;
-pub use whole::check_folder;
+use tail::Shelf;
+use tails::Shelves;
+pub(crate) use writer::BYTES_MAX;
+pub use writer::PINNED_BYTES_MAX;
+use writer::{Item, Keeper};
 
 /// The file's name in the data folder.
 const FILE: &str = "journal.db";
@@ -95,8 +95,8 @@ impl Journal {
         header_of: HeaderOf,
     ) -> Result<Self, OpenError> {
         let path = folder.join(FILE);
-        let unusable = |why: String| whole::unusable(&path, &why);
-        whole::check(&path).map_err(OpenError::Data)?;
+        let unusable = |why: String| integrity::unusable(&path, &why);
+        integrity::check(&path).map_err(OpenError::Data)?;
         // What an earlier process left is brought to its end with the room that was held back.
         reserve::give_up(&path);
         let options = SqliteConnectOptions::new().filename(&path);

@@ -1,15 +1,15 @@
 //! The keeper of runs: takes specs, gives each run its engines when its turn comes, and knows where each stands.
 
 mod admission;
+mod cleanup;
 mod constructors;
-mod fitting;
-mod grounds;
-mod hands;
 mod headless;
-mod keeping;
-mod leftovers;
+mod manual;
+mod persistence;
+mod provisioning;
 pub(crate) mod runner;
-mod turns;
+mod slots;
+mod validation;
 
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex};
@@ -33,9 +33,9 @@ use crate::schedule::listener::Patience;
 use crate::{Config, Error, OpenError, StartError};
 pub use admission::Rank;
 use admission::{Admitted, Open};
-pub use grounds::LOCK_FILE;
-use grounds::{ByHand, Grounds, Reserved};
-use turns::{Turn, Turns};
+pub use provisioning::LOCK_FILE;
+use provisioning::{ByHand, Grounds, Reserved};
+use slots::{Turn, Turns};
 
 /// Why a run ended that somebody cancelled.
 const CANCELLED: &str = "cancelled";
@@ -59,7 +59,7 @@ struct Inner {
     turns: Turns,
     patience: Patience,
     open: Mutex<HashMap<String, Open>>,
-    over: Mutex<hands::Over>,
+    over: Mutex<manual::Over>,
     tasks: TaskTracker,
     /// Ends what goes on beside the runs, at the latest when nobody holds the lab any more.
     closing: DropGuard,
@@ -92,12 +92,12 @@ impl Lab {
     /// # Errors
     /// As [`Lab::open`].
     pub async fn open_with(config: Config, patience: Patience) -> Result<Self, OpenError> {
-        let folder_lock = grounds::lock_folder(&config.data)?;
+        let folder_lock = provisioning::lock_folder(&config.data)?;
         let grounds = Grounds::open(&config).await?;
         let journal = Journal::open(&config.data, Durability::default()).await?;
         let (tasks, closing) = (TaskTracker::new(), CancellationToken::new());
         if let Some(database) = grounds.to_sweep() {
-            tasks.spawn(leftovers::clear_away(database, closing.clone()));
+            tasks.spawn(cleanup::clear_away(database, closing.clone()));
         }
         let inner = Inner {
             catalog: Arc::new(catalog::catalog(grounds.missing())),
@@ -119,7 +119,7 @@ impl Lab {
     /// # Errors
     /// A sentence with the remedy.
     pub fn check_folder(folder: &std::path::Path) -> Result<(), OpenError> {
-        grounds::lock_folder(folder).and_then(|_lock| journal::check_folder(folder))
+        provisioning::lock_folder(folder).and_then(|_lock| journal::check_folder(folder))
     }
 
     /// What there is to choose from.
@@ -273,8 +273,8 @@ impl Lab {
 
     /// Whether the spec can be carried out, and whether its engines are there.
     async fn check(&self, spec: &Spec) -> Result<(), StartError> {
-        fitting::has_meaning(spec, &self.inner.catalog)?;
-        fitting::meets_somebody(spec)?;
+        validation::has_meaning(spec, &self.inner.catalog)?;
+        validation::meets_somebody(spec)?;
         self.inner.grounds.check(spec).await
     }
 
@@ -308,7 +308,7 @@ impl Lab {
         };
         let lab = self.clone();
         let running = self.inner.tasks.spawn(ready.carry_out(move || lab.why_cancelled()));
-        let kept = keeping::keep(self.inner.journal.clone(), run, receiver).await;
+        let kept = persistence::keep(self.inner.journal.clone(), run, receiver).await;
         if kept.is_err() {
             // Nobody keeps what it writes any more, so it ends, and removes its database first.
             cancel.cancel();

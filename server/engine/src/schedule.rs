@@ -4,20 +4,20 @@
 //! until the engine has settled, writes what was answered in one fixed order, and picks again. Time is virtual:
 //! a move costs [`director::MOVE_US`], and when everybody sleeps the clock jumps.
 
+mod actor_state;
 pub mod chooser;
-mod choosing;
-mod desk;
 pub mod director;
-mod fitting;
-mod hand;
-pub(crate) mod holders;
 pub mod listener;
 pub mod live;
+pub(crate) mod lock_holders;
+mod manual;
 pub mod message;
+mod message_moves;
 mod outage;
-mod parked;
+mod pacing;
 pub mod quiet;
+mod replay;
+mod selection;
 mod settle;
-mod tempo;
 mod timeout;
 pub mod turn;

@@ -6,7 +6,7 @@
 //! one seed. A lost answer really does not come: the connection is closed after the charge.
 
 mod account;
-mod desk;
+mod http_api;
 
 use std::io;
 use std::net::{Ipv4Addr, SocketAddr};
@@ -20,9 +20,9 @@ use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::Semaphore;
 use tokio::task::JoinHandle;
 
-use desk::Desk;
+use http_api::Desk;
 
-pub use desk::{ACCOUNT, AT_US, KEY, LATE_US, LOSE_ANSWER, REPLAYED};
+pub use http_api::{ACCOUNT, AT_US, KEY, LATE_US, LOSE_ANSWER, REPLAYED};
 
 /// How many connections are served at the same time: several runs with all their actors.
 const CONNECTIONS_MAX: usize = 256;

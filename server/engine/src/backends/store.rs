@@ -4,17 +4,17 @@
 //! questions. Only the adapters below know SQL, a dialect or a driver's error.
 
 pub mod cable;
-mod changes;
+mod comma_list;
+mod counter_sql;
 mod layout;
-mod list;
 mod locking;
-mod phrases;
+mod observers;
 pub mod postgres;
-mod records;
+mod record_sql;
+mod record_writes;
 pub mod slot;
 pub mod sqlite;
 pub mod table;
-mod watching;
 
 use std::collections::BTreeMap;
 
@@ -25,9 +25,9 @@ use smol_str::format_smolstr;
 pub use lab::counters::{self, Counters};
 pub use layout::{Contents, Layout};
 pub use locking::{Locking, Need};
+pub use observers::{Listener, LockWatch, Waiting};
 pub use slot::{Logged, OfSlot};
 pub use table::{Claim, Column, Mark, Put, Table, WhenThere, Which};
-pub use watching::{Listener, LockWatch, Waiting};
 
 /// One thing to ask of the database.
 #[derive(Debug, Clone, PartialEq, Eq)]

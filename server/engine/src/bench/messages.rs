@@ -6,7 +6,7 @@ use lab::event::{DeadLettered, Event, FAILED, Message, Rebalanced, Stuck, Text, 
 use lab::hand::{NETWORK, TrayAct};
 use lab::spec::HardshipKind;
 
-use super::told::sender_heard;
+use super::causal_order::sender_heard;
 use super::{Delivery, Halt, Tools};
 use crate::Error;
 use crate::backends::broker::network::{Arrived, GivenBack};

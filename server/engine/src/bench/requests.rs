@@ -15,8 +15,8 @@ use lab::spec::HardshipKind;
 use smol_str::format_smolstr;
 
 use super::calls::{LOSSES_MAX, LOST_KNOB};
+use super::causal_order::sender_heard;
 use super::records::fields;
-use super::told::sender_heard;
 use super::{Halt, Tools};
 use crate::Error;
 use crate::backends::store::{Column, Table, WhenThere};

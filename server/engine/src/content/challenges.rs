@@ -5,9 +5,9 @@
 
 mod concurrency;
 mod duplicates;
+mod end_to_end;
 mod messages;
 mod outbox;
-mod whole;
 
 use lab::catalog::{Promise, PromiseValue, StrategyCard};
 use lab::challenge::{Challenge, Goal, Means};
@@ -69,7 +69,7 @@ pub(crate) fn crash_at(at: &str) -> Option<Hardship> {
 
 fn plans() -> impl Iterator<Item = &'static Plan> {
     let first = concurrency::ALL.iter().chain(&messages::ALL).chain(&duplicates::ALL);
-    first.chain(&outbox::ALL).chain(&whole::ALL)
+    first.chain(&outbox::ALL).chain(&end_to_end::ALL)
 }
 
 impl Plan {

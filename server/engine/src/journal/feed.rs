@@ -7,7 +7,7 @@ use tokio::sync::watch;
 
 use super::Journal;
 use super::chunk::{Chunk, Lines};
-use super::shelf::{Progress, Shelf};
+use super::tail::{Progress, Shelf};
 use crate::Error;
 
 /// Why a feed has not given everything: whoever took its silence for the end would miss the verdict.

@@ -11,7 +11,7 @@ use lab::wire::{RunSummary, State};
 use rusqlite::{Connection, Result, TransactionBehavior, params};
 
 use super::chunk::{Chunk, Packer};
-use super::keeper::PINNED_BYTES_MAX;
+use super::writer::PINNED_BYTES_MAX;
 use super::{Durability, reserve, state_name};
 
 /// How long a statement waits for a reader that brings the log into the file.

@@ -8,7 +8,7 @@ use lab::wire::{RunSummary, State};
 use tokio_util::sync::CancellationToken;
 
 use super::Lab;
-use super::turns::Turn;
+use super::slots::Turn;
 use crate::StartError;
 use crate::journal::{FIRST_OPEN_MAX, RUNS_OPEN_MAX};
 use crate::schedule::listener::{Hand, Listener};

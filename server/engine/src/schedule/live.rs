@@ -2,9 +2,9 @@
 //! last. What nobody looked at in time is not told; a live run's waits are a sample and not a count.
 
 mod crashes;
-mod lifts;
 mod loads;
 mod outage;
+mod outage_expiry;
 
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};

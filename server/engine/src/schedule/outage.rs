@@ -3,8 +3,8 @@
 use lab::event::{Manner, Port};
 use lab::hand::{BY_HAND_OUTAGE_S_MAX, CutMove};
 
+use super::actor_state::{Actor, Place};
 use super::director::Director;
-use super::parked::{Actor, Place};
 use crate::Error;
 use crate::backends::outages;
 use crate::journal::recorder::Draft;

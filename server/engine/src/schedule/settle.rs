@@ -10,8 +10,8 @@ use std::time::Duration;
 use lab::event::{Event, Lock, Text};
 use tokio::time::{Instant, timeout};
 
+use super::actor_state::{Actor, Place};
 use super::director::{Director, GONE};
-use super::parked::{Actor, Place};
 use crate::Error;
 use crate::backends::store::Waiting;
 

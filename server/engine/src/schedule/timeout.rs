@@ -9,8 +9,8 @@
 
 use lab::event::Lock;
 
+use super::actor_state::{Actor, Place};
 use super::director::Director;
-use super::parked::{Actor, Place};
 use crate::Error;
 
 impl Actor {

@@ -3,11 +3,11 @@
 //! Every adapter keeps one. The embedded broker is nothing else; a real broker keeps and hands out the messages
 //! themselves, and the ledger says in run time which of them is due.
 
-mod kept;
-mod letters;
-mod line;
-mod owners;
-mod tray;
+mod dead_letters;
+mod in_flight;
+mod ownership;
+mod queue;
+mod stored_message;
 
 use std::collections::BTreeMap;
 
@@ -15,8 +15,8 @@ use hashbrown::HashMap;
 use lab::event::{Message, Text};
 
 use super::{DeadLetter, Delivery, MESSAGES_MAX, Place, Prospect, Taken, Terms, Topology};
-use kept::{Kept, State};
-use line::Line;
+use queue::Line;
+use stored_message::{Kept, State};
 
 /// Without a limit of attempts, a message that was given back so often stays where it is, so that every run ends.
 pub const NACKS_MAX: u64 = 12;

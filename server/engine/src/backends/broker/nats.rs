@@ -8,11 +8,11 @@
 //!
 //! Only what NATS 2.9 knows is used: what it does not know, it silently ignores.
 
-mod desk;
+mod in_flight;
 mod partition;
 mod port;
 mod run;
-mod tray;
+mod tracking;
 
 use std::collections::BTreeSet;
 use std::time::Duration;

@@ -4,26 +4,26 @@
 //! time-out is short, so that the victim is always the actor that closed the circle.
 
 mod cable;
-mod counting;
+mod counter_sql;
 mod database;
+mod diagnosis;
 mod errors;
-mod idle;
 mod listener;
+mod lock_watch;
 mod logical;
-mod need;
 mod pgoutput;
+mod pool;
 mod proxy;
+mod required_lock;
 mod session;
 mod slot;
 mod sql;
-mod unusable;
-mod watch;
 
 use std::sync::Arc;
 
 use futures::future::BoxFuture;
-use idle::{Idle, Lent};
 use lab::event::Sql;
+use pool::{Idle, Lent};
 use sqlx::postgres::PgConnectOptions;
 use sqlx::{AssertSqlSafe, Connection, PgConnection, Row};
 use tokio::sync::{Mutex, OwnedSemaphorePermit};
@@ -31,7 +31,7 @@ use tokio::sync::{Mutex, OwnedSemaphorePermit};
 use super::cable::Cable;
 use super::{Contents, Ground, Layout, Listener, LockWatch, PortError, Session};
 pub use database::Database;
-pub use unusable::DatabaseError;
+pub use diagnosis::DatabaseError;
 
 /// The deadlock time-out of scheduled runs, in milliseconds.
 const DEADLOCK_TIMEOUT_MS: u64 = 20;
@@ -261,7 +261,8 @@ impl Ground for PostgresGround {
     fn watch(&self) -> BoxFuture<'_, Result<Option<Box<dyn LockWatch>>, PortError>> {
         Box::pin(async move {
             let settled_after_us = self.deadlock_timeout_ms * 1_000 + SETTLE_MARGIN_US;
-            let watch = watch::PostgresWatch::new(self.connect().await?, self.pids.clone(), settled_after_us);
+            let watch =
+                lock_watch::PostgresWatch::new(self.connect().await?, self.pids.clone(), settled_after_us);
             Ok(Some(Box::new(watch) as Box<dyn LockWatch>))
         })
     }

@@ -3,11 +3,11 @@
 //! SQLite has one write lock for the whole database. In scheduled runs nothing waits inside it: a statement that
 //! may wait is answered at once, and the schedule parks its actor until the lock is free.
 
+mod connection;
 mod contents;
-mod door;
-mod link;
 mod session;
 mod sql;
+mod write_lock;
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -17,9 +17,9 @@ use futures::future::BoxFuture;
 use lab::event::Sql;
 use lab::spec::Pace;
 
-use self::door::{Door, DoorWatch};
-use self::link::{Link, Place};
-use super::{Contents, Ground, Layout, Listener, LockWatch, PortError, Session, changes};
+use self::connection::{Link, Place};
+use self::write_lock::{Door, DoorWatch};
+use super::{Contents, Ground, Layout, Listener, LockWatch, PortError, Session, counter_sql};
 
 /// How long a live statement waits for the write lock before it is refused with SQLite's code 5, at instant pace. A slower
 /// pace makes holders slower and stretches this too, so that the pace does not decide who is turned away. Set-up and
@@ -52,8 +52,8 @@ impl SqliteGround {
         let mut ground =
             Self { path, version: String::new(), scheduled, patience, shares_cache: false, owner, door };
         // Readers and a writer do not wait for each other (<https://sqlite.org/wal.html>).
-        ground.ask(&changes::plain("pragma journal_mode = wal")).await?;
-        let version = ground.ask(&changes::plain("select sqlite_version()")).await?;
+        ground.ask(&counter_sql::plain("pragma journal_mode = wal")).await?;
+        let version = ground.ask(&counter_sql::plain("select sqlite_version()")).await?;
         let version = version.first().ok_or_else(|| PortError::Broken("SQLite has no version".into()))?;
         ground.version = format!("SQLite {}", version.text(0)?);
         Ok(ground)
@@ -80,7 +80,7 @@ impl SqliteGround {
     }
 
     /// Asks the connection that is open as long as the run lives.
-    async fn ask(&self, sql: &Sql) -> Result<Vec<link::Row>, PortError> {
+    async fn ask(&self, sql: &Sql) -> Result<Vec<connection::Row>, PortError> {
         self.owner.fetch(sql, true).await.map_err(|error| session::lost(&error))
     }
 }
@@ -97,11 +97,11 @@ impl Ground for SqliteGround {
     fn set_up<'a>(&'a self, layout: &'a Layout) -> BoxFuture<'a, Result<Vec<Sql>, PortError>> {
         Box::pin(async move {
             let ran = sql::set_up(layout);
-            self.ask(&changes::plain(sql::BEGIN_IMMEDIATE)).await?;
+            self.ask(&counter_sql::plain(sql::BEGIN_IMMEDIATE)).await?;
             for sql in &ran {
                 self.ask(sql).await?;
             }
-            self.ask(&changes::plain(sql::COMMIT)).await?;
+            self.ask(&counter_sql::plain(sql::COMMIT)).await?;
             Ok(ran)
         })
     }

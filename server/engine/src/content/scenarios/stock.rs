@@ -18,7 +18,7 @@ use crate::bench::{
     Bench, Command, Halt, LOCK_TIMEOUT_KNOB, NO_ROW_KNOB, OPENED_KNOB, Purchase, READING_KNOB,
     TRANSACTION_KNOB, WRITING_KNOB,
 };
-pub use crate::schedule::holders::is_unit_of;
+pub use crate::schedule::lock_holders::is_unit_of;
 use crate::strategies::{Play, Strategy};
 
 /// Each purchase takes one unit: enough for every lesson here, and easy to count along.

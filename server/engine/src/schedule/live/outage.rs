@@ -9,7 +9,7 @@ use lab::hand::{Deed, Down, HandMove, Mover, Offer};
 use lab::spec::{Engines, Pace, Spec};
 use tokio::time::Instant;
 
-use super::lifts::Lifts;
+use super::outage_expiry::Lifts;
 use super::{Crashes, Loads};
 use crate::Error;
 use crate::backends::broker::Broker;

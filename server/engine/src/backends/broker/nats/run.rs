@@ -16,8 +16,8 @@ use lab::event::Message;
 use tokio::sync::Mutex as Turns;
 use tokio::time::Instant;
 
-use super::desk::Desk;
 use super::partition::Partition;
+use super::tracking::Desk;
 use super::{MARK, Nats, PREFIX};
 use crate::backends::broker::{DeadLetter, Delivery, MESSAGES_MAX, Place, Refused, Taken, Terms};
 use crate::backends::store::PortError;

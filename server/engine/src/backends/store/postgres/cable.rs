@@ -6,7 +6,7 @@ use futures::future::BoxFuture;
 use tokio::sync::Mutex;
 
 use super::database;
-use super::idle::Lent;
+use super::pool::Lent;
 use super::proxy::{Mode, Proxy};
 use crate::backends::store::PortError;
 use crate::backends::store::cable::Cable;

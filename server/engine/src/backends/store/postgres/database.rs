@@ -8,9 +8,9 @@ use sqlx::postgres::PgConnectOptions;
 use sqlx::{AssertSqlSafe, ConnectOptions, Connection, PgConnection, Row};
 use tokio::sync::{Mutex, OwnedSemaphorePermit, Semaphore};
 
-use super::idle::{Idle, Lent};
+use super::diagnosis::{DatabaseError, address, in_time};
 use super::logical::{self, Slots};
-use super::unusable::{DatabaseError, address, in_time};
+use super::pool::{Idle, Lent};
 use crate::backends::store::PortError;
 
 /// The mark: a schema of this name with this comment.

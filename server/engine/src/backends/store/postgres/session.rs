@@ -8,16 +8,16 @@ use sqlx::postgres::{PgArguments, PgColumn, PgRow};
 use sqlx::query::Query;
 use sqlx::{Arguments, AssertSqlSafe, Column, ColumnIndex, Connection, PgConnection, Postgres, Row, Type};
 
-use super::counting::Counting;
+use super::counter_sql::Counting;
 use super::errors::{lost, refused};
-use super::idle::Lent;
-use super::{need, slot, sql};
+use super::pool::Lent;
+use super::{required_lock, slot, sql};
 use crate::backends::store::counters::STOCK;
-use crate::backends::store::phrases::Phrases;
+use crate::backends::store::record_writes::Phrases;
 use crate::backends::store::table::{KEY, Put, Table};
 use crate::backends::store::{
     Answer, Contents, Counters, Isolation, Layout, Locking, Need, OfSlot, PortError, Session, Statement,
-    changes, records,
+    counter_sql, record_sql,
 };
 
 /// What most values take at most on their way, in bytes.
@@ -53,7 +53,7 @@ impl PostgresSession {
                 let found = rows.first().map(unit_row).transpose()?;
                 Ok(Answer::of_find(sql, found))
             }
-            Statement::Notify => self.say(changes::plain(sql::NOTIFY)).await,
+            Statement::Notify => self.say(counter_sql::plain(sql::NOTIFY)).await,
             Statement::Slot(asked) => self.ask_slot(asked).await,
             Statement::TakeLock { name } => self.say(sql::advisory_lock(name)).await,
             Statement::Write { row, amount, guard, sale } => {
@@ -61,7 +61,7 @@ impl PostgresSession {
                 self.write(update, row).await
             }
             Statement::RaiseFence { row, token, or_equal } => {
-                self.read(vec![changes::raise_fence(row, *token, *or_equal)]).await
+                self.read(vec![counter_sql::raise_fence(row, *token, *or_equal)]).await
             }
             Statement::Take { row, guarded, sale } => {
                 let update = self.counting.take(row, *guarded, sale);
@@ -69,40 +69,40 @@ impl PostgresSession {
             }
             Statement::Select { table, multiple_of } => {
                 let counters = Counters::of(table);
-                let sql = vec![changes::select(counters, *multiple_of)];
+                let sql = vec![counter_sql::select(counters, *multiple_of)];
                 let rows = self.fetch(&sql).await?;
                 let rows = rows.iter().map(|row| grouped(counters, row)).collect::<Result<_, _>>()?;
                 Ok(Answer { sql, rows, ..Answer::default() })
             }
             Statement::Insert { row, amount, operation } => {
-                self.insert(changes::insert(row, *amount, operation)).await
+                self.insert(counter_sql::insert(row, *amount, operation)).await
             }
             Statement::Put(put) => self.put(put).await,
             Statement::Prune { table, column, before } => {
-                let sql = vec![records::prune(table, column, *before)];
+                let sql = vec![record_sql::prune(table, column, *before)];
                 let rows = self.fetch(&sql).await?;
                 let records = rows.iter().map(|row| record(table, row)).collect::<Result<_, _>>()?;
-                Ok(Answer { sql, records: records::in_order(records), ..Answer::default() })
+                Ok(Answer { sql, records: record_sql::in_order(records), ..Answer::default() })
             }
             Statement::Remove { row } => self.remove(row).await,
             Statement::Mark(mark) => {
-                let sql = vec![records::mark(mark)];
+                let sql = vec![record_sql::mark(mark)];
                 self.fetch(&sql).await?;
                 Ok(Answer { sql, ..Answer::default() })
             }
             Statement::Look { row } => {
-                let sql = vec![records::look(row)];
+                let sql = vec![record_sql::look(row)];
                 let rows = self.fetch(&sql).await?;
                 let records = rows.iter().map(|found| record(&row.table, found)).collect::<Result<_, _>>()?;
                 Ok(Answer { sql, records, ..Answer::default() })
             }
             Statement::Waiting { table, which, limit, locking } => {
-                let sql = vec![records::waiting(table, which, *limit, sql::row_lock(*locking))];
+                let sql = vec![record_sql::waiting(table, which, *limit, sql::row_lock(*locking))];
                 self.records(table, sql).await
             }
             Statement::Claim { table, which, limit, claim } => {
                 let lock = sql::row_lock(Locking::SkipLocked);
-                let sql = vec![records::claim(table, which, *limit, claim, lock)];
+                let sql = vec![record_sql::claim(table, which, *limit, claim, lock)];
                 self.records(table, sql).await
             }
         }
@@ -116,7 +116,7 @@ impl PostgresSession {
     }
 
     async fn control(&mut self, text: &'static str, open: bool) -> Result<Answer, PortError> {
-        let sql = vec![changes::plain(text)];
+        let sql = vec![counter_sql::plain(text)];
         // As one message: a prepared statement takes four, and there is nothing to plan.
         let result = match sqlx::raw_sql(text).execute(&mut *self.connection).await {
             Ok(_) => Ok(()),
@@ -164,7 +164,7 @@ impl PostgresSession {
     async fn records(&mut self, table: &Table, sql: Vec<Sql>) -> Result<Answer, PortError> {
         let rows = self.fetch(&sql).await?;
         let records = rows.iter().map(|row| record(table.name, row)).collect::<Result<_, _>>()?;
-        Ok(Answer { sql, records: records::in_order(records), ..Answer::default() })
+        Ok(Answer { sql, records: record_sql::in_order(records), ..Answer::default() })
     }
 
     async fn insert(&mut self, insert: Sql) -> Result<Answer, PortError> {
@@ -176,7 +176,7 @@ impl PostgresSession {
     }
 
     async fn remove(&mut self, row: &RowRef) -> Result<Answer, PortError> {
-        let sql = vec![records::remove(row)];
+        let sql = vec![record_sql::remove(row)];
         let rows = self.fetch(&sql).await?;
         let records: Vec<Record> =
             rows.iter().map(|found| record(&row.table, found)).collect::<Result<_, _>>()?;
@@ -195,7 +195,7 @@ impl PostgresSession {
         let rows = self.fetch(&sql).await?;
         let records: Vec<Record> =
             rows.iter().map(|row| record(&put.row.table, row)).collect::<Result<_, _>>()?;
-        let effect = Some(records::effect(put, records.first()));
+        let effect = Some(record_sql::effect(put, records.first()));
         Ok(Answer { sql, records, effect, ..Answer::default() })
     }
 
@@ -235,7 +235,7 @@ impl Session for PostgresSession {
     }
 
     fn need(&self, statement: &Statement) -> Option<Need> {
-        need::of(statement)
+        required_lock::of(statement)
     }
 
     fn in_transaction(&self) -> bool {
@@ -274,7 +274,7 @@ pub(super) async fn contents(connection: &mut PgConnection, layout: &Layout) -> 
         None => Contents::default(),
     };
     for table in &layout.tables {
-        let sql = changes::plain(&format!("select * from {} order by {KEY} collate \"C\"", table.name));
+        let sql = counter_sql::plain(&format!("select * from {} order by {KEY} collate \"C\"", table.name));
         for row in query(&sql).fetch_all(&mut *connection).await.map_err(lost)? {
             contents.records.push(record(table.name, &row)?);
         }

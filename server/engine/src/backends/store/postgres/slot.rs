@@ -12,7 +12,7 @@ use sqlx::{AssertSqlSafe, PgConnection, Row};
 use super::errors::{INVALIDATED, lost, refused};
 use super::pgoutput::{self, Lsn};
 use super::session::query;
-use crate::backends::store::{Answer, Logged, OfSlot, PortError, Table, changes};
+use crate::backends::store::{Answer, Logged, OfSlot, PortError, Table, counter_sql};
 
 /// Making a slot waits for every transaction that is open in the whole cluster; nobody waits for longer than this.
 pub(super) const PATIENCE: &str = "20s";
@@ -58,12 +58,12 @@ impl Reader {
     ) -> Result<Answer, PortError> {
         match asked {
             OfSlot::Make => {
-                let sql = changes::plain(MAKE);
+                let sql = counter_sql::plain(MAKE);
                 make(connection, self.patience, &sql).await?;
                 Ok(Answer { sql: vec![sql], ..Answer::default() })
             }
             OfSlot::Drop => {
-                let sql = changes::plain(DROP);
+                let sql = counter_sql::plain(DROP);
                 fetch(connection, &sql).await?;
                 Ok(Answer { sql: vec![sql], ..Answer::default() })
             }
@@ -100,7 +100,7 @@ impl Reader {
         }
         self.looks_in_vain = 0;
         // Asked before the look: whatever is committed up to there, the look finds.
-        let asked = changes::plain(WRITTEN);
+        let asked = counter_sql::plain(WRITTEN);
         let written = fetch(connection, &asked).await?;
         let (mut answer, is_all) = self.peek(connection, table, lines).await?;
         answer.sql.insert(0, asked);
@@ -158,7 +158,7 @@ pub(super) async fn set_up(
     if !logged.has_slot {
         return Ok(());
     }
-    let made = make(connection, Some(PATIENCE), &changes::plain(MAKE)).await;
+    let made = make(connection, Some(PATIENCE), &counter_sql::plain(MAKE)).await;
     made.map_err(|error| match error {
         PortError::Refused { refusal: lab::event::Refusal::TimedOut, .. } => PortError::Broken(format!(
             "The replication slot was not made within {PATIENCE}: PostgreSQL waits for every transaction that is open \
@@ -186,7 +186,7 @@ async fn make(
 async fn clear_away(connection: &mut PgConnection, error: PortError) -> PortError {
     let PortError::Refused { refusal, code, message, may_wait, mut sql } = error else { return error };
     if code == INVALIDATED {
-        let drop = changes::plain(DROP);
+        let drop = counter_sql::plain(DROP);
         if let Err(error) = fetch(connection, &drop).await {
             return error;
         }
@@ -197,7 +197,7 @@ async fn clear_away(connection: &mut PgConnection, error: PortError) -> PortErro
 
 /// Tells how much of the log is kept by now, beside what was found behind a slot that did not move.
 async fn tell_kept(connection: &mut PgConnection, mut found: Answer) -> Result<Answer, PortError> {
-    let asked = changes::plain(KEPT);
+    let asked = counter_sql::plain(KEPT);
     for row in fetch(connection, &asked).await? {
         found.raw.extend(kept(&row)?);
     }
@@ -217,7 +217,7 @@ async fn advance(
     end: &str,
 ) -> Result<(Sql, BTreeMap<String, String>), PortError> {
     let bound = Sql { text: ADVANCE.into(), values: vec![Value::Text(end.into())] };
-    let told = changes::plain(ADVANCE);
+    let told = counter_sql::plain(ADVANCE);
     let moved = query(&bound).fetch_optional(connection).await;
     let moved = moved.map_err(|error| refused(error, std::slice::from_ref(&told)))?;
     let mut raw = BTreeMap::from([("$1".to_owned(), end.to_owned())]);

@@ -3,7 +3,7 @@
 use lab::event::{Sql, Value};
 use lab::names::{PARKED, WAITS};
 
-use crate::backends::store::changes::{insert_row, plain};
+use crate::backends::store::counter_sql::{insert_row, plain};
 use crate::backends::store::counters::STOCK;
 use crate::backends::store::table::{Column, KEY, PLACE, Table};
 use crate::backends::store::{Counters, Isolation, Layout, Locking};

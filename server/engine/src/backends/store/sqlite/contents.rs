@@ -2,11 +2,11 @@
 
 use lab::event::Sale;
 
-use super::link::{Link, Row};
+use super::connection::{Link, Row};
 use super::session::{grouped, lost, record};
 use super::sql;
 use crate::backends::store::table::KEY;
-use crate::backends::store::{Contents, Counters, Layout, PortError, changes};
+use crate::backends::store::{Contents, Counters, Layout, PortError, counter_sql};
 
 /// Everything in the database, in order.
 pub(super) async fn contents(link: &Link, layout: &Layout) -> Result<Contents, PortError> {
@@ -15,7 +15,7 @@ pub(super) async fn contents(link: &Link, layout: &Layout) -> Result<Contents, P
         None => Contents::default(),
     };
     for table in &layout.tables {
-        let sql = changes::plain(&format!("select * from {} order by {KEY}", table.name));
+        let sql = counter_sql::plain(&format!("select * from {} order by {KEY}", table.name));
         for row in link.fetch(&sql, true).await.map_err(|error| lost(&error))? {
             contents.records.push(record(table.name, row)?);
         }

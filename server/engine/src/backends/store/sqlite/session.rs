@@ -4,13 +4,13 @@ use futures::future::BoxFuture;
 use lab::event::{Counter, CounterRow, Effect, Lock, Record, Refusal, RowRef, Sale, Sql, Text, Value};
 use rusqlite::ffi;
 
-use super::link::{Link, Row};
+use super::connection::{Link, Row};
 use super::sql;
 use crate::backends::store::counters::STOCK;
-use crate::backends::store::phrases::Phrases;
+use crate::backends::store::record_writes::Phrases;
 use crate::backends::store::table::{KEY, Put, Table};
 use crate::backends::store::{
-    Answer, Counters, Isolation, Locking, Need, PortError, Session, Statement, changes, records,
+    Answer, Counters, Isolation, Locking, Need, PortError, Session, Statement, counter_sql, record_sql,
 };
 
 /// Two rows would have the same key.
@@ -52,30 +52,30 @@ impl SqliteSession {
                 self.write(update, row, sale).await
             }
             Statement::RaiseFence { row, token, or_equal } => {
-                self.read(changes::raise_fence(row, *token, *or_equal)).await
+                self.read(counter_sql::raise_fence(row, *token, *or_equal)).await
             }
             Statement::Take { row, guarded, sale } => {
                 self.write(sql::take(row, *guarded, sale), row, sale).await
             }
             Statement::Select { table, multiple_of } => self.select(Counters::of(table), *multiple_of).await,
             Statement::Insert { row, amount, operation } => {
-                self.insert(changes::insert(row, *amount, operation)).await
+                self.insert(counter_sql::insert(row, *amount, operation)).await
             }
             Statement::Put(put) => self.put(put).await,
             Statement::Prune { table, column, before } => {
-                let sql = vec![records::prune(table, column, *before)];
+                let sql = vec![record_sql::prune(table, column, *before)];
                 let rows = self.fetch(&sql).await?;
                 let records = rows.into_iter().map(|row| record(table, row)).collect::<Result<_, _>>()?;
-                Ok(Answer { sql, records: records::in_order(records), ..Answer::default() })
+                Ok(Answer { sql, records: record_sql::in_order(records), ..Answer::default() })
             }
             Statement::Remove { row } => self.remove(row).await,
             Statement::Mark(mark) => {
-                let sql = vec![records::mark(mark)];
+                let sql = vec![record_sql::mark(mark)];
                 self.fetch(&sql).await?;
                 Ok(Answer { sql, ..Answer::default() })
             }
             Statement::Look { row } => {
-                let sql = vec![records::look(row)];
+                let sql = vec![record_sql::look(row)];
                 let rows = self.fetch(&sql).await?;
                 self.has_read = true;
                 let records =
@@ -83,11 +83,11 @@ impl SqliteSession {
                 Ok(Answer { sql, records, ..Answer::default() })
             }
             Statement::Waiting { table, which, limit, locking: Locking::None } => {
-                let sql = vec![records::waiting(table, which, *limit, "")];
+                let sql = vec![record_sql::waiting(table, which, *limit, "")];
                 self.records(table, sql).await
             }
             Statement::Claim { table, which, limit, claim } => {
-                let sql = vec![records::claim(table, which, *limit, claim, "")];
+                let sql = vec![record_sql::claim(table, which, *limit, claim, "")];
                 self.records(table, sql).await
             }
             Statement::Read { .. }
@@ -100,7 +100,7 @@ impl SqliteSession {
     }
 
     async fn select(&mut self, counters: &Counters, multiple_of: Option<i64>) -> Result<Answer, PortError> {
-        let sql = vec![changes::select(counters, multiple_of)];
+        let sql = vec![counter_sql::select(counters, multiple_of)];
         let rows = self.fetch(&sql).await?;
         self.has_read = true;
         let rows = rows.iter().map(|row| grouped(counters, row)).collect::<Result<_, _>>()?;
@@ -118,10 +118,10 @@ impl SqliteSession {
     async fn begin(&mut self, text: &'static str) -> Result<Answer, PortError> {
         let mut sql = Vec::new();
         if self.shares_cache {
-            sql.push(changes::plain(sql::READ_UNCOMMITTED));
+            sql.push(counter_sql::plain(sql::READ_UNCOMMITTED));
             self.execute(&sql).await?;
         }
-        sql.push(changes::plain(text));
+        sql.push(counter_sql::plain(text));
         self.execute(&sql).await?;
         self.open = true;
         self.has_read = false;
@@ -129,7 +129,7 @@ impl SqliteSession {
     }
 
     async fn end(&mut self, text: &'static str) -> Result<Answer, PortError> {
-        let sql = vec![changes::plain(text)];
+        let sql = vec![counter_sql::plain(text)];
         self.execute(&sql).await?;
         self.open = false;
         Ok(Answer { sql, ..Answer::default() })
@@ -148,12 +148,12 @@ impl SqliteSession {
         if self.open {
             return self.write_inside(Vec::new(), update, row, sale).await;
         }
-        let begin = vec![changes::plain(sql::BEGIN_IMMEDIATE)];
+        let begin = vec![counter_sql::plain(sql::BEGIN_IMMEDIATE)];
         self.execute(&begin).await?;
         self.link.took_lock();
         let result = self.write_inside(begin, update, row, sale).await;
         let last = if result.is_ok() { sql::COMMIT } else { sql::ROLLBACK };
-        let end = changes::plain(last);
+        let end = counter_sql::plain(last);
         self.execute(std::slice::from_ref(&end)).await?;
         match result {
             Ok(mut answer) => {
@@ -203,7 +203,7 @@ impl SqliteSession {
     }
 
     async fn remove(&mut self, row: &RowRef) -> Result<Answer, PortError> {
-        let sql = vec![records::remove(row)];
+        let sql = vec![record_sql::remove(row)];
         let rows = self.fetch(&sql).await?;
         let records: Vec<Record> =
             rows.into_iter().map(|found| record(&row.table, found)).collect::<Result<_, _>>()?;
@@ -215,7 +215,7 @@ impl SqliteSession {
         let rows = self.fetch(&sql).await?;
         self.has_read = true;
         let records = rows.into_iter().map(|row| record(table.name, row)).collect::<Result<_, _>>()?;
-        Ok(Answer { sql, records: records::in_order(records), ..Answer::default() })
+        Ok(Answer { sql, records: record_sql::in_order(records), ..Answer::default() })
     }
 
     async fn put(&mut self, put: &Put) -> Result<Answer, PortError> {
@@ -223,7 +223,7 @@ impl SqliteSession {
         let rows = self.fetch(&sql).await?;
         let records: Vec<Record> =
             rows.into_iter().map(|row| record(&put.row.table, row)).collect::<Result<_, _>>()?;
-        let effect = Some(records::effect(put, records.first()));
+        let effect = Some(record_sql::effect(put, records.first()));
         Ok(Answer { sql, records, effect, ..Answer::default() })
     }
 

@@ -2,7 +2,7 @@
 
 use lab::event::{RowRef, Sale, Sql, Value};
 
-use crate::backends::store::changes::{insert_row, plain};
+use crate::backends::store::counter_sql::{insert_row, plain};
 use crate::backends::store::counters::STOCK;
 use crate::backends::store::table::{Column, KEY, PLACE, Table};
 use crate::backends::store::{Counters, Guard, Layout};

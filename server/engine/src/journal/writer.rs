@@ -10,9 +10,9 @@ use tokio::sync::{mpsc, oneshot};
 
 use super::chunk::{Chunk, Packer};
 use super::file::{self, File};
-use super::owed::Owed;
+use super::pending_ends::Owed;
 use super::recovery;
-use super::shelves::Shelves;
+use super::tails::Shelves;
 use crate::Error;
 
 /// What all runs together may take, in bytes of specs and compressed entries; beyond it the oldest ones go.

@@ -11,9 +11,9 @@ use lab::hand::{Deed, HandMove, Mover, Offer, Stand, Standing, TrayMove};
 use lab::schedule::Choice;
 use tokio::time::{Instant, timeout_at};
 
+use super::actor_state::{Actor, Place};
 use super::director::Director;
 use super::listener::HandRefusal;
-use super::parked::{Actor, Place};
 use crate::Error;
 use crate::backends::broker::tray::TrayRefused;
 

@@ -2,7 +2,7 @@
 
 use lab::event::{Effect, Record, RowRef, Sql, Text, Value};
 
-use super::list::List;
+use super::comma_list::List;
 use super::table::{Claim, KEY, Mark, PLACE, Put, Table, WhenThere, Which};
 
 /// Removes one record and returns it.

@@ -4,7 +4,7 @@
 use lab::catalog::{Catalog, Promise, PromiseValue};
 use lab::spec::{EVENT, Fault, Spec};
 
-use super::grounds::STORE;
+use super::provisioning::STORE;
 use crate::StartError;
 use crate::content::scenarios;
 

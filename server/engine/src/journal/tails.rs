@@ -3,7 +3,7 @@
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex, PoisonError};
 
-use super::shelf::Shelf;
+use super::tail::Shelf;
 
 /// Shelves by run.
 #[derive(Debug, Clone, Default)]

@@ -7,7 +7,7 @@ use lab::spec::{Pace, Spec};
 use tokio::sync::Semaphore;
 
 use super::Lab;
-use super::grounds::connections;
+use super::provisioning::connections;
 
 /// How many actors all runs together have that are slow enough to be watched: a class that presses the same button at once. Each
 /// has connections, and so open files.

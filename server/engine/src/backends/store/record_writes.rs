@@ -3,7 +3,7 @@
 
 use lab::event::{Sql, Text, Value};
 
-use super::list::List;
+use super::comma_list::List;
 use super::table::{KEY, Overwrite, Put, WhenThere};
 
 /// So many shapes are remembered by a connection; no strategy has as many.

@@ -12,8 +12,8 @@ use lab::hand::{Card, CardAt, NETWORK, TrayAct, TrayMove};
 use lab::names::WAREHOUSE;
 use lab::schedule::Choice;
 
+use super::actor_state::{self, Actor};
 use super::director::Director;
-use super::parked::{self, Actor};
 use crate::Error;
 use crate::backends::broker::tray::TrayRefused;
 use crate::backends::broker::{Broker, Place};
@@ -108,7 +108,7 @@ impl Director {
 
     /// Whether everybody waits, and the hand holds something back.
     pub(super) fn waits_for_the_tray(&self) -> bool {
-        let rests = |actor: &Actor| matches!(actor.place, parked::Place::Resting(_));
+        let rests = |actor: &Actor| matches!(actor.place, actor_state::Place::Resting(_));
         self.desk.holds()
             && self.actors.iter().any(rests)
             && self.actors.iter().all(|actor| actor.is_at_rest(true))

@@ -9,9 +9,9 @@ use lab::hand::{CutMove, NETWORK, TrayMove};
 use lab::names::{COMMIT, RELAY, WAREHOUSE};
 use lab::schedule::Choice;
 
+use super::actor_state::{Actor, Place};
 use super::director::Director;
-use super::hand::WAKE;
-use super::parked::{Actor, Place};
+use super::manual::WAKE;
 use crate::Error;
 
 /// An actor takes at most so many steps on its way to the one that was chosen: some never come, and whoever polls would look

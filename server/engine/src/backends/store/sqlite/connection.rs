@@ -14,7 +14,7 @@ use rusqlite::types::{ToSqlOutput, ValueRef};
 use rusqlite::{Connection, Error, OpenFlags, Result, ffi};
 use tokio::task::yield_now;
 
-use super::door::Door;
+use super::write_lock::Door;
 use crate::backends::store::PortError;
 
 /// So many statements of a connection stay prepared; no strategy has more.

@@ -7,7 +7,7 @@ use sqlx::Row;
 use tokio::sync::Mutex;
 
 use super::errors::lost;
-use super::idle::Lent;
+use super::pool::Lent;
 use crate::backends::store::{LockWatch, PortError, Waiting};
 
 /// `waitstart` is null for a moment after a wait begins; such a wait has not lasted at all yet.

@@ -4,10 +4,10 @@ use lab::event::Event;
 use lab::hand::{CutMove, NETWORK};
 use lab::schedule::{Choice, NOTHING_FOR};
 
+use super::actor_state::{Actor, Place};
 use super::director::Director;
-use super::fitting::{Detour, Fit};
-use super::hand::Decided;
-use super::parked::{Actor, Place};
+use super::manual::Decided;
+use super::replay::{Detour, Fit};
 use crate::Error;
 
 /// A choice lets time pass for its actor at most this often: from one waking of anybody to the next.
