@@ -145,7 +145,7 @@ impl Tools {
         guard: Guard,
     ) -> Result<Written, Halt> {
         let row = change.row.clone();
-        let sale = Sale { operation: self.operation.clone(), key: row.key.clone(), quantity: -change.by };
+        let sale = Sale { operation: self.operation.id.clone(), key: row.key.clone(), quantity: -change.by };
         let amount = seen.balance(&row) + change.by;
         let taken = Purchase { row: row.clone(), quantity: -change.by };
         self.put_counter(&taken, Statement::Write { row, amount, guard, sale }).await

@@ -19,6 +19,8 @@ const BEHIND: &str = "one before it in its batch was given back";
 /// What a consumer has taken at once.
 #[derive(Debug, Default)]
 pub(super) struct Batch {
+    /// Whether messages are acknowledged before they are handled.
+    acks_first: bool,
     /// Whether acknowledgements wait for the commit.
     is_open: bool,
     /// What was handled and is not acknowledged yet.
@@ -27,10 +29,42 @@ pub(super) struct Batch {
     is_acked: bool,
 }
 
+impl Batch {
+    pub fn new(acks_first: bool) -> Self {
+        Self { acks_first, ..Self::default() }
+    }
+
+    fn open(&mut self) {
+        self.discard();
+        self.is_open = true;
+    }
+
+    /// Ends the batch and returns the deliveries to acknowledge.
+    fn close(&mut self) -> Vec<Delivery> {
+        std::mem::replace(self, Self::new(self.acks_first)).handled
+    }
+
+    /// Forgets a batch that was not closed; the broker redelivers its messages.
+    pub fn discard(&mut self) {
+        *self = Self::new(self.acks_first);
+    }
+
+    /// Whether no acknowledgement is sent now: it was sent before handling, or it follows the batch's commit.
+    pub fn defers_ack(&mut self, delivery: &Delivery) -> bool {
+        if self.is_acked {
+            return true;
+        }
+        if self.is_open {
+            self.handled.push(delivery.clone());
+        }
+        self.is_open
+    }
+}
+
 impl Tools {
     /// Whether a consumer takes several messages at once, if there are as many.
     pub(crate) fn takes_several(&self) -> bool {
-        self.spec.knob(TOGETHER_KNOB) > 1 && self.network.is_partitioned() && !self.acks_first
+        self.spec.knob(TOGETHER_KNOB) > 1 && self.messages.network.is_partitioned() && !self.batch.acks_first
     }
 
     /// Acknowledges a message that was not handled yet, if this consumer does so: whatever happens now, the broker does not
@@ -39,7 +73,7 @@ impl Tools {
     /// # Errors
     /// When the process dies.
     pub(crate) async fn ack_first(&mut self, delivery: &Delivery) -> Result<(), Halt> {
-        if self.acks_first {
+        if self.batch.acks_first {
             self.ack_after(delivery, || ()).await?;
             self.batch.is_acked = true;
         }
@@ -49,7 +83,8 @@ impl Tools {
     /// Takes what lies behind a message in its partition, and opens the transaction in which all of it is handled.
     pub(crate) async fn open_batch(&mut self, first: Delivery) -> Result<Vec<Delivery>, Halt> {
         let more = self.spec.knob(TOGETHER_KNOB).saturating_sub(1);
-        let behind = self.network.take_behind(&first, self.now_us, more).await.map_err(Halt::silent)?;
+        let behind =
+            self.messages.network.take_behind(&first, self.now_us, more).await.map_err(Halt::silent)?;
         for (delivery, mishap) in &behind {
             if let Some(mishap) = mishap {
                 self.tell_mishap(mishap.clone()).await?;
@@ -58,27 +93,16 @@ impl Tools {
             self.hand_over(&mut draft, delivery).await;
             self.turn.note(draft).await?;
         }
-        self.operation = Text::default();
+        self.operation.id = Text::default();
         self.begin(Isolation::ToWrite).await?;
-        self.batch = Batch { is_open: true, ..Batch::default() };
+        self.batch.open();
         Ok(std::iter::once(first).chain(behind.into_iter().map(|(delivery, _)| delivery)).collect())
-    }
-
-    /// Whether an acknowledgement is to be left: it was made before, or is made when the batch is committed.
-    pub(super) fn acks_later(&mut self, delivery: &Delivery) -> bool {
-        if self.batch.is_acked {
-            return true;
-        }
-        if self.batch.is_open {
-            self.batch.handled.push(delivery.clone());
-        }
-        self.batch.is_open
     }
 
     /// Commits, acknowledges what was handled, and gives the rest back: it lies behind something that comes again.
     pub(crate) async fn close_batch(&mut self, rest: &[Delivery]) -> Result<(), Halt> {
-        let Batch { handled, .. } = std::mem::take(&mut self.batch);
-        self.operation = Text::default();
+        let handled = self.batch.close();
+        self.operation.id = Text::default();
         self.commit().await?;
         if !handled.is_empty() {
             self.ack_all(&handled, || ()).await?;
@@ -86,18 +110,13 @@ impl Tools {
         for delivery in rest {
             self.take_up(&delivery.message.id);
             // Out of reach, it comes again when its lease is over.
-            if self.network.release(delivery, self.now_us).await.map_err(Halt::silent)? {
+            if self.messages.network.release(delivery, self.now_us).await.map_err(Halt::silent)? {
                 let (message, reason) = (delivery.message.id.clone(), BEHIND.to_owned());
                 self.turn.note(self.draft(Event::Nacked { message, reason, again_us: 0 })).await?;
             }
         }
         self.turn.changed();
         Ok(())
-    }
-
-    /// Forgets a batch that nobody closed: its messages come again.
-    pub(super) fn drop_batch(&mut self) {
-        self.batch = Batch::default();
     }
 
     /// Acknowledges one delivery, after something that nobody sees before.
@@ -112,10 +131,10 @@ impl Tools {
     /// Acknowledges deliveries in one message of the network: a step, and an entry for each.
     async fn ack_all(&mut self, deliveries: &[Delivery], before: impl FnOnce() + Send) -> Result<(), Halt> {
         let Some((first, others)) = deliveries.split_first() else { return Ok(()) };
-        self.about = Some(first.message.id.clone());
-        self.operation.clone_from(&first.message.id);
+        self.steps.about = Some(first.message.id.clone());
+        self.operation.id.clone_from(&first.message.id);
         let mut draft = self.come_to("ack", None).await?;
-        let taken = self.network.ack(deliveries, self.now_us).await.map_err(Halt::silent)?;
+        let taken = self.messages.network.ack(deliveries, self.now_us).await.map_err(Halt::silent)?;
         before();
         let told = |delivery: &Delivery| {
             let message = delivery.message.id.clone();
@@ -124,7 +143,7 @@ impl Tools {
         draft.event = told(first);
         self.tell(draft).await?;
         for delivery in others {
-            self.operation.clone_from(&delivery.message.id);
+            self.operation.id.clone_from(&delivery.message.id);
             self.turn.note(self.draft(told(delivery))).await?;
         }
         Ok(())

@@ -114,13 +114,13 @@ impl Tools {
     /// # Errors
     /// As [`Tools::apply`].
     pub async fn apply_buffered(&mut self, waiting: &Buffered) -> Result<Effect, Halt> {
-        let in_hand = std::mem::replace(&mut self.operation, waiting.event.id.clone());
+        let in_hand = std::mem::replace(&mut self.operation.id, waiting.event.id.clone());
         let applied = if waiting.overdue {
             self.apply_if_newer(&waiting.event).await
         } else {
             self.apply_if_next(&waiting.event).await
         };
-        self.operation = in_hand;
+        self.operation.id = in_hand;
         applied
     }
 

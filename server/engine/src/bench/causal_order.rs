@@ -157,16 +157,16 @@ impl Tools {
         // A director lets one step be answered at a time.
         if !self.turn.is_directed() {
             let mut shown = self.shown(statement, lock, answer);
-            if self.sees_uncommitted {
+            if self.rows.sees_uncommitted {
                 shown.writes.clear();
             }
-            self.told.until(self.number, shown).await;
+            self.rows.told.until(self.number, shown).await;
         }
     }
 
     fn shown(&self, statement: &Statement, lock: Option<Lock>, answer: &Answer) -> Shown {
         let is_of_another =
-            |operation: &Text| *operation != self.operation && !operation.is_empty() && operation != SETUP;
+            |operation: &Text| *operation != self.operation.id && !operation.is_empty() && operation != SETUP;
         let row = answer.found.as_ref().or_else(|| row_of(statement));
         let one = row.into_iter().flat_map(|row| {
             let written = answer.overwrote.iter().chain(answer.row.as_ref().map(|counter| &counter.last_op));
@@ -191,16 +191,16 @@ impl Tools {
         let is_over = held == Held::Nothing || is_undone;
         let seq = self.turn.answered(draft, held).await?;
         if is_over && !is_directed {
-            self.told.ends(self.number);
-        } else if let Some(lock) = taken.filter(|_| !is_directed && self.session.in_transaction()) {
-            self.told.takes(self.number, lock);
+            self.rows.told.ends(self.number);
+        } else if let Some(lock) = taken.filter(|_| !is_directed && self.database.session.in_transaction()) {
+            self.rows.told.takes(self.number, lock);
         }
         Ok(seq)
     }
 
     /// Remembers whether it may see from here on what nobody has committed; PostgreSQL never shows that.
     pub(super) fn note_isolation(&mut self, isolation: Isolation) {
-        self.sees_uncommitted = isolation == Isolation::ReadUncommitted && self.is_on_sqlite();
+        self.rows.sees_uncommitted = isolation == Isolation::ReadUncommitted && self.is_on_sqlite();
     }
 
     fn is_on_sqlite(&self) -> bool {

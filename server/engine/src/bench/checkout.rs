@@ -88,7 +88,7 @@ impl Tools {
             if answer.is_none() && self.retry().await? {
                 continue;
             }
-            self.attempt = 1;
+            self.operation.attempt = 1;
             return Ok(answer.unwrap_or(false));
         }
     }
@@ -96,7 +96,7 @@ impl Tools {
     /// One call: whether the step was taken; `None` where no answer comes.
     async fn ask(&mut self, service: Service, order: &str) -> Result<Option<bool>, Halt> {
         let (table, label, knob) = service.means();
-        if self.draws(UNANSWERED_KNOB, &["unanswered", label, order, &self.attempt.to_string()]) {
+        if self.draws(UNANSWERED_KNOB, &["unanswered", label, order, &self.operation.attempt.to_string()]) {
             self.act(label, |_| (Event::Unreachable { port: service.name().into() }, Vec::new())).await?;
             return Ok(None);
         }
@@ -116,9 +116,9 @@ impl Tools {
 
     /// Whether the answer to the call that was made last is lost: because the spec says so, or because the seed does.
     fn loses_answer_to(&self, label: &str, order: &str) -> bool {
-        let step = format!("{label}#{}", self.steps.get(label).copied().unwrap_or_default());
+        let step = self.steps.latest_name(label);
         self.is_asked_at(&step, HardshipKind::LostAnswer)
-            || self.draws(LOST_KNOB, &["lost-answer", label, order, &self.attempt.to_string()])
+            || self.draws(LOST_KNOB, &["lost-answer", label, order, &self.operation.attempt.to_string()])
     }
 
     /// Takes a step back, or sees to it that it is not taken any more. False if the service cannot do that now.
@@ -210,7 +210,7 @@ impl Tools {
     }
 
     async fn all_open_sagas(&mut self) -> Result<Vec<Record>, Halt> {
-        self.operation = Text::default();
+        self.operation.id = Text::default();
         let statement = Statement::Waiting {
             table: &SAGAS_TABLE,
             which: Which::State(OPEN),

@@ -68,7 +68,7 @@ impl Command {
 impl Tools {
     /// Waits for the answer to the command in hand. Nobody knows what became of it if everything is quiet without one.
     pub(crate) async fn await_answer(&mut self) -> Result<Outcome, Error> {
-        let command = self.operation.clone();
+        let command = self.operation.id.clone();
         loop {
             if let Some(outcome) = self.replies.of(&command) {
                 return Ok(outcome);

@@ -2,16 +2,16 @@
 //! while, and a database that only hears nothing of it keeps its locks meanwhile. Standstills: it stops, goes on, and knows
 //! nothing of it.
 
-use futures::future::BoxFuture;
-use lab::event::{Event, Text};
+use lab::event::Event;
 use lab::names::RELAY;
 use lab::spec::{Hardship, HardshipKind};
 
-use super::Tools;
+use super::restarts::Life;
+use super::{Operation, Tools};
 use crate::Error;
 use crate::backends::broker::LEASE_US;
-use crate::backends::store::{Answer, Isolation, Need, PortError, Session, Statement};
 use crate::journal::recorder::Draft;
+use crate::schedule::live::Crashes;
 use crate::schedule::message::Held;
 
 /// The knob for crashes that the seed decides, in per cent of the steps.
@@ -32,25 +32,58 @@ const PAUSES_MAX: u64 = 3;
 /// A standstill lasts for so many leases: long enough for somebody else to be granted the lease.
 const PAUSE_LEASES: u64 = 2;
 
+/// The crashes and pauses of an actor's process.
+pub(super) struct Process {
+    /// Crashes that were requested manually.
+    pub doomed: Crashes,
+    /// The time since the last crash.
+    pub life: Life,
+    /// Whether all other actors were idle at the last poll.
+    is_last: bool,
+    crashes: u64,
+    /// How many pauses the seed has caused.
+    pauses: u64,
+    /// The delay of the restart after the next crash, in microseconds of run time.
+    gone_us: u64,
+}
+
+impl Process {
+    pub fn new(doomed: Crashes) -> Self {
+        Self { doomed, life: Life::default(), is_last: false, crashes: 0, pauses: 0, gone_us: 0 }
+    }
+
+    /// Notes that the process waited for work, and whether all other actors were idle.
+    pub fn has_polled(&mut self, is_last: bool) {
+        self.life.has_come_to_work = true;
+        self.is_last = is_last;
+    }
+
+    /// Whether repeated kills have stopped. The last active actor must get to its final poll, or the run would not
+    /// end; and after a crash loop, more kills would only flood the consumer with duplicates.
+    fn is_spared(&self) -> bool {
+        self.is_last || self.life.has_looped() || self.crashes >= KILLS_MAX
+    }
+}
+
 impl Tools {
     /// Whether the actor's process dies before this step: because the spec says so, the seed, or a hand.
     pub(super) fn dies_before(&self, step: &str) -> bool {
         let asked = self.is_asked_at(step, HardshipKind::Crash);
         let drawn = || self.draws(KNOB, &["crash", &self.actor, step]);
-        asked || self.crashes < CRASHES_MAX && drawn() || self.is_killed() || self.doomed.strikes(self.number)
+        asked
+            || self.process.crashes < CRASHES_MAX && drawn()
+            || self.is_killed()
+            || self.process.doomed.strikes(self.number)
     }
 
     /// Whether the process has lived as long as the spec lets a relay live.
     fn is_killed(&self) -> bool {
         let lives_us = self.spec.knob(KILL_KNOB) * 1_000 * self.turn.stretch();
         let has_lived = || {
-            self.now_us.saturating_sub(self.life.since_us) >= lives_us
-                && (self.spec.is_scheduled() || self.life.steps >= LIVE_STEPS_MIN)
+            self.now_us.saturating_sub(self.process.life.since_us) >= lives_us
+                && (self.spec.is_scheduled() || self.process.life.steps >= LIVE_STEPS_MIN)
         };
-        // Once everybody else is done, nobody kills it any more: it could never look for the last time, and the run would not end.
-        // Nor after a crash loop, which would only bury the consumer under copies.
-        let is_spared = self.is_last || self.life.has_looped() || self.crashes >= KILLS_MAX;
-        self.has_short_lives() && !is_spared && has_lived()
+        self.has_short_lives() && !self.process.is_spared() && has_lived()
     }
 
     /// Whether it is a relay that the spec has killed again and again.
@@ -83,11 +116,11 @@ impl Tools {
     pub(super) async fn stand_still_before(&mut self, step: &str) -> Result<(), Error> {
         let asked = self.asked_at(step, HardshipKind::Pause);
         let asked_ms = asked.map(|hardship| hardship.for_ms);
-        let drawn = self.pauses < PAUSES_MAX && self.draws(PAUSE_KNOB, &["pause", &self.actor, step]);
+        let drawn = self.process.pauses < PAUSES_MAX && self.draws(PAUSE_KNOB, &["pause", &self.actor, step]);
         if asked_ms.is_none() && !drawn {
             return Ok(());
         }
-        self.pauses += u64::from(drawn);
+        self.process.pauses += u64::from(drawn);
         let for_us = match asked_ms.flatten() {
             Some(for_ms) => for_ms * 1_000 * self.turn.stretch(),
             None => PAUSE_LEASES * self.longest_lease_us(),
@@ -97,7 +130,8 @@ impl Tools {
         }
         let began_us = self.be_silent(for_us).await?;
         // A lock service may take longer to notice than the standstill was to last.
-        let late_us = self.turn.live_us().filter(|_| self.lock_client.is_some() && for_us >= self.lease_us());
+        let late_us =
+            self.turn.live_us().filter(|_| self.leases.client.is_some() && for_us >= self.lease_us());
         let for_us = late_us.map_or(for_us, |now_us| for_us.max(now_us.saturating_sub(began_us)));
         let mut draft = self.draft(Event::Paused { for_us });
         draft.began_us = Some(began_us);
@@ -110,8 +144,8 @@ impl Tools {
         let asked = self.asked_at(step, HardshipKind::Crash).and_then(|crash| crash.for_ms);
         let Some(for_ms) = asked else { return Ok(()) };
         let for_us = for_ms * 1_000 * self.turn.stretch();
-        if self.ground.notices_deaths() {
-            self.gone_us = for_us;
+        if self.database.ground.notices_deaths() {
+            self.process.gone_us = for_us;
             return Ok(());
         }
         // It names no step: nobody has come to one.
@@ -126,7 +160,7 @@ impl Tools {
     /// silence that lasts a lease; in a scheduled run, when that much of the run time is over.
     async fn be_silent(&mut self, for_us: u64) -> Result<u64, Error> {
         let lease_us = self.lease_us();
-        let Some(client) = self.lock_client.as_mut().filter(|_| for_us >= lease_us) else {
+        let Some(client) = self.leases.client.as_mut().filter(|_| for_us >= lease_us) else {
             return self.turn.be_silent(for_us).await;
         };
         let (began_us, passed_us) = match self.turn.live_us() {
@@ -146,76 +180,49 @@ impl Tools {
         let silence_us = LEASE_US * self.turn.stretch();
         match self.lease_us() {
             0 => silence_us,
-            lease_us if self.takes_messages => lease_us.max(silence_us),
+            lease_us if self.messages.has_consumers => lease_us.max(silence_us),
             lease_us => lease_us,
         }
     }
 
     /// Dies: the connection breaks off, and when the engine has noticed, a new process takes the actor's place.
     pub(super) async fn crash(&mut self, mut draft: Draft) -> Result<(), Error> {
-        self.crashes += 1;
-        std::mem::replace(&mut self.session, Box::new(Nobody)).break_off().await;
+        self.process.crashes += 1;
+        self.database.disconnect().break_off().await;
         // A lock service notices a death as it notices a standstill.
-        if let Some(mut client) = self.lock_client.take()
+        if let Some(mut client) = self.leases.client.take()
             && self.turn.is_directed()
         {
             client.stand_still().await?;
         }
         // In an outage the new process finds that out when it is there.
-        self.is_connected = false;
         self.open_session().await?;
-        self.reads.clear();
-        self.listener = None;
+        self.rows.forget_reads();
+        self.database.listener = None;
         self.memory.clear();
-        self.tries_in_vain = 0;
+        self.messages.reset_backoff();
         draft.event = Event::Crashed;
         self.hand_in(draft, Held::Nothing, None).await.map(drop)
     }
 
     /// A new process is there.
     pub(super) fn begin_life(&mut self) {
-        self.life.since_us = self.turn.live_us().unwrap_or(self.now_us);
-        self.life.steps = 0;
+        self.process.life.since_us = self.turn.live_us().unwrap_or(self.now_us);
+        self.process.life.steps = 0;
     }
 
     /// Is back after a crash.
     pub(crate) async fn restart(&mut self) -> Result<(), Error> {
-        self.operation = Text::default();
-        self.attempt = 1;
-        let gone_us = std::mem::take(&mut self.gone_us);
+        self.operation = Operation::default();
+        let gone_us = std::mem::take(&mut self.process.gone_us);
         if gone_us > 0 {
             self.now_us = self.turn.sleep(gone_us).await? + gone_us;
         }
         self.begin_life();
         self.turn.note(self.draft(Event::Restarted)).await?;
-        if let Some(reason) = self.life.end().filter(|_| self.has_short_lives()) {
+        if let Some(reason) = self.process.life.end().filter(|_| self.has_short_lives()) {
             self.turn.note(self.draft(Event::CrashLooped { reason })).await?;
         }
-        if self.is_connected { Ok(()) } else { self.reconnect().await }
-    }
-}
-
-/// The session of somebody who has none at the moment.
-pub(super) struct Nobody;
-
-impl Session for Nobody {
-    fn run<'a>(&'a mut self, _statement: &'a Statement) -> BoxFuture<'a, Result<Answer, PortError>> {
-        Box::pin(async { Err(PortError::Lost("the process is dead".into())) })
-    }
-
-    fn need(&self, _statement: &Statement) -> Option<Need> {
-        None
-    }
-
-    fn in_transaction(&self) -> bool {
-        false
-    }
-
-    fn begin_mode(&self, _isolation: Isolation) -> &'static str {
-        ""
-    }
-
-    fn break_off(self: Box<Self>) -> BoxFuture<'static, ()> {
-        Box::pin(async {})
+        if self.database.is_connected() { Ok(()) } else { self.reconnect().await }
     }
 }

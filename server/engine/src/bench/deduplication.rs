@@ -21,11 +21,28 @@ pub const INBOX_TABLE: Table = Table {
     numbered: false,
 };
 
-/// What a process has in mind: ids of handled messages, each with the run time at which it was handled.
-pub(super) type Memory = BTreeMap<Text, u64>;
-
 /// The knob for an inbox whose transactions see one snapshot each.
 pub(crate) const ONE_SNAPSHOT_KNOB: &str = "one_snapshot";
+
+/// A process's in-memory cache of handled messages: their ids, and the run time at which each was handled.
+#[derive(Debug, Default)]
+pub(super) struct Memory(BTreeMap<Text, u64>);
+
+impl Memory {
+    fn insert(&mut self, id: &Text, now_us: u64) {
+        self.0.insert(id.clone(), now_us);
+    }
+
+    /// Evicts the ids that are older than `kept_us`, then looks one up.
+    fn recall(&mut self, id: &Text, now_us: u64, kept_us: u64) -> bool {
+        self.0.retain(|_, since_us| now_us.saturating_sub(*since_us) <= kept_us);
+        self.0.contains_key(id)
+    }
+
+    pub fn clear(&mut self) {
+        self.0.clear();
+    }
+}
 
 impl Tools {
     /// Opens a transaction that remembers a message beside its effect, at the level that the spec asks for.
@@ -69,7 +86,7 @@ impl Tools {
         let statement = Statement::Prune { table: INBOX, column: HANDLED_US, before };
         let event = |bench: &Self, answer: &Answer| {
             let rows = answer.records.iter().map(|record| record.row.key.clone()).collect();
-            let committed = !bench.session.in_transaction();
+            let committed = !bench.database.session.in_transaction();
             (Event::Pruned(Pruned { table: INBOX.into(), rows, committed }), Vec::new())
         };
         self.step("prune", &statement, event).await.map(drop)
@@ -83,9 +100,7 @@ impl Tools {
         let mut known = false;
         self.act("recall", |bench| {
             let kept_us = kept_us(&bench.spec, bench.turn.stretch()).unwrap_or(u64::MAX);
-            let now_us = bench.now_us;
-            bench.memory.retain(|_, since_us| now_us.saturating_sub(*since_us) <= kept_us);
-            known = bench.memory.contains_key(&message.id);
+            known = bench.memory.recall(&message.id, bench.now_us, kept_us);
             (Event::Recalled { message: message.id.clone(), known }, Vec::new())
         })
         .await?;
@@ -98,7 +113,7 @@ impl Tools {
     /// When the process dies.
     pub async fn memorise(&mut self, message: &Message) -> Result<(), Halt> {
         self.act("memorise", |bench| {
-            bench.memory.insert(message.id.clone(), bench.now_us);
+            bench.memory.insert(&message.id, bench.now_us);
             (Event::Memorised { message: message.id.clone() }, Vec::new())
         })
         .await

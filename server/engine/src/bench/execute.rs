@@ -23,7 +23,7 @@ impl Tools {
         statement: &Statement,
     ) -> Result<Result<Answer, Refused>, Halt> {
         loop {
-            match self.session.run(statement).await {
+            match self.database.session.run(statement).await {
                 Ok(answer) => return Ok(Ok(answer)),
                 Err(PortError::Refused { may_wait: true, .. })
                     if matches!(self.turn, Turn::Directed { .. }) =>

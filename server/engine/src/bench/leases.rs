@@ -3,13 +3,15 @@
 //! The lease table is one row for each name. Whoever asks writes himself into it, in one statement that does nothing
 //! while an earlier lease has not run out; the engine raises the token with every grant.
 
+use std::sync::Arc;
+
 use lab::event::{Counter, Event, FenceRaised, LeaseReleased, RowRef, Text, Value};
 use smol_str::format_smolstr;
 
 use super::records::{fields, integer};
 use super::{Halt, Purchase, Tools, Written};
 use crate::Error;
-use crate::backends::locks::{Asked, GivenBack, LockClient};
+use crate::backends::locks::{Asked, GivenBack, LockClient, LockService};
 use crate::backends::store::table::Overwrite;
 use crate::backends::store::{Answer, Column, Guard, Put, Statement, Table, WhenThere};
 use crate::schedule::message::Held;
@@ -42,6 +44,38 @@ pub struct Lease {
     token: i64,
 }
 
+/// An actor's access to the run's lock service.
+pub(super) struct Leases {
+    /// `None` where leases are rows of the run's database.
+    service: Option<Arc<dyn LockService>>,
+    /// `None` until the first request, and after a crash.
+    pub client: Option<Box<dyn LockClient>>,
+}
+
+impl Leases {
+    pub fn new(service: Option<Arc<dyn LockService>>) -> Self {
+        Self { service, client: None }
+    }
+
+    /// The actor's client, connected on first use.
+    async fn connect(&mut self, number: usize, actor: &str) -> Result<&mut Box<dyn LockClient>, Halt> {
+        let client = match (self.client.take(), &self.service) {
+            (Some(client), _) => client,
+            (None, Some(service)) => service.client(number, actor).await.map_err(Halt::silent)?,
+            (None, None) => return Err(Halt::Broken(Error::new("this run has no lock service"))),
+        };
+        Ok(self.client.insert(client))
+    }
+
+    /// Withdraws a request that the lock service has queued.
+    async fn leave_queue(&mut self) -> Result<(), Halt> {
+        if let Some(client) = &mut self.client {
+            client.give_back().await.map_err(Halt::silent)?;
+        }
+        Ok(())
+    }
+}
+
 impl Tools {
     /// Asks the lock service for the lease of a row until it is granted; `None` when it was refused too often.
     ///
@@ -57,9 +91,7 @@ impl Tools {
             wait_us = (wait_us * 2).min(WAIT_MAX_US);
         }
         // Whoever gives up must not stay in line.
-        if let Some(client) = &mut self.lock_client {
-            client.give_back().await.map_err(Halt::silent)?;
-        }
+        self.leases.leave_queue().await?;
         Ok(None)
     }
 
@@ -69,8 +101,8 @@ impl Tools {
     /// As [`Tools::acquire`].
     pub async fn try_acquire(&mut self, row: &RowRef) -> Result<Option<Lease>, Halt> {
         let lease = self.ask_for(row).await?;
-        if let (None, Some(client)) = (&lease, &mut self.lock_client) {
-            client.give_back().await.map_err(Halt::silent)?;
+        if lease.is_none() {
+            self.leases.leave_queue().await?;
         }
         Ok(lease)
     }
@@ -78,11 +110,11 @@ impl Tools {
     /// Asks once. In the table the lease begins when the turn is granted: its clients have one clock here.
     async fn ask_for(&mut self, row: &RowRef) -> Result<Option<Lease>, Halt> {
         let name = format_smolstr!("{row}");
-        if self.locks.is_some() {
+        if self.leases.service.is_some() {
             return self.ask_service(name).await;
         }
-        let need = self.session.need(&self.grant(&name));
-        self.about = Some(name.clone());
+        let need = self.database.session.need(&self.grant(&name));
+        self.steps.about = Some(name.clone());
         let draft = self.come_to_database("acquire", need.clone()).await?;
         let until_us = Some(self.now_us + self.lease_us());
         let event = |_: &Self, answer: &Answer| (asked(&name, token(answer), until_us, None), Vec::new());
@@ -91,9 +123,16 @@ impl Tools {
     }
 
     async fn ask_service(&mut self, name: Text) -> Result<Option<Lease>, Halt> {
-        self.about = Some(name.clone());
+        self.steps.about = Some(name.clone());
         let mut draft = self.come_to("acquire", None).await?;
-        let (token, no_majority) = match self.client().await?.ask(&name).await.map_err(Halt::silent)? {
+        let (token, no_majority) = match self
+            .leases
+            .connect(self.number, &self.actor)
+            .await?
+            .ask(&name)
+            .await
+            .map_err(Halt::silent)?
+        {
             Asked::Granted(token) => (Some(token), None),
             Asked::InLine => (None, None),
             Asked::NoMajority(node) => (None, Some(node)),
@@ -101,16 +140,6 @@ impl Tools {
         draft.event = asked(&name, token, None, no_majority);
         self.turn.answered(draft, Held::Same).await?;
         Ok(token.map(|token| Lease { name, token }))
-    }
-
-    /// The actor's client of the lock service, made when it is first needed.
-    async fn client(&mut self) -> Result<&mut Box<dyn LockClient>, Halt> {
-        let made = match (self.lock_client.take(), &self.locks) {
-            (Some(client), _) => client,
-            (None, Some(service)) => service.client(self.number, &self.actor).await.map_err(Halt::silent)?,
-            (None, None) => return Err(Halt::Broken(Error::new("this run has no lock service"))),
-        };
-        Ok(self.lock_client.insert(made))
     }
 
     /// Writes the actor in as the holder from now on, unless an earlier lease has not run out.
@@ -136,10 +165,16 @@ impl Tools {
     /// # Errors
     /// As [`Tools::acquire`].
     pub async fn release(&mut self, lease: &Lease) -> Result<(), Halt> {
-        if self.locks.is_some() {
-            self.about = Some(lease.name.clone());
+        if self.leases.service.is_some() {
+            self.steps.about = Some(lease.name.clone());
             let mut draft = self.come_to("release", None).await?;
-            let given_back = self.client().await?.give_back().await.map_err(Halt::silent)?;
+            let given_back = self
+                .leases
+                .connect(self.number, &self.actor)
+                .await?
+                .give_back()
+                .await
+                .map_err(Halt::silent)?;
             let no_majority = match given_back {
                 GivenBack::NoMajority(node) => Some(node),
                 GivenBack::Held | GivenBack::Gone => None,
@@ -184,7 +219,7 @@ impl Tools {
             )
         };
         let (answer, seq) = self.step("fence", &statement, event).await?;
-        self.reads.insert(row.clone(), seq);
+        self.rows.note_read(row, seq);
         Ok(answer.row)
     }
 

@@ -2,14 +2,15 @@
 
 use std::sync::Arc;
 
+use hashbrown::HashMap;
 use lab::event::{DeadLettered, Event, FAILED, Message, Rebalanced, Stuck, Text, Tray, UNREADABLE, Value};
 use lab::hand::{NETWORK, TrayAct};
 use lab::spec::HardshipKind;
 
 use super::causal_order::sender_heard;
-use super::{Delivery, Halt, Tools};
+use super::{Delivery, Halt, Operation, Tools};
 use crate::Error;
-use crate::backends::broker::network::{Arrived, GivenBack};
+use crate::backends::broker::network::{Arrived, GivenBack, Network};
 use crate::backends::broker::{DeadLetter, Place, Prospect, Refused, Taken};
 use crate::journal::recorder::Draft;
 use crate::schedule::live::Work;
@@ -47,6 +48,42 @@ pub(crate) enum LookedOver {
     TriedElsewhere,
 }
 
+/// An actor's way to the broker, and the state of its publishing.
+pub(super) struct Messages {
+    pub network: Arc<Network>,
+    /// Whether any actor of the run consumes messages.
+    pub has_consumers: bool,
+    /// When each message whose confirmation was lost was first sent.
+    unconfirmed: HashMap<Text, u64>,
+    /// How many publishes in a row did not reach the broker.
+    failures: u32,
+}
+
+impl Messages {
+    pub fn new(network: Arc<Network>, has_consumers: bool) -> Self {
+        Self { network, has_consumers, unconfirmed: HashMap::new(), failures: 0 }
+    }
+
+    /// When a message was first sent, if its confirmation was lost.
+    fn first_sent_us(&self, id: &Text) -> Option<u64> {
+        self.unconfirmed.get(id).copied()
+    }
+
+    fn note_publish(&mut self, reached_broker: bool) {
+        self.failures = if reached_broker { 0 } else { self.failures + 1 };
+    }
+
+    pub fn reset_backoff(&mut self) {
+        self.failures = 0;
+    }
+
+    /// The polling interval, doubled for each further failure to reach the broker.
+    fn backoff_us(&self, every_us: u64) -> u64 {
+        let longer_us = every_us.saturating_mul(1 << self.failures.saturating_sub(1).min(u32::BITS));
+        every_us.max(longer_us.min(BETWEEN_TRIES_MAX_US))
+    }
+}
+
 impl Tools {
     /// Hands a message to the broker; false when the broker cannot be reached, or its confirmation is
     /// lost: then it may be there or not, and the publisher cannot know.
@@ -55,16 +92,16 @@ impl Tools {
     /// When the process dies, or the broker is full.
     pub async fn publish(&mut self, message: &Message) -> Result<bool, Halt> {
         self.rest_before(Work::Publication).await;
-        self.about = Some(message.id.clone());
+        self.steps.about = Some(message.id.clone());
         let mut draft = self.come_to("publish", None).await?;
         let step = draft.step.clone().unwrap_or_default();
         // What is sent again was stamped when it was sent first.
-        let sent_us = self.unconfirmed.get(&message.id).copied().unwrap_or(self.now_us);
+        let sent_us = self.messages.first_sent_us(&message.id).unwrap_or(self.now_us);
         let message = self.poisoned(stamped(message, sent_us), &step);
         let now_us = self.now_us;
-        let late_us = self.network.late_us(&message, now_us);
+        let late_us = self.messages.network.late_us(&message, now_us);
         let is_lost = self.loses_confirmation(&message, &step);
-        let place = match self.network.publish(&message, now_us, late_us.unwrap_or_default()).await {
+        let place = match self.messages.network.publish(&message, now_us, late_us.unwrap_or_default()).await {
             Ok(place) => Ok(place),
             Err(Refused::Full) => return Err(Halt::Broken(Error::new("the broker keeps no more messages"))),
             Err(Refused::Lost(error)) => return Err(Halt::silent(error)),
@@ -77,12 +114,12 @@ impl Tools {
             Err(_) => Event::Unreachable { port: "broker".into() },
         };
         let was_reached = !matches!(draft.event, Event::Unreachable { .. });
-        self.tries_in_vain = if was_reached { 0 } else { self.tries_in_vain + 1 };
-        self.life.see(&draft.event);
+        self.messages.note_publish(was_reached);
+        self.process.life.see(&draft.event);
         let seq = self.turn.answered(draft, Held::Same).await?;
         match place {
             Ok(place) => {
-                self.network.broker().published_as(place, seq);
+                self.messages.network.broker().published_as(place, seq);
                 self.tell_held_back(&id, now_us, late_us).await?;
                 self.turn.changed();
                 self.confirm(id, is_lost, sent_us).await
@@ -96,7 +133,7 @@ impl Tools {
         if !is_lost {
             return Ok(true);
         }
-        self.unconfirmed.insert(message.clone(), sent_us);
+        self.messages.unconfirmed.insert(message.clone(), sent_us);
         self.turn.note(self.draft(Event::ConfirmLost { message })).await?;
         Ok(false)
     }
@@ -118,7 +155,7 @@ impl Tools {
     /// The message as it is, or made unreadable, because the spec or the seed says so.
     fn poisoned(&self, mut message: Message, step: &str) -> Message {
         let asked = self.is_asked_at(step, HardshipKind::Poison)
-            || self.network.named().asked(HardshipKind::Poison, &message).is_some();
+            || self.messages.network.named().asked(HardshipKind::Poison, &message).is_some();
         if asked || self.draws(POISON_KNOB, &["poison", &message.id]) {
             message.body.insert(POISON.into(), Value::Integer(1));
         }
@@ -130,18 +167,17 @@ impl Tools {
     fn loses_confirmation(&self, message: &Message, step: &str) -> bool {
         let asked = self.is_asked_at(step, HardshipKind::LostConfirm);
         let drawn = || self.draws(CONFIRMS_KNOB, &["lost-confirm", &message.id]);
-        let named = || self.network.named().asked(HardshipKind::LostConfirm, message).is_some();
-        asked || !self.unconfirmed.contains_key(&message.id) && (named() || drawn())
+        let named = || self.messages.network.named().asked(HardshipKind::LostConfirm, message).is_some();
+        asked || self.messages.first_sent_us(&message.id).is_none() && (named() || drawn())
     }
 
     /// The next message for this consumer; `None` when none will come any more.
     pub(crate) async fn receive(&mut self, consumer: u64) -> Result<Option<Delivery>, Halt> {
-        self.operation = Text::default();
-        self.attempt = 1;
-        self.drop_batch();
+        self.operation = Operation::default();
+        self.batch.discard();
         self.rest_before(Work::Delivery).await;
         loop {
-            let seen = self.network.prospect(consumer, self.now_us);
+            let seen = self.messages.network.prospect(consumer, self.now_us);
             let until_us = match seen {
                 Prospect::Ready => {
                     if let Some(delivery) = self.take_message(consumer).await? {
@@ -152,12 +188,12 @@ impl Tools {
                 Prospect::At(until_us) => Some(until_us),
                 Prospect::Nothing => None,
             };
-            let (network, now_us) = (Arc::clone(&self.network), self.now_us);
+            let (network, now_us) = (Arc::clone(&self.messages.network), self.now_us);
             // Something that comes later is a reason to look again, too.
             let has_work = move || network.prospect(consumer, now_us) != seen;
             let woken = self.turn.wait(now_us, until_us, has_work).await?;
             self.now_us = self.now_us.max(woken.at_us);
-            if woken.alone && self.network.prospect(consumer, self.now_us) == Prospect::Nothing {
+            if woken.alone && self.messages.network.prospect(consumer, self.now_us) == Prospect::Nothing {
                 return Ok(None);
             }
         }
@@ -166,7 +202,7 @@ impl Tools {
     async fn take_message(&mut self, consumer: u64) -> Result<Option<Delivery>, Halt> {
         let mut draft = self.come_to("receive", None).await?;
         let Arrived { taken, mishap } =
-            self.network.take(consumer, self.now_us).await.map_err(Halt::silent)?;
+            self.messages.network.take(consumer, self.now_us).await.map_err(Halt::silent)?;
         if let Some(mishap) = mishap {
             self.tell_mishap(mishap).await?;
         }
@@ -203,9 +239,9 @@ impl Tools {
 
     /// Writes down what a consumer is handed, who learns only now what it works on.
     pub(super) async fn hand_over(&mut self, draft: &mut Draft, delivery: &Delivery) {
-        self.operation.clone_from(&delivery.message.id);
+        self.operation.id.clone_from(&delivery.message.id);
         draft.operation = Some(delivery.message.id.clone());
-        let broker = self.network.broker();
+        let broker = self.messages.network.broker();
         let published =
             || Some(delivery.seq).filter(|seq| *seq > 0).or_else(|| broker.publication(delivery.place));
         draft.causes = sender_heard(published).await.into_iter().collect();
@@ -224,7 +260,7 @@ impl Tools {
     /// # Errors
     /// When the process dies.
     pub async fn ack(&mut self, delivery: &Delivery) -> Result<(), Halt> {
-        if self.acks_later(delivery) {
+        if self.batch.defers_ack(delivery) {
             return Ok(());
         }
         self.ack_after(delivery, || ()).await
@@ -236,9 +272,9 @@ impl Tools {
     /// # Errors
     /// As [`Tools::ack`].
     pub async fn nack(&mut self, delivery: &Delivery, reason: &str) -> Result<(), Halt> {
-        self.about = Some(delivery.message.id.clone());
+        self.steps.about = Some(delivery.message.id.clone());
         let mut draft = self.come_to("nack", None).await?;
-        let given = self.network.nack(delivery, self.now_us, reason).await.map_err(Halt::silent)?;
+        let given = self.messages.network.nack(delivery, self.now_us, reason).await.map_err(Halt::silent)?;
         let message = delivery.message.id.clone();
         draft.event = match given {
             GivenBack::Again(again_us) => Event::Nacked { message, reason: reason.to_owned(), again_us },
@@ -256,12 +292,12 @@ impl Tools {
             return self.nack(delivery, UNREADABLE).await.map(|()| LookedOver::GivenBack);
         }
         let is_first = delivery.attempt == 1 && !delivery.redriven;
-        let is_retried = self.network.retry_partition() == Some(delivery.place.partition);
+        let is_retried = self.messages.network.retry_partition() == Some(delivery.place.partition);
         if !is_first || is_retried || !self.draws(FAILURES_KNOB, &["failure", &delivery.message.id]) {
             return Ok(LookedOver::Fine);
         }
         if self.spec.knob(RETRY_TOPIC_KNOB) == 1
-            && let Some(partition) = self.network.retry_partition()
+            && let Some(partition) = self.messages.network.retry_partition()
             && self.retry_elsewhere(delivery, partition).await?
         {
             return self.ack(delivery).await.map(|()| LookedOver::TriedElsewhere);
@@ -271,9 +307,9 @@ impl Tools {
 
     /// Publishes an event to the retry topic; false when nobody reaches the broker.
     async fn retry_elsewhere(&mut self, delivery: &Delivery, partition: u64) -> Result<bool, Halt> {
-        self.about = Some(delivery.message.id.clone());
+        self.steps.about = Some(delivery.message.id.clone());
         let draft = self.come_to("retry", None).await?;
-        let published = self.network.publish_again(&delivery.message, partition, self.now_us).await;
+        let published = self.messages.network.publish_again(&delivery.message, partition, self.now_us).await;
         self.published_again(draft, delivery, published).await
     }
 
@@ -284,12 +320,14 @@ impl Tools {
         let message = &delivery.message;
         let key =
             if self.spec.knob(SECOND_HOP_KNOB) == BY_STEP { message.text("status") } else { &message.key };
-        let Some(partition) = self.network.second_partition(key) else { return self.ack(delivery).await };
-        self.about = Some(message.id.clone());
+        let Some(partition) = self.messages.network.second_partition(key) else {
+            return self.ack(delivery).await;
+        };
+        self.steps.about = Some(message.id.clone());
         let draft = self.come_to("forward", None).await?;
-        let (late_us, now_us) = (self.network.late_on_us(message), self.now_us);
+        let (late_us, now_us) = (self.messages.network.late_on_us(message), self.now_us);
         let published =
-            self.network.publish_on(message, partition, now_us, late_us.unwrap_or_default()).await;
+            self.messages.network.publish_on(message, partition, now_us, late_us.unwrap_or_default()).await;
         let is_there = published.is_ok();
         if self.published_again(draft, delivery, published).await? {
             if is_there {
@@ -323,7 +361,7 @@ impl Tools {
         };
         draft.event = Event::Published { message, partition: place.partition, offset: place.offset };
         let seq = self.turn.answered(draft, Held::Same).await?;
-        self.network.broker().published_as(place, seq);
+        self.messages.network.broker().published_as(place, seq);
         self.turn.changed();
         Ok(true)
     }
@@ -339,12 +377,10 @@ impl Tools {
     /// # Errors
     /// When the run is over.
     pub(crate) async fn poll(&mut self, every_us: u64) -> Result<bool, Halt> {
-        let longer_us = every_us.saturating_mul(1 << self.tries_in_vain.saturating_sub(1).min(u32::BITS));
-        let every_us = every_us.max(longer_us.min(BETWEEN_TRIES_MAX_US));
+        let every_us = self.messages.backoff_us(every_us);
         let woken = self.turn.poll(self.now_us, every_us * self.turn.stretch()).await?;
         self.now_us = self.now_us.max(woken.at_us);
-        self.life.has_come_to_work = true;
-        self.is_last = woken.alone;
+        self.process.has_polled(woken.alone);
         Ok(woken.alone)
     }
 

@@ -30,8 +30,8 @@ impl Tools {
     /// When the connection is lost, the process dies, or the engine has no notifications.
     pub async fn listen(&mut self) -> Result<(), Halt> {
         let mut draft = self.come_to_database("listen", None).await?;
-        match self.ground.listener().await.map_err(Halt::of) {
-            Ok(listener) => self.listener = Some(listener),
+        match self.database.ground.listener().await.map_err(Halt::of) {
+            Ok(listener) => self.database.listener = Some(listener),
             Err(Halt::Lost(reason)) => return Err(self.cut_off(draft, reason).await?),
             Err(halt) => return Err(halt),
         }
@@ -75,7 +75,7 @@ impl Tools {
 
     async fn hear_for(&mut self, at_most_us: u64) -> Result<Heard, Halt> {
         let until_us = self.now_us + at_most_us * self.turn.stretch();
-        let Some(mut listener) = self.listener.take() else {
+        let Some(mut listener) = self.database.listener.take() else {
             return Err(Halt::Broken(Error::new("nobody listens here")));
         };
         let heard = loop {
@@ -95,9 +95,8 @@ impl Tools {
             let text = "a notification wakes it".to_owned();
             self.turn.note(self.draft(Event::Note { text })).await?;
         }
-        self.listener = Some(listener);
-        self.life.has_come_to_work = true;
-        self.is_last = heard == Heard::Silence;
+        self.database.listener = Some(listener);
+        self.process.has_polled(heard == Heard::Silence);
         Ok(heard)
     }
 }

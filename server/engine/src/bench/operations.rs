@@ -1,11 +1,51 @@
 //! The end of an operation, whatever became of it.
 
-use lab::event::{Event, Outcome};
+use lab::event::{Event, Outcome, RowRef, Text};
 
 use super::{Halt, Tools};
 use crate::Error;
+use crate::schedule::live::Work;
+
+/// The operation that an actor is working on.
+#[derive(Debug)]
+pub(super) struct Operation {
+    /// Empty between operations.
+    pub id: Text,
+    /// Counts from 1.
+    pub attempt: u64,
+}
+
+impl Operation {
+    /// The first attempt at an operation.
+    pub fn new(id: Text) -> Self {
+        Self { id, attempt: 1 }
+    }
+}
+
+impl Default for Operation {
+    fn default() -> Self {
+        Self::new(Text::default())
+    }
+}
 
 impl Tools {
+    /// Takes up an operation.
+    pub(crate) async fn begin_operation(
+        &mut self,
+        operation: Text,
+        row: RowRef,
+        quantity: i64,
+    ) -> Result<(), Error> {
+        self.take_on(operation, Event::OperationBegan { row, quantity, to: None }).await
+    }
+
+    pub(super) async fn take_on(&mut self, operation: Text, event: Event) -> Result<(), Error> {
+        self.rest_before(Work::Operation).await;
+        self.operation = Operation::new(operation);
+        self.rows.forget_reads();
+        self.turn.note(self.draft(event)).await.map(drop)
+    }
+
     /// Ends the operation: what is still open is rolled back, and the asker gets an answer.
     pub(crate) async fn end_operation(&mut self, result: Result<Outcome, Halt>) -> Result<(), Error> {
         let mut outcome = match result {
@@ -17,7 +57,8 @@ impl Tools {
             Err(Halt::Crashed) => Outcome::Unknown("the process died".into()),
             Err(Halt::Broken(error)) => return Err(error),
         };
-        let must_roll_back = self.session.in_transaction() && !matches!(outcome, Outcome::Unknown(_));
+        let must_roll_back =
+            self.database.session.in_transaction() && !matches!(outcome, Outcome::Unknown(_));
         let rolled_back = if must_roll_back { self.rollback().await } else { Ok(()) };
         let died = matches!(rolled_back, Err(Halt::Crashed));
         let cut_off = matches!(rolled_back, Err(Halt::Lost(_))) && self.may_be_cut_off();

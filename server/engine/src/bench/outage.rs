@@ -2,11 +2,10 @@
 
 use std::sync::Arc;
 
-use lab::event::{CutOff, Event, Port, Reconnected, Text};
+use lab::event::{CutOff, Event, Port, Reconnected};
 use lab::spec::HardshipKind;
 
-use super::crash::Nobody;
-use super::{Halt, Tools};
+use super::{Halt, Operation, Tools};
 use crate::Error;
 use crate::backends::outages;
 use crate::backends::store::PortError;
@@ -76,16 +75,14 @@ impl Tools {
     }
 
     fn drop_session(&mut self) -> Box<dyn crate::backends::store::Session> {
-        self.is_connected = false;
-        self.listener = None;
-        self.reads.clear();
-        std::mem::replace(&mut self.session, Box::new(Nobody))
+        self.database.listener = None;
+        self.rows.forget_reads();
+        self.database.disconnect()
     }
 
     /// Gets a new connection, in as many tries as it takes. The process lives on, and has in mind what it had.
     pub(crate) async fn reconnect(&mut self) -> Result<(), Error> {
-        self.operation = Text::default();
-        self.attempt = 1;
+        self.operation = Operation::default();
         let (mut wait_us, mut failures) = (AGAIN_MIN_US, 0);
         for _ in 0..TRIES_MAX {
             match self.connect().await {
@@ -101,7 +98,7 @@ impl Tools {
                 Err(Halt::Crashed) => {
                     self.begin_life();
                     self.turn.note(self.draft(Event::Restarted)).await?;
-                    if self.is_connected {
+                    if self.database.is_connected() {
                         return Ok(());
                     }
                     // Or whoever is killed every millisecond would use its tries up within a second.
@@ -129,12 +126,10 @@ impl Tools {
 
     /// Opens a connection; false when it is turned away in an outage.
     pub(super) async fn open_session(&mut self) -> Result<bool, Error> {
-        match self.ground.session(self.number, &self.actor).await {
-            Ok(session) => self.session = session,
-            Err(PortError::Lost(_)) if self.may_be_cut_off() => return Ok(false),
-            Err(error) => return Err(error.into()),
+        match self.database.connect(self.number, &self.actor).await {
+            Ok(()) => Ok(true),
+            Err(PortError::Lost(_)) if self.may_be_cut_off() => Ok(false),
+            Err(error) => Err(error.into()),
         }
-        self.is_connected = true;
-        Ok(true)
     }
 }

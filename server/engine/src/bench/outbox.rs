@@ -55,6 +55,33 @@ pub enum Sent {
     Held,
 }
 
+/// A relay's progress through the outbox rows that it read last.
+#[derive(Debug, Default)]
+pub(super) struct RelayProgress {
+    /// Events that were sent and will be marked in one statement.
+    unmarked: Vec<Text>,
+    /// Keys with a parked row; their later rows must wait.
+    blocked_keys: Vec<Text>,
+}
+
+impl RelayProgress {
+    fn block_key(&mut self, event: &Message) {
+        self.blocked_keys.push(event.key.clone());
+    }
+
+    fn is_blocked(&self, event: &Message) -> bool {
+        self.blocked_keys.contains(&event.key)
+    }
+
+    fn mark_later(&mut self, event: &Message) {
+        self.unmarked.push(event.id.clone());
+    }
+
+    fn take_unmarked(&mut self) -> Vec<Text> {
+        std::mem::take(&mut self.unmarked)
+    }
+}
+
 impl Tools {
     /// Writes what happened to an order into its row, which is locked by that. The row's own count of events numbers
     /// the event. `None` when the order is not there.
@@ -204,7 +231,7 @@ impl Tools {
                 until_us: i64::try_from(bench.now_us + bench.lease_us()).unwrap_or(i64::MAX),
             },
         };
-        let need = self.session.need(&statement(self));
+        let need = self.database.session.need(&statement(self));
         // The claim begins when the turn is granted: those who claim have one clock here.
         let draft = self.come_to_database("claim", need.clone()).await?;
         let (answer, _) = self.carry_out(draft, need, &statement(self), leased).await?;
@@ -223,9 +250,8 @@ impl Tools {
     }
 
     pub(super) fn begin_with_rows(&mut self) {
-        self.operation = Text::default();
-        self.held.clear();
-        self.unmarked.clear();
+        self.operation.id = Text::default();
+        self.outbox = RelayProgress::default();
     }
 
     fn free(&self, key: Option<Text>) -> Which {
@@ -239,13 +265,13 @@ impl Tools {
     /// As [`Tools::write_order`].
     pub async fn send(&mut self, event: &Message) -> Result<Sent, Halt> {
         self.take_up(&event.id);
-        if self.held.contains(&event.key) {
+        if self.outbox.is_blocked(event) {
             return Ok(Sent::Held);
         }
         if !is_readable(event) {
             let effect = self.park(event).await?;
             if self.spec.knob(PARK_ROW_ONLY_KNOB) == 0 {
-                self.held.push(event.key.clone());
+                self.outbox.block_key(event);
             }
             return Ok(if effect == Effect::Unchanged { Sent::Held } else { Sent::Parked });
         }
@@ -292,7 +318,7 @@ impl Tools {
         if self.spec.knob(MARK_TOGETHER_KNOB) == 0 {
             return self.mark_sent(event).await;
         }
-        self.unmarked.push(event.id.clone());
+        self.outbox.mark_later(event);
         Ok(())
     }
 
@@ -301,11 +327,11 @@ impl Tools {
     /// # Errors
     /// As [`Tools::write_order`].
     pub async fn mark_together(&mut self) -> Result<(), Halt> {
-        if self.unmarked.is_empty() {
+        let keys = self.outbox.take_unmarked();
+        if keys.is_empty() {
             return Ok(());
         }
-        self.operation = Text::default();
-        let keys = std::mem::take(&mut self.unmarked);
+        self.operation.id = Text::default();
         let event = Event::Marked(Marked { state: SENT.into(), rows: keys.clone() });
         let statement = Statement::Mark(Mark { table: OUTBOX, state: SENT, keys });
         self.step("mark", &statement, |_, _| (event, Vec::new())).await.map(drop)

@@ -3,7 +3,7 @@
 use lab::event::{Effect, Event, Fields, Message, Record, RowRef, Value};
 use lab::names::{EVENT, PROGRESS, REVISION, SHIPMENTS, VIEW};
 
-use super::{Delivery, Halt, STAMP, Tools};
+use super::{Delivery, Halt, Operation, STAMP, Tools};
 use crate::backends::store::table::Overwrite;
 use crate::backends::store::{Answer, Put, Statement, Table, WhenThere};
 
@@ -76,8 +76,7 @@ impl Tools {
 
     /// Works on this operation from now on.
     pub(crate) fn take_up(&mut self, operation: &str) {
-        self.operation = operation.into();
-        self.attempt = 1;
+        self.operation = Operation::new(operation.into());
     }
 
     pub(super) async fn put(
@@ -96,7 +95,7 @@ impl Tools {
         let statement = Statement::Remove { row: row.clone() };
         let event = |bench: &Self, answer: &Answer| {
             let effect = answer.effect.unwrap_or(Effect::Unchanged);
-            let committed = !bench.session.in_transaction();
+            let committed = !bench.database.session.in_transaction();
             (Event::Stored { row, effect, now: Fields::new(), committed }, Vec::new())
         };
         self.step(label, &statement, event).await.map(drop)
@@ -116,7 +115,7 @@ impl Tools {
         let event = |bench: &Self, answer: &Answer| {
             let effect = answer.effect.unwrap_or(Effect::Unchanged);
             let now = answer.records.first().map(|record| record.fields.clone()).unwrap_or_default();
-            let committed = !bench.session.in_transaction();
+            let committed = !bench.database.session.in_transaction();
             (Event::Stored { row, effect, now, committed }, Vec::new())
         };
         let (answer, _) = self.step(label, &statement, event).await?;

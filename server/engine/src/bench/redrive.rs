@@ -11,31 +11,32 @@ use crate::backends::broker::network::MayPublish;
 impl Tools {
     /// Keeps the operator at its post for as long as it is held: whoever holds it may still publish.
     pub(crate) fn may_publish(&self) -> Arc<MayPublish> {
-        self.network.may_publish()
+        self.messages.network.may_publish()
     }
 
     /// Whether anybody may still publish.
     pub(crate) fn has_publishers(&self) -> bool {
-        self.network.has_publishers()
+        self.messages.network.has_publishers()
     }
 
     /// The first dead letter, in the order of the source, that was not redriven yet.
     pub(crate) async fn next_dead_letter(&mut self) -> Result<Option<DeadLetter>, Halt> {
-        let letters = self.network.broker().dead_letters().await.map_err(Halt::silent)?;
+        let letters = self.messages.network.broker().dead_letters().await.map_err(Halt::silent)?;
         Ok(letters.into_iter().find(|letter| !letter.redriven))
     }
 
     /// Publishes a dead letter anew, if it still lies there.
     pub(crate) async fn redrive(&mut self, letter: &DeadLetter) -> Result<(), Halt> {
-        self.operation.clone_from(&letter.message.id);
+        self.operation.id.clone_from(&letter.message.id);
         let mut draft = self.come_to("redrive", None).await?;
         // A hand may have been quicker.
-        let letters = self.network.broker().dead_letters().await.map_err(Halt::silent)?;
+        let letters = self.messages.network.broker().dead_letters().await.map_err(Halt::silent)?;
         if !letters.iter().any(|other| other.message.id == letter.message.id && !other.redriven) {
             draft.event = Event::NothingThere;
             return self.tell(draft).await;
         }
-        let place = self.network.broker().redrive(letter, self.now_us).await.map_err(Halt::silent)?;
+        let place =
+            self.messages.network.broker().redrive(letter, self.now_us).await.map_err(Halt::silent)?;
         let message = letter.message.id.clone();
         draft.event = Event::Redriven(Redriven { message, partition: place.partition, offset: place.offset });
         self.tell(draft).await

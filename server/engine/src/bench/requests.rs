@@ -17,7 +17,7 @@ use smol_str::format_smolstr;
 use super::calls::{LOSSES_MAX, LOST_KNOB};
 use super::causal_order::sender_heard;
 use super::records::fields;
-use super::{Halt, Tools};
+use super::{Halt, Operation, Tools};
 use crate::Error;
 use crate::backends::store::{Column, Table, WhenThere};
 use crate::schedule::live::Work;
@@ -196,6 +196,28 @@ impl Asked {
     }
 }
 
+/// The request that a service is carrying out.
+#[derive(Debug, Default)]
+pub(super) struct Serving {
+    request: Option<Asked>,
+    /// The order that an earlier try of the request produced, if the service found one.
+    known_as: Option<Text>,
+}
+
+impl Serving {
+    /// The response for an outcome; it has no entry yet.
+    fn answer(&mut self, asked: &Asked, outcome: &Outcome) -> Answer {
+        let status = match (outcome, &self.known_as) {
+            (Outcome::Done, None) => CREATED,
+            (Outcome::Done, Some(_)) => KNOWN,
+            (Outcome::Refused(Reason::NotThere), _) => NOT_THERE,
+            _ => NOT_NOW,
+        };
+        let order = self.known_as.take().unwrap_or_else(|| asked.event().key);
+        Answer { status, order, seq: 0 }
+    }
+}
+
 impl Tools {
     /// Sends a request to a service and waits for the answer.
     ///
@@ -205,8 +227,8 @@ impl Tools {
         if asked.attempt == 1 {
             self.rest_before(Work::Operation).await;
         }
-        self.operation = Asked::wish(&asked.order, asked.change);
-        self.attempt = asked.attempt;
+        self.operation.id = Asked::wish(&asked.order, asked.change);
+        self.operation.attempt = asked.attempt;
         let mut draft = self.come_to("request", None).await?;
         let step = draft.step.clone().unwrap_or_default();
         let is_lost = self.loses_response(&step, &asked);
@@ -262,7 +284,7 @@ impl Tools {
     /// # Errors
     /// When the run is over.
     pub(crate) async fn give_up(&mut self, wish: &str) -> Result<(), Error> {
-        self.operation = wish.into();
+        self.operation.id = wish.into();
         let text = format!("gives up on {wish}: nobody has answered, and it does not know what became of it");
         self.turn.note(self.draft(Event::Note { text })).await.map(drop)
     }
@@ -297,7 +319,8 @@ impl Tools {
     /// loses no more than a bounded number for one wish.
     fn loses_response(&self, step: &str, asked: &Asked) -> bool {
         let asked_for = self.is_asked_at(step, HardshipKind::LostAnswer);
-        let drawn = || self.draws(LOST_KNOB, &["lost-answer", &self.operation, &asked.attempt.to_string()]);
+        let drawn =
+            || self.draws(LOST_KNOB, &["lost-answer", &self.operation.id, &asked.attempt.to_string()]);
         asked_for || asked.attempt < LOSSES_MAX && drawn()
     }
 
@@ -306,8 +329,7 @@ impl Tools {
     /// # Errors
     /// When the process dies.
     pub(crate) async fn accept(&mut self) -> Result<Option<Asked>, Halt> {
-        self.operation = Text::default();
-        self.attempt = 1;
+        self.operation = Operation::default();
         while !self.requests.has_any(&self.actor) {
             let (requests, service) = (self.requests.clone(), self.actor.clone());
             let woken = self.turn.wait(self.now_us, None, move || requests.has_any(&service)).await?;
@@ -318,8 +340,8 @@ impl Tools {
         }
         let mut draft = self.come_to("accept", None).await?;
         let Some(asked) = self.requests.take(&self.actor, self.now_us) else { return Ok(None) };
-        self.operation = asked.operation();
-        draft.operation = Some(self.operation.clone());
+        self.operation.id = asked.operation();
+        draft.operation = Some(self.operation.id.clone());
         let requests = &self.requests;
         draft.causes = sender_heard(|| requests.sent_by(&asked.id)).await.into_iter().collect();
         let row = RowRef { table: ORDERS.into(), key: asked.event().key };
@@ -327,8 +349,7 @@ impl Tools {
         self.turn.answered(draft, Held::Same).await?;
         // From now on its customer's patience counts.
         self.turn.changed();
-        self.in_hand = Some(asked.clone());
-        self.known_as = None;
+        self.serving = Serving { request: Some(asked.clone()), known_as: None };
         Ok(Some(asked))
     }
 
@@ -338,18 +359,12 @@ impl Tools {
     /// When the process dies, or the connection is lost: then there is no answer.
     pub(crate) async fn respond(&mut self, outcome: Outcome) -> Result<(), Halt> {
         self.rollback().await?;
-        let Some(asked) = self.in_hand.take() else { return Ok(()) };
+        let Some(asked) = self.serving.request.take() else { return Ok(()) };
         let mut draft = self.come_to("respond", None).await?;
-        let status = match (&outcome, &self.known_as) {
-            (Outcome::Done, None) => CREATED,
-            (Outcome::Done, Some(_)) => KNOWN,
-            (Outcome::Refused(Reason::NotThere), _) => NOT_THERE,
-            _ => NOT_NOW,
-        };
-        let order = self.known_as.take().unwrap_or_else(|| asked.event().key);
+        let answer = self.serving.answer(&asked, &outcome);
         draft.event = Event::OperationEnded { outcome };
         // As above: the answer is there before its entry.
-        self.requests.answer(&asked.id, Answer { status, order, seq: 0 });
+        self.requests.answer(&asked.id, answer);
         let seq = self.turn.answered(draft, Held::Same).await?;
         self.requests.answered_as(&asked.id, seq);
         self.turn.changed();
@@ -375,10 +390,10 @@ impl Tools {
     /// # Errors
     /// As [`Tools::claim_request`].
     pub async fn knows_request(&mut self) -> Result<bool, Halt> {
-        let Some(asked) = &self.in_hand else { return Ok(false) };
+        let Some(asked) = &self.serving.request else { return Ok(false) };
         let row = RowRef { table: REQUESTS.into(), key: asked.key.clone() };
-        self.known_as = self.look_up(row).await?.map(|found| found.text(ANSWER).into());
-        Ok(self.known_as.is_some())
+        self.serving.known_as = self.look_up(row).await?.map(|found| found.text(ANSWER).into());
+        Ok(self.serving.known_as.is_some())
     }
 
     /// Writes down that the request in hand is carried out, unless that stands there already: then false.
@@ -386,7 +401,7 @@ impl Tools {
     /// # Errors
     /// As [`Tools::claim_request`].
     pub async fn keep_request(&mut self) -> Result<bool, Halt> {
-        let Some(asked) = &self.in_hand else { return Ok(true) };
+        let Some(asked) = &self.serving.request else { return Ok(true) };
         let (key, answer) = (asked.key.clone(), Value::Text(asked.event().key));
         let fields = fields([(ANSWER, answer)]);
         let effect = self.put("key", REQUESTS, &key, fields, WhenThere::Leave).await?;

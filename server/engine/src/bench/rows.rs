@@ -1,10 +1,40 @@
 //! The words for plain rows: read by a condition, set, inserted. What a transaction of the anomalies is written in.
 
+use hashbrown::HashMap;
 use lab::event::{CounterRow, Event, RowRef};
 use lab::names::TEST;
 
-use super::{Halt, Purchase, Tools};
+use super::{Halt, Purchase, Told, Tools};
 use crate::backends::store::{Answer, Guard, Statement};
+
+/// What an actor knows about the reads and writes of rows, to name the causes of its entries.
+pub(super) struct Rows {
+    /// The writes and locks that the journal has recorded, shared by all actors.
+    pub told: Told,
+    /// Whether the open transaction can see uncommitted writes.
+    pub sees_uncommitted: bool,
+    /// The entry of the latest read of each row in this attempt.
+    reads: HashMap<RowRef, u64>,
+}
+
+impl Rows {
+    pub fn new(told: Told) -> Self {
+        Self { told, sees_uncommitted: false, reads: HashMap::new() }
+    }
+
+    pub fn note_read(&mut self, row: &RowRef, seq: u64) {
+        self.reads.insert(row.clone(), seq);
+    }
+
+    /// The entry of the latest read of a row in this attempt.
+    pub fn latest_read(&self, row: &RowRef) -> Option<u64> {
+        self.reads.get(row).copied()
+    }
+
+    pub fn forget_reads(&mut self) {
+        self.reads.clear();
+    }
+}
 
 impl Tools {
     /// Reads rows in one statement: all, or those whose amount is a multiple of a number.
@@ -32,7 +62,7 @@ impl Tools {
     /// # Errors
     /// When the engine refuses, or the connection is lost.
     pub async fn insert(&mut self, row: &RowRef, amount: i64) -> Result<(), Halt> {
-        let (row, operation) = (row.clone(), self.operation.clone());
+        let (row, operation) = (row.clone(), self.operation.id.clone());
         let change = Purchase { row: row.clone(), quantity: 0 };
         self.put_counter(&change, Statement::Insert { row, amount, operation }).await.map(drop)
     }

@@ -41,7 +41,7 @@ impl DerefMut for Bench {
     #[track_caller]
     fn deref_mut(&mut self) -> &mut Tools {
         let caller = Location::caller();
-        self.tools.line = (caller.file() == self.source_path).then(|| caller.line());
+        self.tools.steps.line = (caller.file() == self.source_path).then(|| caller.line());
         &mut self.tools
     }
 }

@@ -34,7 +34,7 @@ impl Tools {
         // A relay that publishes within transactions has no other place for it.
         self.rest_before(Work::Publication).await;
         self.note_isolation(isolation);
-        let mode = self.session.begin_mode(isolation).to_owned();
+        let mode = self.database.session.begin_mode(isolation).to_owned();
         let event = |_: &Self, _: &Answer| (Event::TransactionBegan { mode }, Vec::new());
         self.step("begin", &Statement::Begin { isolation }, event).await.map(drop)
     }
@@ -52,7 +52,7 @@ impl Tools {
     /// # Errors
     /// When the connection is lost.
     pub async fn rollback(&mut self) -> Result<(), Halt> {
-        if !self.session.in_transaction() {
+        if !self.database.session.in_transaction() {
             return Ok(());
         }
         self.step("rollback", &Statement::Rollback, |_, _| (Event::RolledBack, Vec::new())).await.map(drop)
@@ -109,12 +109,13 @@ impl Tools {
 
     async fn look(&mut self, row: &RowRef, locking: Locking) -> Result<Option<Counter>, Halt> {
         // A lock that outlives its statement is the transaction's.
-        let locks = !matches!(locking, Locking::None | Locking::ByName) && self.session.in_transaction();
+        let locks =
+            !matches!(locking, Locking::None | Locking::ByName) && self.database.session.in_transaction();
         let event = |_: &Self, answer: &Answer| {
             (Event::Read { row: row.clone(), found: answer.row.clone(), locking: locks }, Vec::new())
         };
         let (answer, seq) = self.step("read", &Statement::Read { row: row.clone(), locking }, event).await?;
-        self.reads.insert(row.clone(), seq);
+        self.rows.note_read(row, seq);
         Ok(answer.row)
     }
 
@@ -188,7 +189,7 @@ impl Tools {
         if mean_us == 0 {
             return Ok(());
         }
-        let name = ["think", &self.operation, &self.attempt.to_string()];
+        let name = ["think", &self.operation.id, &self.operation.attempt.to_string()];
         let for_us = (mean_us / 2 + self.dice.below(&name, mean_us + 1)) * self.turn.stretch();
         let began_us = self.turn.sleep(for_us).await?;
         let mut draft = self.draft(Event::Thought { for_us });
@@ -202,13 +203,13 @@ impl Tools {
     /// # Errors
     /// When the run is over.
     pub async fn retry(&mut self) -> Result<bool, Halt> {
-        let name = ["retry", &self.operation, &self.attempt.to_string()];
-        let wait_us = self.spec.retry.wait_us(self.attempt, &self.dice, &name);
+        let name = ["retry", &self.operation.id, &self.operation.attempt.to_string()];
+        let wait_us = self.spec.retry.wait_us(self.operation.attempt, &self.dice, &name);
         let Some(wait_us) = wait_us.map(|wait_us| wait_us * self.turn.stretch()) else { return Ok(false) };
-        let next_attempt = self.attempt + 1;
+        let next_attempt = self.operation.attempt + 1;
         self.turn.note(self.draft(Event::RetryPlanned { next_attempt, wait_us })).await?;
-        self.attempt = next_attempt;
-        self.reads.clear();
+        self.operation.attempt = next_attempt;
+        self.rows.forget_reads();
         if wait_us > 0 {
             self.turn.sleep(wait_us).await?;
         }
@@ -220,7 +221,7 @@ impl Tools {
         buy: &Purchase,
         statement: Statement,
     ) -> Result<Written, Halt> {
-        if self.spec.knob(OPENED_KNOB) == 0 || self.session.in_transaction() {
+        if self.spec.knob(OPENED_KNOB) == 0 || self.database.session.in_transaction() {
             return self.put_counter_now(buy, statement).await;
         }
         // What the engine does in one step with a statement that is a transaction of its own, in three.
@@ -240,8 +241,8 @@ impl Tools {
         let (answer, seq) = self.step("write", &statement, tell).await?;
         match (answer.overwrote, answer.row) {
             (Some(_), Some(counter)) => {
-                let open_by = self.session.in_transaction().then_some(self.number);
-                self.told.wrote(&self.operation, &buy.row, seq, open_by);
+                let open_by = self.database.session.in_transaction().then_some(self.number);
+                self.rows.told.wrote(&self.operation.id, &buy.row, seq, open_by);
                 Ok(Written::Applied(counter))
             }
             (None, Some(_)) => Ok(refused_by(&statement)),
@@ -251,18 +252,18 @@ impl Tools {
 
     fn tell_write(&self, buy: &Purchase, statement: &Statement, answer: &Answer) -> (Event, Vec<u64>) {
         let row = buy.row.clone();
-        let read = self.reads.get(&row).copied();
+        let read = self.rows.latest_read(&row);
         let in_statement = matches!(statement, Statement::Take { .. } | Statement::Insert { .. });
         match (statement, &answer.overwrote, &answer.row) {
             (_, Some(overwrote), Some(now)) => {
                 let basis = if in_statement { Basis::Statement } else { Basis::EarlierRead };
-                let committed = !self.session.in_transaction();
+                let committed = !self.database.session.in_transaction();
                 let event =
                     Event::Wrote { row, overwrote: overwrote.clone(), now: now.clone(), basis, committed };
                 (event, read.into_iter().collect())
             }
             (Statement::Write { guard: Guard::Version(expected), .. }, _, Some(found)) => {
-                let causes = read.into_iter().chain(self.told.write_of(&found.last_op, &row)).collect();
+                let causes = read.into_iter().chain(self.rows.told.write_of(&found.last_op, &row)).collect();
                 let (found, found_op) = (found.version, found.last_op.clone());
                 (Event::Conflict { row, expected: *expected, found, found_op }, causes)
             }
@@ -274,7 +275,7 @@ impl Tools {
     }
 
     fn sale(&self, buy: &Purchase) -> Sale {
-        Sale { operation: self.operation.clone(), key: buy.row.key.clone(), quantity: buy.quantity }
+        Sale { operation: self.operation.id.clone(), key: buy.row.key.clone(), quantity: buy.quantity }
     }
 }
 

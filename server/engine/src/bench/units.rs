@@ -42,7 +42,7 @@ impl Tools {
         let statement = Statement::Find { product: product.clone(), after, locking };
         let (answer, seq) = self.step("read", &statement, event).await?;
         if let Some(row) = &answer.found {
-            self.reads.insert(row.clone(), seq);
+            self.rows.note_read(row, seq);
         }
         Ok(answer.found)
     }

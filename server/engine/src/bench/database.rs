@@ -1,0 +1,65 @@
+//! Holds an actor's connections to the run's database.
+
+use std::sync::Arc;
+
+use futures::future::BoxFuture;
+
+use crate::backends::store::{Answer, Ground, Isolation, Listener, Need, PortError, Session, Statement};
+
+/// One actor's access to the database.
+pub(super) struct Database {
+    pub ground: Arc<dyn Ground>,
+    pub session: Box<dyn Session>,
+    /// Receives notifications, once the actor listens.
+    pub listener: Option<Box<dyn Listener>>,
+    is_connected: bool,
+}
+
+impl Database {
+    pub fn new(ground: Arc<dyn Ground>, session: Box<dyn Session>) -> Self {
+        Self { ground, session, listener: None, is_connected: true }
+    }
+
+    /// False from [`Database::disconnect`] until the next successful [`Database::connect`].
+    pub fn is_connected(&self) -> bool {
+        self.is_connected
+    }
+
+    /// Opens a new session for the actor.
+    pub async fn connect(&mut self, number: usize, actor: &str) -> Result<(), PortError> {
+        self.session = self.ground.session(number, actor).await?;
+        self.is_connected = true;
+        Ok(())
+    }
+
+    /// Takes the session out, for the caller to drop or break off.
+    pub fn disconnect(&mut self) -> Box<dyn Session> {
+        self.is_connected = false;
+        std::mem::replace(&mut self.session, Box::new(Disconnected))
+    }
+}
+
+/// Takes the place of the session while the actor has no connection.
+struct Disconnected;
+
+impl Session for Disconnected {
+    fn run<'a>(&'a mut self, _statement: &'a Statement) -> BoxFuture<'a, Result<Answer, PortError>> {
+        Box::pin(async { Err(PortError::Lost("the process is dead".into())) })
+    }
+
+    fn need(&self, _statement: &Statement) -> Option<Need> {
+        None
+    }
+
+    fn in_transaction(&self) -> bool {
+        false
+    }
+
+    fn begin_mode(&self, _isolation: Isolation) -> &'static str {
+        ""
+    }
+
+    fn break_off(self: Box<Self>) -> BoxFuture<'static, ()> {
+        Box::pin(async {})
+    }
+}

@@ -1,0 +1,160 @@
+//! Runs one step: waits for the actor's turn, injects the faults that are due, acts, and records the entry.
+
+use std::collections::BTreeMap;
+
+use lab::event::{Event, Text};
+use lab::names::VIEW;
+use smol_str::format_smolstr;
+
+use super::causal_order::{held, taken};
+use super::{Halt, LEASE_TABLE, Tools};
+use crate::backends::store::{Answer, Need, Statement};
+use crate::journal::recorder::Draft;
+use crate::schedule::message::Held;
+
+/// Numbers an actor's steps, and describes the next one.
+#[derive(Debug, Default)]
+pub(super) struct Steps {
+    /// The line of the strategy's file that last used the bench; `None` if it was used from another file.
+    pub line: Option<u32>,
+    /// What the next step is about, shown when steps are chosen manually.
+    pub about: Option<Text>,
+    counts: BTreeMap<&'static str, u64>,
+}
+
+impl Steps {
+    /// Counts a step and returns its name, such as `read#2`.
+    fn next_name(&mut self, label: &'static str) -> Text {
+        let count = self.counts.entry(label).or_default();
+        *count += 1;
+        format_smolstr!("{label}#{count}")
+    }
+
+    /// The name of the latest step with this label.
+    pub fn latest_name(&self, label: &str) -> String {
+        format!("{label}#{}", self.counts.get(label).copied().unwrap_or_default())
+    }
+}
+
+impl Tools {
+    /// One step: turn, statement, entry. `tell` makes the event and its causes of the answer, which
+    /// comes back without its SQL: that is in the entry.
+    pub(super) async fn step(
+        &mut self,
+        label: &'static str,
+        statement: &Statement,
+        tell: impl FnOnce(&Self, &Answer) -> (Event, Vec<u64>) + Send,
+    ) -> Result<(Answer, u64), Halt> {
+        let need = self.database.session.need(statement);
+        // Nobody chooses among the steps of a live run.
+        self.steps.about = match statement {
+            _ if !self.turn.is_directed() => None,
+            // Of several who write one row of the view, what tells them apart is the event that each brings.
+            Statement::Put(put) if put.row.table == VIEW => Some(self.operation.id.clone()),
+            Statement::Put(put) if put.row.table == LEASE_TABLE.name => Some(put.row.key.clone()),
+            _ => statement.subject(),
+        };
+        let draft = self.come_to_database(label, need.clone()).await?;
+        self.carry_out(draft, need, statement, tell).await
+    }
+
+    /// The rest of a step whose turn has come: statement, entry.
+    pub(super) async fn carry_out(
+        &mut self,
+        mut draft: Draft,
+        need: Option<Need>,
+        statement: &Statement,
+        tell: impl FnOnce(&Self, &Answer) -> (Event, Vec<u64>) + Send,
+    ) -> Result<(Answer, u64), Halt> {
+        let was_open = self.database.session.in_transaction();
+        let lock = need.as_ref().filter(|need| need.waits).map(Need::waited_for);
+        self.turn.sent(|| draft.clone(), lock);
+        let result = match self.ask_engine(statement).await {
+            Err(Halt::Lost(reason)) => return Err(self.cut_off(draft, reason).await?),
+            Ok(Ok(_)) if self.loses_answer_at(draft.step.as_deref()) => {
+                return Err(self.lose_answer(draft).await?);
+            }
+            other => other?,
+        };
+        let is_open = self.database.session.in_transaction();
+        let held = held(statement, need.as_ref(), result.as_ref().ok(), was_open, is_open);
+        match result {
+            Ok(mut answer) => {
+                let lock = taken(statement, need.as_ref(), &answer);
+                self.hear_others(statement, lock.clone(), &answer).await;
+                (draft.event, draft.causes) = tell(self, &answer);
+                draft.sql = std::mem::take(&mut answer.sql);
+                draft.raw = std::mem::take(&mut answer.raw);
+                let seq = self.hand_in(draft, held, lock).await?;
+                Ok((answer, seq))
+            }
+            Err(refused) => {
+                draft.event = Event::EngineRefused { refusal: refused.refusal, code: refused.code };
+                draft.sql = refused.sql;
+                draft.raw.insert("message".into(), refused.message);
+                self.hand_in(draft, held, None).await?;
+                Err(Halt::Refused(refused.refusal))
+            }
+        }
+    }
+
+    /// A step that no engine takes part in: turn, deed, entry. Returns the entry's seq.
+    pub(super) async fn act(
+        &mut self,
+        label: &'static str,
+        deed: impl FnOnce(&mut Self) -> (Event, Vec<u64>) + Send,
+    ) -> Result<u64, Halt> {
+        let mut draft = self.come_to(label, None).await?;
+        (draft.event, draft.causes) = deed(self);
+        Ok(self.turn.answered(draft, Held::Same).await?)
+    }
+
+    /// Comes to a step and gets its turn, unless this is where the actor dies.
+    pub(super) async fn come_to(&mut self, label: &'static str, need: Option<Need>) -> Result<Draft, Halt> {
+        self.come_to_gate(label, need, false).await
+    }
+
+    /// The same for a step that asks the database.
+    pub(super) async fn come_to_database(
+        &mut self,
+        label: &'static str,
+        need: Option<Need>,
+    ) -> Result<Draft, Halt> {
+        self.come_to_gate(label, need, true).await
+    }
+
+    async fn come_to_gate(
+        &mut self,
+        label: &'static str,
+        need: Option<Need>,
+        asks_database: bool,
+    ) -> Result<Draft, Halt> {
+        let step = self.steps.next_name(label);
+        let about = self.steps.about.take();
+        self.stand_still_before(&step).await?;
+        self.vanish_before(&step).await?;
+        let began_us = self.turn.ask(&step, self.steps.line, about, need, asks_database).await?;
+        self.now_us = began_us;
+        self.strike_before(&step, began_us).await?;
+        let mut draft = self.draft(Event::Committed);
+        draft.began_us = Some(began_us);
+        let dies = self.dies_before(&step);
+        self.process.life.steps += 1;
+        draft.step = Some(step);
+        if dies {
+            self.crash(draft).await?;
+            return Err(Halt::Crashed);
+        }
+        Ok(draft)
+    }
+
+    pub(super) fn draft(&self, event: Event) -> Draft {
+        Draft {
+            actor: Some(self.actor.clone()),
+            operation: (!self.operation.id.is_empty()).then(|| self.operation.id.clone()),
+            attempt: (self.operation.attempt > 1).then_some(self.operation.attempt),
+            line: self.steps.line,
+            ..Draft::of_run(0, event)
+        }
+    }
+}
