@@ -37,13 +37,13 @@ pub use chunk::Lines;
 pub use feed::{CutShort, Feed};
 use file::File;
 pub use integrity::check_folder;
-use pending_ends::Owed;
+use pending_ends::PendingEnds;
 pub(crate) use reserve::FREE_BYTES_MIN;
-use tail::Shelf;
-use tails::Shelves;
+use tail::Tail;
+use tails::Tails;
 pub(crate) use writer::BYTES_MAX;
 pub use writer::PINNED_BYTES_MAX;
-use writer::{Item, Keeper};
+use writer::{Item, Writer};
 
 /// The file's name in the data folder.
 const FILE: &str = "journal.db";
@@ -82,8 +82,8 @@ pub const UNKEPT: &str = "the journal could not keep this run's entries";
 pub struct Journal {
     queue: mpsc::Sender<Item>,
     readers: SqlitePool,
-    shelves: Shelves,
-    owed: Owed,
+    tails: Tails,
+    owed: PendingEnds,
 }
 
 impl Journal {
@@ -113,10 +113,10 @@ impl Journal {
         let readers =
             SqlitePoolOptions::new().max_connections(READERS_MAX).connect_lazy_with(options.read_only(true));
         let (queue, requests) = mpsc::channel(QUEUE_MAX);
-        let (shelves, owed) = (Shelves::default(), Owed::default());
-        Keeper::start(file, requests, shelves.clone(), owed.clone(), room, header_of)
+        let (tails, owed) = (Tails::default(), PendingEnds::default());
+        Writer::start(file, requests, tails.clone(), owed.clone(), room, header_of)
             .map_err(|error| unusable(error.to_string()))?;
-        Ok(Self { queue, readers, shelves, owed })
+        Ok(Self { queue, readers, tails, owed })
     }
 
     /// Keeps a new run.
@@ -124,11 +124,11 @@ impl Journal {
     /// # Errors
     /// When the journal cannot be written.
     pub async fn create(&self, run: &RunSummary) -> Result<(), Error> {
-        self.shelves.add(&run.id);
+        self.tails.add(&run.id);
         let boxed = Box::new(run.clone());
         let kept = self.ask(|done| Item::Create { run: boxed, done }).await;
         if kept.is_err() {
-            self.shelves.close(&run.id);
+            self.tails.close(&run.id);
         }
         kept
     }
@@ -138,7 +138,7 @@ impl Journal {
     /// # Errors
     /// When the journal is closed.
     pub async fn append(&self, run: &str, entries: &[Entry]) -> Result<(), Error> {
-        if !self.shelves.takes(run) {
+        if !self.tails.takes(run) {
             return Err(Error::new(UNKEPT));
         }
         // Written down here, beside the other runs, and not by the one writer.
@@ -149,7 +149,7 @@ impl Journal {
 
     /// Told when entries of a run that goes on could not be kept.
     pub fn torn(&self, run: &str) -> CancellationToken {
-        self.shelves.get(run).map(|shelf| shelf.torn()).unwrap_or_default()
+        self.tails.get(run).map(|tail| tail.torn()).unwrap_or_default()
     }
 
     /// Marks where a run stands; a run that is over stops feeding.
@@ -294,13 +294,13 @@ impl Journal {
     /// # Errors
     /// When the journal cannot be read.
     pub async fn feed(&self, run: &str, after: u64) -> Result<Option<Feed>, Error> {
-        // The shelf is taken first: whatever is kept from here on is seen, and what was kept before is read back.
-        let shelf = self.shelves.get(run);
+        // The tail is taken first: whatever is kept from here on is seen, and what was kept before is read back.
+        let tail = self.tails.get(run);
         let Some(summary) = self.run(run).await? else {
             return Ok(None);
         };
-        let shelf = shelf.unwrap_or_else(|| Arc::new(Shelf::over(summary.entries)));
-        Ok(Some(Feed::new(self.clone(), summary, shelf, after)))
+        let tail = tail.unwrap_or_else(|| Arc::new(Tail::over(summary.entries)));
+        Ok(Some(Feed::new(self.clone(), summary, tail, after)))
     }
 
     /// The chunk that holds the entry after a seq.

@@ -34,7 +34,7 @@ use crate::{Config, Error, OpenError, StartError};
 pub use admission::Rank;
 use admission::{Admitted, Open};
 pub use provisioning::LOCK_FILE;
-use provisioning::{ByHand, Grounds, Reserved};
+use provisioning::{ByHand, Provisioner, Reserved};
 use slots::{Turn, Turns};
 
 /// Why a run ended that somebody cancelled.
@@ -54,7 +54,7 @@ pub struct Lab {
 
 struct Inner {
     catalog: Arc<Catalog>,
-    grounds: Grounds,
+    provisioner: Provisioner,
     journal: Journal,
     turns: Turns,
     patience: Patience,
@@ -93,15 +93,15 @@ impl Lab {
     /// As [`Lab::open`].
     pub async fn open_with(config: Config, patience: Patience) -> Result<Self, OpenError> {
         let folder_lock = provisioning::lock_folder(&config.data)?;
-        let grounds = Grounds::open(&config).await?;
+        let provisioner = Provisioner::open(&config).await?;
         let journal = Journal::open(&config.data, Durability::default()).await?;
         let (tasks, closing) = (TaskTracker::new(), CancellationToken::new());
-        if let Some(database) = grounds.to_sweep() {
+        if let Some(database) = provisioner.to_sweep() {
             tasks.spawn(cleanup::clear_away(database, closing.clone()));
         }
         let inner = Inner {
-            catalog: Arc::new(catalog::catalog(grounds.missing())),
-            grounds,
+            catalog: Arc::new(catalog::catalog(provisioner.missing())),
+            provisioner,
             journal,
             turns: Turns::new(),
             patience,
@@ -275,7 +275,7 @@ impl Lab {
     async fn check(&self, spec: &Spec) -> Result<(), StartError> {
         validation::has_meaning(spec, &self.inner.catalog)?;
         validation::meets_somebody(spec)?;
-        self.inner.grounds.check(spec).await
+        self.inner.provisioner.check(spec).await
     }
 
     /// From the queue to the verdict. Whatever goes wrong, the journal says why, and the run ends marked.
@@ -325,8 +325,8 @@ impl Lab {
         sender: mpsc::Sender<Entry>,
         admitted: Admitted,
     ) -> Result<(Run, (OwnedSemaphorePermit, ByHand)), StartError> {
-        let by_hand = self.inner.grounds.reserve_by_hand(&run.spec).await?;
-        let reserved = self.inner.grounds.reserve(&run.spec).await?;
+        let by_hand = self.inner.provisioner.reserve_by_hand(&run.spec).await?;
+        let reserved = self.inner.provisioner.reserve(&run.spec).await?;
         let Turn { queue, weight } = self.turn_of(run);
         let turn = self.inner.turns.of(queue).clone().acquire_many_owned(weight).await;
         let turn = turn.map_err(|error| StartError::Broken(error.to_string()))?;
@@ -351,10 +351,10 @@ impl Lab {
         sender: mpsc::Sender<Entry>,
         admitted: Admitted,
     ) -> Result<Run, StartError> {
-        let ground = self.inner.grounds.take(id, &spec, reserved).await?;
-        let locks = self.inner.grounds.locks(id, &spec).await?;
-        let broker = self.inner.grounds.broker(id, &spec).await?;
-        let account = self.inner.grounds.account(id, &spec).await?;
+        let ground = self.inner.provisioner.take(id, &spec, reserved).await?;
+        let locks = self.inner.provisioner.locks(id, &spec).await?;
+        let broker = self.inner.provisioner.broker(id, &spec).await?;
+        let account = self.inner.provisioner.account(id, &spec).await?;
         let recorder = Recorder::new(sender, !spec.is_scheduled());
         let Admitted { cancel, listener } = admitted;
         let listener = Some(listener);

@@ -1,4 +1,4 @@
-//! The desk: HTTP requests in, answers out.
+//! The api: HTTP requests in, answers out.
 
 use std::collections::HashMap;
 use std::io;
@@ -37,11 +37,11 @@ const NAME_MAX: usize = 200;
 
 /// Everything that the provider knows.
 #[derive(Debug, Default)]
-pub(crate) struct Desk {
+pub(crate) struct Api {
     accounts: Mutex<HashMap<String, Account>>,
 }
 
-impl Desk {
+impl Api {
     /// Handles one request.
     ///
     /// # Errors

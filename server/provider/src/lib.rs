@@ -20,7 +20,7 @@ use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::Semaphore;
 use tokio::task::JoinHandle;
 
-use http_api::Desk;
+use http_api::Api;
 
 pub use http_api::{ACCOUNT, AT_US, KEY, LATE_US, LOSE_ANSWER, REPLAYED};
 
@@ -63,15 +63,15 @@ impl Drop for Provider {
 }
 
 /// Takes connections until the provider is dropped. Each is served by a task that ends with its connection.
-async fn accept(listener: TcpListener, desk: Arc<Desk>) {
+async fn accept(listener: TcpListener, api: Arc<Api>) {
     let places = Arc::new(Semaphore::new(CONNECTIONS_MAX));
     while let Ok(place) = places.clone().acquire_owned().await {
         match listener.accept().await {
             Ok((stream, _)) => {
-                let desk = desk.clone();
+                let api = api.clone();
                 tokio::spawn(async move {
                     let _place = place;
-                    let served = tokio::time::timeout(CONNECTION_MAX, serve(stream, desk));
+                    let served = tokio::time::timeout(CONNECTION_MAX, serve(stream, api));
                     drop(served.await);
                 });
             }
@@ -83,11 +83,11 @@ async fn accept(listener: TcpListener, desk: Arc<Desk>) {
     }
 }
 
-/// Serves one connection. An error of the desk means that the answer is lost: the connection ends without one.
-async fn serve(stream: TcpStream, desk: Arc<Desk>) {
+/// Serves one connection. An error of the API means that the answer is lost: the connection ends without one.
+async fn serve(stream: TcpStream, api: Arc<Api>) {
     let service = service_fn(|request| {
-        let desk = desk.clone();
-        async move { desk.handle(request).await }
+        let api = api.clone();
+        async move { api.handle(request).await }
     });
     let served = http1::Builder::new().serve_connection(TokioIo::new(stream), service).await;
     if let Err(error) = served {

@@ -7,7 +7,7 @@ use tokio::sync::watch;
 
 use super::Journal;
 use super::chunk::{Chunk, Lines};
-use super::tail::{Progress, Shelf};
+use super::tail::{Progress, Tail};
 use crate::Error;
 
 /// Why a feed has not given everything: whoever took its silence for the end would miss the verdict.
@@ -26,15 +26,15 @@ pub enum CutShort {
 pub struct Feed {
     journal: Journal,
     run: RunSummary,
-    shelf: Arc<Shelf>,
+    tail: Arc<Tail>,
     progress: watch::Receiver<Progress>,
     after: u64,
 }
 
 impl Feed {
-    pub(super) fn new(journal: Journal, run: RunSummary, shelf: Arc<Shelf>, after: u64) -> Self {
-        let progress = shelf.progress();
-        Self { journal, run, shelf, progress, after }
+    pub(super) fn new(journal: Journal, run: RunSummary, tail: Arc<Tail>, after: u64) -> Self {
+        let progress = tail.progress();
+        Self { journal, run, tail, progress, after }
     }
 
     /// Where the run stood when the feed was opened.
@@ -62,7 +62,7 @@ impl Feed {
                 return Ok(Some(Lines { chunk, after, has_more }));
             }
             if over || self.progress.changed().await.is_err() {
-                return if self.shelf.is_whole() && !self.journal.owes(&self.run.id) {
+                return if self.tail.is_whole() && !self.journal.owes(&self.run.id) {
                     Ok(None)
                 } else {
                     self.late_end().await
@@ -87,7 +87,7 @@ impl Feed {
     }
 
     async fn read(&self) -> Result<Option<Arc<Chunk>>, Error> {
-        match self.shelf.after(self.after) {
+        match self.tail.after(self.after) {
             Some(chunk) => Ok(Some(chunk)),
             None => Ok(self.journal.chunk(&self.run.id, self.after).await?.map(Arc::new)),
         }

@@ -11,13 +11,13 @@ const RUNS_MAX: usize = RUNS_OPEN_MAX + FIRST_OPEN_MAX;
 
 /// These runs.
 #[derive(Debug, Clone, Default)]
-pub(super) struct Owed {
+pub(super) struct PendingEnds {
     runs: Arc<Mutex<Vec<String>>>,
     /// Whether the file did not take what it was given last.
     refused: Arc<AtomicBool>,
 }
 
-impl Owed {
+impl PendingEnds {
     /// Remembers a run.
     pub fn add(&self, run: &str) {
         let mut runs = self.lock();

@@ -8,7 +8,7 @@ use tokio_util::sync::CancellationToken;
 
 use super::chunk::Chunk;
 
-/// A shelf drops a chunk when so many entries have come after it; who is further behind reads from the file.
+/// A tail drops a chunk when so many entries have come after it; who is further behind reads from the file.
 const ENTRIES_HELD_MAX: u64 = 4_096;
 
 /// How far a run has been kept.
@@ -22,20 +22,20 @@ pub(super) struct Progress {
 
 /// One run's latest chunks.
 #[derive(Debug)]
-pub(super) struct Shelf {
+pub(super) struct Tail {
     chunks: Mutex<VecDeque<Arc<Chunk>>>,
     progress: watch::Sender<Progress>,
     /// Whether entries of the run could not be kept: whatever came after them would leave a hole.
     torn: CancellationToken,
 }
 
-impl Shelf {
-    /// A shelf for a run that begins.
+impl Tail {
+    /// A tail for a run that begins.
     pub fn new() -> Self {
         Self::at(Progress { seq: 0, over: false })
     }
 
-    /// The shelf of a run that is over: empty.
+    /// The tail of a run that is over: empty.
     pub fn over(seq: u64) -> Self {
         Self::at(Progress { seq, over: true })
     }
@@ -82,7 +82,7 @@ impl Shelf {
         self.progress.send_modify(|progress| progress.over = true);
     }
 
-    /// The chunk that holds the entry after this one, if the shelf still has it.
+    /// The chunk that holds the entry after this one, if the tail still has it.
     pub fn after(&self, seq: u64) -> Option<Arc<Chunk>> {
         let chunks = self.chunks.lock().unwrap_or_else(PoisonError::into_inner);
         let next = chunks.partition_point(|chunk| chunk.last_seq <= seq);

@@ -1,40 +1,40 @@
-//! The shelves of all runs that go on.
+//! The tails of all runs that go on.
 
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex, PoisonError};
 
-use super::tail::Shelf;
+use super::tail::Tail;
 
-/// Shelves by run.
+/// The tails by run.
 #[derive(Debug, Clone, Default)]
-pub(super) struct Shelves {
-    by_run: Arc<Mutex<HashMap<String, Arc<Shelf>>>>,
+pub(super) struct Tails {
+    by_run: Arc<Mutex<HashMap<String, Arc<Tail>>>>,
 }
 
-impl Shelves {
-    /// A shelf for a new run.
+impl Tails {
+    /// A tail for a new run.
     pub fn add(&self, run: &str) {
-        self.lock().insert(run.to_owned(), Arc::new(Shelf::new()));
+        self.lock().insert(run.to_owned(), Arc::new(Tail::new()));
     }
 
-    /// The shelf of a run that goes on.
-    pub fn get(&self, run: &str) -> Option<Arc<Shelf>> {
+    /// The tail of a run that goes on.
+    pub fn get(&self, run: &str) -> Option<Arc<Tail>> {
         self.lock().get(run).cloned()
     }
 
     /// Whether a run goes on, and all that it wrote was kept.
     pub fn takes(&self, run: &str) -> bool {
-        self.get(run).is_some_and(|shelf| shelf.is_whole())
+        self.get(run).is_some_and(|tail| tail.is_whole())
     }
 
-    /// Closes and drops the shelf of a run that is over; feeds that hold it read on to the end.
+    /// Closes and drops the tail of a run that is over; feeds that hold it read on to the end.
     pub fn close(&self, run: &str) {
-        if let Some(shelf) = self.lock().remove(run) {
-            shelf.close();
+        if let Some(tail) = self.lock().remove(run) {
+            tail.close();
         }
     }
 
-    fn lock(&self) -> std::sync::MutexGuard<'_, HashMap<String, Arc<Shelf>>> {
+    fn lock(&self) -> std::sync::MutexGuard<'_, HashMap<String, Arc<Tail>>> {
         self.by_run.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

@@ -97,9 +97,9 @@ async fn nearly_full_and(folder: &Folder, besides: &str) -> Journal {
     let options = SqliteConnectOptions::new().filename(&path);
     let readers = SqlitePoolOptions::new().connect_lazy_with(options.read_only(true));
     let (queue, requests) = mpsc::channel(QUEUE_MAX);
-    let (shelves, owed) = (Shelves::default(), Owed::default());
-    Keeper::start(file, requests, shelves.clone(), owed.clone(), BYTES_MAX, header_of).expect("it starts");
-    Journal { queue, readers, shelves, owed }
+    let (tails, owed) = (Tails::default(), PendingEnds::default());
+    Writer::start(file, requests, tails.clone(), owed.clone(), BYTES_MAX, header_of).expect("it starts");
+    Journal { queue, readers, tails, owed }
 }
 
 #[tokio::test]

@@ -10,9 +10,9 @@ use tokio::sync::{mpsc, oneshot};
 
 use super::chunk::{Chunk, Packer};
 use super::file::{self, File};
-use super::pending_ends::Owed;
+use super::pending_ends::PendingEnds;
 use super::recovery;
-use super::tails::Shelves;
+use super::tails::Tails;
 use crate::Error;
 
 /// What all runs together may take, in bytes of specs and compressed entries; beyond it the oldest ones go.
@@ -89,31 +89,31 @@ pub(super) enum Item {
 }
 
 /// Owns the file.
-pub(super) struct Keeper {
+pub(super) struct Writer {
     file: File,
     packer: Packer,
-    shelves: Shelves,
-    owed: Owed,
+    tails: Tails,
+    owed: PendingEnds,
     /// What all runs together may take, in bytes of specs and compressed entries.
     room: i64,
     header_of: super::HeaderOf,
 }
 
-impl Keeper {
+impl Writer {
     /// Starts the writer, on a thread of its own; it ends when nobody can ask it any more.
     pub fn start(
         file: File,
         mut requests: mpsc::Receiver<Item>,
-        shelves: Shelves,
-        owed: Owed,
+        tails: Tails,
+        owed: PendingEnds,
         room: i64,
         header_of: super::HeaderOf,
     ) -> Result<(), Error> {
-        let mut keeper = Self { file, packer: Packer::new()?, shelves, owed, room, header_of };
+        let mut writer = Self { file, packer: Packer::new()?, tails, owed, room, header_of };
         let work = move || {
             let mut group = Vec::with_capacity(GROUP_MAX);
             while requests.blocking_recv_many(&mut group, GROUP_MAX) > 0 {
-                keeper.keep(&mut group);
+                writer.keep(&mut group);
             }
         };
         let started = thread::Builder::new().name("journal".into()).spawn(work);
@@ -149,22 +149,22 @@ impl Keeper {
 
     /// Whether entries of a run could not be written.
     fn has_hole(&self, run: &str) -> bool {
-        !self.shelves.takes(run)
+        !self.tails.takes(run)
     }
 
     /// Ends a run in a commit of its own: that is rare, and must not fail with others.
     fn cut_off(&mut self, run: &str, reason: &str) -> Result<(), Error> {
         let added = recovery::finish(&mut self.file, &mut self.packer, run, reason, self.header_of);
         let kept = added.map(|added| {
-            if let (Some(added), Some(shelf)) = (added, self.shelves.get(run)) {
-                shelf.put(Arc::new(added));
+            if let (Some(added), Some(tail)) = (added, self.tails.get(run)) {
+                tail.put(Arc::new(added));
             }
         });
         if kept.is_err() {
             self.owed.add(run);
             self.reopen();
         }
-        self.shelves.close(run);
+        self.tails.close(run);
         // Where that fails it is done after the next run.
         if kept.is_ok() && self.file.commit(|file| file::make_room(file, self.room)).is_err() {
             self.reopen();
@@ -255,18 +255,18 @@ impl Keeper {
 
     fn tell(&self, item: Item, result: &Result<(), Error>) {
         match item {
-            Item::Append { run, chunk } => match (result, self.shelves.get(&run)) {
-                (Ok(()), Some(shelf)) => shelf.put(Arc::new(chunk)),
+            Item::Append { run, chunk } => match (result, self.tails.get(&run)) {
+                (Ok(()), Some(tail)) => tail.put(Arc::new(chunk)),
                 // What is not kept is not told: the run's feeds wait for what its journal says in the end.
-                (Err(_), Some(shelf)) => shelf.tear(),
+                (Err(_), Some(tail)) => tail.tear(),
                 (_, None) => {}
             },
             Item::Mark { run, state, done, .. } => {
-                if let (Err(_), Some(shelf)) = (result, self.shelves.get(&run)) {
-                    shelf.tear();
+                if let (Err(_), Some(tail)) = (result, self.tails.get(&run)) {
+                    tail.tear();
                 }
                 if state.is_over() {
-                    self.shelves.close(&run);
+                    self.tails.close(&run);
                 }
                 drop(done.send(result.clone()));
             }

@@ -41,7 +41,7 @@ impl Lab {
     ) -> Result<Vec<Entry>, StartError> {
         self.check(&spec).await?;
         let (sender, mut receiver) = recorder::queue();
-        let reserved = self.inner.grounds.reserve(&spec).await?;
+        let reserved = self.inner.provisioner.reserve(&spec).await?;
         let id = Uuid::now_v7().to_string();
         let (hand, listener) = Hand::new(self.inner.patience);
         // Whoever closes the lab waits for this run, too.

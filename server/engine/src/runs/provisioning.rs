@@ -46,7 +46,7 @@ pub(super) type Reserved = Option<postgres::Reserved>;
 pub(super) type ByHand = Option<tokio::sync::OwnedSemaphorePermit>;
 
 /// The engines of this server.
-pub(super) struct Grounds {
+pub(super) struct Provisioner {
     folder: PathBuf,
     postgres: Option<Arc<Database>>,
     nats: Option<Nats>,
@@ -55,7 +55,7 @@ pub(super) struct Grounds {
     provider: OnceCell<Provider>,
 }
 
-impl Grounds {
+impl Provisioner {
     /// Reaches what the configuration names, and removes what dead runs left.
     pub async fn open(config: &Config) -> Result<Self, OpenError> {
         let folder = config.data.join(RUNS_FOLDER);

@@ -13,7 +13,7 @@ use super::listener::Listener;
 use super::lock_holders::Holders;
 use super::manual::Waits;
 use super::message::{Held, Message, Woken};
-use super::message_moves::Desk;
+use super::message_moves::MessageMoves;
 use super::pacing::Tempo;
 use super::replay::Detour;
 use crate::Error;
@@ -64,7 +64,7 @@ pub struct Director {
     pub(super) outages: Arc<Outages>,
     pub(super) spec: Arc<Spec>,
     /// The messages between broker and consumers, where there are any.
-    pub(super) desk: Desk,
+    pub(super) desk: MessageMoves,
 }
 
 impl Director {
@@ -96,13 +96,13 @@ impl Director {
             waits,
             outages,
             spec,
-            desk: Desk::default(),
+            desk: MessageMoves::default(),
         }
     }
 
     /// Gives the hand a tray: the messages between this broker and its consumers.
     pub fn with_tray(mut self, broker: Arc<dyn Broker>) -> Self {
-        self.desk = Desk::before(broker);
+        self.desk = MessageMoves::before(broker);
         self
     }
 

@@ -24,7 +24,7 @@ const CIRCLING_DELIVERIES: u64 = 3;
 
 /// The broker whose messages lie on the tray, if there is one.
 #[derive(Default)]
-pub(super) struct Desk {
+pub(super) struct MessageMoves {
     broker: Option<Arc<dyn Broker>>,
     /// How often each move was made, so that each choice has a name of its own.
     made: HashMap<String, u64>,
@@ -32,7 +32,7 @@ pub(super) struct Desk {
     is_circling: bool,
 }
 
-impl Desk {
+impl MessageMoves {
     /// The tray before this broker.
     pub fn before(broker: Arc<dyn Broker>) -> Self {
         Self { broker: Some(broker), ..Self::default() }

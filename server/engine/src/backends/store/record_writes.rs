@@ -11,9 +11,9 @@ const SHAPES_MAX: usize = 16;
 
 /// What a connection has said before: the first write of each shape, and its statement.
 #[derive(Debug, Default)]
-pub(super) struct Phrases(Vec<(Put, Text)>);
+pub(super) struct RecordWrites(Vec<(Put, Text)>);
 
-impl Phrases {
+impl RecordWrites {
     /// Writes a record and returns it; returns nothing where nothing was written.
     pub fn put(&mut self, put: &Put) -> Sql {
         Sql { text: self.text(put), values: values(put) }

@@ -18,7 +18,7 @@ use lab::event::Sql;
 use lab::spec::Pace;
 
 use self::connection::{Link, Place};
-use self::write_lock::{Door, DoorWatch};
+use self::write_lock::{WriteLock, WriteLockWatch};
 use super::{Contents, Ground, Layout, Listener, LockWatch, PortError, Session, counter_sql};
 
 /// How long a live statement waits for the write lock before it is refused with SQLite's code 5, at instant pace. A slower
@@ -36,7 +36,7 @@ pub struct SqliteGround {
     /// Open for as long as the run lives: SQLite cleans up behind the last connection of a file, and that would
     /// meet the next one.
     owner: Link,
-    door: Arc<Door>,
+    write_lock: Arc<WriteLock>,
 }
 
 impl SqliteGround {
@@ -46,11 +46,18 @@ impl SqliteGround {
     /// When the file cannot be made.
     pub async fn open(path: PathBuf, scheduled: bool, pace: Pace) -> Result<Self, PortError> {
         let patience = BUSY_TIMEOUT * u32::try_from(pace.stretch()).unwrap_or(1);
-        let door = Arc::<Door>::default();
-        let owner = Link::open(&path, patience, Place { actor: usize::MAX, door: door.clone() })
+        let write_lock = Arc::<WriteLock>::default();
+        let owner = Link::open(&path, patience, Place { actor: usize::MAX, write_lock: write_lock.clone() })
             .map_err(|error| session::lost(&error))?;
-        let mut ground =
-            Self { path, version: String::new(), scheduled, patience, shares_cache: false, owner, door };
+        let mut ground = Self {
+            path,
+            version: String::new(),
+            scheduled,
+            patience,
+            shares_cache: false,
+            owner,
+            write_lock,
+        };
         // Readers and a writer do not wait for each other (<https://sqlite.org/wal.html>).
         ground.ask(&counter_sql::plain("pragma journal_mode = wal")).await?;
         let version = ground.ask(&counter_sql::plain("select sqlite_version()")).await?;
@@ -113,7 +120,7 @@ impl Ground for SqliteGround {
     ) -> BoxFuture<'a, Result<Box<dyn Session>, PortError>> {
         Box::pin(async move {
             let patience = if self.scheduled { Duration::ZERO } else { self.patience };
-            let place = Place { actor: number, door: self.door.clone() };
+            let place = Place { actor: number, write_lock: self.write_lock.clone() };
             let open = if self.shares_cache { Link::open_shared } else { Link::open };
             let link = open(&self.path, patience, place).map_err(|error| session::lost(&error))?;
             Ok(Box::new(session::SqliteSession::new(link, self.shares_cache)) as Box<dyn Session>)
@@ -126,7 +133,8 @@ impl Ground for SqliteGround {
 
     fn watch(&self) -> BoxFuture<'_, Result<Option<Box<dyn LockWatch>>, PortError>> {
         // In a scheduled run the director parks whoever would wait.
-        let watch = (!self.scheduled).then(|| Box::new(DoorWatch(self.door.clone())) as Box<dyn LockWatch>);
+        let watch = (!self.scheduled)
+            .then(|| Box::new(WriteLockWatch(self.write_lock.clone())) as Box<dyn LockWatch>);
         Box::pin(async move { Ok(watch) })
     }
 

@@ -9,7 +9,7 @@ use lab::hand::{Deed, Down, HandMove, Mover, Offer};
 use lab::spec::{Engines, Pace, Spec};
 use tokio::time::Instant;
 
-use super::outage_expiry::Lifts;
+use super::outage_expiry::OutageExpiry;
 use super::{Crashes, Loads};
 use crate::Error;
 use crate::backends::broker::Broker;
@@ -42,7 +42,7 @@ pub struct OutageClock {
     /// Whether a real broker, a lock service or the payment provider takes part, none of which hears of the run's clock.
     has_other_clocks: bool,
     /// What a hand cut off, and when it is lifted at the latest.
-    lifts: Lifts,
+    lifts: OutageExpiry,
 }
 
 impl OutageClock {
@@ -77,7 +77,7 @@ impl OutageClock {
             broker,
             is_away,
             has_other_clocks,
-            lifts: Lifts::default(),
+            lifts: OutageExpiry::default(),
         }
     }
 

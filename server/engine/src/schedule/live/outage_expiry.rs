@@ -11,12 +11,12 @@ const LASTS: Duration = Duration::from_secs(BY_HAND_OUTAGE_S_MAX);
 
 /// What a hand cut off, and when each is lifted at the latest.
 #[derive(Debug, Default)]
-pub(super) struct Lifts {
+pub(super) struct OutageExpiry {
     due: Vec<(Port, Instant)>,
     paused_since: Option<Instant>,
 }
 
-impl Lifts {
+impl OutageExpiry {
     /// An outage begins.
     pub fn plan(&mut self, port: Port, now: Instant) {
         self.forget(port);
@@ -49,7 +49,7 @@ mod tests {
 
     #[test]
     fn a_pause_takes_nothing_from_an_outage() {
-        let (mut lifts, start) = (Lifts::default(), Instant::now());
+        let (mut lifts, start) = (OutageExpiry::default(), Instant::now());
         let at = |seconds| start + Duration::from_secs(seconds);
         lifts.plan(Port::Broker, at(0));
         lifts.pause(true, at(10));

@@ -8,27 +8,27 @@ use crate::backends::broker::{DeadLetter, Delivery};
 
 impl Tray for NatsRun {
     fn cards(&self, now_us: u64) -> Vec<Card> {
-        self.desk().ledger.cards(now_us)
+        self.tracker().ledger.cards(now_us)
     }
 
     fn holds(&self) -> bool {
-        self.desk().ledger.holds()
+        self.tracker().ledger.holds()
     }
 
     fn interfere(&self, asked: &TrayMove, now_us: u64) -> Result<TrayDone, TrayRefused> {
-        let mut desk = self.desk();
-        let done = desk.ledger.interfere(asked, now_us)?;
+        let mut tracker = self.tracker();
+        let done = tracker.ledger.interfere(asked, now_us)?;
         if let Some(place) = done.lost {
-            *desk.dropped.entry(place).or_default() += 1;
+            *tracker.dropped.entry(place).or_default() += 1;
         }
         Ok(done)
     }
 
     fn letter_on(&self, card: &str) -> Result<DeadLetter, TrayRefused> {
-        self.desk().ledger.letter_on(card)
+        self.tracker().ledger.letter_on(card)
     }
 
     fn loses_ack(&self, delivery: &Delivery) -> bool {
-        self.desk().ledger.loses_ack(delivery)
+        self.tracker().ledger.loses_ack(delivery)
     }
 }

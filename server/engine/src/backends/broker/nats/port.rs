@@ -31,15 +31,15 @@ impl Broker for NatsRun {
     }
 
     fn published_as(&self, place: Place, seq: u64) {
-        self.desk().ledger.published_as(place, seq);
+        self.tracker().ledger.published_as(place, seq);
     }
 
     fn publication(&self, place: Place) -> Option<u64> {
-        self.desk().ledger.publication(place)
+        self.tracker().ledger.publication(place)
     }
 
     fn prospect(&self, consumer: u64, now_us: u64) -> Prospect {
-        self.desk().ledger.prospect(consumer, now_us)
+        self.tracker().ledger.prospect(consumer, now_us)
     }
 
     fn take(&self, consumer: u64, now_us: u64) -> BoxFuture<'_, Result<Option<Taken>, PortError>> {
@@ -57,7 +57,7 @@ impl Broker for NatsRun {
 
     fn release<'a>(&'a self, delivery: &'a Delivery, now_us: u64) -> BoxFuture<'a, Result<(), PortError>> {
         Box::pin(async move {
-            if !self.desk().ledger.release(delivery, now_us) {
+            if !self.tracker().ledger.release(delivery, now_us) {
                 return Ok(());
             }
             self.settle(&[delivery.place], AckKind::Nak(None)).await
@@ -65,11 +65,11 @@ impl Broker for NatsRun {
     }
 
     fn lose(&self, delivery: &Delivery) -> u64 {
-        self.desk().ledger.lose_delivery(delivery.place)
+        self.tracker().ledger.lose_delivery(delivery.place)
     }
 
     fn double(&self, delivery: &Delivery, now_us: u64) {
-        self.desk().ledger.double_delivery(delivery.place, now_us);
+        self.tracker().ledger.double_delivery(delivery.place, now_us);
     }
 
     fn ack<'a>(&'a self, deliveries: &'a [Delivery]) -> BoxFuture<'a, Result<(), PortError>> {
@@ -77,11 +77,11 @@ impl Broker for NatsRun {
             // A message and its copy may be acknowledged together.
             let places: BTreeSet<Place> = deliveries.iter().map(|delivery| delivery.place).collect();
             // What somebody else has acknowledged is done at the server, and may still have a copy in the network.
-            let is_open = |place: &&Place| self.desk().ledger.ends_with_ack(**place);
+            let is_open = |place: &&Place| self.tracker().ledger.ends_with_ack(**place);
             let open: Vec<Place> = places.iter().filter(is_open).copied().collect();
             self.settle(&open, AckKind::Ack).await?;
-            let mut desk = self.desk();
-            places.into_iter().for_each(|place| desk.ledger.ack(place));
+            let mut tracker = self.tracker();
+            places.into_iter().for_each(|place| tracker.ledger.ack(place));
             Ok(())
         })
     }
@@ -94,7 +94,7 @@ impl Broker for NatsRun {
         reason: &'a str,
     ) -> BoxFuture<'a, Result<Option<DeadLetter>, PortError>> {
         Box::pin(async move {
-            let dead = self.desk().ledger.nack(delivery.place, again_us, reason);
+            let dead = self.tracker().ledger.nack(delivery.place, again_us, reason);
             match &dead {
                 Some(letter) => self.bury(letter).await?,
                 None => self.settle(&[delivery.place], AckKind::Nak(None)).await?,

@@ -17,7 +17,7 @@ use tokio::sync::Mutex as Turns;
 use tokio::time::Instant;
 
 use super::partition::Partition;
-use super::tracking::Desk;
+use super::tracking::Tracker;
 use super::{MARK, Nats, PREFIX};
 use crate::backends::broker::{DeadLetter, Delivery, MESSAGES_MAX, Place, Refused, Taken, Terms};
 use crate::backends::store::PortError;
@@ -40,7 +40,7 @@ pub struct NatsRun {
     partitions: Vec<Partition>,
     /// The ledger's order must be the stream's, so one is published at a time.
     publishing: Turns<()>,
-    desk: Mutex<Desk>,
+    tracker: Mutex<Tracker>,
 }
 
 impl NatsRun {
@@ -80,12 +80,12 @@ impl NatsRun {
             ack_wait,
             partitions,
             publishing: Turns::new(()),
-            desk: Mutex::new(Desk::new(terms)),
+            tracker: Mutex::new(Tracker::new(terms)),
         })
     }
 
-    pub(super) fn desk(&self) -> MutexGuard<'_, Desk> {
-        self.desk.lock().unwrap_or_else(PoisonError::into_inner)
+    pub(super) fn tracker(&self) -> MutexGuard<'_, Tracker> {
+        self.tracker.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Tries again until it succeeds, or NATS has been away for too long.
@@ -121,15 +121,15 @@ impl NatsRun {
         from_us: u64,
     ) -> Result<Place, Refused> {
         let _turn = self.publishing.lock().await;
-        let place = self.desk().ledger.next_place(partition).ok_or(Refused::Full)?;
+        let place = self.tracker().ledger.next_place(partition).ok_or(Refused::Full)?;
         // Within the window it goes out under its first id, and NATS drops it. When the window is over, run time decides,
         // which the clock of NATS knows nothing of.
-        let known = self.desk().known_at(&message.id, now_us);
+        let known = self.tracker().known_at(&message.id, now_us);
         let kept = self.send_to(place, known.unwrap_or(place), message).await.map_err(Refused::Lost)?;
         if known.is_some() && kept.duplicate {
             return Err(Refused::Known);
         }
-        self.desk().keep(message, place, kept.sequence, now_us, from_us);
+        self.tracker().keep(message, place, kept.sequence, now_us, from_us);
         Ok(place)
     }
 
@@ -141,7 +141,7 @@ impl NatsRun {
     }
 
     pub(super) async fn hand_out(&self, consumer: u64, now_us: u64) -> Result<Option<Taken>, PortError> {
-        let due = self.desk().ledger.take(consumer, now_us);
+        let due = self.tracker().ledger.take(consumer, now_us);
         match due {
             Some(Taken::Delivery(delivery)) => {
                 self.hand_over(delivery).await.map(|handed| handed.map(Taken::Delivery))
@@ -160,15 +160,15 @@ impl NatsRun {
         if delivery.copy {
             return Ok(Some(delivery));
         }
-        let is_open = || self.desk().ledger.ends_with_ack(delivery.place);
+        let is_open = || self.tracker().ledger.ends_with_ack(delivery.place);
         // What the hand dropped is taken from NATS and thrown away, so that it is NATS which hands it out again.
-        let dropped = self.desk().dropped.remove(&delivery.place).unwrap_or_default();
+        let dropped = self.tracker().dropped.remove(&delivery.place).unwrap_or_default();
         for _ in 0..dropped {
             self.fetch(delivery.place, is_open).await?;
         }
         let Some(handed) = self.fetch(delivery.place, is_open).await? else { return Ok(None) };
         delivery.message = read(&handed.payload)?;
-        self.desk().in_hand.insert(delivery.place, handed);
+        self.tracker().in_hand.insert(delivery.place, handed);
         Ok(Some(delivery))
     }
 
@@ -178,7 +178,7 @@ impl NatsRun {
         now_us: u64,
         at_most: u64,
     ) -> Result<Vec<Delivery>, PortError> {
-        let due = self.desk().ledger.take_behind(first.place, now_us, at_most);
+        let due = self.tracker().ledger.take_behind(first.place, now_us, at_most);
         let mut deliveries = Vec::with_capacity(due.len());
         for delivery in due {
             deliveries.extend(self.hand_over(delivery).await?);
@@ -198,7 +198,7 @@ impl NatsRun {
         loop {
             // Others who wait for this consumer may have been handed what is due here.
             let mut turn = partition.handed.lock().await;
-            if let Some(handed) = self.desk().aside.remove(&place) {
+            if let Some(handed) = self.tracker().aside.remove(&place) {
                 return Ok(Some(handed));
             }
             if !is_awaited() {
@@ -209,7 +209,7 @@ impl NatsRun {
             }
             match partition.next(&mut turn).await {
                 Ok(Some(handed)) => {
-                    let done = self.desk().lay_aside(handed)?;
+                    let done = self.tracker().lay_aside(handed)?;
                     if let Some(done) = done {
                         // A server that was killed may have forgotten that it was acknowledged, and hands out nothing else
                         // before it is. If this is lost as well, it comes again.
@@ -232,13 +232,16 @@ impl NatsRun {
         let is_ack = matches!(kind, AckKind::Ack);
         let mut replies = Vec::with_capacity(places.len());
         for place in places {
-            let latest = self.desk().give_up(place);
+            let latest = self.tracker().give_up(place);
             let handed = match latest {
                 Some(handed) => handed,
                 None if matches!(kind, AckKind::Nak(_)) => continue,
                 // Somebody else gave it back meanwhile, so NATS hands it out again, and would do so for ever.
                 None => {
-                    match self.fetch(*place, || !is_ack || self.desk().ledger.ends_with_ack(*place)).await? {
+                    match self
+                        .fetch(*place, || !is_ack || self.tracker().ledger.ends_with_ack(*place))
+                        .await?
+                    {
                         Some(handed) => handed,
                         None => continue,
                     }
@@ -263,15 +266,15 @@ impl NatsRun {
         let subject = format!("{}.dead", self.subject);
         let id = format!("{subject}.{}.{}", letter.place.partition, letter.place.offset);
         let kept = self.send(&subject, &id, &letter.message).await?;
-        self.desk().dead.insert(letter.place, kept.sequence);
+        self.tracker().dead.insert(letter.place, kept.sequence);
         self.settle(&[letter.place], AckKind::Term).await
     }
 
     /// The dead letters as NATS keeps them.
     pub(super) async fn read_dead_letters(&self) -> Result<Vec<DeadLetter>, PortError> {
-        let mut letters = self.desk().ledger.dead_letters();
+        let mut letters = self.tracker().ledger.dead_letters();
         for letter in &mut letters {
-            let sequence = self.desk().dead.get(&letter.place).copied().unwrap_or_default();
+            let sequence = self.tracker().dead.get(&letter.place).copied().unwrap_or_default();
             let kept = self.insist(|| self.stream.get_raw_message(sequence)).await?;
             letter.message = read(&kept.payload)?;
         }
@@ -281,15 +284,15 @@ impl NatsRun {
     pub(super) async fn publish_anew(&self, letter: &DeadLetter, now_us: u64) -> Result<Place, PortError> {
         let _turn = self.publishing.lock().await;
         let full = || PortError::Broken("the broker keeps no more messages".into());
-        let place = self.desk().ledger.next_place(letter.place.partition).ok_or_else(full)?;
+        let place = self.tracker().ledger.next_place(letter.place.partition).ok_or_else(full)?;
         let kept = self.send_to(place, place, &letter.message).await?;
-        let buried = self.desk().dead.remove(&letter.place);
+        let buried = self.tracker().dead.remove(&letter.place);
         if let Some(buried) = buried {
             self.insist(|| self.stream.delete_message(buried)).await?;
         }
-        let mut desk = self.desk();
-        desk.places.insert(kept.sequence, place);
-        desk.ledger.redrive(letter, place, now_us);
+        let mut tracker = self.tracker();
+        tracker.places.insert(kept.sequence, place);
+        tracker.ledger.redrive(letter, place, now_us);
         Ok(place)
     }
 
@@ -306,7 +309,7 @@ impl NatsRun {
     pub(super) async fn agree(&self) -> Result<(), PortError> {
         let until = Instant::now() + AWAY_MAX;
         loop {
-            let (told, known) = (self.unfinished().await?, self.desk().ledger.unfinished());
+            let (told, known) = (self.unfinished().await?, self.tracker().ledger.unfinished());
             if told == known {
                 return Ok(());
             }

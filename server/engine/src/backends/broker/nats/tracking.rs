@@ -9,7 +9,7 @@ use crate::backends::broker::ledger::Ledger;
 use crate::backends::broker::{Place, Terms};
 use crate::backends::store::PortError;
 
-pub(super) struct Desk {
+pub(super) struct Tracker {
     pub ledger: Ledger,
     /// By its number in the stream.
     pub places: HashMap<u64, Place>,
@@ -26,7 +26,7 @@ pub(super) struct Desk {
     has_window: bool,
 }
 
-impl Desk {
+impl Tracker {
     pub fn new(terms: Terms) -> Self {
         Self {
             ledger: Ledger::new(terms),

@@ -19,9 +19,9 @@ enum Form {
 
 /// What a connection has said before: at most one text for each table and form.
 #[derive(Debug, Default)]
-pub(super) struct Counting(Vec<(Form, Text, Text)>);
+pub(super) struct CounterSql(Vec<(Form, Text, Text)>);
 
-impl Counting {
+impl CounterSql {
     pub fn read(&mut self, row: &RowRef, locking: Locking) -> Sql {
         let by_name = locking == Locking::ByName;
         let text = self.text(Form::Read(discriminant(&locking)), row, |counters| {

@@ -8,12 +8,12 @@ use sqlx::postgres::{PgArguments, PgColumn, PgRow};
 use sqlx::query::Query;
 use sqlx::{Arguments, AssertSqlSafe, Column, ColumnIndex, Connection, PgConnection, Postgres, Row, Type};
 
-use super::counter_sql::Counting;
+use super::counter_sql::CounterSql;
 use super::errors::{lost, refused};
 use super::pool::Lent;
 use super::{required_lock, slot, sql};
 use crate::backends::store::counters::STOCK;
-use crate::backends::store::record_writes::Phrases;
+use crate::backends::store::record_writes::RecordWrites;
 use crate::backends::store::table::{KEY, Put, Table};
 use crate::backends::store::{
     Answer, Contents, Counters, Isolation, Layout, Locking, Need, OfSlot, PortError, Session, Statement,
@@ -28,13 +28,19 @@ pub(super) struct PostgresSession {
     connection: Lent,
     open: bool,
     slot: slot::Reader,
-    phrases: Phrases,
-    counting: Counting,
+    phrases: RecordWrites,
+    counting: CounterSql,
 }
 
 impl PostgresSession {
     pub(super) fn new(connection: Lent, slot: slot::Reader) -> Self {
-        Self { connection, open: false, slot, phrases: Phrases::default(), counting: Counting::default() }
+        Self {
+            connection,
+            open: false,
+            slot,
+            phrases: RecordWrites::default(),
+            counting: CounterSql::default(),
+        }
     }
 
     async fn ask(&mut self, statement: &Statement) -> Result<Answer, PortError> {

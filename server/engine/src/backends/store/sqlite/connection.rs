@@ -14,7 +14,7 @@ use rusqlite::types::{ToSqlOutput, ValueRef};
 use rusqlite::{Connection, Error, OpenFlags, Result, ffi};
 use tokio::task::yield_now;
 
-use super::write_lock::Door;
+use super::write_lock::WriteLock;
 use crate::backends::store::PortError;
 
 /// So many statements of a connection stay prepared; no strategy has more.
@@ -28,13 +28,13 @@ pub(super) struct Link {
     has_lock: AtomicBool,
 }
 
-/// Whose connection it is, and the file's door. The lab itself counts behind all actors.
+/// Whose connection it is, and the file's write lock. The lab itself counts behind all actors.
 #[derive(Debug, Clone)]
 pub(super) struct Place {
     /// The actor's number.
     pub actor: usize,
     /// The same for all connections to a file.
-    pub door: Arc<Door>,
+    pub write_lock: Arc<WriteLock>,
 }
 
 /// A row, with the names of its columns.
@@ -96,9 +96,9 @@ impl Link {
         if !may_wait || self.patience.is_zero() || !found.as_ref().is_err_and(is_busy) {
             return found;
         }
-        let (begun, _in_line) = (Instant::now(), self.place.door.queue(self.place.actor));
+        let (begun, _in_line) = (Instant::now(), self.place.write_lock.queue(self.place.actor));
         loop {
-            self.place.door.wait().await;
+            self.place.write_lock.wait().await;
             let found = self.ask(sql);
             if !found.as_ref().is_err_and(is_busy) || begun.elapsed() >= self.patience {
                 return found;
@@ -112,7 +112,7 @@ impl Link {
         // Whoever only waited had nothing to let go of.
         if connection.is_autocommit() && !found.as_ref().is_err_and(is_busy) {
             self.has_lock.store(false, Ordering::Relaxed);
-            self.place.door.leave(self.place.actor);
+            self.place.write_lock.leave(self.place.actor);
         }
         found
     }
@@ -120,7 +120,7 @@ impl Link {
     /// Its open transaction has the write lock.
     pub fn took_lock(&self) {
         self.has_lock.store(true, Ordering::Relaxed);
-        self.place.door.enter(self.place.actor);
+        self.place.write_lock.enter(self.place.actor);
     }
 }
 
@@ -130,7 +130,7 @@ impl Drop for Link {
         let connection = self.connection.get_mut().unwrap_or_else(PoisonError::into_inner);
         if !connection.is_autocommit() {
             let _ = connection.execute_batch("rollback");
-            self.place.door.leave(self.place.actor);
+            self.place.write_lock.leave(self.place.actor);
         }
     }
 }

@@ -7,7 +7,7 @@ use rusqlite::ffi;
 use super::connection::{Link, Row};
 use super::sql;
 use crate::backends::store::counters::STOCK;
-use crate::backends::store::record_writes::Phrases;
+use crate::backends::store::record_writes::RecordWrites;
 use crate::backends::store::table::{KEY, Put, Table};
 use crate::backends::store::{
     Answer, Counters, Isolation, Locking, Need, PortError, Session, Statement, counter_sql, record_sql,
@@ -24,12 +24,12 @@ pub(super) struct SqliteSession {
     open: bool,
     /// Whether the open transaction has read: then it holds a snapshot, and SQLite never lets it wait.
     has_read: bool,
-    phrases: Phrases,
+    phrases: RecordWrites,
 }
 
 impl SqliteSession {
     pub(super) fn new(link: Link, shares_cache: bool) -> Self {
-        Self { link, shares_cache, open: false, has_read: false, phrases: Phrases::default() }
+        Self { link, shares_cache, open: false, has_read: false, phrases: RecordWrites::default() }
     }
 
     async fn ask(&mut self, statement: &Statement) -> Result<Answer, PortError> {

@@ -17,7 +17,7 @@ const LOOK_AT_HOLDER_AGAIN: Duration = Duration::from_millis(100);
 
 /// Shared by all connections to a file.
 #[derive(Debug, Default)]
-pub(super) struct Door {
+pub(super) struct WriteLock {
     freed: Notify,
     inside: Mutex<Inside>,
 }
@@ -29,7 +29,7 @@ struct Inside {
     waiting: BTreeMap<usize, Instant>,
 }
 
-impl Door {
+impl WriteLock {
     fn lock(&self) -> MutexGuard<'_, Inside> {
         self.inside.lock().unwrap_or_else(PoisonError::into_inner)
     }
@@ -57,26 +57,26 @@ impl Door {
     /// From now on an actor waits, until nobody has what this returns.
     pub fn queue(&self, actor: usize) -> InLine<'_> {
         self.lock().waiting.insert(actor, Instant::now());
-        InLine { door: self, actor }
+        InLine { write_lock: self, actor }
     }
 }
 
 /// Somebody who waits.
 pub(super) struct InLine<'a> {
-    door: &'a Door,
+    write_lock: &'a WriteLock,
     actor: usize,
 }
 
 impl Drop for InLine<'_> {
     fn drop(&mut self) {
-        self.door.lock().waiting.remove(&self.actor);
+        self.write_lock.lock().waiting.remove(&self.actor);
     }
 }
 
 /// Sees who waits for whom in a live run.
-pub(super) struct DoorWatch(pub Arc<Door>);
+pub(super) struct WriteLockWatch(pub Arc<WriteLock>);
 
-impl LockWatch for DoorWatch {
+impl LockWatch for WriteLockWatch {
     fn waiting(&mut self) -> BoxFuture<'_, Result<Vec<Waiting>, PortError>> {
         let inside = self.0.lock();
         let for_us = |since: &Instant| u64::try_from(since.elapsed().as_micros()).unwrap_or(u64::MAX);
