@@ -1,5 +1,7 @@
-//! How many messages a second go from publish to deliver to apply to acknowledge, live, every step written down with its
-//! SQL and judged; and, through NATS, beside a bare loop of its client that does nothing else. `through-brokers.sh` runs it.
+//! Measures messages per second from publish to acknowledgement in a live run.
+//!
+//! Every step is recorded with its SQL and checked. On NATS, a bare client loop is measured for comparison.
+//! `through-brokers.sh` runs it.
 //!
 //! broker STORE BROKER MESSAGES PARTITIONS TOGETHER   a run of the lab: STORE sqlite or postgres, BROKER embedded or nats; as
 //!                                                    many consumers as partitions, who take so many messages at once

@@ -1,4 +1,4 @@
-//! How fast the checks read a journal, and whether ten times as many entries take ten times as long.
+//! Measures how fast the checks read a journal, and whether their time grows linearly.
 //!
 //! checks [ENTRIES]   real runs with about so many entries and with a tenth of them; each journal is judged page by page, as
 //!                    the program does: while the run writes it down, or from its file

@@ -1,5 +1,6 @@
-//! How fast our services fill an outbox on PostgreSQL, how fast our relays empty it, and how soon after a commit they
-//! publish; live, every step written down with its SQL. `against-queues.sh` runs it beside its rivals.
+//! Measures how fast services fill an outbox on PostgreSQL, how fast relays drain it, and the delay between the two.
+//!
+//! The run is live, and every step is recorded with its SQL. `against-queues.sh` compares it with other queues.
 //!
 //! drain STRATEGY ROWS [SENT]   empties so many rows, behind so many that were sent long ago: rows per second; relays that
 //!                              compete are two

@@ -1,4 +1,6 @@
-//! The journal's one writer against eight connections that each write for themselves; round by round, same file layout.
+//! Compares the journal's single writer with eight connections that each write for themselves.
+//!
+//! Both use the same file layout and take turns round by round.
 //!
 //! Both sides keep the same rows with the same settings, one entry to a commit's request, written as JSON and compressed
 //! by whoever asks. Ours come through [`Journal`], as a run's entries do, and count when the feed tells them: with writers

@@ -1,5 +1,7 @@
-//! Purchases with recording off: the lab's driver, runtime, allocator and SQL, and nothing else. The lab has no such switch, because
-//! its verdict comes from the journal. `against-pgbench.sh` runs this on the tables of `rival.sql`.
+//! Measures purchases without recording, using the same driver, runtime, allocator and SQL as a run.
+//!
+//! A run cannot turn recording off, because its verdict comes from the journal. `against-pgbench.sh` runs this on the
+//! tables of `rival.sql`.
 //!
 //! unrecorded URL STRATEGY PRODUCTS BUYERS EACH   prints purchases per second
 

@@ -1,4 +1,4 @@
-//! The bench: all that an actor may touch. Each call is a step: it asks for its turn, runs, and is written down.
+//! Provides the steps that an actor can take; each waits for its turn, runs, and is recorded.
 
 mod accounts;
 mod batch;

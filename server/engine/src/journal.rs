@@ -1,4 +1,4 @@
-//! The journal: entries are kept first, then told.
+//! Stores the entries of all runs, and publishes them after they are committed.
 //!
 //! One writer owns the file and commits in groups: whatever has queued up while the last commit was written goes
 //! into the next one, whichever run it belongs to. An entry reaches a feed only after its commit.

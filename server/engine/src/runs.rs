@@ -1,4 +1,4 @@
-//! The keeper of runs: takes specs, gives each run its engines when its turn comes, and knows where each stands.
+//! Admits runs, gives each its backends when a slot is free, and tracks its state.
 
 mod admission;
 mod cleanup;

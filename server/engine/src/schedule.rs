@@ -1,4 +1,4 @@
-//! The schedule: who moves next.
+//! Decides which actor moves next.
 //!
 //! In a scheduled run every actor parks before each step. The [`director`] picks one, lets it take its step, waits
 //! until the engine has settled, writes what was answered in one fixed order, and picks again. Time is virtual:

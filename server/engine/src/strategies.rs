@@ -1,5 +1,4 @@
-//! The strategies: how one operation or delivery is made safe, or is not. One file each, one line each in the registry
-//! of its scenario.
+//! Defines what a strategy is, and lists the strategies of all scenarios.
 //!
 //! A strategy sees the bench and the words of `lab`, nothing else: no SQL, no driver, no task, no other strategy.
 

@@ -1,4 +1,4 @@
-//! An account: its charges, and the answers that are kept for idempotency keys.
+//! Stores one account's charges and the responses saved for its idempotency keys.
 
 use std::collections::HashMap;
 

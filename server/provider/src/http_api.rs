@@ -1,4 +1,4 @@
-//! The api: HTTP requests in, answers out.
+//! Handles the payment provider's HTTP requests.
 
 use std::collections::HashMap;
 use std::io;

@@ -1,4 +1,4 @@
-//! A payment provider: an HTTP service of our own on loopback, which a run's consumers call as they would a stranger's.
+//! A simulated payment provider that a run's consumers call over HTTP on loopback.
 //!
 //! It charges, keeps an answer for each `Idempotency-Key` for as long as the account says, and shows its ledger. It
 //! knows nothing of runs, labs or strategies: whoever opens an account has a ledger of his own. Its clock is the time

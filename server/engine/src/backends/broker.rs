@@ -1,4 +1,4 @@
-//! The broker port: what a run may ask of a message broker. It delivers at least once.
+//! Defines the interface of a message broker with at-least-once delivery.
 //!
 //! A message is handed out under a lease. Acknowledged, it is never handed out again; given back, it comes again after
 //! a while; unacknowledged when the lease runs out, it comes again too. What was handed out too often goes to the

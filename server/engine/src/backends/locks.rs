@@ -1,4 +1,4 @@
-//! The lock port: a service outside the database that grants a name to one client at a time.
+//! Defines the interface of a lock service, which grants a name to one client at a time.
 //!
 //! The lease table needs no port of its own: it is a row in the run's database. Whatever stands behind
 //! this port has a clock of its own, so a scheduled run can decide who asks when, and not how long an answer takes.

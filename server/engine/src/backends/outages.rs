@@ -1,4 +1,4 @@
-//! A run's outages: what is down now, what the spec has decided for later, and how each begins and ends.
+//! Plans, begins and ends a run's outages.
 //!
 //! The database is cut for real, between the actors and the server; the broker by the simulated network before it, and a
 //! node of the lock service by its simulated links to the others. In a scheduled run the director begins and lifts each at its run time, and a stall is its doing too: it lets no

@@ -1,4 +1,4 @@
-//! A run's account at the payment provider: the port, and its client over HTTP.
+//! Calls the payment provider over HTTP, with one account for each run.
 //!
 //! Each call has a connection and a task of its own. Whoever drops a call breaks its connection off, as a dying process
 //! does; what the provider did with the request by then stays done.

@@ -1,4 +1,4 @@
-//! The store port: what an actor may ask of a database, and what comes back.
+//! Defines the interface of a database: the statements that an actor can run, and their results.
 //!
 //! Statements are data, so that the trace shows what ran and the contract suite can ask every adapter the same
 //! questions. Only the adapters below know SQL, a dialect or a driver's error.

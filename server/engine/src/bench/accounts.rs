@@ -1,4 +1,4 @@
-//! The words for accounts: transfers, and the rows that they read and change.
+//! Steps that read and change account rows for a transfer.
 
 use std::collections::BTreeMap;
 

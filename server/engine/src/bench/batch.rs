@@ -1,4 +1,4 @@
-//! The words for messages that a consumer takes at once: handled in one transaction, acknowledged together.
+//! Steps that handle a batch of messages in one transaction and acknowledge them together.
 //!
 //! A commit and an acknowledgement cost more than most writes, so many consumers take a batch. What they risk is the batch:
 //! whoever dies before its acknowledgement is handed all of it again.

@@ -1,5 +1,4 @@
-//! The words for events that come too early: the view is advanced one version at a time, and what cannot be applied yet
-//! waits in a table.
+//! Steps that buffer early events in a table and apply them to the view in version order.
 
 use lab::event::{Effect, Message, Record, RowRef, Value};
 use lab::names::{BUFFER, VIEW};

@@ -1,4 +1,4 @@
-//! The words for charging: a row in the ledger, a row for each payment, or a call to the provider.
+//! Steps that charge a payment, in the database or by a call to the payment provider.
 //!
 //! A call is two steps. The first sends the request; when it is over in a scheduled run, the provider has served it.
 //! The second takes the answer. Whoever dies between them breaks the connection off, and what was charged is charged.

@@ -1,4 +1,4 @@
-//! What a run's journal tells so far, and who must be heard first.
+//! Keeps the entries of a live run in causal order.
 //!
 //! In a live run answers overtake each other: whoever waited for a commit is often heard before whoever committed. Written down
 //! as they come, a lock would seem to have two holders, and a write would stand before the one that it replaced. So an actor

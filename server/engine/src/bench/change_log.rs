@@ -1,4 +1,4 @@
-//! The words for the database's log: a slot in it, what was committed behind the slot, and how the slot moves on.
+//! Steps that read committed changes from a replication slot and advance it.
 
 use lab::event::{Event, Message, Record, RowRef};
 use lab::names::OUTBOX;

@@ -1,4 +1,4 @@
-//! The words for a checkout: three services, each with a table and a transaction of its own, and the coordinator's log.
+//! Steps of a checkout saga: calls to three services with separate transactions, and the coordinator's log.
 //!
 //! Every call carries the order's id as its key, so that asking again is the same as having asked. A cancelled row stays:
 //! it is the tombstone that refuses a step which arrives late.

@@ -1,4 +1,4 @@
-//! The words for commands: a buyer sends what it wants to whoever writes for its product, and waits for the answer.
+//! Steps that send a purchase as a command to its product's single writer and wait for the reply.
 //!
 //! The answer goes straight back to the buyer, together with the acknowledgement. No network trouble is simulated there.
 

@@ -1,4 +1,4 @@
-//! What an actor is given when it sits down at its bench.
+//! Defines what an actor receives from its run when it starts.
 
 use std::sync::Arc;
 

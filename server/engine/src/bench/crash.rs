@@ -1,6 +1,7 @@
-//! Crashes: the actor's process dies between two steps and starts again from what is stored; or its machine is gone for a
-//! while, and a database that only hears nothing of it keeps its locks meanwhile. Standstills: it stops, goes on, and knows
-//! nothing of it.
+//! Injects process crashes and pauses before an actor's steps.
+//!
+//! A crashed process restarts from stored state. If its machine disappears, a database that does not notice keeps its
+//! locks meanwhile. A paused process continues without knowing that it was paused.
 
 use lab::event::Event;
 use lab::names::RELAY;

@@ -1,4 +1,4 @@
-//! The words for a purchase that the spec puts together, where a strategy leaves the choice to it.
+//! Reads the parameters of a purchase that the user puts together.
 
 use super::Tools;
 

@@ -1,4 +1,4 @@
-//! The words for remembering what was handled: in the process's own memory, or in the inbox; and for forgetting.
+//! Steps that remember handled messages, in memory or in the inbox table, and expire them.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,4 @@
-//! Asking the engine: until it has an answer, whoever has to wait meanwhile.
+//! Runs a statement on the database, and repeats it after a wait for a lock.
 
 use lab::event::{Refusal, Sql};
 

@@ -1,4 +1,4 @@
-//! Why a strategy cannot go on.
+//! Defines the errors that stop a strategy.
 
 use lab::event::Refusal;
 

@@ -1,4 +1,4 @@
-//! The words for leases and fences: a lock service grants for a time, and a row remembers the highest token.
+//! Steps that acquire and release leases and check fencing tokens.
 //!
 //! The lease table is one row for each name. Whoever asks writes himself into it, in one statement that does nothing
 //! while an earlier lease has not run out; the engine raises the token with every grant.

@@ -1,4 +1,4 @@
-//! The words for messages: publish, receive, acknowledge, give back, redrive.
+//! Steps that publish, receive, acknowledge, reject and forward messages.
 
 use std::sync::Arc;
 

@@ -1,4 +1,4 @@
-//! The words for notifications: a database wakes whoever listens, and forgets those who do not.
+//! Steps that send and wait for database notifications.
 
 use lab::event::Event;
 

@@ -1,4 +1,4 @@
-//! The end of an operation, whatever became of it.
+//! Tracks the current operation, and records its start and its outcome.
 
 use lab::event::{Event, Outcome, RowRef, Text};
 

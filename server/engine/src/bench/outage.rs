@@ -1,4 +1,4 @@
-//! What an outage of the database does to an actor: its connection breaks, and it gets a new one when it can.
+//! Handles an actor's lost database connection and reconnects with backoff.
 
 use std::sync::Arc;
 

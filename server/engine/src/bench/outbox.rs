@@ -1,4 +1,4 @@
-//! The words for orders and the outbox: write what happened, put it into the outbox, take what waits, send it.
+//! Steps that write orders with their outbox rows, and relay those rows to the broker.
 
 use lab::event::{Effect, Event, Marked, Message, Record, RowRef, Text, Value};
 use lab::names::{EVENT, ORDERS, OUTBOX, PARKED, PREVIOUS_EVENT, REVISION, SENT, WAITS};

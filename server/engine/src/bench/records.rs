@@ -1,4 +1,4 @@
-//! The words for records: the view, the shipments.
+//! Steps that read and write records, such as the view and the shipments.
 
 use lab::event::{Effect, Event, Fields, Message, Record, RowRef, Value};
 use lab::names::{EVENT, PROGRESS, REVISION, SHIPMENTS, VIEW};

@@ -1,4 +1,4 @@
-//! What an operator needs who sends dead letters again.
+//! Steps with which an operator republishes dead letters.
 
 use std::sync::Arc;
 

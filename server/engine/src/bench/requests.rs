@@ -1,5 +1,4 @@
-//! The words for requests: a customer asks a service, and asks again when no answer comes; a service takes a request up,
-//! looks whether it knows it, and answers.
+//! Steps for requests from customers to services, with retries and idempotency keys.
 //!
 //! Requests and answers go from task to task within this process. What the network does to them is simulated: an answer
 //! may be lost, and then the customer does not know whether it was served. Requests wait in a queue of each service that

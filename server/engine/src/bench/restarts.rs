@@ -1,4 +1,4 @@
-//! One life of an actor's process, from its start to its crash, and whether it only repeats those before it.
+//! Tracks a process from start to crash, to detect crash loops.
 
 use lab::event::{Event, Text};
 

@@ -1,4 +1,4 @@
-//! The words for plain rows: read by a condition, set, inserted. What a transaction of the anomalies is written in.
+//! Tracks an actor's reads of rows, and provides the plain row steps that the anomalies use.
 
 use hashbrown::HashMap;
 use lab::event::{CounterRow, Event, RowRef};

@@ -1,4 +1,4 @@
-//! From which line of a strategy each step is taken.
+//! Records which line of a strategy's file takes each step.
 //!
 //! An `async fn` cannot know its caller. So the tools lie behind a dereference, which can: the compiler itself says where
 //! `bench.read(..)` stands, and no strategy has to.

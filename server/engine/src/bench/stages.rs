@@ -1,4 +1,4 @@
-//! The words for stages that are chosen one by one, where a strategy leaves the choice to the spec.
+//! Reads the parameters that choose the protection of each stage of the shop.
 
 use super::Tools;
 

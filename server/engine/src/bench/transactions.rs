@@ -1,4 +1,4 @@
-//! The words that strategies are written in.
+//! Steps that begin and end transactions, read and write counter rows, and retry.
 
 use lab::event::{Basis, Counter, Event, Lock, RowRef, Sale};
 use smol_str::format_smolstr;

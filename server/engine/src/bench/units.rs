@@ -1,4 +1,4 @@
-//! The words for units: where each unit that can be sold is a row of its own.
+//! Steps for stock in which each unit is a row of its own.
 
 use lab::event::{Event, RowRef, Text};
 

@@ -1,4 +1,4 @@
-//! The catalog, filled from the registries.
+//! Builds the catalog from the registries.
 
 use lab::catalog::{Catalog, Design, EngineCard, Knob, LabCard, PromiseValue, ScenarioCard, StrategyCard};
 use lab::checks;

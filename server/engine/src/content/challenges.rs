@@ -1,4 +1,4 @@
-//! The challenges: what a reader may try to break or to keep whole, in teaching order. One file for each lab.
+//! Lists the challenges in teaching order, with one file for each lab.
 //!
 //! Each is about one cell of the promise table, on SQLite, that breaks. The cell's witness gives the situation; what the
 //! reader is to find is taken out of it.

@@ -1,4 +1,4 @@
-//! The designs that a matrix of crash points sets side by side: strategies, with the knobs that make the difference.
+//! Lists the designs that the crash matrix compares, each a strategy with its parameters.
 
 use lab::catalog::Design;
 

@@ -1,4 +1,4 @@
-//! The lessons, in teaching order. One file for each.
+//! Lists the lessons in teaching order, each in a file named after its address.
 //!
 //! Each part has a run, on the engines that everybody has unless it is about another one, and answers of which the run shows one to be true. What is said
 //! afterwards rests on facts that stand beside it; a test holds that the run shows them.

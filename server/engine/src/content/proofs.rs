@@ -1,5 +1,4 @@
-//! The proofs on file: what `interleave prove` wrote, compiled in, so that what the page says of a promise is what was
-//! really run.
+//! Loads the results of `interleave prove`, which are compiled in and shown with each guarantee.
 
 use lab::catalog::{PromiseValue, ScenarioCard, StrategyCard};
 use lab::proof::{NOT_PROVEN, Proofs};

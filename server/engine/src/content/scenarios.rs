@@ -1,4 +1,4 @@
-//! The scenarios: situations that go wrong. One file each, one line each in the registry below.
+//! Defines what a scenario is, and lists all scenarios.
 //!
 //! A scenario says which rows there are, who acts, what each is asked to do, and which invariants are judged. It
 //! never names a strategy.

@@ -1,4 +1,4 @@
-//! A chunk: consecutive entries of one run, a line of JSON each; compressed in the file.
+//! Encodes consecutive entries of one run as compressed JSON Lines.
 //!
 //! JSON, so that a journal can be read without this program; compressed, because entries repeat themselves. An entry
 //! is written as text once, and that text is what is kept, what every feed passes on, and what is read back.

@@ -1,4 +1,4 @@
-//! The clock of a run. In a live run it is the real one, until a hand stops it or lets it go faster.
+//! Keeps run time, which in a live run follows real time unless the user pauses it or speeds it up.
 //!
 //! Leases, time-outs and waits follow the run time, so they stand still with it, and come sooner when it goes faster. What is
 //! with an engine is answered all the same, and what has a clock of its own goes on: NATS, ZooKeeper, and SQLite, which turns away

@@ -1,4 +1,4 @@
-//! One subscriber's view of a run: replayed from where it stands, then live; no gap, no repeat.
+//! Streams a run's entries to one subscriber, first stored and then live, without gaps or repeats.
 
 use std::sync::Arc;
 

@@ -1,4 +1,4 @@
-//! The journal's file as its one writer sees it: what stands in it, and how it comes there.
+//! Reads and writes the journal's SQLite file for the writer.
 //!
 //! The writer has a thread of its own, so it speaks to SQLite without going through a driver's thread: the way there and
 //! back costs more than what is written.

@@ -1,4 +1,4 @@
-//! Whether the journal's file is whole, before anything is read from it or written to it.
+//! Checks the journal's file for damage before it is used.
 //!
 //! SQLite notices a file that was cut only when it comes to a page that is missing, which may be after the server has
 //! taken runs that it then cannot keep. The file's head says how long it must be; while a write-ahead log lies beside

@@ -1,5 +1,6 @@
-//! Runs that are over though the file does not say so, because it could not be written: it is made up for as soon as the
-//! file takes something again, and until then whoever asks is told all the same.
+//! Remembers runs whose end could not be written to the file.
+//!
+//! They are reported as ended meanwhile, and are written as soon as the file accepts writes again.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};

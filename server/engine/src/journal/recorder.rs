@@ -1,4 +1,4 @@
-//! The one place that orders: a draft comes in, an entry with its seq goes out.
+//! Gives each entry of a run its sequence number and queues it for the journal.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};

@@ -1,4 +1,4 @@
-//! What an earlier process left unfinished: each such run gets its last two entries, and is marked.
+//! Adds an interruption and a verdict to each run that an earlier process left unfinished.
 //!
 //! Every entry that was told had been kept before, so nothing that anybody saw is missing. What the engine did
 //! between the last entry and the end of the process is unknown, and the verdict judges what is there.

@@ -1,4 +1,4 @@
-//! Room on the disk that is held back, so that runs can be forgotten when the disk is full.
+//! Reserves disk space, so that runs can still be deleted when the disk is full.
 //!
 //! To forget takes room before it gives any: SQLite writes in its log what it removes, and a log that is full begins anew
 //! only after it was brought into the journal's file, which may have to grow for that. So another file lies beside it, which

@@ -1,4 +1,4 @@
-//! The latest chunks of a run that goes on, for the feeds that keep up.
+//! Keeps the latest chunks of an active run in memory for its feeds.
 
 use std::collections::VecDeque;
 use std::sync::{Arc, Mutex, PoisonError};

@@ -1,4 +1,4 @@
-//! The tails of all runs that go on.
+//! Maps each active run to its in-memory tail.
 
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex, PoisonError};

@@ -1,4 +1,4 @@
-//! A journal whose disk is full, and one whose file was cut.
+//! Tests the journal on a full disk and with a truncated file.
 
 use std::path::PathBuf;
 

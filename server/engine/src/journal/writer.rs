@@ -1,4 +1,4 @@
-//! The one writer of the journal's file.
+//! Runs the single thread that writes the journal's file.
 
 use std::sync::Arc;
 use std::thread;

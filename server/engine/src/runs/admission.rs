@@ -1,4 +1,4 @@
-//! Which runs are taken, and which of them wait for a turn.
+//! Decides whether a run is started, queued or refused.
 
 use std::collections::HashMap;
 use std::sync::{MutexGuard, PoisonError};

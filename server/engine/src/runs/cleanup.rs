@@ -1,4 +1,4 @@
-//! What dead runs left at a server.
+//! Removes what killed runs left on a database server.
 
 use std::sync::Arc;
 use std::time::Duration;

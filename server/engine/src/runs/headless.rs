@@ -1,4 +1,4 @@
-//! Runs that nobody keeps: their entries are handed to whoever asked.
+//! Executes runs that are not stored, and returns their entries to the caller.
 
 use std::sync::Arc;
 

@@ -1,4 +1,4 @@
-//! The user's hand at the runs that go on: offers out, moves in.
+//! Passes the available steps of an active run to the user, and the user's choices back.
 
 use std::collections::VecDeque;
 use std::sync::PoisonError;

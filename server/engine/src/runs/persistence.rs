@@ -1,4 +1,4 @@
-//! A run's entries on their way from its recorder to the journal, in batches that grow with its rate.
+//! Moves a run's entries from its recorder to the journal, in batches that grow with their rate.
 
 use std::time::Duration;
 

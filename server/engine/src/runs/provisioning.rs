@@ -1,4 +1,4 @@
-//! Where runs get their databases from.
+//! Provides each run with its database and other backends.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;

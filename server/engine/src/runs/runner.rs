@@ -1,4 +1,4 @@
-//! One run, from its spec to its verdict.
+//! Executes one run from its spec to its verdict.
 
 pub(crate) mod header;
 mod messages;

@@ -1,5 +1,7 @@
-//! Turns: how many runs go on at the same time. Those that people watch or move wait for people most of the time, and a room
-//! full of them must not wait for one another; those that go as fast as they can would share the processor.
+//! Limits how many runs execute at the same time.
+//!
+//! Runs that people watch or step are mostly idle, so a class can have many at once. Runs at full speed compete for the
+//! processor.
 
 use std::sync::Arc;
 

@@ -1,5 +1,4 @@
-//! Whether a spec that is well-formed can be carried out: its strategy means something on its engine, and whoever is to meet
-//! with trouble takes part.
+//! Checks that a well-formed spec can run: its strategy suits its backends, and its faults target actors that exist.
 
 use lab::catalog::{Catalog, Promise, PromiseValue};
 use lab::spec::{EVENT, Fault, Spec};

@@ -1,4 +1,4 @@
-//! Where each actor of a scheduled run stands.
+//! Describes the state of each actor in a scheduled run.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,4 @@
-//! Who picks the next mover: the seed, a list, or the user's hand.
+//! Picks the next actor by the seed, a recorded list or the user's choice.
 
 use std::collections::{HashMap, VecDeque};
 

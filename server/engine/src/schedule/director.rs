@@ -1,4 +1,4 @@
-//! The director: lets one actor move at a time.
+//! Implements the scheduler, which lets one actor move at a time.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;

@@ -1,4 +1,4 @@
-//! Between the user's hand and the director: offers go one way, moves the other.
+//! Carries offers from the scheduler to the user, and the user's choices back.
 
 use std::collections::VecDeque;
 use std::sync::{Arc, Mutex, PoisonError};

@@ -1,5 +1,6 @@
-//! Who waits in a live run: a look at the engine every now and then, so that the stage can show waits while they
-//! last. What nobody looked at in time is not told; a live run's waits are a sample and not a count.
+//! Samples the lock waits of a live run, so that the page can show them while they last.
+//!
+//! A wait that ends between two samples is not recorded.
 
 mod crashes;
 mod loads;

@@ -1,4 +1,4 @@
-//! Who holds which lock, as far as that can be known without asking the engine, and who would wait in one line for it.
+//! Tracks which actor holds which lock, as far as that is known without asking the database.
 //!
 //! Who looks for any unit of a product names the product, because nobody knows before which unit it will meet. It may
 //! be one for which somebody else waits by its own name.

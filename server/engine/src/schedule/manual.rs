@@ -1,4 +1,4 @@
-//! The user's hand at a scheduled run: when the director waits for it, what it offers, and what a move does.
+//! Implements manual mode: when the scheduler waits for the user, what it offers, and what a choice does.
 //!
 //! A hand decides nothing but who moves next: whatever it chose is a choice like any other, and the journal gives it
 //! back as one. In a run that is not by hand it may only stop and go on, because that run's order follows from its

@@ -1,4 +1,4 @@
-//! What actors tell the director. Each is answered when the director is ready for that actor to go on.
+//! Defines the messages that actors send to the scheduler, which replies when the actor may continue.
 
 use lab::event::{RowRef, Text};
 use tokio::sync::oneshot;

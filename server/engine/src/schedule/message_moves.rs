@@ -1,4 +1,4 @@
-//! The tray as the director sees it: moves on messages are choices like any other, made by the network.
+//! Schedules actions on in-flight messages as choices made by the network.
 //!
 //! A move on the tray costs no time. When nobody could go on but for what the hand holds, a run by hand asks the hand,
 //! and any other lets everything go: in the end the network is whole again. So it is when nobody is asked any more and another

@@ -1,4 +1,4 @@
-//! Outages in a scheduled run: they begin and end at decided moments of run time, before decided steps, and where a list says so.
+//! Begins and ends outages in a scheduled run: at set times, before set steps, or by a recorded choice.
 
 use lab::event::{Manner, Port};
 use lab::hand::{BY_HAND_OUTAGE_S_MAX, CutMove};

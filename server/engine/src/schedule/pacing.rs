@@ -1,4 +1,4 @@
-//! The tempo: for how long the eye is given what a move brought, before the next one comes.
+//! Delays the steps of a scheduled run so that a viewer can follow them.
 //!
 //! It decides nothing: time in the run is virtual, and the order of moves is the schedule's.
 

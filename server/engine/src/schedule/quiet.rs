@@ -1,4 +1,4 @@
-//! Who rests in a live run, so that whoever waits for work learns when none can come any more.
+//! Detects when all actors of a live run are idle, so that those waiting for work can stop.
 
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;

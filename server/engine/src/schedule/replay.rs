@@ -1,4 +1,4 @@
-//! How a recorded choice fits the step at which its actor stands.
+//! Matches a recorded choice to the step at which its actor is waiting.
 //!
 //! A list that was recorded names every step, and then each choice is the step that comes. A list that somebody wrote, or
 //! that comes from another strategy, knows some steps only: between them the actor takes what its strategy puts there, such

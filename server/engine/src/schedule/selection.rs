@@ -1,4 +1,4 @@
-//! How the next mover is found: by the hand where it is waited for, else by the list or the seed.
+//! Selects the next step: from the user in manual mode, otherwise from the list or the seed.
 
 use lab::event::Event;
 use lab::hand::{CutMove, NETWORK};

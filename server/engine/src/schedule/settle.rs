@@ -1,4 +1,4 @@
-//! Settling: after each move every statement in the engine has either been answered, or is seen waiting for a lock.
+//! Waits after each step until every statement has returned or is seen waiting for a lock.
 //!
 //! Answers are then written in one order, whatever order they came in: the mover's first, then by actor number. A
 //! wait counts only when it has lasted longer than the engine's deadlock time-out, so that a deadlock's victim is

@@ -1,4 +1,4 @@
-//! A wait for a lock that has a time-out.
+//! Schedules lock waits that have a timeout.
 //!
 //! The engine counts real time, and a scheduled run has virtual time: inside the engine, the pace would decide who is refused.
 //! So the statement stays at the gate while somebody holds the lock. It goes in when the lock is free, and has it; or when its

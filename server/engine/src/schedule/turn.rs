@@ -1,4 +1,4 @@
-//! How an actor gets its turn: at once in a live run, from the director in a scheduled one.
+//! Gives an actor its turn: at once in a live run, and through the scheduler otherwise.
 //!
 //! A strategy never sees this; a new kind of schedule needs no change to any strategy.
 

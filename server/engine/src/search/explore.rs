@@ -1,5 +1,4 @@
-//! Every order of steps, carried out: a hand of ours moves one run after another, and where more than one actor may move it
-//! comes back for the others in a run of its own.
+//! Explores every interleaving of a spec by replaying it once for each alternative choice.
 
 use std::collections::VecDeque;
 

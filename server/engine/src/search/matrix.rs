@@ -1,5 +1,4 @@
-//! The matrix of crash points, carried out: a calm run says which steps there are, and then each of them is the place of
-//! a crash in a real run of its own.
+//! Runs the crash matrix: one run without faults lists the steps, then one run crashes before each.
 
 use futures::stream;
 use futures::{StreamExt, TryStreamExt};

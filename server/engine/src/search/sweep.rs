@@ -1,4 +1,4 @@
-//! The sweep, carried out: one live run after the other, so that none disturbs another's measure.
+//! Runs a sweep as consecutive live runs, so that none disturbs another's measurement.
 
 use lab::spec::{Fault, Faults, Spec};
 use lab::sweep::{self, Swept, VALUES};

@@ -1,4 +1,4 @@
-//! What a strategy says of itself, and what it promises.
+//! Defines a strategy's description and its guarantees.
 
 use lab::catalog::PromiseValue;
 

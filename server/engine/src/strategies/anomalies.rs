@@ -1,4 +1,4 @@
-//! The levels of isolation, and the order of statements in which each anomaly happens wherever it can.
+//! Lists the isolation levels as strategies, with the interleaving that produces each anomaly.
 
 use lab::catalog::PromiseValue;
 

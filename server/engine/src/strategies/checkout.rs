@@ -1,4 +1,4 @@
-//! How an order that needs three services is carried out, and what becomes of it when one of them declines.
+//! Lists the strategies for an order that spans three services.
 
 use super::{About, Cell, EVERY_STORE, Play, Strategy};
 

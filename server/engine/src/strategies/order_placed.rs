@@ -1,4 +1,4 @@
-//! How an order and the message about it are kept together, or are not.
+//! Lists the strategies for writing an order and publishing its event.
 
 use super::{About, Beside, Cell, EVERY_STORE, POSTGRES, Play, SQLITE, Strategy};
 

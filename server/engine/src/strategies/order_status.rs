@@ -1,4 +1,4 @@
-//! How a status event is brought into the view.
+//! Lists the strategies for applying status events to the view.
 
 use super::{About, Cell, EVERY_STORE, Play, Strategy};
 

@@ -1,4 +1,4 @@
-//! How a payment is charged once, however often it is delivered, or is not.
+//! Lists the strategies for charging a payment that may be delivered several times.
 
 use lab::catalog::PromiseValue::NotOnThisEngine;
 

@@ -1,5 +1,4 @@
-//! How a registry is written: a scenario, the folder of its strategies, and their files by what they do. A line more is a
-//! strategy more.
+//! Defines the macro that registers a scenario's strategies, one line for each.
 
 macro_rules! registry {
     ($scenario:literal in $folder:literal, $($kind:ident: $($module:ident),* $(,)?);+) => {

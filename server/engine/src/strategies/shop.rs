@@ -1,4 +1,4 @@
-//! How the way of an order is protected: nowhere, at one stage, at every stage, or as the spec chooses.
+//! Lists the strategies for protecting the stages of an order.
 
 use super::order_placed::{EVENT_BESIDE_CHANGE, NOTHING_BESIDE, WRITES_ALONE};
 use super::{About, Cell, EVERY_STORE, POSTGRES, Play, SQLITE, Setting, Strategy};

@@ -1,4 +1,4 @@
-//! How a purchase is made safe, or is not.
+//! Lists the strategies for a purchase.
 
 use super::{About, Cell, EVERY_STORE, POSTGRES, Play, SQLITE, Setting, Strategy};
 

@@ -1,4 +1,4 @@
-//! How a transfer between accounts is made safe, or is not.
+//! Lists the strategies for a transfer between accounts.
 
 use super::{About, Cell, EVERY_STORE, POSTGRES, Play, SQLITE, Strategy};
 

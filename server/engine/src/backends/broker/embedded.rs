@@ -1,4 +1,4 @@
-//! The embedded broker: a partitioned log in this server's memory, one for each run. Its clock is the run time.
+//! Implements the embedded broker: a partitioned log in memory, one for each run, driven by run time.
 
 use std::sync::{Mutex, MutexGuard, PoisonError};
 

@@ -1,4 +1,4 @@
-//! The ledger of a run's messages: where each lies, who may be handed which, and from when on.
+//! Tracks where each of a run's messages is, and when and to whom it can be delivered.
 //!
 //! Every adapter keeps one. The embedded broker is nothing else; a real broker keeps and hands out the messages
 //! themselves, and the ledger says in run time which of them is due.

@@ -1,4 +1,4 @@
-//! Hardships that name a message: the second event of order-7. They strike it wherever it lies, before every broker.
+//! Matches faults that target one message, such as the second event of order-7, on any broker.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 

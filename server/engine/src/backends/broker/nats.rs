@@ -1,4 +1,4 @@
-//! NATS JetStream: a broker that keeps and hands out the messages itself, and has a clock of its own.
+//! Connects runs to NATS JetStream, which stores and delivers messages by its own clock.
 //!
 //! Each run has a stream, and in it a subject for each partition, with one durable pull consumer. Where messages are
 //! partitioned by key a consumer has one unacknowledged message at most, so that the next one waits for it. What is

@@ -1,5 +1,6 @@
-//! The simulated network between a run's actors and its broker. It is the same before every broker, and what it does
-//! is drawn from the seed by the message's name: the same seed hits the same messages everywhere.
+//! Simulates the network between a run's actors and its broker.
+//!
+//! Faults are drawn from the seed and the message's name, so the same seed affects the same messages on every broker.
 //!
 //! A message may be held back on its way to the consumer, delivered twice or lost, an acknowledgement may be lost, and for
 //! a while the broker may not be reached at all. A spec may also say which message it is that meets with this.

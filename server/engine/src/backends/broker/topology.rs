@@ -1,4 +1,4 @@
-//! How messages are spread: over partitions, over topics, over consumers.
+//! Describes how messages are spread over partitions, topics and consumers.
 
 use lab::dice::Dice;
 

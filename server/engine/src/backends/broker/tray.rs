@@ -1,4 +1,4 @@
-//! The tray's port: what a broker's adapter lets the user's hand do to messages on their way to a consumer.
+//! Defines the interface for manual actions on in-flight messages.
 
 use lab::event::Text;
 use lab::hand::{Card, TrayMove};

@@ -1,4 +1,4 @@
-//! Raft in this process: three nodes of openraft, a lock service for one run alone.
+//! Implements a lock service for one run on three in-process openraft nodes.
 //!
 //! Who leads, what is committed and that nothing is without a majority is openraft's own doing
 //! (<https://docs.rs/openraft/0.9.25>). The nodes live in this process, keep their logs in memory, and end with the run;

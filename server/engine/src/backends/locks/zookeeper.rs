@@ -1,4 +1,4 @@
-//! ZooKeeper: who is first in line is agreed on by a majority of its servers.
+//! Implements the lock service on a ZooKeeper ensemble.
 //!
 //! The recipe is ZooKeeper's own (<https://zookeeper.apache.org/doc/r3.8.0/recipes.html#sc_recipes_Locks>): each asker
 //! makes an ephemeral, numbered node under the lock's name; the lowest number holds the lock. The nodes of a client

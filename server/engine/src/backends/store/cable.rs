@@ -1,4 +1,4 @@
-//! The way from a run's actors to its database, where it can be cut.
+//! Defines the interface for cutting the connections between a run's actors and its database.
 
 use futures::future::BoxFuture;
 

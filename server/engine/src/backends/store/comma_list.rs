@@ -1,4 +1,4 @@
-//! Parts of a statement with commas between them, written into one text: a live run says each of its statements anew.
+//! Writes the comma-separated parts of a statement into one string.
 
 use std::fmt::{self, Display, Formatter, Write};
 

@@ -1,4 +1,4 @@
-//! The SQL of counters that is the same on every engine that is here; what differs stays with the adapters.
+//! Builds the SQL for counter rows that is the same on every database.
 
 use lab::event::{Counter, CounterRow, RowRef, Sql, Value};
 

@@ -1,4 +1,4 @@
-//! What a run's database holds: before anybody moves, and when somebody looks.
+//! Describes a run's tables: their initial rows and their current contents.
 
 use lab::event::{CounterRow, Record, Sale, Sql};
 

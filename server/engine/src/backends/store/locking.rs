@@ -1,4 +1,4 @@
-//! What a statement does about locks, and which one it needs.
+//! Describes how a statement locks, and which lock it needs.
 
 use lab::event::Lock;
 

@@ -1,4 +1,4 @@
-//! What there is to see and hear of a database beside the actors' own connections.
+//! Defines the interfaces for observing lock waits and notifications outside the actors' sessions.
 
 use futures::future::BoxFuture;
 

@@ -1,4 +1,4 @@
-//! PostgreSQL: every run gets a schema of its own, in a database that is marked as ours.
+//! Gives each run its own schema in a PostgreSQL database that is marked for this program.
 //!
 //! Statements really wait inside the server. In scheduled runs the watch sees who waits for whom, and the deadlock
 //! time-out is short, so that the victim is always the actor that closed the circle.

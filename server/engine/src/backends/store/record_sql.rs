@@ -1,4 +1,4 @@
-//! The SQL that reads, marks and removes records. It is the same on every engine that is here; what differs stays with the adapters.
+//! Builds the SQL that reads, marks and deletes records, which is the same on every database.
 
 use lab::event::{Effect, Record, RowRef, Sql, Text, Value};
 

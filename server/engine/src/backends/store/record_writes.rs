@@ -1,5 +1,4 @@
-//! The SQL that writes a record. It is put together once for each shape of a write: a run says the same again and again,
-//! with other values.
+//! Builds the SQL that writes a record, and caches it for each shape of write.
 
 use lab::event::{Sql, Text, Value};
 

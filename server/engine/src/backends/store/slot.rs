@@ -1,5 +1,6 @@
-//! Replication slots: a place in the database's log, kept by the database itself. Nothing behind it that was committed
-//! is thrown away until whoever reads the slot has confirmed it.
+//! Defines the operations on a replication slot.
+//!
+//! A slot is a position in the database's log. The database keeps every later commit until the slot's reader confirms it.
 
 use lab::event::Text;
 

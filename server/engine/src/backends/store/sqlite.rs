@@ -1,4 +1,4 @@
-//! SQLite: every run gets a file of its own.
+//! Gives each run its own SQLite file.
 //!
 //! SQLite has one write lock for the whole database. In scheduled runs nothing waits inside it: a statement that
 //! may wait is answered at once, and the schedule parks its actor until the lock is free.

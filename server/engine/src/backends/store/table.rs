@@ -1,4 +1,6 @@
-//! Tables of records: their shape, and the ways to write one. A scenario names its tables; an adapter makes them.
+//! Defines tables of records and the ways to write a record.
+//!
+//! A scenario names its tables, and an adapter creates them.
 
 use lab::event::{Fields, RowRef, Text, Value};
 pub use lab::names::PLACE;

@@ -1,4 +1,4 @@
-//! Challenges of the first lab: locks, versions, leases, sagas.
+//! Challenges on locks, versions, leases and sagas.
 
 use lab::challenge::{Goal, Means};
 

@@ -1,4 +1,4 @@
-//! Challenges of the third lab: what is done twice, and what is never done.
+//! Challenges on duplicated and lost effects.
 
 use lab::challenge::{Goal, Means};
 

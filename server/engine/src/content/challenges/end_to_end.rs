@@ -1,4 +1,4 @@
-//! Challenges of the fifth lab: the whole way, and its weakest stage.
+//! Challenges on the end-to-end flow of an order.
 
 use lab::challenge::{Goal, Means};
 

@@ -1,4 +1,4 @@
-//! Challenges of the second lab: order lost, and kept.
+//! Challenges on message order.
 
 use lab::challenge::{Goal, Means};
 

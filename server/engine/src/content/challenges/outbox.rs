@@ -1,4 +1,4 @@
-//! Challenges of the fourth lab: two systems, no transaction in common.
+//! Challenges on dual writes and the outbox.
 
 use lab::challenge::{Goal, Means};
 

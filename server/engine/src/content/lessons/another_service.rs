@@ -1,4 +1,4 @@
-//! An effect in somebody else's database: idempotency keys, and where they come from.
+//! A lesson on idempotency keys for calls to another service.
 
 use super::Told::{AllHold, Breaks, Times};
 use super::{Plan, Scene};

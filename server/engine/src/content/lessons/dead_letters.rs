@@ -1,4 +1,4 @@
-//! Dead letters: what blocks a partition, what is put aside, and what a redrive does to all that came since.
+//! A lesson on dead-letter queues and redrive.
 
 use super::Told::{AllHold, Breaks, Found, Times};
 use super::{Plan, Scene};

@@ -1,4 +1,4 @@
-//! Partitions: what they keep in line, and what ends it.
+//! A lesson on the order that partitions preserve, and its limits.
 
 use super::Told::{AllHold, Breaks, Times};
 use super::{Plan, Scene};

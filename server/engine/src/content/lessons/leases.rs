@@ -1,4 +1,4 @@
-//! Distributed locks: a lease, a token, and when a row learns of it.
+//! A lesson on distributed locks, leases and fencing tokens.
 
 use super::Told::{AllHold, Breaks, Times};
 use super::{Plan, Scene};

@@ -1,4 +1,4 @@
-//! Isolation levels: what one engine promises by a word and another one does not, on both of them.
+//! A lesson on how isolation levels differ between databases.
 
 use super::Told::{AllHold, Breaks, Times};
 use super::{Plan, Scene};

@@ -1,4 +1,4 @@
-//! The lost update: what it is, why tests miss it, and the shortest cure.
+//! A lesson on the lost update, why tests miss it, and its simplest fix.
 
 use super::Told::{AllHold, Breaks, Times};
 use super::{Plan, Scene};

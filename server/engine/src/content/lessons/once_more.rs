@@ -1,4 +1,4 @@
-//! Second deliveries: where to remember, and in which transaction.
+//! A lesson on deduplicating redelivered messages.
 
 use super::Told::{AllHold, Breaks, Times};
 use super::{Plan, Scene};

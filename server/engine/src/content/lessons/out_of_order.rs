@@ -1,4 +1,4 @@
-//! Events that overtake each other: versions, and what deltas need beyond them.
+//! A lesson on events that arrive out of order.
 
 use super::Told::{AllHold, Breaks, Times};
 use super::{Plan, Scene};

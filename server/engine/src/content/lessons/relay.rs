@@ -1,4 +1,4 @@
-//! The relay: what it sends twice, who catches it, and how an outbox drains after an outage.
+//! A lesson on the outbox relay: its duplicates, and draining after an outage.
 
 use super::Told::{AllHold, Breaks, Times};
 use super::{Plan, Scene};

@@ -1,4 +1,4 @@
-//! Write skew: a rule over two rows.
+//! A lesson on write skew.
 
 use super::Told::{AllHold, Breaks, Times};
 use super::{Plan, Scene};

@@ -1,4 +1,4 @@
-//! The double write: a database and a broker have no transaction in common.
+//! A lesson on dual writes to a database and a broker.
 
 use super::Told::{AllHold, Breaks, Times};
 use super::{Plan, Scene};

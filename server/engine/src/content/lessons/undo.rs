@@ -1,4 +1,4 @@
-//! Sagas: undo what cannot be rolled back, and survive the one who undoes.
+//! A lesson on sagas, compensation and recovery of the coordinator.
 
 use super::Told::{AllHold, Breaks, Found, Times};
 use super::{Plan, Scene};

@@ -1,4 +1,4 @@
-//! Optimistic control: a version, a condition, another attempt.
+//! A lesson on optimistic locking.
 
 use super::Told::{AllHold, Breaks, Times};
 use super::{Plan, Scene};

@@ -1,4 +1,4 @@
-//! Locks: what a transaction alone does not do, what a lock does, and who must take it.
+//! A lesson on pessimistic locking.
 
 use super::Told::{AllHold, Breaks, Times};
 use super::{Plan, Scene};

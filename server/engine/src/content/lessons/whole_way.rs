@@ -1,4 +1,4 @@
-//! The whole way: every stage fails in its own way, and needs its own protection.
+//! A lesson on protecting every stage of an order, end to end.
 
 use super::Told::{AllHold, Breaks, Times};
 use super::{Plan, Scene};

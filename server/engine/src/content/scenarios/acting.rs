@@ -1,4 +1,4 @@
-//! What consumers and relays do in every scenario: take what comes, handle it, begin again after a crash.
+//! Runs the loops of consumers and relays that all scenarios share, and restarts them after a crash.
 
 mod in_flight;
 

@@ -1,4 +1,4 @@
-//! Anomalies: what a database lets two transactions do to each other, by the names of the literature.
+//! The anomalies scenario: two transactions that produce a standard isolation anomaly.
 //!
 //! Idea: a table of two rows and ten scripts, after Martin Kleppmann's Hermitage (<https://github.com/ept/hermitage>).
 //! Each script is two or three transactions whose statements are interleaved so that an anomaly happens wherever the

@@ -1,4 +1,4 @@
-//! Checkout: three services, and no transaction that they share.
+//! The checkout scenario: an order spans three services that share no transaction.
 //!
 //! Idea: an order needs goods kept, money taken and a parcel sent, and each of these belongs to another service with a
 //! database of its own. (Here they are tables of one database, each in transactions of its own, and no transaction

@@ -1,4 +1,4 @@
-//! Order placed: an order in the database, a message at the broker, and a gap between the two.
+//! The order-placed scenario: an order must reach both the database and the broker.
 //!
 //! Idea: services place orders, and others must hear of each. Database and broker have no transaction in common, so
 //! whoever writes to both may die in between. A consumer with an inbox ships what it hears of.

@@ -1,4 +1,4 @@
-//! Order status: events of an order, and a view that tells where it stands.
+//! The order-status scenario: consumers build a view from the events of each order.
 //!
 //! Idea: one publisher tells, step by step, what becomes of each order. Consumers bring the events into a view. Between
 //! the two lie a broker, a network and several hands, and any of them may change the order of arrival.

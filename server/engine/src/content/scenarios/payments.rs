@@ -1,4 +1,4 @@
-//! Payments: each is asked for once and may be delivered more than once.
+//! The payments scenario: a payment is requested once and may be delivered several times.
 //!
 //! Idea: a publisher asks for payments, consumers charge for them: in a ledger of the same database, or at a payment
 //! provider. The broker delivers at least once: whatever is not acknowledged comes again.

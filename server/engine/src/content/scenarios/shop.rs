@@ -1,4 +1,4 @@
-//! Shop: the whole way of an order, from the customer's request to the warehouse.
+//! The shop scenario: an order travels from the customer's request to the warehouse.
 //!
 //! Idea: a customer asks, a service writes, the broker hands on, the warehouse acts. Each stage has a failure of its own
 //! and a protection against it.

@@ -1,4 +1,4 @@
-//! Stock: many buyers, few items.
+//! The stock scenario: many buyers compete for few items.
 //!
 //! Idea: one counter row for each product, and buyers who all want the same few. The smallest situation in which
 //! concurrent writes go wrong, and the one that every shop has.

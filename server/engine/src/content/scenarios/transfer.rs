@@ -1,4 +1,4 @@
-//! Transfer: money moves between accounts, two rows at once.
+//! The transfer scenario: money moves between two account rows.
 //!
 //! Idea: a bank keeps one row for each account. A person with one account may not go below zero; a person with two may
 //! be below zero in one as long as the other one covers it. So a transfer reads rows that it does not write.

@@ -1,4 +1,4 @@
-//! The first entry of a run's journal: what was asked, by whom it is acted out, and what judges it.
+//! Builds a journal's first entry: the spec, the backends, the actors and the invariants.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,4 @@
-//! What a run's broker is asked to be, the network before it, and what it could not deliver.
+//! Configures a run's broker and simulated network, and reports its dead letters.
 
 use std::sync::Arc;
 

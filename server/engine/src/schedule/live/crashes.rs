@@ -1,4 +1,4 @@
-//! Crashes by hand in a live run: the process of an actor dies before its next step, and starts again.
+//! Delivers manual crashes to the actors of a live run before their next step.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU8, Ordering};

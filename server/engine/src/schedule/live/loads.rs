@@ -1,4 +1,4 @@
-//! The load of a live run: a hand says for what share of their time all actors of one kind are at work.
+//! Throttles each kind of actor in a live run to the share of time that the user sets.
 //!
 //! They rest between two pieces of work, never within one, so that a lower load breaks no premise of a promise.
 

@@ -1,5 +1,7 @@
-//! Outages in a live run: each begins and ends when the clock says so, or when a hand does; and a real broker that goes away
-//! by itself is noticed. The hand may also let an actor crash, set a load, stop the run and let it go on, and say how fast.
+//! Begins and ends the outages of a live run, and applies the user's controls.
+//!
+//! The user can also crash an actor, set a load, pause, and change the speed. A real broker that goes down by itself is
+//! recorded as well.
 
 use std::sync::Arc;
 use std::time::Duration;

@@ -1,5 +1,7 @@
-//! When outages by hand end by themselves. They go by the real clock, because the run's may go faster; but a pause does not count:
-//! whoever stops a run to explain an outage must find it there afterwards.
+//! Ends manual outages after a time limit.
+//!
+//! The limit is in real time, because run time may go faster. Pauses do not count, so an outage is still there after a
+//! teacher pauses the run to explain it.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! Dead letters: what was handed out too often, and how it comes back.
+//! Moves messages that were delivered too often to the dead letters, and redrives them.
 
 use super::{Kept, Ledger, State};
 use crate::backends::broker::tray::TrayRefused;

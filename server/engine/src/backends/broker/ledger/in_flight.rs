@@ -1,4 +1,4 @@
-//! The tray: what the hand does to messages between the broker and its consumers.
+//! Applies manual actions to in-flight messages.
 //!
 //! The broker keeps what it promises. Where it keeps order inside a partition no card overtakes another of its
 //! partition, and a lost delivery comes again when the lease is over. A second card of a message is a copy that only

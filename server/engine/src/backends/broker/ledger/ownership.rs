@@ -1,4 +1,4 @@
-//! Whose a partition is, and when it changes hands: its owner was silent for a lease, or somebody joined.
+//! Assigns partitions to consumers, and rebalances when a lease expires or a consumer joins.
 
 use super::{Kept, Ledger};
 use crate::backends::broker::{Taken, Terms, Topology};

@@ -1,4 +1,4 @@
-//! The line: the messages of a ledger that are not done, in the order in which they are handed out.
+//! Keeps the unfinished messages in delivery order.
 //!
 //! A place in the line is a number with room on both sides, so that a message can be put between two others. Whoever
 //! looks for the next message, of all or of one partition, finds it without passing those that are done.

@@ -1,4 +1,4 @@
-//! A message that a broker keeps, and what became of it.
+//! Defines a stored message and its delivery state.
 
 use lab::event::Message;
 

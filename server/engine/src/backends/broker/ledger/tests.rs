@@ -1,4 +1,4 @@
-//! What a ledger hands out, to whom and when.
+//! Tests which messages the ledger delivers, to whom and when.
 
 use lab::event::Fields;
 

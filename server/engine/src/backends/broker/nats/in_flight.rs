@@ -1,4 +1,4 @@
-//! The tray before NATS: the ledger decides what is due, so the hand may move what NATS keeps.
+//! Applies manual actions to in-flight messages that NATS stores.
 
 use lab::hand::{Card, TrayMove};
 

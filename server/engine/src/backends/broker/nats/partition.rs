@@ -1,4 +1,4 @@
-//! A partition's consumer at the server, and what it hands out to whoever's turn it is to ask.
+//! Fetches messages from the JetStream consumer of one partition.
 
 use std::error::Error;
 use std::time::{Duration, Instant};

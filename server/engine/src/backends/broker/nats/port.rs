@@ -1,4 +1,4 @@
-//! The broker port of one run's place in NATS.
+//! Implements the broker interface on a run's NATS stream.
 
 use std::collections::BTreeSet;
 

@@ -1,4 +1,4 @@
-//! One run's stream in NATS, and the ledger that says in run time which message is due.
+//! Manages one run's NATS stream, with the ledger that decides in run time which message is due.
 //!
 //! The ledger decides for whom it is time, as in the embedded broker; the message itself, and that it comes again, is
 //! NATS' doing. When NATS hands out another message than the one that is due, it is laid aside until it is: the

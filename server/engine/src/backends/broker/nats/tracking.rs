@@ -1,4 +1,4 @@
-//! What a run knows of its messages in NATS: when each is due, and where those are that NATS has handed out.
+//! Tracks when a run's messages in NATS are due, and which of them NATS has delivered.
 
 use std::collections::HashMap;
 

@@ -1,4 +1,4 @@
-//! One actor's client: it asks its node, and while it wants anything it says every now and then that it is alive.
+//! Sends one actor's lock requests to its node, with heartbeats while it holds or awaits a lock.
 
 use std::sync::Arc;
 

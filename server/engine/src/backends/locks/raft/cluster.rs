@@ -1,4 +1,4 @@
-//! The three nodes of one run, from their start to their end, and the way of a command to the leader.
+//! Starts and stops a run's three nodes, and routes commands to the leader.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};

@@ -1,4 +1,4 @@
-//! What a node keeps, in memory: its vote, its log, and the table that the log has made. It ends with the node.
+//! Stores a node's vote, log and state machine in memory.
 
 use std::collections::BTreeMap;
 use std::fmt::Debug;

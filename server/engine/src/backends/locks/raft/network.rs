@@ -1,4 +1,4 @@
-//! The links between the nodes of one run: function calls that fail where a link is cut.
+//! Links the nodes of one run by function calls that fail during a partition.
 
 use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex, PoisonError};

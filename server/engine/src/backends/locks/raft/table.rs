@@ -1,4 +1,4 @@
-//! What the nodes agree on: for each name a line of askers, of whom the first has it.
+//! Defines the replicated state: a queue of clients for each lock, the first of which holds it.
 //!
 //! It is changed by the log's commands alone, so it is the same on every node that has applied as many of them. Time is
 //! part of a command, told by the node that proposed it; nobody looks at a clock here.

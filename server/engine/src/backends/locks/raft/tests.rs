@@ -1,4 +1,4 @@
-//! What is left to openraft, asked of openraft: a leader without a majority commits nothing.
+//! Tests what we rely on in openraft: a leader without a majority commits nothing.
 
 use std::time::Duration;
 

@@ -1,5 +1,4 @@
-//! One actor's session with ZooKeeper, on a thread of its own, so that standing still stops everything that the
-//! client does: its requests and its sign of life.
+//! Runs one actor's ZooKeeper session on its own thread, so that a process pause also stops its heartbeats.
 
 use std::sync::mpsc as posts;
 use std::time::Duration;

@@ -1,4 +1,4 @@
-//! The connections of a run's actors, all through one proxy.
+//! Routes the connections of a run's actors through one proxy, so that they can be cut.
 
 use std::sync::Arc;
 

@@ -1,5 +1,6 @@
-//! The SQL that reads and writes one counter row. Each text is put together once: a busy run says the same few ten thousand
-//! times a second, and its entries share them.
+//! Builds and caches the SQL that reads and writes one counter row.
+//!
+//! A busy run repeats a few statements ten thousand times a second, and its entries share their text.
 
 use std::mem::{Discriminant, discriminant};
 

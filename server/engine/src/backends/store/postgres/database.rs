@@ -1,4 +1,4 @@
-//! The database that runs are allowed to use: empty, or marked as ours.
+//! Opens the database for runs, which must be empty or marked for this program.
 
 use std::str::FromStr;
 use std::sync::Arc;

@@ -1,4 +1,4 @@
-//! Why a database cannot be used, and what to do about it.
+//! Explains why a database cannot be used, and how to fix that.
 
 use std::time::Duration;
 

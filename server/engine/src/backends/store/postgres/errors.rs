@@ -1,4 +1,4 @@
-//! What PostgreSQL answers when it does not do what it is asked: a refusal that is a finding, or the end of the run.
+//! Classifies PostgreSQL's errors as results to record or as failures that end the run.
 
 use lab::event::{Refusal, Sql};
 

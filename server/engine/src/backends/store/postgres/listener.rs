@@ -1,4 +1,4 @@
-//! Hears the notifications of a run.
+//! Receives a run's notifications.
 
 use futures::future::BoxFuture;
 use sqlx::postgres::{PgConnectOptions, PgListener, PgPoolOptions};

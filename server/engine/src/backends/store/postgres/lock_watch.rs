@@ -1,4 +1,4 @@
-//! Who waits for whom inside PostgreSQL.
+//! Asks PostgreSQL which sessions block which.
 
 use std::sync::Arc;
 

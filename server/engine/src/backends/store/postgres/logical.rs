@@ -1,4 +1,4 @@
-//! What a server lets us read of its log, and the databases of the runs that do.
+//! Checks that the server allows logical decoding, and manages the databases of the runs that use it.
 //!
 //! A slot belongs to a database and hears of every transaction in it, so a run that reads the log has a database of its
 //! own; it bears the name that the run's schema has, and is marked with the database that its maker works in.

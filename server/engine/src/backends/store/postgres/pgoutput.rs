@@ -1,6 +1,7 @@
-//! Reads what PostgreSQL's own output plugin writes, version 1 of its protocol
-//! (<https://www.postgresql.org/docs/15/protocol-logicalrep-message-formats.html>): begin, relation, insert, commit.
-//! The publication lets nothing else through.
+//! Parses version 1 of the `pgoutput` protocol.
+//!
+//! The publication sends only begin, relation, insert and commit messages. See
+//! <https://www.postgresql.org/docs/15/protocol-logicalrep-message-formats.html>.
 
 use std::collections::HashMap;
 

@@ -1,4 +1,4 @@
-//! Connections that are left in good order, for whoever needs the next one.
+//! Keeps clean idle connections for later runs.
 //!
 //! A new connection costs the server a process and both sides the checking of a password; a run needs one for each actor
 //! and some beside. While it is lent a connection belongs to one holder alone, and it comes as good as new.

@@ -1,4 +1,4 @@
-//! The way to the server that can be cut: a proxy on loopback, for one run alone, between its actors and PostgreSQL.
+//! Runs a loopback TCP proxy between one run's actors and PostgreSQL, which an outage can cut.
 //!
 //! It carries bytes and understands none of them. Cut, it closes every connection and turns new ones away; stalled, it
 //! carries nothing and closes nothing.

@@ -1,4 +1,4 @@
-//! Which lock a statement needs on PostgreSQL, as far as that is known before it is sent.
+//! Predicts which lock a statement needs on PostgreSQL.
 
 use lab::event::{Lock, RowRef};
 use smol_str::format_smolstr;

@@ -1,4 +1,4 @@
-//! One actor's connection to PostgreSQL.
+//! Runs one actor's statements on its PostgreSQL connection.
 
 use std::sync::Arc;
 

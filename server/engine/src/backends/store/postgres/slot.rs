@@ -1,4 +1,4 @@
-//! The run's replication slot, asked through SQL functions on the connection of whoever reads it.
+//! Reads and advances a run's replication slot through SQL functions on the reader's connection.
 //!
 //! Slot and publication bear the name of the run's schema, so that the statements are the same in every run. Where in the
 //! log a transaction ends differs from run to run: it is bound as a value and told beside the statement, never in it.

@@ -1,4 +1,4 @@
-//! The SQL that runs on PostgreSQL.
+//! Holds the SQL that is specific to PostgreSQL.
 
 use lab::event::{Sql, Value};
 use lab::names::{PARKED, WAITS};

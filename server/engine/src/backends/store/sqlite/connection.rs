@@ -1,4 +1,4 @@
-//! One connection to a run's file.
+//! Wraps one connection to a run's file.
 //!
 //! A statement takes some microseconds, less than the way to another thread and back, so it is asked on the spot. One that
 //! finds the write lock taken asks again when somebody lets go of it. SQLite itself would sleep for ever longer times, up to a

@@ -1,4 +1,4 @@
-//! Everything that a run's file holds.
+//! Reads all tables of a run's file.
 
 use lab::event::Sale;
 

@@ -1,4 +1,4 @@
-//! One actor's connection to SQLite, and what SQLite's codes mean.
+//! Runs one actor's statements on SQLite, and interprets its error codes.
 
 use futures::future::BoxFuture;
 use lab::event::{Counter, CounterRow, Effect, Lock, Record, Refusal, RowRef, Sale, Sql, Text, Value};

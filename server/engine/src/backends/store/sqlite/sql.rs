@@ -1,4 +1,4 @@
-//! The SQL that runs on SQLite.
+//! Holds the SQL that is specific to SQLite.
 
 use lab::event::{RowRef, Sale, Sql, Value};
 

@@ -1,4 +1,4 @@
-//! The write lock of a run's file: who has it, and who waits for it. SQLite itself tells nobody.
+//! Tracks who holds and who awaits the write lock of a run's file, which SQLite does not report.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};

@@ -1,4 +1,4 @@
-//! Publishing on before the broker has confirmed what was published: quicker, and no longer in order when one is sent again.
+//! Publishes without waiting for each confirmation, which is faster but lets a retry reorder messages.
 
 use std::collections::VecDeque;
 

@@ -1,4 +1,4 @@
-//! The knobs of the scenario: how much happens, how it is written, what goes wrong.
+//! Defines the parameters of the order-placed scenario.
 
 use lab::catalog::Knob;
 

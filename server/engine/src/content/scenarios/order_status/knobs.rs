@@ -1,4 +1,4 @@
-//! The knobs of the scenario: how much happens, and what goes wrong at the source, on the way and among the consumers.
+//! Defines the parameters of the order-status scenario.
 
 use lab::catalog::Knob;
 

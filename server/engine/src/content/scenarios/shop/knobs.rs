@@ -1,4 +1,4 @@
-//! The knobs of the shop: how much happens, how each stage is protected, what goes wrong.
+//! Defines the parameters of the shop scenario.
 
 use lab::catalog::Knob;
 
