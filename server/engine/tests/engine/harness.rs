@@ -98,3 +98,20 @@ pub fn verdict(entries: &[Entry]) -> &lab::verdict::Verdict {
         other => panic!("the last entry is no verdict: {other:?}"),
     }
 }
+
+/// Whether this is the full tier of tests: `./dev test full` sets `INTERLEAVE_TEST_TIER=full`.
+///
+/// # Panics
+/// On an unknown tier, which would otherwise run the fast one in silence.
+pub fn is_full_tier() -> bool {
+    match std::env::var("INTERLEAVE_TEST_TIER").as_deref() {
+        Ok("full") => true,
+        Ok("fast" | "") | Err(std::env::VarError::NotPresent) => false,
+        other => panic!("INTERLEAVE_TEST_TIER must be fast or full, but is {other:?}"),
+    }
+}
+
+/// The seeds of a sweep: `0..fast` in the fast tier, `0..full` in the full tier.
+pub fn seeds(fast: u64, full: u64) -> std::ops::Range<u64> {
+    0..if is_full_tier() { full } else { fast }
+}

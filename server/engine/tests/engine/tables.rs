@@ -5,9 +5,7 @@ use lab::event::Event;
 use lab::tables::Tables;
 use serde_json::json;
 
-use crate::harness::{STORES, open_lab, run, spec};
-
-const SEEDS: u64 = 3;
+use crate::harness::{STORES, open_lab, run, seeds, spec};
 
 #[tokio::test]
 async fn what_entries_tell_of_counters_and_of_what_was_taken_is_what_the_final_read_finds() {
@@ -23,7 +21,10 @@ async fn what_entries_tell_of_counters_and_of_what_was_taken_is_what_the_final_r
                     && cell.value == PromiseValue::NotOnThisEngine
                     && cell.scenario == scenario
             });
-            for seed in 0..if is_missing { 0 } else { SEEDS } {
+            if is_missing {
+                continue;
+            }
+            for seed in seeds(1, 3) {
                 let asked = json!({
                     "lab": "concurrency", "scenario": scenario, "strategy": card.name, "seed": seed,
                     "schedule": { "kind": "seeded" },
