@@ -1,7 +1,7 @@
 //! Connections: how many there are at once, and how long one may say nothing. Each is an open file, and runs need those, too.
 
-mod inlet;
-mod outlet;
+mod metered_stream;
+mod timed_body;
 
 use std::convert::Infallible;
 use std::io::{self, ErrorKind};
@@ -26,8 +26,8 @@ use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 use tower::{ServiceExt, service_fn};
 
-use inlet::Inlet;
-use outlet::{Flow, Outlet};
+use metered_stream::{Flow, MeteredStream};
+use timed_body::TimedBody;
 
 /// After so long without a place those who ask for nothing are asked to leave, and again each time.
 const CROWDED: Duration = Duration::from_millis(50);
@@ -123,7 +123,7 @@ async fn attend(stream: TcpStream, router: Router, bounds: Bounds, leaves: impl 
     let under_way = UnderWay::default();
     let service = TowerToHyperService::new(counted(router, bounds.body, under_way.clone()));
     let flow = Arc::new(Flow::default());
-    let stream = Outlet { stream, flow: flow.clone() };
+    let stream = MeteredStream { stream, flow: flow.clone() };
     let mut connection = pin!(http.serve_connection(TokioIo::new(stream), service).with_upgrades());
     let served = tokio::select! {
         served = connection.as_mut() => Some(served),
@@ -156,7 +156,7 @@ fn counted(
     under_way: UnderWay,
 ) -> impl tower::Service<Request<Incoming>, Response = Response, Error = Infallible, Future: Send> + Clone {
     service_fn(move |request: Request<Incoming>| {
-        let request = request.map(|incoming| Inlet::new(incoming, body, under_way.bodies.token()));
+        let request = request.map(|incoming| TimedBody::new(incoming, body, under_way.bodies.token()));
         let (token, answer) = (under_way.answers.token(), router.clone().oneshot(request));
         async move {
             let keep = move |error: axum::Error| {

@@ -28,13 +28,13 @@ pub mod site;
 pub mod state;
 pub mod story;
 
-mod bounded;
+mod body_drain;
 mod connections;
 mod cookies;
+mod limited_read;
 mod router;
 mod serve;
-mod unread;
-mod written;
+mod strict_json;
 
 pub use router::router;
 pub use serve::serve;

@@ -14,7 +14,7 @@ use tower_http::trace::TraceLayer;
 
 use crate::problem::ApiError;
 use crate::state::AppState;
-use crate::{api, class, guard, headers, metrics, pages, share, unread};
+use crate::{api, body_drain, class, guard, headers, metrics, pages, share};
 
 /// The whole server as a router. The outermost layer comes first: even the answer to a panic carries the
 /// headers, and nothing runs for a stranger's request.
@@ -23,7 +23,7 @@ pub fn router(state: AppState) -> Router {
         .layer(from_fn(headers::protect))
         .layer(TraceLayer::new_for_http().make_span_with(span))
         .layer(from_fn_with_state(state.clone(), metrics::count))
-        .layer(from_fn(unread::take_in))
+        .layer(from_fn(body_drain::drain))
         .layer(CatchPanicLayer::custom(panicked))
         .layer(from_fn_with_state(state.clone(), guard::check))
         .layer(from_fn_with_state(state.clone(), share::check));

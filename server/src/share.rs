@@ -4,8 +4,8 @@
 //! needs the join code, and the teacher's link opens everything. Both are drawn when the server starts and are gone
 //! when it stops. A run is cancelled and forgotten by whoever started it, or by the teacher.
 
-mod door;
-mod reached;
+mod login;
+mod public_address;
 
 use std::collections::VecDeque;
 use std::net::SocketAddr;
@@ -16,8 +16,8 @@ use axum::http::uri::Authority;
 use uuid::Uuid;
 
 use crate::cookies::cookie;
-pub use door::{OPEN, check, logged, routes};
-pub use reached::reached_at;
+pub use login::{OPEN, check, logged, routes};
+pub use public_address::reached_at;
 
 /// The cookie and the header that carry the join code.
 pub const JOIN: &str = "interleave-join";

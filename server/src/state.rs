@@ -9,8 +9,8 @@ use engine::Lab;
 use tokio::sync::Semaphore;
 use tokio_util::sync::CancellationToken;
 
-use crate::api::flood::Flood;
 use crate::api::many_runs::Turns;
+use crate::api::rate_limit::RateLimiter;
 use crate::class::Class;
 use crate::class::ballot::Ballot;
 use crate::class::follow::Lead;
@@ -50,7 +50,7 @@ pub struct AppState {
     /// What the room was asked, and what it said.
     pub ballot: Arc<Ballot>,
     /// Who asked for how many runs lately.
-    pub flood: Arc<Flood>,
+    pub rate_limiter: Arc<RateLimiter>,
     /// Whose turn it is to have many runs tried: every crash point, a sweep, every order of steps.
     pub trials: Arc<Turns>,
     /// One permit for each websocket that may still be opened.
@@ -81,7 +81,7 @@ impl AppState {
             talk_stop: Arc::default(),
             lead: Arc::default(),
             ballot: Arc::default(),
-            flood: Arc::default(),
+            rate_limiter: Arc::default(),
             trials: Arc::default(),
             feeds: Arc::new(Semaphore::new(FEEDS_MAX)),
             teachers_feeds: Arc::new(Semaphore::new(TEACHERS_FEEDS_MAX)),

@@ -5,7 +5,7 @@
 
 mod batch;
 mod offers;
-mod tether;
+mod socket;
 
 use std::pin::pin;
 use std::sync::Arc;
@@ -25,7 +25,7 @@ use tokio_util::sync::CancellationToken;
 
 use self::batch::{Batch, FRAME_BYTES_MAX};
 use self::offers::Offers;
-use self::tether::{Cut, Manner, SILENCE_MAX, Tether};
+use self::socket::{Cut, FeedSocket, Manner, SILENCE_MAX};
 use super::journal::{AFTER, SEQ_MAX};
 use super::query::Pairs;
 use super::{RunId, runs};
@@ -147,9 +147,9 @@ pub async fn open(
     let (stop, metrics) = (state.stop.clone(), Arc::clone(&state.metrics));
     Ok(upgrade.max_message_size(HEARD_BYTES_MAX).on_upgrade(async move |socket| {
         let _permit = permit;
-        let mut tether = Tether::new(socket, metrics, Manner { is_binary, is_asked });
-        let spoken = match speak(&mut tether, run.id, Told { feed, offers, seq: after }, stop).await {
-            Err(Cut::Closed) => tether.hang_up().await,
+        let mut socket = FeedSocket::new(socket, metrics, Manner { is_binary, is_asked });
+        let spoken = match speak(&mut socket, run.id, Told { feed, offers, seq: after }, stop).await {
+            Err(Cut::Closed) => socket.hang_up().await,
             spoken => spoken,
         };
         if let Err(cut) = spoken {
@@ -165,17 +165,17 @@ struct Told {
     seq: u64,
 }
 
-async fn speak(tether: &mut Tether, run: String, told: Told, stop: CancellationToken) -> Result<(), Cut> {
-    tether.tell(&Frame::Hello { protocol: PROTOCOL, run, state: told.feed.state() }).await?;
+async fn speak(socket: &mut FeedSocket, run: String, told: Told, stop: CancellationToken) -> Result<(), Cut> {
+    socket.tell(&Frame::Hello { protocol: PROTOCOL, run, state: told.feed.state() }).await?;
     let Told { feed, offers, seq } = told;
     let batch =
-        if tether.is_asked() && !feed.state().is_over() { Batch::growing() } else { Batch::default() };
+        if socket.is_asked() && !feed.state().is_over() { Batch::growing() } else { Batch::default() };
     let code = tokio::select! {
-        code = relay(tether, batches(feed), batch, offers, seq) => code?,
+        code = relay(socket, batches(feed), batch, offers, seq) => code?,
         () = stop.cancelled() => Parting::Stopping,
     };
-    tether.tell(&Frame::Bye { code, reason: reason(code).into() }).await?;
-    tether.close().await
+    socket.tell(&Frame::Bye { code, reason: reason(code).into() }).await?;
+    socket.close().await
 }
 
 /// Why a feed is over, in words.
@@ -195,7 +195,7 @@ fn reason(code: Parting) -> &'static str {
 /// Whatever is there goes into one frame, and then nobody looks for a while: to be woken for each group that the journal
 /// keeps would cost more than everything else that a feed does.
 async fn relay(
-    tether: &mut Tether,
+    socket: &mut FeedSocket,
     batches: impl Stream<Item = Result<Lines, CutShort>>,
     mut batch: Batch,
     mut offers: Offers,
@@ -205,26 +205,26 @@ async fn relay(
     let mut looks_at = Instant::now();
     loop {
         tokio::select! {
-            heard = tether.listen() => heard?,
-            offer = offers.next(seq), if batch.is_empty() => tether.tell(&Frame::Offer { offer }).await?,
-            next = async { sleep_until(looks_at).await; batches.next().await }, if tether.may_send() => match next {
+            heard = socket.listen() => heard?,
+            offer = offers.next(seq), if batch.is_empty() => socket.tell(&Frame::Offer { offer }).await?,
+            next = async { sleep_until(looks_at).await; batches.next().await }, if socket.may_send() => match next {
                 Some(Ok(entries)) => {
                     for entry in entries.iter() {
                         if !batch.takes(entry) {
-                            tether.send_in_turn(batch.take()).await?;
+                            socket.send_in_turn(batch.take()).await?;
                         }
                         batch.push(entry);
                     }
                     seq = entries.last_seq();
                     if !entries.has_more() && !batch.is_empty() {
-                        tether.send_in_turn(batch.take()).await?;
+                        socket.send_in_turn(batch.take()).await?;
                         looks_at = Instant::now() + TICK;
                     }
                 }
                 ended => {
                     // Only a feed that was cut short leaves anything.
                     if !batch.is_empty() {
-                        tether.send_in_turn(batch.take()).await?;
+                        socket.send_in_turn(batch.take()).await?;
                     }
                     return Ok(parting(ended.and_then(Result::err)));
                 }

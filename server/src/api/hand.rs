@@ -13,7 +13,7 @@ use super::{RunId, examples, spec};
 use crate::calls::{Answer, Call, Content, Limit};
 use crate::problem::ApiError;
 use crate::state::AppState;
-use crate::written;
+use crate::strict_json;
 
 /// The largest body of a move: its longest fields with room to spare.
 const BYTES_MAX: usize = 4 * 1024;
@@ -142,6 +142,6 @@ impl FromRequest<AppState> for MoveBody {
             let message = format!("The move is not text in UTF-8: {error}.");
             ApiError::BadMove(Faults(vec![Fault { field: String::new(), message }]))
         })?;
-        written::hand_move(text).map(Self).map_err(ApiError::BadMove)
+        strict_json::hand_move(text).map(Self).map_err(ApiError::BadMove)
     }
 }

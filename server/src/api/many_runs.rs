@@ -7,7 +7,7 @@ use tokio::sync::{Semaphore, SemaphorePermit};
 use tokio_util::sync::CancellationToken;
 
 use super::token::Session;
-use super::{flood, spec};
+use super::{rate_limit, spec};
 use crate::calls::Limit;
 use crate::problem::ApiError;
 
@@ -42,7 +42,7 @@ pub(super) const BODY: Limit =
 /// Who asks.
 pub(super) const OFTEN: Limit = Limit {
     name: "runs, matrices, sweeps or orders asked for at once in a session",
-    max: flood::BURST as u64,
+    max: rate_limit::BURST as u64,
     text: "One more is refused: flood. One is given back each second.",
 };
 

@@ -1,6 +1,6 @@
 //! `GET /openapi.json`: the calls as an OpenAPI 3.1 document, made from their declarations.
 
-mod draft;
+mod spec_schema;
 
 use axum::Json;
 use axum::http::Method;
@@ -218,7 +218,7 @@ fn schemas() -> Map<String, Value> {
     generator.subschema_for::<Story>();
     generator.subschema_for::<Sweep>();
     let mut schemas = generator.take_definitions(true);
-    let draft = draft::spec(&schemas);
+    let draft = spec_schema::spec(&schemas);
     schemas.extend(draft.map(|draft| ("SpecDraft".to_owned(), draft)));
     schemas
 }

@@ -8,7 +8,7 @@ use lab::spec::{Fault, Faults, Spec};
 
 use crate::problem::ApiError;
 use crate::state::AppState;
-use crate::written;
+use crate::strict_json;
 
 /// The largest spec that is read: room for the longest recorded schedule, at some forty bytes a choice.
 pub const BYTES_MAX: usize = 4 * 1024 * 1024;
@@ -27,7 +27,7 @@ impl FromRequest<AppState> for SpecBody {
             let message = format!("The spec is not text in UTF-8: {error}.");
             ApiError::BadSpec(Faults(vec![Fault { field: String::new(), message }]))
         })?;
-        written::spec(text, &state.lab.catalog()).map(Self).map_err(ApiError::BadSpec)
+        strict_json::spec(text, &state.lab.catalog()).map(Self).map_err(ApiError::BadSpec)
     }
 }
 

@@ -9,7 +9,7 @@ use axum::http::request::Parts;
 use axum::http::{HeaderMap, HeaderName, HeaderValue};
 use uuid::Uuid;
 
-use super::flood::{OPEN_MAX, Place};
+use super::rate_limit::{OPEN_MAX, Place};
 use crate::cookies;
 use crate::problem::ApiError;
 use crate::share::JOIN;
@@ -50,7 +50,7 @@ impl FromRequestParts<AppState> for Session {
         let new = known.is_none().then(Uuid::new_v4);
         let id = known.or(new.filter(|_| !is_program)).unwrap_or_default();
         let session = Self { id, new };
-        let taken = state.flood.take(session.id, Instant::now());
+        let taken = state.rate_limiter.take(session.id, Instant::now());
         // A second more, because Retry-After counts whole ones.
         taken.map_err(|wait| ApiError::Flood { retry_s: wait.as_secs() + 1 })?;
         Ok(session)
@@ -60,7 +60,7 @@ impl FromRequestParts<AppState> for Session {
 impl Session {
     /// A place for one run more of this session.
     pub fn place<'a>(&self, state: &'a AppState) -> Result<Place<'a>, ApiError> {
-        state.flood.place(self.id, |run| state.lab.is_open(run)).ok_or_else(|| {
+        state.rate_limiter.place(self.id, |run| state.lab.is_open(run)).ok_or_else(|| {
             ApiError::QueueFull(format!(
                 "{OPEN_MAX} runs of this session go on or wait, the most that one may have; try again when one is over."
             ))

@@ -22,9 +22,9 @@ use super::follow::leads;
 use super::links::{LABS, missing, spec_of};
 use super::room::teachers;
 use super::vote::{VOTE, is_to_be_told, picture_of};
-use crate::bounded;
 use crate::cookies;
 use crate::headers::PageNonce;
+use crate::limited_read;
 use crate::plain::{escaped, is_ours, page};
 use crate::problem::ApiError;
 use crate::state::AppState;
@@ -81,7 +81,7 @@ impl Talk {
     /// A sentence that names the file, and the stop that is wrong.
     pub fn read(file: &FilePath) -> Result<Self, String> {
         let about = |what: String| format!("--playlist {}: {what}", file.display());
-        let text = File::open(file).and_then(|file| bounded::text(file, BYTES_MAX));
+        let text = File::open(file).and_then(|file| limited_read::text(file, BYTES_MAX));
         let text = text.map_err(|error| about(format!("{error}.")))?;
         Self::parse(&text).map_err(about)
     }

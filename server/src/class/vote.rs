@@ -1,6 +1,6 @@
 //! The vote: before a run the room says on its telephones what will happen, and afterwards everybody sees who was right.
 
-mod paper;
+mod html;
 
 use app::draft::{PICTURE_KEY, PRESENTED};
 use app::parts::predict::Guess;
@@ -101,28 +101,28 @@ async fn asked(
     };
     let run = answer(state, &question).await?;
     let catalog = state.lab.catalog();
-    let mut about = paper::about(&question.spec, &catalog);
+    let mut about = html::about(&question.spec, &catalog);
     if !question.is_open() {
         about = format!("<div class=\"asked\">{about}</div>");
     }
     let body = if is_teacher {
         let way_in = way_in(state, share, headers, VOTE);
         // What is to be pressed, and afterwards the answer, is in view however long the question is.
-        let asked = paper::teachers_part(&question, run.as_ref(), &catalog, &way_in);
+        let asked = html::teachers_part(&question, run.as_ref(), &catalog, &way_in);
         format!("<div class=\"wall\">{asked}{about}{}</div>", talk::way_on(state, nonce))
     } else if follows(query) && question.is_open() {
         // A screen for the room, or a telephone: the one shows the way in, the other the buttons.
         let way_in = way_in(state, share, headers, VOTE);
         let voter = cookies::cookie(headers, VOTER).unwrap_or_default();
         let (said, to) = (question.vote(voter), address(query));
-        let asked = paper::voters_part(&question, said, run.as_ref(), &catalog, &to);
-        let count = paper::count(&question);
+        let asked = html::voters_part(&question, said, run.as_ref(), &catalog, &to);
+        let count = html::count(&question);
         let parts = if said.is_some() { asked + &about } else { about + &asked };
         format!("<div class=\"wall follows\">{count}{parts}{way_in}</div>")
     } else {
         let voter = cookies::cookie(headers, VOTER).unwrap_or_default();
         let (said, to) = (question.vote(voter), address(query));
-        let asked = paper::voters_part(&question, said, run.as_ref(), &catalog, &to);
+        let asked = html::voters_part(&question, said, run.as_ref(), &catalog, &to);
         match follows(query) {
             true => format!("<div class=\"wall follows\">{asked}{about}</div>"),
             // A telephone begins at the top again: whoever has voted is answered there.
@@ -132,7 +132,7 @@ async fn asked(
             false => format!("{about}{asked}{}", before(state, voter).await?),
         }
     };
-    let title = if run.as_ref().and_then(paper::outcome).is_some() { ANSWERED } else { TITLE };
+    let title = if run.as_ref().and_then(html::outcome).is_some() { ANSWERED } else { TITLE };
     Ok(page(nonce, title, Some(LOOK_AGAIN_S), &body))
 }
 
@@ -169,7 +169,7 @@ async fn answer(state: &AppState, question: &Question) -> Result<Option<RunSumma
     let mut latest = None;
     for id in &question.runs {
         if let Some(run) = state.lab.run(id).await? {
-            if paper::outcome(&run).is_some() {
+            if html::outcome(&run).is_some() {
                 return Ok(Some(run));
             }
             latest = Some(run);
@@ -182,7 +182,7 @@ async fn answer(state: &AppState, question: &Question) -> Result<Option<RunSumma
 async fn before(state: &AppState, voter: &str) -> Result<String, ApiError> {
     let Some(question) = state.ballot.before() else { return Ok(String::new()) };
     let run = answer(state, &question).await?;
-    let told = run.map(|run| paper::before(&question, question.vote(voter), &run, &state.lab.catalog()));
+    let told = run.map(|run| html::before(&question, question.vote(voter), &run, &state.lab.catalog()));
     Ok(told.unwrap_or_default())
 }
 
@@ -225,7 +225,7 @@ async fn choose(
     headers: HeaderMap,
 ) -> Result<Html<String>, ApiError> {
     teachers(&state, &headers)?;
-    Ok(page(&nonce, "Ask the room", None, &paper::questions(&state.lab.catalog(), "", "")))
+    Ok(page(&nonce, "Ask the room", None, &html::questions(&state.lab.catalog(), "", "")))
 }
 
 async fn ask(
@@ -243,7 +243,7 @@ async fn ask(
             Ok(Redirect::to(VOTE).into_response())
         }
         Err(sentence) => {
-            let body = paper::questions(&catalog, &sentence, &link);
+            let body = html::questions(&catalog, &sentence, &link);
             Ok(page(&nonce, "Ask the room", None, &body).into_response())
         }
     }

@@ -24,7 +24,7 @@ use super::arguments::ProveArguments;
 use super::exit::{Exit, Failure};
 use super::headless::Headless;
 use super::{say, warn};
-use crate::bounded;
+use crate::limited_read;
 
 /// No more orders of one run are tried.
 const ORDERS_MAX: usize = 500;
@@ -264,7 +264,7 @@ fn merged(catalog: &Catalog, new: Vec<Proof>, old: Vec<Proof>) -> Vec<Proof> {
 
 /// What is on file already; nothing where there is no file.
 fn read(path: &Path) -> Result<Proofs, Failure> {
-    let text = match File::open(path).and_then(|file| bounded::text(file, PROOFS_BYTES_MAX)) {
+    let text = match File::open(path).and_then(|file| limited_read::text(file, PROOFS_BYTES_MAX)) {
         Err(error) if error.kind() == std::io::ErrorKind::NotFound => return Ok(Proofs::default()),
         text => text.map_err(|error| error.to_string()),
     };

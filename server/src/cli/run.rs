@@ -15,7 +15,7 @@ use super::expectation::Expectation;
 use super::headless::Headless;
 use super::table::{Beside, report};
 use super::{is_stdin, shown, warn};
-use crate::{bounded, written};
+use crate::{limited_read, strict_json};
 
 /// The largest spec that is read: the longest recorded schedule fits.
 const SPEC_BYTES_MAX: u64 = 16 * 1024 * 1024;
@@ -74,16 +74,16 @@ fn names_pace(text: &str) -> bool {
 /// A spec's text, from its file or from stdin.
 pub(super) fn read(path: &Path) -> Result<String, Failure> {
     let read = if is_stdin(path) {
-        bounded::text(io::stdin().lock(), SPEC_BYTES_MAX)
+        limited_read::text(io::stdin().lock(), SPEC_BYTES_MAX)
     } else {
-        File::open(path).and_then(|file| bounded::text(file, SPEC_BYTES_MAX))
+        File::open(path).and_then(|file| limited_read::text(file, SPEC_BYTES_MAX))
     };
     read.map_err(|error| Failure::usage(format!("The spec {} cannot be read: {error}.", shown(path))))
 }
 
 /// The spec in a text that was read from there.
 pub(super) fn spec(path: &Path, text: &str, catalog: &Catalog) -> Result<Spec, Failure> {
-    written::spec(text, catalog).map_err(|faults| Failure::usage(format!("{}: {faults}", shown(path))))
+    strict_json::spec(text, catalog).map_err(|faults| Failure::usage(format!("{}: {faults}", shown(path))))
 }
 
 /// Sees each entry as it comes: keeps it, and shows that the run goes on.

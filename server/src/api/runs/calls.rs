@@ -3,7 +3,7 @@
 use axum::http::Method;
 use axum::routing::{delete, get, post, put};
 
-use super::super::{examples, flood, spec};
+use super::super::{examples, rate_limit, spec};
 use super::{PAGE_DEFAULT, PAGE_MAX, WAIT_S_MAX, cancel, create, forget, list, pin, show, unpin};
 use crate::calls::{Answer, Call, Content, Limit, Parameter, Takes};
 use crate::state::WAITING_MAX;
@@ -52,12 +52,12 @@ pub const CREATE: Call = Call {
         },
         Limit {
             name: "runs asked for at once in a session",
-            max: flood::BURST as u64,
+            max: rate_limit::BURST as u64,
             text: "One more is refused: flood. One is given back each second.",
         },
         Limit {
             name: "runs of one session that go on or wait",
-            max: flood::OPEN_MAX as u64,
+            max: rate_limit::OPEN_MAX as u64,
             text: "One more is refused: queue-full. All sessions together have a larger bound.",
         },
     ],

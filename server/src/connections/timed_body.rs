@@ -11,7 +11,7 @@ use tokio::time::{Sleep, sleep};
 use tokio_util::task::task_tracker::TaskTrackerToken;
 
 /// The body, for whoever reads it.
-pub(super) struct Inlet {
+pub(super) struct TimedBody {
     body: Incoming,
     within: Duration,
     late: Pin<Box<Sleep>>,
@@ -19,7 +19,7 @@ pub(super) struct Inlet {
     coming: Option<TaskTrackerToken>,
 }
 
-impl Inlet {
+impl TimedBody {
     /// A body that has to come within this time from now on.
     pub fn new(body: Incoming, within: Duration, coming: TaskTrackerToken) -> Self {
         let coming = (!body.is_end_stream()).then_some(coming);
@@ -27,7 +27,7 @@ impl Inlet {
     }
 }
 
-impl HttpBody for Inlet {
+impl HttpBody for TimedBody {
     type Data = Bytes;
     type Error = axum::Error;
 
@@ -35,14 +35,14 @@ impl HttpBody for Inlet {
         self: Pin<&mut Self>,
         context: &mut Context<'_>,
     ) -> Poll<Option<Result<Frame<Bytes>, axum::Error>>> {
-        let inlet = self.get_mut();
-        let Poll::Ready(frame) = Pin::new(&mut inlet.body).poll_frame(context) else {
-            let seconds = inlet.within.as_secs();
+        let this = self.get_mut();
+        let Poll::Ready(frame) = Pin::new(&mut this.body).poll_frame(context) else {
+            let seconds = this.within.as_secs();
             let late = |()| Some(Err(axum::Error::new(format!("it did not arrive within {seconds} s"))));
-            return inlet.late.as_mut().poll(context).map(late);
+            return this.late.as_mut().poll(context).map(late);
         };
-        if frame.is_none() || inlet.body.is_end_stream() {
-            inlet.coming = None;
+        if frame.is_none() || this.body.is_end_stream() {
+            this.coming = None;
         }
         Poll::Ready(frame.map(|frame| frame.map_err(axum::Error::new)))
     }

@@ -46,7 +46,7 @@ pub(super) struct Manner {
 }
 
 /// The connection.
-pub(super) struct Tether {
+pub(super) struct FeedSocket {
     socket: WebSocket,
     pings: Interval,
     heard_at: Instant,
@@ -56,7 +56,7 @@ pub(super) struct Tether {
     is_ready: bool,
 }
 
-impl Tether {
+impl FeedSocket {
     /// Takes a fresh connection.
     pub(super) fn new(socket: WebSocket, metrics: Arc<Metrics>, manner: Manner) -> Self {
         let now = Instant::now();

@@ -61,7 +61,7 @@ impl Drop for Lent {
 }
 
 /// Answers, and takes in what is left of the request.
-pub async fn take_in(request: Request, next: Next) -> Response {
+pub async fn drain(request: Request, next: Next) -> Response {
     if request.body().is_end_stream() {
         return next.run(request).await;
     }

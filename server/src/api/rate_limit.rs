@@ -20,7 +20,7 @@ const SESSIONS_MAX: usize = 1_024;
 
 /// Who asked for how many runs lately.
 #[derive(Debug, Default)]
-pub struct Flood {
+pub struct RateLimiter {
     sessions: Mutex<HashMap<Uuid, Bucket>>,
 }
 
@@ -38,7 +38,7 @@ struct Bucket {
 /// A session's place for one run more, held while it is started.
 #[derive(Debug)]
 pub struct Place<'a> {
-    flood: &'a Flood,
+    limiter: &'a RateLimiter,
     session: Uuid,
     run: Option<String>,
 }
@@ -52,14 +52,14 @@ impl Place<'_> {
 
 impl Drop for Place<'_> {
     fn drop(&mut self) {
-        if let Some(bucket) = self.flood.lock().get_mut(&self.session) {
+        if let Some(bucket) = self.limiter.lock().get_mut(&self.session) {
             bucket.starting = bucket.starting.saturating_sub(1);
             bucket.open.extend(self.run.take());
         }
     }
 }
 
-impl Flood {
+impl RateLimiter {
     /// Takes one run out of a session's bucket.
     ///
     /// # Errors
@@ -85,7 +85,7 @@ impl Flood {
             }
             bucket.starting += 1;
         }
-        Some(Place { flood: self, session, run: None })
+        Some(Place { limiter: self, session, run: None })
     }
 
     /// The map is whole after every line that changes it, so a panic elsewhere spoils nothing.
@@ -115,45 +115,45 @@ mod tests {
 
     #[test]
     fn a_flood_is_refused_and_a_pause_helps() {
-        let (flood, session, start) = (Flood::default(), Uuid::from_u128(1), Instant::now());
+        let (limiter, session, start) = (RateLimiter::default(), Uuid::from_u128(1), Instant::now());
         for _ in 0..BURST {
-            assert_eq!(flood.take(session, start), Ok(()));
+            assert_eq!(limiter.take(session, start), Ok(()));
         }
-        assert_eq!(flood.take(session, start + REFILL / 4), Err(REFILL / 4 * 3));
-        assert_eq!(flood.take(session, start + REFILL), Ok(()));
-        assert!(flood.take(session, start + REFILL).is_err());
+        assert_eq!(limiter.take(session, start + REFILL / 4), Err(REFILL / 4 * 3));
+        assert_eq!(limiter.take(session, start + REFILL), Ok(()));
+        assert!(limiter.take(session, start + REFILL).is_err());
     }
 
     #[test]
     fn a_session_has_so_many_open_runs_and_may_have_more_when_some_are_over() {
-        let (flood, session) = (Flood::default(), Uuid::from_u128(1));
-        assert_eq!(flood.take(session, Instant::now()), Ok(()));
+        let (limiter, session) = (RateLimiter::default(), Uuid::from_u128(1));
+        assert_eq!(limiter.take(session, Instant::now()), Ok(()));
         for run in 0..OPEN_MAX {
-            flood.place(session, |_| true).expect("there is room").taken_by(&run.to_string());
+            limiter.place(session, |_| true).expect("there is room").taken_by(&run.to_string());
         }
-        assert!(flood.place(session, |_| true).is_none());
-        assert!(flood.place(Uuid::from_u128(2), |_| true).is_some());
-        let held = flood.place(session, |run| run != "3").expect("one is over");
-        assert!(flood.place(session, |_| true).is_none(), "one is being started");
+        assert!(limiter.place(session, |_| true).is_none());
+        assert!(limiter.place(Uuid::from_u128(2), |_| true).is_some());
+        let held = limiter.place(session, |run| run != "3").expect("one is over");
+        assert!(limiter.place(session, |_| true).is_none(), "one is being started");
         drop(held);
-        assert!(flood.place(session, |_| true).is_some(), "it did not start");
+        assert!(limiter.place(session, |_| true).is_some(), "it did not start");
     }
 
     #[test]
     fn one_session_does_not_spend_for_another() {
-        let (flood, now) = (Flood::default(), Instant::now());
+        let (limiter, now) = (RateLimiter::default(), Instant::now());
         for _ in 0..=BURST {
-            let _ = flood.take(Uuid::from_u128(1), now);
+            let _ = limiter.take(Uuid::from_u128(1), now);
         }
-        assert_eq!(flood.take(Uuid::from_u128(2), now), Ok(()));
+        assert_eq!(limiter.take(Uuid::from_u128(2), now), Ok(()));
     }
 
     #[test]
     fn no_more_sessions_are_remembered_than_the_bound() {
-        let (flood, now) = (Flood::default(), Instant::now());
+        let (limiter, now) = (RateLimiter::default(), Instant::now());
         for session in 0..2 * SESSIONS_MAX as u128 {
-            let _ = flood.take(Uuid::from_u128(session), now);
+            let _ = limiter.take(Uuid::from_u128(session), now);
         }
-        assert_eq!(flood.sessions.lock().unwrap().len(), SESSIONS_MAX);
+        assert_eq!(limiter.sessions.lock().unwrap().len(), SESSIONS_MAX);
     }
 }

@@ -19,14 +19,14 @@ pub(super) struct Flow {
 }
 
 /// The stream, and how it flows.
-pub(super) struct Outlet {
+pub(super) struct MeteredStream {
     /// The connection itself.
     pub stream: TcpStream,
     /// What is told of it.
     pub flow: Arc<Flow>,
 }
 
-impl Outlet {
+impl MeteredStream {
     fn note(&self, written: Poll<io::Result<usize>>) -> Poll<io::Result<usize>> {
         self.flow.is_full.store(written.is_pending(), Ordering::Relaxed);
         if let Poll::Ready(Ok(bytes)) = written {
@@ -36,7 +36,7 @@ impl Outlet {
     }
 }
 
-impl AsyncRead for Outlet {
+impl AsyncRead for MeteredStream {
     fn poll_read(
         mut self: Pin<&mut Self>,
         context: &mut Context<'_>,
@@ -46,7 +46,7 @@ impl AsyncRead for Outlet {
     }
 }
 
-impl AsyncWrite for Outlet {
+impl AsyncWrite for MeteredStream {
     fn poll_write(
         mut self: Pin<&mut Self>,
         context: &mut Context<'_>,
