@@ -1,4 +1,4 @@
-//! The calls under `/api/v1`.
+//! Routes and shared types of the HTTP API under `/api/v1`.
 
 pub mod catalog;
 pub mod docs;

@@ -1,8 +1,7 @@
-//! What a client still sends when it is answered already, because its request was refused unread.
+//! Reads and discards the rest of a request body after an early response.
 //!
-//! Left alone, the connection would close under it: it would see a broken pipe instead of the refusal, or its next request
-//! would get no answer. So what is left of a body is taken in and thrown away, up to a bound; beyond that the answer says
-//! that the connection closes.
+//! Otherwise the client would see a broken pipe instead of the error, or its next request would get no response. Beyond
+//! a size and time limit, the response closes the connection instead.
 
 use std::pin::Pin;
 use std::sync::{Arc, Mutex, PoisonError};

@@ -1,6 +1,6 @@
-//! The calls of the API: each is declared beside its handler, and here all of them are listed.
+//! Lists all API calls; each is declared beside its handler.
 //!
-//! One declaration makes the route and its documentation, so neither can be missing where the other is.
+//! One declaration produces both the route and its documentation, so neither can be missing.
 
 use axum::Router;
 use axum::http::Method;

@@ -1,11 +1,11 @@
-//! A class: what a teacher has beyond a lab of one's own.
+//! Classroom features: the teacher's page, talks, votes and screens that follow the teacher.
 //!
-//! - [`crate::share`] lets others in; [`room`] is the teacher's page with the code on it.
-//! - [`welcome`] is where those arrive who have typed the code.
-//! - [`talk`] is a list of links with notes, to be walked through with two keys.
-//! - `links` says what a stop of it, or a question to the room, would run.
-//! - [`vote`] lets the room say what will happen before a run; [`ballot`] counts.
-//! - [`follow`] leads every screen that follows to the run that the teacher started last.
+//! - [`crate::share`] admits other machines; [`room`] is the teacher's page with the join code.
+//! - [`welcome`] is the page that participants see after joining.
+//! - [`talk`] is a list of links with notes, stepped through with two keys.
+//! - `links` finds the spec behind a talk's stop or a vote's question.
+//! - [`vote`] lets participants predict a run's outcome; [`ballot`] counts the votes.
+//! - [`follow`] sends following screens to the run that the teacher started last.
 
 pub mod ballot;
 pub mod follow;

@@ -1,4 +1,4 @@
-//! Connections: how many there are at once, and how long one may say nothing. Each is an open file, and runs need those, too.
+//! Accepts connections and limits their number and idle time, because runs need file descriptors too.
 
 mod metered_stream;
 mod timed_body;

@@ -1,4 +1,4 @@
-//! Cookies: what a browser brings along, and what it is given to keep.
+//! Reads and sets cookies.
 
 use axum::http::{HeaderMap, HeaderValue, header};
 

@@ -1,7 +1,7 @@
-//! Who may ask at all: the server's own names, and its own pages.
+//! Rejects requests with a foreign `Host` or `Origin` header.
 //!
-//! A page of a stranger can make a browser send requests to this machine. The Host check stops a name that was
-//! pointed here after it was loaded elsewhere; the Origin check stops forms and websockets of foreign pages.
+//! Another site's page can make a browser send requests to this machine. The Host check stops DNS rebinding; the Origin
+//! check stops cross-site forms and websockets.
 
 use std::net::SocketAddr;
 use std::sync::Arc;

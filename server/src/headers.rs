@@ -1,4 +1,4 @@
-//! The headers that tell a browser how little it may do with our answers.
+//! Adds security headers, including the content security policy, to every response.
 
 use axum::extract::Request;
 use axum::http::{HeaderMap, HeaderName, HeaderValue, header};

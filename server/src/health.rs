@@ -1,4 +1,4 @@
-//! Whether the server lives, and whether it can take work.
+//! Serves the liveness and readiness checks.
 
 use axum::extract::State;
 use axum::http::Method;

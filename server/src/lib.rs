@@ -1,15 +1,14 @@
-//! Interleave's program around the engine: pages, the API, the websocket feed and the command line.
+//! Interleave's server and command line: pages, the API and the websocket feed around the engine.
 //!
-//! - [`serve`]: one server from its socket to its end; [`router`]: everything that it answers.
-//! - [`api`]: the calls under `/api/v1`; [`problem`]: how each of them refuses.
-//! - [`calls`]: their list, from which routes and documentation are made; [`metrics`]: what is counted.
-//! - [`pages`] and [`site`]: what people see, and the files that their browsers load; [`samples`]: what is to be seen
-//!   before anybody has started a run.
-//! - [`guard`], [`share`] and [`headers`]: who may ask at all, and what a browser may do with the answer.
-//! - [`class`]: the teacher's page, talks, and screens that follow; [`plain`]: how the pages around the lab look.
-//! - [`cli`]: the same engine without a server.
+//! - [`serve`] runs one server; [`router`] holds all of its routes.
+//! - [`api`] handles the calls under `/api/v1`; [`problem`] formats their errors.
+//! - [`calls`] lists them, for routes and documentation; [`metrics`] counts them.
+//! - [`pages`] renders pages, [`site`] serves their files, and [`samples`] provides the home page's sample runs.
+//! - [`guard`], [`share`] and [`headers`] control access and set security headers.
+//! - [`class`] has the classroom features; [`plain`] is the layout of their pages.
+//! - [`cli`] runs the same engine without a server.
 //!
-//! Nothing here decides anything about a run: a spec goes to the engine, a journal comes back.
+//! This crate decides nothing about a run: it passes a spec to the engine and gets a journal back.
 
 pub mod api;
 pub mod calls;

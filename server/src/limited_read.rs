@@ -1,4 +1,4 @@
-//! Texts that are read up to a bound: the name of a file may lead to something without an end.
+//! Reads text up to a size limit, because a path can name an endless stream.
 
 use std::io::{self, ErrorKind, Read};
 

@@ -1,7 +1,7 @@
-//! The program's allocator, and how what a run has needed goes back to the system.
+//! Sets the allocator and returns free memory to the system.
 //!
-//! mimalloc gives memory back while it hands out more. A server that has fallen idle asks for none, and would keep what its
-//! largest run took for as long as it stands.
+//! mimalloc returns memory only while it allocates. An idle server allocates nothing, and would keep the memory of its
+//! largest run.
 
 use std::cell::Cell;
 use std::sync::atomic::{AtomicU64, Ordering};

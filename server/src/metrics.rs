@@ -1,7 +1,7 @@
-//! `GET /api/v1/metrics`: what the server does, in Prometheus' text format.
+//! `GET /api/v1/metrics`: reports the server's counters in Prometheus' text format.
 //!
-//! Written by hand: the format is lines of text and there are seven families, while the `metrics` crates would
-//! bring a global recorder, which two servers in one process (every test) would share.
+//! The format is simple and there are seven families. The `metrics` crates would bring a global recorder, which two
+//! servers in one process (as in tests) would share.
 
 use std::collections::BTreeMap;
 use std::fmt::Write;

@@ -1,4 +1,4 @@
-//! The pages: rendered by `app`, with this server behind them.
+//! Serves the pages that the `app` crate renders.
 
 mod excerpt;
 mod pack;

@@ -1,5 +1,6 @@
-//! The look of the pages around the lab: its door, the room, the talk. They are plain documents: hardly a script, and a few
-//! lines of style of their own, both written into the page, because strangers get no files.
+//! The HTML layout of the join, room, vote and talk pages.
+//!
+//! Their style and script are inline, because a client that has not joined cannot load files.
 
 use std::fmt::Write;
 use std::hash::{DefaultHasher, Hash, Hasher};

@@ -1,4 +1,4 @@
-//! Refusals: each is one sentence with the remedy, as `application/problem+json` (RFC 9457).
+//! Formats API errors as `application/problem+json` (RFC 9457), each with one sentence that names the remedy.
 
 use axum::http::{HeaderName, HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};

@@ -1,4 +1,4 @@
-//! Everything that the server answers, and the layers around it.
+//! Combines all routes and middleware into one router.
 
 use std::any::Any;
 

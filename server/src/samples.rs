@@ -1,5 +1,4 @@
-//! The home page's pictures before anybody has pressed a button: this server's own runs of each lab's classic failure, made
-//! once when it starts, in no journal and in no list.
+//! Runs each lab's classic failure once at startup, for the home page's diagrams; these runs are not stored or listed.
 
 use std::collections::HashMap;
 use std::sync::{Mutex, PoisonError};

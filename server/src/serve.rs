@@ -1,4 +1,4 @@
-//! One server, from its socket to its end.
+//! Runs one server on a socket until it is stopped.
 
 use std::io;
 use std::time::Duration;

@@ -1,8 +1,8 @@
-//! Sharing the lab with a room: who may come in, and whose run is whose.
+//! Access control for `--share`: who can join, and who owns a run.
 //!
-//! Without `--share` only this machine can reach the server, and nobody is asked for anything. With it, whoever comes
-//! needs the join code, and the teacher's link opens everything. Both are drawn when the server starts and are gone
-//! when it stops. A run is cancelled and forgotten by whoever started it, or by the teacher.
+//! Without `--share` only this machine can reach the server, and no credentials are needed. With it, participants need
+//! the join code, and the teacher's link grants full access. Both are generated at startup and end with the server.
+//! Only the teacher and the client that started a run can cancel or delete it.
 
 mod login;
 mod public_address;

@@ -1,4 +1,4 @@
-//! The browser's files: where they are, and how they are served.
+//! Locates and serves the static files of the page.
 
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};

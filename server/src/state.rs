@@ -1,4 +1,4 @@
-//! What every handler may reach.
+//! The state that all handlers share.
 
 use std::net::SocketAddr;
 use std::sync::Arc;

@@ -1,4 +1,4 @@
-//! The story of a run that is over, told from its journal page by page: a long one is never held.
+//! Builds a finished run's explanation from its journal, page by page, so that a long journal is never held in memory.
 
 use engine::{Error, Lab};
 use lab::checks::Judge;

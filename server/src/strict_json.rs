@@ -1,5 +1,6 @@
-//! Specs and moves as somebody wrote them down. JSON's reader takes the last of two equal keys without a word, and refuses a
-//! number that is too large without saying whose it is.
+//! Parses specs and moves, rejecting duplicate keys and naming the field of an oversized number.
+//!
+//! serde_json silently keeps the last of two equal keys, and reports an oversized number without its field.
 
 use std::collections::HashSet;
 use std::fmt;

@@ -1,4 +1,4 @@
-//! `GET /catalog`: everything that a spec may name.
+//! `GET /catalog`: lists the labs, scenarios, strategies and engines that a spec can name.
 
 use axum::Json;
 use axum::extract::State;

@@ -1,4 +1,4 @@
-//! `GET /api/docs`: the calls for people, made from the same declarations as the OpenAPI document.
+//! `GET /api/docs`: renders the API reference from the same declarations as the OpenAPI document.
 
 use axum::Extension;
 use axum::extract::Path;

@@ -1,4 +1,4 @@
-//! Bodies that the documentation shows. A test reads each of them as what it claims to be.
+//! Example bodies for the API reference; a test parses each of them.
 
 /// The classic picture with another strategy, and a little more of everything.
 pub(super) const SPEC: &str = r#"{

@@ -1,4 +1,4 @@
-//! Every order of steps over HTTP.
+//! `POST /explore`: runs a spec in every interleaving.
 
 use axum::extract::State;
 use axum::http::Method;

@@ -1,4 +1,4 @@
-//! `GET /runs/{id}/export`: a run that is over, taken out of the lab.
+//! `GET /runs/{id}/export`: exports a finished run as a file.
 
 use app::export::document::{self, document};
 use app::export::shells::{self, Shell, script};

@@ -1,7 +1,7 @@
-//! `GET /runs/{id}/feed`: the journal over a websocket, entry by entry, while the run goes on.
+//! `GET /runs/{id}/feed`: streams a run's journal over a websocket.
 //!
-//! Hello, then entries in order without gaps or repeats, then bye. A client that was cut off comes back with the
-//! last seq that it has. A run that is over is fed the same way.
+//! The server sends `hello`, the entries in order without gaps or repeats, and `bye`. A client that was disconnected
+//! resumes from the last seq that it has. A finished run is streamed the same way.
 
 mod batch;
 mod offers;

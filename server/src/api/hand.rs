@@ -1,4 +1,4 @@
-//! The user's hand: what it may do in a run now, and its moves.
+//! Manual mode over HTTP: lists the moves that a run allows now, and makes one.
 
 use axum::Json;
 use axum::extract::{FromRequest, Request, State};

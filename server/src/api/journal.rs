@@ -1,4 +1,4 @@
-//! `GET /runs/{id}/journal`: the journal as JSON Lines, as far as it goes.
+//! `GET /runs/{id}/journal`: returns the journal so far as JSON Lines.
 
 use std::fmt::Display;
 use std::io;

@@ -1,4 +1,4 @@
-//! `GET /journal.schema.json`: what a line of a journal holds, for those who read journals without our code.
+//! `GET /journal.schema.json`: returns the JSON Schema of a journal entry.
 
 use axum::Json;
 use axum::http::{Method, header};

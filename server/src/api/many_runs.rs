@@ -1,4 +1,4 @@
-//! What the calls have in common that carry out many runs for one answer: who waits for whom, and what all of them refuse.
+//! Queueing and errors shared by the calls that execute many runs for one response.
 
 use axum::Json;
 use axum::http::HeaderMap;

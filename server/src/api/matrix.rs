@@ -1,4 +1,4 @@
-//! The matrix of crash points over HTTP: each gap between two steps of a run is the place of a crash, in a run of its own.
+//! `POST /matrix`: injects a crash between each two steps of a run, with one run for each crash point.
 
 use axum::extract::State;
 use axum::http::Method;

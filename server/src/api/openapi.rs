@@ -1,4 +1,4 @@
-//! `GET /openapi.json`: the calls as an OpenAPI 3.1 document, made from their declarations.
+//! `GET /openapi.json`: builds the OpenAPI 3.1 document from the calls' declarations.
 
 mod spec_schema;
 

@@ -1,4 +1,4 @@
-//! The part of a URL behind the question mark: read key by key, so that each fault has a name.
+//! Parses query strings key by key, so that each error names its key.
 
 use std::ops::RangeInclusive;
 

@@ -1,7 +1,7 @@
-//! Keeps one session from asking for runs faster than anybody can watch, and from filling the queue that all share.
+//! Limits how fast one session can start runs, and how many it can have open.
 //!
-//! It counts sessions, never addresses: a class in one room shares one. Who throws the session away evades this
-//! bound, and meets the engine's own: its queue.
+//! Limits apply to sessions, not addresses, because a class shares one address. A client that discards its session
+//! evades them, and then meets the limit of the engine's queue.
 
 use std::collections::HashMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};

@@ -1,4 +1,4 @@
-//! Runs: started, listed, shown, cancelled, forgotten.
+//! Handlers that start, list, show, cancel, pin and delete runs.
 
 mod calls;
 

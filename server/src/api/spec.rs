@@ -1,4 +1,4 @@
-//! The body of `POST /runs`: a spec, or everything that is wrong with it.
+//! Extracts a spec from a request body, or reports all of its errors.
 
 use axum::body::{Body, Bytes};
 use axum::extract::{FromRequest, Request};

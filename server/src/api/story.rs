@@ -1,4 +1,4 @@
-//! `GET /runs/{id}/story`: what was promised, what happened and why, and what to try next.
+//! `GET /runs/{id}/story`: returns the explanation of a finished run.
 
 use app::parts::story::told::html;
 use axum::Json;

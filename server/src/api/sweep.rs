@@ -1,4 +1,4 @@
-//! Throughput against contention over HTTP.
+//! `POST /sweep`: measures throughput at several levels of contention.
 
 use axum::extract::State;
 use axum::http::Method;

@@ -1,6 +1,6 @@
-//! The run token: whoever creates a run gets it, and later proves with it that the run is theirs.
+//! Issues and checks run tokens, which prove that a client started a run.
 //!
-//! Where only this machine can reach the server, nobody asks for it; a shared lab does.
+//! Only a shared server checks them.
 
 use std::time::Instant;
 

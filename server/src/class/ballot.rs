@@ -1,4 +1,4 @@
-//! The ballot: what the room was asked about runs to come, and who said what.
+//! Stores the questions of a vote and each participant's answer.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::atomic::{AtomicU64, Ordering};

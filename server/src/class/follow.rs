@@ -1,7 +1,6 @@
-//! Following: every screen that is at `/follow` shows what whoever leads looks at: the run that was started last, what its
-//! page is made to show of it, runs side by side, or the question that the room is asked.
+//! Makes every screen at `/follow` show what the leader sees: a run, a comparison or a vote.
 //!
-//! In a shared lab the teacher leads, elsewhere everybody who can reach the server.
+//! On a shared server the teacher leads; otherwise every client does.
 
 use std::sync::{Mutex, PoisonError};
 

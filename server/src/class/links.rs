@@ -1,4 +1,4 @@
-//! What a link to a page of this lab would run, found out before anybody opens it.
+//! Finds the spec that a link to one of our pages would run.
 
 use app::draft::Draft;
 use axum::extract::Query;

@@ -1,5 +1,4 @@
-//! The teacher's page of a shared lab: the join code in large letters and as a picture that telephones read, the address
-//! that screens follow, and the way to clear the room.
+//! Renders the teacher's page: the join code, its QR code, the follow address and the button that clears the room.
 
 use std::time::Duration;
 

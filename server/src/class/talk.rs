@@ -1,6 +1,6 @@
-//! A talk: a file of links with notes, walked through with two keys.
+//! Loads a talk, a file of links with notes, and steps through it.
 //!
-//! The place in the talk is the browser's, in a cookie: two teachers may be at different ones.
+//! The current stop is kept in a cookie, so two teachers can be at different stops.
 
 use std::fs::File;
 use std::path::Path as FilePath;

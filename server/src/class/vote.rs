@@ -1,4 +1,4 @@
-//! The vote: before a run the room says on its telephones what will happen, and afterwards everybody sees who was right.
+//! Lets participants predict a run's outcome, and then shows who was right.
 
 mod html;
 

@@ -1,4 +1,4 @@
-//! Where somebody arrives who has just typed the code: what the teacher asks, what the teacher shows, and the labs.
+//! Renders the page that a participant sees after entering the join code.
 
 use axum::extract::State;
 use axum::http::HeaderMap;

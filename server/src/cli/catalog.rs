@@ -1,4 +1,4 @@
-//! `interleave catalog`: what a spec may name.
+//! `interleave catalog`: prints what a spec can name.
 
 use lab::catalog::{Catalog, Knob, ScenarioCard};
 

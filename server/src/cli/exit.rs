@@ -1,4 +1,4 @@
-//! How a command ends: scripts and workshops read the exit code.
+//! Defines the exit codes and maps errors to them.
 
 use std::process::ExitCode;
 

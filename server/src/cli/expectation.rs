@@ -1,4 +1,4 @@
-//! What a verdict means for a script: whether it came out as expected.
+//! Compares a verdict with `--expect` to choose the exit code.
 
 use lab::verdict::{Judgement, Ruling, Verdict};
 

@@ -1,4 +1,4 @@
-//! `interleave explore`: a run in every order of its steps, and what came of each.
+//! `interleave explore`: runs a spec in every interleaving and prints the outcomes.
 
 use lab::explore::{Explored, Order};
 use lab::spec::Spec;

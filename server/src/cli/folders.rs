@@ -1,4 +1,4 @@
-//! Where the program writes: the user's data folder, or a folder that goes away with the command.
+//! Finds the user's data folder, and creates temporary folders for single commands.
 
 use std::fmt::Display;
 use std::fs;

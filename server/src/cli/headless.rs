@@ -1,4 +1,4 @@
-//! The engine without a server, in a folder that goes away with the command.
+//! Runs the engine without a server, in a temporary data folder.
 
 use std::pin::pin;
 

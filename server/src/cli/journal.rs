@@ -1,4 +1,4 @@
-//! A journal's file, or stdin: JSON Lines, entry 1 first, nothing missing. It is somebody's data and may be broken.
+//! Reads and validates a journal in JSON Lines from a file or stdin.
 
 use std::fs::File;
 use std::io::{self, BufRead, BufReader, Read};

@@ -1,4 +1,4 @@
-//! `interleave judge`: a journal judged again, by nothing but what is in the file.
+//! `interleave judge`: recomputes a verdict from a journal file alone.
 
 use lab::checks::Judge;
 use lab::event::{Event, Header};

@@ -1,4 +1,4 @@
-//! `--listen`: which address is taken, and why one is refused.
+//! Validates the `--listen` address and binds it.
 
 use std::io::ErrorKind;
 use std::net::SocketAddr;

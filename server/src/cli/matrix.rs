@@ -1,4 +1,4 @@
-//! `interleave matrix`: a crash at every point of a run, one run for each, and what came of it.
+//! `interleave matrix`: injects a crash at every point of a run and prints the outcomes.
 
 use lab::catalog::{Catalog, PromiseValue};
 use lab::matrix::Point;

@@ -1,9 +1,9 @@
-//! `interleave prove`: the promise tables, cell by cell, at length, and what came out as a file.
+//! `interleave prove`: tests each cell of the guarantee tables at length and writes the results to a file.
 //!
-//! A cell that `breaks` is proved by its witness, one that `holds` or is `refused` by its trial under many seeds. One
-//! run judges all cells of a strategy that rest on the same trial. Where the smallest run of a strategy has few enough orders
-//! of steps, all of them are tried, too. Runs with messages go through NATS as well where it is named, and relays may be
-//! killed live.
+//! A cell that `breaks` is shown by its counterexample; one that `holds` or is `refused` is tested by its trial with
+//! many seeds. One run judges all cells of a strategy that share a trial. If a strategy's smallest run has few enough
+//! interleavings, all of them are tried. Runs with messages also go through NATS if it is configured, and relays can be
+//! killed in live runs.
 
 mod kills;
 

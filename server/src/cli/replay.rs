@@ -1,4 +1,4 @@
-//! `interleave replay`: a journal's choices taken once more, and what came of them.
+//! `interleave replay`: executes a journal's schedule again and compares the results.
 
 use lab::canon;
 use lab::event::{Entry, Event, Header};

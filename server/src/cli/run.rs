@@ -1,4 +1,4 @@
-//! `interleave run`: a spec from a file to its verdict.
+//! `interleave run`: executes a spec file and prints its verdict.
 
 use std::fs::File;
 use std::io::{self, IsTerminal, LineWriter, Write};

@@ -1,4 +1,4 @@
-//! `interleave serve`: the lab for browsers.
+//! `interleave serve`: starts the web server.
 
 use std::net::SocketAddr;
 use std::path::Path;

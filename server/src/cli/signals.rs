@@ -1,5 +1,4 @@
-//! What ends a command from outside: ctrl-c, and on Unix the signal that services and `timeout` send, and a terminal that is
-//! closed.
+//! Waits for the signals that stop a command: Ctrl-C, and SIGTERM or SIGHUP on Unix.
 
 use std::io;
 

@@ -1,4 +1,4 @@
-//! Whether a journal's final read fits its other entries. No run writes one that does not; somebody's file may say anything.
+//! Checks that a journal's final read agrees with its other entries, since a file may have been edited.
 
 use std::collections::{HashMap, HashSet};
 

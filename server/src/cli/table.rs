@@ -1,4 +1,4 @@
-//! How a verdict looks to people and to programs.
+//! Prints a verdict as a table or as JSON.
 
 use lab::event::Header;
 use lab::price::Price;

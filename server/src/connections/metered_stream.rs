@@ -1,4 +1,4 @@
-//! A connection that says whether its client is slower than we are: then something waits to be sent.
+//! Wraps a TCP stream to count bytes written and detect a client that reads slowly.
 
 use std::io::{self, IoSlice};
 use std::pin::Pin;

@@ -1,4 +1,4 @@
-//! A request's body that is given up when it takes too long to come, and that says whether it still comes.
+//! Wraps a request body with a deadline, and tracks whether it is still arriving.
 
 use std::pin::Pin;
 use std::task::{Context, Poll};

@@ -1,5 +1,7 @@
-//! What a page needs of the catalog. Nine tenths of it are promises, their specs and sources, and a browser would read them
-//! before it comes to life.
+//! Cuts the catalog down to what one page needs.
+//!
+//! Guarantees, their specs and sources are nine tenths of it, and a browser would parse them before the page is
+//! interactive.
 
 use lab::catalog::{Catalog, PromiseValue, ScenarioCard, StrategyCard};
 use lab::spec::Spec;

@@ -1,4 +1,4 @@
-//! Packs what a page shows.
+//! Gathers the data that a page is rendered with.
 
 use app::address::{listed, value};
 use app::draft::{CHALLENGE_KEY, RUN_KEY};

@@ -1,4 +1,4 @@
-//! The door of a shared lab: a page that asks for the join code, and the teacher's link.
+//! Handles the join code and the teacher's link of a shared server.
 
 use std::sync::Arc;
 

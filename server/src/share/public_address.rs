@@ -1,4 +1,4 @@
-//! The address of this machine, as others see it.
+//! Finds the address at which other machines reach this one.
 
 use std::net::{IpAddr, SocketAddr, UdpSocket};
 

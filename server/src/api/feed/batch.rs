@@ -1,4 +1,4 @@
-//! Entries on their way into one frame.
+//! Collects journal entries into one websocket frame.
 
 /// No frame is longer, in bytes, unless it holds a single entry that is: many clients refuse messages of more than a megabyte.
 pub(super) const FRAME_BYTES_MAX: usize = 256 * 1024;

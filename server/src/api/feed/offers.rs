@@ -1,4 +1,4 @@
-//! Offers on their way into a feed: only the latest one, and never before the entries that led to it.
+//! Sends the latest offer of manual moves to a feed, never before the entries that led to it.
 
 use std::future::pending;
 

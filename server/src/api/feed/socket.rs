@@ -1,4 +1,4 @@
-//! One websocket that is pinged, listened to, and given up when nobody is there.
+//! Wraps a feed's websocket with pings, send timeouts and detection of dead clients.
 
 use std::sync::Arc;
 use std::time::Duration;

@@ -1,4 +1,4 @@
-//! A spec as it is sent: what may be left out, and what may be written in another way than the server writes it back.
+//! Builds the schema of a spec in a request, where fields are optional and some have a short form.
 
 use std::collections::BTreeSet;
 

@@ -1,4 +1,4 @@
-//! What callers must know of the calls about runs.
+//! Declares the parameters, responses and limits of the calls on runs.
 
 use axum::http::Method;
 use axum::routing::{delete, get, post, put};

@@ -1,4 +1,4 @@
-//! What the vote's pages say.
+//! Renders the HTML of the vote's pages.
 
 use app::draft::{PICTURE_KEY, PRESENTED, START_KEY};
 use app::parts::predict::Guess;

@@ -1,5 +1,4 @@
-//! Relays that are killed every second, live and under load, for as long as somebody wants to watch: nothing may be lost,
-//! and what is sent twice must be caught.
+//! Kills relays every second in a live run under load, and checks that no event is lost and duplicates are caught.
 
 use std::time::{Duration, Instant};
 
