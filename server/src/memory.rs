@@ -10,7 +10,7 @@ use std::time::Duration;
 use tokio::runtime::Handle;
 
 /// An entry is a dozen small strings, made by one thread and dropped by another: the system's allocator took nearly half
-/// of a busy run's processor time (BENCHMARKS.md).
+/// of a busy run's processor time.
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 

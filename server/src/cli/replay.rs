@@ -1,7 +1,7 @@
 //! `interleave replay`: executes a journal's schedule again and compares the results.
 
 use lab::canon;
-use lab::event::{Entry, Event, Header};
+use lab::event::{DeadLettered, Entry, Event, Header, NoAnswer, Outcome};
 use lab::schedule::{Schedule, of_journal};
 use lab::spec::{Pace, Spec};
 
@@ -11,19 +11,26 @@ use super::headless::Headless;
 use super::judge::rule_alike;
 use super::{journal, say, warn};
 
-/// What came of it.
+/// The result of comparing a replay with the recorded journal.
 #[derive(Debug, Clone, PartialEq, Eq)]
 enum Finding {
-    /// The same journal.
+    /// The same steps, results and rulings.
     Exact,
-    /// The same steps, answers and rulings; the rest of the verdict is this program's own work.
-    Reworded,
     /// The same as far as the recorded journal goes, which was cut off.
     ExactSoFar(usize),
-    /// Our choices were the same, the engine's answers were not.
+    /// The choices were the same, but the engine's results were not.
     Differed(u64),
-    /// The choices could not be taken.
+    /// The choices could not be followed.
     Unfit(String),
+}
+
+/// A difference that another version of the program may cause. It does not change the exit code.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Note {
+    /// The text of a statement, a note or a reason differs, first at this entry.
+    Text(u64),
+    /// The verdict has the same rulings, with other wording, evidence or metrics.
+    Verdict,
 }
 
 /// Replays the journal: only the catalog's own steps are executed, never the SQL that is written in the file.
@@ -50,7 +57,9 @@ pub(super) async fn replay(arguments: ReplayArguments) -> Result<Exit, Failure> 
     let again = ended?;
     headless.goes_on("The replay was interrupted.")?;
     remark(header, self::header(&again)?);
-    Ok(tell(compare(&recorded, &again)))
+    let (finding, notes) = compare(&recorded, &again);
+    notes.into_iter().for_each(print_note);
+    Ok(tell(finding))
 }
 
 fn header(entries: &[Entry]) -> Result<&Header, Failure> {
@@ -72,13 +81,20 @@ fn remark(recorded: &Header, again: &Header) {
     }
 }
 
+fn print_note(note: Note) {
+    match note {
+        Note::Text(seq) => warn(&format!(
+            "Note: the text of a statement or an explanation differs, first at entry {seq}; its values and results are the same."
+        )),
+        Note::Verdict => {
+            warn("The rulings are the same; this program proves, words or prices them otherwise.")
+        }
+    }
+}
+
 fn tell(finding: Finding) -> Exit {
     let (sentence, exit) = match finding {
         Finding::Exact => ("exact".into(), Exit::Fine),
-        Finding::Reworded => {
-            warn("The rulings are the same; this program proves, words or prices them otherwise.");
-            ("exact".into(), Exit::Fine)
-        }
         Finding::ExactSoFar(entries) => (
             format!("exact as far as the journal goes: it was cut off after {entries} entries"),
             Exit::Undecided,
@@ -90,23 +106,34 @@ fn tell(finding: Finding) -> Exit {
     exit
 }
 
-fn compare(recorded: &[Entry], again: &[Entry]) -> Finding {
+fn compare(recorded: &[Entry], again: &[Entry]) -> (Finding, Vec<Note>) {
     let cut = recorded.iter().position(|entry| matches!(entry.event, Event::Interrupted { .. }));
     let is_whole =
         cut.is_none() && matches!(recorded.last().map(|entry| &entry.event), Some(Event::Verdict(_)));
     let recorded = &recorded[..cut.unwrap_or(recorded.len())];
     let again = if is_whole { again } else { &again[..again.len().min(recorded.len())] };
-    let (before, mut now) = (neutral(recorded), neutral(again));
+    let (mut before, mut now) = (neutral(recorded), neutral(again));
     forget_new_knobs(&before, &mut now);
-    let Some(seq) = canon::first_difference(&before, &now) else {
-        return if is_whole { Finding::Exact } else { Finding::ExactSoFar(recorded.len()) };
+    let first_of_any_kind = canon::first_difference(&before, &now);
+    before.iter_mut().chain(&mut now).for_each(clear_text);
+    let first = canon::first_difference(&before, &now);
+    let mut notes: Vec<Note> =
+        first_of_any_kind.filter(|seq| Some(*seq) != first).map(Note::Text).into_iter().collect();
+    let Some(seq) = first else {
+        return (if is_whole { Finding::Exact } else { Finding::ExactSoFar(recorded.len()) }, notes);
     };
     if let (Some(Event::Verdict(one)), Some(Event::Verdict(other))) =
         (event_at(recorded, seq), event_at(again, seq))
         && rule_alike(one, other)
     {
-        return Finding::Reworded;
+        notes.push(Note::Verdict);
+        return (Finding::Exact, notes);
     }
+    (explain_difference(recorded, again, seq), notes)
+}
+
+/// Why two journals differ at this entry: the schedule could not be followed, or the engine answered differently.
+fn explain_difference(recorded: &[Entry], again: &[Entry], seq: u64) -> Finding {
     if let Some(why) = again.iter().filter(|entry| entry.seq >= seq).find_map(departure) {
         return Finding::Unfit(why);
     }
@@ -114,6 +141,23 @@ fn compare(recorded: &[Entry], again: &[Entry]) -> Finding {
     match before.iter().zip(&now).find(|(before, now)| before != now) {
         Some((before, now)) => Finding::Unfit(format!("{before} was to move, but {now} did")),
         None => Finding::Differed(seq),
+    }
+}
+
+/// Clears the text that another version may write differently. Bound values, rows and error codes stay.
+fn clear_text(entry: &mut Entry) {
+    for statement in &mut entry.sql {
+        statement.text = Default::default();
+    }
+    match &mut entry.event {
+        Event::Note { text }
+        | Event::Nacked { reason: text, .. }
+        | Event::CrashLooped { reason: text }
+        | Event::Departed { reason: text, .. }
+        | Event::NoAnswer(NoAnswer { reason: text, .. })
+        | Event::DeadLettered(DeadLettered { reason: text, .. })
+        | Event::OperationEnded { outcome: Outcome::Unknown(text) } => text.clear(),
+        _ => {}
     }
 }
 
