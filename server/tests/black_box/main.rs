@@ -1,4 +1,4 @@
-//! The server from outside: real sockets, real runs, nothing of its insides.
+//! Tests the server and the command line from outside, with real sockets and real runs.
 
 #![expect(clippy::unwrap_used, reason = "in a test, a panic is the report")]
 
@@ -6,6 +6,7 @@ mod by_hand;
 mod class;
 mod client;
 mod command_line;
+mod compatibility;
 mod crash;
 mod described;
 mod doctor;

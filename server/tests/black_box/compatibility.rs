@@ -1,0 +1,248 @@
+//! Checks that the data, specs, journals, routes, flags and addresses of the released version still work.
+//!
+//! The files are in `server/tests/released`. Additions and new wording are allowed; removals and renames are not.
+
+use std::path::{Path, PathBuf};
+
+use engine::{Config, Lab};
+use serde_json::{Value, json};
+use server::class::Class;
+use server::site::Site;
+use tokio::net::TcpListener;
+
+use super::client::{Folder, Server};
+use super::command_line::{check, show};
+
+fn released(file: &str) -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/released").join(file)
+}
+
+fn unpacked(file: &str) -> Vec<u8> {
+    zstd::decode_all(std::fs::File::open(released(&format!("{file}.zst"))).unwrap()).unwrap()
+}
+
+fn released_json(file: &str) -> Value {
+    serde_json::from_slice(&unpacked(file)).unwrap()
+}
+
+fn items(list: &Value) -> &[Value] {
+    let items = list.as_array().unwrap();
+    assert!(!items.is_empty(), "an empty list would test nothing");
+    items
+}
+
+fn text(value: &Value) -> &str {
+    value.as_str().unwrap()
+}
+
+/// What `old` has and `new` lacks, by path. Lists count as sets, and `null` in `old` matches any value.
+fn missing(path: &str, old: &Value, new: &Value) -> Vec<String> {
+    match (old, new) {
+        (Value::Null, _) => Vec::new(),
+        (Value::Object(old), Value::Object(new)) => {
+            let of_field = |(key, old): (&String, &Value)| match new.get(key) {
+                Some(new) => missing(&format!("{path}.{key}"), old, new),
+                None => vec![format!("{path}.{key} is gone")],
+            };
+            old.iter().flat_map(of_field).collect()
+        }
+        (Value::Array(old), Value::Array(new)) => {
+            let of_item = |old: &Value| {
+                let path = format!("{path}[{}]", old["name"].as_str().unwrap_or_default());
+                let closest = new.iter().map(|new| missing(&path, old, new)).min_by_key(Vec::len);
+                closest.unwrap_or_else(|| vec![format!("{path} is empty")])
+            };
+            old.iter().flat_map(of_item).collect()
+        }
+        _ if old == new => Vec::new(),
+        _ => vec![format!("{path} was {old}, and is {new}")],
+    }
+}
+
+fn assert_kept(name: &str, old: &Value, new: &Value) {
+    let missing = missing(name, old, new);
+    assert!(missing.is_empty(), "{missing:#?}");
+}
+
+/// A server on a copy of the released data folder.
+async fn server_on_released_data() -> (Server, Folder) {
+    let data = Folder::new();
+    std::fs::write(data.0.join("journal.db"), unpacked("journal.db")).unwrap();
+    let lab = Lab::open(Config { data: data.0.clone(), ..Config::default() }).await.unwrap();
+    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let mut client = Server::at(listener.local_addr().unwrap());
+    let served = server::serve(listener, lab, Site::none(), Class::default(), client.stop.clone());
+    client.served = tokio::spawn(served);
+    (client, data)
+}
+
+#[test]
+fn the_comparison_allows_additions_and_finds_removals_and_changes() {
+    let old = json!({ "any": null, "list": [{ "name": "a", "default": 1 }] });
+    let more =
+        json!({ "any": 7, "new": 1, "list": [{ "name": "b" }, { "name": "a", "default": 1, "new": 1 }] });
+    assert_eq!(missing("", &old, &more), [""; 0]);
+    let changed = json!({ "list": [{ "name": "a", "default": 2 }] });
+    assert_eq!(missing("", &old, &changed), [".any is gone", ".list[a].default was 1, and is 2"]);
+    assert_eq!(missing("", &old, &json!({ "any": 7, "list": [] })), [".list[a] is empty"]);
+}
+
+#[tokio::test]
+async fn the_released_data_folder_opens_with_every_run_whole() {
+    let (server, _data) = server_on_released_data().await;
+    let stored = released_json("stored-runs.json");
+    let listed: Value = server.get("/api/v1/runs?limit=100").await.json();
+    assert_eq!(items(&listed["runs"]).len(), items(&stored).len());
+    for old in items(&stored) {
+        let (id, what) = (text(&old["id"]), text(&old["what"]));
+        let run: Value = server.get(&format!("/api/v1/runs/{id}")).await.json();
+        for field in ["state", "entries"] {
+            assert_eq!(run[field], old[field], "{what}: {field}");
+        }
+        assert_eq!(run["pinned"] == true, old["pinned"], "{what}");
+        let judgements = items(&run["verdict"]["judgements"]).iter();
+        let rulings: Value = judgements.map(|one| (text(&one["invariant"]), one["ruling"].clone())).collect();
+        assert_eq!(rulings, old["rulings"], "{what}");
+        let journal = server.get(&format!("/api/v1/runs/{id}/journal")).await;
+        assert_eq!(journal.body, text(&old["journal"]), "{what}");
+        assert_eq!(server.feed(id, 0).await.entries().await.len(), old["entries"], "{what}");
+        for path in
+            [format!("/runs/{id}"), format!("/api/v1/runs/{id}/story"), format!("/api/v1/runs/{id}/export")]
+        {
+            assert_eq!(server.get(&path).await.status, 200, "{what}: {path}");
+        }
+    }
+}
+
+fn exit_code(run: &Value, command: &str) -> i32 {
+    run[command].as_i64().unwrap().try_into().unwrap()
+}
+
+#[test]
+fn released_specs_run_with_the_same_exit_codes_rulings_and_json_fields() {
+    let folder = Folder::new();
+    for run in items(&released_json("command-runs.json")) {
+        let name = text(&run["name"]);
+        let spec = folder.file(&format!("{name}.json"), text(&run["spec"]));
+        let output = check(&["run", "--json", show(&spec)], exit_code(run, "run"), &[]);
+        assert_kept(name, &run["output"], &serde_json::from_slice(&output.stdout).unwrap());
+    }
+}
+
+#[test]
+fn released_journals_are_judged_and_replayed_with_the_same_exit_codes() {
+    let folder = Folder::new();
+    for run in items(&released_json("command-runs.json")) {
+        let name = text(&run["name"]);
+        let journal = folder.file(&format!("{name}.jsonl"), text(&run["journal"]));
+        let output = check(&["judge", "--json", show(&journal)], exit_code(run, "judge"), &[]);
+        let expected = json!({ "verdict": run["output"]["verdict"], "written_verdict_agrees": true });
+        assert_kept(name, &expected, &serde_json::from_slice(&output.stdout).unwrap());
+        check(&["replay", show(&journal)], exit_code(run, "replay"), &[]);
+    }
+}
+
+/// Writes a released journal to a file, with one text replaced everywhere.
+fn edited_journal(folder: &Folder, name: &str, from: &str, to: &str) -> PathBuf {
+    let runs = released_json("command-runs.json");
+    let journal = text(&items(&runs).iter().find(|run| run["name"] == name).unwrap()["journal"]);
+    assert!(journal.contains(from), "{name} has no {from}");
+    folder.file("edited.jsonl", &journal.replace(from, to))
+}
+
+#[test]
+fn other_wording_or_statement_text_is_a_note_and_no_failure() {
+    let folder = Folder::new();
+    for (name, from, to, note) in [
+        ("stock-breaks", "create table stock", "CREATE TABLE stock", "first at entry 2"),
+        ("stock-breaks", r#""sentence":""#, r#""sentence":"Reworded: "#, "rulings are the same"),
+        ("stock-breaks", r#""expected":""#, r#""expected":"reworded: "#, "rulings are the same"),
+        ("shop-holds", "the network lost it", "it was dropped", "first at entry"),
+    ] {
+        let journal = edited_journal(&folder, name, from, to);
+        let output = check(&["replay", show(&journal)], 0, &[note]);
+        assert_eq!(output.stdout, b"exact\n", "{to}");
+        check(&["judge", "--json", show(&journal)], 1, &[r#""written_verdict_agrees": true"#]);
+    }
+}
+
+#[test]
+fn other_values_results_or_rulings_fail_a_replay() {
+    let folder = Folder::new();
+    for (from, to, entry) in [
+        (r#""values":["sku-001"]"#, r#""values":["sku-002"]"#, "entry 5"),
+        (r#""found":{"amount":1"#, r#""found":{"amount":2"#, "entry 5"),
+        (r#""ruling":"broken""#, r#""ruling":"holds""#, "entry 14"),
+    ] {
+        let output = check(&["replay", show(&edited_journal(&folder, "stock-breaks", from, to))], 1, &[]);
+        assert!(String::from_utf8_lossy(&output.stdout).contains(entry), "{to}: {output:?}");
+    }
+}
+
+#[tokio::test]
+async fn released_json_fields_parameters_and_catalog_names_are_still_there() {
+    let server = Server::start().await;
+    for (file, path) in [
+        ("openapi.json", "openapi.json"),
+        ("journal.schema.json", "journal.schema.json"),
+        ("catalog.json", "catalog"),
+    ] {
+        assert_kept(file, &released_json(file), &server.get(&format!("/api/v1/{path}")).await.json());
+    }
+}
+
+#[tokio::test]
+async fn every_released_route_answers_with_a_status_that_it_documented() {
+    let (server, _data) = server_on_released_data().await;
+    let (api, stored) = (released_json("openapi.json"), released_json("stored-runs.json"));
+    let runs = items(&stored);
+    for (path, methods) in api["paths"].as_object().unwrap() {
+        for (method, call) in methods.as_object().unwrap() {
+            // The run that is deleted is not the one that the other calls use.
+            let run = if method == "delete" && path.ends_with("{id}") { &runs[2] } else { &runs[3] };
+            let line = format!("{} {}", method.to_uppercase(), path.replace("{id}", text(&run["id"])));
+            let answer = server.send(&line, &[], b"").await;
+            let is_documented = call["responses"].get(answer.status.to_string()).is_some();
+            assert!(is_documented && ![404, 405, 500].contains(&answer.status), "{line}: {answer:?}");
+        }
+    }
+}
+
+#[test]
+fn every_released_command_keeps_its_flags_and_environment_variables() {
+    for line in std::fs::read_to_string(released("flags.txt")).unwrap().lines() {
+        let (command, names) = line.split_once(": ").unwrap();
+        let arguments: Vec<&str> = command.split(' ').skip(1).chain(["--help"]).collect();
+        let help = String::from_utf8(check(&arguments, 0, &[]).stdout).unwrap();
+        let words: Vec<&str> = help.split([' ', '\n', ',', '=', ']']).collect();
+        for name in names.split(' ') {
+            assert!(words.contains(&name), "{command} has lost {name}: {help}");
+        }
+    }
+}
+
+/// Whether a page shows an error message beside a field, or about its address.
+fn shows_error(page: &str) -> bool {
+    let after_tags = page.split("data-testid=\"fault-").skip(1).filter_map(|rest| rest.split_once('>'));
+    let contents = after_tags.filter_map(|(_, rest)| rest.split_once("</"));
+    contents.into_iter().any(|(content, _)| content.contains(char::is_alphabetic))
+}
+
+#[tokio::test]
+async fn released_page_addresses_open_without_an_error() {
+    let server = Server::start().await;
+    let catalog = released_json("catalog.json");
+    let listed = std::fs::read_to_string(released("addresses.txt")).unwrap();
+    let fixed = ["/", "/runs", "/compare", "/lessons", "/challenges", "/healthz", "/readyz"];
+    let mut addresses: Vec<String> = listed.lines().chain(fixed).map(str::to_owned).collect();
+    for kind in ["labs", "lessons"] {
+        addresses.extend(items(&catalog[kind]).iter().map(|card| format!("/{kind}/{}", text(&card["name"]))));
+    }
+    for address in addresses {
+        let page = server.get(&address).await;
+        assert_eq!((page.status, shows_error(&page.body)), (200, false), "{address}");
+    }
+    for wrong in ["/labs/concurrency?strategy=magic", "/labs/concurrency?colour=red", "/compare?buyers=900"] {
+        assert!(shows_error(&server.get(wrong).await.body), "{wrong}");
+    }
+}
