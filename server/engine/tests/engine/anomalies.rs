@@ -8,7 +8,7 @@ use lab::verdict::Ruling;
 
 use serde_json::json;
 
-use crate::harness::{STORES, open_lab, run, spec, verdict};
+use crate::harness::{STORES, open_lab, run, seeds, spec, verdict};
 
 /// Hermitage's table for PostgreSQL (<https://github.com/ept/hermitage>): which of the ten are prevented, in its order.
 const HERMITAGE: [(&str, [bool; 10]); 3] = [
@@ -80,7 +80,7 @@ async fn serializable_is_the_ordinary_transaction_on_sqlite_entry_by_entry_and_n
     for store in STORES {
         for scenario in ["stock", "transfer"] {
             let mut alike = true;
-            for seed in 0..10 {
+            for seed in seeds(3, 10) {
                 let with = |strategy: &str| {
                     let fields = json!({
                         "scenario": scenario, "strategy": strategy, "seed": seed, "schedule": { "kind": "seeded" },

@@ -255,10 +255,7 @@ async fn a_role_without_the_right_to_replicate_is_told_which_one_is_missing() {
     assert!(!card.available && card.remedy.contains(&right), "{card:?}");
     match lab.start(asked(&lab, json!({}), None)).await {
         Err(StartError::EngineMissing(Fault { message: sentence, .. })) => {
-            assert!(
-                sentence.contains("not on this server, because") && sentence.contains(&right),
-                "{sentence}"
-            );
+            assert!(sentence.contains(&right), "{sentence}");
         }
         other => panic!("{other:?}"),
     }

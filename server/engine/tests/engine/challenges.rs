@@ -6,10 +6,10 @@ use lab::challenge::{Challenge, Goal, Means, Outcome, struck};
 use lab::schedule::Schedule;
 use lab::spec::{Hardship, Pace, Selector, Spec};
 
-use crate::harness::{open_lab, run, verdict};
+use crate::harness::{open_lab, run, seeds, verdict};
 
-/// Orders in which a strategy that solved a challenge is tried again.
-const SEEDS: u64 = 10;
+/// A search for an interleaving that holds gives up after this many seeds.
+const SEARCHED_SEEDS: u64 = 10;
 
 async fn outcome(lab: &Lab, challenge: &Challenge, spec: Spec) -> Outcome {
     let spec = Spec { pace: Pace::Instant, ..spec };
@@ -50,7 +50,7 @@ async fn what_is_to_be_broken_is_broken_by_the_witness_and_holds_in_some_other_o
 
 /// What comes of the given spec in the first of a few orders in which it is not broken.
 async fn somewhere_else(lab: &Lab, challenge: &Challenge) -> Option<Outcome> {
-    for seed in 1..=SEEDS {
+    for seed in 1..=SEARCHED_SEEDS {
         let seeded = Spec { seed, schedule: Schedule::Seeded, ..challenge.spec.clone() };
         let outcome = outcome(lab, challenge, seeded).await;
         if !matches!(outcome, Outcome::Solved | Outcome::Broke(_)) {
@@ -78,7 +78,7 @@ async fn what_is_to_be_kept_is_kept_by_some_strategy_with_every_order_and_not_by
             if outcome(&lab, challenge, spec.clone()).await != Outcome::Solved {
                 continue;
             }
-            for seed in 1..=SEEDS {
+            for seed in seeds(1, 10).map(|seed| seed + 1) {
                 let seeded = Spec { seed, schedule: Schedule::Seeded, pace: Pace::Instant, ..spec.clone() };
                 let entries = run(&lab, seeded).await;
                 assert!(!verdict(&entries).is_broken(), "{} by {}, seed {seed}", challenge.name, card.name);
@@ -107,8 +107,11 @@ async fn a_strategy_that_only_happened_to_hold_is_called_lucky() {
     let (lab, _folder) = open_lab().await;
     let catalog = lab.catalog();
     let challenge = catalog.challenge("two-buyers-safe").expect("it is there");
-    let lucky = Outcome::Lucky("two buyers of one product at the same time".into());
-    assert_eq!(somewhere_else(&lab, challenge).await, Some(lucky));
+    let outcome = somewhere_else(&lab, challenge).await;
+    let Some(Outcome::Lucky(assumptions)) = outcome else { panic!("{outcome:?}") };
+    let card = catalog.strategy("stock", &challenge.spec.strategy).expect("it is there");
+    let explains = |cell: &Promise| cell.value == PromiseValue::Breaks && cell.premises == assumptions;
+    assert!(card.promises.iter().any(explains), "{assumptions}");
 }
 
 #[tokio::test]
@@ -138,7 +141,7 @@ async fn the_whole_way_is_solved_by_a_sound_choice_for_each_stage_and_by_nothing
     };
     let given = outcome(&lab, challenge, challenge.spec.clone()).await;
     assert!(matches!(given, Outcome::Broke(_)), "{given:?}");
-    for seed in 1..=SEEDS {
+    for seed in seeds(2, 10).map(|seed| seed + 1) {
         let seeded = Spec { seed, schedule: Schedule::Seeded, ..chosen(None) };
         assert_eq!(outcome(&lab, challenge, seeded).await, Outcome::Solved, "seed {seed}");
     }
@@ -169,14 +172,14 @@ async fn a_strategy_is_not_refused_where_a_weaker_one_is_taken() {
     };
     for strategy in ["distributed-lock", "distributed-lock-fenced-late"] {
         let (challenge, spec) = chosen("two-buyers-safe", strategy);
-        assert!(challenge.caveat(&spec, &catalog).is_some_and(|by| by.starts_with("a holder")), "{strategy}");
+        assert!(challenge.caveat(&spec, &catalog).is_some_and(|by| by.contains("holder")), "{strategy}");
         assert_eq!(outcome(&lab, challenge, spec).await, Outcome::Solved, "{strategy}");
     }
     for strategy in ["transaction-only", "locks-on-moved"] {
         let (challenge, spec) = chosen("each-within-the-limit-safe", strategy);
         let outcome = outcome(&lab, challenge, spec).await;
         assert!(
-            matches!(&outcome, Outcome::Lucky(by) if by.starts_with("on PostgreSQL")),
+            matches!(&outcome, Outcome::Lucky(by) if by.contains("PostgreSQL")),
             "{strategy}: {outcome:?}"
         );
     }

@@ -6,9 +6,7 @@ use lab::event::{Effect, Entry, Event};
 use lab::flow::{Fate, Flow, Way, subject};
 use serde_json::{Value, json};
 
-use crate::harness::{open_lab, run, spec};
-
-const SEEDS: u64 = 8;
+use crate::harness::{open_lab, run, seeds, spec};
 
 /// Runs in which things are asked for, sent and handed out more than once, and transactions are cut short.
 fn troubled() -> [Value; 5] {
@@ -73,7 +71,7 @@ async fn what_flows_show_as_inserted_and_committed_is_what_the_final_read_finds(
     let (lab, _folder) = open_lab().await;
     let mut rolled_back = 0;
     for (mut fields, seed) in
-        troubled().into_iter().flat_map(|fields| (0..SEEDS).map(move |seed| (fields.clone(), seed)))
+        troubled().into_iter().flat_map(|fields| seeds(2, 8).map(move |seed| (fields.clone(), seed)))
     {
         (fields["seed"], fields["schedule"]) = (json!(seed), json!({ "kind": "seeded" }));
         let case = fields.to_string();
@@ -104,7 +102,7 @@ async fn what_flows_show_as_inserted_and_committed_is_what_the_final_read_finds(
 #[tokio::test(flavor = "multi_thread")]
 async fn in_a_live_run_no_delivery_stands_before_its_publication() {
     let (lab, _folder) = open_lab().await;
-    for seed in 0..SEEDS {
+    for seed in seeds(2, 8) {
         let workload = json!({ "orders": 50, "steps": 5, "consumers": 16 });
         let fields =
             json!({ "lab": "messages", "strategy": "arrival-order", "seed": seed, "workload": workload });

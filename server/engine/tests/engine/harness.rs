@@ -1,10 +1,11 @@
-//! What the engine's tests share: a lab on both stores, and specs in one line.
+//! Shared setup of the engine's tests: labs, short specs, and the sizes of sweeps in each tier.
 
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use engine::{Config, Lab};
+use futures::StreamExt;
 use lab::event::Entry;
 use lab::hand::NETWORK;
 use lab::schedule::Schedule;
@@ -114,4 +115,25 @@ pub fn is_full_tier() -> bool {
 /// The seeds of a sweep: `0..fast` in the fast tier, `0..full` in the full tier.
 pub fn seeds(fast: u64, full: u64) -> std::ops::Range<u64> {
     0..if is_full_tier() { full } else { fast }
+}
+
+/// The cases of a sweep: every `stride`-th in the fast tier, all in the full tier.
+pub fn sample<T>(cases: impl IntoIterator<Item = T>, stride: usize) -> impl Iterator<Item = T> {
+    cases.into_iter().step_by(if is_full_tier() { 1 } else { stride })
+}
+
+/// Runs in progress at once in [`run_all`]: most of a run is waiting for its engine.
+const RUNS_AT_ONCE: usize = 6;
+
+/// Executes specs several at a time, and passes each journal to `check` with the spec's label, in order.
+pub async fn run_all<T>(
+    lab: &Lab,
+    specs: impl IntoIterator<Item = (T, Spec)>,
+    mut check: impl FnMut(T, &[Entry]),
+) {
+    let runs = specs.into_iter().map(|(label, spec)| async move { (label, run(lab, spec).await) });
+    let mut runs = futures::stream::iter(runs).buffered(RUNS_AT_ONCE);
+    while let Some((label, entries)) = runs.next().await {
+        check(label, &entries);
+    }
 }

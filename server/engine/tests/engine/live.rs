@@ -7,7 +7,7 @@ use lab::spec::Spec;
 use lab::verdict::Ruling;
 use serde_json::json;
 
-use crate::harness::{STORES, open_lab, run, run_at, spec, verdict};
+use crate::harness::{STORES, open_lab, run, run_at, seeds, spec, verdict};
 
 #[tokio::test(flavor = "multi_thread")]
 async fn unprotected_buyers_lose_updates_in_a_live_run() {
@@ -105,7 +105,7 @@ async fn a_live_wait_is_told_while_it_lasts_and_before_its_answer() {
 async fn a_partition_that_changes_hands_again_and_again_is_read_to_its_end() {
     let (lab, _folder) = open_lab().await;
     for store in STORES {
-        for seed in 0..4 {
+        for seed in seeds(1, 4) {
             let fields = json!({
                 "lab": "messages", "scenario": "order-status", "strategy": "partitioned-versioned", "seed": seed,
                 "workload": {

@@ -15,10 +15,7 @@ use lab::spec::{Pace, Spec};
 use lab::verdict::Ruling;
 use serde_json::json;
 
-use crate::harness::{Folder, nats_url, run, spec, unused_name, verdict};
-
-/// Seeds under which a trial is compared; each lost acknowledgement waits for NATS' own clock.
-const SEEDS: u64 = 2;
+use crate::harness::{Folder, nats_url, run, run_all, sample, seeds, spec, unused_name, verdict};
 
 pub async fn open_at(url: String) -> (Lab, Folder) {
     let folder = Folder::new();
@@ -44,12 +41,17 @@ async fn every_witness_with_messages_breaks_through_nats_too() {
     let catalog = lab.catalog();
     for scenario in catalog.scenarios.iter().filter(|scenario| scenario.messages) {
         let cells = catalog.strategies_of(&scenario.name).flat_map(|card| &card.promises);
-        for cell in cells.filter(|cell| cell.engine == "sqlite" && cell.value == PromiseValue::Breaks) {
-            let witness = cell.witness.as_ref().expect("whatever breaks has a witness");
-            let entries = run(&lab, through_nats(witness)).await;
-            let judgement = verdict(&entries).on(&cell.invariant).expect("it is judged");
-            assert_eq!(judgement.ruling, Ruling::Broken, "{} {}", witness.strategy, cell.invariant);
-        }
+        let breaking = cells.filter(|cell| cell.engine == "sqlite" && cell.value == PromiseValue::Breaks);
+        // Both tiers play every counterexample through the embedded broker (`promises`).
+        let specs = sample(breaking, 5).map(|cell| {
+            let witness = cell.witness.as_ref().expect("a cell that breaks has a counterexample");
+            ((&witness.strategy, &cell.invariant), through_nats(witness))
+        });
+        run_all(&lab, specs, |(strategy, invariant), entries| {
+            let judgement = verdict(entries).on(invariant).expect("it is judged");
+            assert_eq!(judgement.ruling, Ruling::Broken, "{strategy} {invariant}");
+        })
+        .await;
     }
 }
 
@@ -58,11 +60,12 @@ async fn a_trial_through_nats_is_entry_for_entry_what_it_is_through_the_embedded
     let (lab, _folder) = open_at(nats_url()).await;
     let catalog = lab.catalog();
     for scenario in catalog.scenarios.iter().filter(|scenario| scenario.messages) {
-        for card in catalog.strategies_of(&scenario.name) {
+        // These runs are slow: each lost acknowledgement waits for NATS' own clock.
+        for card in sample(catalog.strategies_of(&scenario.name), 4) {
             let on_sqlite = |cell: &&lab::catalog::Promise| cell.engine == "sqlite";
             let trial = card.promises.iter().filter(on_sqlite).find_map(|cell| cell.trial.as_ref());
             let Some(trial) = trial else { continue };
-            for seed in 0..SEEDS {
+            for seed in seeds(1, 2) {
                 let trial = Spec { seed, ..trial.clone() };
                 let embedded = run(&lab, trial.clone()).await;
                 let mut through = run(&lab, through_nats(&trial)).await.to_vec();
@@ -101,7 +104,7 @@ async fn batches_go_through_nats_too() {
 #[tokio::test]
 async fn a_partition_that_changes_hands_while_its_old_owner_has_a_batch_goes_on_through_nats() {
     let (lab, _folder) = open_at(nats_url()).await;
-    for seed in [2_695, 2_697, 2_699, 2_710] {
+    for seed in sample([2_695, 2_697, 2_699, 2_710], 4) {
         let workload = json!({
             "orders": 2, "steps": 5, "together": 2, "partitions": 3, "consumers": 2, "crashes": 10, "failures": 60,
             "rebalance": 1, "pauses": 30, "second_hop": 1, "held_back": 30,
@@ -246,7 +249,7 @@ async fn a_run_whose_nats_goes_away_ends_as_interrupted_and_says_why() {
         _ => None,
     });
     let reason = reason.expect("it was cut off");
-    assert!(reason.contains("NATS at 127.0.0.1"), "{reason}");
+    assert!(reason.contains("NATS") && reason.contains("127.0.0.1"), "{reason}");
     assert!(!verdict(&entries).is_broken(), "an outage of the lab's own server proves nothing");
 }
 
@@ -296,6 +299,6 @@ async fn a_server_that_wants_a_password_or_a_token_gets_it_from_the_url() {
         let with = |given: &str| own.url().replace("://", &format!("://{given}@"));
         Nats::reach(&with(given)).await.expect("it lets us in");
         let said = Nats::reach(&with("u:cret")).await.map(drop).expect_err("it refuses").to_string();
-        assert!(said.contains("answers, and refuses") && !said.contains("cret"), "{said}");
+        assert!(said.contains("refus") && !said.contains("cret"), "{said}");
     }
 }

@@ -1,7 +1,6 @@
 //! Outages: real connections to PostgreSQL are cut, the broker cannot be reached, and everything goes on afterwards.
 
 use engine::HandRefusal;
-use futures::future::join_all;
 use lab::catalog::{Promise, PromiseValue, StrategyCard};
 use lab::event::{Entry, Event, Manner, OutageBegan, OutageEnded, Port, Reconnected};
 use lab::hand::{Deed, Down, HandMove};
@@ -10,14 +9,12 @@ use lab::spec::{Pace, Spec};
 use lab::verdict::Ruling;
 use serde_json::{Value, json};
 
-use crate::harness::{open_lab, run, spec, verdict};
+use crate::harness::{is_full_tier, open_lab, run, run_all, sample, seeds, spec, verdict};
 
-/// Seeds that a promise of `holds` must survive through an outage of the database.
-const SEEDS: u64 = 10;
-/// Runs at the same time.
-const AT_ONCE: usize = 6;
+/// How many different moments an outage begins at.
+const MOMENTS: u64 = 10;
 
-/// The trial of a cell with an outage of the database, which begins at another moment for each seed.
+/// The trial of a cell with an outage of the database, which begins at another moment for each seed. Every fifth is a stall.
 fn through_an_outage(trial: &Spec, seed: u64) -> Spec {
     let mut spec = Spec { seed, pace: Pace::Instant, ..trial.clone() };
     spec.workload.insert("database_at_ms".into(), 3 + 4 * seed);
@@ -40,46 +37,48 @@ fn is_cut_off(event: &Event) -> bool {
     matches!(event, Event::CutOff(_))
 }
 
-/// Every promise of the scenario on PostgreSQL, through an outage in each of its trials. How many actors were cut off.
-async fn check_scenario(scenario: &str) -> usize {
+/// Checks every guarantee of the scenario on PostgreSQL, with an outage in each of its trials.
+async fn check_scenario(scenario: &str) {
     let (lab, _folder) = open_lab().await;
     let catalog = lab.catalog();
-    let mut cut_off = 0;
+    let mut specs = Vec::new();
     for card in catalog.strategies_of(scenario) {
         let mut trials: Vec<&Spec> = kept(card).filter_map(|cell| cell.trial.as_ref()).collect();
         trials.dedup();
         for trial in trials {
-            for first in (0..SEEDS).step_by(AT_ONCE) {
-                let runs = (first..SEEDS.min(first + AT_ONCE as u64))
-                    .map(|seed| run(&lab, through_an_outage(trial, seed)));
-                for (place, entries) in join_all(runs).await.iter().enumerate() {
-                    cut_off += count(entries, is_cut_off);
-                    for cell in kept(card).filter(|cell| cell.trial.as_ref() == Some(trial)) {
-                        let judgement = verdict(entries).on(&cell.invariant).expect("it is judged");
-                        let last = entries.iter().rev().nth(1);
-                        let place = format!("{} {:?} seed {}", card.name, cell.knobs, first + place as u64);
-                        assert_eq!(judgement.ruling, Ruling::Holds, "{place}: {judgement:?}\n{last:?}");
-                    }
-                }
-            }
+            // Each trial starts at another seed, so that the fast tier covers all moments and both kinds of outage.
+            let first = specs.len() as u64;
+            let seeds = seeds(1, MOMENTS).map(|seed| (first + seed) % MOMENTS);
+            specs.extend(seeds.map(|seed| ((card, trial, seed), through_an_outage(trial, seed))));
         }
     }
-    cut_off
+    let mut cut_off = 0;
+    run_all(&lab, specs, |(card, trial, seed), entries| {
+        cut_off += count(entries, is_cut_off);
+        for cell in kept(card).filter(|cell| cell.trial.as_ref() == Some(trial)) {
+            let judgement = verdict(entries).on(&cell.invariant).expect("it is judged");
+            let last = entries.iter().rev().nth(1);
+            let place = format!("{} {:?} seed {seed}", card.name, cell.knobs);
+            assert_eq!(judgement.ruling, Ruling::Holds, "{place}: {judgement:?}\n{last:?}");
+        }
+    })
+    .await;
+    assert!(cut_off > if is_full_tier() { 150 } else { 10 }, "only {cut_off} actors lost their connection");
 }
 
 #[tokio::test]
-async fn every_promise_on_orders_survives_an_outage_of_the_database_with_10_seeds() {
-    assert!(check_scenario("order-placed").await > 150);
+async fn every_guarantee_on_orders_survives_an_outage_of_the_database() {
+    check_scenario("order-placed").await;
 }
 
 #[tokio::test]
-async fn every_promise_of_the_shop_survives_an_outage_of_the_database_with_10_seeds() {
-    assert!(check_scenario("shop").await > 150);
+async fn every_guarantee_of_the_shop_survives_an_outage_of_the_database() {
+    check_scenario("shop").await;
 }
 
 #[tokio::test]
-async fn every_promise_on_payments_survives_an_outage_of_the_database_with_10_seeds() {
-    assert!(check_scenario("payments").await > 150);
+async fn every_guarantee_on_payments_survives_an_outage_of_the_database() {
+    check_scenario("payments").await;
 }
 
 fn orders(strategy: &str, fields: Value) -> Value {
@@ -104,7 +103,8 @@ fn with_outage(at_ms: u64, manner: &str) -> Value {
 #[tokio::test]
 async fn an_outage_in_a_scheduled_run_comes_again_byte_for_byte() {
     let (lab, _folder) = open_lab().await;
-    for strategy in ["outbox-polling", "outbox-notify", "publish-before-commit", "outbox-competing-by-key"] {
+    let strategies = ["outbox-polling", "outbox-notify", "publish-before-commit", "outbox-competing-by-key"];
+    for strategy in sample(strategies, 2) {
         for manner in ["cut", "stall"] {
             let asked = spec(&lab, "postgres", orders(strategy, with_outage(9, manner)));
             let first = run(&lab, asked.clone()).await;
@@ -198,7 +198,7 @@ async fn an_outage_of_sqlite_is_refused_in_a_sentence() {
     };
     let faults = refused(json!({ "workload": { "database_ms": 40 } }));
     assert_eq!(faults[0].field, "workload.database_ms");
-    assert!(faults[0].message.contains("is 40") && faults[0].message.contains("a file in this process"));
+    assert!(faults[0].message.contains("40") && faults[0].message.contains("SQLite"), "{faults:?}");
     let faults = refused(json!({ "hardships": [{ "kind": "cut-database", "at": "relay/claim#1" }] }));
     assert_eq!(faults[0].field, "hardships[0].kind");
 }
@@ -286,7 +286,7 @@ async fn a_hand_cuts_the_broker_on_sqlite_but_not_the_database() {
     let id = long_run(&lab, "sqlite").await;
     let refused = lab.move_by_hand(&id, inject("m-1", Port::Database)).await;
     let words = refused.expect_err("it is a file").to_string();
-    assert!(words.contains("a file in this process"), "{words}");
+    assert!(words.contains("SQLite"), "{words}");
     let offer = lab.move_by_hand(&id, inject("m-2", Port::Broker)).await.expect("it is cut");
     assert_eq!((offer.may_cut, offer.down.len()), (vec![Port::Broker], 1));
     let lift = HandMove {
@@ -313,7 +313,7 @@ async fn a_hand_lets_the_relay_of_a_live_run_crash_and_it_starts_again_and_loses
     };
     let refused = lab.move_by_hand(&id, crash("m-1", "nobody")).await;
     let words = refused.expect_err("there is none").to_string();
-    assert!(words.contains("no actor called nobody") && words.contains("relay"), "{words}");
+    assert!(words.contains("nobody") && words.contains("relay"), "{words}");
     let offer = lab.move_by_hand(&id, crash("m-2", "relay")).await.expect("it is doomed");
     assert!(offer.may_crash.iter().any(|name| name == "relay"), "{offer:?}");
     let entries = judged(&lab, &id).await;

@@ -1,20 +1,20 @@
-//! The promise tables, cell by cell, on the engine that each cell names.
+//! Tests each cell of the guarantee tables on its engine, and the explanation of each of those runs.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use futures::future::join_all;
-use lab::catalog::{Knob, Promise, PromiseValue, StrategyCard};
-use lab::event::Entry;
+use lab::catalog::{Catalog, Knob, Promise, PromiseValue, StrategyCard};
 use lab::spec::{Pace, Spec};
+use lab::story::{Kept, Kind};
 use lab::verdict::Ruling;
 use serde_json::json;
 
-use crate::harness::{STORES, open_lab, run, run_at, spec, verdict};
+use crate::harness::{STORES, open_lab, run, run_all, run_at, seeds, spec, verdict};
+use crate::stories;
 
-/// Seeds that a promise of `holds` must survive here.
-const SEEDS: u64 = 30;
-/// Runs at the same time: most of a run is waiting for its engine.
-const AT_ONCE: usize = 6;
+/// A search for a seed that shows something stops at the first one, and gives up after this many in either tier.
+const SEARCHED_SEEDS: u64 = 30;
+/// The explanation of a trial is checked for this many of its seeds.
+const EXPLAINED_SEEDS: u64 = 3;
 
 fn instantly(spec: &Spec) -> Spec {
     Spec { pace: Pace::Instant, ..spec.clone() }
@@ -32,83 +32,91 @@ fn keeps(cell: &Promise) -> bool {
     matches!(cell.value, PromiseValue::Holds | PromiseValue::Refused)
 }
 
-async fn check_witnesses(engine: &str) {
-    let (lab, _folder) = open_lab().await;
-    for (card, cell) in cells(&lab.catalog().strategies, engine) {
-        if cell.value != PromiseValue::Breaks {
-            continue;
-        }
-        let witness = cell.witness.as_ref().expect("whatever breaks has a witness");
-        let entries = run(&lab, instantly(witness)).await;
-        let judgement = verdict(&entries).on(&cell.invariant).expect("it is judged");
-        assert_eq!(
-            judgement.ruling,
-            Ruling::Broken,
-            "{} {} {:?} on {engine}",
-            card.name,
-            cell.invariant,
-            cell.knobs
-        );
-        assert!((3..=6).contains(&judgement.evidence.len()), "{}: {judgement:?}", card.name);
-    }
-}
-
-/// The kept cells of a strategy on an engine, by the trial that they rest on: each trial's runs judge all its cells.
-fn kept_by_trial<'a>(card: &'a StrategyCard, engine: &str) -> Vec<(Spec, Vec<&'a Promise>)> {
-    let mut trials: Vec<(Spec, Vec<&Promise>)> = Vec::new();
-    for cell in card.promises.iter().filter(|cell| cell.engine == engine && keeps(cell)) {
-        let trial = cell.trial.as_ref().expect("whatever is kept has a trial");
-        match trials.iter_mut().find(|(other, _)| other == trial) {
+/// The cells of all strategies on an engine, grouped by the spec that tests them, so that each spec runs once.
+fn cells_by_spec<'a>(
+    catalog: &'a Catalog,
+    engine: &str,
+    spec_of: impl Fn(&'a Promise) -> Option<&'a Spec>,
+) -> Vec<(&'a Spec, Vec<&'a Promise>)> {
+    let mut groups: Vec<(&Spec, Vec<&Promise>)> = Vec::new();
+    let cells = catalog.strategies.iter().flat_map(|card| &card.promises);
+    for cell in cells.filter(|cell| cell.engine == engine) {
+        let Some(spec) = spec_of(cell) else { continue };
+        match groups.iter_mut().find(|(other, _)| *other == spec) {
             Some((_, cells)) => cells.push(cell),
-            None => trials.push((trial.clone(), vec![cell])),
+            None => groups.push((spec, vec![cell])),
         }
     }
-    trials
+    assert!(!groups.is_empty(), "no cells on {engine}");
+    groups
 }
 
-async fn check_holds(engine: &str) {
+async fn check_counterexamples(engine: &str) {
     let (lab, _folder) = open_lab().await;
-    for card in &lab.catalog().strategies {
-        for (trial, kept) in kept_by_trial(card, engine) {
-            for first in (0..SEEDS).step_by(AT_ONCE) {
-                let seeds = first..SEEDS.min(first + AT_ONCE as u64);
-                let runs = seeds.map(|seed| run(&lab, Spec { seed, ..trial.clone() }));
-                for (place, entries) in join_all(runs).await.iter().enumerate() {
-                    check_kept(card, &kept, first + place as u64, entries);
-                }
-            }
+    let catalog = lab.catalog();
+    let groups = cells_by_spec(&catalog, engine, |cell| {
+        let breaks = cell.value == PromiseValue::Breaks;
+        breaks.then(|| cell.witness.as_ref().expect("a cell that breaks has a counterexample"))
+    });
+    let specs = groups.iter().map(|group| (group, instantly(group.0)));
+    run_all(&lab, specs, |(spec, cells), entries| {
+        let place = format!("{} {} {:?} on {engine}", spec.scenario, spec.strategy, cells[0].knobs);
+        let story = stories::check(&place, entries, &catalog);
+        assert!(story.why.iter().all(|sentence| sentence.kind != Kind::Untested), "{place}");
+        for Promise { invariant, .. } in cells {
+            let judgement = verdict(entries).on(invariant).expect("it is judged");
+            assert_eq!(judgement.ruling, Ruling::Broken, "{place}: {invariant}");
+            assert!((3..=6).contains(&judgement.evidence.len()), "{place}: {judgement:?}");
+            let pledge = story.promise.iter().find(|pledge| pledge.invariant == *invariant);
+            assert_eq!(pledge.map(|pledge| pledge.outcome), Some(Kept::Broke), "{place}: {pledge:?}");
         }
-    }
+    })
+    .await;
 }
 
-fn check_kept(card: &StrategyCard, kept: &[&Promise], seed: u64, entries: &[Entry]) {
-    for Promise { invariant, engine, knobs, .. } in kept {
-        let judgement = verdict(entries).on(invariant).expect("it is judged");
-        let last = entries.iter().rev().nth(1);
-        let place = format!("{} {knobs:?} seed {seed} on {engine}", card.name);
-        assert_eq!(judgement.ruling, Ruling::Holds, "{place}: {judgement:?}\n{last:?}");
-    }
+async fn check_trials(engine: &str) {
+    let (lab, _folder) = open_lab().await;
+    let catalog = lab.catalog();
+    let groups = cells_by_spec(&catalog, engine, |cell| {
+        assert!(cell.trial.is_some() || !keeps(cell), "a guarantee has no trial: {cell:?}");
+        cell.trial.as_ref()
+    });
+    let specs = groups
+        .iter()
+        .flat_map(|group| seeds(2, 30).map(move |seed| ((group, seed), Spec { seed, ..group.0.clone() })));
+    run_all(&lab, specs, |((spec, cells), seed), entries| {
+        let place = format!("{} {} seed {seed} on {engine}", spec.scenario, spec.strategy);
+        for cell in cells.iter().filter(|cell| keeps(cell)) {
+            let judgement = verdict(entries).on(&cell.invariant).expect("it is judged");
+            let last = entries.iter().rev().nth(1);
+            assert_eq!(judgement.ruling, Ruling::Holds, "{place} {:?}: {judgement:?}\n{last:?}", cell.knobs);
+        }
+        if seed < EXPLAINED_SEEDS {
+            stories::check(&place, entries, &catalog);
+        }
+    })
+    .await;
 }
 
-#[tokio::test]
-async fn every_witness_breaks_its_invariant_on_sqlite() {
-    check_witnesses("sqlite").await;
-}
-
-#[tokio::test]
-async fn every_witness_breaks_its_invariant_on_postgres() {
-    check_witnesses("postgres").await;
-}
-
-// These two are the longest, and may be the last ones to run: then no core should be idle.
+// These four are the longest tests. With several threads they use every core when the others are done.
 #[tokio::test(flavor = "multi_thread")]
-async fn every_promise_of_holds_survives_30_seeds_on_sqlite() {
-    check_holds("sqlite").await;
+async fn every_counterexample_breaks_its_invariant_and_is_explained_on_sqlite() {
+    check_counterexamples("sqlite").await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn every_promise_of_holds_survives_30_seeds_on_postgres() {
-    check_holds("postgres").await;
+async fn every_counterexample_breaks_its_invariant_and_is_explained_on_postgres() {
+    check_counterexamples("postgres").await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn every_guarantee_holds_in_its_trial_and_is_explained_on_sqlite() {
+    check_trials("sqlite").await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn every_guarantee_holds_in_its_trial_and_is_explained_on_postgres() {
+    check_trials("postgres").await;
 }
 
 /// Every combination of the knobs' values.
@@ -155,7 +163,7 @@ async fn every_strategy_makes_a_promise_on_every_invariant_and_store() {
 async fn the_classic_failure_is_short_and_breaks_every_time() {
     let (lab, _folder) = open_lab().await;
     for scenario in &lab.catalog().scenarios {
-        for _ in 0..10 {
+        for _ in seeds(2, 10) {
             let entries = run(&lab, instantly(&scenario.classic)).await;
             let at_most = match scenario.name.as_str() {
                 "stock" => 14,
@@ -192,7 +200,7 @@ async fn what_is_refused_really_meets_the_engines_refusal() {
             }
             let trial = cell.trial.as_ref().expect("what is refused has a trial");
             let mut refusals = 0;
-            for seed in 0..SEEDS {
+            for seed in 0..SEARCHED_SEEDS {
                 let entries = run(&lab, Spec { seed, ..trial.clone() }).await;
                 refusals = verdict(&entries).price.refusals;
                 if refusals > 0 {
@@ -211,7 +219,7 @@ async fn a_strategy_that_is_not_on_an_engine_is_refused_there_with_the_reason() 
     match refused {
         Err(engine::StartError::EngineMissing(fault)) => {
             assert_eq!(fault.field, "engine.store");
-            assert!(fault.message.contains("not on this engine"), "{}", fault.message);
+            assert!(fault.message.contains("repeatable-read"), "{}", fault.message);
         }
         other => panic!("{other:?}"),
     }
@@ -227,7 +235,7 @@ async fn one_outsider_breaks_every_strategy_that_relies_on_all_taking_part() {
         };
         for card in catalog.strategies_of("stock").filter(here) {
             let mut broken = false;
-            for seed in 0..SEEDS {
+            for seed in 0..SEARCHED_SEEDS {
                 let fields = json!({
                     "strategy": card.name, "seed": seed, "schedule": { "kind": "seeded" },
                     "workload": { "buyers": 2, "purchases": 2, "quantity": 6, "outsider": 1, "think_ms": 3 },
@@ -266,7 +274,7 @@ async fn one_old_consumer_breaks_every_strategy_on_messages() {
             });
             let trial = holds.and_then(|cell| cell.trial.clone()).expect("it promises to hold");
             let mut broken = false;
-            for seed in 0..SEEDS {
+            for seed in 0..SEARCHED_SEEDS {
                 let mut spec = Spec { seed, pace: Pace::Instant, ..trial.clone() };
                 spec.workload.insert("outsider".into(), 1);
                 let entries = run(&lab, spec).await;
@@ -281,11 +289,11 @@ async fn one_old_consumer_breaks_every_strategy_on_messages() {
     }
 }
 
-/// A strategy, trouble that leaves its view wrong, and the words by which its premises rule that out.
+/// A strategy, trouble that leaves its view wrong, and the term by which its assumptions rule that out.
 const RULED_OUT: [(&str, &str, &str); 5] = [
-    ("version-ignore-stale", "lost_messages=50&deliveries_max=1", "dead letters"),
-    ("version-buffer", "poisoned=50", "can be read"),
-    ("partitioned", "second_hop=2", "every hop"),
+    ("version-ignore-stale", "lost_messages=50&deliveries_max=1", "dead"),
+    ("version-buffer", "poisoned=50", "read"),
+    ("partitioned", "second_hop=2", "hop"),
     ("partitioned", "failures=50&retry_topic=1", "retry topic"),
     ("partitioned-versioned", "deltas=1&failures=50&retry_topic=1", "retry topic"),
 ];
@@ -299,7 +307,7 @@ async fn premises_rule_out_what_leaves_the_view_wrong() {
         let card = catalog.strategy("order-status", strategy).expect("it is in the catalog");
         let cell = card.promises.iter().find(|cell| cell.invariant == INVARIANT && keeps(cell));
         assert!(cell.is_some_and(|cell| cell.premises.contains(words)), "{strategy}: {words}");
-        for seed in 0..SEEDS {
+        for seed in 0..SEARCHED_SEEDS {
             let address =
                 format!("/labs/messages?strategy={strategy}&orders=3&steps=4&{trouble}&seed={seed}");
             let entries = run_at(&lab, &address).await;

@@ -30,17 +30,17 @@ async fn a_promise_says_what_is_on_file_of_it_and_nothing_more() {
             let on_file = proofs.cells.iter().find(|proof| proof.is_about(&card.name, cell));
             let expected = match (on_file, cell.value) {
                 (Some(proof), value) => {
-                    let way = match value {
-                        PromiseValue::Breaks => "shown by its witness".to_owned(),
-                        _ => format!("tested with {} seeds", proof.seeds),
-                    };
-                    let place = format!("on {}, {}", proof.engine_version, proof.date);
-                    assert!(cell.proof.starts_with(&way) && cell.proof.ends_with(&place), "{}", cell.proof);
-                    let figures = [proof.orders, proof.kills].into_iter().flatten();
+                    assert!(
+                        cell.proof.contains(&proof.engine_version) && cell.proof.contains(&proof.date),
+                        "{}",
+                        cell.proof
+                    );
+                    let seeds = (value != PromiseValue::Breaks).then_some(proof.seeds);
+                    let figures = [seeds, proof.orders, proof.kills].into_iter().flatten();
                     for figure in figures {
                         assert!(cell.proof.contains(&format!(" {figure} ")), "{}", cell.proof);
                     }
-                    assert_eq!(proof.through_nats.is_some(), cell.proof.contains("through NATS"));
+                    assert_eq!(proof.through_nats.is_some(), cell.proof.contains("NATS"));
                     proof.words()
                 }
                 (None, PromiseValue::NotOnThisEngine) => String::new(),

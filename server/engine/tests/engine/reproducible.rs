@@ -3,13 +3,11 @@
 use lab::catalog::{Promise, PromiseValue, StrategyCard};
 use lab::event::{Entry, Event};
 use lab::schedule::{self, Schedule};
+use lab::spec::Spec;
 use lab::{canon, checks};
 use serde_json::json;
 
-use crate::harness::{STORES, open_lab, run, spec, verdict};
-
-/// How often each spec is run.
-const TIMES: usize = 100;
+use crate::harness::{STORES, open_lab, run, sample, seeds, spec, verdict};
 
 async fn check_same(strategy: &str, store: &str) {
     let (lab, _folder) = open_lab().await;
@@ -18,49 +16,49 @@ async fn check_same(strategy: &str, store: &str) {
         "workload": { "buyers": 3, "purchases": 2, "quantity": 4, "think_ms": 3 },
     });
     let first = run(&lab, spec(&lab, store, fields.clone())).await;
-    for time in 1..TIMES {
+    for time in seeds(5, 100).skip(1) {
         let again = run(&lab, spec(&lab, store, fields.clone())).await;
         assert_same(&first, &again, &format!("{strategy} on {store}, time {time}"));
     }
 }
 
 #[tokio::test]
-async fn the_same_seed_gives_the_same_journal_100_times_unprotected_on_sqlite() {
+async fn the_same_seed_gives_the_same_journal_every_time_unprotected_on_sqlite() {
     check_same("unprotected", "sqlite").await;
 }
 
 #[tokio::test]
-async fn the_same_seed_gives_the_same_journal_100_times_unprotected_on_postgres() {
+async fn the_same_seed_gives_the_same_journal_every_time_unprotected_on_postgres() {
     check_same("unprotected", "postgres").await;
 }
 
 #[tokio::test]
-async fn the_same_seed_gives_the_same_journal_100_times_optimistic_on_sqlite() {
+async fn the_same_seed_gives_the_same_journal_every_time_optimistic_on_sqlite() {
     check_same("optimistic", "sqlite").await;
 }
 
 #[tokio::test]
-async fn the_same_seed_gives_the_same_journal_100_times_optimistic_on_postgres() {
+async fn the_same_seed_gives_the_same_journal_every_time_optimistic_on_postgres() {
     check_same("optimistic", "postgres").await;
 }
 
 #[tokio::test]
-async fn the_same_seed_gives_the_same_journal_100_times_row_lock_on_sqlite() {
+async fn the_same_seed_gives_the_same_journal_every_time_row_lock_on_sqlite() {
     check_same("row-lock", "sqlite").await;
 }
 
 #[tokio::test]
-async fn the_same_seed_gives_the_same_journal_100_times_row_lock_on_postgres() {
+async fn the_same_seed_gives_the_same_journal_every_time_row_lock_on_postgres() {
     check_same("row-lock", "postgres").await;
 }
 
 #[tokio::test]
-async fn the_same_seed_gives_the_same_journal_100_times_transaction_only_on_sqlite() {
+async fn the_same_seed_gives_the_same_journal_every_time_transaction_only_on_sqlite() {
     check_same("transaction-only", "sqlite").await;
 }
 
 #[tokio::test]
-async fn the_same_seed_gives_the_same_journal_100_times_transaction_only_on_postgres() {
+async fn the_same_seed_gives_the_same_journal_every_time_transaction_only_on_postgres() {
     check_same("transaction-only", "postgres").await;
 }
 
@@ -69,7 +67,7 @@ async fn the_same_seed_gives_the_same_journal_100_times_transaction_only_on_post
 async fn the_same_seed_gives_the_same_journal_though_an_outsider_wants_what_many_wait_for() {
     let (lab, _folder) = open_lab().await;
     let sells = |card: &&StrategyCard| card.scenarios.iter().any(|scenario| scenario == "stock");
-    for card in lab.catalog().strategies.iter().filter(sells) {
+    for card in sample(lab.catalog().strategies.iter().filter(sells), 4) {
         let plays_on = |store: &str| {
             let is_there =
                 |cell: &Promise| cell.engine == store && cell.value != PromiseValue::NotOnThisEngine;
@@ -92,21 +90,22 @@ async fn the_same_seed_gives_the_same_journal_though_an_outsider_wants_what_many
 #[tokio::test]
 async fn the_same_seed_gives_the_same_journal_through_every_hardship_and_so_does_its_own_schedule() {
     let (lab, _folder) = open_lab().await;
-    for card in &lab.catalog().strategies {
-        let mut tried: Vec<lab::spec::Spec> = Vec::new();
-        for cell in card.promises.iter().filter(|cell| cell.scenario != "stock") {
-            let Some(trial) = cell.trial.clone().filter(|trial| !tried.contains(trial)) else { continue };
-            tried.push(trial.clone());
-            let first = run(&lab, trial.clone()).await;
-            let place = format!("{} on {}", card.name, cell.engine);
-            let again = run(&lab, trial.clone()).await;
-            assert_same(&first, &again, &place);
-            let choices = schedule::of_journal(&first);
-            let recorded =
-                run(&lab, lab::spec::Spec { schedule: Schedule::Recorded { choices }, ..trial }).await;
-            // The headers differ, because the specs do; everything after them must not.
-            assert_same(&first[1..], &recorded[1..], &format!("{place}, recorded"));
-        }
+    let catalog = lab.catalog();
+    let mut trials: Vec<&Spec> = Vec::new();
+    let cells = catalog.strategies.iter().flat_map(|card| &card.promises);
+    for cell in cells.filter(|cell| cell.scenario != "stock") {
+        trials.extend(cell.trial.as_ref().filter(|trial| !trials.contains(trial)));
+    }
+    // An odd stride, because the trials alternate between two stores.
+    for trial in sample(trials, 7) {
+        let first = run(&lab, trial.clone()).await;
+        let place = format!("{} on {}", trial.strategy, trial.engine.store);
+        let again = run(&lab, trial.clone()).await;
+        assert_same(&first, &again, &place);
+        let choices = schedule::of_journal(&first);
+        let recorded = run(&lab, Spec { schedule: Schedule::Recorded { choices }, ..trial.clone() }).await;
+        // The headers differ, because the specs do; everything after them must not.
+        assert_same(&first[1..], &recorded[1..], &format!("{place}, recorded"));
     }
 }
 
@@ -149,17 +148,20 @@ async fn a_choice_that_cannot_be_followed_is_written_down_with_its_reason() {
     let fields = json!({ "schedule": { "kind": "recorded", "choices": choices } });
     let asked = spec(&lab, "sqlite", fields);
     let entries = run(&lab, asked.clone()).await;
-    let departed: Vec<&str> = entries
+    let departed: Vec<(&str, &str)> = entries
         .iter()
         .filter_map(|entry| match &entry.event {
-            Event::Departed { reason, .. } => Some(reason.as_str()),
+            Event::Departed { choice, reason } => Some((choice.as_str(), reason.as_str())),
             _ => None,
         })
         .collect();
-    assert_eq!(departed, ["there is no buyer-9 in this run", "buyer-1 is done"]);
+    let [("buyer-9/read#1", unknown), ("buyer-1/write#2", done)] = departed[..] else {
+        panic!("{departed:?}")
+    };
+    assert!(unknown.contains("buyer-9") && done.contains("buyer-1"), "{departed:?}");
     // They were choices all the same: the journal's own list departs in the same places.
     let choices = schedule::of_journal(&entries);
-    let again = run(&lab, lab::spec::Spec { schedule: Schedule::Recorded { choices }, ..asked }).await;
+    let again = run(&lab, Spec { schedule: Schedule::Recorded { choices }, ..asked }).await;
     assert_eq!(canon::form(&entries[1..]), canon::form(&again[1..]));
 }
 

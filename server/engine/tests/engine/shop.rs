@@ -1,15 +1,14 @@
 //! The shop: which stage keeps which promise.
 
 use lab::event::{Entry, Event};
+use lab::story::{Kept, Pledge};
 use lab::verdict::Ruling;
 use serde_json::{Value, json};
 
-use crate::harness::{STORES, open_lab, run, spec, verdict};
+use crate::harness::{STORES, open_lab, run, run_all, seeds, spec, verdict};
 
 /// How many ways there are to protect each stage: request, handing on, queue, second delivery, late event.
 const WAYS: [u64; 5] = [4, 3, 2, 2, 2];
-/// Each combination is tried under so many seeds.
-const SEEDS: u64 = 2;
 
 const REQUESTS_CLAIMED: u64 = 3;
 const AFTER_COMMIT: u64 = 0;
@@ -58,9 +57,9 @@ fn combinations() -> impl Iterator<Item = [u64; 5]> {
 #[tokio::test]
 async fn a_promise_breaks_only_where_its_own_stage_is_left_open_and_there_it_does() {
     let (lab, _folder) = open_lab().await;
-    let mut seen: Vec<String> = Vec::new();
+    let mut specs = Vec::new();
     for choices @ [request, handed_on, queue, receipt, sequence] in combinations() {
-        for seed in 0..SEEDS {
+        for seed in seeds(1, 2) {
             let mut asked = fields(
                 "stage-by-stage",
                 json!({
@@ -71,13 +70,17 @@ async fn a_promise_breaks_only_where_its_own_stage_is_left_open_and_there_it_doe
                 }),
             );
             asked["seed"] = json!(seed);
-            let entries = run(&lab, spec(&lab, "sqlite", asked)).await;
-            for invariant in broken(&entries) {
-                assert!(is_left_open(invariant, choices), "{invariant} with {choices:?} under seed {seed}");
-                seen.push(invariant.to_owned());
-            }
+            specs.push(((choices, seed), spec(&lab, "sqlite", asked)));
         }
     }
+    let mut seen: Vec<String> = Vec::new();
+    run_all(&lab, specs, |(choices, seed), entries| {
+        for invariant in broken(entries) {
+            assert!(is_left_open(invariant, choices), "{invariant} with {choices:?} under seed {seed}");
+            seen.push(invariant.to_owned());
+        }
+    })
+    .await;
     seen.sort();
     seen.dedup();
     let all = [
@@ -189,23 +192,22 @@ async fn a_strategy_that_leaves_every_stage_open_is_not_offered_as_a_cure() {
 }
 
 /// What the story says of an invariant's promise.
-async fn pledge(workload: Value, invariant: &str) -> String {
+async fn pledge(workload: Value, invariant: &str) -> Pledge {
     let (lab, _folder) = open_lab().await;
     let mut asked = fields("stage-by-stage", workload);
     asked["hardships"] = json!([{ "kind": "lost-answer", "at": "customer-1/request#1" }]);
     let entries = run(&lab, spec(&lab, "sqlite", asked)).await;
     let story = lab::story::tell(&entries, &lab.catalog()).expect("a journal with a header");
-    story.promise.into_iter().find(|pledge| pledge.invariant == invariant).expect("it is judged").text
+    story.promise.into_iter().find(|pledge| pledge.invariant == invariant).expect("it is judged")
 }
 
 #[tokio::test]
 async fn the_story_speaks_of_the_stage_as_it_was_chosen() {
     let open = pledge(json!({ "handed_on": "outbox" }), "no-double-order").await;
-    assert_eq!(open, "Known to break: an answer that never comes. It broke.");
     let closed = pledge(json!({ "handed_on": "outbox", "request": "claimed" }), "no-double-order").await;
-    assert_eq!(closed, "Promised to hold: the keys stand beside the orders, and are kept for ever. It held.");
     let versions = pledge(json!({ "consumers": 2, "sequence": "by-version" }), "order-kept-per-key").await;
-    assert_eq!(versions, "Promised to hold: whatever is late is left aside. It held.");
+    assert_eq!([open.outcome, closed.outcome, versions.outcome], [Kept::Broke, Kept::Held, Kept::Held]);
+    insta::assert_snapshot!([open.text, closed.text, versions.text].join("\n"));
 }
 
 #[tokio::test]
@@ -236,7 +238,6 @@ async fn a_customer_that_nobody_can_serve_gives_up_and_says_so() {
     );
     asked["retry"] = json!({ "policy": "none" });
     let entries = run(&lab, spec(&lab, "sqlite", asked)).await;
-    let gives_up =
-        |entry: &Entry| matches!(&entry.event, Event::Note { text } if text.contains("gives up on order-1"));
-    assert!(entries.iter().any(gives_up));
+    let gives_up = |entry: &Entry| matches!(&entry.event, Event::Note { text } if text.contains("order-1"));
+    assert!(entries.iter().any(|entry| gives_up(entry) && entry.actor.as_deref() == Some("customer-1")));
 }

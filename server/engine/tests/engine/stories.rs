@@ -2,22 +2,17 @@
 //! every figure that was counted can be counted again, and whatever broke has its cause.
 
 use std::collections::{BTreeSet, HashSet};
+use std::sync::Arc;
 
-use futures::future::join_all;
 use lab::catalog::{Catalog, PromiseValue};
 use lab::event::{Entry, Event};
 use lab::spec::{Pace, Spec};
-use lab::story::{Kind, SENTENCES_MAX, STEPS_MAX, Sentence, Story, tell};
+use lab::story::{Counted, Kept, Kind, SENTENCES_MAX, STEPS_MAX, Sentence, Story, tell};
 use lab::verdict::Ruling;
 use serde_json::json;
 
-use crate::harness::{STORES, open_lab, run, spec, verdict};
+use crate::harness::{STORES, open_lab, run, sample, spec, verdict};
 use crate::recount::recount;
-
-/// Seeds of each strategy's trial whose stories are checked.
-const SEEDS: u64 = 3;
-/// Runs at the same time: most of a run is waiting for its engine.
-const AT_ONCE: usize = 6;
 
 /// The words and numbers of a text, without what belongs to the sentence around them.
 fn tokens(text: &str) -> impl Iterator<Item = &str> {
@@ -102,69 +97,6 @@ pub fn spec_at(address: &str, catalog: &Catalog) -> Option<Spec> {
     Some(read.unwrap_or_else(|faults| panic!("whatever is offered can be run: {address}: {faults:?}")))
 }
 
-async fn check_witnesses(engine: &str) {
-    let (lab, _folder) = open_lab().await;
-    let catalog = lab.catalog();
-    for card in &catalog.strategies {
-        let breaks =
-            |cell: &&lab::catalog::Promise| cell.engine == engine && cell.value == PromiseValue::Breaks;
-        for cell in card.promises.iter().filter(breaks) {
-            let witness =
-                Spec { pace: Pace::Instant, ..cell.witness.clone().expect("whatever breaks has a witness") };
-            let entries = run(&lab, witness).await;
-            let place =
-                format!("witness of {} {} {} {:?}", card.scenarios[0], card.name, cell.invariant, cell.knobs);
-            let story = check(&place, &entries, &catalog);
-            assert!(story.why.iter().all(|sentence| sentence.kind != Kind::Untested), "{place}");
-            let pledge =
-                story.promise.iter().find(|pledge| pledge.invariant == cell.invariant).expect("a pledge");
-            assert_eq!(pledge.outcome, lab::story::Kept::Broke, "{place}: {}", pledge.text);
-        }
-    }
-}
-
-async fn check_trials(engine: &str) {
-    let (lab, _folder) = open_lab().await;
-    let catalog = lab.catalog();
-    let mut trials: Vec<Spec> = Vec::new();
-    for cell in catalog.strategies.iter().flat_map(|card| &card.promises).filter(|cell| cell.engine == engine)
-    {
-        trials.extend(cell.trial.clone().filter(|trial| !trials.contains(trial)));
-    }
-    let specs: Vec<Spec> =
-        trials.iter().flat_map(|trial| (0..SEEDS).map(|seed| Spec { seed, ..trial.clone() })).collect();
-    for together in specs.chunks(AT_ONCE) {
-        let runs = join_all(together.iter().map(|spec| run(&lab, spec.clone()))).await;
-        for (spec, entries) in together.iter().zip(&runs) {
-            check(
-                &format!("trial of {} {} seed {}", spec.scenario, spec.strategy, spec.seed),
-                entries,
-                &catalog,
-            );
-        }
-    }
-}
-
-#[tokio::test]
-async fn every_witness_on_sqlite_has_a_story_that_its_entries_bear_out() {
-    check_witnesses("sqlite").await;
-}
-
-#[tokio::test]
-async fn every_witness_on_postgres_has_a_story_that_its_entries_bear_out() {
-    check_witnesses("postgres").await;
-}
-
-#[tokio::test]
-async fn every_trial_on_sqlite_has_a_story_that_its_entries_bear_out() {
-    check_trials("sqlite").await;
-}
-
-#[tokio::test]
-async fn every_trial_on_postgres_has_a_story_that_its_entries_bear_out() {
-    check_trials("postgres").await;
-}
-
 #[tokio::test]
 async fn whoever_is_alone_puts_nothing_to_the_test_and_the_classic_bad_luck_does() {
     let (lab, _folder) = open_lab().await;
@@ -204,7 +136,8 @@ async fn live_and_crashing_runs_have_stories_that_their_entries_bear_out() {
     for store in STORES {
         for scenario in &catalog.scenarios {
             let has = |name: &str| scenario.knobs.iter().any(|knob| knob.name == name);
-            for card in catalog.strategies_of(&scenario.name).filter(|card| !card.is_missing_on(store)) {
+            let cards = catalog.strategies_of(&scenario.name).filter(|card| !card.is_missing_on(store));
+            for card in sample(cards, 5) {
                 let mut fields =
                     json!({ "lab": scenario.lab, "scenario": scenario.name, "strategy": card.name });
                 let kinds =
@@ -253,8 +186,8 @@ async fn an_outsider_is_outside_the_premises_and_never_a_bug() {
         let entries = run(&lab, spec(&lab, "sqlite", fields)).await;
         let story = check(&format!("outsider, seed {seed}"), &entries, &catalog);
         for pledge in &story.promise {
-            assert_ne!(pledge.outcome, lab::story::Kept::Contradicted, "{}", pledge.text);
-            broken += usize::from(pledge.outcome == lab::story::Kept::OutsideItsPremises);
+            assert_ne!(pledge.outcome, Kept::Contradicted, "{}", pledge.text);
+            broken += usize::from(pledge.outcome == Kept::OutsideItsPremises);
         }
     }
     assert!(broken > 0, "the outsider never broke anything");
@@ -262,9 +195,21 @@ async fn an_outsider_is_outside_the_premises_and_never_a_bug() {
 
 /// The story of a run on SQLite, in the lab of concurrent writes unless another is named.
 pub async fn story_of(fields: serde_json::Value) -> Story {
+    story_and_journal(fields).await.0
+}
+
+/// The explanation of a run on SQLite, with its journal.
+async fn story_and_journal(fields: serde_json::Value) -> (Story, Arc<[Entry]>) {
     let (lab, _folder) = open_lab().await;
     let entries = run(&lab, spec(&lab, "sqlite", fields)).await;
-    check("a run", &entries, &lab.catalog())
+    (check("a run", &entries, &lab.catalog()), entries)
+}
+
+/// The first sentence that cites an entry which counts as `of`.
+fn sentence_citing<'a>(story: &'a Story, entries: &[Entry], of: Counted) -> Option<&'a Sentence> {
+    let counts =
+        |seq: &u64| recount(of, &entries[..*seq as usize]) > recount(of, &entries[..*seq as usize - 1]);
+    story.why.iter().find(|sentence| sentence.entries.iter().any(counts))
 }
 
 #[tokio::test]
@@ -275,44 +220,47 @@ async fn whoever_is_broken_by_an_outsider_is_told_to_leave_the_outsider_out() {
     }))
     .await;
     let first = &story.next[0];
-    assert!(first.title.contains("without the outsider"), "{first:?}");
+    assert!(first.address.contains("strategy=optimistic"), "{first:?}");
     assert!(!first.address.contains("outsider"), "{first:?}");
 }
 
 #[tokio::test]
 async fn a_death_before_the_commit_is_told_as_taken_back() {
-    let story = story_of(json!({
+    let (story, entries) = story_and_journal(json!({
         "scenario": "transfer", "strategy": "transaction-only", "workload": { "tellers": 1 },
         "schedule": { "kind": "seeded" }, "hardships": [{ "kind": "crash", "at": "teller-1/write#2" }],
     }))
     .await;
-    let told = story.why.iter().find(|sentence| sentence.text.contains("died before its commit"));
+    let told = sentence_citing(&story, &entries, Counted::Crashes);
     assert!(told.is_some_and(|told| told.about.contains(&"money-conserved".to_owned())), "{:?}", story.why);
 }
 
 #[tokio::test]
 async fn goods_that_nobody_can_release_are_told_as_not_resolved() {
-    let story = story_of(json!({
+    let (story, entries) = story_and_journal(json!({
         "scenario": "checkout", "strategy": "saga-log", "schedule": { "kind": "seeded" },
         "workload": { "declined": 100, "stuck": 100 },
     }))
     .await;
-    assert!(story.why.iter().any(|told| told.text.contains("needs a person")), "{:?}", story.why);
-    assert!(!story.why.iter().any(|told| told.text.contains("took back")), "{:?}", story.why);
+    assert!(sentence_citing(&story, &entries, Counted::Unresolved).is_some(), "{:?}", story.why);
+    let claims_compensation =
+        |told: &Sentence| told.saved.as_ref().is_some_and(|saved| saved.of == Counted::TakenBack);
+    assert!(!story.why.iter().any(claims_compensation), "{:?}", story.why);
 }
 
 #[tokio::test]
 async fn a_change_that_came_before_its_order_is_told_as_given_up() {
     let steps = ["begin#1", "order#1", "outbox#1", "commit#1", "begin#2", "change#1"];
     let choices = steps.map(|step| format!("service-2/{step}"));
-    let story = story_of(json!({
+    let (story, entries) = story_and_journal(json!({
         "lab": "outbox", "scenario": "order-placed", "strategy": "outbox-polling",
         "workload": { "services": 2, "changes": 1 },
         "schedule": { "kind": "recorded", "choices": choices },
     }))
     .await;
-    let sentence = "order-1.changed-1 was about an order that was not there, and service-2 gave it up";
-    assert!(story.why.iter().any(|told| told.text.starts_with(sentence)), "{:?}", story.why);
+    let told = sentence_citing(&story, &entries, Counted::NotThere).expect("the refusal is explained");
+    assert_eq!(told.kind, Kind::Trouble, "{told:?}");
+    assert!(told.text.contains("order-1.changed-1") && told.text.contains("service-2"), "{told:?}");
 }
 
 #[tokio::test]
@@ -324,13 +272,14 @@ async fn a_hardship_that_nobody_came_to_is_told_as_such() {
     });
     let entries = run(&lab, spec(&lab, "sqlite", fields)).await;
     let story = lab::story::tell(&entries, &lab.catalog()).expect("a journal with a header");
-    let told: Vec<&str> = story.why.iter().map(|sentence| sentence.text.as_str()).collect();
-    let sentence = "The run was set up with crash at consumer-1/charge#99 [1]. It never came to that, so this changed nothing.";
-    assert!(told.contains(&sentence), "{told:#?}");
+    let told = story.why.iter().find(|sentence| sentence.text.contains("consumer-1/charge#99"));
+    let told = told.expect("the crash that never happened is named");
+    assert_eq!((told.kind, told.entries.as_slice()), (Kind::Untested, &[1][..]), "{told:?}");
+    assert!(!told.text.contains("consumer-1/ack#1"), "{told:?}");
 }
 
 /// A run that breaks, with what its story says of this invariant's promise.
-async fn pledge(fields: serde_json::Value, invariant: &str) -> (lab::story::Kept, String) {
+async fn pledge(fields: serde_json::Value, invariant: &str) -> (Kept, String) {
     let (lab, _folder) = open_lab().await;
     let entries = run(&lab, spec(&lab, "sqlite", fields)).await;
     let story = check(invariant, &entries, &lab.catalog());
@@ -345,8 +294,8 @@ async fn trouble_that_did_not_come_is_not_named_as_the_cause() {
         "lab": "duplicates", "strategy": "none", "schedule": { "kind": "seeded" }, "workload": { "lost_acks": 100 },
     });
     let (outcome, text) = pledge(fields, "no-double-charge").await;
-    assert_eq!(outcome, lab::story::Kept::Broke);
-    assert!(text.starts_with("Not promised: this is known to break, for instance by:"), "{text}");
+    assert_eq!(outcome, Kept::Broke);
+    insta::assert_snapshot!(text);
 }
 
 #[tokio::test]
@@ -361,6 +310,6 @@ async fn a_row_or_an_event_that_nobody_can_read_is_outside_the_premises_and_neve
     });
     for (fields, invariant) in [(unreadable, "no-event-lost"), (poisoned, "no-event-lost")] {
         let (outcome, text) = pledge(fields, invariant).await;
-        assert_eq!(outcome, lab::story::Kept::OutsideItsPremises, "{text}");
+        assert_eq!(outcome, Kept::OutsideItsPremises, "{text}");
     }
 }

@@ -10,11 +10,9 @@ use lab::spec::Spec;
 use lab::verdict::Ruling;
 use serde_json::{Value, json};
 
-use crate::harness::{Folder, run, spec, verdict};
+use crate::harness::{Folder, run, seeds, spec, verdict};
 use crate::lock_contract;
 
-/// Seeds that the fenced lock must survive here; each standstill waits for a real session to end.
-const SEEDS: u64 = 10;
 /// A client gives its connection up after two fifths of its session, and asks anew under another number: where tokens are
 /// counted, a slow machine must not come to that.
 const LONG_LEASE: Duration = Duration::from_secs(4);
@@ -123,7 +121,7 @@ async fn the_stale_write_is_refused_when_the_row_is_fenced_before_the_read() {
 #[tokio::test]
 async fn the_fenced_lock_survives_seeds_in_which_sessions_end() {
     let (lab, _folder) = open_lab().await;
-    for seed in 0..SEEDS {
+    for seed in seeds(2, 10) {
         let fields = json!({
             "seed": seed, "schedule": { "kind": "seeded" },
             "workload": { "buyers": 3, "purchases": 2, "quantity": 4, "think_ms": 3, "pauses": 15 },
