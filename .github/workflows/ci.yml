@@ -4,10 +4,14 @@ on:
   push:
     branches: [main]
   pull_request:
+  # The full tier runs every night, and on request.
+  schedule:
+    - cron: '17 2 * * *'
+  workflow_dispatch:
 
 # A newer push makes the older one's result uninteresting.
 concurrency:
-  group: ci-${{ github.ref }}
+  group: ci-${{ github.event_name }}-${{ github.ref }}
   cancel-in-progress: true
 
 permissions:
@@ -18,22 +22,25 @@ jobs:
     runs-on: ubuntu-24.04
     # Debian 12 with rustup, a C compiler and git: what .ci/run asks for. It installs the rest itself.
     container: rust:1-bookworm
-    timeout-minutes: 90
+    timeout-minutes: 120
+    env:
+      INTERLEAVE_TEST_TIER: ${{ (github.event_name == 'schedule' || github.event_name == 'workflow_dispatch') && 'full' || 'fast' }}
     defaults:
       run:
         shell: bash
     steps:
       - uses: actions/checkout@v4
       # The image brings the compiler only.
-      - run: rustup component add rustfmt clippy
+      - id: rust
+        run: |
+          rustup component add rustfmt clippy
+          echo "version=$(rustc --version | cut -d ' ' -f 2)" >>"$GITHUB_OUTPUT"
       - uses: actions/cache@v4
         with:
           path: |
             /usr/local/cargo/registry
             ~/.cache/interleave
-            target
-          key: ${{ runner.os }}-${{ hashFiles('Cargo.lock') }}-${{ github.sha }}
-          restore-keys: ${{ runner.os }}-${{ hashFiles('Cargo.lock') }}-
+          key: ${{ runner.os }}-${{ env.INTERLEAVE_TEST_TIER }}-${{ steps.rust.outputs.version }}-${{ hashFiles('Cargo.lock', 'Cargo.toml') }}
       - run: bash .ci/run
       # Apart from the tests: it needs GitHub, and a new advisory is no fault of the change under test.
       - name: advisories
