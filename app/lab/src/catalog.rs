@@ -3,11 +3,12 @@
 
 mod queue;
 
+use std::collections::BTreeMap;
+
 use serde::{Deserialize, Serialize};
 
 use crate::challenge::Challenge;
 use crate::lesson::Lesson;
-use crate::sorted::Sorted;
 use crate::spec::Spec;
 
 /// Everything that a spec may name.
@@ -74,7 +75,7 @@ pub struct ScenarioCard {
     pub hardships: Vec<String>,
     /// By kind, for each of these: a step where it can strike, as an example (`crash`: `consumer-1/ack#1`).
     #[serde(default)]
-    pub strikes: Sorted<String, String>,
+    pub strikes: BTreeMap<String, String>,
     /// The designs that a matrix of crash points sets side by side; none where crashes are not what it is about.
     #[serde(default)]
     pub designs: Vec<Design>,
@@ -93,7 +94,7 @@ pub struct Design {
     /// The strategy.
     pub strategy: String,
     /// The knobs that differ from design to design.
-    pub knobs: Sorted<String, u64>,
+    pub knobs: BTreeMap<String, u64>,
 }
 
 impl ScenarioCard {
@@ -162,8 +163,8 @@ pub struct Promise {
     /// The invariant.
     pub invariant: String,
     /// The knobs that it is about, by name; those that are not named may be anything that the premises allow.
-    #[serde(default, skip_serializing_if = "Sorted::is_empty")]
-    pub knobs: Sorted<String, u64>,
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub knobs: BTreeMap<String, u64>,
     /// The engine, by its name in a spec.
     pub engine: String,
     /// The value.

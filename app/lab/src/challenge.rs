@@ -3,6 +3,8 @@
 //! Whether one is solved is told by the run's verdict, and for a strategy that is to keep something whole by the promise
 //! table beside it: one that held in this run and breaks in another order of the same steps was lucky.
 
+use std::collections::BTreeSet;
+
 use serde::{Deserialize, Serialize};
 
 use crate::catalog::{Catalog, Promise, PromiseValue};
@@ -163,13 +165,9 @@ impl Challenge {
         let (given, run) =
             (query::pairs(&self.spec, catalog), query::pairs(&self.with_free_parts(spec, catalog), catalog));
         let differs = |pair: &&(String, String)| !(given.contains(pair) && run.contains(pair));
-        let mut changed = Vec::new();
-        for (key, _) in given.iter().chain(&run).filter(differs) {
-            if let Err(place) = changed.binary_search(key) {
-                changed.insert(place, key.clone());
-            }
-        }
-        changed
+        let changed: BTreeSet<&String> =
+            given.iter().chain(&run).filter(differs).map(|(key, _)| key).collect();
+        changed.into_iter().cloned().collect()
     }
 
     /// The run's spec, with what the reader may change put back to what is given.

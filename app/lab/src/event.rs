@@ -26,15 +26,14 @@ pub use load::Load;
 pub use message::{Effect, Fields, Message, Pruned, Record};
 pub use outage::{CutOff, Manner, OutageBegan, OutageEnded, Port, Reconnected};
 pub use outbox::Marked;
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 pub use text::Text;
 pub use tray::Tray;
 
 /// Everything that can happen in a run.
-#[derive(Debug, Clone, PartialEq, Deserialize)]
-#[cfg_attr(not(feature = "page"), derive(serde::Serialize), serde(tag = "type"))]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
-#[serde(rename_all = "kebab-case")]
+#[serde(tag = "type", rename_all = "kebab-case")]
 pub enum Event {
     /// Entry 1.
     Header(Box<Header>),
@@ -252,7 +251,6 @@ pub enum Event {
         /// Whether the service says that this is the answer to an earlier request with the same key.
         replayed: bool,
         /// What it says.
-        #[cfg_attr(not(feature = "page"), serde(serialize_with = "message::as_object"))]
         #[cfg_attr(feature = "schema", schemars(with = "message::FieldsSchema"))]
         body: Fields,
     },
@@ -318,7 +316,6 @@ pub enum Event {
         /// Which row.
         row: RowRef,
         /// What it holds; null if it is not there.
-        #[cfg_attr(not(feature = "page"), serde(serialize_with = "message::as_object_or_null"))]
         #[cfg_attr(feature = "schema", schemars(with = "Option<message::FieldsSchema>"))]
         found: Option<Fields>,
     },
@@ -329,7 +326,6 @@ pub enum Event {
         /// What became of it.
         effect: Effect,
         /// What the row holds now, as the engine returned it; empty when nothing was written.
-        #[cfg_attr(not(feature = "page"), serde(serialize_with = "message::as_object"))]
         #[cfg_attr(feature = "schema", schemars(with = "message::FieldsSchema"))]
         now: Fields,
         /// Whether the statement was its own transaction, so that the write is committed with it.

@@ -120,7 +120,7 @@ mod tests {
             lab: "concurrency".into(),
             scenario: "stock".into(),
             strategy: "unprotected".into(),
-            workload: crate::sorted::Sorted::new(),
+            workload: std::collections::BTreeMap::new(),
             retry: Retry::default(),
             hardships: Vec::new(),
             engine: Engines::default(),

@@ -21,13 +21,12 @@ mod shapes;
 mod tally;
 mod waits;
 
-use std::collections::{HashMap, HashSet, VecDeque};
+use std::collections::{BTreeMap, HashMap, HashSet, VecDeque};
 
 use crate::event::{Basis, Counter, Entry, Event, Load, RowRef, Text};
 use crate::knobs::ACKNOWLEDGED;
 use crate::names::DEAD_LETTERS;
 use crate::names::VIEW;
-use crate::sorted::Sorted;
 pub use calls::PROVIDER;
 pub use leases::Leases;
 pub use messages::{RETRY_TOPIC, SECOND_TOPIC, partition_name, retry_partition};
@@ -51,7 +50,7 @@ pub struct Stage {
     /// Messages on their way: from the mark of a publication to that of a delivery.
     pub flights: Vec<Arc>,
     /// The rows as the engine last returned them.
-    pub rows: Sorted<String, Counter>,
+    pub rows: BTreeMap<String, Counter>,
     /// The outbox, row by row.
     pub outbox: Outbox,
     /// The lock service.
@@ -67,9 +66,9 @@ pub struct Stage {
     /// Units on record as sold, by committed writes.
     pub writes: u64,
     /// By key: how many are on record as sold in the end.
-    pub sold: Sorted<Text, i64>,
+    pub sold: BTreeMap<Text, i64>,
     /// By key, where each event adds a step: how many the view counts in the end.
-    pub steps: Sorted<Text, i64>,
+    pub steps: BTreeMap<Text, i64>,
     /// How many steps each order has.
     pub steps_told: i64,
     /// Whether the verdict is known.

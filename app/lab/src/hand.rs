@@ -28,8 +28,7 @@ pub const LOAD_MIN: u64 = 10;
 pub const LOAD_FULL: u64 = 100;
 
 /// What the hand may do now, and where everybody stands.
-#[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
-#[cfg_attr(not(feature = "page"), derive(Serialize))]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct Offer {
     /// Counts the offers of a run, from 1. A move names the one that its maker saw.
@@ -93,8 +92,7 @@ pub enum Mover {
 }
 
 /// An actor, and where it stands.
-#[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
-#[cfg_attr(not(feature = "page"), derive(Serialize))]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct Standing {
     /// Who.
@@ -107,10 +105,9 @@ pub struct Standing {
 }
 
 /// Where an actor stands.
-#[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
-#[cfg_attr(not(feature = "page"), derive(Serialize), serde(tag = "kind"))]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
-#[serde(rename_all = "kebab-case")]
+#[serde(tag = "kind", rename_all = "kebab-case")]
 pub enum Stand {
     /// Before its next step: it may be chosen.
     AtStep {

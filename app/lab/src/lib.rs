@@ -15,8 +15,6 @@
 //! - [`fold`]: the picture; [`flow`]: what became of one order; [`tables`]: what the tables hold, and [`counters`] how some
 //!   are made; [`wire`]: what travels to the browser.
 
-// The page writes no entries, so it compares none.
-#[cfg(not(feature = "page"))]
 pub mod canon;
 pub mod catalog;
 pub mod challenge;
@@ -28,8 +26,6 @@ pub mod explore;
 pub mod flow;
 pub mod fold;
 pub mod hand;
-// Stories alone ask for it.
-#[cfg(not(feature = "page"))]
 mod handed;
 pub mod knobs;
 pub mod lesson;
@@ -42,16 +38,29 @@ pub mod proof;
 pub mod query;
 pub mod retry;
 pub mod schedule;
-pub mod sorted;
 pub mod spec;
 pub mod step;
-// The page gets stories as they are shown.
-#[cfg(not(feature = "page"))]
 pub mod story;
 pub mod sweep;
 pub mod tables;
 pub mod verdict;
 pub mod what_if;
 pub mod wire;
-#[cfg(not(feature = "page"))]
 pub mod without;
+
+/// A map ordered by key, under the name that earlier releases gave it.
+pub mod sorted {
+    /// A map ordered by key.
+    pub type Sorted<K, V> = std::collections::BTreeMap<K, V>;
+
+    /// Serializes the map as an object.
+    ///
+    /// # Errors
+    /// When the serializer fails.
+    pub fn as_object<S: serde::Serializer>(
+        map: &Sorted<String, u64>,
+        serializer: S,
+    ) -> Result<S::Ok, S::Error> {
+        serializer.collect_map(map)
+    }
+}

@@ -153,7 +153,7 @@ mod tests {
             causes: Vec::new(),
             event: Event::Committed,
             sql: Vec::new(),
-            raw: crate::sorted::Sorted::new(),
+            raw: std::collections::BTreeMap::new(),
         }
     }
 

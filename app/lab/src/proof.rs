@@ -1,9 +1,10 @@
 //! What `interleave prove` found out about the promises, as the file `promises.json` keeps it.
 
+use std::collections::BTreeMap;
+
 use serde::{Deserialize, Serialize};
 
 use crate::catalog::{Promise, PromiseValue, ScenarioCard};
-use crate::sorted::Sorted;
 use crate::spec::Spec;
 
 /// What a cell says that no proof is on file for.
@@ -46,8 +47,8 @@ pub struct Proof {
     /// The invariant.
     pub invariant: String,
     /// The knobs that the cell is about.
-    #[serde(default, skip_serializing_if = "Sorted::is_empty")]
-    pub knobs: Sorted<String, u64>,
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub knobs: BTreeMap<String, u64>,
     /// The engine.
     pub engine: String,
     /// What is promised.

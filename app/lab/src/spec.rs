@@ -3,12 +3,13 @@
 mod hardship;
 mod read;
 
+use std::collections::BTreeMap;
+
 use serde::{Deserialize, Serialize};
 
 use crate::catalog::Catalog;
 use crate::retry::Retry;
 use crate::schedule::Schedule;
-use crate::sorted::Sorted;
 pub use hardship::{EVENT, HARDSHIPS_MAX, Hardship, HardshipKind, LASTING, LASTS_MS_MAX, Selector};
 pub(crate) use read::{clip, echo};
 
@@ -37,8 +38,7 @@ pub struct Spec {
     /// The strategy.
     pub strategy: String,
     /// The workload, one value for each knob of the scenario.
-    #[cfg_attr(feature = "page", serde(serialize_with = "crate::sorted::as_object"))]
-    pub workload: Sorted<String, u64>,
+    pub workload: BTreeMap<String, u64>,
     /// How failed attempts are repeated.
     pub retry: Retry,
     /// The trouble that is injected, at most [`HARDSHIPS_MAX`].

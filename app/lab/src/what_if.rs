@@ -1,10 +1,11 @@
 //! What if? The same run once more, with trouble at one of its entries.
 
+use std::collections::BTreeMap;
+
 use crate::event::{Entry, Event, Message};
 use crate::knobs;
 use crate::names::PUBLISHER;
 use crate::schedule::{self, CHOICES_IN_ADDRESS_MAX, Choice, Schedule};
-use crate::sorted::Sorted;
 use crate::spec::{EVENT, Hardship, HardshipKind, Selector, Spec};
 
 /// The database whose clients are elsewhere.
@@ -22,7 +23,7 @@ pub fn is_always_answered(actor: &str, step: &str) -> bool {
 
 /// The hardships that may strike where this entry was written: at the step of its actor, or to the message that it delivered.
 /// `strikes` are the kinds that the run's scenario knows, each with an example.
-pub fn hardships_at(entry: &Entry, spec: &Spec, strikes: &Sorted<String, String>) -> Vec<Hardship> {
+pub fn hardships_at(entry: &Entry, spec: &Spec, strikes: &BTreeMap<String, String>) -> Vec<Hardship> {
     let Some(step) = step_of(entry) else { return Vec::new() };
     let message = match &entry.event {
         // The name of a message does not say on which of two ways it is struck.

@@ -126,10 +126,9 @@ pub struct RunSummary {
 }
 
 /// A frame of the feed.
-#[derive(Debug, Clone, PartialEq, Deserialize)]
-#[cfg_attr(not(feature = "page"), derive(Serialize), serde(tag = "kind"))]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
-#[serde(rename_all = "kebab-case")]
+#[serde(tag = "kind", rename_all = "kebab-case")]
 pub enum Frame {
     /// First: whom you talk to.
     Hello {

@@ -1,6 +1,6 @@
 //! What a broker does with a message or a partition besides handing it out.
 
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 
 use super::Text;
 
@@ -14,8 +14,7 @@ pub const TOO_FAR_AHEAD: &str = "too far ahead for the buffer";
 pub const TOO_EARLY: &str = "its predecessor has not been applied";
 
 /// The broker will not hand this message out any more: it lies with the dead letters.
-#[derive(Debug, Clone, PartialEq, Deserialize)]
-#[cfg_attr(not(feature = "page"), derive(serde::Serialize))]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct DeadLettered {
     /// The message's id.
@@ -29,8 +28,7 @@ pub struct DeadLettered {
 }
 
 /// The broker would hand this message out for ever, and the lab ends that: the message keeps its place.
-#[derive(Debug, Clone, PartialEq, Deserialize)]
-#[cfg_attr(not(feature = "page"), derive(serde::Serialize))]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct Stuck {
     /// The message's id.
@@ -44,8 +42,7 @@ pub struct Stuck {
 }
 
 /// A dead letter was published anew, behind everything that was there.
-#[derive(Debug, Clone, PartialEq, Deserialize)]
-#[cfg_attr(not(feature = "page"), derive(serde::Serialize))]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct Redriven {
     /// The message's id.
@@ -58,8 +55,7 @@ pub struct Redriven {
 
 /// A consumer group gave a partition to another consumer: its owner was silent for longer than a lease, or the other one
 /// joined.
-#[derive(Debug, Clone, PartialEq, Deserialize)]
-#[cfg_attr(not(feature = "page"), derive(serde::Serialize))]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct Rebalanced {
     /// The partition, from 0.

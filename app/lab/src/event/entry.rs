@@ -1,12 +1,11 @@
 //! The entry: one line of a journal.
 
-use serde::Deserialize;
-#[cfg(not(feature = "page"))]
-use serde::Serialize;
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
 
 use super::{Event, Sql, Text};
 use crate::schedule::Choice;
-use crate::sorted::Sorted;
 
 /// The most entries that one run may write; a run that reaches it ends as interrupted.
 pub const ENTRIES_MAX: u64 = 2_000_000;
@@ -15,8 +14,7 @@ pub const ENTRIES_MAX: u64 = 2_000_000;
 pub const SOURCE_BYTES: &str = "source_bytes";
 
 /// One line of a journal.
-#[derive(Debug, Clone, PartialEq, Deserialize)]
-#[cfg_attr(not(feature = "page"), derive(Serialize))]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct Entry {
     /// Place in the journal, from 1, without gaps.
@@ -56,8 +54,8 @@ pub struct Entry {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub sql: Vec<Sql>,
     /// What two runs of the same spec need not share: pids, server messages, durations, connection names.
-    #[serde(default, skip_serializing_if = "Sorted::is_empty")]
-    pub raw: Sorted<String, String>,
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub raw: BTreeMap<String, String>,
 }
 
 impl Entry {

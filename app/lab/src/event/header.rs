@@ -1,8 +1,9 @@
 //! The header: the first entry of a journal.
 
+use std::collections::BTreeMap;
+
 use serde::{Deserialize, Serialize};
 
-use crate::sorted::Sorted;
 use crate::spec::Spec;
 
 /// The first entry: what was asked, and by what it was run.
@@ -16,7 +17,7 @@ pub struct Header {
     /// The program's version.
     pub program: String,
     /// Engine by port, each with its version: `store` -> `SQLite 3.51.3`.
-    pub engines: Sorted<String, String>,
+    pub engines: BTreeMap<String, String>,
     /// The actors, in order.
     pub actors: Vec<String>,
     /// The invariants that the verdict will judge.

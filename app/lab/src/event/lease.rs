@@ -1,12 +1,11 @@
 //! What becomes of a lease after it was granted.
 
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 
 use super::{Counter, RowRef, Text};
 
 /// The holder gave its lease back.
-#[derive(Debug, Clone, PartialEq, Deserialize)]
-#[cfg_attr(not(feature = "page"), derive(serde::Serialize))]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct LeaseReleased {
     /// Which lease.
@@ -22,8 +21,7 @@ pub struct LeaseReleased {
 }
 
 /// A row's fence was raised to a lease's token, and the row read in the same statement.
-#[derive(Debug, Clone, PartialEq, Deserialize)]
-#[cfg_attr(not(feature = "page"), derive(serde::Serialize))]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct FenceRaised {
     /// Which row.

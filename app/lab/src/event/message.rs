@@ -28,7 +28,8 @@ impl Fields {
 
 impl Serialize for Fields {
     fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        as_object(self, serializer)
+        // `LiteMap` itself would write an empty map as an array.
+        serializer.collect_map(self.iter())
     }
 }
 
@@ -55,7 +56,7 @@ impl DerefMut for Fields {
 
 impl FromIterator<(Text, Value)> for Fields {
     fn from_iter<I: IntoIterator<Item = (Text, Value)>>(pairs: I) -> Self {
-        // A row has a handful of columns: no sort is needed for them, and the page's program holds none.
+        // Of two values for one name, the later one wins.
         let pairs = pairs.into_iter();
         let mut fields = LiteMap::with_capacity(pairs.size_hint().0);
         pairs.for_each(|(name, value)| drop(fields.insert(name, value)));
@@ -65,29 +66,6 @@ impl FromIterator<(Text, Value)> for Fields {
 /// What they are in the journal's schema.
 #[cfg(feature = "schema")]
 pub type FieldsSchema = std::collections::BTreeMap<String, Value>;
-
-/// Fields as an object, empty ones too: the list's own serialization makes an empty one an array.
-///
-/// # Errors
-/// When the serializer has any.
-pub fn as_object<S: serde::Serializer>(fields: &Fields, serializer: S) -> Result<S::Ok, S::Error> {
-    serializer.collect_map(fields.iter())
-}
-
-/// The same where there may be none.
-///
-/// # Errors
-/// As [`as_object`].
-#[cfg(not(feature = "page"))]
-pub fn as_object_or_null<S: serde::Serializer>(
-    fields: &Option<Fields>,
-    serializer: S,
-) -> Result<S::Ok, S::Error> {
-    match fields {
-        Some(fields) => as_object(fields, serializer),
-        None => serializer.serialize_none(),
-    }
-}
 
 /// What a publisher hands to the broker.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -101,7 +79,6 @@ pub struct Message {
     /// `source_version`.
     pub version: u64,
     /// What it says.
-    #[serde(serialize_with = "as_object")]
     #[cfg_attr(feature = "schema", schemars(with = "FieldsSchema"))]
     pub body: Fields,
 }
@@ -137,7 +114,6 @@ pub struct Record {
     /// Which row.
     pub row: RowRef,
     /// What it holds, without its key.
-    #[serde(serialize_with = "as_object")]
     #[cfg_attr(feature = "schema", schemars(with = "FieldsSchema"))]
     pub fields: Fields,
 }
@@ -176,8 +152,7 @@ pub enum Effect {
 }
 
 /// Rows that are older than the retention were removed.
-#[derive(Debug, Clone, PartialEq, Deserialize)]
-#[cfg_attr(not(feature = "page"), derive(serde::Serialize))]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct Pruned {
     /// The table.

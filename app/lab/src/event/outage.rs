@@ -78,8 +78,7 @@ impl Manner {
 }
 
 /// An outage began.
-#[derive(Debug, Clone, PartialEq, Deserialize)]
-#[cfg_attr(not(feature = "page"), derive(Serialize))]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct OutageBegan {
     /// Of what.
@@ -93,8 +92,7 @@ pub struct OutageBegan {
 }
 
 /// An outage ended.
-#[derive(Debug, Clone, PartialEq, Deserialize)]
-#[cfg_attr(not(feature = "page"), derive(Serialize))]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct OutageEnded {
     /// Of what.
@@ -105,8 +103,7 @@ pub struct OutageEnded {
 
 /// The connection broke off before the answer to this step came: nobody knows whether it was carried out. What was open
 /// is rolled back by the server.
-#[derive(Debug, Clone, PartialEq, Deserialize)]
-#[cfg_attr(not(feature = "page"), derive(Serialize))]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct CutOff {
     /// To what.
@@ -114,8 +111,7 @@ pub struct CutOff {
 }
 
 /// The actor has a new connection, and begins again from what is stored.
-#[derive(Debug, Clone, PartialEq, Deserialize)]
-#[cfg_attr(not(feature = "page"), derive(Serialize))]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct Reconnected {
     /// To what.

@@ -1,13 +1,12 @@
 //! What the hand did to a message on its way to a consumer.
 
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 
 use super::Text;
 use crate::hand::TrayAct;
 
 /// A move on the tray. The lab's network did it, not the broker.
-#[derive(Debug, Clone, PartialEq, Deserialize)]
-#[cfg_attr(not(feature = "page"), derive(serde::Serialize))]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct Tray {
     /// What was done.

@@ -1,8 +1,9 @@
 //! How leases and fences look: who holds a lease is a span, whatever the fence refuses a mark.
 
+use std::collections::BTreeMap;
+
 use super::{MarkKind, Span, SpanKind, Stage};
 use crate::event::{Entry, Event, FenceRaised, LeaseReleased, Text};
-use crate::sorted::Sorted;
 
 /// How a statement sets a row's fence beside its other columns.
 const RAISES_FENCE: &str = ", fence = ";
@@ -15,17 +16,17 @@ pub struct Leases {
     /// Whether anybody asks it, now or later in the run.
     pub is_used: bool,
     /// By lease: the lane of its holder, and the run time at which it runs out.
-    pub(super) ends: Sorted<Text, (usize, u64)>,
+    pub(super) ends: BTreeMap<Text, (usize, u64)>,
     /// By actor's lane: the token of the lease that it was granted and has not given back.
-    believed: Sorted<usize, u64>,
+    believed: BTreeMap<usize, u64>,
     /// The entries in which it answered, in order; no more than there are marks.
     answers: Vec<u64>,
     /// The entries that raised a fence, in order, each with its token; no more than there are marks.
     fences: Vec<(u64, i64)>,
     /// By row: how high its fence stands.
-    heights: Sorted<Text, i64>,
+    heights: BTreeMap<Text, i64>,
     /// By lease: the token that was granted last, and the run time at which it runs out.
-    latest: Sorted<Text, (i64, u64)>,
+    latest: BTreeMap<Text, (i64, u64)>,
     /// The entries in which a lease was given back after its time, and taken all the same; in order.
     overdue: Vec<u64>,
     /// The last entries of the leases that were not given back: they ran out, or were taken away; in order.

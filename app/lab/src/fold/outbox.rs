@@ -1,6 +1,6 @@
 //! The outbox in the picture: its rows, and where each stands.
 
-use std::collections::{BTreeMap, BinaryHeap, HashMap};
+use std::collections::{BTreeMap, HashMap};
 
 use super::{SpanKind, Stage};
 use crate::event::{Effect, Entry, Event, Fields, Marked, Record, Text, Value};
@@ -75,10 +75,9 @@ pub enum Standing {
 impl Outbox {
     /// The rows in the order of their numbers.
     pub fn rows(&self) -> Vec<&OutboxRow> {
-        let rows: Vec<&OutboxRow> = self.rows.values().collect();
-        // The standard library's sort is more code than a heap, and the page would have to load it.
-        let places: BinaryHeap<_> = rows.iter().enumerate().map(|(at, row)| (row.place, at)).collect();
-        places.into_sorted_vec().into_iter().map(|(_, at)| rows[at]).collect()
+        let mut rows: Vec<&OutboxRow> = self.rows.values().collect();
+        rows.sort_by_key(|row| row.place);
+        rows
     }
 
     /// How many rows it has had, those that were removed among them.

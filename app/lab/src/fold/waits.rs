@@ -1,9 +1,10 @@
 //! Who waits for whom at a moment: the wait-for graph, as the journal tells it.
 
+use std::collections::BTreeMap;
+
 use super::{SpanKind, Stage};
 use crate::checks::mail::is_relay;
 use crate::event::{Entry, Event, Lock, Refusal, Text};
-use crate::sorted::Sorted;
 
 /// How the words of a wait end that has outlasted the holder whom they name.
 const AND_OTHERS: &str = " and others";
@@ -43,7 +44,7 @@ pub struct Wait {
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Waits {
     /// By waiter: for what, for whom, and whether the schedule keeps it.
-    by_waiter: Sorted<Text, (Awaited, Vec<Text>, bool)>,
+    by_waiter: BTreeMap<Text, (Awaited, Vec<Text>, bool)>,
     /// Who was refused just now, because its wait would have closed a circle.
     victim: Option<Text>,
 }
@@ -232,7 +233,7 @@ mod tests {
             causes: Vec::new(),
             event,
             sql: Vec::new(),
-            raw: Sorted::new(),
+            raw: BTreeMap::new(),
         }
     }
 

@@ -12,8 +12,7 @@ pub const NETWORK: &str = "network";
 pub const KEEPS_ORDER: &str = "This broker keeps order inside a partition";
 
 /// A message on its way to a consumer, or in a consumer's hand.
-#[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
-#[cfg_attr(not(feature = "page"), derive(Serialize))]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct Card {
     /// The card's name: the message's id, and from the second card of that message on its number, `order-1.paid~2`.
@@ -30,10 +29,9 @@ pub struct Card {
 }
 
 /// Where a card is.
-#[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
-#[cfg_attr(not(feature = "page"), derive(Serialize), serde(tag = "kind"))]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
-#[serde(rename_all = "kebab-case")]
+#[serde(tag = "kind", rename_all = "kebab-case")]
 pub enum CardAt {
     /// In the network: a consumer who asks is handed it, the first one first.
     Ready,

@@ -3,6 +3,8 @@
 mod hardship;
 mod outage;
 
+use std::collections::BTreeMap;
+
 use serde_json::{Map, Value};
 
 use super::{Engines, Fault, Faults, OPERATIONS_MAX, Pace, SEED_DEFAULT, Spec, VERSION};
@@ -11,7 +13,6 @@ use crate::dice::SEED_MAX;
 use crate::hand::NETWORK;
 use crate::retry::{ATTEMPTS_MAX, BASE_MS_MAX, Policy, Retry};
 use crate::schedule::{CHOICES_MAX, Choice, STEPS, Schedule, is_step};
-use crate::sorted::Sorted;
 
 /// No fault repeats more of a wrong value than this, in characters.
 const ECHO_MAX: usize = 60;
@@ -108,7 +109,7 @@ impl Reader {
         })
     }
 
-    fn workload(&mut self, value: Option<&Value>, card: &ScenarioCard) -> Sorted<String, u64> {
+    fn workload(&mut self, value: Option<&Value>, card: &ScenarioCard) -> BTreeMap<String, u64> {
         let names: Vec<&str> = card.knobs.iter().map(|knob| knob.name.as_str()).collect();
         let empty = Map::new();
         let map =
@@ -118,9 +119,7 @@ impl Reader {
             let value = named.unwrap_or_else(|| self.knob(map, knob));
             (knob.name.clone(), value)
         };
-        // Not collected: for that the page's program would hold a sort and a second way to build a tree.
-        let mut workload = Sorted::new();
-        workload.extend(card.knobs.iter().map(read));
+        let workload = card.knobs.iter().map(read).collect();
         self.operations(&workload);
         workload
     }
@@ -138,7 +137,7 @@ impl Reader {
         knob.default
     }
 
-    fn operations(&mut self, workload: &Sorted<String, u64>) {
+    fn operations(&mut self, workload: &BTreeMap<String, u64>) {
         for (who, what) in [("buyers", "purchases"), ("tellers", "transfers")] {
             let (Some(actors), Some(each)) = (workload.get(who), workload.get(what)) else { continue };
             let actors = actors + workload.get("outsider").copied().unwrap_or_default();
@@ -154,7 +153,7 @@ impl Reader {
     }
 
     /// Where each unit is a row of its own, their number has a bound of its own.
-    fn units(&mut self, workload: &Sorted<String, u64>, strategy: &StrategyCard) {
+    fn units(&mut self, workload: &BTreeMap<String, u64>, strategy: &StrategyCard) {
         let (Some(most), Some(products), Some(quantity)) =
             (strategy.units_max, workload.get("products"), workload.get("quantity"))
         else {

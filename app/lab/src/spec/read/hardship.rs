@@ -1,12 +1,13 @@
 //! Reading the hardships: what strikes, where, and for how long.
 
+use std::collections::BTreeMap;
+
 use serde_json::{Map, Value};
 
 use super::{Reader, clip, echo, join};
 use crate::catalog::ScenarioCard;
 use crate::checks::history::request_of;
 use crate::schedule::Choice;
-use crate::sorted::Sorted;
 use crate::spec::{
     EVENT, HARDSHIPS_MAX, Hardship, HardshipKind, LASTING, LASTS_MS_MAX, OPERATIONS_MAX, Selector,
 };
@@ -16,7 +17,7 @@ impl Reader {
         &mut self,
         value: Option<&Value>,
         card: &ScenarioCard,
-        workload: &Sorted<String, u64>,
+        workload: &BTreeMap<String, u64>,
     ) -> Vec<Hardship> {
         let Some(value) = value else { return Vec::new() };
         let Some(list) = value.as_array().filter(|list| list.len() <= HARDSHIPS_MAX) else {
@@ -110,7 +111,7 @@ impl Reader {
     }
 
     /// Whether whoever is to be struck takes part: a number behind a name is at most what the knob of that name says.
-    fn takes_part(&mut self, field: &str, at: &Selector, workload: &Sorted<String, u64>) -> bool {
+    fn takes_part(&mut self, field: &str, at: &Selector, workload: &BTreeMap<String, u64>) -> bool {
         let Some((name, number)) = at.actor.rsplit_once('-').filter(|_| at.step != EVENT) else {
             return true;
         };
@@ -133,7 +134,7 @@ impl Reader {
         field: &str,
         at: &Selector,
         card: &ScenarioCard,
-        workload: &Sorted<String, u64>,
+        workload: &BTreeMap<String, u64>,
     ) -> bool {
         let example = card.strikes.values().filter_map(|example| example.split_once('/'));
         let example = example.filter(|(_, rest)| rest.starts_with(EVENT)).map(|(subject, _)| subject).next();

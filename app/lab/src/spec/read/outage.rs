@@ -1,7 +1,8 @@
 //! Outages of what cannot be cut: a database without connections, a lock service that the lab does not stand in.
 
+use std::collections::BTreeMap;
+
 use crate::catalog::StrategyCard;
-use crate::sorted::Sorted;
 use crate::spec::{DATABASE_OUTAGE_KNOB, Engines, Fault, Hardship, HardshipKind, RAFT};
 
 /// Why a database in this process has no outage.
@@ -16,7 +17,7 @@ const NO_LINKS: &str = "that is only on the lock service \"raft\", because only 
 pub(super) fn faults(
     engine: &Engines,
     strategy: &StrategyCard,
-    workload: &Sorted<String, u64>,
+    workload: &BTreeMap<String, u64>,
     hardships: &[Hardship],
 ) -> Vec<Fault> {
     let mut faults = of_store(engine, workload, hardships);
@@ -37,7 +38,7 @@ pub(super) fn faults(
     faults
 }
 
-fn of_store(engine: &Engines, workload: &Sorted<String, u64>, hardships: &[Hardship]) -> Vec<Fault> {
+fn of_store(engine: &Engines, workload: &BTreeMap<String, u64>, hardships: &[Hardship]) -> Vec<Fault> {
     if engine.store != "sqlite" {
         return Vec::new();
     }
