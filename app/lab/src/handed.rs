@@ -1,9 +1,10 @@
 //! Which messages were handed out before, topic by topic: what a forwarder was handed, a consumer is handed for the first
 //! time all the same.
 
+use hashbrown::HashSet;
+
 use crate::event::{Entry, Event, Text};
 use crate::fold::retry_partition;
-use crate::near::HashSet;
 
 /// What was handed out so far.
 #[derive(Debug, Default)]

@@ -8,8 +8,8 @@ mod taken_up;
 mod wasted;
 
 use crate::hand::LOAD_FULL;
-use crate::near::{HashMap, HashSet};
 
+use hashbrown::{HashMap, HashSet};
 use serde::{Deserialize, Serialize};
 
 use crate::checks::mail::{Mail, is_relay};

@@ -2,12 +2,13 @@
 
 use std::collections::BTreeMap;
 
+use hashbrown::HashSet;
+
 use super::history::History;
 use super::mail::{Call, Mail, Published, Stored, Trouble};
 use super::total;
 use crate::event::{Effect, Record, Text, Value};
 use crate::names::{CHARGES, LEDGER, PAYMENTS};
-use crate::near::HashSet;
 use crate::verdict::Evidence;
 
 /// Wherever a charge may stand: in a ledger of charges, in a row for each payment, in the provider's ledger.
@@ -70,7 +71,7 @@ impl Payment<'_> {
 
     /// The same with one charge for each message that asked.
     fn charged_once(&self) -> i64 {
-        let mut seen = HashSet::default();
+        let mut seen = HashSet::new();
         let first = self.rows.iter().filter(|(_, row)| seen.insert(row.text("request")));
         total(first.map(|(_, row)| row.number("amount")))
     }

@@ -1,11 +1,12 @@
 //! What a journal says about checkouts: what each service did for an order, and what became of the order.
 
+use hashbrown::HashMap;
+
 use super::history::{History, Operation};
 use super::mail::{Stored, Trouble};
 use super::{Finding, counted};
 use crate::event::{Effect, Fields, Record, Value};
 use crate::names::{CANCELLED, NEEDS_A_PERSON, ORDERS, PARCELS, PAYMENTS, RESERVATIONS, TAKEN};
-use crate::near::HashMap;
 use crate::verdict::{EVIDENCE_MAX, Evidence};
 
 /// The request for the order and what is left in the end are always told.

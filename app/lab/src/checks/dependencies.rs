@@ -7,11 +7,12 @@ mod commits;
 
 use std::collections::{BTreeMap, VecDeque};
 
+use hashbrown::{HashMap, HashSet};
+
 use super::Finding;
 use super::history::History;
 use crate::event::{CounterRow, Entry, Event, RowRef, Text};
 use crate::names::TEST;
-use crate::near::{HashMap, HashSet};
 use crate::verdict::Evidence;
 
 /// The transactions that touched the table of the anomalies, in the order of their first deeds.
@@ -145,7 +146,7 @@ impl Dependencies {
                 let there = path(&edges, first.to, second.from, &others)?;
                 let back = path(&edges, second.to, first.from, &others)?;
                 let way = [vec![(*first).clone()], there, vec![(*second).clone()], back].concat();
-                let mut met = HashSet::default();
+                let mut met = HashSet::new();
                 way.iter().all(|edge| met.insert(edge.from)).then_some(way)
             })
         })

@@ -2,12 +2,13 @@
 //!
 //! Judged when everything is quiet: before that an event may be late.
 
+use hashbrown::HashSet;
+
 use super::history::History;
 use super::mail::{Delivery, Mail, Published, Trouble};
 use super::{Check, Finding, counted};
 use crate::event::Effect;
 use crate::names::{DEAD_LETTERS, EVENT, PROGRESS, SHIPMENTS};
-use crate::near::HashSet;
 use crate::verdict::Evidence;
 
 /// The check.

@@ -4,11 +4,12 @@
 
 use std::collections::BTreeSet;
 
+use hashbrown::HashMap;
+
 use super::history::{History, Operation, request_of};
 use super::mail::Delivery;
 use super::{Check, Finding};
 use crate::event::{Asked, Outcome};
-use crate::near::HashMap;
 use crate::verdict::Evidence;
 
 /// The most writes of one request that the evidence lists.
@@ -48,7 +49,7 @@ fn answered(history: &History) -> String {
 fn breaches(history: &History) -> Vec<Vec<Evidence>> {
     // A request that came again may have been carried out again, as another operation.
     let mut first: Vec<Option<&str>> = vec![None; history.operations.len()];
-    let mut others: HashMap<usize, BTreeSet<&str>> = HashMap::default();
+    let mut others: HashMap<usize, BTreeSet<&str>> = HashMap::new();
     for (_, sale) in &history.sales {
         let Some(place) = history.place_of(&sale.operation) else { continue };
         if *first[place].get_or_insert(&sale.operation) != sale.operation {

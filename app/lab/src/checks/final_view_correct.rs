@@ -1,11 +1,12 @@
 //! Final view correct: when everything is quiet, the view says what the source said last.
 
+use hashbrown::HashMap;
+
 use super::history::History;
 use super::mail::{Delivery, Mail, Published, Stored, Trouble};
 use super::{Check, Finding, counted};
 use crate::event::{Effect, Message, Record};
 use crate::names::VIEW;
-use crate::near::HashMap;
 use crate::verdict::Evidence;
 
 /// The check.
@@ -73,7 +74,7 @@ impl Source<'_> {
 }
 
 fn latest(mail: &Mail) -> HashMap<&str, Source<'_>> {
-    let mut latest: HashMap<&str, Source<'_>> = HashMap::default();
+    let mut latest: HashMap<&str, Source<'_>> = HashMap::new();
     for published in &mail.published {
         let source =
             latest.entry(published.message.key.as_str()).or_insert(Source { last: published, events: 0 });

@@ -3,13 +3,13 @@
 //! A write counts as committed when its statement was its own transaction, or when the engine confirmed the commit
 //! of the transaction it stood in. What an actor read counts until it begins its next operation.
 
+use hashbrown::{HashMap, HashSet};
+
 use super::add;
 use super::dependencies::Dependencies;
 use super::mail::Mail;
 use crate::event::{Basis, Counter, Entry, Event, FenceRaised, Outcome, Record, RowRef, Sale, Text};
-use crate::long::Long;
 use crate::names::TAKEN_UP_AGAIN;
-use crate::near::{HashMap, HashSet};
 
 /// The history of a run.
 #[derive(Debug, Default)]
@@ -17,11 +17,11 @@ pub struct History {
     /// The rows as they were set up, with the entry that says so.
     pub setup: HashMap<RowRef, (u64, Counter)>,
     /// The operations, in the order in which they began.
-    pub operations: Long<Operation>,
+    pub operations: Vec<Operation>,
     /// The committed writes, in the order of their commit entries.
-    pub writes: Long<Write>,
+    pub writes: Vec<Write>,
     /// The sales of the final read, each with the entry that says so.
-    pub sales: Long<(u64, Sale)>,
+    pub sales: Vec<(u64, Sale)>,
     /// The rows of the final read.
     pub final_rows: HashMap<RowRef, (u64, Counter)>,
     /// The last entry of the final read, once it is complete.

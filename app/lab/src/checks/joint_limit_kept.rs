@@ -4,11 +4,12 @@
 //! transfers through that are each covered alone and not together: write skew. A lost update breaks the rule too: then the
 //! accounts may be below zero for a while though the postings never were.
 
+use hashbrown::{HashMap, HashSet};
+
 use super::accounts::{Account, by_person, evidence, evidence_of};
 use super::history::{History, Write};
 use super::{Check, Finding, counted, total};
 use crate::event::RowRef;
-use crate::near::{HashMap, HashSet};
 use crate::verdict::Evidence;
 
 /// The check.
@@ -77,12 +78,12 @@ fn dip<'a>(history: &'a History, accounts: &[Account<'_>]) -> Option<Dip<'a>> {
     }
     let is_theirs = |write: &&Write| accounts.iter().any(|account| *account.row == write.row);
     let writes = || history.writes.iter().filter(is_theirs);
-    let mut to_come: HashMap<&str, usize> = HashMap::default();
+    let mut to_come: HashMap<&str, usize> = HashMap::new();
     for write in writes() {
         *to_come.entry(&write.operation).or_default() += 1;
     }
-    let mut half_way: HashSet<&str> = HashSet::default();
-    let mut last: HashMap<&RowRef, &Write> = HashMap::default();
+    let mut half_way: HashSet<&str> = HashSet::new();
+    let mut last: HashMap<&RowRef, &Write> = HashMap::new();
     for write in writes() {
         last.insert(&write.row, write);
         let left = to_come.entry(&write.operation).or_default();

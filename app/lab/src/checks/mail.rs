@@ -8,6 +8,8 @@ mod relay;
 mod traces;
 mod trouble;
 
+use hashbrown::{HashMap, HashSet};
+
 pub use self::again::Again;
 use self::announced::Announced;
 use self::passage::Passage;
@@ -18,9 +20,7 @@ pub use self::trouble::Trouble;
 use crate::event::{Effect, Entry, Event, Fields, Message, NoAnswer, Record, Request, RowRef, Text, Value};
 use crate::fold::retry_partition;
 use crate::knobs::ACKNOWLEDGED;
-use crate::long::Long;
 use crate::names::{EVENT, ORDERS, OUTBOX, PARKED, PREVIOUS_EVENT, REVISION, SENT, VIEW};
-use crate::near::{HashMap, HashSet};
 use crate::verdict::Evidence;
 
 /// From this status on a service has refused.
@@ -30,15 +30,15 @@ const REFUSED_FROM: u16 = 400;
 #[derive(Debug, Default)]
 pub struct Mail {
     /// Messages by their first publication, in that order.
-    pub published: Long<Published>,
+    pub published: Vec<Published>,
     /// What the broker handed out, in order.
-    pub deliveries: Long<Delivery>,
+    pub deliveries: Vec<Delivery>,
     /// Writes to records that were committed, in the order of their commits.
-    pub stored: Long<Stored>,
+    pub stored: Vec<Stored>,
     /// The records of the final read, each with the entry that says so.
     pub records: Vec<(u64, Record)>,
     /// Requests that were sent to a service, in order.
-    pub calls: Long<Call>,
+    pub calls: Vec<Call>,
     /// What went wrong on the way, in order.
     pub troubles: Vec<Trouble>,
     /// What made messages late, and what was forgotten of them.
@@ -285,7 +285,7 @@ impl Mail {
             let of = |column| Happened { id: order.text(column), key: &order.row.key, stored: None };
             [of(PREVIOUS_EVENT), of(EVENT)]
         });
-        let mut seen = HashSet::default();
+        let mut seen = HashSet::new();
         written.chain(read).filter(|happened| !happened.id.is_empty() && seen.insert(happened.id)).collect()
     }
 

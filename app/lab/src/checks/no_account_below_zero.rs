@@ -3,11 +3,12 @@
 //! Judged after each committed write and by the postings on record: after a lost update the balance looks healthy while
 //! more was taken out than was there.
 
+use hashbrown::HashSet;
+
 use super::accounts::{Account, by_person, evidence};
 use super::history::History;
 use super::{Check, Finding, counted};
 use crate::event::RowRef;
-use crate::near::HashSet;
 
 /// The check.
 pub const CHECK: Check = Check {

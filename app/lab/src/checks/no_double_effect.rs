@@ -1,12 +1,13 @@
 //! No double effect: an event that is delivered twice is acted upon once.
 
+use hashbrown::HashMap;
+
 use super::acts::acts;
 use super::history::History;
 use super::mail::{Published, Stored};
 use super::{Check, Finding, counted};
 use crate::event::Effect;
 use crate::names::{EVENT, SHIPMENTS};
-use crate::near::HashMap;
 use crate::verdict::Evidence;
 
 /// The check.
@@ -20,7 +21,7 @@ pub const CHECK: Check = Check {
 
 fn judge(history: &History) -> Finding {
     let mail = &history.mail;
-    let mut shipments: HashMap<&str, usize> = HashMap::default();
+    let mut shipments: HashMap<&str, usize> = HashMap::new();
     for event in shipped(history) {
         *shipments.entry(event).or_default() += 1;
     }

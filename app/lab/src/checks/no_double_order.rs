@@ -1,11 +1,12 @@
 //! No double order: what a customer asks for once is carried out at most once, however often it asked.
 
+use hashbrown::{HashMap, HashSet};
+
 use super::history::History;
 use super::mail::{Call, Happened, Mail, Stored, Trouble};
 use super::{Check, Finding, counted};
 use crate::event::{Text, Value};
 use crate::names::{ORDERS, TAKEN_UP_AGAIN};
-use crate::near::{HashMap, HashSet};
 use crate::verdict::Evidence;
 
 /// The check.
@@ -45,7 +46,7 @@ fn judge(history: &History) -> Finding {
 
 /// What happened, by what was asked for, in the order of the first time.
 fn by_wish(mail: &Mail) -> Vec<(String, Vec<Happened<'_>>)> {
-    let mut places: HashMap<String, usize> = HashMap::default();
+    let mut places: HashMap<String, usize> = HashMap::new();
     let mut wishes: Vec<(String, Vec<Happened<'_>>)> = Vec::new();
     for happened in mail.happened() {
         let wish = wish_of(happened.id);

@@ -5,12 +5,13 @@
 //!
 //! Judged when everything is quiet: before that an event may be late without being lost.
 
+use hashbrown::{HashMap, HashSet};
+
 use super::history::History;
 use super::mail::{Delivery, Happened, Mail, Published, Stored, Trouble};
 use super::{Check, Finding, counted};
 use crate::event::{Effect, Message, Outcome, Reason};
 use crate::names::{BUFFER, DEAD_LETTERS, EVENT, ORDERS, STAMP, VIEW};
-use crate::near::{HashMap, HashSet};
 use crate::verdict::Evidence;
 
 /// The field of a message's body that only a whole document has.
@@ -70,7 +71,7 @@ fn untold(mail: &Mail) -> Vec<&Published> {
     let dead: HashSet<&str> = mail.table(DEAD_LETTERS).map(|letter| letter.row.key.as_str()).collect();
     let is_applied = |published: &&Published| mail.applied(&published.message.id, VIEW).next().is_some();
     let others: Vec<&Published> = mail.published.iter().filter(|published| !is_applied(published)).collect();
-    let mut newest: HashMap<&str, u64> = HashMap::default();
+    let mut newest: HashMap<&str, u64> = HashMap::new();
     for applied in mail.published.iter().filter(is_applied) {
         let version = newest.entry(&applied.message.key).or_default();
         *version = (*version).max(applied.message.version);

@@ -5,9 +5,10 @@
 
 use std::collections::BTreeMap;
 
+use hashbrown::HashMap;
+
 use super::history::History;
 use super::{Check, Finding};
-use crate::near::HashMap;
 use crate::verdict::Evidence;
 
 /// The most sales that the evidence lists.
@@ -61,7 +62,7 @@ fn judge(history: &History) -> Finding {
 fn sold(history: &History) -> HashMap<&str, i64> {
     let on_record = history.sales.iter().map(|(_, sale)| (sale.key.as_str(), sale.quantity));
     let written = history.writes.iter().map(|write| (write.row.key.as_str(), write.units));
-    let mut sold: HashMap<&str, i64> = HashMap::default();
+    let mut sold: HashMap<&str, i64> = HashMap::new();
     let mut add = |(key, units)| super::add(sold.entry(key).or_default(), units);
     match history.final_seq {
         Some(_) => on_record.for_each(&mut add),

@@ -1,10 +1,11 @@
 //! No phantom event: nothing is announced that did not happen.
 
+use hashbrown::HashSet;
+
 use super::history::History;
 use super::mail::{Published, Trouble};
 use super::{Check, Finding};
 use crate::names::ORDERS;
-use crate::near::HashSet;
 use crate::verdict::Evidence;
 
 /// The check.

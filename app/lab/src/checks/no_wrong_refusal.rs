@@ -4,10 +4,11 @@
 //! run the order of entries is the order in the engine, and the units left at the refusal itself are judged; in a
 //! live run that order is unknown, and only the end is.
 
+use hashbrown::HashMap;
+
 use super::history::{History, Operation};
 use super::{Check, Finding, counted};
 use crate::event::{Outcome, Reason, RowRef};
-use crate::near::HashMap;
 use crate::verdict::Evidence;
 
 /// The check.
@@ -21,7 +22,7 @@ pub const CHECK: Check = Check {
 
 fn judge(history: &History) -> Finding {
     let refused: Vec<(&Operation, u64)> = history.operations.iter().filter_map(refusal).collect();
-    let mut sold: HashMap<&str, i64> = HashMap::default();
+    let mut sold: HashMap<&str, i64> = HashMap::new();
     for (_, sale) in &history.sales {
         super::add(sold.entry(&sale.key).or_default(), sale.quantity);
     }

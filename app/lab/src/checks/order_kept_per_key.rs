@@ -4,12 +4,13 @@
 //! that the consumer leaves aside, does no harm. The order of events is that of the orders' table, where the engine
 //! numbered them; what the sender of an event believed does not count.
 
+use hashbrown::HashMap;
+
 use super::acts::acts;
 use super::history::History;
 use super::mail::{Mail, Stored, Trouble};
 use super::{Check, Finding, counted};
 use crate::names::EVENT;
-use crate::near::HashMap;
 use crate::verdict::Evidence;
 
 /// The check.
@@ -49,7 +50,7 @@ fn judge(history: &History) -> Finding {
 /// One pass over what was acted upon, with the newest event of each key so far.
 fn overtaken<'a>(mail: &'a Mail, acts: &[&'a Stored]) -> Vec<Overtaken<'a>> {
     let revisions = mail.revisions();
-    let mut newest: HashMap<&str, (i64, &Stored)> = HashMap::default();
+    let mut newest: HashMap<&str, (i64, &Stored)> = HashMap::new();
     let mut overtaken = Vec::new();
     for &late in acts {
         let Some(published) = mail.publication(late.text(EVENT)) else { continue };

@@ -2,6 +2,7 @@
 //!
 //! The version that a write replaced is kept on the row by the engine's own hand, in the statement that replaced it.
 
+use hashbrown::HashMap;
 use hashbrown::hash_map::Entry;
 
 use super::history::History;
@@ -9,7 +10,6 @@ use super::mail::{Delivery, Mail, Published, Stored};
 use super::{Check, EVIDENCE_MAX, Finding, counted};
 use crate::event::{Effect, RowRef};
 use crate::names::VIEW;
-use crate::near::HashMap;
 use crate::verdict::Evidence;
 
 /// The check.
@@ -93,7 +93,7 @@ fn judge(history: &History) -> Finding {
 /// The writes of each transaction to each row as one.
 fn changes<'a>(writes: impl Iterator<Item = &'a Stored>) -> Vec<Change<'a>> {
     let mut changes: Vec<Change> = Vec::new();
-    let mut places: HashMap<(&RowRef, u64), usize> = HashMap::default();
+    let mut places: HashMap<(&RowRef, u64), usize> = HashMap::new();
     for stored in writes {
         let change = Change { first: stored, last: stored };
         if stored.committed == stored.seq {

@@ -1,8 +1,9 @@
 //! How many ids of handled messages a table remembers.
 
+use hashbrown::HashMap;
+
 use crate::event::{Effect, Entry, Event, Pruned, Text};
 use crate::names::INBOX;
-use crate::near::HashMap;
 
 /// Counts what is committed.
 #[derive(Debug, Default)]

@@ -1,9 +1,10 @@
 //! What an outbox cost: how deep it was, how long a row waited in it, and how fast it was emptied.
 
+use hashbrown::HashMap;
+
 use super::Price;
 use crate::event::{Effect, Entry, Event, Port, Text};
 use crate::names::OUTBOX;
-use crate::near::HashMap;
 
 /// How deep the outbox is, and since when.
 #[derive(Debug, Default)]

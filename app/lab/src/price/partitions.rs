@@ -2,8 +2,9 @@
 
 use std::collections::BTreeMap;
 
+use hashbrown::HashMap;
+
 use crate::event::{Entry, Event, Text};
-use crate::near::HashMap;
 
 /// A partition and a place in it.
 type Place = (u64, u64);

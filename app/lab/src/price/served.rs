@@ -1,9 +1,10 @@
 //! What services made of their customers' requests. Their answers do not say: one that is lost may be of an order that was
 //! placed, and one that arrives may be that of an earlier request, given again.
 
+use hashbrown::HashSet;
+
 use crate::event::{Effect, Entry, Event, Outcome, Text};
 use crate::names::ORDERS;
-use crate::near::HashSet;
 
 /// Counts by what was committed.
 #[derive(Debug, Default)]

@@ -1,8 +1,9 @@
 //! Operations that a dead process left, and that somebody took up again and brought to their end.
 
+use hashbrown::HashSet;
+
 use crate::event::{Entry, Event, Text, Value};
 use crate::names::{CANCELLED, CONFIRMED, NEEDS_A_PERSON, ORDERS};
-use crate::near::HashSet;
 
 /// Operations of which nobody knows yet what becomes of them.
 #[derive(Debug, Default)]

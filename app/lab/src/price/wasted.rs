@@ -1,7 +1,8 @@
 //! Statements whose work was thrown away: what a strategy pays for trying again.
 
+use hashbrown::HashMap;
+
 use crate::event::{Effect, Entry, Event, Text};
-use crate::near::HashMap;
 
 /// By actor: what it has sent in the attempt that it is at.
 #[derive(Debug, Default)]

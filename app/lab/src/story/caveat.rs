@@ -3,6 +3,8 @@
 
 use std::collections::BTreeMap;
 
+use hashbrown::HashSet;
+
 use super::cause::compares_stamps;
 use super::deed::{operation, who};
 use super::leases::Leases;
@@ -13,7 +15,6 @@ use super::{Counted, Kind, Sentence};
 use crate::catalog::{PromiseValue, StrategyCard};
 use crate::checks::{final_view_correct, no_event_lost};
 use crate::event::{Entry, Event, Message, Text};
-use crate::near::HashSet;
 use crate::spec::{HardshipKind, Spec};
 
 /// So many events are followed that were acknowledged by somebody who died with them; one of them is told.

@@ -1,10 +1,11 @@
 //! Rows of the outbox that a relay had for itself, by a claim or by a lock: who passed them over, and who took them over.
 
+use hashbrown::{HashMap, HashSet};
+
 use super::deed::who;
 use crate::checks::mail::is_relay;
 use crate::event::{Entry, Event, Record, Text};
 use crate::names::PLACE;
-use crate::near::{HashMap, HashSet};
 
 /// Follows the rows in relays' hands. It holds a sentence or two for each row at most.
 #[derive(Debug, Default)]

@@ -1,7 +1,9 @@
 //! What the broker handed out, in which order and how often: whether a run ever put anything to the test that concerns
 //! duplicates and order.
 
-use std::collections::{BTreeSet, HashMap};
+use std::collections::BTreeSet;
+
+use hashbrown::HashMap;
 
 use super::Counted;
 use super::deed::field;
@@ -10,7 +12,6 @@ use crate::checks::mail::is_relay;
 use crate::event::{Effect, Entry, Event, Message, Text};
 use crate::handed::Handed;
 use crate::names::{OUTBOX, PARKED, VIEW};
-use crate::near;
 
 /// Follows the deliveries.
 #[derive(Debug, Default)]
@@ -25,7 +26,7 @@ pub(super) struct Post {
     newest: HashMap<(bool, Text), (u64, Option<Entry>)>,
     has_overtaken: bool,
     /// By event that was handed out: its place among those of its order, and the version that its source gave it.
-    places: near::HashMap<Text, (u64, u64)>,
+    places: HashMap<Text, (u64, u64)>,
     /// By order: the event that the view shows, and the write that brought it there for as long as an example is wanted.
     shown: HashMap<Text, (Text, Option<Entry>)>,
     has_turned_away: bool,

@@ -1,8 +1,9 @@
 //! What was published in a transaction that came to nothing.
 
+use hashbrown::HashMap;
+
 use crate::checks::no_phantom;
 use crate::event::{Entry, Event, Text};
-use crate::near::HashMap;
 use crate::verdict::Evidence;
 
 /// Messages that were published before they were committed.

@@ -2,10 +2,11 @@
 
 use std::collections::BTreeMap;
 
+use hashbrown::{HashMap, HashSet};
+
 use crate::event::{Entry, Event, Pruned, Redriven, Text, Tray};
 use crate::hand::TrayAct;
 use crate::names::{PARCELS, PAYMENTS, RESERVATIONS};
-use crate::near::{HashMap, HashSet};
 use crate::verdict::Evidence;
 
 /// The tables of services, each with what was done for an order.

@@ -1,9 +1,10 @@
 //! What is known of each message and of each operation by its id, together: one look finds all of it.
 
+use hashbrown::HashMap;
+
 use super::{Mail, Published, Stored};
 use crate::event::Text;
 use crate::names::VIEW;
-use crate::near::HashMap;
 
 /// What became of messages, by their ids. Operations that write records have ids, too.
 #[derive(Debug, Default)]

@@ -1,10 +1,11 @@
 //! Charges that were made twice, or never.
 
+use hashbrown::HashSet;
+
 use super::Proof;
 use crate::event::{Effect, Entry, Event, Record};
 use crate::hand::TrayAct;
 use crate::names::{LEDGER, PAYMENTS};
-use crate::near::HashSet;
 use crate::story::again::{had_it_too, in_hand};
 use crate::story::deed::{
     capitalised, detour, field, lapse, listed, mishap, mishap_words, operation, stored, who,
@@ -230,7 +231,7 @@ fn is_kept(entry: &Entry, is_known: bool) -> bool {
 
 /// `order-1 asks for 100 cents [3]. `
 fn asked(proof: &Proof<'_>) -> String {
-    let mut seen = HashSet::default();
+    let mut seen = HashSet::new();
     let asked: Vec<String> = proof
         .entries
         .iter()

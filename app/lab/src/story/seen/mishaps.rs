@@ -2,10 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use hashbrown::HashSet;
+
 use super::role;
 use crate::event::{Effect, Entry, Event, Text};
 use crate::names::{LEDGER, PAYMENTS, SHIPMENTS, VIEW};
-use crate::near::HashSet;
 use crate::spec::{HARDSHIPS_MAX, Hardship, HardshipKind};
 
 /// For how long a broker waits for an acknowledgement before it hands the message out again, in microseconds of run time.

@@ -1,6 +1,8 @@
 //! What lay behind a breach and is not among its evidence: an id that was forgotten, a version that was given twice, a database
 //! that did not answer, an order that came to lie in two partitions, a request that came again.
 
+use hashbrown::HashMap;
+
 use super::Teller;
 use super::downtime::Downtime;
 use super::overdue::Overdue;
@@ -10,7 +12,6 @@ use crate::checks::{every_event_acted_upon, every_request_answered, no_double_ef
 use crate::event::{Effect, Entry, Event, Message, Text};
 use crate::knobs;
 use crate::names::{INBOX, OUTBOX, WAITS};
-use crate::near::HashMap;
 use crate::story::Sentence;
 use crate::story::claims::Claims;
 use crate::story::deed::{field, operation, step, stored, who};

@@ -1,9 +1,10 @@
 //! A message that was handed to a second consumer though nothing had gone wrong: the first one was only slow.
 
+use hashbrown::HashMap;
+
 use super::Teller;
 use crate::checks::no_double_charge;
 use crate::event::{Entry, Event, Text};
-use crate::near::HashMap;
 use crate::story::deed::operation;
 
 /// Follows who has which message in hand. It holds a few numbers for each message of the run.

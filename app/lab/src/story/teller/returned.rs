@@ -2,9 +2,10 @@
 
 use std::collections::BTreeMap;
 
+use hashbrown::{HashMap, HashSet};
+
 use crate::event::{Entry, Event, Text};
 use crate::hand::TrayAct;
-use crate::near::{HashMap, HashSet};
 
 /// A standstill of somebody whom others waited for.
 #[derive(Debug)]
