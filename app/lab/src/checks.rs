@@ -43,10 +43,10 @@ pub mod order_kept_per_key;
 pub mod outbox_drained;
 pub mod view_never_goes_back;
 
-use crate::catalog::InvariantCard;
-use crate::event::{Entry, Event};
-use crate::price::Meter;
-use crate::verdict::{EVIDENCE_MAX, Evidence, Judgement, Ruling, Verdict};
+use crate::journal::event::{Entry, Event};
+use crate::journal::price::Meter;
+use crate::journal::verdict::{EVIDENCE_MAX, Evidence, Judgement, Ruling, Verdict};
+use crate::spec::catalog::InvariantCard;
 use history::History;
 
 /// A check: what it judges, and how.

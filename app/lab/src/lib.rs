@@ -1,50 +1,35 @@
-//! The words and laws that the server and the browser share.
+//! Defines the types and pure logic that the server and the browser share.
 //!
-//! Nothing here knows a clock, a database, a socket or a task: a spec goes in, entries come by, a picture and a
-//! verdict come out. The same code folds and judges on both sides of the wire.
+//! This crate uses no clock, database, socket or task, so both sides compute the same result from the same journal.
 //!
-//! - [`spec`]: what a run is asked to do, checked against the [`catalog`].
-//! - [`event`]: what a run writes down; [`canon`]: when two journals are the same.
-//! - [`lesson`]: what a reader foretells of a run; [`challenge`]: what one may try to break or to keep whole.
-//! - [`schedule`]: the names of choices, and how a journal gives its schedule back; [`hand`]: the user's own choices.
-//! - [`matrix`]: a crash at every point of a run; [`explore`]: every order of its steps; [`sweep`]: under contention;
-//!   [`what_if`]: once more, with trouble at one entry; `without`: what that has changed.
-//! - [`dice`]: every draw by name, from one seed.
-//! - [`checks`] and [`verdict`]: what is judged, from the journal alone; [`price`]: what it cost.
-//! - [`story`]: what was promised, why it held or broke, what to try next; [`step`]: a step in plain words.
-//! - [`fold`]: the picture; [`flow`]: what became of one order; [`tables`]: what the tables hold, and [`counters`] how some
-//!   are made; [`wire`]: what travels to the browser.
+//! Its modules are layers. Each imports only those listed below it, which `tests/layers.rs` checks.
+//!
+//! | layer | job |
+//! |---|---|
+//! | [`teaching`] | grades lessons and challenges |
+//! | [`search`] | plans sets of related runs: crash points, interleavings, contention |
+//! | [`story`] | explains a run in sentences |
+//! | [`view`] | turns a journal into diagrams and tables |
+//! | [`checks`] | checks invariants and measures cost, which gives the verdict |
+//! | [`journal`] | defines entries, verdicts and the messages of the API |
+//! | [`spec`] | defines what a run is asked to do, and the catalog of what may be asked |
+//!
+//! The re-exports below are short public paths for other crates. Code in this crate imports by the full path.
 
-pub mod canon;
-pub mod catalog;
-pub mod challenge;
 pub mod checks;
-pub mod counters;
-pub mod dice;
-pub mod event;
-pub mod explore;
-pub mod flow;
-pub mod fold;
-pub mod hand;
-mod handed;
-pub mod knobs;
-pub mod lesson;
-pub mod matrix;
-pub mod names;
-pub mod price;
-pub mod proof;
-pub mod query;
-pub mod retry;
-pub mod schedule;
+pub mod journal;
+pub mod search;
 pub mod spec;
-pub mod step;
 pub mod story;
-pub mod sweep;
-pub mod tables;
-pub mod verdict;
-pub mod what_if;
-pub mod wire;
-pub mod without;
+pub mod teaching;
+pub mod view;
+
+pub use journal::{canon, event, hand, price, verdict, wire};
+pub use search::{explore, matrix, sweep, what_if, without};
+pub use spec::{catalog, counters, dice, knobs, names, query, retry, schedule};
+pub use story::step;
+pub use teaching::{challenge, lesson, proof};
+pub use view::{flow, fold, tables};
 
 /// A map ordered by key, under the name that earlier releases gave it.
 pub mod sorted {

@@ -1,15 +1,23 @@
 //! The spec: what a run is asked to do. Every decision of a run follows from it.
 
+pub mod catalog;
+pub mod counters;
+pub mod dice;
 mod hardship;
+pub mod knobs;
+pub mod names;
+pub mod query;
 mod read;
+pub mod retry;
+pub mod schedule;
 
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use crate::catalog::Catalog;
-use crate::retry::Retry;
-use crate::schedule::Schedule;
+use crate::spec::catalog::Catalog;
+use crate::spec::retry::Retry;
+use crate::spec::schedule::Schedule;
 pub use hardship::{EVENT, HARDSHIPS_MAX, Hardship, HardshipKind, LASTING, LASTS_MS_MAX, Selector};
 pub(crate) use read::{clip, echo};
 
@@ -52,7 +60,7 @@ pub struct Spec {
     /// How fast it is played.
     pub pace: Pace,
     /// The seed of all draws (0 ..= 2^53 - 1).
-    #[cfg_attr(feature = "schema", schemars(description = "The seed of all draws.", range(max = crate::dice::SEED_MAX)))]
+    #[cfg_attr(feature = "schema", schemars(description = "The seed of all draws.", range(max = crate::spec::dice::SEED_MAX)))]
     pub seed: u64,
 }
 

@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 
 use super::add;
 use super::history::{History, Write};
-use crate::event::RowRef;
-use crate::verdict::Evidence;
+use crate::journal::event::RowRef;
+use crate::journal::verdict::Evidence;
 
 /// The most writes that the evidence lists.
 const WRITES_SHOWN: usize = 3;

@@ -2,8 +2,8 @@
 
 use super::history::History;
 use super::mail::Stored;
-use crate::event::Effect;
-use crate::names::SHIPMENTS;
+use crate::journal::event::Effect;
+use crate::spec::names::SHIPMENTS;
 
 fn is_act(stored: &Stored) -> bool {
     stored.row.table == SHIPMENTS && stored.effect != Effect::Unchanged

@@ -7,9 +7,9 @@ use hashbrown::HashSet;
 use super::history::History;
 use super::mail::{Call, Mail, Published, Stored, Trouble};
 use super::total;
-use crate::event::{Effect, Record, Text, Value};
-use crate::names::{CHARGES, LEDGER, PAYMENTS};
-use crate::verdict::Evidence;
+use crate::journal::event::{Effect, Record, Text, Value};
+use crate::journal::verdict::Evidence;
+use crate::spec::names::{CHARGES, LEDGER, PAYMENTS};
 
 /// Wherever a charge may stand: in a ledger of charges, in a row for each payment, in the provider's ledger.
 const LEDGERS: [&str; 3] = [LEDGER, PAYMENTS, CHARGES];

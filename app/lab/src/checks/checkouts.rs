@@ -5,9 +5,9 @@ use hashbrown::HashMap;
 use super::history::{History, Operation};
 use super::mail::{Stored, Trouble};
 use super::{Finding, counted};
-use crate::event::{Effect, Fields, Record, Value};
-use crate::names::{CANCELLED, NEEDS_A_PERSON, ORDERS, PARCELS, PAYMENTS, RESERVATIONS, TAKEN};
-use crate::verdict::{EVIDENCE_MAX, Evidence};
+use crate::journal::event::{Effect, Fields, Record, Value};
+use crate::journal::verdict::{EVIDENCE_MAX, Evidence};
+use crate::spec::names::{CANCELLED, NEEDS_A_PERSON, ORDERS, PARCELS, PAYMENTS, RESERVATIONS, TAKEN};
 
 /// The request for the order and what is left in the end are always told.
 const ROOM: usize = EVIDENCE_MAX - 2;

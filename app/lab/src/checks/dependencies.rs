@@ -11,9 +11,9 @@ use hashbrown::{HashMap, HashSet};
 
 use super::Finding;
 use super::history::History;
-use crate::event::{CounterRow, Entry, Event, RowRef, Text};
-use crate::names::TEST;
-use crate::verdict::Evidence;
+use crate::journal::event::{CounterRow, Entry, Event, RowRef, Text};
+use crate::journal::verdict::Evidence;
+use crate::spec::names::TEST;
 
 /// The transactions that touched the table of the anomalies, in the order of their first deeds.
 #[derive(Debug, Default)]
@@ -369,7 +369,7 @@ fn and_the_end(history: &History, mut pieces: Vec<Evidence>) -> Vec<Evidence> {
     pieces
 }
 
-fn seen(row: &RowRef, counter: &crate::event::Counter) -> Seen {
+fn seen(row: &RowRef, counter: &crate::journal::event::Counter) -> Seen {
     let (version, amount, by) = (counter.version, counter.amount, counter.last_op.clone());
     Seen { row: row.clone(), version, amount, by }
 }

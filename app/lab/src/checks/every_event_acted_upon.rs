@@ -7,9 +7,9 @@ use hashbrown::HashSet;
 use super::history::History;
 use super::mail::{Delivery, Mail, Published, Trouble};
 use super::{Check, Finding, counted};
-use crate::event::Effect;
-use crate::names::{DEAD_LETTERS, EVENT, PROGRESS, SHIPMENTS};
-use crate::verdict::Evidence;
+use crate::journal::event::Effect;
+use crate::journal::verdict::Evidence;
+use crate::spec::names::{DEAD_LETTERS, EVENT, PROGRESS, SHIPMENTS};
 
 /// The check.
 pub const CHECK: Check = Check {

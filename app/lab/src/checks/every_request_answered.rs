@@ -9,8 +9,8 @@ use hashbrown::HashMap;
 use super::history::{History, Operation, request_of};
 use super::mail::Delivery;
 use super::{Check, Finding};
-use crate::event::{Asked, Outcome};
-use crate::verdict::Evidence;
+use crate::journal::event::{Asked, Outcome};
+use crate::journal::verdict::Evidence;
 
 /// The most writes of one request that the evidence lists.
 const WRITES_SHOWN: usize = 3;

@@ -5,9 +5,9 @@ use hashbrown::HashMap;
 use super::history::History;
 use super::mail::{Delivery, Mail, Published, Stored, Trouble};
 use super::{Check, Finding, counted};
-use crate::event::{Effect, Message, Record};
-use crate::names::VIEW;
-use crate::verdict::Evidence;
+use crate::journal::event::{Effect, Message, Record};
+use crate::journal::verdict::Evidence;
+use crate::spec::names::VIEW;
 
 /// The check.
 pub const CHECK: Check = Check {

@@ -8,8 +8,8 @@ use hashbrown::{HashMap, HashSet};
 use super::add;
 use super::dependencies::Dependencies;
 use super::mail::Mail;
-use crate::event::{Basis, Counter, Entry, Event, FenceRaised, Outcome, Record, RowRef, Sale, Text};
-use crate::names::TAKEN_UP_AGAIN;
+use crate::journal::event::{Basis, Counter, Entry, Event, FenceRaised, Outcome, Record, RowRef, Sale, Text};
+use crate::spec::names::TAKEN_UP_AGAIN;
 
 /// The history of a run.
 #[derive(Debug, Default)]

@@ -9,8 +9,8 @@ use hashbrown::{HashMap, HashSet};
 use super::accounts::{Account, by_person, evidence, evidence_of};
 use super::history::{History, Write};
 use super::{Check, Finding, counted, total};
-use crate::event::RowRef;
-use crate::verdict::Evidence;
+use crate::journal::event::RowRef;
+use crate::journal::verdict::Evidence;
 
 /// The check.
 pub const CHECK: Check = Check {

@@ -17,11 +17,13 @@ use self::relay::Relays;
 pub use self::relay::{Slot, is_relay};
 use self::traces::Traces;
 pub use self::trouble::Trouble;
-use crate::event::{Effect, Entry, Event, Fields, Message, NoAnswer, Record, Request, RowRef, Text, Value};
-use crate::fold::retry_partition;
-use crate::knobs::ACKNOWLEDGED;
-use crate::names::{EVENT, ORDERS, OUTBOX, PARKED, PREVIOUS_EVENT, REVISION, SENT, VIEW};
-use crate::verdict::Evidence;
+use crate::journal::event::{
+    Effect, Entry, Event, Fields, Message, NoAnswer, Record, Request, RowRef, Text, Value,
+};
+use crate::journal::verdict::Evidence;
+use crate::spec::knobs::ACKNOWLEDGED;
+use crate::spec::names::{EVENT, ORDERS, OUTBOX, PARKED, PREVIOUS_EVENT, REVISION, SENT, VIEW};
+use crate::view::fold::retry_partition;
 
 /// From this status on a service has refused.
 const REFUSED_FROM: u16 = 400;

@@ -9,7 +9,7 @@ use super::accounts::{Account, by_person, evidence, evidence_of};
 use super::history::History;
 use super::mail::Trouble;
 use super::{Check, Finding, counted};
-use crate::verdict::Evidence;
+use crate::journal::verdict::Evidence;
 
 /// The check.
 pub const CHECK: Check = Check {

@@ -8,7 +8,7 @@ use hashbrown::HashSet;
 use super::accounts::{Account, by_person, evidence};
 use super::history::History;
 use super::{Check, Finding, counted};
-use crate::event::RowRef;
+use crate::journal::event::RowRef;
 
 /// The check.
 pub const CHECK: Check = Check {

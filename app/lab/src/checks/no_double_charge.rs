@@ -4,8 +4,8 @@ use super::charges::{Charge, Payment, asked_for, payments};
 use super::history::History;
 use super::mail::{Again, Mail, Trouble};
 use super::{Check, EVIDENCE_MAX, Finding, counted};
-use crate::names::INBOX;
-use crate::verdict::Evidence;
+use crate::journal::verdict::Evidence;
+use crate::spec::names::INBOX;
 
 /// How many charges the evidence lists.
 const CHARGES_SHOWN: usize = 2;

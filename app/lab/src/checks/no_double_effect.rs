@@ -6,9 +6,9 @@ use super::acts::acts;
 use super::history::History;
 use super::mail::{Published, Stored};
 use super::{Check, Finding, counted};
-use crate::event::Effect;
-use crate::names::{EVENT, SHIPMENTS};
-use crate::verdict::Evidence;
+use crate::journal::event::Effect;
+use crate::journal::verdict::Evidence;
+use crate::spec::names::{EVENT, SHIPMENTS};
 
 /// The check.
 pub const CHECK: Check = Check {

@@ -5,9 +5,9 @@ use hashbrown::{HashMap, HashSet};
 use super::history::History;
 use super::mail::{Call, Happened, Mail, Stored, Trouble};
 use super::{Check, Finding, counted};
-use crate::event::{Text, Value};
-use crate::names::{ORDERS, TAKEN_UP_AGAIN};
-use crate::verdict::Evidence;
+use crate::journal::event::{Text, Value};
+use crate::journal::verdict::Evidence;
+use crate::spec::names::{ORDERS, TAKEN_UP_AGAIN};
 
 /// The check.
 pub const CHECK: Check = Check {

@@ -10,9 +10,9 @@ use hashbrown::{HashMap, HashSet};
 use super::history::History;
 use super::mail::{Delivery, Happened, Mail, Published, Stored, Trouble};
 use super::{Check, Finding, counted};
-use crate::event::{Effect, Message, Outcome, Reason};
-use crate::names::{BUFFER, DEAD_LETTERS, EVENT, ORDERS, STAMP, VIEW};
-use crate::verdict::Evidence;
+use crate::journal::event::{Effect, Message, Outcome, Reason};
+use crate::journal::verdict::Evidence;
+use crate::spec::names::{BUFFER, DEAD_LETTERS, EVENT, ORDERS, STAMP, VIEW};
 
 /// The field of a message's body that only a whole document has.
 const WHOLE: &str = "steps";

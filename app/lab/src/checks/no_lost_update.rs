@@ -5,9 +5,9 @@
 
 use super::history::{History, Write};
 use super::{Check, Finding, counted};
-use crate::event::Counter;
-use crate::names::SETUP;
-use crate::verdict::Evidence;
+use crate::journal::event::Counter;
+use crate::journal::verdict::Evidence;
+use crate::spec::names::SETUP;
 
 /// The check.
 pub const CHECK: Check = Check {

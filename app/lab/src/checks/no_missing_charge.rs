@@ -3,7 +3,7 @@
 use super::charges::{Payment, payments};
 use super::history::History;
 use super::{Check, Finding};
-use crate::verdict::{EVIDENCE_MAX, Evidence};
+use crate::journal::verdict::{EVIDENCE_MAX, Evidence};
 
 /// How many messages, writes or calls, and troubles the evidence lists of each.
 const SHOWN: usize = 2;

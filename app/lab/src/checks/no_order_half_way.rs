@@ -3,7 +3,7 @@
 use super::checkouts::{Checkout, finding};
 use super::history::History;
 use super::{Check, Finding};
-use crate::names::CONFIRMED;
+use crate::spec::names::CONFIRMED;
 
 /// The check.
 pub const CHECK: Check = Check {

@@ -9,7 +9,7 @@ use hashbrown::HashMap;
 
 use super::history::History;
 use super::{Check, Finding};
-use crate::verdict::Evidence;
+use crate::journal::verdict::Evidence;
 
 /// The most sales that the evidence lists.
 const SALES_SHOWN: usize = 3;

@@ -5,8 +5,8 @@ use hashbrown::HashSet;
 use super::history::History;
 use super::mail::{Published, Trouble};
 use super::{Check, Finding};
-use crate::names::ORDERS;
-use crate::verdict::Evidence;
+use crate::journal::verdict::Evidence;
+use crate::spec::names::ORDERS;
 
 /// The check.
 pub const CHECK: Check = Check {

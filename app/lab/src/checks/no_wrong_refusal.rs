@@ -8,8 +8,8 @@ use hashbrown::HashMap;
 
 use super::history::{History, Operation};
 use super::{Check, Finding, counted};
-use crate::event::{Outcome, Reason, RowRef};
-use crate::verdict::Evidence;
+use crate::journal::event::{Outcome, Reason, RowRef};
+use crate::journal::verdict::Evidence;
 
 /// The check.
 pub const CHECK: Check = Check {

@@ -3,8 +3,8 @@
 use super::history::History;
 use super::mail::{Published, Stored};
 use super::{Check, Finding, counted};
-use crate::names::VIEW;
-use crate::verdict::{EVIDENCE_MAX, Evidence};
+use crate::journal::verdict::{EVIDENCE_MAX, Evidence};
+use crate::spec::names::VIEW;
 
 /// The check.
 pub const CHECK: Check = Check {

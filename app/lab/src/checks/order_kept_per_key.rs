@@ -10,8 +10,8 @@ use super::acts::acts;
 use super::history::History;
 use super::mail::{Mail, Stored, Trouble};
 use super::{Check, Finding, counted};
-use crate::names::EVENT;
-use crate::verdict::Evidence;
+use crate::journal::verdict::Evidence;
+use crate::spec::names::EVENT;
 
 /// The check.
 pub const CHECK: Check = Check {

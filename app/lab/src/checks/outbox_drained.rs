@@ -2,9 +2,9 @@
 
 use super::history::History;
 use super::{Check, Finding};
-use crate::event::Record;
-use crate::names::{OUTBOX, PARKED};
-use crate::verdict::Evidence;
+use crate::journal::event::Record;
+use crate::journal::verdict::Evidence;
+use crate::spec::names::{OUTBOX, PARKED};
 
 /// The check.
 pub const CHECK: Check = Check {

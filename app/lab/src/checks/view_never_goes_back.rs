@@ -8,9 +8,9 @@ use hashbrown::hash_map::Entry;
 use super::history::History;
 use super::mail::{Delivery, Mail, Published, Stored};
 use super::{Check, EVIDENCE_MAX, Finding, counted};
-use crate::event::{Effect, RowRef};
-use crate::names::VIEW;
-use crate::verdict::Evidence;
+use crate::journal::event::{Effect, RowRef};
+use crate::journal::verdict::Evidence;
+use crate::spec::names::VIEW;
 
 /// The check.
 pub const CHECK: Check = Check {

@@ -2,8 +2,8 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::event::Message;
-use crate::schedule::Choice;
+use crate::journal::event::Message;
+use crate::spec::schedule::Choice;
 
 /// The most hardships that one spec may list.
 pub const HARDSHIPS_MAX: usize = 64;

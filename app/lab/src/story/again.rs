@@ -2,7 +2,7 @@
 
 use super::deed::{capitalised, listed, mishap, step, who};
 use crate::checks::mail::is_relay;
-use crate::event::{Entry, Event};
+use crate::journal::event::{Entry, Event};
 
 /// The step in which a relay sends a row.
 const PUBLISH: &str = "publish";

@@ -4,8 +4,8 @@
 use super::Counted;
 use super::overlap::Find;
 use super::seen::role;
-use crate::event::{Entry, Event};
-use crate::schedule::NOTHING_FOR;
+use crate::journal::event::{Entry, Event};
+use crate::spec::schedule::NOTHING_FOR;
 
 /// The step in which a consumer is handed a message, as a choice names it behind the actor.
 const RECEIVE: &str = "/receive#";

@@ -12,8 +12,8 @@ mod writes;
 
 use super::deed;
 use crate::checks::no_lost_update;
-use crate::event::{Entry, Event};
-use crate::verdict::Judgement;
+use crate::journal::event::{Entry, Event};
+use crate::journal::verdict::Judgement;
 pub(super) use view::compares_stamps;
 
 /// A judgement with the entries that it cites, in order.

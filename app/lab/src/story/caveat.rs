@@ -12,9 +12,9 @@ use super::post::Post;
 use super::seen::Seen;
 use super::unresolved::{self, Standing};
 use super::{Counted, Kind, Sentence};
-use crate::catalog::{PromiseValue, StrategyCard};
 use crate::checks::{final_view_correct, no_event_lost};
-use crate::event::{Entry, Event, Message, Text};
+use crate::journal::event::{Entry, Event, Message, Text};
+use crate::spec::catalog::{PromiseValue, StrategyCard};
 use crate::spec::{HardshipKind, Spec};
 
 /// So many events are followed that were acknowledged by somebody who died with them; one of them is told.

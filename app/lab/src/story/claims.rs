@@ -4,8 +4,8 @@ use hashbrown::{HashMap, HashSet};
 
 use super::deed::who;
 use crate::checks::mail::is_relay;
-use crate::event::{Entry, Event, Record, Text};
-use crate::names::PLACE;
+use crate::journal::event::{Entry, Event, Record, Text};
+use crate::spec::names::PLACE;
 
 /// Follows the rows in relays' hands. It holds a sentence or two for each row at most.
 #[derive(Debug, Default)]

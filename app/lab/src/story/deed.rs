@@ -1,12 +1,12 @@
 //! Words for single entries, as parts of a sentence. Each ends with its entry in brackets.
 
 use crate::checks::mail::Slot;
-use crate::event::{
+use crate::journal::event::{
     Counter, DeadLettered, Effect, Entry, Event, FAILED, FenceRaised, Fields, Pruned, Refusal, RowRef, Stuck,
     TOO_EARLY, TOO_FAR_AHEAD, Tray, UNREADABLE, Value,
 };
-use crate::hand::TrayAct;
-use crate::names::{BUFFER, COMMIT, EVENT, OUTBOX, PARKED, VIEW, WAITS};
+use crate::journal::hand::TrayAct;
+use crate::spec::names::{BUFFER, COMMIT, EVENT, OUTBOX, PARKED, VIEW, WAITS};
 
 /// From this status on a service has refused.
 const REFUSED_FROM: u16 = 400;
@@ -110,7 +110,7 @@ pub(super) fn mishap(entry: &Entry) -> Option<String> {
 pub(super) fn mishap_words(entry: &Entry) -> Option<String> {
     let actor = who(entry);
     Some(match &entry.event {
-        Event::Crashed => format!("{actor} crashed {}", crate::step::before(step(entry), "could")),
+        Event::Crashed => format!("{actor} crashed {}", crate::story::step::before(step(entry), "could")),
         // Evidence has no other.
         Event::Acked { message } => format!("{actor} acknowledged {message} before it had handled it"),
         Event::AckLost { message } => format!("the acknowledgement of {message} was lost on its way"),

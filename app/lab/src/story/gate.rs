@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use super::Counted;
 use super::deed::{number, stored};
 use super::overlap::Find;
-use crate::event::{Effect, Entry, Text};
-use crate::names::PAYMENTS;
+use crate::journal::event::{Effect, Entry, Text};
+use crate::spec::names::PAYMENTS;
 
 /// No more payments are followed at a time: one example is enough.
 const FOLLOWED_MAX: usize = 64;

@@ -4,8 +4,8 @@
 use std::collections::BTreeMap;
 
 use super::deed::field;
-use crate::event::{Effect, Entry, Event, Text};
-use crate::names::{PARCELS, PAYMENTS, RESERVATIONS, TAKEN};
+use crate::journal::event::{Effect, Entry, Event, Text};
+use crate::spec::names::{PARCELS, PAYMENTS, RESERVATIONS, TAKEN};
 
 /// The tables of the services that have a part in an order.
 const SERVICES: [&str; 3] = [RESERVATIONS, PAYMENTS, PARCELS];

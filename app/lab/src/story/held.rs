@@ -9,9 +9,9 @@ mod writes;
 use super::promise::titles;
 use super::seen::{Seen, Sight};
 use super::{Counted, Kind, Sentence};
-use crate::catalog::Catalog;
-use crate::event::{Entry, Event};
+use crate::journal::event::{Entry, Event};
 use crate::spec::Spec;
+use crate::spec::catalog::Catalog;
 
 /// What somebody may break who has waited for a row.
 pub(super) const HARMED_BY_WAITS: [&str; 3] = ["no-lost-write", "no-lost-update", "money-conserved"];

@@ -2,8 +2,8 @@
 
 use super::deed::{field, stored};
 use crate::checks::mail::is_relay;
-use crate::event::{Effect, Entry, Event, Text};
-use crate::names::{OUTBOX, PARKED, WAITS};
+use crate::journal::event::{Effect, Entry, Event, Text};
+use crate::spec::names::{OUTBOX, PARKED, WAITS};
 
 /// The step in which a relay reads on in the log.
 const PEEK: &str = "peek#";

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::event::{Effect, Entry, Event, Text};
+use crate::journal::event::{Effect, Entry, Event, Text};
 
 /// Follows who changed something for good.
 #[derive(Debug, Default)]

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use super::deed::who;
-use crate::event::{Entry, Event, LeaseReleased, Text};
-use crate::knobs;
+use crate::journal::event::{Entry, Event, LeaseReleased, Text};
+use crate::spec::knobs;
 
 /// Why it matters that somebody wrote without its lease.
 const LUCK: &str = "That nothing broke was luck: a lease that has run out keeps nobody away.";

@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 
 use super::Counted;
 use super::overlap::Find;
-use crate::event::{Entry, Event, Text};
-use crate::names::{PAYMENTS, VIEW};
+use crate::journal::event::{Entry, Event, Text};
+use crate::spec::names::{PAYMENTS, VIEW};
 
 /// Follows consumers until there is an example.
 #[derive(Debug, Default)]

@@ -9,12 +9,12 @@ mod luck;
 use super::promise::Circumstances;
 use super::seen::{OUTSIDER, Seen};
 use super::{Kind, STEPS_MAX, Sentence, Step};
-use crate::catalog::{Catalog, Knob, ScenarioCard};
-use crate::knobs;
-use crate::query;
-use crate::schedule::{Choice, Schedule};
+use crate::journal::verdict::{Ruling, Verdict};
+use crate::spec::catalog::{Catalog, Knob, ScenarioCard};
+use crate::spec::knobs;
+use crate::spec::query;
+use crate::spec::schedule::{Choice, Schedule};
 use crate::spec::{Hardship, HardshipKind, Spec};
-use crate::verdict::{Ruling, Verdict};
 
 /// Servers refuse longer addresses, ours too.
 const ADDRESS_MAX: usize = 8_000;

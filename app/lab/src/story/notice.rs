@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::deed::{step, stored};
-use crate::event::{CutOff, Effect, Entry, Event, Port, Text};
-use crate::names::OUTBOX;
+use crate::journal::event::{CutOff, Effect, Entry, Event, Port, Text};
+use crate::spec::names::OUTBOX;
 
 /// The step in which somebody begins to listen.
 const LISTEN: &str = "listen";

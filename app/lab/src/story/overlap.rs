@@ -8,8 +8,8 @@ use std::collections::{BTreeMap, HashMap};
 
 use super::Counted;
 use super::deed::step;
-use crate::event::{Entry, Event, FenceRaised, Port, Refusal, RowRef, Text};
-use crate::names::{ACCOUNTS, COMMIT};
+use crate::journal::event::{Entry, Event, FenceRaised, Port, Refusal, RowRef, Text};
+use crate::spec::names::{ACCOUNTS, COMMIT};
 
 /// Follows everybody's work. What it holds is bounded by the actors and the rows that each has in hand.
 #[derive(Debug, Default)]

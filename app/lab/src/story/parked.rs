@@ -6,8 +6,8 @@ use super::Counted;
 use super::deed::{field, number};
 use super::overlap::Find;
 use crate::checks::mail::is_relay;
-use crate::event::{Effect, Entry, Event, Record, Text};
-use crate::names::{OUTBOX, PARKED, PLACE, WAITS};
+use crate::journal::event::{Effect, Entry, Event, Record, Text};
+use crate::spec::names::{OUTBOX, PARKED, PLACE, WAITS};
 
 /// The step in which a relay asks for what waits.
 const CLAIM: &str = "claim#";

@@ -9,9 +9,9 @@ use super::Counted;
 use super::deed::field;
 use super::overlap::Find;
 use crate::checks::mail::is_relay;
-use crate::event::{Effect, Entry, Event, Message, Text};
-use crate::handed::Handed;
-use crate::names::{OUTBOX, PARKED, VIEW};
+use crate::journal::event::{Effect, Entry, Event, Message, Text};
+use crate::spec::names::{OUTBOX, PARKED, VIEW};
+use crate::story::handed::Handed;
 
 /// Follows the deliveries.
 #[derive(Debug, Default)]

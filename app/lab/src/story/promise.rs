@@ -6,15 +6,15 @@ use std::collections::BTreeMap;
 
 use super::seen::{OUTSIDER, Seen, role};
 use super::{Kept, Pledge};
-use crate::catalog::{Catalog, Knob, Promise, PromiseValue, ScenarioCard, StrategyCard};
 use crate::checks::mail::Slot;
 use crate::checks::no_event_lost;
 use crate::checks::no_oversell;
-use crate::event::{Entry, Event};
-use crate::knobs;
-use crate::knobs::ACKNOWLEDGED;
+use crate::journal::event::{Entry, Event};
+use crate::journal::verdict::{Judgement, Ruling, Verdict};
+use crate::spec::catalog::{Catalog, Knob, Promise, PromiseValue, ScenarioCard, StrategyCard};
+use crate::spec::knobs;
+use crate::spec::knobs::ACKNOWLEDGED;
 use crate::spec::{Hardship, HardshipKind, Spec};
-use crate::verdict::{Judgement, Ruling, Verdict};
 pub(super) use departure::{is_remedy, is_tried_with_crashes};
 
 /// The most titles that one sentence lists.
@@ -137,7 +137,7 @@ fn held(
             "to break it may take other transfers, or another order of the steps"
         }
         Some(_) => "chance and the order of the steps were kind",
-        None => crate::names::TAKES_MORE,
+        None => crate::spec::names::TAKES_MORE,
     };
     let departure = keeps.and_then(|cell| asked.departure(cell, &[]));
     match (keeps, met, breaks, departure) {

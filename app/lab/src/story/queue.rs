@@ -5,8 +5,8 @@ use std::collections::{HashMap, VecDeque};
 
 use super::Counted;
 use super::overlap::Find;
-use crate::event::{Entry, Event, Message, Text};
-use crate::hand::TrayAct;
+use crate::journal::event::{Entry, Event, Message, Text};
+use crate::journal::hand::TrayAct;
 
 /// So many of the latest publications are kept: a hand holds back what it sees on the tray.
 const RECENT_MAX: usize = 32;

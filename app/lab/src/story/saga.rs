@@ -6,8 +6,8 @@ use std::collections::BTreeMap;
 use super::Counted;
 use super::deed::{field, step, stored};
 use super::overlap::Find;
-use crate::event::{Effect, Entry, Event, RowRef, Text};
-use crate::names::{CANCELLED, PARCELS, PAYMENTS, PREVIOUS_STATE, RESERVATIONS, SAGAS};
+use crate::journal::event::{Effect, Entry, Event, RowRef, Text};
+use crate::spec::names::{CANCELLED, PARCELS, PAYMENTS, PREVIOUS_STATE, RESERVATIONS, SAGAS};
 
 /// The steps in which a service is asked to do its part of an order.
 pub(super) const CALLS: [&str; 3] = ["reserve", "pay", "ship"];

@@ -23,8 +23,8 @@ use super::saga::Saga;
 use super::snapshot::Snapshot;
 use super::turns::Turns;
 use super::undone::Undone;
-use crate::event::{Effect, Entry, Event, Header, Manner, Port, Refusal, Text};
-use crate::hand::NETWORK;
+use crate::journal::event::{Effect, Entry, Event, Header, Manner, Port, Refusal, Text};
+use crate::journal::hand::NETWORK;
 use kinds::{counted, hardship};
 use mishaps::Mishaps;
 

@@ -6,8 +6,8 @@ use std::collections::BTreeMap;
 use super::Counted;
 use super::deed::operation;
 use super::overlap::Find;
-use crate::event::{Entry, Event};
-use crate::names::TEST;
+use crate::journal::event::{Entry, Event};
+use crate::spec::names::TEST;
 
 /// Follows the transactions until there is an example.
 #[derive(Debug, Default)]

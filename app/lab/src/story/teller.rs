@@ -21,13 +21,13 @@ use super::promise;
 use super::seen::{OUTSIDER, Seen};
 use super::unresolved;
 use super::{Counted, Kind, SENTENCES_MAX, Sentence, Story};
-use crate::catalog::{Catalog, Promise, PromiseValue};
 use crate::checks::view_never_goes_back;
-use crate::event::{Entry, Event};
-use crate::schedule::Choices;
+use crate::journal::event::{Entry, Event};
+use crate::journal::verdict::{Judgement, Ruling, Verdict};
+use crate::search::what_if::is_always_answered;
+use crate::spec::catalog::{Catalog, Promise, PromiseValue};
+use crate::spec::schedule::Choices;
 use crate::spec::{Hardship, HardshipKind, Selector, Spec};
-use crate::verdict::{Judgement, Ruling, Verdict};
-use crate::what_if::is_always_answered;
 use background::Background;
 use lapses::Lapses;
 use losses::Losses;
@@ -129,7 +129,7 @@ impl<'a> Teller<'a> {
     pub fn story(mut self) -> Story {
         if !self.catalog.is_partitioned(self.spec) {
             // Where the number of consumers is nobody's choice, the one that there is reads in order.
-            if self.spec.workload.contains_key(crate::knobs::CONSUMERS) {
+            if self.spec.workload.contains_key(crate::spec::knobs::CONSUMERS) {
                 self.seen.forget(Counted::WaitedBehind);
             }
             self.seen.forget(Counted::OneConsumer);
@@ -234,7 +234,7 @@ impl<'a> Teller<'a> {
 
     /// That the anomaly did not come for which the script was written: whoever asked for it would take another one for it.
     fn scripted_held(&self) -> Option<String> {
-        let place = usize::try_from(self.spec.knob(crate::knobs::ANOMALY)).ok()?.checked_sub(1)?;
+        let place = usize::try_from(self.spec.knob(crate::spec::knobs::ANOMALY)).ok()?.checked_sub(1)?;
         let name = self.catalog.scenario(&self.spec.lab, &self.spec.scenario)?.invariants.get(place)?;
         let title = promise::title(self.catalog, name);
         let held = self.verdict.on(name)?.ruling == Ruling::Holds;

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use crate::event::{Entry, Event, RowRef, Text};
+use crate::journal::event::{Entry, Event, RowRef, Text};
 
 /// Follows the requests until there is an example. What it holds is bounded by the actors.
 #[derive(Debug, Default)]

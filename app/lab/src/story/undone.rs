@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use super::Counted;
 use super::deed::step;
 use super::overlap::Find;
-use crate::event::{Effect, Entry, Event};
-use crate::names::COMMIT;
+use crate::journal::event::{Effect, Entry, Event};
+use crate::spec::names::COMMIT;
 
 /// Follows open transactions until there is an example.
 #[derive(Debug, Default)]

@@ -8,8 +8,8 @@ use super::seen::Seen;
 use super::{Counted, Kind, Sentence};
 use crate::checks::checkouts::{Breaks, Checkout};
 use crate::checks::{no_order_half_way, nobody_charged_for_nothing, nothing_kept_unpaid};
-use crate::event::{Effect, Entry, Text};
-use crate::names::{NEEDS_A_PERSON, ORDERS, PARCELS, PAYMENTS, RESERVATIONS, TAKEN};
+use crate::journal::event::{Effect, Entry, Text};
+use crate::spec::names::{NEEDS_A_PERSON, ORDERS, PARCELS, PAYMENTS, RESERVATIONS, TAKEN};
 
 /// The services' tables, each with what it means that its step stands.
 const SERVICES: [(&str, &str); 3] = [

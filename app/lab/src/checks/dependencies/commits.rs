@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::{Dependencies, piece};
-use crate::verdict::{EVIDENCE_MAX, Evidence};
+use crate::journal::verdict::{EVIDENCE_MAX, Evidence};
 
 impl Dependencies {
     /// The commits of cited writes after which others went on, where one of them came between what others did. All or none,

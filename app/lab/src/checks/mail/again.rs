@@ -1,9 +1,9 @@
 //! Why a message came once more, and why its event waited: what went wrong on the way, for evidence.
 
 use super::{Delivery, Mail, Published, Stored, Trouble};
-use crate::event::{Effect, Message, Text};
-use crate::names::{BUFFER, EVENT, ORDERS, OUTBOX, PARKED, PLACE, VIEW};
-use crate::verdict::Evidence;
+use crate::journal::event::{Effect, Message, Text};
+use crate::journal::verdict::Evidence;
+use crate::spec::names::{BUFFER, EVENT, ORDERS, OUTBOX, PARKED, PLACE, VIEW};
 
 /// Why a message was acted upon once more: either of the last two, if any.
 #[derive(Debug, Default)]

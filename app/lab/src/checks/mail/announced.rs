@@ -3,8 +3,8 @@
 use hashbrown::HashMap;
 
 use crate::checks::no_phantom;
-use crate::event::{Entry, Event, Text};
-use crate::verdict::Evidence;
+use crate::journal::event::{Entry, Event, Text};
+use crate::journal::verdict::Evidence;
 
 /// Messages that were published before they were committed.
 #[derive(Debug, Default)]

@@ -4,10 +4,10 @@ use std::collections::BTreeMap;
 
 use hashbrown::{HashMap, HashSet};
 
-use crate::event::{Entry, Event, Pruned, Redriven, Text, Tray};
-use crate::hand::TrayAct;
-use crate::names::{PARCELS, PAYMENTS, RESERVATIONS};
-use crate::verdict::Evidence;
+use crate::journal::event::{Entry, Event, Pruned, Redriven, Text, Tray};
+use crate::journal::hand::TrayAct;
+use crate::journal::verdict::Evidence;
+use crate::spec::names::{PARCELS, PAYMENTS, RESERVATIONS};
 
 /// The tables of services, each with what was done for an order.
 const SERVICES: [&str; 3] = [RESERVATIONS, PAYMENTS, PARCELS];

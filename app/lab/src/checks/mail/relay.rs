@@ -1,9 +1,9 @@
 //! What relays did about the outbox, and why a row was left there.
 
 use super::{Mail, Stored, Trouble};
-use crate::event::{Entry, Event, Refusal, Text};
-use crate::names::{OUTBOX, PARKED, PLACE, RELAY, WAITS};
-use crate::verdict::Evidence;
+use crate::journal::event::{Entry, Event, Refusal, Text};
+use crate::journal::verdict::Evidence;
+use crate::spec::names::{OUTBOX, PARKED, PLACE, RELAY, WAITS};
 
 /// The most interruptions that are told of one row.
 const STOPS_MAX: usize = 2;

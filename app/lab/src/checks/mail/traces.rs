@@ -3,8 +3,8 @@
 use hashbrown::HashMap;
 
 use super::{Mail, Published, Stored};
-use crate::event::Text;
-use crate::names::VIEW;
+use crate::journal::event::Text;
+use crate::spec::names::VIEW;
 
 /// What became of messages, by their ids. Operations that write records have ids, too.
 #[derive(Debug, Default)]

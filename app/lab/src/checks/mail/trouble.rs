@@ -1,10 +1,12 @@
 //! What went wrong on the way of messages, in words.
 
 use super::{Mail, Stored, passage};
-use crate::event::{CutOff, DeadLettered, Entry, Event, Redriven, Refusal, Stuck, TOO_EARLY, Text, Tray};
-use crate::hand::TrayAct;
-use crate::names::COMMIT;
-use crate::verdict::Evidence;
+use crate::journal::event::{
+    CutOff, DeadLettered, Entry, Event, Redriven, Refusal, Stuck, TOO_EARLY, Text, Tray,
+};
+use crate::journal::hand::TrayAct;
+use crate::journal::verdict::Evidence;
+use crate::spec::names::COMMIT;
 
 /// How those are called who ask services, before their numbers.
 const CUSTOMER: &str = "customer-";

@@ -5,9 +5,9 @@ use std::collections::BTreeMap;
 use serde_json::{Map, Value};
 
 use super::{Reader, clip, echo, join};
-use crate::catalog::ScenarioCard;
 use crate::checks::history::request_of;
-use crate::schedule::Choice;
+use crate::spec::catalog::ScenarioCard;
+use crate::spec::schedule::Choice;
 use crate::spec::{
     EVENT, HARDSHIPS_MAX, Hardship, HardshipKind, LASTING, LASTS_MS_MAX, OPERATIONS_MAX, Selector,
 };

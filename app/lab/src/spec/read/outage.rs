@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use crate::catalog::StrategyCard;
+use crate::spec::catalog::StrategyCard;
 use crate::spec::{DATABASE_OUTAGE_KNOB, Engines, Fault, Hardship, HardshipKind, RAFT};
 
 /// Why a database in this process has no outage.

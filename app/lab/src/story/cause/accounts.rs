@@ -1,7 +1,7 @@
 //! Money that is gone, or was never there.
 
 use super::Proof;
-use crate::event::{CounterRow, Entry, Event, RowRef};
+use crate::journal::event::{CounterRow, Entry, Event, RowRef};
 use crate::story::deed::{listed, operation, read, who, wrote};
 
 /// Balances and postings do not agree, or a transfer has one side alone.

@@ -3,9 +3,9 @@
 use hashbrown::HashSet;
 
 use super::Proof;
-use crate::event::{Effect, Entry, Event, Record};
-use crate::hand::TrayAct;
-use crate::names::{LEDGER, PAYMENTS};
+use crate::journal::event::{Effect, Entry, Event, Record};
+use crate::journal::hand::TrayAct;
+use crate::spec::names::{LEDGER, PAYMENTS};
 use crate::story::again::{had_it_too, in_hand};
 use crate::story::deed::{
     capitalised, detour, field, lapse, listed, mishap, mishap_words, operation, stored, who,

@@ -1,8 +1,8 @@
 //! Orders of which only a part was done.
 
 use super::Proof;
-use crate::event::{Entry, Event};
-use crate::names::{CANCELLED, ORDERS, PARCELS, PAYMENTS, RESERVATIONS, TAKEN};
+use crate::journal::event::{Entry, Event};
+use crate::spec::names::{CANCELLED, ORDERS, PARCELS, PAYMENTS, RESERVATIONS, TAKEN};
 use crate::story::deed::{field, listed, mishap, operation, stored, who};
 
 /// The order is neither whole nor taken back.

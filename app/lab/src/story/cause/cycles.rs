@@ -1,7 +1,7 @@
 //! Transactions that cannot have run one after the other.
 
 use super::Proof;
-use crate::event::{CounterRow, Entry, Event};
+use crate::journal::event::{CounterRow, Entry, Event};
 use crate::story::deed::{listed, who};
 
 /// The anomaly as a chain of deeds, and what follows from it.

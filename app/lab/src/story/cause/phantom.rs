@@ -1,7 +1,7 @@
 //! What was told and did not happen.
 
 use super::Proof;
-use crate::event::{Entry, Event};
+use crate::journal::event::{Entry, Event};
 use crate::story::deed::{listed, mishap_words, refused_because, who};
 
 /// An event tells of something that was never committed.

@@ -1,8 +1,8 @@
 //! Requests that were answered wrongly, twice, or never.
 
 use super::Proof;
-use crate::event::{Effect, Entry, Event, Outcome};
-use crate::names::ORDERS;
+use crate::journal::event::{Effect, Entry, Event, Outcome};
+use crate::spec::names::ORDERS;
 use crate::story::deed::{listed, mishap_words, operation, stored, who};
 
 /// Somebody was sent away while goods were left.

@@ -10,8 +10,8 @@ use std::cmp::Reverse;
 use super::Proof;
 use super::view::{begun_anew, goes_by_stamps};
 use crate::checks::mail::is_relay;
-use crate::event::{DeadLettered, Effect, Entry, Event, Message, UNREADABLE};
-use crate::names::{EVENT, ORDERS, OUTBOX, PROGRESS, SHIPMENTS, STAMP, VIEW};
+use crate::journal::event::{DeadLettered, Effect, Entry, Event, Message, UNREADABLE};
+use crate::spec::names::{EVENT, ORDERS, OUTBOX, PROGRESS, SHIPMENTS, STAMP, VIEW};
 use crate::story::again::came_again;
 use crate::story::deed::{self, field, gap, listed, mishap, number, operation, sidetrack, stored, who};
 
@@ -183,7 +183,7 @@ fn why_left(proof: &Proof<'_>, message: &Message) -> String {
             Event::Nacked { reason, .. } | Event::DeadLettered(DeadLettered { reason, .. }) => {
                 !deed::put_aside_as(reason).is_empty() && reason != UNREADABLE
             }
-            _ => is_in(entry, crate::names::BUFFER),
+            _ => is_in(entry, crate::spec::names::BUFFER),
         };
         let is_early = proof.first(says_so).is_some();
         return if is_early { "found it too early" } else { "took it for too old or too early" }.to_owned();

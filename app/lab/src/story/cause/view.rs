@@ -7,8 +7,8 @@ use std::cmp::{Ordering, Reverse};
 
 use self::aside::{is_last_attempt, is_put_aside, late_predecessor};
 use super::Proof;
-use crate::event::{Effect, Entry, Event, Message, Record};
-use crate::names::{BUFFER, STAMP, VIEW};
+use crate::journal::event::{Effect, Entry, Event, Message, Record};
+use crate::spec::names::{BUFFER, STAMP, VIEW};
 use crate::story::again::{came_again, in_hand};
 use crate::story::deed::{
     capitalised, detour, field, gap, listed, mishap, mishap_words, number, operation, stored, unread, who,

@@ -1,7 +1,7 @@
 //! Writes that replaced each other, and what was sold too often.
 
 use super::Proof;
-use crate::event::{Basis, Entry, Event, Sale};
+use crate::journal::event::{Basis, Entry, Event, Sale};
 use crate::story::deed::{listed, operation, read, who, wrote};
 
 /// How a read asks for a lock. Its event says only whether it keeps one.

@@ -5,9 +5,9 @@ use super::super::seen::{Seen, Sight, holder};
 use super::super::{Counted, Kind, Saved, Sentence, snapshot};
 use super::{DOUBLES, saga, told};
 use crate::checks::mail::is_relay;
-use crate::event::{Effect, Entry, Event, Lock, Refusal, RowRef};
-use crate::hand::{TrayAct, TrayMove};
-use crate::schedule::Choice;
+use crate::journal::event::{Effect, Entry, Event, Lock, Refusal, RowRef};
+use crate::journal::hand::{TrayAct, TrayMove};
+use crate::spec::schedule::Choice;
 
 /// The modes of a transaction in which each statement has a snapshot of its own, or none.
 const EACH_STATEMENT_ANEW: [&str; 2] = ["read committed", "read uncommitted"];

@@ -2,7 +2,7 @@
 
 use super::super::Counted;
 use super::super::deed::{field, operation, step, stored, who};
-use crate::event::{Entry, Event};
+use crate::journal::event::{Entry, Event};
 
 /// A protection of a checkout, by its example.
 pub(super) fn words(of: Counted, example: &[Entry]) -> Option<String> {

@@ -4,8 +4,8 @@ use super::super::deed::{listed, mishap, operation, step, who};
 use super::super::seen::{Seen, Sight};
 use super::super::{Counted, Kind, Sentence};
 use super::told;
-use crate::event::{Entry, Event, Manner};
-use crate::names::COMMIT;
+use crate::journal::event::{Entry, Event, Manner};
+use crate::spec::names::COMMIT;
 
 /// All trouble of these kinds in one sentence, each kind with its first example.
 pub(super) fn sentence(kinds: &[Counted], seen: &Seen, about: &[String], is_met: bool) -> Option<Sentence> {

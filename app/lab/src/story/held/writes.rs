@@ -5,10 +5,10 @@ use super::super::overlap::Quiet;
 use super::super::seen::Seen;
 use super::super::{Counted, Kind, Saved, Sentence};
 use super::{Family, OVERLAP, protection};
-use crate::event::{Basis, Entry, Event, Outcome, Reason};
-use crate::knobs;
-use crate::names::COMMIT;
+use crate::journal::event::{Basis, Entry, Event, Outcome, Reason};
 use crate::spec::Spec;
+use crate::spec::knobs;
+use crate::spec::names::COMMIT;
 
 /// The place of the attempt among the entries of an overlap: after the look and the other one's write.
 const ATTEMPT: usize = 2;

@@ -2,8 +2,8 @@
 
 use super::Asked;
 use super::luck::Same;
-use crate::catalog::PromiseValue;
-use crate::knobs;
+use crate::spec::catalog::PromiseValue;
+use crate::spec::knobs;
 use crate::story::Step;
 use crate::story::promise::set;
 

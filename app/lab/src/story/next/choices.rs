@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 
 use super::Asked;
-use crate::catalog::{Knob, StrategyCard};
 use crate::spec::Spec;
+use crate::spec::catalog::{Knob, StrategyCard};
 use crate::story::Step;
 use crate::story::promise::set;
 

@@ -4,11 +4,11 @@ use std::collections::BTreeSet;
 
 use super::luck::{Same, cuts_a_node, has_tray_moves};
 use super::{Asked, is_crowd};
-use crate::catalog::{Knob, Promise, PromiseValue, StrategyCard};
-use crate::hand::CutMove;
-use crate::knobs;
-use crate::knobs::ACKNOWLEDGED;
+use crate::journal::hand::CutMove;
 use crate::spec::Spec;
+use crate::spec::catalog::{Knob, Promise, PromiseValue, StrategyCard};
+use crate::spec::knobs;
+use crate::spec::knobs::ACKNOWLEDGED;
 use crate::story::Step;
 use crate::story::promise::{Circumstances, is_remedy, is_tried_with_crashes, set, titles};
 

@@ -1,9 +1,9 @@
 //! The weakest level of isolation that keeps an anomaly out: the strongest keeps all of them out, and teaches none.
 
 use super::Asked;
-use crate::catalog::StrategyCard;
 use crate::checks::no_dirty_write;
 use crate::spec::Spec;
+use crate::spec::catalog::StrategyCard;
 use crate::story::Step;
 use crate::story::promise::title;
 

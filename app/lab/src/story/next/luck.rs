@@ -2,11 +2,11 @@
 
 use super::cures::is_own;
 use super::{Asked, CROWD_KNOBS};
-use crate::catalog::{Knob, StrategyCard};
-use crate::hand::{CutMove, NETWORK};
-use crate::knobs;
-use crate::names::{COMMIT, RELAY};
-use crate::schedule::Schedule;
+use crate::journal::hand::{CutMove, NETWORK};
+use crate::spec::catalog::{Knob, StrategyCard};
+use crate::spec::knobs;
+use crate::spec::names::{COMMIT, RELAY};
+use crate::spec::schedule::Schedule;
 use crate::spec::{EVENT, Hardship, HardshipKind, Selector, Spec};
 use crate::story::promise::Circumstances;
 use crate::story::seen::{OUTSIDER, Seen, role};
@@ -366,7 +366,7 @@ fn is_done_by_all(hardship: &Hardship) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::schedule::Choice;
+    use crate::spec::schedule::Choice;
 
     #[test]
     fn a_teller_who_is_refused_never_comes_to_its_write() {

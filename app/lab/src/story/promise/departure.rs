@@ -1,9 +1,9 @@
 //! What a run had that a promise was never tried with.
 
 use super::{Circumstances, set};
-use crate::catalog::{Knob, Promise, StrategyCard};
-use crate::event::{Entry, Event, Text};
-use crate::knobs;
+use crate::journal::event::{Entry, Event, Text};
+use crate::spec::catalog::{Knob, Promise, StrategyCard};
+use crate::spec::knobs;
 use crate::spec::{DATABASE_OUTAGE_KNOB, Spec};
 use crate::story::Counted;
 use crate::story::deed::{listed, unread};

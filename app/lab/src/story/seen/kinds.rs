@@ -1,10 +1,10 @@
 //! What an entry is by itself, whatever came before it.
 
-use crate::event::{
+use crate::journal::event::{
     Effect, Entry, Event, FenceRaised, Fields, Outcome, Port, Reason, Refusal, RowRef, Value,
 };
-use crate::hand::{KEEPS_ORDER, TrayAct};
-use crate::names::{
+use crate::journal::hand::{KEEPS_ORDER, TrayAct};
+use crate::spec::names::{
     BUFFER, CANCELLED, DECLINED, INBOX, NEEDS_A_PERSON, ORDERS, PARCELS, PAYMENTS, PREVIOUS_STATE, PROGRESS,
     RESERVATIONS, TAKEN, VIEW,
 };

@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use hashbrown::HashSet;
 
 use super::role;
-use crate::event::{Effect, Entry, Event, Text};
-use crate::names::{LEDGER, PAYMENTS, SHIPMENTS, VIEW};
+use crate::journal::event::{Effect, Entry, Event, Text};
+use crate::spec::names::{LEDGER, PAYMENTS, SHIPMENTS, VIEW};
 use crate::spec::{HARDSHIPS_MAX, Hardship, HardshipKind};
 
 /// For how long a broker waits for an acknowledgement before it hands the message out again, in microseconds of run time.

@@ -5,13 +5,13 @@ use std::collections::BTreeSet;
 use super::returned::Waited;
 use super::{HEADER, Teller};
 use crate::checks::history::request_of;
-use crate::event::{Entry, Event, Text};
-use crate::knobs;
-use crate::names::COMMIT;
+use crate::journal::event::{Entry, Event, Text};
+use crate::journal::verdict::{Judgement, Ruling};
+use crate::spec::knobs;
+use crate::spec::names::COMMIT;
 use crate::spec::{Hardship, HardshipKind};
 use crate::story::seen::Seen;
 use crate::story::{Counted, Kind, Sentence, deed};
-use crate::verdict::{Judgement, Ruling};
 
 /// So many deliveries for each consumer are enough to keep all of them busy.
 const ENOUGH: u64 = 3;

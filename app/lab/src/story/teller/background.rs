@@ -9,13 +9,13 @@ use super::overdue::Overdue;
 use super::unkept::Unkept;
 use crate::checks::history::request_of;
 use crate::checks::{every_event_acted_upon, every_request_answered, no_double_effect, order_kept_per_key};
-use crate::event::{Effect, Entry, Event, Message, Text};
-use crate::knobs;
-use crate::names::{INBOX, OUTBOX, WAITS};
+use crate::journal::event::{Effect, Entry, Event, Message, Text};
+use crate::journal::verdict::Ruling;
+use crate::spec::knobs;
+use crate::spec::names::{INBOX, OUTBOX, WAITS};
 use crate::story::Sentence;
 use crate::story::claims::Claims;
 use crate::story::deed::{field, operation, step, stored, who};
-use crate::verdict::Ruling;
 
 /// The knobs by which the events of an order come to lie in two partitions, each with what it does.
 const APART_KNOBS: [(&str, &str); 2] = [

@@ -1,6 +1,6 @@
 //! Which outage of the database had a part in a breach.
 
-use crate::event::{Entry, Event, Port};
+use crate::journal::event::{Entry, Event, Port};
 
 /// What a move of a scheduled run takes, in microseconds of run time.
 const MOVE_US: u64 = 1_000;

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::tenures::Tenures;
 use crate::checks::mail::is_relay;
-use crate::event::{Entry, Event, LeaseReleased, Text};
+use crate::journal::event::{Entry, Event, LeaseReleased, Text};
 
 /// Follows what each actor has missed, and keeps it where the verdict cites what that actor did next.
 #[derive(Debug, Default)]

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use crate::event::{Entry, Event, Port, Text};
+use crate::journal::event::{Entry, Event, Port, Text};
 
 /// Follows outages of the broker and publications without a confirmation, until there is an example of each.
 #[derive(Debug, Default)]

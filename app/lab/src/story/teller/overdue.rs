@@ -4,7 +4,7 @@ use hashbrown::HashMap;
 
 use super::Teller;
 use crate::checks::no_double_charge;
-use crate::event::{Entry, Event, Text};
+use crate::journal::event::{Entry, Event, Text};
 use crate::story::deed::operation;
 
 /// Follows who has which message in hand. It holds a few numbers for each message of the run.

@@ -2,11 +2,11 @@
 
 use super::Teller;
 use super::aside::is_meanwhile;
-use crate::event::{Entry, Event, Rebalanced, Text};
-use crate::knobs::LEASE_MS;
+use crate::journal::event::{Entry, Event, Rebalanced, Text};
+use crate::journal::verdict::{Evidence, Judgement, Ruling};
 use crate::spec::Pace;
+use crate::spec::knobs::LEASE_MS;
 use crate::story::{Counted, Sentence, deed};
-use crate::verdict::{Evidence, Judgement, Ruling};
 
 /// A lease is not taken away when a link breaks, though the times of a scheduled run make it seem so.
 const AFTER_A_LEASE: &str =

@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 
 use hashbrown::{HashMap, HashSet};
 
-use crate::event::{Entry, Event, Text};
-use crate::hand::TrayAct;
+use crate::journal::event::{Entry, Event, Text};
+use crate::journal::hand::TrayAct;
 
 /// A standstill of somebody whom others waited for.
 #[derive(Debug)]

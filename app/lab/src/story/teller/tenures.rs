@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use crate::event::{Entry, Text};
+use crate::journal::event::{Entry, Text};
 use crate::story::leases::{name, until_us};
 
 /// Follows who believes to have which lease.

@@ -3,8 +3,8 @@
 
 use std::collections::BTreeMap;
 
-use crate::event::{Effect, Entry, Event, Text};
-use crate::names::{COMMIT, INBOX};
+use crate::journal::event::{Effect, Entry, Event, Text};
+use crate::spec::names::{COMMIT, INBOX};
 use crate::story::deed::{step, who};
 
 /// Follows open transactions until one is lost that has a cited call.

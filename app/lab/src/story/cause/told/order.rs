@@ -1,8 +1,8 @@
 //! Events of one order that were acted upon in another order than they happened in.
 
 use super::{Proof, event_of, is_in};
-use crate::event::{Entry, Event};
-use crate::names::{ORDERS, SHIPMENTS};
+use crate::journal::event::{Entry, Event};
+use crate::spec::names::{ORDERS, SHIPMENTS};
 use crate::story::again::{comings, first_of_all, then_again};
 use crate::story::deed::{self, detour, listed, who};
 

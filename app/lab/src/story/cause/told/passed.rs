@@ -2,8 +2,8 @@
 
 use super::{Proof, is_in};
 use crate::checks::mail::{Slot, is_relay};
-use crate::event::{Entry, Event};
-use crate::names::{OUTBOX, PLACE};
+use crate::journal::event::{Entry, Event};
+use crate::spec::names::{OUTBOX, PLACE};
 use crate::story::deed::{number, stored, who};
 
 /// That a relay had gone on to a higher number when a row was committed. Where a slot matters, something else is the reason.

@@ -1,8 +1,8 @@
 //! An event that the view lacks because it was put aside, and what had led to that.
 
 use super::Proof;
-use crate::event::{Entry, Event, TOO_EARLY, Tray};
-use crate::hand::TrayAct;
+use crate::journal::event::{Entry, Event, TOO_EARLY, Tray};
+use crate::journal::hand::TrayAct;
 
 /// Whether the broker hands a message out no more.
 pub(super) fn is_put_aside(entry: &Entry) -> bool {

@@ -1,7 +1,7 @@
 //! In which order events came into the view, where that is why it is wrong.
 
 use super::{Proof, delivery, goes_by_stamps, is_view, way};
-use crate::event::{Effect, Entry, Event};
+use crate::journal::event::{Effect, Entry, Event};
 use crate::story::deed::{gap, number, operation, stored, who};
 
 /// Whose event stood in the view already when somebody left it as it was. That is evidence only where nothing else is the reason.

@@ -1,0 +1,8 @@
+//! Defines what a run records and what the server sends to the browser.
+
+pub mod canon;
+pub mod event;
+pub mod hand;
+pub mod price;
+pub mod verdict;
+pub mod wire;

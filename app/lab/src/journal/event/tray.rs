@@ -1,0 +1,34 @@
+//! What the hand did to a message on its way to a consumer.
+
+use serde::{Deserialize, Serialize};
+
+use super::Text;
+use crate::journal::hand::TrayAct;
+
+/// A move on the tray. The lab's network did it, not the broker.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
+pub struct Tray {
+    /// What was done.
+    pub act: TrayAct,
+    /// The card: the message's id, and from its second card on a number.
+    pub card: Text,
+    /// The message's id.
+    pub message: Text,
+    /// The card before which it was put; behind all others without.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub before: Option<Text>,
+    /// When the broker hands a lost delivery out again, in run time in microseconds, if it does.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub again_at_us: Option<u64>,
+}
+
+impl Tray {
+    /// The message that another one was put in front of, which comes later for that. The name of a second card has a number
+    /// behind the message's id.
+    pub fn passed(&self) -> Option<&str> {
+        let card = self.before.as_deref().filter(|_| self.act == TrayAct::Put)?;
+        let second = card.rsplit_once('~').filter(|(_, number)| number.parse::<u64>().is_ok());
+        Some(second.map_or(card, |(message, _)| message))
+    }
+}

@@ -1,0 +1,52 @@
+//! An outage by hand as two choices of a recorded schedule: `network/cut:broker#1` and `network/lift:broker#1`.
+//!
+//! No spec knows of such an outage, and its time by the clock of a live run means nothing in a scheduled one. Its place among the
+//! moves does: the same steps fail again.
+
+use super::NETWORK;
+use crate::journal::event::Port;
+use crate::spec::schedule::Choice;
+
+const CUT: &str = "cut:";
+const LIFT: &str = "lift:";
+
+/// The beginning or the end of an outage in a list of choices.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum CutMove {
+    /// This is cut off.
+    Cut(Port),
+    /// It can be reached again.
+    Lift(Port),
+}
+
+impl CutMove {
+    /// The move that a choice stands for.
+    pub fn of(choice: &Choice) -> Option<Self> {
+        let port = |act: &str| {
+            let name = choice.label.strip_prefix(act).filter(|_| choice.actor == NETWORK)?;
+            Port::ALL.into_iter().find(|port| port.name() == name)
+        };
+        port(CUT).map(Self::Cut).or_else(|| port(LIFT).map(Self::Lift))
+    }
+
+    /// Whether a list has any.
+    pub fn is_in(list: &[Choice]) -> bool {
+        list.iter().any(|choice| Self::of(choice).is_some())
+    }
+
+    /// Whether a list ends with this cut off.
+    pub fn leaves_down(list: &[Choice], port: Port) -> bool {
+        let mut moves = list.iter().rev().filter_map(Self::of);
+        moves.find(|(Self::Cut(of) | Self::Lift(of))| *of == port) == Some(Self::Cut(port))
+    }
+
+    /// Adds its choice to a list.
+    pub fn add_to(self, list: &mut Vec<Choice>) {
+        let label = match self {
+            Self::Cut(port) => [CUT, port.name()].concat(),
+            Self::Lift(port) => [LIFT, port.name()].concat(),
+        };
+        let before = list.iter().rfind(|choice| choice.label == label).map_or(0, |choice| choice.occurrence);
+        list.push(Choice { actor: NETWORK.to_owned(), label, occurrence: before.saturating_add(1) });
+    }
+}

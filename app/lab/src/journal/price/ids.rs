@@ -1,0 +1,39 @@
+//! How many ids of handled messages a table remembers.
+
+use hashbrown::HashMap;
+
+use crate::journal::event::{Effect, Entry, Event, Pruned, Text};
+use crate::spec::names::INBOX;
+
+/// Counts what is committed.
+#[derive(Debug, Default)]
+pub(super) struct Ids {
+    kept: u64,
+    /// By actor: how many more there are when its open transaction commits.
+    open: HashMap<Text, i64>,
+}
+
+impl Ids {
+    /// Takes one entry into account, and answers with how many are remembered after it.
+    pub fn see(&mut self, entry: &Entry) -> u64 {
+        let Some(actor) = &entry.actor else { return self.kept };
+        let (more, committed) = match &entry.event {
+            Event::Stored { row, effect: Effect::Inserted, committed, .. } if row.table == INBOX => {
+                (1, *committed)
+            }
+            Event::Pruned(Pruned { rows, committed, .. }) => (-(rows.len() as i64), *committed),
+            Event::Committed => (self.open.remove(actor).unwrap_or_default(), true),
+            Event::RolledBack | Event::EngineRefused { .. } | Event::Crashed | Event::CutOff(_) => {
+                self.open.remove(actor);
+                return self.kept;
+            }
+            _ => return self.kept,
+        };
+        if committed {
+            self.kept = self.kept.saturating_add_signed(more);
+        } else {
+            *self.open.entry(actor.clone()).or_default() += more;
+        }
+        self.kept
+    }
+}

@@ -1,0 +1,45 @@
+//! What services made of their customers' requests. Their answers do not say: one that is lost may be of an order that was
+//! placed, and one that arrives may be that of an earlier request, given again.
+
+use hashbrown::HashSet;
+
+use crate::journal::event::{Effect, Entry, Event, Outcome, Text};
+use crate::spec::names::ORDERS;
+
+/// Counts by what was committed.
+#[derive(Debug, Default)]
+pub(super) struct Served {
+    /// Requests that placed or changed an order.
+    pub carried_out: u64,
+    /// Requests that were answered as done, and changed no order.
+    pub replayed: u64,
+    /// Services whose request has written an order, and those of them that have not committed it.
+    wrote: HashSet<Text>,
+    open: HashSet<Text>,
+}
+
+impl Served {
+    /// Takes one entry into account.
+    pub fn see(&mut self, entry: &Entry) {
+        let Some(actor) = &entry.actor else { return };
+        match &entry.event {
+            Event::OperationBegan { .. } => drop(self.wrote.remove(actor)),
+            Event::Stored { row, effect: Effect::Inserted | Effect::Updated, committed, .. }
+                if row.table == ORDERS =>
+            {
+                self.wrote.insert(actor.clone());
+                if *committed {
+                    self.carried_out += 1;
+                } else {
+                    self.open.insert(actor.clone());
+                }
+            }
+            Event::Committed => self.carried_out += u64::from(self.open.remove(actor)),
+            Event::RolledBack | Event::Crashed | Event::CutOff(_) => drop(self.open.remove(actor)),
+            Event::OperationEnded { outcome: Outcome::Done } => {
+                self.replayed += u64::from(!self.wrote.contains(actor));
+            }
+            _ => {}
+        }
+    }
+}

@@ -1,0 +1,54 @@
+//! Operations that a dead process left, and that somebody took up again and brought to their end.
+
+use hashbrown::HashSet;
+
+use crate::journal::event::{Entry, Event, Text, Value};
+use crate::spec::names::{CANCELLED, CONFIRMED, NEEDS_A_PERSON, ORDERS};
+
+/// Operations of which nobody knows yet what becomes of them.
+#[derive(Debug, Default)]
+pub(super) struct TakenUp {
+    left: HashSet<Text>,
+}
+
+impl TakenUp {
+    /// Its process is gone, and nobody was told anything.
+    pub fn leave(&mut self, operation: &Text) {
+        self.left.insert(operation.clone());
+    }
+
+    /// Whether one of them was done, where this entry brings it to its end.
+    pub fn see(&mut self, entry: &Entry) -> Option<bool> {
+        let Event::Stored { row, now, .. } = &entry.event else { return None };
+        if row.table != ORDERS {
+            return None;
+        }
+        let Some(Value::Text(status)) = now.get("status") else { return None };
+        let is_over = [CONFIRMED, CANCELLED, NEEDS_A_PERSON].contains(&status.as_str());
+        (is_over && self.left.remove(&row.key)).then_some(status == CONFIRMED)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::{Value, json};
+
+    use super::*;
+
+    fn stored(status: &str) -> Entry {
+        let row = json!({ "table": ORDERS, "key": "order-1" });
+        let event: Value = json!({ "type": "stored", "row": row, "effect": "updated", "now": { "status": status }, "committed": true });
+        serde_json::from_value(json!({ "seq": 1, "at_us": 0, "wall_us": 0, "event": event }))
+            .expect("an entry")
+    }
+
+    #[test]
+    fn an_order_that_a_dead_process_left_counts_once_when_it_is_brought_to_its_end() {
+        let mut taken_up = TakenUp::default();
+        assert_eq!(taken_up.see(&stored(CONFIRMED)), None, "nobody had left it");
+        taken_up.leave(&"order-1".into());
+        assert_eq!(taken_up.see(&stored("placed")), None);
+        assert_eq!(taken_up.see(&stored(CANCELLED)), Some(false));
+        assert_eq!(taken_up.see(&stored(CONFIRMED)), None);
+    }
+}

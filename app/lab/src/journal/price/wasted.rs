@@ -1,0 +1,129 @@
+//! Statements whose work was thrown away: what a strategy pays for trying again.
+
+use hashbrown::HashMap;
+
+use crate::journal::event::{Effect, Entry, Event, Text};
+
+/// By actor: what it has sent in the attempt that it is at.
+#[derive(Debug, Default)]
+pub(super) struct Wasted(HashMap<Text, Attempt>);
+
+/// An attempt as far as it can still be thrown away.
+#[derive(Debug, Default)]
+struct Attempt {
+    operation: Option<Text>,
+    number: Option<u64>,
+    statements: u64,
+    /// Whether a rollback throws something away: a write, or what a conflict or a refusal has spoilt already.
+    is_at_stake: bool,
+    /// Whether it is a transaction that was begun for no operation, and has not ended.
+    is_open: bool,
+}
+
+impl Wasted {
+    /// Takes one entry into account, and tells how many statements it has made worthless.
+    pub fn see(&mut self, entry: &Entry) -> u64 {
+        let Some(actor) = &entry.actor else { return 0 };
+        let attempt = self.0.entry(actor.clone()).or_default();
+        let begins = matches!(entry.event, Event::TransactionBegan { .. });
+        // A relay's transaction is begun before it knows its rows, and may be about many.
+        if !attempt.is_open {
+            // Whoever looks for work has no operation yet, and loses nothing.
+            if entry.operation.is_none() && !begins {
+                return 0;
+            }
+            if (&attempt.operation, attempt.number) != (&entry.operation, entry.attempt) {
+                let (operation, number) = (entry.operation.clone(), entry.attempt);
+                *attempt = Attempt { operation, number, ..Attempt::default() };
+            }
+        }
+        let ends = matches!(
+            entry.event,
+            Event::Committed
+                | Event::RolledBack
+                | Event::Crashed
+                | Event::CutOff(_)
+                | Event::EngineRefused { .. }
+        );
+        attempt.is_open = begins && entry.operation.is_none() || attempt.is_open && !ends;
+        attempt.statements += entry.sql.len() as u64;
+        let is_thrown_away = match &entry.event {
+            Event::Conflict { .. } | Event::Fenced { .. } | Event::EngineRefused { .. } => true,
+            Event::Crashed | Event::CutOff(_) => true,
+            Event::RolledBack => attempt.is_at_stake,
+            Event::Committed
+            | Event::Wrote { committed: true, .. }
+            | Event::Stored { committed: true, .. } => false,
+            event => {
+                let has_written = match event {
+                    Event::Wrote { .. } | Event::Marked(_) => true,
+                    Event::Stored { effect, .. } => *effect != Effect::Unchanged,
+                    _ => false,
+                };
+                attempt.is_at_stake |= has_written;
+                return 0;
+            }
+        };
+        // The rollback that follows belongs to what was spoilt.
+        attempt.is_at_stake = is_thrown_away && entry.event != Event::RolledBack;
+        let statements = std::mem::take(&mut attempt.statements);
+        if is_thrown_away { statements } else { 0 }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::{Value, json};
+
+    use super::*;
+
+    /// An entry of a buyer's first operation, with so many statements.
+    fn sent(attempt: u64, statements: usize, event: &Value) -> Entry {
+        let sql = vec![json!({ "text": "select 1" }); statements];
+        let entry = json!({
+            "seq": 1, "at_us": 0, "wall_us": 0, "actor": "buyer-1", "operation": "buyer-1.1", "attempt": attempt,
+            "event": event, "sql": sql,
+        });
+        serde_json::from_value(entry).unwrap()
+    }
+
+    #[test]
+    fn a_relay_that_dies_in_its_transaction_has_wasted_all_of_it() {
+        let steps = [
+            (None, json!({ "type": "transaction-began", "mode": "read committed" })),
+            (None, json!({ "type": "claimed", "rows": [], "leased": false })),
+            (Some("order-1.placed"), json!({ "type": "marked", "state": "sent", "rows": [] })),
+        ];
+        let mut wasted = Wasted::default();
+        for (operation, event) in steps {
+            assert_eq!(wasted.see(&Entry { operation: operation.map(Text::from), ..sent(1, 1, &event) }), 0);
+        }
+        assert_eq!(wasted.see(&Entry { operation: None, ..sent(1, 0, &json!({ "type": "crashed" })) }), 3);
+    }
+
+    #[test]
+    fn what_an_attempt_sent_before_its_conflict_refusal_or_crash_is_wasted_and_an_answer_is_not() {
+        let row = json!({ "table": "stock", "key": "a" });
+        let counter = json!({ "amount": 1, "version": 1, "last_op": "setup" });
+        let read = json!({ "type": "read", "row": row, "found": counter, "locking": false });
+        let wrote = |committed: bool| json!({ "type": "wrote", "row": row, "overwrote": "setup", "now": counter, "basis": "statement", "committed": committed });
+        let [began, rolled_back, crashed] =
+            ["transaction-began", "rolled-back", "crashed"].map(|kind| json!({ "type": kind, "mode": "" }));
+        let conflict =
+            json!({ "type": "conflict", "row": row, "expected": 1, "found": 2, "found_op": "buyer-2.1" });
+        let refused = json!({ "type": "engine-refused", "refusal": "serialization", "code": "40001" });
+        let wasted = |events: &[(u64, usize, &Value)]| {
+            let mut wasted = Wasted::default();
+            events.iter().map(|(attempt, sql, event)| wasted.see(&sent(*attempt, *sql, event))).sum::<u64>()
+        };
+        // The second attempt succeeds.
+        assert_eq!(wasted(&[(1, 1, &read), (1, 2, &conflict), (2, 1, &read), (2, 1, &wrote(true))]), 3);
+        // The rollback belongs to what was refused.
+        assert_eq!(wasted(&[(1, 1, &began), (1, 1, &read), (1, 1, &refused), (1, 1, &rolled_back)]), 4);
+        assert_eq!(wasted(&[(1, 1, &began), (1, 1, &wrote(false)), (1, 0, &crashed)]), 2);
+        assert_eq!(wasted(&[(1, 1, &wrote(true)), (1, 1, &read), (1, 0, &crashed)]), 1);
+        // Written and taken back, and read and told that too little is left.
+        assert_eq!(wasted(&[(1, 1, &began), (1, 1, &wrote(false)), (1, 1, &rolled_back)]), 3);
+        assert_eq!(wasted(&[(1, 1, &began), (1, 1, &read), (1, 1, &rolled_back)]), 0);
+    }
+}

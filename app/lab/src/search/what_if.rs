@@ -1,0 +1,154 @@
+//! What if? The same run once more, with trouble at one of its entries.
+
+use std::collections::BTreeMap;
+
+use crate::journal::event::{Entry, Event, Message};
+use crate::spec::knobs;
+use crate::spec::names::PUBLISHER;
+use crate::spec::schedule::{self, CHOICES_IN_ADDRESS_MAX, Choice, Schedule};
+use crate::spec::{EVENT, Hardship, HardshipKind, Selector, Spec};
+
+/// The database whose clients are elsewhere.
+const POSTGRES: &str = "postgres";
+/// For how long a machine is gone, in milliseconds of run time.
+const GONE_MS: u64 = 3_000;
+/// Who calls the services of a checkout, and the steps in which they do their part.
+const COORDINATOR: &str = "coordinator";
+const SERVED: [&str; 3] = ["reserve", "pay", "ship"];
+
+/// Whether this is a step of a checkout's coordinator whose answer cannot be lost.
+pub fn is_always_answered(actor: &str, step: &str) -> bool {
+    actor.starts_with(COORDINATOR) && !SERVED.contains(&step)
+}
+
+/// The hardships that may strike where this entry was written: at the step of its actor, or to the message that it delivered.
+/// `strikes` are the kinds that the run's scenario knows, each with an example.
+pub fn hardships_at(entry: &Entry, spec: &Spec, strikes: &BTreeMap<String, String>) -> Vec<Hardship> {
+    let Some(step) = step_of(entry) else { return Vec::new() };
+    let message = match &entry.event {
+        // The name of a message does not say on which of two ways it is struck.
+        Event::Delivered { message, .. } if spec.knob(knobs::SECOND_HOP) == 0 => Some(name_of(message)),
+        _ => None,
+    };
+    let struck = Hardship::KINDS.into_iter().filter_map(|name| {
+        let (kind, example) = (HardshipKind::named(name)?, strikes.get(name)?);
+        let at = if kind.strikes_message() { message.clone()? } else { step.clone() };
+        let means_something =
+            kind.strikes_message() || strikes_step(kind, (&step.step, &entry.event), spec, example);
+        means_something.then_some(Hardship { kind, at, for_ms: None })
+    });
+    // Only a database that is reached over a network does not notice at once whose machine is gone.
+    let gone = |hardship: Hardship| {
+        let may_be_gone = hardship.kind == HardshipKind::Crash && spec.engine.store == POSTGRES;
+        let gone = may_be_gone.then(|| Hardship { for_ms: Some(GONE_MS), ..hardship.clone() });
+        std::iter::once(hardship).chain(gone)
+    };
+    struck.flat_map(gone).filter(|hardship| !spec.hardships.contains(hardship)).collect()
+}
+
+/// Whether a hardship that is set for this entry would strike at an earlier one: one that names a message at its first delivery,
+/// a crash or a standstill before the step began to wait.
+pub fn strikes_earlier(kind: HardshipKind, entry: &Entry, entries: &[Entry]) -> bool {
+    let mut earlier = entries.iter().take_while(|other| other.seq < entry.seq);
+    earlier.any(|other| match (&other.event, &entry.event) {
+        (Event::Delivered { message: first, .. }, Event::Delivered { message, .. }) => {
+            kind.strikes_message() && first.id == message.id
+        }
+        (Event::Blocked { .. } | Event::Queued { .. }, _) => {
+            matches!(kind, HardshipKind::Crash | HardshipKind::Pause)
+                && (&other.actor, &other.step) == (&entry.actor, &entry.step)
+        }
+        _ => false,
+    })
+}
+
+/// Whether a crash of this actor may move its other trouble: steps are counted, and whoever starts again takes some of them twice.
+pub fn may_shift(spec: &Spec, actor: &str) -> bool {
+    let is_other = |other: &Hardship| other.at.actor == actor && other.kind != HardshipKind::Crash;
+    actor != PUBLISHER && spec.hardships.iter().any(is_other)
+}
+
+/// The spec with the crashes that these entries tell: in a live run a hand makes them, and the spec knows nothing of it.
+pub fn with_crashes<'a>(spec: &Spec, entries: impl Iterator<Item = &'a Entry>) -> Spec {
+    let mut spec = spec.clone();
+    for at in entries.filter(|entry| matches!(entry.event, Event::Crashed)).filter_map(step_of) {
+        spec.add_hardship(Hardship { kind: HardshipKind::Crash, at, for_ms: None });
+    }
+    spec
+}
+
+/// The spec of a live run with its crashes at these moves. The clock kills no relay any more: in a scheduled run it would do so
+/// at other steps.
+pub fn with_live_crashes(spec: &Spec, entries: &[Entry], moves: &[Choice]) -> Spec {
+    if spec.is_scheduled() || moves.is_empty() {
+        return spec.clone();
+    }
+    let crashes = entries.iter().filter(|entry| matches!(entry.event, Event::Crashed));
+    let mut spec =
+        with_crashes(spec, crashes.filter(|entry| entry.choice().is_some_and(|at| moves.contains(&at))));
+    spec.workload.entry(knobs::RELAY_KILLED_MS.to_owned()).and_modify(|every_ms| *every_ms = 0);
+    spec
+}
+
+/// The run once more with this hardship. Up to there it goes as before: by its seed, or by the moves that it made; `None` for
+/// moves that an address cannot hold.
+pub fn with(spec: &Spec, hardship: Hardship, moves: Vec<Choice>) -> Option<Spec> {
+    let mut spec = spec.clone();
+    // While somebody is gone or stands still the others move: what they did in the same time before is no list to go by.
+    let lasts = hardship.kind == HardshipKind::Pause
+        || hardship.kind == HardshipKind::Crash && hardship.for_ms.is_some();
+    let fits = (1..=CHOICES_IN_ADDRESS_MAX).contains(&moves.len());
+    match spec.schedule {
+        Schedule::Live | Schedule::ByHand { .. } if !fits => return None,
+        Schedule::Live | Schedule::ByHand { .. } => spec.schedule = Schedule::Recorded { choices: moves },
+        // The seed would miss it among those who can move as soon as it comes to its step, and choose otherwise from there on.
+        Schedule::Seeded if lasts && fits => spec.schedule = Schedule::Recorded { choices: moves },
+        _ => {}
+    }
+    if let (Schedule::Recorded { choices }, true) = (&mut spec.schedule, lasts) {
+        let struck = choices.iter().position(|choice| Selector::from(choice.clone()) == hardship.at);
+        choices.truncate(struck.unwrap_or(choices.len()));
+    }
+    // The publisher takes the step again, with the same message: trouble that was set for that message follows it.
+    if matches!(hardship.kind, HardshipKind::Crash | HardshipKind::LostConfirm)
+        && hardship.at.actor == PUBLISHER
+    {
+        let Selector { actor, step, nth } = &hardship.at;
+        // A step whose confirmation is lost was taken, with all its trouble.
+        let first = nth + u64::from(hardship.kind == HardshipKind::LostConfirm);
+        for Hardship { at, .. } in &mut spec.hardships {
+            at.nth += u64::from(at.actor == *actor && at.step == *step && at.nth >= first);
+        }
+    }
+    spec.hardships.push(hardship);
+    Some(spec)
+}
+
+fn step_of(entry: &Entry) -> Option<Selector> {
+    // What a hand did to a message is no step.
+    entry.choice().filter(|choice| schedule::is_step(&choice.label)).map(Selector::from)
+}
+
+fn name_of(message: &Message) -> Selector {
+    Selector { actor: message.key.to_string(), step: EVENT.into(), nth: message.version }
+}
+
+/// Whether a hardship that strikes steps means something at one in which this happened.
+fn strikes_step(kind: HardshipKind, (step, event): (&str, &Event), spec: &Spec, example: &str) -> bool {
+    match kind {
+        HardshipKind::Pause => true,
+        // The step was not taken.
+        _ if matches!(event, Event::Crashed) => false,
+        HardshipKind::Crash => true,
+        HardshipKind::LateAnswer => matches!(event, Event::Called { .. }),
+        // The answer to a commit is lost with the connection, and SQLite has none.
+        HardshipKind::LostAnswer if matches!(event, Event::Committed) => {
+            spec.engine.store == POSTGRES && example.contains("/commit#")
+        }
+        // The services of a checkout are tables: a call is a write to one of them.
+        HardshipKind::LostAnswer if example.starts_with(COORDINATOR) => SERVED.contains(&step),
+        HardshipKind::LostAnswer => matches!(event, Event::Called { .. }),
+        HardshipKind::LostConfirm | HardshipKind::Poison => matches!(event, Event::Published { .. }),
+        _ => false,
+    }
+}

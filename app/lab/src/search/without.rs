@@ -1,0 +1,59 @@
+//! What a trouble has changed: a run, and the same one without it.
+
+use crate::journal::verdict::Verdict;
+use crate::journal::wire::RunSummary;
+use crate::spec::catalog::Catalog;
+use crate::spec::{Hardship, Spec};
+use crate::story::Step;
+
+/// The latest of these runs that was asked for with one hardship less and with all else the same, and how the verdicts differ.
+/// `others` are runs that were asked for before, the latest first.
+pub fn beside(run: &RunSummary, verdict: &Verdict, others: &[RunSummary], catalog: &Catalog) -> Option<Step> {
+    // The moves of a hand are in no spec: they may be what differs.
+    if run.spec.schedule.is_by_hand() {
+        return None;
+    }
+    // What was cut off has neither held nor broken.
+    let is_decided = |verdict: &&Verdict| verdict.undecided().is_empty();
+    let (other, before, hardship) = others.iter().filter(|_| is_decided(&verdict)).find_map(|other| {
+        let before = other.verdict.as_ref().filter(is_decided)?;
+        Some((other, before, one_more(&run.spec, &other.spec)?))
+    })?;
+    let title = format!("The same run without \u{201c}{} {}\u{201d}", hardship.name(), hardship.place());
+    Some(Step {
+        title,
+        text: changed(before, verdict, catalog),
+        address: format!("/runs/{}", other.id),
+        spec: None,
+    })
+}
+
+/// The hardship that one spec has and the other lacks, if that is all in which they differ but their pace.
+fn one_more<'a>(spec: &'a Spec, other: &Spec) -> Option<&'a Hardship> {
+    let is_all = |hardship: &&Hardship| {
+        let mut without = Spec { pace: other.pace, ..spec.clone() };
+        let place = without.hardships.iter().position(|one| one == *hardship);
+        place.map(|place| without.hardships.remove(place));
+        without == *other
+    };
+    spec.hardships.iter().rev().find(is_all)
+}
+
+fn changed(before: &Verdict, now: &Verdict, catalog: &Catalog) -> String {
+    let title = |name: &String| catalog.invariant(name).map_or(name.clone(), |card| card.title.clone());
+    let broken = |verdict: &Verdict| verdict.broken().into_iter().map(|(name, _)| name).collect::<Vec<_>>();
+    let (before, now) = (broken(before), broken(now));
+    let named = |names: &[String], others: &[String], is_in: bool| {
+        let titles = names.iter().filter(|name| others.contains(name) == is_in).map(title);
+        titles.map(|title| format!("\u{201c}{title}\u{201d}")).collect::<Vec<_>>().join(" and ")
+    };
+    let (new, gone, both) =
+        (named(&now, &before, false), named(&before, &now, false), named(&now, &before, true));
+    let told = [(new, "held there"), (gone, "broke there, and not here"), (both, "broke there, too")];
+    let told: Vec<String> = told
+        .into_iter()
+        .filter(|(titles, _)| !titles.is_empty())
+        .map(|(titles, what)| format!("{titles} {what}."))
+        .collect();
+    if told.is_empty() { "Everything held there, too.".to_owned() } else { told.join(" ") }
+}

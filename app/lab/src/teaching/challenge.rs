@@ -1,0 +1,294 @@
+//! Challenges: a situation, something to break in it or to keep whole, and what the reader may change for it.
+//!
+//! Whether one is solved is told by the run's verdict, and for a strategy that is to keep something whole by the promise
+//! table beside it: one that held in this run and breaks in another order of the same steps was lucky.
+
+use std::collections::BTreeSet;
+
+use serde::{Deserialize, Serialize};
+
+use crate::journal::event::{Entry, Event};
+use crate::journal::verdict::{Ruling, Verdict};
+use crate::spec::Spec;
+use crate::spec::catalog::{Catalog, Promise, PromiseValue};
+use crate::spec::knobs::OUTSIDER;
+use crate::spec::query;
+
+/// A situation with a goal.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
+pub struct Challenge {
+    /// The name in an address.
+    pub name: String,
+    /// The title.
+    pub title: String,
+    /// What there is to know before one begins, in a few sentences.
+    pub setting: String,
+    /// What helps whoever is stuck.
+    pub hint: String,
+    /// The invariant that it is about.
+    pub invariant: String,
+    /// What is to become of it.
+    pub goal: Goal,
+    /// What the reader may change.
+    pub means: Means,
+    /// The most crashes or standstills, where those are the means.
+    pub most: u64,
+    /// What the workbench begins with.
+    pub spec: Spec,
+}
+
+/// What is to become of the invariant.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
+#[serde(rename_all = "kebab-case")]
+pub enum Goal {
+    /// It is to be broken.
+    Break,
+    /// It is to hold, and every other invariant beside it.
+    Keep,
+}
+
+/// What the reader may change. The order of the steps, the pace and the seed are always free.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
+#[serde(rename_all = "kebab-case")]
+pub enum Means {
+    /// Nothing but the order.
+    Order,
+    /// Where somebody crashes.
+    Crash,
+    /// Where somebody stands still.
+    Pause,
+    /// The strategy, and how it tries again.
+    Strategy,
+    /// The choices of which the strategy is made, one for each stage, and how it tries again.
+    Stages,
+}
+
+/// What a run says about a challenge.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Outcome {
+    /// The goal is reached.
+    Solved,
+    /// Something was changed that is given: the fields, as an address names them.
+    Changed(Vec<String>),
+    /// There were more crashes or standstills than allowed.
+    TooMany,
+    /// To be broken, and it holds.
+    Held,
+    /// To be kept, and it is broken: this invariant, which need not be the challenge's own.
+    Broke(String),
+    /// The journal does not say enough.
+    Undecided,
+    /// It takes a crash or a standstill, and none came: nobody took that step, or none was asked for.
+    NotStruck,
+    /// To be kept, and it held; under these premises the strategy breaks it.
+    Lucky(String),
+}
+
+/// The kinds of hardship that leave an entry of their own where they strike.
+const STRIKING: [&str; 2] = ["crash", "pause"];
+
+/// Whether anybody crashed or stood still.
+pub fn struck(entries: &[Entry]) -> bool {
+    entries.iter().any(|entry| matches!(entry.event, Event::Crashed | Event::Paused { .. }))
+}
+
+impl Means {
+    /// The name, as in JSON.
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::Order => "order",
+            Self::Crash => "crash",
+            Self::Pause => "pause",
+            Self::Strategy => "strategy",
+            Self::Stages => "stages",
+        }
+    }
+
+    /// The kind of hardship that is free.
+    pub fn hardship(self) -> Option<&'static str> {
+        match self {
+            Self::Crash => Some("crash"),
+            Self::Pause => Some("pause"),
+            Self::Order | Self::Strategy | Self::Stages => None,
+        }
+    }
+}
+
+impl Challenge {
+    /// What a run of this spec with this verdict says; `struck` as [`struck`] tells of its entries.
+    pub fn outcome(&self, spec: &Spec, verdict: &Verdict, struck: bool, catalog: &Catalog) -> Outcome {
+        let changed = self.changed(spec, catalog);
+        if !changed.is_empty() {
+            return Outcome::Changed(changed);
+        }
+        if let Some(kind) = self.means.hardship()
+            && spec.hardships.iter().filter(|hardship| hardship.name() == kind).count() as u64 > self.most
+        {
+            return Outcome::TooMany;
+        }
+        let outcome = match self.goal {
+            Goal::Break => self.broken(verdict),
+            Goal::Keep => self.kept(spec, verdict, catalog),
+        };
+        let is_in_vain = !struck && spec.hardships.iter().any(|hardship| STRIKING.contains(&hardship.name()));
+        match outcome {
+            Outcome::Held | Outcome::Solved if is_in_vain => Outcome::NotStruck,
+            Outcome::Solved if !struck && self.means.hardship().is_some() => Outcome::NotStruck,
+            outcome => outcome,
+        }
+    }
+
+    fn broken(&self, verdict: &Verdict) -> Outcome {
+        match verdict.on(&self.invariant).map(|judgement| judgement.ruling) {
+            Some(Ruling::Broken) => Outcome::Solved,
+            Some(Ruling::Holds) => Outcome::Held,
+            Some(Ruling::Undecided) | None => Outcome::Undecided,
+        }
+    }
+
+    fn kept(&self, spec: &Spec, verdict: &Verdict, catalog: &Catalog) -> Outcome {
+        let mut own_first = verdict.on(&self.invariant).into_iter().chain(&verdict.judgements);
+        if let Some(broken) = own_first.find(|judgement| judgement.ruling == Ruling::Broken) {
+            return Outcome::Broke(broken.invariant.clone());
+        }
+        if !verdict.holds() {
+            return Outcome::Undecided;
+        }
+        self.luck(spec, catalog).map_or(Outcome::Solved, Outcome::Lucky)
+    }
+
+    /// The fields of the address in which a run differs from what is given.
+    fn changed(&self, spec: &Spec, catalog: &Catalog) -> Vec<String> {
+        let (given, run) =
+            (query::pairs(&self.spec, catalog), query::pairs(&self.with_free_parts(spec, catalog), catalog));
+        let differs = |pair: &&(String, String)| !(given.contains(pair) && run.contains(pair));
+        let changed: BTreeSet<&String> =
+            given.iter().chain(&run).filter(differs).map(|(key, _)| key).collect();
+        changed.into_iter().cloned().collect()
+    }
+
+    /// The run's spec, with what the reader may change put back to what is given.
+    fn with_free_parts(&self, spec: &Spec, catalog: &Catalog) -> Spec {
+        let given = self.spec.clone();
+        let mut run = Spec { schedule: given.schedule, pace: given.pace, seed: given.seed, ..spec.clone() };
+        if let Some(kind) = self.means.hardship() {
+            run.hardships.retain(|hardship| hardship.name() != kind);
+        }
+        let card = catalog.strategy(&given.scenario, &given.strategy);
+        let free: Vec<&String> = match (self.means, card) {
+            // What the given strategy does not use belongs to the one that was chosen.
+            (Means::Strategy, Some(card)) => card.unused.iter().collect(),
+            (Means::Stages, Some(card)) => card.promises.iter().flat_map(|cell| cell.knobs.keys()).collect(),
+            _ => return run,
+        };
+        for knob in free {
+            run.workload.insert(knob.clone(), self.spec.knob(knob));
+        }
+        if self.means == Means::Strategy {
+            // A strategy that the given database lacks brings its own.
+            let chosen = catalog.strategy(&spec.scenario, &spec.strategy);
+            if chosen.is_some_and(|card| card.is_missing_on(&given.engine.store)) {
+                run.engine.store = given.engine.store;
+            }
+            run.strategy = given.strategy;
+        }
+        Spec { retry: given.retry, ..run }
+    }
+
+    /// Under which premises the run's strategy breaks something in this very situation, on this database or on another one.
+    /// A mistake that many make counts in other situations too, but where nothing goes wrong not in those that need trouble.
+    /// So does a weak choice for a stage, unless it takes somebody who takes no part.
+    fn luck(&self, spec: &Spec, catalog: &Catalog) -> Option<String> {
+        let is_mistake = catalog.strategy(&spec.scenario, &spec.strategy)?.mistake;
+        let breaches = Breach::all(spec, catalog);
+        let is_it = |breach: &&Breach| breach.has_same_settings && !breach.needs_other_trouble;
+        let is_near = |breach: &&Breach| {
+            let is_weak_stage =
+                self.means == Means::Stages && !breach.cell.knobs.is_empty() && !breach.needs_outsider;
+            is_weak_stage || is_mistake && !(spec.hardships.is_empty() && breach.needs_other_trouble)
+        };
+        let here = breaches.iter().filter(is_it).find(|breach| breach.cell.engine == spec.engine.store);
+        let own = || breaches.iter().filter(is_near).find(|breach| breach.cell.invariant == self.invariant);
+        let found = here
+            .or_else(|| breaches.iter().find(is_it))
+            .or_else(own)
+            .or_else(|| breaches.iter().find(is_near))?;
+        let premises = found.premises(spec, &breaches, catalog);
+        // Among the promises of five stages, the premises alone do not say which one is meant.
+        let named = catalog.invariant(&found.cell.invariant).filter(|_| self.means == Means::Stages);
+        Some(
+            named.map_or_else(
+                || premises.clone(),
+                |card| format!("\u{201c}{}\u{201d}; {premises}", card.title),
+            ),
+        )
+    }
+
+    /// By which other trouble the strategy that solved it is known to break, where the settings are these or the database is
+    /// another one.
+    pub fn caveat(&self, spec: &Spec, catalog: &Catalog) -> Option<String> {
+        let breaches = if self.goal == Goal::Keep { Breach::all(spec, catalog) } else { Vec::new() };
+        let by_choice =
+            |breach: &&Breach| !breach.cell.knobs.is_empty() && !breach.is_known_here(spec, &breaches);
+        let found = breaches
+            .iter()
+            .find(|breach| breach.has_same_settings)
+            .or_else(|| breaches.iter().find(by_choice));
+        found.map(|breach| breach.premises(spec, &breaches, catalog))
+    }
+}
+
+/// A run of the promise table in which the strategy of a spec breaks something, on whichever database.
+struct Breach<'a> {
+    cell: &'a Promise,
+    /// Whether it takes no other settings than the spec has.
+    has_same_settings: bool,
+    /// Whether it takes a kind of hardship that the spec lacks, or somebody who takes no part.
+    needs_other_trouble: bool,
+    /// Whether it takes the latter.
+    needs_outsider: bool,
+}
+
+impl<'a> Breach<'a> {
+    fn all(spec: &Spec, catalog: &'a Catalog) -> Vec<Self> {
+        let scenario = catalog.scenario(&spec.lab, &spec.scenario);
+        let Some((scenario, card)) = scenario.zip(catalog.strategy(&spec.scenario, &spec.strategy)) else {
+            return Vec::new();
+        };
+        // Which of the choices that make up a strategy matter, the cell says itself.
+        let is_choice = |knob: &str| card.promises.iter().any(|cell| cell.knobs.contains_key(knob));
+        let has_kind = |kind| spec.hardships.iter().any(|hardship| hardship.name() == kind);
+        let breach = |cell: &'a Promise| {
+            let is_about = cell.value == PromiseValue::Breaks
+                && cell.scenario == spec.scenario
+                && cell.knobs.iter().all(|(knob, value)| spec.knob(knob) == *value);
+            let witness = cell.witness.as_ref().filter(|_| is_about)?;
+            let has_same_settings = scenario.knobs.iter().all(|knob| {
+                [knob.default, spec.knob(&knob.name)].contains(&witness.knob(&knob.name))
+                    || is_choice(&knob.name)
+            });
+            let needs_outsider = witness.knob(OUTSIDER) > spec.knob(OUTSIDER);
+            let needs_other_trouble =
+                needs_outsider || !witness.hardships.iter().all(|hardship| has_kind(hardship.name()));
+            Some(Self { cell, has_same_settings, needs_other_trouble, needs_outsider })
+        };
+        card.promises.iter().filter_map(breach).collect()
+    }
+
+    /// Whether the same happens on the spec's own database.
+    fn is_known_here(&self, spec: &Spec, all: &[Self]) -> bool {
+        all.iter()
+            .any(|other| other.cell.engine == spec.engine.store && other.cell.premises == self.cell.premises)
+    }
+
+    /// What it takes, with the database if that has to be another one.
+    fn premises(&self, spec: &Spec, all: &[Self], catalog: &Catalog) -> String {
+        let Promise { engine, premises, .. } = self.cell;
+        let other =
+            catalog.engines.iter().find(|card| card.name == *engine && !self.is_known_here(spec, all));
+        other.map_or_else(|| premises.clone(), |other| format!("on {}: {premises}", other.title))
+    }
+}

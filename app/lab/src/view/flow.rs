@@ -1,0 +1,303 @@
+//! What became of one order, payment or purchase, as a tree: whose hands it went through, and who had it from whom.
+//!
+//! Lanes show when things happened, and tangle where one thing is tried, sent and handed out several times. Here each of those
+//! times is a branch of its own, so that a duplicate is a fork and a loss a branch that ends early.
+
+mod hop;
+#[cfg(test)]
+mod tests;
+
+use crate::checks::mail::is_relay;
+use crate::journal::event::{Effect, Entry, Event, Record, Redriven, Tray, Value};
+use crate::journal::hand::TrayAct;
+use crate::spec::names::{COMMIT, OUTBOX, SAGAS, WAITS};
+
+/// A flow holds no more deeds; a message that fails again and again would have thousands.
+pub const DEEDS_MAX: usize = 150;
+
+/// The step in which a relay looks for rows.
+const CLAIM: &str = "claim#";
+/// The one in which a consumer asks for a message.
+const RECEIVE: &str = "receive#";
+/// Who takes up the sagas of others.
+const SUPERVISOR: &str = "supervisor";
+
+/// The way of one subject through a run.
+#[derive(Debug, Default)]
+pub struct Flow<'a> {
+    /// In the order in which they began, so that each comes after its parent.
+    pub hops: Vec<Hop<'a>>,
+    /// Whether there was more than [`DEEDS_MAX`].
+    pub is_cut: bool,
+    /// Who has a transaction open.
+    in_transaction: Vec<Option<&'a str>>,
+}
+
+/// What one actor did with the subject in one go: for one request, one row of the outbox or one delivery.
+#[derive(Debug)]
+pub struct Hop<'a> {
+    /// The place of the hop that it has the subject from, and by which way.
+    pub from: Option<(usize, Way)>,
+    /// The operation or the event that it is about.
+    pub about: &'a str,
+    /// The entry with which it began.
+    pub first: &'a Entry,
+    /// What was done, in order; at least the first entry. What others did to it on its way is among that.
+    pub deeds: Vec<Deed<'a>>,
+    /// Whether its row is among those that its relay found last.
+    is_claimed: bool,
+}
+
+/// How a subject gets from one actor to the next.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Way {
+    /// As a request to a service.
+    Request,
+    /// As a row of the outbox.
+    Outbox,
+    /// As a message.
+    Broker,
+    /// As a dead letter.
+    DeadLetters,
+    /// As a saga that was left open in its log.
+    Log,
+}
+
+/// An entry in a hop.
+#[derive(Debug)]
+pub struct Deed<'a> {
+    /// The entry.
+    pub entry: &'a Entry,
+    /// What became of what it wrote; nothing if it wrote nothing.
+    pub fate: Option<Fate>,
+}
+
+/// What became of a write.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Fate {
+    /// Its transaction has not ended.
+    Open,
+    /// It was committed.
+    Committed,
+    /// Its transaction ended without a commit.
+    RolledBack,
+    /// The commit was sent and never answered.
+    Unknown,
+}
+
+/// What an entry is about, whichever try or event of that it belongs to: `order-1` for `order-1~2.placed`.
+pub fn subject(entry: &Entry) -> Option<&str> {
+    operation(entry).map(subject_of)
+}
+
+fn subject_of(operation: &str) -> &str {
+    let of_event = operation.rsplit_once('.').filter(|(_, event)| event.starts_with(char::is_alphabetic));
+    of_event.map_or(operation, |(order, _)| order).split('~').next().unwrap_or_default()
+}
+
+fn operation(entry: &Entry) -> Option<&str> {
+    match &entry.event {
+        Event::Tray(Tray { message, .. }) | Event::Redriven(Redriven { message, .. }) => Some(message),
+        _ => entry.operation.as_deref(),
+    }
+}
+
+impl<'a> Flow<'a> {
+    /// The flow of a subject after these entries, which are a journal's first ones.
+    pub fn of(of: &str, entries: &'a [Entry]) -> Self {
+        let mut flow = Self::default();
+        for entry in entries.iter().filter(|entry| entry.actor.is_some()) {
+            flow.follow_actor(entry);
+            match &entry.event {
+                Event::Claimed { rows, .. } if is_relay(entry) || rows.iter().any(is_saga) => {
+                    // The log shows everybody's sagas, and each takes up its own.
+                    let is_own = |found: &&Record| {
+                        subject_of(&found.row.key) == of
+                            && (!is_saga(found) || Some(found.text("coordinator")) == entry.actor.as_deref())
+                    };
+                    rows.iter().filter(is_own).for_each(|found| flow.see(entry, Some(&found.row.key)));
+                }
+                // Whoever looks for rows is still named after the one before.
+                _ if is_step(entry, CLAIM) => flow.see(entry, None),
+                _ => flow.see(entry, operation(entry).filter(|operation| subject_of(operation) == of)),
+            }
+        }
+        flow
+    }
+
+    /// All deeds, hop after hop.
+    pub fn deeds(&self) -> impl Iterator<Item = &Deed<'a>> {
+        self.hops.iter().flat_map(|hop| &hop.deeds)
+    }
+
+    /// Keeps what an actor has in hand, whichever subject that is of.
+    fn follow_actor(&mut self, entry: &'a Entry) {
+        let actor = entry.actor.as_deref();
+        match entry.event {
+            Event::TransactionBegan { .. } => self.in_transaction.push(actor),
+            Event::Claimed { .. } | Event::NothingThere => {
+                let own = self.hops.iter_mut().filter(|hop| hop.first.actor == entry.actor);
+                own.for_each(|hop| hop.is_claimed = false);
+            }
+            _ if end_of(entry).is_some() => self.in_transaction.retain(|open| *open != actor),
+            _ => {}
+        }
+    }
+
+    /// Takes an entry into account, which is `about` one of the subject's operations or events, or about none.
+    fn see(&mut self, entry: &'a Entry, about: Option<&'a str>) {
+        self.is_cut |= about.is_some() && self.deeds().count() >= DEEDS_MAX;
+        // That its asker hears nothing is all that an operation says after its actor died.
+        let is_epitaph = matches!(entry.event, Event::OperationEnded { .. })
+            && self.hops.iter().rfind(|hop| hop.first.actor == entry.actor).is_some_and(Hop::has_died);
+        // What has been written is followed to its end, even where nothing more is taken in.
+        let own = about.filter(|_| !self.is_cut && !is_epitaph).and_then(|about| self.place_of(entry, about));
+        let end = end_of(entry);
+        if own.is_none() && end.is_none() && !matches!(entry.event, Event::Marked(_)) {
+            return;
+        }
+        let fate = fate_of(&entry.event, self.in_transaction.contains(&entry.actor.as_deref()));
+        // One commit, one crash or one statement may be about many subjects, and names one at most.
+        for (place, hop) in self.hops.iter_mut().enumerate() {
+            let is_its = hop.first.actor == entry.actor;
+            let is_struck = is_its && (end.is_some_and(|fate| hop.settle(fate)) || hop.is_struck_by(entry));
+            if own == Some(place) || is_struck {
+                hop.deeds.push(Deed { entry, fate });
+            }
+        }
+    }
+
+    /// The hop that an entry of the subject belongs to, a new one if need be; none if it says nothing new.
+    fn place_of(&mut self, entry: &'a Entry, about: &'a str) -> Option<usize> {
+        let place =
+            self.met_on_its_way(entry, about).or_else(|| self.going_on(entry, about)).unwrap_or_else(|| {
+                let from = self.source_of(entry, about);
+                self.hops.push(Hop { from, about, first: entry, deeds: Vec::new(), is_claimed: false });
+                self.hops.len() - 1
+            });
+        let (hop, is_claim) = (&mut self.hops[place], |event: &Event| matches!(event, Event::Claimed { .. }));
+        hop.is_claimed |= is_claim(&entry.event);
+        // A relay that gets nowhere finds the same row with each look.
+        Some(place).filter(|_| !(is_claim(&entry.event) && !hop.is_delivery() && hop.has(is_claim)))
+    }
+
+    /// Who holds a message back or mends a row hands nothing on: that is told with whoever sends it.
+    fn met_on_its_way(&self, entry: &Entry, about: &str) -> Option<usize> {
+        match &entry.event {
+            Event::Tray(moved) if moved.act != TrayAct::Drop => self.latest(about, &is_publication),
+            Event::Stored { row, effect: Effect::Updated, now, .. } if row.table == OUTBOX => {
+                let is_mended = matches!(now.get("state"), Some(Value::Text(state)) if state == WAITS);
+                self.hops.iter().rposition(|hop| is_mended && hop.about == about)
+            }
+            _ => None,
+        }
+    }
+
+    fn going_on(&self, entry: &Entry, about: &str) -> Option<usize> {
+        let begins =
+            matches!(entry.event, Event::Called { to: Some(_), .. } | Event::Tray(_) | Event::Redriven(_));
+        // Who asks for a message is handed one, or hears what became of one that somebody had before.
+        if begins || matches!(entry.event, Event::Delivered { .. }) || is_step(entry, RECEIVE) {
+            return None;
+        }
+        let own = || self.hops.iter().enumerate().rev().filter(|(_, hop)| hop.first.actor == entry.actor);
+        let (latest, in_hand) = own().next()?;
+        let (place, hop) = if in_hand.is_delivery() {
+            // Of several that were taken at once it is the one that the entry names. What a consumer takes from its buffer it
+            // does for the message in hand.
+            own().find(|(_, hop)| hop.about == about && hop.is_unanswered()).unwrap_or((latest, in_hand))
+        } else {
+            own().find(|(_, hop)| hop.about == about)?
+        };
+        let sets_out = is_publication(&entry.event) || matches!(entry.event, Event::Claimed { .. });
+        // A service that publishes twice does so for one request.
+        let is_anew = sets_out && hop.has(is_publication) && !matches!(hop.from, Some((_, Way::Request)));
+        (!hop.has_died() && !is_anew).then_some(place)
+    }
+
+    /// From whom the actor of a new hop has the subject.
+    fn source_of(&self, entry: &Entry, about: &str) -> Option<(usize, Way)> {
+        let by = |way| move |place| (place, way);
+        let is_cause = |hop: &Hop| hop.deeds.iter().any(|deed| entry.causes.contains(&deed.entry.seq));
+        let publication = || self.latest(about, &is_publication);
+        match &entry.event {
+            Event::Delivered { partition, offset, .. } => {
+                let is_its = |event: &Event| laid_at(event) == Some((*partition, *offset));
+                self.latest(about, &is_its).or_else(publication).map(by(Way::Broker))
+            }
+            Event::OperationBegan { .. } => self.hops.iter().rposition(is_cause).map(by(Way::Request)),
+            Event::Redriven(_) => {
+                self.latest(about, &|event| matches!(event, Event::DeadLettered(_))).map(by(Way::DeadLetters))
+            }
+            Event::Tray(_) | Event::DeadLettered(_) | Event::Stuck(_) => publication().map(by(Way::Broker)),
+            event
+                if matches!(event, Event::Claimed { .. }) && !is_relay(entry)
+                    || entry.actor.as_deref() == Some(SUPERVISOR) =>
+            {
+                let logs = |event: &Event| matches!(event, Event::Stored { row, .. } if row.table == SAGAS);
+                self.latest(about, &logs).map(by(Way::Log))
+            }
+            _ => {
+                let puts_it = |event: &Event| matches!(event, Event::Stored { row, effect: Effect::Inserted, .. } if row.table == OUTBOX && row.key == about);
+                let row = self.hops.iter().rposition(|hop| hop.has(puts_it)).map(by(Way::Outbox));
+                let before =
+                    self.hops.iter().rfind(|hop| hop.first.actor == entry.actor && hop.about == about);
+                before.map_or(row, |before| before.from)
+            }
+        }
+    }
+
+    /// The latest hop in which such a thing was done with an operation or an event.
+    fn latest(&self, about: &str, is_it: &dyn Fn(&Event) -> bool) -> Option<usize> {
+        let is_about = |hop: &Hop, event: &Event| match event {
+            // A service sends the event of its operation.
+            Event::Published { message, .. } => message.id == about,
+            _ => hop.about == about,
+        };
+        self.hops.iter().rposition(|hop| hop.has(|event| is_about(hop, event) && is_it(event)))
+    }
+}
+
+fn is_saga(found: &Record) -> bool {
+    found.row.table == SAGAS
+}
+
+fn is_publication(event: &Event) -> bool {
+    laid_at(event).is_some() || matches!(event, Event::KnownAlready { .. })
+}
+
+/// The partition and the offset at which something laid a message.
+fn laid_at(event: &Event) -> Option<(u64, u64)> {
+    match event {
+        Event::Published { partition, offset, .. } | Event::Redriven(Redriven { partition, offset, .. }) => {
+            Some((*partition, *offset))
+        }
+        _ => None,
+    }
+}
+
+fn is_step(entry: &Entry, label: &str) -> bool {
+    entry.step.as_deref().is_some_and(|step| step.starts_with(label))
+}
+
+fn fate_of(event: &Event, is_in_transaction: bool) -> Option<Fate> {
+    let is_committed = match event {
+        Event::Stored { effect: Effect::Unchanged, .. } => return None,
+        Event::Stored { committed, .. } | Event::Wrote { committed, .. } => *committed,
+        Event::Marked(_) => !is_in_transaction,
+        _ => return None,
+    };
+    Some(if is_committed { Fate::Committed } else { Fate::Open })
+}
+
+/// What an entry makes of its actor's open writes, if it ends a transaction.
+fn end_of(entry: &Entry) -> Option<Fate> {
+    match entry.event {
+        Event::Committed => Some(Fate::Committed),
+        Event::CutOff(_) if is_step(entry, COMMIT) => Some(Fate::Unknown),
+        Event::RolledBack | Event::EngineRefused { .. } | Event::Crashed | Event::CutOff(_) => {
+            Some(Fate::RolledBack)
+        }
+        _ => None,
+    }
+}

@@ -1,0 +1,368 @@
+//! The fold: entries in, picture out. Server and browser fold with the same code, so both show the same.
+//!
+//! The picture is made of lanes (one for each actor, one for each row), spans on them (operations, transactions,
+//! waits), marks (one for each entry that is worth a shape) and arcs (a conflict to the write that beat it).
+
+mod calls;
+mod checkouts;
+mod doubts;
+mod lanes;
+mod leases;
+mod levels;
+mod locks;
+mod messages;
+mod outages;
+mod outbox;
+mod picture;
+mod places;
+mod records;
+mod seen;
+mod shapes;
+mod tally;
+mod waits;
+
+use std::collections::{BTreeMap, HashMap, HashSet, VecDeque};
+
+use crate::journal::event::{Basis, Counter, Entry, Event, Load, RowRef, Text};
+use crate::spec::knobs::ACKNOWLEDGED;
+use crate::spec::names::DEAD_LETTERS;
+use crate::spec::names::VIEW;
+pub use calls::PROVIDER;
+pub use leases::Leases;
+pub use messages::{RETRY_TOPIC, SECOND_TOPIC, partition_name, retry_partition};
+pub use outages::{Moment, Outage};
+pub use outbox::{Outbox, OutboxRow, Standing};
+pub use picture::{Arc, Lane, LaneKind, Level, Mark, MarkKind, Span, SpanKind};
+pub use places::{Doing, Lying};
+use seen::Seen;
+use shapes::{lasting, shape};
+pub use waits::{Awaited, Wait, Waits};
+
+/// The folded state of a run up to some entry.
+#[derive(Debug, Clone, Default, PartialEq)]
+pub struct Stage {
+    /// Lanes from top to bottom: actors in order, then rows.
+    pub lanes: Vec<Lane>,
+    /// Marks in entry order.
+    pub marks: Vec<Mark>,
+    /// Arcs in entry order.
+    pub arcs: Vec<Arc>,
+    /// Messages on their way: from the mark of a publication to that of a delivery.
+    pub flights: Vec<Arc>,
+    /// The rows as the engine last returned them.
+    pub rows: BTreeMap<String, Counter>,
+    /// The outbox, row by row.
+    pub outbox: Outbox,
+    /// The lock service.
+    pub leases: Leases,
+    /// Who waits for whom.
+    pub waits: Waits,
+    /// Whether anybody has waited for somebody.
+    pub has_waits: bool,
+    /// What could not be reached when, in the order in which it began.
+    pub outages: Vec<Outage>,
+    /// When a hand set which load.
+    pub loads: Vec<(Moment, Load)>,
+    /// Units on record as sold, by committed writes.
+    pub writes: u64,
+    /// By key: how many are on record as sold in the end.
+    pub sold: BTreeMap<Text, i64>,
+    /// By key, where each event adds a step: how many the view counts in the end.
+    pub steps: BTreeMap<Text, i64>,
+    /// How many steps each order has.
+    pub steps_told: i64,
+    /// Whether the verdict is known.
+    pub is_over: bool,
+    /// Run time of the latest entry.
+    pub end_us: u64,
+    /// The last entry that was folded.
+    pub seq: u64,
+    /// The first entry after everybody's work: from there on the lab looks what is left, and judges.
+    pub closing: Option<u64>,
+    /// By kind: how many marks.
+    tally: [u64; MarkKind::COUNT],
+    lane_places: HashMap<String, usize>,
+    /// The mark of the latest write for an operation on a row.
+    writes_by_operation: HashMap<(Text, RowRef), usize>,
+    /// What may or may not have been committed.
+    doubts: doubts::Doubts,
+    /// The standstills of the whole run, where that is known: each with its lane.
+    stalls: Vec<(usize, Span)>,
+    /// Whether consumers acknowledge before they handle.
+    acks_first: bool,
+    /// What everybody has read.
+    seen: Seen,
+    /// By lane: the spans whose end is not known yet, so that a long run's are not all searched for each entry.
+    unfinished: HashMap<usize, Vec<usize>>,
+    /// By actor's lane: what its open transaction wrote.
+    uncommitted: HashMap<usize, Vec<levels::Write>>,
+    /// By actor's lane: the lanes of rows on which something lasts until its transaction ends, once for each such thing.
+    in_transaction: HashMap<usize, Vec<usize>>,
+    /// Whether the run is about charges.
+    has_charges: bool,
+    /// Whether events are about more than one order.
+    has_several_orders: bool,
+    /// Whether each event adds to the view, and does not replace it.
+    has_deltas: bool,
+    /// Whether the database has no lock but that of all of it.
+    has_one_lock: bool,
+    /// By actor's lane: what its open transaction will change when it commits.
+    waiting: HashMap<usize, Vec<(usize, levels::Change)>>,
+    /// By versioned row's lane: which version its latest write replaced.
+    replaced: HashMap<usize, i64>,
+    /// The mark of each message's publication.
+    publications: HashMap<Text, usize>,
+    /// By partition and offset: the mark of what laid a message there.
+    laid: HashMap<(u64, u64), usize>,
+    /// The partition's lane in which each message was put last.
+    queues: HashMap<Text, usize>,
+    /// By actor's lane: the copy that it was handed last, as partition's lane and offset.
+    in_hand: HashMap<usize, (usize, u64)>,
+    /// The copies that left their partition.
+    gone: HashSet<(usize, u64)>,
+    /// The partition of what is tried again beside the others, where a topic has partitions.
+    retry: Option<u64>,
+    /// By partition's lane: what lies there.
+    lying: HashMap<usize, VecDeque<Lying>>,
+    /// By actor's lane: the lane of whoever it called last, and by what the service knows that call again.
+    called: HashMap<usize, (usize, Option<Text>)>,
+    /// Calls that the provider knows again, and for which it is known to have charged.
+    charged: HashSet<Text>,
+    /// Rows of the outbox that nobody has done with.
+    outboxed: HashSet<Text>,
+    /// By relay's lane: the rows among them whose events it has published since it looked for work.
+    sent: HashMap<usize, Vec<Text>>,
+}
+
+impl Stage {
+    /// The picture of a whole journal.
+    pub fn of<'a>(entries: impl IntoIterator<Item = &'a Entry>) -> Self {
+        let mut stage = Self::default();
+        entries.into_iter().for_each(|entry| stage.see(entry));
+        stage
+    }
+
+    /// The mark of an entry, if it has one.
+    pub fn mark_of(&self, seq: u64) -> Option<&Mark> {
+        let place = self.marks.binary_search_by_key(&seq, |mark| mark.seq).ok()?;
+        self.marks.get(place)
+    }
+
+    /// Takes one entry into the picture.
+    pub fn see(&mut self, entry: &Entry) {
+        self.seq = entry.seq;
+        self.end_us = self.end_us.max(entry.at_us);
+        self.see_outbox(entry);
+        outages::see(&mut self.outages, entry);
+        if let Event::LoadSet(load) = &entry.event {
+            self.loads.push(((entry.seq, entry.at_us), load.clone()));
+        }
+        self.is_over |= matches!(entry.event, Event::Verdict(_));
+        if let Event::FinalRead { sales, records, .. } = &entry.event {
+            self.settle_doubts(entry, records);
+            self.closing.get_or_insert(entry.seq);
+            for sale in sales {
+                let sold = self.sold.entry(sale.key.clone()).or_default();
+                *sold = sold.saturating_add(sale.quantity);
+            }
+            for record in records.iter().filter(|record| self.has_deltas && record.row.table == VIEW) {
+                *self.steps.entry(record.row.key.clone()).or_default() = record.number("steps");
+            }
+        }
+        match &entry.event {
+            Event::Header(header) => {
+                self.retry = messages::retry_partition(&header.spec);
+                self.has_several_orders = header.spec.knob("orders") > 1;
+                self.has_charges = header.spec.scenario == calls::SCENARIO;
+                self.acks_first = header.spec.knob(ACKNOWLEDGED) == 1;
+                self.has_deltas = header.spec.knob("deltas") == 1;
+                self.steps_told = i64::try_from(header.spec.knob("steps")).unwrap_or_default();
+                self.has_one_lock = header.spec.engine.store == locks::SQLITE;
+                self.leases.service.clone_from(&header.spec.engine.locks);
+                header.actors.iter().for_each(|actor| self.add_lane(actor, LaneKind::Actor))
+            }
+            Event::Setup { rows } | Event::FinalRead { rows, .. } => {
+                for row in rows {
+                    let name = row.row.to_string();
+                    self.add_lane(&name, LaneKind::Row);
+                    if let Some(lane) = self.lane(&name) {
+                        self.level(lane, entry, row.counter.amount);
+                    }
+                    self.rows.insert(name, row.counter.clone());
+                }
+            }
+            Event::ServiceRead { records, .. } => self.see_service(entry, records.len()),
+            Event::Verdict(_) => self.see_no_charge(),
+            Event::Tray(moved) => self.see_tray(entry, moved),
+            _ => self.see_actor(entry),
+        }
+        self.see_lock(entry);
+    }
+
+    /// The latest of what goes on in a lane and is of these sorts.
+    fn ongoing(&self, lane: usize, wanted: &[SpanKind]) -> Option<&Span> {
+        let mut spans = self.unfinished.get(&lane)?.iter().rev().map(|&place| &self.lanes[lane].spans[place]);
+        spans.find(|span| wanted.contains(&span.kind))
+    }
+
+    fn see_actor(&mut self, entry: &Entry) {
+        let own = entry.actor.as_deref().and_then(|actor| self.lane(actor));
+        // What the hand redrives comes out of the dead letters, not from any actor.
+        let letters = || matches!(entry.event, Event::Redriven(_)).then(|| self.lane(DEAD_LETTERS)).flatten();
+        let Some(lane) = own.or_else(letters) else {
+            return;
+        };
+        self.see_wait(entry.actor.as_deref().unwrap_or_default(), entry);
+        self.see_lease(lane, entry);
+        self.spans(lane, entry);
+        self.lanes[lane].last_seq = entry.seq;
+        self.see_doubts(lane, entry);
+        self.end_transaction(lane, entry);
+        self.end_writes(lane, entry);
+        self.seen.note(lane, entry);
+        self.see_marked(lane, entry);
+        let is_message = self.see_message(lane, entry);
+        self.see_lying(lane, entry);
+        if is_message || self.see_call(lane, entry) {
+            return;
+        }
+        let Some((kind, label, row)) = shape(entry) else {
+            return;
+        };
+        if let (Event::Wrote { overwrote, .. }, Some(row)) = (&entry.event, &row)
+            && overwrote.is_empty()
+        {
+            self.add_lane(row, LaneKind::Row);
+        }
+        let row_lane = row.as_deref().and_then(|row| self.lane(row));
+        self.levels(lane, row_lane, entry);
+        self.touch(lane, row_lane);
+        let attempt = entry.attempt.unwrap_or(1);
+        let place = self.marks.len();
+        // Whoever waited for a dead process hears nothing, and that does not bring it back.
+        if (self.lanes[lane].last_kind, kind) != (Some(MarkKind::Crash), MarkKind::Unknown) {
+            self.lanes[lane].last_kind = Some(kind);
+        }
+        self.has_waits |= kind == MarkKind::Wait;
+        self.add_mark(Mark {
+            seq: entry.seq,
+            lane,
+            row_lane,
+            at_us: entry.at_us,
+            kind,
+            label: label.into(),
+            attempt,
+        });
+        self.arcs(place, entry);
+    }
+
+    fn spans(&mut self, lane: usize, entry: &Entry) {
+        // Whoever was queued and is blocked now has one wait after the other.
+        self.close(lane, SpanKind::Wait, entry);
+        // A wait before the next attempt knows its end in run time from the start, but not in entries.
+        if let Some(span) = self.take_unfinished(lane, |span| span.kind == SpanKind::Pause) {
+            span.to_seq = Some(entry.seq);
+        }
+        match &entry.event {
+            Event::Committed | Event::RolledBack => drop(self.close(lane, SpanKind::Transaction, entry)),
+            // A refused commit has ended the transaction all the same, and no rollback follows.
+            Event::EngineRefused { .. } if locks::is_commit(entry) => {
+                self.close(lane, SpanKind::Transaction, entry);
+            }
+            Event::Crashed | Event::CutOff(_) => {
+                self.close(lane, SpanKind::Transaction, entry);
+                // Who takes several messages at once works on all of them.
+                while self.close(lane, SpanKind::Operation, entry) {}
+            }
+            Event::Acked { .. } | Event::AckLost { .. } | Event::Nacked { .. } | Event::DeadLettered(_) => {
+                self.close(lane, SpanKind::Operation, entry);
+            }
+            Event::OperationEnded { .. } => drop(self.close(lane, SpanKind::Operation, entry)),
+            // A consumer whose call is not answered lets the message go, and the broker hands it out again.
+            Event::NoAnswer(_) if self.in_hand.contains_key(&lane) => {
+                self.close(lane, SpanKind::Operation, entry);
+            }
+            _ => self.open(lane, entry),
+        }
+    }
+
+    fn open(&mut self, lane: usize, entry: &Entry) {
+        let Some((kind, label)) = lasting(entry) else { return };
+        let mut span = Span::at(entry, kind, label.into());
+        match &entry.event {
+            // A thought is told when it is over: it lasted from where the lane stood before.
+            Event::Thought { .. } | Event::Paused { .. } => {
+                span.from_us = entry.began_us.unwrap_or(entry.at_us);
+                span.to_us = Some(entry.at_us);
+                (span.from_seq, span.to_seq) = (self.lanes[lane].last_seq, Some(entry.seq));
+            }
+            // In a live run a wait is seen only when it has lasted for a while.
+            Event::Blocked { .. } if entry.began_us.is_some_and(|began_us| began_us < entry.at_us) => {
+                (span.from_us, span.from_seq) =
+                    (entry.began_us.unwrap_or_default(), self.lanes[lane].last_seq);
+            }
+            Event::RetryPlanned { wait_us, .. } => span.to_us = Some(entry.at_us.saturating_add(*wait_us)),
+            _ => {}
+        }
+        self.begin(lane, span);
+    }
+
+    fn begin(&mut self, lane: usize, span: Span) {
+        let spans = &mut self.lanes[lane].spans;
+        if span.to_seq.is_none() {
+            self.unfinished.entry(lane).or_default().push(spans.len());
+        }
+        spans.push(span);
+    }
+
+    /// Ends the span of this sort that began last; false when there was none.
+    fn close(&mut self, lane: usize, kind: SpanKind, entry: &Entry) -> bool {
+        let Some(span) = self.take_unfinished(lane, |span| span.kind == kind) else { return false };
+        (span.to_us, span.to_seq) = (Some(entry.at_us), Some(entry.seq));
+        true
+    }
+
+    /// The span of this sort that began last and whose end was not known; it is known now.
+    fn take_unfinished(&mut self, lane: usize, is_it: impl Fn(&Span) -> bool) -> Option<&mut Span> {
+        let (places, spans) = (self.unfinished.get_mut(&lane)?, &mut self.lanes[lane].spans);
+        let found = places.iter().rposition(|&place| is_it(&spans[place]))?;
+        spans.get_mut(places.remove(found))
+    }
+
+    fn arcs(&mut self, place: usize, entry: &Entry) {
+        match &entry.event {
+            Event::Wrote { row, overwrote, now, basis, .. } => {
+                self.writes += 1;
+                self.rows.insert(row.to_string(), now.clone());
+                // The write points at the one it replaced only when it had not seen it: that is the lost update.
+                // What the database computes itself replaces nothing.
+                if *basis == Basis::EarlierRead && self.replaced_unseen(place, entry, overwrote, row) {
+                    self.replaces(place, overwrote, row);
+                }
+                if let Some(operation) = &entry.operation {
+                    self.writes_by_operation.insert((operation.clone(), row.clone()), place);
+                }
+            }
+            Event::Conflict { row, found_op, .. } => self.point(place, found_op, row),
+            _ => {}
+        }
+    }
+
+    fn replaced_unseen(&self, place: usize, entry: &Entry, overwrote: &str, row: &RowRef) -> bool {
+        let Some(&read) = entry.causes.first() else {
+            return false;
+        };
+        let Some(&victim) = self.writes_by_operation.get(&(overwrote.into(), row.clone())) else {
+            return false;
+        };
+        let lane = self.marks[place].lane;
+        self.seen.stamp(lane, row, read).is_some_and(|stamp| stamp != overwrote)
+            && self.marks[victim].lane != lane
+    }
+
+    fn point(&mut self, from: usize, operation: &str, row: &RowRef) {
+        if let Some(&to) = self.writes_by_operation.get(&(operation.into(), row.clone())) {
+            self.arcs.push(Arc { from, to });
+        }
+    }
+}

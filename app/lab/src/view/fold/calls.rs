@@ -1,0 +1,103 @@
+//! Calls, memories and pruning in the picture: the provider's lane counts the charges that it is known to hold.
+
+use super::levels::Change;
+use super::{MarkKind, Stage};
+use crate::journal::event::{Entry, Event, NoAnswer, Pruned, Text};
+use crate::spec::names::{LEDGER, PAYMENTS};
+
+/// The lane of the payment provider.
+pub const PROVIDER: &str = "provider";
+/// The scenario that is about charges.
+pub(super) const SCENARIO: &str = "payments";
+/// What a service answers when it has made something new.
+const CREATED: u16 = 201;
+/// The method that says what is to be there.
+const PUT: &str = "PUT";
+/// From this status on it has refused.
+const REFUSED_FROM: u16 = 400;
+
+impl Stage {
+    /// Draws what concerns calls and memories; false for every other event.
+    pub(super) fn see_call(&mut self, lane: usize, entry: &Entry) -> bool {
+        match &entry.event {
+            Event::Called { request, to } => {
+                let to = self.lane_of(to.as_deref().unwrap_or(PROVIDER));
+                // Whoever puts the same thing twice has it once, as with a key.
+                let put = (request.method == PUT).then(|| Text::from(request.path.as_str()));
+                self.called.insert(lane, (to, request.key.clone().or(put)));
+                // Two calls that are alike but for their keys are two things to whoever is called.
+                let key = request.key.as_ref().map(|key| format!(", key {key}")).unwrap_or_default();
+                self.mark(lane, Some(to), entry, MarkKind::Call, &format!("{}{key}", request.method));
+            }
+            Event::CallAnswered { status, replayed, .. } => {
+                let (called, key) = self.called_last(lane);
+                // An answer that is given again tells of a charge of which nobody had heard.
+                let is_news = key.is_none_or(|key| self.charged.insert(key)) || !replayed;
+                if *status == CREATED && is_news {
+                    self.see_charge(called, entry);
+                }
+                let kind = if *status >= REFUSED_FROM { MarkKind::Refused } else { MarkKind::Answer };
+                let label = if *replayed { format!("{status} again") } else { status.to_string() };
+                self.mark(lane, Some(called), entry, kind, &label);
+            }
+            Event::NoAnswer(NoAnswer { answered, .. }) => {
+                // What was charged is charged, whoever learns of it. The services of a checkout are asked without a call.
+                if let Some((called, key)) = self.called.get(&lane).cloned()
+                    && *answered
+                    && key.is_none_or(|key| self.charged.insert(key))
+                {
+                    self.see_charge(called, entry);
+                }
+                self.mark(lane, None, entry, MarkKind::Lost, "no answer");
+            }
+            Event::Recalled { known, .. } => {
+                let label = if *known { "known" } else { "not known" };
+                self.mark(lane, None, entry, MarkKind::Read, label);
+            }
+            Event::Memorised { .. } => {
+                self.mark(lane, None, entry, MarkKind::Note, "keeps in mind");
+            }
+            Event::Pruned(Pruned { table, rows, committed }) => {
+                let table = self.lane_of(table);
+                let change = Change::Add(-i64::try_from(rows.len()).unwrap_or_default());
+                if *committed {
+                    self.change(table, entry, change);
+                } else {
+                    self.waiting.entry(lane).or_default().push((table, change));
+                }
+                match rows.len() {
+                    0 => self.mark(lane, None, entry, MarkKind::Idle, "nothing to forget"),
+                    gone => self.mark(lane, Some(table), entry, MarkKind::Write, &format!("forgets {gone}")),
+                };
+            }
+            _ => return false,
+        }
+        true
+    }
+
+    /// The lane of whoever an actor called last, and by what the service knows that call again.
+    fn called_last(&mut self, lane: usize) -> (usize, Option<Text>) {
+        let called = self.called.get(&lane).cloned();
+        called.unwrap_or_else(|| (self.lane_of(PROVIDER), None))
+    }
+
+    /// One charge more, if it is the provider who was called.
+    fn see_charge(&mut self, called: usize, entry: &Entry) {
+        if self.lanes[called].name == PROVIDER {
+            self.change(called, entry, Change::Add(1));
+        }
+    }
+
+    /// Where nobody has charged anything, the empty ledger is what there is to see.
+    pub(super) fn see_no_charge(&mut self) {
+        if self.has_charges && [PROVIDER, PAYMENTS].iter().all(|other| self.lane(other).is_none()) {
+            self.lane_of(LEDGER);
+        }
+    }
+
+    /// In the end the provider says how many charges there are, whoever learnt of them.
+    pub(super) fn see_service(&mut self, entry: &Entry, charges: usize) {
+        let provider = self.lane_of(PROVIDER);
+        self.change(provider, entry, Change::Set(i64::try_from(charges).unwrap_or(i64::MAX)));
+    }
+}

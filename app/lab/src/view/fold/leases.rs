@@ -1,0 +1,261 @@
+//! How leases and fences look: who holds a lease is a span, whatever the fence refuses a mark.
+
+use std::collections::BTreeMap;
+
+use super::{MarkKind, Span, SpanKind, Stage};
+use crate::journal::event::{Entry, Event, FenceRaised, LeaseReleased, Text};
+
+/// How a statement sets a row's fence beside its other columns.
+const RAISES_FENCE: &str = ", fence = ";
+
+/// The lock service of a run: what it knows, and what its clients believe.
+#[derive(Debug, Clone, Default, PartialEq)]
+pub struct Leases {
+    /// Which lock service it is, by its name in a spec.
+    pub service: String,
+    /// Whether anybody asks it, now or later in the run.
+    pub is_used: bool,
+    /// By lease: the lane of its holder, and the run time at which it runs out.
+    pub(super) ends: BTreeMap<Text, (usize, u64)>,
+    /// By actor's lane: the token of the lease that it was granted and has not given back.
+    believed: BTreeMap<usize, u64>,
+    /// The entries in which it answered, in order; no more than there are marks.
+    answers: Vec<u64>,
+    /// The entries that raised a fence, in order, each with its token; no more than there are marks.
+    fences: Vec<(u64, i64)>,
+    /// By row: how high its fence stands.
+    heights: BTreeMap<Text, i64>,
+    /// By lease: the token that was granted last, and the run time at which it runs out.
+    latest: BTreeMap<Text, (i64, u64)>,
+    /// The entries in which a lease was given back after its time, and taken all the same; in order.
+    overdue: Vec<u64>,
+    /// The last entries of the leases that were not given back: they ran out, or were taken away; in order.
+    lost: Vec<u64>,
+    /// The fences that open transactions have raised: the actor's lane, the entry, the row and how high it stood before.
+    uncommitted: Vec<(usize, u64, Text, i64)>,
+}
+
+impl Leases {
+    /// Whether an entry tells of an answer of the lock service.
+    pub fn answered(&self, seq: u64) -> bool {
+        self.answers.binary_search(&seq).is_ok()
+    }
+
+    /// The token to which an entry has raised a fence, if it did that.
+    pub fn fence(&self, seq: u64) -> Option<i64> {
+        self.fences.binary_search_by_key(&seq, |(seq, _)| *seq).ok().map(|place| self.fences[place].1)
+    }
+
+    /// Whether any fence has been raised.
+    pub fn has_fences(&self) -> bool {
+        !self.fences.is_empty()
+    }
+
+    /// Whether an entry gives back a lease that had run out, and that nobody else had taken.
+    pub fn was_overdue(&self, seq: u64) -> bool {
+        self.overdue.binary_search(&seq).is_ok()
+    }
+
+    /// The lanes of those who have a lease, as far as the lock service knows.
+    pub fn holders(&self) -> impl Iterator<Item = usize> {
+        self.ends.iter().map(|(_, (lane, _))| *lane)
+    }
+
+    /// The token that the actor of a lane goes by: nobody tells it when its lease is gone.
+    pub fn believed(&self, actor: usize) -> Option<u64> {
+        self.believed.get(&actor).copied()
+    }
+
+    /// Whether more than one thing has been leased: each has tokens of its own.
+    pub fn are_several(&self) -> bool {
+        self.latest.iter().nth(1).is_some()
+    }
+
+    /// Whether a lease ended without being given back.
+    fn was_lost(&self, lease: &Span) -> bool {
+        lease.to_seq.is_some_and(|last| self.lost.binary_search(&last).is_ok())
+    }
+
+    /// Whether a lease ran out at a time that is known, somewhere between its last entry and the next one.
+    pub fn ran_out(&self, lease: &Span) -> bool {
+        self.have_ends() && self.was_lost(lease)
+    }
+
+    /// Whether a grant says when it ends. Otherwise it lasts while a session lives, and nobody is told when that dies.
+    fn have_ends(&self) -> bool {
+        self.latest.iter().any(|(_, (_, until_us))| *until_us != u64::MAX)
+    }
+
+    /// The transaction of an actor is over: fences that it raised stay, or never were.
+    pub(super) fn end_transaction(&mut self, lane: usize, is_kept: bool) {
+        while let Some(place) = self.uncommitted.iter().rposition(|(of, ..)| *of == lane) {
+            let (_, raised, row, before) = self.uncommitted.remove(place);
+            if !is_kept {
+                self.fences.retain(|(seq, _)| *seq != raised);
+                self.heights.insert(row, before);
+            }
+        }
+    }
+
+    fn see(&mut self, lane: usize, entry: &Entry, is_open: bool) {
+        match &entry.event {
+            Event::LeaseGranted { lease, token, until_us } => {
+                self.believed.insert(lane, u64::try_from(*token).unwrap_or_default());
+                self.latest.insert(lease.clone(), (*token, until_us.unwrap_or(u64::MAX)));
+            }
+            Event::LeaseReleased(LeaseReleased { lease, token, was_held: true, .. }) => {
+                self.believed.remove(&lane);
+                let began_us = entry.began_us.unwrap_or(entry.at_us);
+                let is_over = |(latest, until_us): &(i64, u64)| latest == token && *until_us < began_us;
+                self.overdue.extend(self.latest.get(lease).is_some_and(is_over).then_some(entry.seq));
+            }
+            Event::LeaseRefused { .. } | Event::LeaseReleased(_) => {
+                self.believed.remove(&lane);
+            }
+            Event::Crashed => {
+                self.believed.remove(&lane);
+                return;
+            }
+            Event::FenceRaised(FenceRaised { row, token, found: Some(_) }) => {
+                return self.raise(&row.key, *token, entry, is_open.then_some(lane));
+            }
+            // A write that raises the fence itself says so in its statement alone.
+            Event::Wrote { row, .. } if entry.sql.iter().any(|sql| sql.text.contains(RAISES_FENCE)) => {
+                let token = self.believed(lane).and_then(|token| i64::try_from(token).ok());
+                return self.raise(&row.key, token.unwrap_or_default(), entry, is_open.then_some(lane));
+            }
+            _ => return,
+        }
+        self.is_used = true;
+        self.answers.push(entry.seq);
+    }
+
+    /// `open` is the lane of an actor who does it in a transaction.
+    fn raise(&mut self, row: &Text, token: i64, entry: &Entry, open: Option<usize>) {
+        let before = self.heights.get(row).copied().unwrap_or_default();
+        if token > before {
+            if let Some(lane) = open {
+                self.uncommitted.push((lane, entry.seq, row.clone(), before));
+            }
+            self.heights.insert(row.clone(), token);
+            self.fences.push((entry.seq, token));
+        }
+    }
+}
+
+impl Stage {
+    /// Takes what a lock service said. A lease ends when it is given back, when somebody else gets it, or when its
+    /// time has come, whichever is first.
+    pub(super) fn see_lease(&mut self, lane: usize, entry: &Entry) {
+        let is_open = self.ongoing(lane, &[SpanKind::Transaction]).is_some();
+        self.leases.see(lane, entry, is_open);
+        match &entry.event {
+            Event::LeaseGranted { lease, token, until_us } => {
+                self.end_lease(lease, entry);
+                let span = Span {
+                    kind: SpanKind::Lease,
+                    from_us: entry.at_us,
+                    to_us: None,
+                    seq: entry.seq,
+                    from_seq: entry.seq,
+                    to_seq: None,
+                    label: lease_label(lease).into(),
+                    attempt: u64::try_from(*token).unwrap_or_default(),
+                };
+                self.begin(lane, span);
+                self.leases.ends.insert(lease.clone(), (lane, until_us.unwrap_or(u64::MAX)));
+            }
+            // In a live run the next one's grant may be written down first: that lease is not the one that is given back.
+            Event::LeaseReleased(LeaseReleased { lease, no_majority: None, .. })
+                if self.leases.ends.get(lease).is_some_and(|(holder, _)| *holder == lane) =>
+            {
+                self.end_lease(lease, entry);
+            }
+            _ => self.let_leases_run_out(entry),
+        }
+    }
+
+    /// The token of the lease that the actor of a lane has at the moment.
+    pub fn token(&self, actor: usize) -> Option<u64> {
+        self.ongoing(actor, &[SpanKind::Lease]).map(|span| span.attempt)
+    }
+
+    /// The standstill of its holder from which on nobody knows whether a lease was still held. Where it lasts as long as a
+    /// session, only a release that is taken says so.
+    pub fn doubt(&self, actor: usize, lease: &Span) -> Option<Span> {
+        if self.leases.have_ends() || lease.to_seq.is_some() && !self.leases.was_lost(lease) {
+            return None;
+        }
+        let is_in_it = |span: &Span| {
+            span.kind == SpanKind::Stall
+                && (lease.seq..lease.to_seq.unwrap_or(u64::MAX)).contains(&span.from_seq)
+        };
+        let since = self.lanes[actor].spans.iter().rev().take_while(|span| span.seq > lease.seq);
+        since
+            .filter(|span| is_in_it(span))
+            .last()
+            .cloned()
+            .or_else(|| self.standstill(actor).filter(is_in_it))
+    }
+
+    /// Whether the actor of a lane may have lost the lease that it has as far as anybody knows.
+    pub fn is_in_doubt(&self, actor: usize) -> bool {
+        self.ongoing(actor, &[SpanKind::Lease]).is_some_and(|lease| self.doubt(actor, lease).is_some())
+    }
+
+    /// Whoever has it, has it no longer.
+    fn end_lease(&mut self, lease: &str, entry: &Entry) {
+        self.waits.lease_is_free(lease);
+        let Some((lane, until_us)) = self.leases.ends.remove(lease) else { return };
+        let label = lease_label(lease);
+        let it = |span: &Span| span.kind == SpanKind::Lease && span.label == label;
+        if let Some(span) = self.take_unfinished(lane, it) {
+            span.to_us = Some(entry.at_us.min(until_us));
+            // On an axis of entries one that ran out must not reach the entry after that, which may be much later.
+            let last = entry.seq - u64::from(until_us < entry.at_us);
+            span.to_seq = Some(last);
+            let is_given_back =
+                matches!(entry.event, Event::LeaseReleased(LeaseReleased { was_held: true, .. }));
+            if until_us < entry.at_us || until_us == u64::MAX && !is_given_back {
+                self.leases.lost.push(last);
+            }
+        }
+    }
+
+    fn let_leases_run_out(&mut self, entry: &Entry) {
+        let over = self.leases.ends.iter().filter(|(_, (_, until_us))| *until_us <= entry.at_us);
+        let over: Vec<Text> = over.map(|(lease, _)| lease.clone()).collect();
+        over.iter().for_each(|lease| self.end_lease(lease, entry));
+    }
+}
+
+fn lease_label(lease: &str) -> String {
+    format!("the lease of {lease}")
+}
+
+/// The shape of an event about a lease or a fence: kind, label and row.
+pub(super) fn shape(event: &Event) -> Option<(MarkKind, String, Option<String>)> {
+    Some(match event {
+        Event::LeaseGranted { token, .. } => (MarkKind::Begin, format!("lease {token}"), None),
+        Event::LeaseRefused { no_majority: Some(_), .. } => (MarkKind::Unreached, "no majority".into(), None),
+        Event::LeaseRefused { .. } => (MarkKind::Wait, "waits".into(), None),
+        Event::LeaseReleased(LeaseReleased { was_held: true, .. }) => {
+            (MarkKind::Begin, "lease given back".into(), None)
+        }
+        Event::LeaseReleased(LeaseReleased { no_majority: Some(_), .. }) => {
+            (MarkKind::Unreached, "no majority".into(), None)
+        }
+        Event::LeaseReleased(_) => (MarkKind::Note, "the lease was gone".into(), None),
+        Event::FenceRaised(FenceRaised { row, found: Some(found), .. }) => {
+            (MarkKind::Read, found.amount.to_string(), Some(row.to_string()))
+        }
+        Event::FenceRaised(FenceRaised { row, token, found: None }) | Event::Fenced { row, token } => {
+            (MarkKind::Conflict, format!("token {token} is too old"), Some(row.to_string()))
+        }
+        Event::Paused { .. } => (MarkKind::Stall, "stood still".into(), None),
+        _ => return None,
+    })
+}
+
+#[cfg(test)]
+mod tests;

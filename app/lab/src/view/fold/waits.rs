@@ -1,0 +1,336 @@
+//! Who waits for whom at a moment: the wait-for graph, as the journal tells it.
+
+use std::collections::BTreeMap;
+
+use super::{SpanKind, Stage};
+use crate::checks::mail::is_relay;
+use crate::journal::event::{Entry, Event, Lock, Refusal, Text};
+
+/// How the words of a wait end that has outlasted the holder whom they name.
+const AND_OTHERS: &str = " and others";
+
+/// What somebody waits for.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Awaited {
+    /// A lock of the database.
+    Lock(Lock),
+    /// A lease that the lock service has granted to somebody else.
+    Lease(Text),
+}
+
+impl std::fmt::Display for Awaited {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        match self {
+            Self::Lock(lock) => lock.fmt(f),
+            Self::Lease(name) => write!(f, "the lease of {name}"),
+        }
+    }
+}
+
+/// One arrow of the graph: somebody waits for somebody.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Wait {
+    /// Who waits.
+    pub waiter: Text,
+    /// For whom.
+    pub holder: Text,
+    /// For what; `None` where only a refusal tells of the wait.
+    pub awaited: Option<Awaited>,
+    /// Whether the schedule keeps the waiter before its step, because the other one waits for the same lock already.
+    pub is_queued: bool,
+}
+
+/// The waits of a moment.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct Waits {
+    /// By waiter: for what, for whom, and whether the schedule keeps it.
+    by_waiter: BTreeMap<Text, (Awaited, Vec<Text>, bool)>,
+    /// Who was refused just now, because its wait would have closed a circle.
+    victim: Option<Text>,
+}
+
+impl Waits {
+    /// The arrows, by waiter.
+    pub fn arrows(&self) -> Vec<Wait> {
+        let mut arrows = Vec::new();
+        for (waiter, (awaited, holders, is_queued)) in &self.by_waiter {
+            arrows.extend(holders.iter().map(|holder| Wait {
+                waiter: waiter.clone(),
+                holder: holder.clone(),
+                awaited: Some(awaited.clone()),
+                is_queued: *is_queued,
+            }));
+        }
+        arrows.extend(self.refused_arrow());
+        arrows
+    }
+
+    /// What an actor waits for.
+    pub fn of(&self, actor: &str) -> Option<Wait> {
+        self.arrows().into_iter().find(|arrow| arrow.waiter == actor)
+    }
+
+    /// Whether an actor waits for anything.
+    pub(super) fn has(&self, actor: &str) -> bool {
+        self.by_waiter.contains_key(actor)
+    }
+
+    /// The actors that wait in a circle, in order; nobody when there is none.
+    pub fn circle(&self) -> Vec<Text> {
+        let arrows = self.arrows();
+        let waiters = self.by_waiter.keys().chain(&self.victim);
+        let mut circle = Vec::new();
+        for actor in waiters.filter(|actor| waits_for_itself(&arrows, actor)) {
+            circle.insert(circle.partition_point(|other| other < actor), actor.clone());
+        }
+        circle
+    }
+
+    /// A lease is nobody's any more: whoever waited for it only has to ask again.
+    pub(super) fn lease_is_free(&mut self, lease: &str) {
+        self.by_waiter.retain(|_, (awaited, ..)| !matches!(awaited, Awaited::Lease(name) if name == lease));
+    }
+
+    /// Who was refused just now, because its wait would have closed a circle.
+    pub fn victim(&self) -> Option<&str> {
+        self.victim.as_deref()
+    }
+
+    /// The engine refuses the wait that closes a circle before anybody can write it down. When the refused one is
+    /// waited for by a single actor, that is whom it would have waited for.
+    fn refused_arrow(&self) -> Option<Wait> {
+        let victim = self.victim.as_ref()?;
+        let direct = |(waiter, (_, holders, _)): (&Text, &(Awaited, Vec<Text>, bool))| {
+            holders.contains(victim).then(|| waiter.clone())
+        };
+        let mut waiters = self.by_waiter.iter().filter_map(direct);
+        let only = waiters.next().filter(|_| self.by_waiter.len() == 1)?;
+        Some(Wait { waiter: victim.clone(), holder: only, awaited: None, is_queued: false })
+    }
+}
+
+/// Whether an actor waits for itself, over any number of others.
+fn waits_for_itself(arrows: &[Wait], actor: &Text) -> bool {
+    let mut reached = vec![actor];
+    let mut place = 0;
+    while let Some(&waiter) = reached.get(place) {
+        for arrow in arrows.iter().filter(|arrow| arrow.waiter == *waiter) {
+            if arrow.holder == *actor {
+                return true;
+            }
+            if !reached.contains(&&arrow.holder) {
+                reached.push(&arrow.holder);
+            }
+        }
+        place += 1;
+    }
+    false
+}
+
+impl Stage {
+    /// The actor of a lane has taken the lock of this row or name. A wait is written down once: whoever still waits for that lock
+    /// has been overtaken, and waits for this one now.
+    pub(super) fn pass_on(&mut self, holder: usize, locked: &str) {
+        let has_one_lock = self.has_one_lock;
+        self.hand_over(&Text::from(&self.lanes[holder].name), &|awaited| match awaited {
+            Awaited::Lock(Lock::Database) => has_one_lock,
+            Awaited::Lock(Lock::Row { row } | Lock::Key { row }) => {
+                locked.split_once(' ') == Some((&row.table, &row.key))
+            }
+            Awaited::Lock(Lock::Advisory { name }) => name == locked,
+            _ => false,
+        });
+    }
+
+    /// The actor of a lane has sold its unit: whoever waited for that goes on to the first one that somebody still holds.
+    pub(super) fn next_unit(&mut self, seller: usize) {
+        let seller = self.lanes[seller].name.as_str();
+        let Some(awaited) = self.waits.by_waiter.iter().find_map(|(_, (awaited, by, _))| {
+            let is_it =
+                matches!(awaited, Awaited::Lock(Lock::Unit { .. })) && by.iter().any(|by| by == seller);
+            is_it.then(|| awaited.clone())
+        }) else {
+            return;
+        };
+        let Awaited::Lock(Lock::Unit { of }) = &awaited else { return };
+        let product = format!("{of}.");
+        let mut units = self.rows.keys().filter(|name| name.starts_with(&product));
+        if let Some(holder) = units.find_map(|name| self.holder(self.lane(name)?)) {
+            self.hand_over(&holder.into(), &|other| *other == awaited);
+        }
+    }
+
+    /// Whoever waits for such a lock waits for this holder now.
+    fn hand_over(&mut self, holder: &Text, is_it: &dyn Fn(&Awaited) -> bool) {
+        for (waiter, (awaited, by, is_queued)) in &mut self.waits.by_waiter {
+            if *is_queued || waiter == holder || by.contains(holder) || !is_it(awaited) {
+                continue;
+            }
+            by.clear();
+            by.push(holder.clone());
+            let Some(&lane) = self.lane_places.get(waiter.as_str()) else { continue };
+            let wait = self.lanes[lane].spans.last_mut().filter(|span| span.kind == SpanKind::Wait);
+            if let Some(wait) = wait.filter(|wait| !wait.label.ends_with(AND_OTHERS)) {
+                wait.label = format!("{}{AND_OTHERS}", wait.label).into();
+            }
+        }
+    }
+
+    /// Takes an actor's entry into the graph: it begins to wait, or whatever else it did ended its wait.
+    pub(super) fn see_wait(&mut self, actor: &str, entry: &Entry) {
+        self.waits.victim = None;
+        match &entry.event {
+            Event::Blocked { lock, by } => {
+                let wait = (Awaited::Lock(lock.clone()), by.clone(), false);
+                self.waits.by_waiter.insert(actor.into(), wait);
+            }
+            Event::Queued { lock, behind } => {
+                let wait = (Awaited::Lock(lock.clone()), vec![behind.clone()], true);
+                self.waits.by_waiter.insert(actor.into(), wait);
+            }
+            Event::LeaseRefused { lease, no_majority: None } if !is_relay(entry) => {
+                let holder = self.leases.ends.get(lease).map(|(lane, _)| Text::from(&self.lanes[*lane].name));
+                let wait = (Awaited::Lease(lease.clone()), holder.into_iter().collect(), false);
+                self.waits.by_waiter.insert(actor.into(), wait);
+            }
+            // It leaves the line without the lock: whoever stood behind it moves up.
+            Event::EngineRefused { refusal: Refusal::LockTimeout, .. } => {
+                let front = self.waits.by_waiter.remove(actor).map(|(_, front, _)| front).unwrap_or_default();
+                for (waiter, (_, by, _)) in &mut self.waits.by_waiter {
+                    let before = by.len();
+                    by.retain(|other| other != actor);
+                    if by.is_empty() && before > 0 {
+                        by.extend(front.iter().filter(|other| *other != waiter).cloned());
+                    }
+                }
+            }
+            event => {
+                self.waits.by_waiter.remove(actor);
+                if matches!(event, Event::EngineRefused { refusal: Refusal::Deadlock, .. }) {
+                    self.waits.victim = Some(actor.into());
+                }
+            }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::journal::event::RowRef;
+
+    fn entry(seq: u64, actor: &str, event: Event) -> Entry {
+        Entry {
+            seq,
+            at_us: seq,
+            wall_us: 0,
+            actor: Some(actor.into()),
+            step: None,
+            line: None,
+            began_us: None,
+            operation: None,
+            attempt: None,
+            causes: Vec::new(),
+            event,
+            sql: Vec::new(),
+            raw: BTreeMap::new(),
+        }
+    }
+
+    fn lock(key: &str) -> Lock {
+        Lock::Row { row: RowRef { table: "accounts".into(), key: key.into() } }
+    }
+
+    fn blocked(by: &str, key: &str) -> Event {
+        Event::Blocked { lock: lock(key), by: vec![by.into()] }
+    }
+
+    fn of(events: Vec<(&str, Event)>) -> Waits {
+        let mut stage = Stage::default();
+        for (place, (actor, event)) in events.into_iter().enumerate() {
+            stage.see_wait(actor, &entry(place as u64 + 1, actor, event));
+        }
+        stage.waits
+    }
+
+    fn arrows(waits: &Waits) -> Vec<String> {
+        waits.arrows().iter().map(|arrow| format!("{} > {}", arrow.waiter, arrow.holder)).collect()
+    }
+
+    #[test]
+    fn a_wait_that_was_seen_late_begins_with_its_step_and_passes_to_whoever_overtakes() {
+        let mut stage = Stage { has_one_lock: true, ..Stage::default() };
+        ["a", "b", "c"]
+            .into_iter()
+            .for_each(|actor| stage.add_lane(actor, crate::view::fold::LaneKind::Actor));
+        let blocked = Event::Blocked { lock: Lock::Database, by: vec!["a".into()] };
+        stage.see(&Entry { began_us: Some(2), ..entry(30, "b", blocked) });
+        stage.see(&entry(31, "a", Event::Committed));
+        stage.see(&entry(32, "c", Event::TransactionBegan { mode: "immediate".into() }));
+        let wait = &stage.lanes[1].spans[0];
+        assert!(wait.from_us == 2 && wait.label.ends_with("behind a and others"), "{wait:?}");
+        assert_eq!(arrows(&stage.waits), ["b > c"]);
+    }
+
+    #[test]
+    fn a_wait_lasts_until_its_actor_does_something_else() {
+        let waiting = vec![
+            ("b", blocked("a", "1")),
+            ("c", Event::Queued { lock: lock("1"), behind: "b".into() }),
+            ("a", Event::Committed),
+        ];
+        assert_eq!(arrows(&of(waiting.clone())), ["b > a", "c > b"]);
+        assert_eq!(of(waiting.clone()).circle(), Vec::<Text>::new());
+        let answered = [waiting, vec![("b", Event::Committed), ("c", blocked("b", "1"))]].concat();
+        assert_eq!(arrows(&of(answered)), ["c > b"]);
+    }
+
+    #[test]
+    fn who_times_out_and_queues_again_closes_no_circle() {
+        let behind = |front: &str| Event::Queued { lock: lock("1"), behind: front.into() };
+        let timed_out = Event::EngineRefused { refusal: Refusal::LockTimeout, code: "55P03".into() };
+        let waits = of(vec![("b", behind("a")), ("c", behind("b")), ("b", timed_out), ("b", behind("c"))]);
+        assert_eq!(arrows(&waits), ["b > c", "c > a"]);
+    }
+
+    #[test]
+    fn whoever_is_refused_a_lease_waits_for_its_holder_until_it_is_free() {
+        let granted = Event::LeaseGranted { lease: "x".into(), token: 1, until_us: None };
+        let refused = Event::LeaseRefused { lease: "x".into(), no_majority: None };
+        let mut stage = Stage::default();
+        ["a", "b"].iter().for_each(|name| stage.add_lane(name, super::super::LaneKind::Actor));
+        for (place, (actor, event)) in [("a", granted), ("b", refused)].into_iter().enumerate() {
+            stage.see(&entry(place as u64 + 1, actor, event));
+        }
+        assert_eq!(arrows(&stage.waits), ["b > a"]);
+        let released = Event::LeaseReleased(crate::journal::event::LeaseReleased {
+            lease: "x".into(),
+            token: 1,
+            was_held: true,
+            no_majority: None,
+        });
+        stage.see(&entry(3, "a", released));
+        assert!(stage.waits.arrows().is_empty());
+    }
+
+    #[test]
+    fn a_circle_of_waits_is_told_and_nobody_outside_it() {
+        let waits = of(vec![
+            ("a", blocked("b", "1")),
+            ("b", blocked("c", "2")),
+            ("c", blocked("a", "3")),
+            ("d", blocked("a", "3")),
+        ]);
+        assert_eq!(waits.circle(), ["a", "b", "c"]);
+    }
+
+    #[test]
+    fn the_refused_wait_of_a_deadlock_closes_the_circle_while_its_entry_is_the_last() {
+        let refused = Event::EngineRefused { refusal: Refusal::Deadlock, code: "40P01".into() };
+        let broken = vec![("a", blocked("b", "1")), ("b", refused)];
+        let waits = of(broken.clone());
+        assert_eq!((waits.victim(), waits.circle()), (Some("b"), vec!["a".into(), "b".into()]));
+        let later = of([broken, vec![("b", Event::RolledBack)]].concat());
+        assert_eq!((later.victim(), arrows(&later)), (None, vec!["a > b".to_owned()]));
+    }
+}

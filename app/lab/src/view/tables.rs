@@ -1,0 +1,332 @@
+//! The tables and partitions as whoever looks at them finds them at a moment: read off the journal up to there.
+//!
+//! Only what was committed is in the tables. A commit whose answer was lost shows when somebody finds one of its rows, in the
+//! final read at the latest. So does what no entry tells before: leases.
+
+use std::collections::{BTreeMap, HashMap};
+
+use crate::checks::history::request_of;
+use crate::journal::event::{
+    Counter, DeadLettered, Effect, Entry, Event, Fields, Marked, Pruned, Redriven, RowRef, Text, Value,
+};
+use crate::spec::counters::{ACCOUNTS as ACCOUNTS_TABLE, Counters, STOCK, TEST};
+use crate::spec::names::{ACCOUNTS, COMMIT, OUTBOX};
+
+/// What there is at a moment.
+#[derive(Debug, Clone, Default, PartialEq)]
+pub struct Tables {
+    /// Every row of every table, in the order of both.
+    pub rows: BTreeMap<RowRef, Fields>,
+    /// The broker's partitions, by their numbers.
+    pub partitions: Vec<Partition>,
+    /// The number of the retry topic's partition, where there may be one.
+    pub retry: Option<u64>,
+    /// What open transactions wrote, each with its actor; nothing for a row that was removed.
+    open: Vec<(Text, RowRef, Option<Fields>)>,
+    /// What commits without an answer would have written, each with the entry of that commit.
+    doubts: Vec<(u64, RowRef, Option<Fields>)>,
+    /// By operation: what it is to take of which row, and where it goes.
+    asked: HashMap<Text, (RowRef, i64, Option<RowRef>)>,
+    /// The copies that actors were handed: whom, which message, and its partition and offset.
+    in_hand: Vec<(Text, Text, u64, u64)>,
+}
+
+/// A partition of the broker.
+#[derive(Debug, Clone, Default, PartialEq)]
+pub struct Partition {
+    /// The offset that the next message will have.
+    pub next: u64,
+    /// The offsets of what was not acknowledged yet.
+    pub open: Vec<u64>,
+}
+
+impl Partition {
+    /// Everything before this offset was acknowledged.
+    pub fn acknowledged(&self) -> u64 {
+        self.open.iter().copied().min().unwrap_or(self.next)
+    }
+}
+
+impl Tables {
+    /// After these entries, which are a journal's first ones.
+    pub fn after(entries: &[Entry]) -> Self {
+        let mut tables = Self::default();
+        entries.iter().for_each(|entry| tables.see(entry));
+        tables
+    }
+
+    fn see(&mut self, entry: &Entry) {
+        let actor = entry.actor.clone().unwrap_or_default();
+        self.see_doubts(&actor, entry);
+        if let Event::Setup { rows } | Event::FinalRead { rows, .. } = &entry.event {
+            for row in rows {
+                self.put(row.row.clone(), Some(counter(&row.row.table, &row.counter)));
+            }
+        }
+        match &entry.event {
+            Event::Header(header) => self.retry = crate::view::fold::retry_partition(&header.spec),
+            Event::FinalRead { records, sales, .. } => {
+                let is_bank = self.rows.keys().any(|row| row.table == ACCOUNTS);
+                let table = if is_bank { &ACCOUNTS_TABLE } else { &STOCK };
+                for sale in sales {
+                    let (row, fields) = record(table, &sale.operation, &sale.key, sale.quantity);
+                    self.put(row, Some(fields));
+                }
+                for record in records {
+                    self.put(record.row.clone(), Some(record.fields.clone()));
+                }
+            }
+            Event::Wrote { row, now, committed, .. } => {
+                self.write(actor.clone(), row.clone(), Some(counter(&row.table, now)), *committed);
+                // What it took is written down in the same transaction.
+                if let Some((row, fields)) =
+                    self.recorded(row, entry.operation.as_deref().unwrap_or_default())
+                {
+                    self.write(actor, row, Some(fields), *committed);
+                }
+            }
+            Event::OperationBegan { row, quantity, to } => {
+                let asked = (row.clone(), *quantity, to.clone());
+                self.asked.insert(entry.operation.clone().unwrap_or_default(), asked);
+            }
+            Event::Stored { row, effect, now, committed } if *effect != Effect::Unchanged => {
+                let now = (*effect != Effect::Removed).then(|| now.clone());
+                self.write(actor, row.clone(), now, *committed);
+            }
+            Event::Pruned(Pruned { table, rows, committed }) => {
+                for key in rows {
+                    let row = RowRef { table: table.clone(), key: key.clone() };
+                    self.write(actor.clone(), row, None, *committed);
+                }
+            }
+            Event::Marked(Marked { state, rows }) => {
+                for key in rows {
+                    let row = RowRef { table: OUTBOX.into(), key: key.clone() };
+                    if let Some(fields) = self.rows.get_mut(&row) {
+                        fields.insert("state".into(), Value::Text(state.clone()));
+                    }
+                }
+            }
+            Event::Committed => self.end(&actor, true),
+            Event::RolledBack | Event::EngineRefused { .. } | Event::Crashed | Event::CutOff(_) => {
+                self.end(&actor, false);
+            }
+            event => self.see_message(&actor, event),
+        }
+    }
+
+    /// Keeps what may have been committed, and settles it by whoever finds or misses a row that it would have made.
+    fn see_doubts(&mut self, actor: &Text, entry: &Entry) {
+        match &entry.event {
+            Event::CutOff(_) if entry.step.as_deref().is_some_and(|step| step.starts_with(COMMIT)) => {
+                for (_, row, now) in self.open.iter().filter(|(by, ..)| by == actor) {
+                    self.doubts.push((entry.seq, row.clone(), now.clone()));
+                }
+            }
+            Event::Stored { row, effect, .. } => self.settle(row, *effect != Effect::Inserted),
+            Event::Looked { row, found: Some(_) } => self.settle(row, true),
+            Event::Claimed { rows, .. } => rows.iter().for_each(|record| self.settle(&record.row, true)),
+            _ => {}
+        }
+    }
+
+    fn settle(&mut self, row: &RowRef, is_there: bool) {
+        // A row that was there before says nothing about a commit.
+        let doubt = self.doubts.iter().find(|(_, of, _)| of == row && !self.rows.contains_key(row));
+        let Some(&(commit, ..)) = doubt else { return };
+        while let Some(place) = self.doubts.iter().position(|(of, ..)| *of == commit) {
+            let (_, row, now) = self.doubts.remove(place);
+            if is_there {
+                self.keep(row, now);
+            }
+        }
+    }
+
+    fn see_message(&mut self, actor: &Text, event: &Event) {
+        match event {
+            Event::Published { partition, offset, .. }
+            | Event::Redriven(Redriven { partition, offset, .. }) => {
+                let number = usize::try_from(*partition).unwrap_or_default();
+                if self.partitions.len() <= number {
+                    self.partitions.resize(number + 1, Partition::default());
+                }
+                let partition = &mut self.partitions[number];
+                partition.next = partition.next.max(offset + 1);
+                partition.open.push(*offset);
+            }
+            Event::Delivered { message, partition, offset, .. } => {
+                self.in_hand.push((actor.clone(), message.id.clone(), *partition, *offset));
+            }
+            Event::Acked { message } | Event::DeadLettered(DeadLettered { message, .. }) => {
+                // Whoever asks next finds that a message was handed out too often; another one had it.
+                let is_dead = matches!(event, Event::DeadLettered(_));
+                let is_it =
+                    |(by, id, ..): &&(Text, Text, u64, u64)| (by == actor || is_dead) && id == message;
+                let Some(&(_, _, partition, offset)) = self.in_hand.iter().rfind(is_it) else { return };
+                let partition = usize::try_from(partition).ok().and_then(|at| self.partitions.get_mut(at));
+                if let Some(partition) = partition {
+                    partition.open.retain(|open| *open != offset);
+                }
+            }
+            _ => {}
+        }
+    }
+
+    /// The record of a change that was made for an operation; nothing where none is kept.
+    fn recorded(&self, row: &RowRef, operation: &str) -> Option<(RowRef, Fields)> {
+        let table = Counters::of(&row.table);
+        let (from, quantity, to) = self.asked.get(request_of(operation)).filter(|_| table.has_records())?;
+        let taken = match to {
+            Some(to) if to == row => -quantity,
+            // Whoever minds what a rule reads writes those rows, too, and takes nothing of them.
+            Some(_) if from != row => 0,
+            // Where each unit is a row of its own, one is taken at a time.
+            None if from != row => 1,
+            _ => *quantity,
+        };
+        Some(record(table, operation, &row.key, taken))
+    }
+
+    fn write(&mut self, actor: Text, row: RowRef, now: Option<Fields>, committed: bool) {
+        if committed {
+            self.put(row, now);
+        } else {
+            self.open.push((actor, row, now));
+        }
+    }
+
+    /// Ends an actor's transaction.
+    fn end(&mut self, actor: &Text, committed: bool) {
+        for (by, row, now) in std::mem::take(&mut self.open) {
+            match by == *actor {
+                false => self.open.push((by, row, now)),
+                true if committed => self.put(row, now),
+                true => {}
+            }
+        }
+    }
+
+    /// What is written later stands, whatever comes of a doubt.
+    fn put(&mut self, row: RowRef, now: Option<Fields>) {
+        self.doubts.retain(|(_, of, _)| *of != row);
+        self.keep(row, now);
+    }
+
+    fn keep(&mut self, row: RowRef, now: Option<Fields>) {
+        match now {
+            Some(now) => drop(self.rows.insert(row, now)),
+            None => drop(self.rows.remove(&row)),
+        }
+    }
+}
+
+/// Whether an entry is a write whose transaction is known to have ended without a commit; `entries` are its journal's first
+/// ones. A transaction that was cut off may have had one.
+pub fn is_taken_back(write: &Entry, entries: &[Entry]) -> bool {
+    let later = &entries[entries.partition_point(|other| other.seq <= write.seq)..];
+    let end = |other: &Entry| match other.event {
+        Event::Committed | Event::CutOff(_) => Some(false),
+        Event::RolledBack | Event::Crashed | Event::EngineRefused { .. } => Some(true),
+        _ => None,
+    };
+    matches!(write.event, Event::Wrote { committed: false, .. } | Event::Stored { committed: false, .. })
+        && later.iter().filter(|other| other.actor == write.actor).find_map(end) == Some(true)
+}
+
+/// The column of a table's key; nothing where the rows' other columns say it.
+pub fn key_of(table: &str) -> Option<&'static str> {
+    let counters = [&STOCK, &ACCOUNTS_TABLE, &TEST];
+    if counters.iter().any(|counters| counters.records == table) {
+        return None;
+    }
+    let own = counters.iter().find(|counters| counters.table == table).map(|counters| counters.key);
+    Some(own.unwrap_or("id"))
+}
+
+fn counter(table: &str, counter: &Counter) -> Fields {
+    let Counter { amount, version, last_op } = counter;
+    let fields = [
+        (Counters::of(table).amount, Value::Integer(*amount)),
+        ("last_op", Value::Text(last_op.clone())),
+        ("version", Value::Integer(*version)),
+    ];
+    fields.into_iter().map(|(name, value)| (name.into(), value)).collect()
+}
+
+/// What an operation took of a row. It may have taken of several: the key names both.
+fn record(table: &Counters, operation: &str, of: &str, taken: i64) -> (RowRef, Fields) {
+    let row = RowRef { table: table.records.into(), key: format!("{operation} {of}").as_str().into() };
+    let fields = [
+        ("operation", Value::Text(operation.into())),
+        (table.record_key, Value::Text(of.into())),
+        (table.taken, Value::Integer(taken)),
+    ];
+    (row, fields.into_iter().map(|(name, value)| (name.into(), value)).collect())
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::{Value as Json, json};
+
+    use super::*;
+
+    fn after(events: &[(&str, Json)]) -> Tables {
+        let entries = (1..).zip(events).map(|(seq, (actor, event))| {
+            serde_json::from_value(
+                json!({ "seq": seq, "at_us": seq, "wall_us": 0, "actor": actor, "step": "commit#1", "event": event }),
+            )
+            .unwrap()
+        });
+        Tables::after(&entries.collect::<Vec<Entry>>())
+    }
+
+    fn stored(key: &str, committed: bool) -> Json {
+        let row = json!({ "table": "inbox", "key": key });
+        json!({ "type": "stored", "row": row, "effect": "inserted", "now": { "at_us": 1 }, "committed": committed })
+    }
+
+    #[test]
+    fn a_row_is_there_from_its_commit_on_and_never_after_a_crash_before_it() {
+        let rows = |tables: &Tables| tables.rows.len();
+        let mut events = vec![("consumer-1", stored("a", false)), ("consumer-2", stored("b", true))];
+        assert_eq!(rows(&after(&events)), 1);
+        events.push(("consumer-1", json!({ "type": "committed" })));
+        assert_eq!(rows(&after(&events)), 2);
+        events[2].1 = json!({ "type": "crashed" });
+        events.push(("consumer-1", json!({ "type": "committed" })));
+        assert_eq!(rows(&after(&events)), 1);
+    }
+
+    #[test]
+    fn a_commit_without_an_answer_shows_whole_once_one_of_its_rows_is_found_and_never_if_one_is_missed() {
+        let cut = json!({ "type": "cut-off", "port": "database" });
+        for (effect, rows) in [("unchanged", 2), ("inserted", 0)] {
+            let mut events = vec![("a", stored("a", false)), ("a", stored("b", false)), ("a", cut.clone())];
+            assert_eq!(after(&events).rows.len(), 0);
+            events.push(("b", stored("a", false)));
+            events[3].1["effect"] = effect.into();
+            assert_eq!(after(&events).rows.len(), rows, "{effect}");
+        }
+    }
+
+    #[test]
+    fn a_partition_is_acknowledged_up_to_the_first_message_that_was_not_acknowledged() {
+        let message = |id: &str| json!({ "id": id, "key": "k", "version": 1, "body": {} });
+        let put = |id: &str, offset: u64| {
+            (
+                "publisher",
+                json!({ "type": "published", "message": message(id), "partition": 0, "offset": offset }),
+            )
+        };
+        let got = |id: &str, offset: u64| {
+            let event = json!({ "type": "delivered", "message": message(id), "partition": 0, "offset": offset, "delivery": 1 });
+            ("consumer-1", event)
+        };
+        let ack = |id: &str| ("consumer-1", json!({ "type": "acked", "message": id }));
+        let mut events = vec![put("a", 0), put("b", 1), got("a", 0), got("b", 1), ack("b")];
+        let place = |tables: Tables| (tables.partitions[0].acknowledged(), tables.partitions[0].next);
+        assert_eq!(place(after(&events)), (0, 2));
+        events.push(ack("a"));
+        assert_eq!(place(after(&events)), (2, 2));
+    }
+}
