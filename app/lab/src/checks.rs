@@ -14,6 +14,7 @@ pub mod final_view_correct;
 pub mod history;
 pub mod joint_limit_kept;
 pub mod mail;
+pub mod meter;
 pub mod money_conserved;
 pub mod no_aborted_read;
 pub mod no_account_below_zero;
@@ -44,10 +45,10 @@ pub mod outbox_drained;
 pub mod view_never_goes_back;
 
 use crate::journal::event::{Entry, Event};
-use crate::journal::price::Meter;
 use crate::journal::verdict::{EVIDENCE_MAX, Evidence, Judgement, Ruling, Verdict};
 use crate::spec::catalog::InvariantCard;
 use history::History;
+use meter::Meter;
 
 /// A check: what it judges, and how.
 pub struct Check {

@@ -1,6 +1,7 @@
 //! Defines what a run records and what the server sends to the browser.
 
 pub mod canon;
+pub mod choices;
 pub mod event;
 pub mod hand;
 pub mod price;

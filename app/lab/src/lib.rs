@@ -24,12 +24,24 @@ pub mod story;
 pub mod teaching;
 pub mod view;
 
-pub use journal::{canon, event, hand, price, verdict, wire};
+pub use journal::{canon, event, hand, verdict, wire};
 pub use search::{explore, matrix, sweep, what_if, without};
-pub use spec::{catalog, counters, dice, knobs, names, query, retry, schedule};
+pub use spec::{catalog, counters, dice, knobs, names, query, retry};
 pub use story::step;
 pub use teaching::{challenge, lesson, proof};
 pub use view::{flow, fold, tables};
+
+/// The cost of a run, and the meter that measures it.
+pub mod price {
+    pub use crate::checks::meter::Meter;
+    pub use crate::journal::price::*;
+}
+
+/// Schedules, and how to recover one from a journal.
+pub mod schedule {
+    pub use crate::journal::choices::*;
+    pub use crate::spec::schedule::*;
+}
 
 /// A map ordered by key, under the name that earlier releases gave it.
 pub mod sorted {

@@ -6,6 +6,7 @@ pub mod dice;
 mod hardship;
 pub mod knobs;
 pub mod names;
+pub(crate) mod partitions;
 pub mod query;
 mod read;
 pub mod retry;

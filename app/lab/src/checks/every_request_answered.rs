@@ -6,11 +6,12 @@ use std::collections::BTreeSet;
 
 use hashbrown::HashMap;
 
-use super::history::{History, Operation, request_of};
+use super::history::{History, Operation};
 use super::mail::Delivery;
 use super::{Check, Finding};
 use crate::journal::event::{Asked, Outcome};
 use crate::journal::verdict::Evidence;
+use crate::spec::names::request_of;
 
 /// The most writes of one request that the evidence lists.
 const WRITES_SHOWN: usize = 3;

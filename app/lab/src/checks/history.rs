@@ -9,7 +9,7 @@ use super::add;
 use super::dependencies::Dependencies;
 use super::mail::Mail;
 use crate::journal::event::{Basis, Counter, Entry, Event, FenceRaised, Outcome, Record, RowRef, Sale, Text};
-use crate::spec::names::TAKEN_UP_AGAIN;
+pub use crate::spec::names::request_of;
 
 /// The history of a run.
 #[derive(Debug, Default)]
@@ -96,11 +96,6 @@ pub struct SeenRead {
     pub counter: Counter,
     /// The entry that says that the statement had to wait before it was answered; 0 if it had not.
     pub waited: u64,
-}
-
-/// The request that an operation carries out: itself, unless it was written for a later delivery of the request.
-pub fn request_of(operation: &str) -> &str {
-    operation.split_once(TAKEN_UP_AGAIN).map_or(operation, |(request, _)| request)
 }
 
 impl Write {

@@ -23,7 +23,7 @@ use crate::journal::event::{
 use crate::journal::verdict::Evidence;
 use crate::spec::knobs::ACKNOWLEDGED;
 use crate::spec::names::{EVENT, ORDERS, OUTBOX, PARKED, PREVIOUS_EVENT, REVISION, SENT, VIEW};
-use crate::view::fold::retry_partition;
+use crate::spec::partitions::retry_partition;
 
 /// From this status on a service has refused.
 const REFUSED_FROM: u16 = 400;

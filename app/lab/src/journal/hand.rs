@@ -7,9 +7,10 @@ mod tray;
 use serde::{Deserialize, Serialize};
 
 use crate::journal::event::{Load, Lock, Manner, Port, Text};
+pub use crate::spec::schedule::NETWORK;
 use crate::spec::{Faults, Pace};
 pub use cut::CutMove;
-pub use tray::{Card, CardAt, KEEPS_ORDER, NETWORK, TrayAct, TrayMove};
+pub use tray::{Card, CardAt, KEEPS_ORDER, TrayAct, TrayMove};
 
 /// No move's id is longer, in bytes.
 pub const MOVE_ID_BYTES_MAX: usize = 64;

@@ -4,7 +4,8 @@ use std::collections::BTreeMap;
 
 use crate::journal::event::{Entry, Event, Message};
 use crate::spec::knobs;
-use crate::spec::names::PUBLISHER;
+pub use crate::spec::names::is_always_answered;
+use crate::spec::names::{COORDINATOR, PUBLISHER, SERVED};
 use crate::spec::schedule::{self, CHOICES_IN_ADDRESS_MAX, Choice, Schedule};
 use crate::spec::{EVENT, Hardship, HardshipKind, Selector, Spec};
 
@@ -12,15 +13,6 @@ use crate::spec::{EVENT, Hardship, HardshipKind, Selector, Spec};
 const POSTGRES: &str = "postgres";
 /// For how long a machine is gone, in milliseconds of run time.
 const GONE_MS: u64 = 3_000;
-/// Who calls the services of a checkout, and the steps in which they do their part.
-const COORDINATOR: &str = "coordinator";
-const SERVED: [&str; 3] = ["reserve", "pay", "ship"];
-
-/// Whether this is a step of a checkout's coordinator whose answer cannot be lost.
-pub fn is_always_answered(actor: &str, step: &str) -> bool {
-    actor.starts_with(COORDINATOR) && !SERVED.contains(&step)
-}
-
 /// The hardships that may strike where this entry was written: at the step of its actor, or to the message that it delivered.
 /// `strikes` are the kinds that the run's scenario knows, each with an example.
 pub fn hardships_at(entry: &Entry, spec: &Spec, strikes: &BTreeMap<String, String>) -> Vec<Hardship> {

@@ -1,6 +1,8 @@
 //! What there is to choose from. The engine fills it from its registries; pages, API and tests read it, so that no
 //! other module knows how many strategies there are.
 
+pub(crate) mod challenge;
+pub(crate) mod lesson;
 mod queue;
 
 use std::collections::BTreeMap;
@@ -8,8 +10,8 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 
 use crate::spec::Spec;
-use crate::teaching::challenge::Challenge;
-use crate::teaching::lesson::Lesson;
+use challenge::Challenge;
+use lesson::Lesson;
 
 /// Everything that a spec may name.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]

@@ -2,7 +2,6 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::journal::event::Message;
 use crate::spec::schedule::Choice;
 
 /// The most hardships that one spec may list.
@@ -154,13 +153,6 @@ impl Hardship {
             Some(for_ms) => format!("{}{LASTING}{for_ms}", self.at),
             None => self.at.to_string(),
         }
-    }
-}
-
-impl Selector {
-    /// Whether this is the message that it names.
-    pub fn names(&self, message: &Message) -> bool {
-        self.step == EVENT && self.actor == message.key && self.nth == message.version
     }
 }
 

@@ -99,3 +99,18 @@ pub const STANDS_STILL: &str = "stands still";
 pub const UNNOTICED: &str = "gone without a word";
 /// Why an invariant held that is known to break, where another order of the same steps is not what it takes.
 pub const TAKES_MORE: &str = "not all that it takes came together";
+
+/// The request that an operation carries out: itself, unless it was written for a later delivery of the request.
+pub fn request_of(operation: &str) -> &str {
+    operation.split_once(TAKEN_UP_AGAIN).map_or(operation, |(request, _)| request)
+}
+
+/// What the name of a checkout's coordinator begins with.
+pub(crate) const COORDINATOR: &str = "coordinator";
+/// The steps in which the coordinator calls a service.
+pub(crate) const SERVED: [&str; 3] = ["reserve", "pay", "ship"];
+
+/// Whether this is a step of a checkout's coordinator whose answer cannot be lost.
+pub fn is_always_answered(actor: &str, step: &str) -> bool {
+    actor.starts_with(COORDINATOR) && !SERVED.contains(&step)
+}

@@ -8,11 +8,10 @@ use std::collections::BTreeMap;
 use serde_json::{Map, Value};
 
 use super::{Engines, Fault, Faults, OPERATIONS_MAX, Pace, SEED_DEFAULT, Spec, VERSION};
-use crate::journal::hand::NETWORK;
 use crate::spec::catalog::{Catalog, Knob, ScenarioCard, StrategyCard};
 use crate::spec::dice::SEED_MAX;
 use crate::spec::retry::{ATTEMPTS_MAX, BASE_MS_MAX, Policy, Retry};
-use crate::spec::schedule::{CHOICES_MAX, Choice, STEPS, Schedule, is_step};
+use crate::spec::schedule::{CHOICES_MAX, Choice, NETWORK, STEPS, Schedule, is_step};
 
 /// No fault repeats more of a wrong value than this, in characters.
 const ECHO_MAX: usize = 60;

@@ -1,14 +1,12 @@
 //! Choices: who moves next, named so that they can be kept, shared and replayed.
 
-use std::collections::HashSet;
-
 use serde::{Deserialize, Serialize};
-
-use crate::journal::event::{Entry, Event, Manner, Text};
-use crate::journal::hand::CutMove;
 
 /// How the reason begins for which a choice is passed over whose actor only waits for work.
 pub const NOTHING_FOR: &str = "there is nothing for";
+
+/// The name under which moves on the tray stand in a schedule. No actor of any run is called so.
+pub const NETWORK: &str = "network";
 
 /// The most choices that a recorded schedule may hold.
 pub const CHOICES_MAX: usize = 100_000;
@@ -144,77 +142,6 @@ impl std::str::FromStr for Choice {
 
 /// A list of more choices than this would make an address that servers refuse.
 pub const CHOICES_IN_ADDRESS_MAX: usize = 150;
-
-/// The schedule that a journal followed: each step at its first appearance, because that is when it was chosen.
-/// A step that had to wait appears a second time, with its answer, and is not a second choice. A choice that could not
-/// be followed was made all the same: time may have passed for it. What a hand cut off is among them; a stall is not, because
-/// nothing but time comes of it, and a list has none.
-pub fn of_journal(entries: &[Entry]) -> Vec<Choice> {
-    let mut choices = Choices::default();
-    entries.iter().for_each(|entry| choices.see(entry));
-    choices.list
-}
-
-/// The same as far as an address can hold it; nothing if it cannot. Of a long journal no more is read than it takes to know.
-pub fn for_an_address(entries: &[Entry]) -> Option<Vec<Choice>> {
-    let mut choices = Choices::for_an_address();
-    for entry in entries {
-        if choices.is_full() {
-            return None;
-        }
-        choices.see(entry);
-    }
-    choices.list()
-}
-
-/// Gathers the schedule that a journal followed, entry by entry.
-#[derive(Debug, Default)]
-pub struct Choices {
-    seen: HashSet<(Text, Text)>,
-    list: Vec<Choice>,
-    max: Option<usize>,
-    is_live: bool,
-}
-
-impl Choices {
-    /// Gathers no more than an address can hold.
-    pub fn for_an_address() -> Self {
-        Self { max: Some(CHOICES_IN_ADDRESS_MAX), ..Self::default() }
-    }
-
-    /// Takes one entry into account.
-    pub fn see(&mut self, entry: &Entry) {
-        if self.is_full() {
-            return;
-        }
-        match (&entry.event, &entry.actor, &entry.step) {
-            (Event::Header(header), ..) => self.is_live = !header.spec.is_scheduled(),
-            (Event::Departed { choice, .. }, ..) => self.list.extend(choice.parse::<Choice>().ok()),
-            (Event::OutageBegan(began), ..) if began.by_hand && began.manner == Manner::Cut => {
-                CutMove::Cut(began.port).add_to(&mut self.list);
-            }
-            // What its time lifts in a scheduled run is lifted so in a replay, too.
-            (Event::OutageEnded(ended), ..)
-                if (ended.by_hand || self.is_live) && CutMove::leaves_down(&self.list, ended.port) =>
-            {
-                CutMove::Lift(ended.port).add_to(&mut self.list);
-            }
-            (_, Some(actor), Some(step)) if self.seen.insert((actor.clone(), step.clone())) => {
-                self.list.extend(entry.choice())
-            }
-            _ => {}
-        }
-    }
-
-    /// The choices; nothing if there are none, or too many.
-    pub fn list(self) -> Option<Vec<Choice>> {
-        (!self.list.is_empty() && !self.is_full()).then_some(self.list)
-    }
-
-    fn is_full(&self) -> bool {
-        self.max.is_some_and(|max| self.list.len() > max)
-    }
-}
 
 #[cfg(test)]
 mod tests {

@@ -4,7 +4,7 @@
 use hashbrown::HashSet;
 
 use crate::journal::event::{Entry, Event, Text};
-use crate::view::fold::retry_partition;
+use crate::spec::partitions::retry_partition;
 
 /// What was handed out so far.
 #[derive(Debug, Default)]

@@ -5,66 +5,13 @@
 
 use std::collections::BTreeSet;
 
-use serde::{Deserialize, Serialize};
-
 use crate::journal::event::{Entry, Event};
 use crate::journal::verdict::{Ruling, Verdict};
 use crate::spec::Spec;
+pub use crate::spec::catalog::challenge::{Challenge, Goal, Means};
 use crate::spec::catalog::{Catalog, Promise, PromiseValue};
 use crate::spec::knobs::OUTSIDER;
 use crate::spec::query;
-
-/// A situation with a goal.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
-pub struct Challenge {
-    /// The name in an address.
-    pub name: String,
-    /// The title.
-    pub title: String,
-    /// What there is to know before one begins, in a few sentences.
-    pub setting: String,
-    /// What helps whoever is stuck.
-    pub hint: String,
-    /// The invariant that it is about.
-    pub invariant: String,
-    /// What is to become of it.
-    pub goal: Goal,
-    /// What the reader may change.
-    pub means: Means,
-    /// The most crashes or standstills, where those are the means.
-    pub most: u64,
-    /// What the workbench begins with.
-    pub spec: Spec,
-}
-
-/// What is to become of the invariant.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
-#[serde(rename_all = "kebab-case")]
-pub enum Goal {
-    /// It is to be broken.
-    Break,
-    /// It is to hold, and every other invariant beside it.
-    Keep,
-}
-
-/// What the reader may change. The order of the steps, the pace and the seed are always free.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
-#[serde(rename_all = "kebab-case")]
-pub enum Means {
-    /// Nothing but the order.
-    Order,
-    /// Where somebody crashes.
-    Crash,
-    /// Where somebody stands still.
-    Pause,
-    /// The strategy, and how it tries again.
-    Strategy,
-    /// The choices of which the strategy is made, one for each stage, and how it tries again.
-    Stages,
-}
 
 /// What a run says about a challenge.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -93,28 +40,6 @@ const STRIKING: [&str; 2] = ["crash", "pause"];
 /// Whether anybody crashed or stood still.
 pub fn struck(entries: &[Entry]) -> bool {
     entries.iter().any(|entry| matches!(entry.event, Event::Crashed | Event::Paused { .. }))
-}
-
-impl Means {
-    /// The name, as in JSON.
-    pub fn name(self) -> &'static str {
-        match self {
-            Self::Order => "order",
-            Self::Crash => "crash",
-            Self::Pause => "pause",
-            Self::Strategy => "strategy",
-            Self::Stages => "stages",
-        }
-    }
-
-    /// The kind of hardship that is free.
-    pub fn hardship(self) -> Option<&'static str> {
-        match self {
-            Self::Crash => Some("crash"),
-            Self::Pause => Some("pause"),
-            Self::Order | Self::Strategy | Self::Stages => None,
-        }
-    }
 }
 
 impl Challenge {

@@ -27,9 +27,10 @@ use crate::journal::event::{Basis, Counter, Entry, Event, Load, RowRef, Text};
 use crate::spec::knobs::ACKNOWLEDGED;
 use crate::spec::names::DEAD_LETTERS;
 use crate::spec::names::VIEW;
+pub use crate::spec::partitions::retry_partition;
 pub use calls::PROVIDER;
 pub use leases::Leases;
-pub use messages::{RETRY_TOPIC, SECOND_TOPIC, partition_name, retry_partition};
+pub use messages::{RETRY_TOPIC, SECOND_TOPIC, partition_name};
 pub use outages::{Moment, Outage};
 pub use outbox::{Outbox, OutboxRow, Standing};
 pub use picture::{Arc, Lane, LaneKind, Level, Mark, MarkKind, Span, SpanKind};
@@ -171,7 +172,7 @@ impl Stage {
         }
         match &entry.event {
             Event::Header(header) => {
-                self.retry = messages::retry_partition(&header.spec);
+                self.retry = retry_partition(&header.spec);
                 self.has_several_orders = header.spec.knob("orders") > 1;
                 self.has_charges = header.spec.scenario == calls::SCENARIO;
                 self.acks_first = header.spec.knob(ACKNOWLEDGED) == 1;

@@ -5,11 +5,11 @@
 
 use std::collections::{BTreeMap, HashMap};
 
-use crate::checks::history::request_of;
 use crate::journal::event::{
     Counter, DeadLettered, Effect, Entry, Event, Fields, Marked, Pruned, Redriven, RowRef, Text, Value,
 };
 use crate::spec::counters::{ACCOUNTS as ACCOUNTS_TABLE, Counters, STOCK, TEST};
+use crate::spec::names::request_of;
 use crate::spec::names::{ACCOUNTS, COMMIT, OUTBOX};
 
 /// What there is at a moment.
@@ -64,7 +64,7 @@ impl Tables {
             }
         }
         match &entry.event {
-            Event::Header(header) => self.retry = crate::view::fold::retry_partition(&header.spec),
+            Event::Header(header) => self.retry = crate::spec::partitions::retry_partition(&header.spec),
             Event::FinalRead { records, sales, .. } => {
                 let is_bank = self.rows.keys().any(|row| row.table == ACCOUNTS);
                 let table = if is_bank { &ACCOUNTS_TABLE } else { &STOCK };

@@ -8,6 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{RowRef, Text, Value};
 use crate::spec::names::SOURCE_VERSION;
+use crate::spec::{EVENT, Selector};
 
 /// Values by column, or by a message's field: a sorted list, because there are few, and a tree's node is ten times larger. It is
 /// shared by its copies: what a message says lies with the broker, in several entries and with the checks.
@@ -81,6 +82,13 @@ pub struct Message {
     /// What it says.
     #[cfg_attr(feature = "schema", schemars(with = "FieldsSchema"))]
     pub body: Fields,
+}
+
+impl Selector {
+    /// Whether this is the message that it names.
+    pub fn names(&self, message: &Message) -> bool {
+        self.step == EVENT && self.actor == message.key && self.nth == message.version
+    }
 }
 
 impl Message {

@@ -3,9 +3,8 @@
 //! No spec knows of such an outage, and its time by the clock of a live run means nothing in a scheduled one. Its place among the
 //! moves does: the same steps fail again.
 
-use super::NETWORK;
 use crate::journal::event::Port;
-use crate::spec::schedule::Choice;
+use crate::spec::schedule::{Choice, NETWORK};
 
 const CUT: &str = "cut:";
 const LIFT: &str = "lift:";

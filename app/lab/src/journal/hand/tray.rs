@@ -5,9 +5,6 @@
 
 use serde::{Deserialize, Serialize};
 
-/// The name under which moves on the tray stand in a schedule. No actor of any run is called so.
-pub const NETWORK: &str = "network";
-
 /// How a broker begins its refusal to let a message overtake another one of its partition.
 pub const KEEPS_ORDER: &str = "This broker keeps order inside a partition";
 
@@ -136,6 +133,7 @@ impl TrayMove {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::spec::schedule::NETWORK;
 
     #[test]
     fn a_move_on_the_tray_reads_back_from_the_label_of_its_choice() {

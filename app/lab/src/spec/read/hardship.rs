@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use serde_json::{Map, Value};
 
 use super::{Reader, clip, echo, join};
-use crate::checks::history::request_of;
 use crate::spec::catalog::ScenarioCard;
+use crate::spec::names::request_of;
 use crate::spec::schedule::Choice;
 use crate::spec::{
     EVENT, HARDSHIPS_MAX, Hardship, HardshipKind, LASTING, LASTS_MS_MAX, OPERATIONS_MAX, Selector,

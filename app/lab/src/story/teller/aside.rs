@@ -4,11 +4,11 @@ use std::collections::BTreeSet;
 
 use super::returned::Waited;
 use super::{HEADER, Teller};
-use crate::checks::history::request_of;
 use crate::journal::event::{Entry, Event, Text};
 use crate::journal::verdict::{Judgement, Ruling};
 use crate::spec::knobs;
 use crate::spec::names::COMMIT;
+use crate::spec::names::request_of;
 use crate::spec::{Hardship, HardshipKind};
 use crate::story::seen::Seen;
 use crate::story::{Counted, Kind, Sentence, deed};

@@ -9,7 +9,6 @@ use crate::journal::event::{
     Tray, Value,
 };
 use crate::journal::hand::TrayAct;
-use crate::spec::Spec;
 use crate::spec::names::{
     CANCELLED, DEAD_LETTERS, DECLINED, OUTBOX, PREVIOUS_STATE, SAGAS, SENT, TAKEN, VIEW,
 };
@@ -18,12 +17,6 @@ use crate::spec::names::{
 pub const RETRY_TOPIC: &str = "retry topic";
 /// What the lanes of a second topic's partitions begin with.
 pub const SECOND_TOPIC: &str = "topic-2 partition ";
-
-/// The partition of what is tried again beside the others: behind the one that may be added in the middle of a run. A
-/// second topic's lie behind it. `None` where a topic's partitions are nobody's choice.
-pub fn retry_partition(spec: &Spec) -> Option<u64> {
-    spec.workload.get("partitions").map(|partitions| partitions + 1)
-}
 
 /// What a partition is called, where `retry` is that of the retry topic: the broker counts on through all topics.
 pub fn partition_name(partition: u64, retry: Option<u64>) -> String {

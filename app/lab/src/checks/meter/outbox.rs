@@ -2,8 +2,8 @@
 
 use hashbrown::HashMap;
 
-use super::Price;
 use crate::journal::event::{Effect, Entry, Event, Port, Text};
+use crate::journal::price::Price;
 use crate::spec::names::OUTBOX;
 
 /// How deep the outbox is, and since when.

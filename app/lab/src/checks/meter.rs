@@ -1,0 +1,273 @@
+//! Measures the cost of a run, entry by entry.
+
+mod ids;
+mod outbox;
+mod partitions;
+mod served;
+mod taken_up;
+mod wasted;
+
+use hashbrown::{HashMap, HashSet};
+
+use crate::checks::mail::{Mail, is_relay};
+use crate::journal::event::{Entry, Event, Outcome, Port, Pruned, Reason, Text};
+use crate::journal::hand::LOAD_FULL;
+use crate::journal::price::Price;
+use crate::spec::names::PUBLISHER;
+use ids::Ids;
+use outbox::Outbox;
+use partitions::Partitions;
+use served::Served;
+use taken_up::TakenUp;
+use wasted::Wasted;
+
+/// From this status on a service says that it could not do it now, and its customer asks again.
+const SERVER_FAILED: u16 = 500;
+
+/// Counts entry by entry.
+#[derive(Debug, Default)]
+pub struct Meter {
+    price: Price,
+    ids: Ids,
+    began_us: HashMap<Text, u64>,
+    latencies_us: Vec<u64>,
+    /// By what a customer wants: since when.
+    asked_us: HashMap<Text, u64>,
+    answered_us: Vec<u64>,
+    has_customers: bool,
+    waited: HashSet<(Text, Text)>,
+    first_us: Option<u64>,
+    last_us: u64,
+    /// The first step's begin, and the last one's end.
+    steps_us: Option<(u64, u64)>,
+    partitions: Partitions,
+    outbox: Outbox,
+    wasted: Wasted,
+    taken_up: TakenUp,
+    served: Served,
+}
+
+impl Meter {
+    /// Takes one entry into account.
+    pub fn see(&mut self, entry: &Entry) {
+        self.outbox.see(entry);
+        if self.has_customers {
+            self.served.see(entry);
+        }
+        self.price.remembered = self.price.remembered.max(self.ids.see(entry));
+        self.price.wasted += self.wasted.see(entry);
+        if let Some(began_us) = entry.began_us.filter(|_| entry.step.is_some()) {
+            let first_us = self.steps_us.map_or(began_us, |(first_us, _)| first_us);
+            self.steps_us = Some((first_us, entry.at_us));
+        }
+        if let Some(lying) = self.partitions.see(entry) {
+            self.price.partition_peak = self.price.partition_peak.max(lying);
+        }
+        if let Some(is_done) = self.taken_up.see(entry) {
+            *if is_done { &mut self.price.done } else { &mut self.price.gave_up } += 1;
+            self.last_us = self.last_us.max(entry.at_us);
+        }
+        match &entry.event {
+            Event::OperationBegan { .. } => self.began(entry),
+            Event::OperationEnded { outcome } => self.ended(entry, outcome),
+            Event::Conflict { .. } | Event::Fenced { .. } => self.price.conflicts += 1,
+            Event::EngineRefused { .. } => self.price.refusals += 1,
+            Event::RetryPlanned { .. } => self.price.retries += 1,
+            Event::Unreachable { port } if port == Port::Broker.name() && insists(entry) => {
+                self.price.retries += 1
+            }
+            Event::Crashed => self.price.crashes += 1,
+            Event::Published { .. } | Event::Redriven(_) => {
+                self.price.published += 1;
+                self.first_us.get_or_insert(entry.at_us);
+            }
+            Event::Called { to, .. } => {
+                self.price.calls += 1;
+                if to.is_some() {
+                    self.asked(entry);
+                }
+            }
+            Event::CallAnswered { status, .. } if *status < SERVER_FAILED => self.answered(entry),
+            Event::LoadSet(load) => self.price.was_slowed |= load.percent < LOAD_FULL,
+            Event::Pruned(Pruned { rows, .. }) => self.price.forgotten += rows.len() as u64,
+            Event::Acked { .. }
+            | Event::AckLost { .. }
+            | Event::Nacked { .. }
+            | Event::DeadLettered(_)
+            | Event::Stuck(_) => {
+                self.last_us = self.last_us.max(entry.at_us);
+            }
+            Event::Blocked { .. } | Event::Queued { .. } => self.waited(entry),
+            Event::LeaseRefused { .. } if !is_relay(entry) => self.waited_for_lease(entry),
+            _ => {}
+        }
+    }
+
+    /// The price of all that was seen; what became of messages is told by them.
+    pub fn price(mut self, mail: Mail) -> Price {
+        self.price.deliveries = mail.deliveries.len() as u64;
+        self.price.redeliveries = mail.traces.handed_again;
+        if self.has_customers {
+            self.latencies_us = self.answered_us;
+            (self.price.done, self.price.replayed) = (self.served.carried_out, self.served.replayed);
+        } else if self.price.operations == 0 {
+            self.latencies_us = mail.traces.waited_us;
+        }
+        let mut price = self.price;
+        let (first_us, last_us) =
+            self.first_us.map(|first_us| (first_us, self.last_us)).or(self.steps_us).unwrap_or_default();
+        price.elapsed_us = last_us.saturating_sub(first_us);
+        let answered = self.latencies_us.len() as f64;
+        let seconds = price.elapsed_us as f64 / 1e6;
+        let rate = if seconds > 0.0 { answered / seconds } else { 0.0 };
+        // Tenths are kept, so that the figure reads the same everywhere.
+        price.operations_per_second = (rate * 10.0).round() / 10.0;
+        self.outbox.tell(&mut price);
+        price.p50_us = percentile(&mut self.latencies_us, 50);
+        price.p95_us = percentile(&mut self.latencies_us, 95);
+        price.p99_us = percentile(&mut self.latencies_us, 99);
+        price
+    }
+
+    /// A step that is queued first and blocked then has waited once.
+    fn waited(&mut self, entry: &Entry) {
+        let step = (entry.actor.clone().unwrap_or_default(), entry.step.clone().unwrap_or_default());
+        self.price.waits += u64::from(self.waited.insert(step));
+    }
+
+    /// Whoever asks for a lease again and again waits once.
+    fn waited_for_lease(&mut self, entry: &Entry) {
+        let attempt =
+            format!("{} {}", entry.operation.as_deref().unwrap_or_default(), entry.attempt.unwrap_or(1));
+        self.price.waits +=
+            u64::from(self.waited.insert((entry.actor.clone().unwrap_or_default(), attempt.into())));
+    }
+
+    /// A customer waits from the first time that it asks, however often it asks again.
+    fn asked(&mut self, entry: &Entry) {
+        self.has_customers = true;
+        self.first_us.get_or_insert(entry.at_us);
+        self.price.retries += u64::from(entry.attempt.is_some_and(|attempt| attempt > 1));
+        if let Some(wish) = &entry.operation {
+            self.asked_us.entry(wish.clone()).or_insert(entry.at_us);
+        }
+    }
+
+    fn answered(&mut self, entry: &Entry) {
+        if let Some(since_us) = entry.operation.as_ref().and_then(|wish| self.asked_us.remove(wish)) {
+            self.last_us = self.last_us.max(entry.at_us);
+            self.answered_us.push(entry.at_us.saturating_sub(since_us));
+        }
+    }
+
+    fn began(&mut self, entry: &Entry) {
+        self.price.operations += 1;
+        self.first_us.get_or_insert(entry.at_us);
+        if let Some(operation) = &entry.operation {
+            self.began_us.insert(operation.clone(), entry.at_us);
+        }
+    }
+
+    fn ended(&mut self, entry: &Entry, outcome: &Outcome) {
+        match outcome {
+            Outcome::Done => self.price.done += 1,
+            Outcome::Refused(Reason::SoldOut | Reason::NotCovered) => self.price.sold_out += 1,
+            Outcome::Refused(
+                Reason::GaveUp | Reason::EngineRefused | Reason::Declined | Reason::NotThere,
+            ) => self.price.gave_up += 1,
+            Outcome::Unknown(_) => {
+                entry.operation.iter().for_each(|operation| self.taken_up.leave(operation))
+            }
+        }
+        self.last_us = self.last_us.max(entry.at_us);
+        let began = entry.operation.as_ref().and_then(|operation| self.began_us.remove(operation));
+        // Whoever was told nothing was not answered.
+        if let Some(began) = began.filter(|_| !matches!(outcome, Outcome::Unknown(_))) {
+            self.latencies_us.push(entry.at_us.saturating_sub(began));
+        }
+    }
+}
+
+/// The nearest-rank percentile; 0 when there are no values. Their order changes.
+fn percentile(values: &mut [u64], percent: usize) -> u64 {
+    let rank = (values.len() * percent).div_ceil(100);
+    if values.is_empty() { 0 } else { *values.select_nth_unstable(rank.saturating_sub(1)).1 }
+}
+
+/// Whether it is of somebody who tries the broker again and again, by no retry policy.
+fn insists(entry: &Entry) -> bool {
+    is_relay(entry) || entry.actor.as_deref() == Some(PUBLISHER)
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::{Value, json};
+
+    use super::{Price, percentile};
+    use crate::checks::Judge;
+
+    fn price(entries: &[Value]) -> Price {
+        let mut judge = Judge::default();
+        for (place, entry) in entries.iter().enumerate() {
+            let mut entry = entry.clone();
+            entry["seq"] = json!(place + 1);
+            entry["wall_us"] = json!(0);
+            judge.see(&serde_json::from_value(entry).expect("an entry"));
+        }
+        judge.verdict().price
+    }
+
+    fn called(at_us: u64, attempt: u64) -> Value {
+        let request = json!({ "method": "POST", "path": "/orders", "key": "order-1", "body": {} });
+        json!({
+            "at_us": at_us, "actor": "customer-1", "operation": "order-1", "attempt": attempt,
+            "event": { "type": "called", "request": request, "to": "service-1" },
+        })
+    }
+
+    #[test]
+    fn a_customer_waits_from_the_first_time_it_asks_to_the_answer_that_reaches_it() {
+        let answered = |at_us: u64, status: u16| {
+            json!({
+                "at_us": at_us, "actor": "customer-1", "operation": "order-1", "attempt": 3,
+                "event": { "type": "call-answered", "status": status, "replayed": false, "body": {} },
+            })
+        };
+        let price = price(&[
+            called(1_000, 1),
+            called(5_000, 2),
+            answered(6_000, 503),
+            called(7_000, 3),
+            answered(9_000, 201),
+        ]);
+        assert_eq!((price.p50_us, price.retries, price.calls), (8_000, 2, 3));
+        assert_eq!(price.operations_per_second, 125.0);
+    }
+
+    #[test]
+    fn a_partition_is_as_deep_as_what_nobody_has_done_with() {
+        let on = |event: Value| json!({ "at_us": 0, "actor": "somebody", "event": event });
+        let message = |id: u64| json!({ "id": id.to_string(), "key": "order-1", "version": id, "body": {} });
+        let published = |id: u64, partition: u64| {
+            on(json!({ "type": "published", "message": message(id), "partition": partition, "offset": id }))
+        };
+        let delivered = |id: u64| {
+            on(
+                json!({ "type": "delivered", "message": message(id), "partition": 1, "offset": id, "delivery": 1 }),
+            )
+        };
+        let acked = |id: u64| on(json!({ "type": "acked", "message": id.to_string() }));
+        let shallow = [published(1, 1), delivered(1), acked(1), published(2, 1), published(3, 0)];
+        assert_eq!(price(&shallow).partition_peak, 1);
+        let deep = [published(1, 1), delivered(1), published(2, 1), acked(1), published(3, 1)];
+        assert_eq!(price(&deep).partition_peak, 2);
+    }
+
+    #[test]
+    fn a_percentile_is_a_value_that_occurred() {
+        let mut values: Vec<u64> = (1..=100).rev().collect();
+        assert_eq!([50, 95, 99].map(|percent| percentile(&mut values, percent)), [50, 95, 99]);
+        assert_eq!(percentile(&mut [7], 99), 7);
+        assert_eq!(percentile(&mut [], 99), 0);
+    }
+}
