@@ -4,7 +4,6 @@
 //! [`ALL`].
 
 mod accounts;
-mod acts;
 pub mod charges;
 pub(crate) mod checkouts;
 pub mod dependencies;
@@ -42,6 +41,7 @@ pub mod none_applied_twice;
 pub mod nothing_kept_unpaid;
 pub mod order_kept_per_key;
 pub mod outbox_drained;
+mod shipments;
 pub mod view_never_goes_back;
 
 use crate::journal::event::{Entry, Event};

@@ -3,12 +3,12 @@
 pub mod catalog;
 pub mod counters;
 pub mod dice;
-mod hardship;
+mod injected_faults;
 pub mod knobs;
 pub mod names;
+mod parse;
 pub(crate) mod partitions;
 pub mod query;
-mod read;
 pub mod retry;
 pub mod schedule;
 
@@ -19,8 +19,8 @@ use serde::{Deserialize, Serialize};
 use crate::spec::catalog::Catalog;
 use crate::spec::retry::Retry;
 use crate::spec::schedule::Schedule;
-pub use hardship::{EVENT, HARDSHIPS_MAX, Hardship, HardshipKind, LASTING, LASTS_MS_MAX, Selector};
-pub(crate) use read::{clip, echo};
+pub use injected_faults::{EVENT, HARDSHIPS_MAX, Hardship, HardshipKind, LASTING, LASTS_MS_MAX, Selector};
+pub(crate) use parse::{clip, echo};
 
 /// The spec format that this program reads and writes.
 pub const VERSION: u64 = 1;
@@ -161,7 +161,7 @@ impl Spec {
     /// # Errors
     /// One [`Fault`] for each unknown name, wrong type and value out of range.
     pub fn read(json: &serde_json::Value, catalog: &Catalog) -> Result<Self, Faults> {
-        read::spec(json, catalog)
+        parse::spec(json, catalog)
     }
 
     /// Reads a spec from text.

@@ -9,41 +9,41 @@
 //! - `cause`: why an invariant broke; `held`: what was seen at work where nothing broke; `caveat`: what went wrong all the same.
 //! - `next`: what to try.
 
-mod again;
-mod apart;
+mod blocked_log;
+mod builder;
 mod cause;
 mod caveat;
-mod claims;
-mod deed;
-mod gate;
-mod glimpse;
-mod handed;
-mod held;
-mod held_up;
-mod lasting;
+mod crash_rollbacks;
+mod delayed_messages;
+mod delivery_order;
+mod delivery_tracker;
+mod guarantees;
+mod intermediate_state;
+mod invariant_held;
+mod key_affinity;
 mod leases;
-mod looked;
-mod next;
-mod notice;
+mod missed_notification;
+mod observations;
+mod outbox_claims;
 mod overlap;
-mod parked;
-mod post;
-mod promise;
-mod queue;
+mod parked_rows;
+mod partial_commits;
+mod phrases;
+mod repeat_delivery;
 mod saga;
-mod seen;
+mod serialized_requests;
+mod skipped_writes;
 mod snapshot;
 pub mod step;
-mod teller;
-mod turns;
-mod undone;
+mod suggestions;
 mod unresolved;
+mod version_gate;
 
 use serde::{Deserialize, Serialize};
 
 use crate::spec::Spec;
 
-pub use teller::{Teller, tell};
+pub use builder::{Teller, tell};
 
 /// The most sentences about what happened; a broken invariant has its own beyond that.
 pub const SENTENCES_MAX: usize = 6;
@@ -71,7 +71,8 @@ impl Story {
         let all = self.why.iter().filter_map(move |sentence| sentence.saved.as_ref().filter(|_| is_clean));
         // Whoever has waited may be refused after that, or write what it had worked out before: then the wait has saved nobody.
         let is_lucky = |pledge: &Pledge| {
-            pledge.outcome == Kept::HeldThisTime && held::HARMED_BY_WAITS.contains(&pledge.invariant.as_str())
+            pledge.outcome == Kept::HeldThisTime
+                && invariant_held::HARMED_BY_WAITS.contains(&pledge.invariant.as_str())
         };
         let do_waits_count = all.clone().count() == 1 && !self.promise.iter().any(is_lucky);
         all.filter(move |saved| saved.of != Counted::Waits || do_waits_count)
@@ -95,7 +96,7 @@ pub struct Pledge {
 impl Pledge {
     /// Whether it held, though a run is on record in which it does not.
     pub fn is_known_to_break(&self) -> bool {
-        self.outcome == Kept::HeldThisTime && self.text.starts_with(promise::KNOWN_TO_BREAK)
+        self.outcome == Kept::HeldThisTime && self.text.starts_with(guarantees::KNOWN_TO_BREAK)
     }
 }
 

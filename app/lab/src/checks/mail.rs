@@ -1,22 +1,22 @@
 //! What a journal says about messages and records, gathered in one pass: what was published, handed out, and stored
 //! for good.
 
-mod again;
-mod announced;
-mod passage;
+mod faults;
+mod redelivery;
 mod relay;
 mod traces;
-mod trouble;
+mod transit;
+mod uncommitted;
 
 use hashbrown::{HashMap, HashSet};
 
-pub use self::again::Again;
-use self::announced::Announced;
-use self::passage::Passage;
+pub use self::faults::Trouble;
+pub use self::redelivery::Again;
 use self::relay::Relays;
 pub use self::relay::{Slot, is_relay};
 use self::traces::Traces;
-pub use self::trouble::Trouble;
+use self::transit::Passage;
+use self::uncommitted::Announced;
 use crate::journal::event::{
     Effect, Entry, Event, Fields, Message, NoAnswer, Record, Request, RowRef, Text, Value,
 };

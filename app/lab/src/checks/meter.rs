@@ -1,10 +1,10 @@
 //! Measures the cost of a run, entry by entry.
 
-mod ids;
+mod inbox_size;
 mod outbox;
 mod partitions;
-mod served;
-mod taken_up;
+mod recovered;
+mod requests;
 mod wasted;
 
 use hashbrown::{HashMap, HashSet};
@@ -14,11 +14,11 @@ use crate::journal::event::{Entry, Event, Outcome, Port, Pruned, Reason, Text};
 use crate::journal::hand::LOAD_FULL;
 use crate::journal::price::Price;
 use crate::spec::names::PUBLISHER;
-use ids::Ids;
+use inbox_size::Ids;
 use outbox::Outbox;
 use partitions::Partitions;
-use served::Served;
-use taken_up::TakenUp;
+use recovered::TakenUp;
+use requests::Served;
 use wasted::Wasted;
 
 /// From this status on a service says that it could not do it now, and its customer asks again.

@@ -2,9 +2,9 @@
 
 use hashbrown::HashMap;
 
-use super::acts::acts;
 use super::history::History;
 use super::mail::{Published, Stored};
+use super::shipments::acts;
 use super::{Check, Finding, counted};
 use crate::journal::event::Effect;
 use crate::journal::verdict::Evidence;

@@ -6,9 +6,9 @@
 
 use hashbrown::HashMap;
 
-use super::acts::acts;
 use super::history::History;
 use super::mail::{Mail, Stored, Trouble};
+use super::shipments::acts;
 use super::{Check, Finding, counted};
 use crate::journal::verdict::Evidence;
 use crate::spec::names::EVENT;

@@ -6,6 +6,7 @@ mod call;
 mod data;
 mod entry;
 mod header;
+mod in_flight;
 mod lease;
 mod load;
 mod message;
@@ -13,7 +14,6 @@ mod name;
 mod outage;
 mod outbox;
 mod text;
-mod tray;
 
 use crate::journal::verdict::Verdict;
 pub use broker::{DeadLettered, FAILED, Rebalanced, Redriven, Stuck, TOO_EARLY, TOO_FAR_AHEAD, UNREADABLE};
@@ -21,6 +21,7 @@ pub use call::{NoAnswer, Request};
 pub use data::{Asked, Basis, Counter, CounterRow, Lock, Outcome, Reason, Refusal, RowRef, Sale, Sql, Value};
 pub use entry::{ENTRIES_MAX, Entry, SOURCE_BYTES};
 pub use header::Header;
+pub use in_flight::Tray;
 pub use lease::{FenceRaised, LeaseReleased};
 pub use load::Load;
 pub use message::{Effect, Fields, Message, Pruned, Record};
@@ -28,7 +29,6 @@ pub use outage::{CutOff, Manner, OutageBegan, OutageEnded, Port, Reconnected};
 pub use outbox::Marked;
 use serde::{Deserialize, Serialize};
 pub use text::Text;
-pub use tray::Tray;
 
 /// Everything that can happen in a run.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]

@@ -1,16 +1,16 @@
 //! The user's hand: what it may do next (an offer), and what it does (a move).
 
-mod cut;
-mod read;
-mod tray;
+mod in_flight;
+mod outage;
+mod parse;
 
 use serde::{Deserialize, Serialize};
 
 use crate::journal::event::{Load, Lock, Manner, Port, Text};
 pub use crate::spec::schedule::NETWORK;
 use crate::spec::{Faults, Pace};
-pub use cut::CutMove;
-pub use tray::{Card, CardAt, KEEPS_ORDER, TrayAct, TrayMove};
+pub use in_flight::{Card, CardAt, KEEPS_ORDER, TrayAct, TrayMove};
+pub use outage::CutMove;
 
 /// No move's id is longer, in bytes.
 pub const MOVE_ID_BYTES_MAX: usize = 64;
@@ -245,7 +245,7 @@ impl HandMove {
     /// # Errors
     /// One fault for each field that is missing, unknown, or of a wrong value.
     pub fn parse(text: &str) -> Result<Self, Faults> {
-        read::hand_move(text)
+        parse::hand_move(text)
     }
 }
 

@@ -5,12 +5,12 @@ mod charges;
 mod checkouts;
 mod cycles;
 mod phantom;
+mod publishing;
 mod requests;
-mod told;
 mod view;
 mod writes;
 
-use super::deed;
+use super::phrases;
 use crate::checks::no_lost_update;
 use crate::journal::event::{Entry, Event};
 use crate::journal::verdict::Judgement;
@@ -51,16 +51,16 @@ const FORMS: [(&str, Form); 32] = [
     ("no-anti-dependency-cycle", cycles::told),
     ("final-view-correct", view::wrong_in_the_end),
     ("view-never-goes-back", view::went_back),
-    ("no-event-lost", told::lost),
+    ("no-event-lost", publishing::lost),
     ("none-applied-twice", view::applied_twice),
     ("no-double-charge", charges::doubled),
     ("no-missing-charge", charges::missing),
     ("no-phantom", phantom::told),
-    ("outbox-drained", told::not_drained),
-    ("order-kept-per-key", told::out_of_order),
-    ("no-double-effect", told::acted_twice),
+    ("outbox-drained", publishing::not_drained),
+    ("order-kept-per-key", publishing::out_of_order),
+    ("no-double-effect", publishing::acted_twice),
     ("no-double-order", requests::ordered_twice),
-    ("every-event-acted-upon", told::left_aside),
+    ("every-event-acted-upon", publishing::left_aside),
 ];
 
 /// Why a broken invariant broke.
@@ -121,12 +121,12 @@ impl Proof<'_> {
 
     /// The writes of counters, in order.
     fn writes(&self) -> Vec<&Entry> {
-        self.all(|entry| deed::wrote(entry).is_some())
+        self.all(|entry| phrases::wrote(entry).is_some())
     }
 
     /// What went wrong on the way, in order.
     fn mishaps(&self) -> Vec<String> {
-        self.told(deed::mishap_words)
+        self.told(phrases::mishap_words)
     }
 
     /// What these words say of the entries, in order. What came several times is told once, with the mark of each time.
@@ -139,7 +139,7 @@ impl Proof<'_> {
                 None => told.push((words, vec![mark])),
             }
         }
-        told.into_iter().map(|(words, marks)| format!("{words} {}", deed::listed(&marks))).collect()
+        told.into_iter().map(|(words, marks)| format!("{words} {}", phrases::listed(&marks))).collect()
     }
 
     /// What was read when everybody was done.

@@ -6,10 +6,10 @@ use std::collections::BTreeMap;
 use hashbrown::HashSet;
 
 use super::cause::compares_stamps;
-use super::deed::{operation, who};
+use super::delivery_order::Post;
 use super::leases::Leases;
-use super::post::Post;
-use super::seen::Seen;
+use super::observations::Seen;
+use super::phrases::{operation, who};
 use super::unresolved::{self, Standing};
 use super::{Counted, Kind, Sentence};
 use crate::checks::{final_view_correct, no_event_lost};

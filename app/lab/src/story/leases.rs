@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use super::deed::who;
+use super::phrases::who;
 use crate::journal::event::{Entry, Event, LeaseReleased, Text};
 use crate::spec::knobs;
 

@@ -7,7 +7,7 @@
 use std::collections::{BTreeMap, HashMap};
 
 use super::Counted;
-use super::deed::step;
+use super::phrases::step;
 use crate::journal::event::{Entry, Event, FenceRaised, Port, Refusal, RowRef, Text};
 use crate::spec::names::{ACCOUNTS, COMMIT};
 

@@ -4,8 +4,8 @@
 use std::collections::BTreeMap;
 
 use super::Counted;
-use super::deed::{field, step, stored};
 use super::overlap::Find;
+use super::phrases::{field, step, stored};
 use crate::journal::event::{Effect, Entry, Event, RowRef, Text};
 use crate::spec::names::{CANCELLED, PARCELS, PAYMENTS, PREVIOUS_STATE, RESERVATIONS, SAGAS};
 

@@ -4,8 +4,8 @@
 use std::collections::BTreeMap;
 
 use super::Counted;
-use super::deed::operation;
 use super::overlap::Find;
+use super::phrases::operation;
 use crate::journal::event::{Entry, Event};
 use crate::spec::names::TEST;
 

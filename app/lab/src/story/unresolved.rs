@@ -2,9 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::deed::{Stored, field, listed, stored};
-use super::held::told;
-use super::seen::Seen;
+use super::invariant_held::told;
+use super::observations::Seen;
+use super::phrases::{Stored, field, listed, stored};
 use super::{Counted, Kind, Sentence};
 use crate::checks::checkouts::{Breaks, Checkout};
 use crate::checks::{no_order_half_way, nobody_charged_for_nothing, nothing_kept_unpaid};

@@ -3,22 +3,22 @@
 //! The picture is made of lanes (one for each actor, one for each row), spans on them (operations, transactions,
 //! waits), marks (one for each entry that is worth a shape) and arcs (a conflict to the write that beat it).
 
+mod activity;
 mod calls;
 mod checkouts;
-mod doubts;
+mod in_doubt;
 mod lanes;
 mod leases;
-mod levels;
 mod locks;
+mod mark_counts;
 mod messages;
 mod outages;
 mod outbox;
 mod picture;
-mod places;
+mod reads;
 mod records;
-mod seen;
+mod row_values;
 mod shapes;
-mod tally;
 mod waits;
 
 use std::collections::{BTreeMap, HashMap, HashSet, VecDeque};
@@ -28,14 +28,14 @@ use crate::spec::knobs::ACKNOWLEDGED;
 use crate::spec::names::DEAD_LETTERS;
 use crate::spec::names::VIEW;
 pub use crate::spec::partitions::retry_partition;
+pub use activity::{Doing, Lying};
 pub use calls::PROVIDER;
 pub use leases::Leases;
 pub use messages::{RETRY_TOPIC, SECOND_TOPIC, partition_name};
 pub use outages::{Moment, Outage};
 pub use outbox::{Outbox, OutboxRow, Standing};
 pub use picture::{Arc, Lane, LaneKind, Level, Mark, MarkKind, Span, SpanKind};
-pub use places::{Doing, Lying};
-use seen::Seen;
+use reads::Seen;
 use shapes::{lasting, shape};
 pub use waits::{Awaited, Wait, Waits};
 
@@ -86,7 +86,7 @@ pub struct Stage {
     /// The mark of the latest write for an operation on a row.
     writes_by_operation: HashMap<(Text, RowRef), usize>,
     /// What may or may not have been committed.
-    doubts: doubts::Doubts,
+    doubts: in_doubt::Doubts,
     /// The standstills of the whole run, where that is known: each with its lane.
     stalls: Vec<(usize, Span)>,
     /// Whether consumers acknowledge before they handle.
@@ -96,7 +96,7 @@ pub struct Stage {
     /// By lane: the spans whose end is not known yet, so that a long run's are not all searched for each entry.
     unfinished: HashMap<usize, Vec<usize>>,
     /// By actor's lane: what its open transaction wrote.
-    uncommitted: HashMap<usize, Vec<levels::Write>>,
+    uncommitted: HashMap<usize, Vec<row_values::Write>>,
     /// By actor's lane: the lanes of rows on which something lasts until its transaction ends, once for each such thing.
     in_transaction: HashMap<usize, Vec<usize>>,
     /// Whether the run is about charges.
@@ -108,7 +108,7 @@ pub struct Stage {
     /// Whether the database has no lock but that of all of it.
     has_one_lock: bool,
     /// By actor's lane: what its open transaction will change when it commits.
-    waiting: HashMap<usize, Vec<(usize, levels::Change)>>,
+    waiting: HashMap<usize, Vec<(usize, row_values::Change)>>,
     /// By versioned row's lane: which version its latest write replaced.
     replaced: HashMap<usize, i64>,
     /// The mark of each message's publication.

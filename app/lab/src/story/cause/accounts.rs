@@ -2,7 +2,7 @@
 
 use super::Proof;
 use crate::journal::event::{CounterRow, Entry, Event, RowRef};
-use crate::story::deed::{listed, operation, read, who, wrote};
+use crate::story::phrases::{listed, operation, read, who, wrote};
 
 /// Balances and postings do not agree, or a transfer has one side alone.
 pub(super) fn not_conserved(proof: &Proof<'_>) -> Option<String> {

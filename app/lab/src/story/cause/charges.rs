@@ -6,10 +6,10 @@ use super::Proof;
 use crate::journal::event::{Effect, Entry, Event, Record};
 use crate::journal::hand::TrayAct;
 use crate::spec::names::{LEDGER, PAYMENTS};
-use crate::story::again::{had_it_too, in_hand};
-use crate::story::deed::{
+use crate::story::phrases::{
     capitalised, detour, field, lapse, listed, mishap, mishap_words, operation, stored, who,
 };
+use crate::story::repeat_delivery::{had_it_too, in_hand};
 
 /// The method of a call that says what is to be charged in all.
 const SETS: &str = "PUT";

@@ -3,7 +3,7 @@
 use super::Proof;
 use crate::journal::event::{Entry, Event};
 use crate::spec::names::{CANCELLED, ORDERS, PARCELS, PAYMENTS, RESERVATIONS, TAKEN};
-use crate::story::deed::{field, listed, mishap, operation, stored, who};
+use crate::story::phrases::{field, listed, mishap, operation, stored, who};
 
 /// The order is neither whole nor taken back.
 pub(super) fn half_way(proof: &Proof<'_>) -> Option<String> {

@@ -2,7 +2,7 @@
 
 use super::Proof;
 use crate::journal::event::{CounterRow, Entry, Event};
-use crate::story::deed::{listed, who};
+use crate::story::phrases::{listed, who};
 
 /// The anomaly as a chain of deeds, and what follows from it.
 pub(super) fn told(proof: &Proof<'_>) -> Option<String> {

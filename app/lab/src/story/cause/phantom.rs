@@ -2,7 +2,7 @@
 
 use super::Proof;
 use crate::journal::event::{Entry, Event};
-use crate::story::deed::{listed, mishap_words, refused_because, who};
+use crate::story::phrases::{listed, mishap_words, refused_because, who};
 
 /// An event tells of something that was never committed.
 pub(super) fn told(proof: &Proof<'_>) -> Option<String> {

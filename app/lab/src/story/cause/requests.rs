@@ -3,7 +3,7 @@
 use super::Proof;
 use crate::journal::event::{Effect, Entry, Event, Outcome};
 use crate::spec::names::ORDERS;
-use crate::story::deed::{listed, mishap_words, operation, stored, who};
+use crate::story::phrases::{listed, mishap_words, operation, stored, who};
 
 /// Somebody was sent away while goods were left.
 pub(super) fn wrong_refusal(proof: &Proof<'_>) -> Option<String> {

@@ -1,18 +1,18 @@
 //! A view that shows what is not so.
 
-mod aside;
+mod dead_letters;
 mod order;
 
 use std::cmp::{Ordering, Reverse};
 
-use self::aside::{is_last_attempt, is_put_aside, late_predecessor};
+use self::dead_letters::{is_last_attempt, is_put_aside, late_predecessor};
 use super::Proof;
 use crate::journal::event::{Effect, Entry, Event, Message, Record};
 use crate::spec::names::{BUFFER, STAMP, VIEW};
-use crate::story::again::{came_again, in_hand};
-use crate::story::deed::{
+use crate::story::phrases::{
     capitalised, detour, field, gap, listed, mishap, mishap_words, number, operation, stored, unread, who,
 };
+use crate::story::repeat_delivery::{came_again, in_hand};
 
 /// Why an older event looked newer.
 const BEGUN_ANEW: &str =

@@ -2,7 +2,7 @@
 
 use super::Proof;
 use crate::journal::event::{Basis, Entry, Event, Sale};
-use crate::story::deed::{listed, operation, read, who, wrote};
+use crate::story::phrases::{listed, operation, read, who, wrote};
 
 /// How a read asks for a lock. Its event says only whether it keeps one.
 const FOR_UPDATE: &str = "for update";

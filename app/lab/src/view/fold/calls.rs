@@ -1,6 +1,6 @@
 //! Calls, memories and pruning in the picture: the provider's lane counts the charges that it is known to hold.
 
-use super::levels::Change;
+use super::row_values::Change;
 use super::{MarkKind, Stage};
 use crate::journal::event::{Entry, Event, NoAnswer, Pruned, Text};
 use crate::spec::names::{LEDGER, PAYMENTS};

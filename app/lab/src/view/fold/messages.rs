@@ -1,8 +1,8 @@
 //! Messages and records in the picture: a lane for each partition with what lies in it, a lane for each table or
 //! versioned row, and a line from each publication to each delivery.
 
-use super::levels::Change;
 use super::outbox::{ADVANCE, is_step};
+use super::row_values::Change;
 use super::{Arc, LaneKind, Mark, MarkKind, SpanKind, Stage, checkouts};
 use crate::journal::event::{
     CutOff, DeadLettered, Effect, Entry, Event, Fields, Marked, Rebalanced, Record, Redriven, RowRef, Stuck,

@@ -2,7 +2,7 @@
 
 use super::{Proof, delivery, goes_by_stamps, is_view, way};
 use crate::journal::event::{Effect, Entry, Event};
-use crate::story::deed::{gap, number, operation, stored, who};
+use crate::story::phrases::{gap, number, operation, stored, who};
 
 /// Whose event stood in the view already when somebody left it as it was. That is evidence only where nothing else is the reason.
 pub(super) fn ahead(proof: &Proof<'_>, left: &Entry) -> Option<String> {

@@ -1,0 +1,145 @@
+//! What went wrong on the way of messages, in words.
+
+use super::{Mail, Stored, transit};
+use crate::journal::event::{
+    CutOff, DeadLettered, Entry, Event, Redriven, Refusal, Stuck, TOO_EARLY, Text, Tray,
+};
+use crate::journal::hand::TrayAct;
+use crate::journal::verdict::Evidence;
+use crate::spec::names::COMMIT;
+
+/// How those are called who ask services, before their numbers.
+const CUSTOMER: &str = "customer-";
+
+/// A crash, an outage, a lost acknowledgement, a dead letter.
+#[derive(Debug, Clone)]
+pub struct Trouble {
+    /// The entry.
+    pub seq: u64,
+    /// Whose trouble it was; nobody's where the broker put something aside.
+    pub actor: Text,
+    /// During which operation, or about which message.
+    pub operation: Text,
+    /// In words, from the entry alone.
+    pub words: String,
+    /// Whether it is only that somebody who asked was not answered: what comes of other trouble, not its cause.
+    pub is_of_asker: bool,
+    /// Whether a service answered that it refuses a call.
+    pub is_refused: bool,
+    /// Whether somebody did not reach whom it asked.
+    pub is_unreached: bool,
+    /// Whether a message was put aside, and perhaps sent again later.
+    pub is_put_aside: bool,
+    /// Whether that was for lack of its predecessor.
+    pub is_too_early: bool,
+    /// Whether a message keeps its place for ever, and all behind it in its partition theirs.
+    pub is_stuck: bool,
+    /// Whether a process or a connection broke off, and with it the work on all that its actor had in hand.
+    pub is_break: bool,
+    /// Whether the network delivers a message twice.
+    pub is_copy: bool,
+    /// Whether the network loses a delivery.
+    pub is_dropped: bool,
+    /// Whether the broker never learned that a message was handled, and hands it out again.
+    pub is_unheard: bool,
+    /// Whether a message was acknowledged before it was handled.
+    pub is_early_ack: bool,
+}
+
+impl Trouble {
+    /// The same as a piece of evidence.
+    pub fn evidence(&self) -> Evidence {
+        Evidence { seq: self.seq, sentence: self.words.clone() }
+    }
+
+    fn new(entry: &Entry, about: &str, words: String) -> Self {
+        let event = &entry.event;
+        Self {
+            seq: entry.seq,
+            actor: entry.actor.clone().unwrap_or_default(),
+            operation: about.into(),
+            words,
+            is_of_asker: matches!(event, Event::NoAnswer { .. } | Event::CallAnswered { .. })
+                || entry.actor.as_ref().is_some_and(|actor| actor.starts_with(CUSTOMER)),
+            is_refused: matches!(event, Event::CallAnswered { .. }),
+            is_unreached: matches!(event, Event::Unreachable { .. }),
+            is_put_aside: matches!(event, Event::DeadLettered(_) | Event::Stuck(_)),
+            is_too_early: matches!(event, Event::DeadLettered(letter) if letter.reason == TOO_EARLY),
+            is_stuck: matches!(event, Event::Stuck(stuck) if stuck.behind > 0),
+            is_break: matches!(event, Event::Crashed | Event::CutOff(_)),
+            is_unheard: matches!(event, Event::AckLost { .. }),
+            is_early_ack: matches!(event, Event::Acked { .. }),
+            is_dropped: matches!(event, Event::Tray(Tray { act: TrayAct::Drop, .. })),
+            is_copy: matches!(event, Event::Tray(Tray { act: TrayAct::Double, .. })),
+        }
+    }
+}
+
+impl Mail {
+    /// A transaction, or a statement of its own, came to nothing.
+    pub(super) fn ended_in_vain(&mut self, entry: &Entry, actor: &str) {
+        self.open.remove(actor);
+        if matches!(entry.event, Event::EngineRefused { refusal: Refusal::SlotGone, .. }) {
+            let words = format!("{actor} finds no slot: what was committed before was kept for nobody.");
+            self.trouble(entry, words);
+        }
+    }
+
+    pub(super) fn crashed(&mut self, entry: &Entry) {
+        let actor = entry.actor.as_deref().unwrap_or_default();
+        self.open.remove(actor);
+        self.trouble(entry, format!("{actor} crashes before its {}.", step_of(entry)));
+    }
+
+    /// What was open is rolled back, unless the connection broke off at the commit itself: then nobody knows yet.
+    pub(super) fn cut_off(&mut self, entry: &Entry, cut: &CutOff) {
+        let actor = entry.actor.as_deref().unwrap_or_default();
+        let (port, step) = (cut.port.name(), step_of(entry));
+        let open = self.open.remove(actor).filter(|_| step == COMMIT);
+        let written = open.into_iter().flatten();
+        self.unanswered.extend(written.map(|stored| Stored { committed: entry.seq, ..stored }));
+        self.trouble(entry, format!("{actor}'s connection to the {port} is cut at its {step}."));
+    }
+
+    /// The broker put a message aside, or took it up again.
+    pub(super) fn put_aside(&mut self, entry: &Entry) {
+        let (message, words) = match &entry.event {
+            Event::DeadLettered(DeadLettered { message, deliveries, reason, .. }) => (
+                message,
+                format!("{message} goes to the dead letters after delivery {deliveries}: {reason}."),
+            ),
+            Event::Stuck(Stuck { message, behind: 0, deliveries, .. }) => {
+                (message, format!("{message} was handed out {deliveries} times, and nobody could handle it."))
+            }
+            Event::Stuck(Stuck { message, partition, behind, .. }) => (
+                message,
+                format!("{message} is stuck in partition {partition}, and {behind} wait behind it."),
+            ),
+            Event::Redriven(Redriven { message, .. }) => {
+                (message, format!("{message} is redriven from the dead letters."))
+            }
+            _ => return,
+        };
+        self.trouble_of(entry, message, words);
+    }
+
+    /// The network delayed a message, lost it or delivered it twice.
+    pub(super) fn on_the_way(&mut self, entry: &Entry, moved: &Tray) {
+        if let Some(words) = transit::on_the_way(moved) {
+            self.trouble_of(entry, &moved.message, words);
+        }
+    }
+
+    pub(super) fn trouble(&mut self, entry: &Entry, words: String) {
+        self.trouble_of(entry, entry.operation.as_deref().unwrap_or_default(), words);
+    }
+
+    pub(super) fn trouble_of(&mut self, entry: &Entry, about: &str, words: String) {
+        self.troubles.push(Trouble::new(entry, about, words));
+    }
+}
+
+/// The step's label, without its number.
+fn step_of(entry: &Entry) -> &str {
+    entry.step.as_deref().and_then(|step| step.split('#').next()).unwrap_or_default()
+}

@@ -1,0 +1,304 @@
+//! What a run had that a promise was never tried with.
+
+use super::{Circumstances, set};
+use crate::journal::event::{Entry, Event, Text};
+use crate::spec::catalog::{Knob, Promise, StrategyCard};
+use crate::spec::knobs;
+use crate::spec::{DATABASE_OUTAGE_KNOB, Spec};
+use crate::story::Counted;
+use crate::story::observations::OUTSIDER;
+use crate::story::phrases::{listed, unread};
+
+/// Knobs whose value is no trouble, though their unit is one of time: a time to think, and when an outage begins that
+/// another knob may leave out.
+const CALM_KNOBS: [&str; 4] = ["lock_timeout_ms", "think_ms", "outage_at_ms", "database_at_ms"];
+/// Outages that no trial has. They count as crashes: whoever is cut off begins again, as after a crash, and
+/// is handed its messages once more. `outages.rs` among the engine's tests tries them apart.
+const OUTAGES: [&str; 2] = ["cut-database", "cut-broker"];
+/// Knobs that bring a crash at a moment, or an outage that counts as one.
+const CRASH_KNOBS: [&str; 2] = [DATABASE_OUTAGE_KNOB, knobs::RELAY_KILLED_MS];
+/// Knobs whose value is trouble, though their unit does not say so. More than one relay is what a promise for one does not
+/// cover.
+const TROUBLE_KNOBS: [&str; 2] = ["poison", "relays"];
+/// Knobs whose trouble strikes calls alone.
+const CALL_KNOBS: [&str; 2] = ["lost_answers", "late_answers"];
+/// The name of a knob's value that leaves it to the seed.
+const DRAWN_WORD: &str = "drawn";
+/// The hardship of a message that no consumer can read.
+const POISON: &str = "poison";
+/// What gets such a message out of the way, and back when it can be read.
+const REMEDY_KNOBS: [&str; 2] = [knobs::DELIVERIES_MAX, knobs::REDRIVE];
+
+/// Kinds of hardship, and the knobs by which the seed draws the same. Whoever is cut off from a lock service loses its
+/// lease as somebody does who stands still.
+const DRAWN: [(&str, &str); 11] = [
+    ("crash", "crashes"),
+    ("pause", "pauses"),
+    ("cut-node", "pauses"),
+    ("late-message", "held_back"),
+    ("double-message", "doubled"),
+    ("lost-message", "lost_messages"),
+    ("lost-ack", "lost_acks"),
+    ("lost-answer", "lost_answers"),
+    ("late-answer", "late_answers"),
+    ("lost-confirm", "lost_confirms"),
+    ("poison", "poisoned"),
+];
+
+impl<'a> Circumstances<'a> {
+    /// How the run differs from all that the promise was tried with, after "the promise was"; `None` if it does not.
+    /// `evidence` is that of a breach.
+    pub(super) fn departure(&self, cell: &Promise, evidence: &[&Entry]) -> Option<String> {
+        let missing = self.missing(cell);
+        // What nobody could read gets stuck whoever else is there.
+        let is_unread = missing.is_some() && evidence.iter().any(|entry| unread(entry).is_some());
+        let mut strange = self.strangers(cell);
+        if let Some((stranger, seq)) = self.seen.outsider.as_ref().filter(|_| !is_unread) {
+            let outsider = format!(
+                "somebody who takes no part in the protection (\u{201c}{stranger}\u{201d}, entry {seq})"
+            );
+            // Where it has no part in the evidence, whatever else is strange may be the reason as well.
+            if evidence.iter().any(|entry| entry.actor.as_ref() == Some(stranger)) {
+                return Some(format!("never tried with {outsider}"));
+            }
+            strange.push(outsider);
+        }
+        let never = (!strange.is_empty()).then(|| format!("never tried with {}", listed(&strange)));
+        match (never, missing) {
+            (Some(never), Some(missing)) => Some(format!("{never}, and {missing}")),
+            (never, missing) => never.or(missing),
+        }
+    }
+
+    /// What the run had that the promise was never tried with, but for an outsider.
+    fn strangers(&self, cell: &Promise) -> Vec<String> {
+        let knobs = self.strange_knobs(cell).filter(|knob| self.came(knob)).chain(self.other_choices(cell));
+        let mut found: Vec<String> = knobs.map(|knob| set(knob, self.spec.knob(&knob.name))).collect();
+        // What was asked for and never struck is no reason for anything.
+        let mut kinds: Vec<&str> = self.strange_hardships(cell).filter(|kind| self.struck(kind)).collect();
+        kinds.dedup();
+        found.extend(kinds.into_iter().map(|kind| format!("the hardship \u{201c}{kind}\u{201d}")));
+        found.extend(self.strange_letter(cell).map(|(message, seq)| {
+            format!("a message that was put aside and that nobody sent again (\u{201c}{message}\u{201d}, entry {seq})")
+        }));
+        found.extend(self.strange_redrive(cell).into_iter().chain(self.kept_waiting()));
+        // It counts as a crash, like the outages that a spec asks for.
+        found.extend(
+            (self.seen.was_cut_by_hand && !is_tried_with_crashes(cell))
+                .then(|| "an outage by hand".to_owned()),
+        );
+        // Where nothing brought that about, an order of steps did: it held somebody for longer than the broker waits.
+        let again = found.is_empty().then(|| self.handed_again(cell)).flatten();
+        found.extend(again.map(|(message, seq)| {
+            format!("a message that was handed out again (\u{201c}{message}\u{201d}, entry {seq})")
+        }));
+        found
+    }
+
+    /// A dead letter that a hand sent again, where the promise was never tried with any that came back.
+    fn strange_redrive(self, cell: &Promise) -> Option<String> {
+        let was_tried = cell.trial.as_ref().is_some_and(|trial| trial.knob(knobs::REDRIVE) > 0);
+        let (message, seq) = self.seen.redriven_by_hand.as_ref().filter(|_| !was_tried)?;
+        Some(format!(
+            "a dead letter that was sent again, behind all others (\u{201c}{message}\u{201d}, entry {seq})"
+        ))
+    }
+
+    /// A message that everybody could read and that the lab gave up: a hand can keep the one before it away for any time.
+    fn kept_waiting(self) -> Option<String> {
+        let sight =
+            self.seen.sight(Counted::Stuck).filter(|_| self.seen.was_tray_used && !self.has_poison())?;
+        let entry = sight.first.last()?;
+        let Event::Stuck(stuck) = &entry.event else { return None };
+        Some(format!(
+            "a message that was given back until the lab handed it out no more (\u{201c}{}\u{201d}, entry {})",
+            stuck.message, entry.seq
+        ))
+    }
+
+    /// The first message that came again, where the promise was never tried with such.
+    fn handed_again(self, cell: &Promise) -> Option<(&'a Text, u64)> {
+        let sight = self.seen.sight(Counted::Doubled).filter(|_| !is_tried_with_crashes(cell))?;
+        let entry = sight.first.last()?;
+        let Event::Delivered { message, .. } = &entry.event else { return None };
+        Some((&message.id, entry.seq))
+    }
+
+    /// What gets a message that nobody can read out of the way, where such came and the promise was never tried without it.
+    pub fn missing(&self, cell: &Promise) -> Option<String> {
+        let missing: Vec<&Knob> = self.missing_remedies(cell).filter(|_| self.struck(POISON)).collect();
+        let lacks = |name: &str| missing.iter().any(|knob| knob.name == name);
+        let remedy = match (lacks(knobs::DELIVERIES_MAX), lacks(knobs::REDRIVE)) {
+            (true, true) => "put aside and sent again later",
+            (true, false) => "put aside",
+            (false, true) => "sent again later",
+            (false, false) => return None,
+        };
+        let labels: Vec<String> =
+            missing.iter().map(|knob| format!("\u{201c}{}\u{201d}", knob.label)).collect();
+        let are = if labels.len() == 1 { "is" } else { "are" };
+        Some(format!("only tried where unreadable messages are {remedy}. Here {} {are} off", listed(&labels)))
+    }
+
+    /// Settings of the run that mean trouble, and with which the promise was never tried.
+    pub fn strange_knobs(self, cell: &Promise) -> impl Iterator<Item = &'a Knob> {
+        let tried = |name: &str| cell.trial.as_ref().map_or(0, |trial| trial.knob(name));
+        // Tried with whatever the seed drew, it was tried with each.
+        let was_drawn =
+            move |knob: &Knob| knob.word(tried(&knob.name)).is_some_and(|word| word.name == DRAWN_WORD);
+        let knobs = self.scenario.map_or(&[][..], |card| &card.knobs).iter();
+        knobs.filter(move |knob| {
+            let value = self.spec.knob(&knob.name);
+            // Of a knob whose values have names, any but the first is something that a trial may lack.
+            (is_trouble(knob) || !knob.words.is_empty())
+                && knob.name != knobs::DATABASE_MANNER
+                && !(CRASH_KNOBS.contains(&knob.name.as_str()) && is_tried_with_crashes(cell))
+                && knob.name != OUTSIDER
+                // Where no lease runs out and no message comes again, a standstill is one more order of steps.
+                && (knob.name != knobs::PAUSES || self.card.is_none_or(|card| card.leases || card.messages))
+                && value != knob.default
+                && value != tried(&knob.name)
+                // Tried with more or less of it, the promise was still tried with it.
+                && !(is_amount(knob) && tried(&knob.name) > knob.min)
+                && !was_drawn(knob)
+                && !self.is_free(&knob.name)
+        })
+    }
+
+    /// Choices on which the promise rests, because it was tried with nothing else, and that were made otherwise here.
+    fn other_choices(self, cell: &Promise) -> impl Iterator<Item = &'a Knob> {
+        let tried = |name: &str| cell.trial.as_ref().map_or(0, |trial| trial.knob(name));
+        let knobs = self.scenario.map_or(&[][..], |card| &card.knobs).iter();
+        knobs.filter(move |knob| {
+            let (is, needed) = (self.spec.knob(&knob.name), tried(&knob.name));
+            let is_choice = knob.word(needed).is_some_and(|word| word.name != DRAWN_WORD);
+            is_choice
+                && needed != knob.default
+                && is != needed
+                && self.is_free(&knob.name)
+                && !self.is_unused(&knob.name)
+                && !cell.knobs.contains_key(&knob.name)
+        })
+    }
+
+    /// Settings of the run that brought it trouble.
+    pub fn troubles(self) -> impl Iterator<Item = &'a Knob> {
+        let knobs = self.scenario.map_or(&[][..], |card| &card.knobs).iter();
+        knobs.filter(move |knob| {
+            let is_set = self.spec.knob(&knob.name) != knob.default;
+            // A value with a name is somebody's choice, and no bad luck.
+            is_set
+                && is_trouble(knob)
+                && knob.words.is_empty()
+                && !self.is_unused(&knob.name)
+                && self.came(knob)
+        })
+    }
+
+    /// Whether trouble came that the witness of a cell has not.
+    pub(super) fn has_more_trouble(self, cell: &Promise) -> bool {
+        let Some(witness) = &cell.witness else { return false };
+        let is_listed = |knob: &Knob| {
+            let is_drawn_by = |kind: &str| DRAWN.contains(&(kind, knob.name.as_str()));
+            witness.hardships.iter().any(|hardship| is_drawn_by(hardship.name()))
+        };
+        let is_other = |knob: &Knob| match witness.knob(&knob.name) {
+            needed if needed == knob.default => !is_listed(knob),
+            // What always strikes there may never have struck here.
+            needed => {
+                knob.unit == "%"
+                    && self.spec.knob(&knob.name) < needed
+                    && !DRAWN.iter().any(|(_, drawn)| *drawn == knob.name)
+            }
+        };
+        let has = |kind: &str| {
+            witness.hardships.iter().any(|hardship| hardship.name() == kind)
+                || DRAWN.iter().any(|(drawn, knob)| *drawn == kind && witness.knob(knob) > 0)
+        };
+        let mut named = self.spec.hardships.iter().map(|hardship| hardship.name());
+        self.troubles().any(is_other) || named.any(|kind| self.struck(kind) && !has(kind))
+    }
+
+    /// Whether what a knob may bring has come: a chance that never came true is no trouble.
+    fn came(&self, knob: &Knob) -> bool {
+        let kinds: Vec<&str> =
+            DRAWN.iter().filter(|(_, drawn)| *drawn == knob.name).map(|(kind, _)| *kind).collect();
+        if knob.name == knobs::RELAY_KILLED_MS {
+            return self.struck("crash");
+        }
+        kinds.is_empty() || kinds.iter().any(|kind| self.struck(kind))
+    }
+
+    /// Whether the strategy's promises hold whatever this knob says, unless they name it.
+    fn is_free(&self, knob: &str) -> bool {
+        let names = |card: &StrategyCard| card.promises.iter().any(|cell| cell.knobs.contains_key(knob));
+        self.is_unused(knob) || self.card.is_some_and(names)
+    }
+
+    /// Whether a knob changes nothing under the strategy, or because nobody calls the provider.
+    pub fn is_unused(&self, knob: &str) -> bool {
+        let nobody_calls = self.spec.workload.get(knobs::EFFECT) == Some(&0);
+        nobody_calls && CALL_KNOBS.contains(&knob)
+            || self.card.is_some_and(|card| card.unused.iter().any(|unused| unused == knob))
+    }
+
+    /// Kinds of the run's hardships with which the promise was never tried.
+    pub fn strange_hardships(&self, cell: &Promise) -> impl Iterator<Item = &'static str> {
+        let trial = cell.trial.as_ref();
+        let was_tried = move |kind: &str| {
+            let is_listed = trial.is_some_and(|trial| trial.hardships.iter().any(|each| each.name() == kind));
+            let drawn = DRAWN.iter().find(|(drawn, _)| *drawn == kind);
+            is_listed
+                || drawn.is_some_and(|(_, knob)| trial.is_some_and(|trial| trial.knob(knob) > 0))
+                || OUTAGES.contains(&kind) && is_tried_with_crashes(cell)
+        };
+        self.spec.hardships.iter().map(|hardship| hardship.name()).filter(move |kind| !was_tried(kind))
+    }
+
+    /// A message that everybody could read, and that lies with the dead letters because its attempts ended, where the promise
+    /// was never tried with such.
+    pub fn strange_letter(self, cell: &Promise) -> Option<(&'a Text, u64)> {
+        let left_some =
+            |trial: &Spec| trial.knob(knobs::DELIVERIES_MAX) > 0 && trial.knob(knobs::REDRIVE) == 0;
+        let was_tried = cell.trial.as_ref().is_some_and(left_some);
+        self.seen.mishaps.left_letter().filter(|_| !was_tried && !self.has_poison())
+    }
+
+    /// Whether there may be messages that nobody can read.
+    pub fn has_poison(&self) -> bool {
+        self.spec.knob(knobs::POISONED) > 0
+            || self.spec.hardships.iter().any(|hardship| hardship.name() == POISON)
+    }
+
+    /// What the promise was tried with against events that nobody can read, and the run had not.
+    pub fn missing_remedies(self, cell: &Promise) -> impl Iterator<Item = &'a Knob> {
+        let has_poison = self.has_poison();
+        let tried = |name: &str| cell.trial.as_ref().map_or(0, |trial| trial.knob(name));
+        let knobs = self.scenario.map_or(&[][..], |card| &card.knobs).iter();
+        knobs.filter(move |knob| {
+            has_poison && is_remedy(&knob.name) && tried(&knob.name) > 0 && self.spec.knob(&knob.name) == 0
+        })
+    }
+}
+
+/// Whether a promise was tried with crashes, after which messages come again.
+pub(in crate::story) fn is_tried_with_crashes(cell: &Promise) -> bool {
+    cell.trial.as_ref().is_some_and(|trial| trial.knob(knobs::CRASHES) > 0)
+}
+
+/// Whether a knob gets messages out of the way that nobody could handle, or brings them back.
+pub(in crate::story) fn is_remedy(knob: &str) -> bool {
+    REMEDY_KNOBS.contains(&knob)
+}
+
+/// Whether a knob brings trouble when it is turned up.
+fn is_trouble(knob: &Knob) -> bool {
+    let is_of_it = ["%", "ms"].contains(&knob.unit.as_str()) || knob.max == 1;
+    let name = knob.name.as_str();
+    (is_of_it || TROUBLE_KNOBS.contains(&name)) && !CALM_KNOBS.contains(&name)
+}
+
+/// Whether a knob says how much of something there is.
+fn is_amount(knob: &Knob) -> bool {
+    ["%", "ms"].contains(&knob.unit.as_str()) || TROUBLE_KNOBS.contains(&knob.name.as_str())
+}

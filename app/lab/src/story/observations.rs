@@ -1,0 +1,334 @@
+//! One pass over a journal: what came, how often, and the first example of each.
+
+mod faults;
+mod kinds;
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::Counted;
+use super::blocked_log::HeldUp;
+use super::caveat::Caveats;
+use super::crash_rollbacks::Undone;
+use super::delayed_messages::Queue;
+use super::delivery_order::Post;
+use super::intermediate_state::Glimpse;
+use super::key_affinity::Apart;
+use super::missed_notification::Notice;
+use super::overlap::Overlap;
+use super::parked_rows::Behind;
+use super::partial_commits::Lasting;
+use super::phrases::{self, step};
+use super::saga::Saga;
+use super::serialized_requests::Turns;
+use super::skipped_writes::Looked;
+use super::snapshot::Snapshot;
+use super::version_gate::Gate;
+use crate::journal::event::{Effect, Entry, Event, Header, Manner, Port, Refusal, Text};
+use crate::journal::hand::NETWORK;
+use faults::Mishaps;
+use kinds::{counted, hardship};
+
+/// The step in which somebody puts an id into the inbox.
+const REMEMBER: &str = "remember";
+
+/// How those are called who take messages, before their numbers.
+const CONSUMER: &str = "consumer-";
+
+/// An overlap has a look, somebody else's write, and an attempt.
+const OVERLAP_ENTRIES: usize = 3;
+
+/// What came in a run.
+#[derive(Debug, Default)]
+pub(super) struct Seen {
+    sights: BTreeMap<Counted, Sight>,
+    /// Who was at work on a row at the same time as whom.
+    pub overlap: Overlap,
+    /// Whose requests took turns in a partition.
+    pub turns: Turns,
+    /// What the broker handed out in which order.
+    pub post: Post,
+    queue: Queue,
+    apart: Apart,
+    /// What nobody could read in the outbox, and what waited behind that.
+    pub behind: Behind,
+    saga: Saga,
+    looked: Looked,
+    gate: Gate,
+    snapshot: Snapshot,
+    undone: Undone,
+    lasting: Lasting,
+    /// What waited in the database's log.
+    pub held_up: HeldUp,
+    /// What somebody saw of an order between its steps.
+    pub glimpse: Glimpse,
+    /// Who was notified and did not hear it.
+    pub notice: Notice,
+    /// What may have gone wrong without breaking anything.
+    pub caveats: Caveats,
+    /// Who takes no part in the strategy, if anybody may.
+    stranger: Text,
+    /// Whether somebody who takes no part in the strategy wrote, or called the provider: who, and where.
+    pub outsider: Option<(Text, u64)>,
+    /// The first whom the engine did not let put an id into the inbox, because somebody else had put it there since its
+    /// snapshot: its wait for that one, if it had to, and the refusal.
+    pub refused_insert: Vec<Entry>,
+    /// Everybody who takes messages.
+    pub consumers: Vec<String>,
+    /// Whether anybody had a lease.
+    pub has_leases: bool,
+    /// Kinds of hardship that struck, by their names in a spec.
+    pub struck: Vec<&'static str>,
+    /// What somebody's process died or stood still as: `service`.
+    pub victims: BTreeSet<String>,
+    /// Where trouble struck, and what lies with the dead letters.
+    pub mishaps: Mishaps,
+    /// By actor: the entry with which it waited last. A step that is queued first and blocked then has waited once.
+    waiting: BTreeMap<Text, Entry>,
+    /// Operations on what was not there.
+    too_early: BTreeSet<Option<Text>>,
+    /// Orders that need a person.
+    unresolved: BTreeSet<Option<Text>>,
+    /// What an outage has cut off so far.
+    was_out: BTreeSet<Port>,
+    last_seq: u64,
+    /// The entry which says that the run was cut off, and why it was.
+    pub cut: Option<(u64, String)>,
+    /// Whether a hand made an outage: no spec says so.
+    pub was_cut_by_hand: bool,
+    /// Whether one of them was a stall: no list of moves says so either.
+    pub was_stalled_by_hand: bool,
+    /// Whether a hand did something to a message: only a list of moves says so.
+    pub was_tray_used: bool,
+    /// The first dead letter that a hand sent again, and where.
+    pub redriven_by_hand: Option<(Text, u64)>,
+    /// Whether any step was cut off, or did not reach what it needed.
+    pub has_failed_step: bool,
+}
+
+/// How often something was there, and the first time.
+#[derive(Debug, Clone)]
+pub(super) struct Sight {
+    /// How often.
+    pub times: u64,
+    /// The first time: the entry, and those before it that belong to it.
+    pub first: Vec<Entry>,
+}
+
+impl Seen {
+    /// Takes one entry into account.
+    pub fn see(&mut self, entry: &Entry) {
+        // The verdict sums up what is here already.
+        if !matches!(entry.event, Event::Verdict(_)) {
+            self.last_seq = entry.seq;
+        }
+        if let Some(of) = counted(entry).filter(|of| self.is_new(*of, entry)) {
+            let example = match of {
+                Counted::Deadlocks => self.circle(entry),
+                Counted::GaveUp => self.lasting.of(entry).into_iter().chain([entry]).cloned().collect(),
+                Counted::KnownToRow => {
+                    self.looked.before(entry).into_iter().chain([entry]).cloned().collect()
+                }
+                _ => vec![entry.clone()],
+            };
+            self.add(of, || example);
+        }
+        self.follow(entry);
+        self.lasting.see(entry);
+        self.held_up.see(entry);
+        self.answered(entry);
+        self.redriven(entry);
+        if self.refused_insert.is_empty() && is_refused_insert(entry) {
+            let wait = entry.actor.as_ref().and_then(|actor| self.waiting.get(actor));
+            let wait = wait.filter(|wait| wait.step == entry.step);
+            self.refused_insert = wait.into_iter().chain([entry]).cloned().collect();
+        }
+        self.has_failed_step |=
+            matches!(entry.event, Event::CutOff(_) | Event::Unreachable { .. } | Event::AckLost { .. });
+        self.glimpse.see(entry);
+        self.notice.see(entry);
+        self.caveats.see(entry, &self.post);
+        self.turns.see(entry);
+        let late = self.mishaps.see(entry).then_some("late-answer");
+        let kind = hardship(&entry.event).filter(|_| !self.is_of_outage(entry)).or(late);
+        if let Some(kind) = kind.filter(|kind| !self.struck.contains(kind)) {
+            self.struck.push(kind);
+        }
+        if let (Event::Crashed | Event::Paused { .. }, Some(actor)) = (&entry.event, &entry.actor) {
+            self.victims.insert(role(actor).to_owned());
+        }
+        match &entry.event {
+            Event::Departed { .. } => self.add(Counted::Departures, || vec![entry.clone()]),
+            Event::LeaseGranted { .. } => self.has_leases = true,
+            // What the seed or the spec does to a message is no move.
+            Event::Tray(_) => self.was_tray_used |= entry.choice().is_some(),
+            Event::Interrupted { reason } => self.cut = Some((entry.seq, reason.clone())),
+            Event::OutageBegan(outage) => {
+                self.was_out.insert(outage.port);
+                self.was_cut_by_hand |= outage.by_hand;
+                self.was_stalled_by_hand |= outage.by_hand && outage.manner == Manner::Stall;
+            }
+            Event::Header(header) => {
+                self.stranger = stranger(header);
+                let is_consumer = |actor: &&String| actor.starts_with(CONSUMER);
+                self.consumers = header.actors.iter().filter(is_consumer).cloned().collect();
+            }
+            Event::Stored { effect: Effect::Unchanged, .. } => {}
+            Event::Wrote { .. } | Event::Stored { .. } | Event::Called { to: None, .. }
+                if entry.actor.as_ref() == Some(&self.stranger) =>
+            {
+                self.outsider.get_or_insert((self.stranger.clone(), entry.seq));
+            }
+            _ => {}
+        }
+    }
+
+    /// What takes several entries to be seen.
+    fn follow(&mut self, entry: &Entry) {
+        let finds =
+            self.overlap.see(entry).into_iter().chain(self.post.see(entry)).chain(self.queue.see(entry));
+        for (of, example) in finds
+            .chain(self.apart.see(entry))
+            .chain(self.saga.see(entry))
+            .chain(self.looked.see(entry))
+            .chain(self.gate.see(entry))
+            .chain(self.snapshot.see(entry))
+            .chain(self.undone.see(entry))
+            .chain(self.behind.see(entry))
+        {
+            self.add(of, || example);
+        }
+    }
+
+    /// How often something was there.
+    pub fn times(&self, of: Counted) -> u64 {
+        self.sights.get(&of).map_or(0, |sight| sight.times)
+    }
+
+    /// Whether any of these was there.
+    pub fn any(&self, of: &[Counted]) -> bool {
+        of.iter().any(|of| self.times(*of) > 0)
+    }
+
+    /// What was seen of something.
+    pub fn sight(&self, of: Counted) -> Option<&Sight> {
+        self.sights.get(&of)
+    }
+
+    /// The entry with which the journal ends, its verdict aside, and whether it says that the run was cut off.
+    pub fn end(&self) -> (u64, bool) {
+        self.cut.as_ref().map_or((self.last_seq, false), |(seq, _)| (*seq, true))
+    }
+
+    fn add(&mut self, of: Counted, example: impl FnOnce() -> Vec<Entry>) {
+        self.sights.entry(of).or_insert_with(|| Sight { times: 0, first: example() }).times += 1;
+    }
+
+    /// Keeps with the first overlap what became of the one whose attempt came to nothing.
+    fn answered(&mut self, entry: &Entry) {
+        if !matches!(entry.event, Event::OperationEnded { .. }) {
+            return;
+        }
+        let Some(overlap) = self.sights.get_mut(&Counted::Overlaps) else { return };
+        let is_its = |attempt: &Entry| {
+            attempt.operation == entry.operation && !matches!(attempt.event, Event::Wrote { .. })
+        };
+        if overlap.first.len() == OVERLAP_ENTRIES && overlap.first.last().is_some_and(is_its) {
+            overlap.first.push(entry.clone());
+        }
+    }
+
+    /// Keeps with the first dead letter that it was sent again, and whether a hand has sent any.
+    fn redriven(&mut self, entry: &Entry) {
+        let Event::Redriven(again) = &entry.event else { return };
+        if entry.actor.as_deref() == Some(NETWORK) {
+            self.redriven_by_hand.get_or_insert((again.message.clone(), entry.seq));
+        }
+        let Some(sight) = self.sights.get_mut(&Counted::DeadLettered) else { return };
+        let is_it = |letter: &Entry| matches!(&letter.event, Event::DeadLettered(dead) if dead.message == again.message);
+        if sight.first.len() == 1 && is_it(&sight.first[0]) {
+            sight.first.insert(0, entry.clone());
+        }
+    }
+
+    /// Forgets what means nothing under the run's strategy.
+    pub fn forget(&mut self, of: Counted) {
+        self.sights.remove(&of);
+    }
+
+    fn is_new(&mut self, of: Counted, entry: &Entry) -> bool {
+        match of {
+            Counted::Waits => self.is_new_wait(entry),
+            // Whoever asked and whoever answered both say so.
+            Counted::NotThere => self.too_early.insert(entry.operation.clone()),
+            // A coordinator and its supervisor may both say so.
+            Counted::Unresolved => {
+                self.unresolved.insert(phrases::stored(entry).map(|order| order.row.key.clone()))
+            }
+            // A correction that came too early leaves the row as it is, too.
+            Counted::KnownToRow => self.times(of) == 0 && self.mishaps.is_done(phrases::operation(entry)),
+            Counted::LeftAlone => !self.post.is_newer(entry),
+            Counted::Losses => !self.is_of_outage(entry),
+            _ => true,
+        }
+    }
+
+    /// Whether a connection broke off in an outage, or after one: that is told with the outage. Any other one broke off because
+    /// its answer was lost.
+    fn is_of_outage(&self, entry: &Entry) -> bool {
+        matches!(&entry.event, Event::CutOff(cut) if self.was_out.contains(&cut.port))
+    }
+
+    fn is_new_wait(&mut self, entry: &Entry) -> bool {
+        let Some(actor) = &entry.actor else { return true };
+        let before = self.waiting.insert(actor.clone(), entry.clone());
+        before.is_none_or(|before| before.step != entry.step)
+    }
+
+    /// Who waited for whom when the engine turned somebody away for it: that one's wait, that of whoever held the lock,
+    /// and the refusal.
+    fn circle(&self, refused: &Entry) -> Vec<Entry> {
+        let wait = refused.actor.as_ref().and_then(|actor| self.waiting.get(actor));
+        let holder = wait.and_then(|wait| match &wait.event {
+            // Whoever stands in front of it waits inside the engine, which says for whom.
+            Event::Queued { behind, .. } => self.waiting.get(behind).and_then(holder),
+            _ => holder(wait),
+        });
+        let other = holder.and_then(|holder| self.waiting.get(holder));
+        let both = wait.zip(other).map(|(wait, other)| [wait.clone(), other.clone()]);
+        both.into_iter().flatten().chain([refused.clone()]).collect()
+    }
+}
+
+/// Whether the engine refused to put an id into the inbox that had come there since the snapshot of whoever wanted that.
+fn is_refused_insert(entry: &Entry) -> bool {
+    matches!(entry.event, Event::EngineRefused { refusal: Refusal::Serialization, .. })
+        && step(entry) == REMEMBER
+        && entry.is_row_changed() != Some(false)
+}
+
+/// Who held the lock that somebody waited for, as far as the engine told.
+pub(super) fn holder(wait: &Entry) -> Option<&Text> {
+    match &wait.event {
+        Event::Blocked { by, .. } => by.first(),
+        _ => None,
+    }
+}
+
+/// The actor who takes no part in a strategy, and the knob that asks for one.
+pub(super) const OUTSIDER: &str = "outsider";
+
+/// Who takes no part in the strategy of a run: an actor of that name, or the last consumer; nobody where the spec asks for
+/// none.
+fn stranger(header: &Header) -> Text {
+    let consumers = header.spec.knob("consumers");
+    match header.spec.knob(OUTSIDER) {
+        0 => Text::default(),
+        _ if header.actors.iter().any(|actor| actor == OUTSIDER) => OUTSIDER.into(),
+        _ => format!("consumer-{consumers}").into(),
+    }
+}
+
+/// What an actor is, whichever of them it is: `service` for `service-2`.
+pub(super) fn role(actor: &str) -> &str {
+    actor.trim_end_matches(|letter: char| letter.is_ascii_digit() || letter == '-')
+}

@@ -1,0 +1,121 @@
+//! What an entry is by itself, whatever came before it.
+
+use crate::journal::event::{
+    Effect, Entry, Event, FenceRaised, Fields, Outcome, Port, Reason, Refusal, RowRef, Value,
+};
+use crate::journal::hand::{KEEPS_ORDER, TrayAct};
+use crate::spec::names::{
+    BUFFER, CANCELLED, DECLINED, INBOX, NEEDS_A_PERSON, ORDERS, PARCELS, PAYMENTS, PREVIOUS_STATE, PROGRESS,
+    RESERVATIONS, TAKEN, VIEW,
+};
+use crate::story::Counted;
+use crate::story::phrases::step;
+use crate::story::saga::CALLS;
+
+/// What an entry counts as, by itself.
+pub(super) fn counted(entry: &Entry) -> Option<Counted> {
+    Some(match &entry.event {
+        Event::Crashed => Counted::Crashes,
+        Event::Paused { .. } => Counted::Standstills,
+        Event::AckLost { .. } | Event::ConfirmLost { .. } | Event::NoAnswer { .. } | Event::CutOff(_) => {
+            Counted::Losses
+        }
+        Event::Tray(moved) if moved.act == TrayAct::Drop => Counted::Losses,
+        // What a port cannot give because of an outage is told with the outage.
+        Event::Unreachable { port } if port != Port::Broker.name() && port != Port::Database.name() => {
+            Counted::Unanswered
+        }
+        Event::OperationEnded { outcome: Outcome::Refused(Reason::NotThere), .. } => Counted::NotThere,
+        Event::OperationEnded { outcome: Outcome::Refused(Reason::GaveUp), .. } => Counted::GaveUp,
+        Event::OutageBegan(_) => Counted::Outages,
+        Event::Rebalanced(_) => Counted::Rebalances,
+        Event::Conflict { .. } => Counted::Conflicts,
+        Event::Blocked { .. } | Event::Queued { .. } => Counted::Waits,
+        Event::LeaseRefused { no_majority: Some(_), .. } => Counted::NoMajority,
+        Event::LeaseRefused { .. } => Counted::LeasesRefused,
+        Event::Fenced { .. } | Event::FenceRaised(FenceRaised { found: None, .. }) => Counted::Fenced,
+        Event::Insufficient { .. } => Counted::Guards,
+        Event::EngineRefused { refusal, .. } => return refused(*refusal),
+        Event::Recalled { known: true, .. } => Counted::KnownToMemory,
+        Event::KnownAlready { .. } => Counted::KnownToBroker,
+        Event::Called { request, to: Some(_) } if is_again(&request.body) => Counted::AskedAgain,
+        Event::CallAnswered { replayed: true, .. } => Counted::KnownToProvider,
+        Event::Nacked { .. } => Counted::GivenBack,
+        Event::DeadLettered(_) => Counted::DeadLettered,
+        Event::Departed { reason, .. } if reason.starts_with(KEEPS_ORDER) => Counted::OrderKept,
+        Event::Stuck(_) => Counted::Stuck,
+        Event::Looked { row, found: Some(_) } if row.table == INBOX => Counted::KnownToInbox,
+        Event::Stored { row, effect: Effect::Unchanged, .. } if row.table == PAYMENTS => {
+            return (!CALLS.contains(&step(entry))).then_some(Counted::KnownToRow);
+        }
+        Event::Stored { row, effect: Effect::Updated, now, .. }
+            if row.table == PAYMENTS && is_set_again(now) =>
+        {
+            Counted::KnownToRow
+        }
+        Event::Stored { row, effect, now, .. } => return stored(row, *effect, now),
+        _ => return None,
+    })
+}
+
+/// Whether a write replaced the version that it brought.
+fn is_set_again(now: &Fields) -> bool {
+    now.get("version").is_some_and(|version| now.get("previous_version") == Some(version))
+}
+
+/// Whether a request says that it is a later try than the first.
+fn is_again(body: &Fields) -> bool {
+    matches!(body.get("attempt"), Some(Value::Integer(attempt)) if *attempt > 1)
+}
+
+fn refused(refusal: Refusal) -> Option<Counted> {
+    match refusal {
+        Refusal::Serialization | Refusal::StaleSnapshot => Some(Counted::Serialization),
+        Refusal::Busy | Refusal::LockTimeout | Refusal::TimedOut => Some(Counted::Busy),
+        Refusal::Deadlock => Some(Counted::Deadlocks),
+        Refusal::Constraint => Some(Counted::Constraints),
+        _ => None,
+    }
+}
+
+fn stored(row: &RowRef, effect: Effect, now: &Fields) -> Option<Counted> {
+    let holds = |field: &str, word: &str| matches!(now.get(field), Some(Value::Text(text)) if text == word);
+    let says = |word: &str| holds("state", word);
+    let is_cancelled = says(CANCELLED);
+    match (row.table.as_str(), effect) {
+        (INBOX, Effect::Unchanged) => Some(Counted::KnownToInbox),
+        (VIEW | PROGRESS, Effect::Unchanged) => Some(Counted::LeftAlone),
+        (BUFFER, Effect::Inserted) => Some(Counted::Buffered),
+        (RESERVATIONS | PAYMENTS | PARCELS, Effect::Inserted) if says(DECLINED) => Some(Counted::Declined),
+        // What was declined is cancelled too, so that it cannot come later; there is nothing to take back.
+        (RESERVATIONS | PAYMENTS | PARCELS, Effect::Updated) if is_cancelled => {
+            holds(PREVIOUS_STATE, TAKEN).then_some(Counted::TakenBack)
+        }
+        (ORDERS, _) if holds("status", NEEDS_A_PERSON) => Some(Counted::Unresolved),
+        _ => None,
+    }
+}
+
+/// The kind of hardship that an entry shows, by its name in a spec.
+pub(super) fn hardship(event: &Event) -> Option<&'static str> {
+    Some(match event {
+        Event::Crashed => "crash",
+        Event::Paused { .. } => "pause",
+        Event::NoAnswer { .. } | Event::CutOff(_) => "lost-answer",
+        Event::ConfirmLost { .. } => "lost-confirm",
+        Event::AckLost { .. } => "lost-ack",
+        Event::Tray(moved) => match moved.act {
+            TrayAct::Hold => "late-message",
+            TrayAct::Double => "double-message",
+            TrayAct::Drop => "lost-message",
+            _ => return None,
+        },
+        Event::DeadLettered(_) | Event::Stuck(_) => "poison",
+        Event::OutageBegan(outage) => match outage.port {
+            Port::Database => "cut-database",
+            Port::Broker => "cut-broker",
+            Port::Node1 | Port::Node2 | Port::Node3 => "cut-node",
+        },
+        _ => return None,
+    })
+}

@@ -1,0 +1,328 @@
+//! What to try next: a cure on the same bad luck, a harder setting, or the premise that can be violated.
+
+mod attempts;
+mod fixes;
+mod isolation;
+mod same_schedule;
+mod stages;
+
+use super::guarantees::Circumstances;
+use super::observations::{OUTSIDER, Seen};
+use super::{Kind, STEPS_MAX, Sentence, Step};
+use crate::journal::verdict::{Ruling, Verdict};
+use crate::spec::catalog::{Catalog, Knob, ScenarioCard};
+use crate::spec::knobs;
+use crate::spec::query;
+use crate::spec::schedule::{Choice, Schedule};
+use crate::spec::{Hardship, HardshipKind, Spec};
+
+/// Servers refuse longer addresses, ours too.
+const ADDRESS_MAX: usize = 8_000;
+/// Knobs for how many are at work at the same time, and how many are worth trying.
+const CROWD_KNOBS: [(&str, u64); 7] = [
+    ("buyers", 4),
+    ("tellers", 4),
+    ("customers", 3),
+    ("consumers", 4),
+    ("coordinators", 3),
+    ("services", 3),
+    ("relays", 2),
+];
+/// Knobs for how often trouble comes, in per cent, and how often is worth trying.
+const TROUBLE_KNOBS: [(&str, u64); 7] = [
+    ("crashes", 20),
+    ("duplicates", 40),
+    ("held_back", 40),
+    ("lost_acks", 30),
+    ("lost_answers", 40),
+    ("lost_confirms", 30),
+    ("declined", 50),
+];
+
+/// Whether a knob says how many are at work at the same time, or beside each other.
+pub(super) fn is_crowd(knob: &str) -> bool {
+    knob == "partitions" || CROWD_KNOBS.iter().any(|(name, _)| *name == knob)
+}
+
+/// A run and what may be made of it.
+struct Asked<'a> {
+    spec: &'a Spec,
+    catalog: &'a Catalog,
+    scenario: &'a ScenarioCard,
+    circumstances: Circumstances<'a>,
+    /// The moves of the run, where an address can hold them.
+    choices: Option<Vec<Choice>>,
+}
+
+/// What to try next.
+pub(super) fn steps(
+    spec: &Spec,
+    verdict: &Verdict,
+    catalog: &Catalog,
+    seen: &Seen,
+    choices: Option<Vec<Choice>>,
+    why: &[Sentence],
+) -> Vec<Step> {
+    let Some(scenario) = catalog.scenario(&spec.lab, &spec.scenario) else { return Vec::new() };
+    let card = catalog.strategy(&spec.scenario, &spec.strategy);
+    let spec = &same_schedule::with_operator(spec, seen);
+    let circumstances = Circumstances { spec, seen, scenario: Some(scenario), card };
+    let asked = Asked { spec, catalog, scenario, circumstances, choices };
+    let broken: Vec<&str> = verdict
+        .judgements
+        .iter()
+        .filter(|judgement| judgement.ruling == Ruling::Broken)
+        .map(|judgement| judgement.invariant.as_str())
+        .collect();
+    let is_untested = why.iter().any(|sentence| sentence.kind == Kind::Untested);
+    let mut steps = if broken.is_empty() { asked.harder(is_untested) } else { asked.remedies(&broken) };
+    steps.truncate(STEPS_MAX - 1);
+    steps.push(asked.compare(verdict.is_broken()));
+    // A recorded order may have more choices than an address can hold.
+    steps.retain(|step| step.address.len() <= ADDRESS_MAX);
+    steps
+}
+
+impl Asked<'_> {
+    /// What would keep what broke.
+    fn remedies(&self, broken: &[&str]) -> Vec<Step> {
+        // A hardship that never struck had no part in it. Under another strategy it might strike, and rule that one out.
+        let mut came = self.spec.clone();
+        came.hardships.retain(|hardship| self.circumstances.struck(hardship.name()));
+        let asked = Asked { choices: self.choices.clone(), ..self.about(&came) };
+        if came.knob(knobs::OUTSIDER) > 0 {
+            // Whoever takes no part breaks the other strategies as well, and whoever did not come to it here may do so there.
+            return asked.without_outsider(broken);
+        }
+        let mut steps: Vec<Step> = asked
+            .more_attempts(broken)
+            .into_iter()
+            .chain(asked.other_choice(broken))
+            .chain(asked.cures(broken))
+            .collect();
+        if let Some(cure) = self.cure_of_the_classic() {
+            steps.retain(|step| step.text != cure.text);
+            steps.insert(0, cure);
+        }
+        if let Some(level) = asked.weakest_level(broken) {
+            steps.retain(|step| step.title != level.title);
+            steps.insert(0, level);
+        }
+        steps
+    }
+
+    /// After the scenario's classic failure: its cure. That run has trouble in store for both, where they take different steps.
+    fn cure_of_the_classic(&self) -> Option<Step> {
+        let classic = &self.scenario.classic;
+        let mut asked = Spec { pace: classic.pace, seed: classic.seed, ..self.spec.clone() };
+        // Where a crash does it, it does it in any order.
+        if !classic.hardships.is_empty() {
+            asked.schedule = classic.schedule.clone();
+        }
+        let card = self.catalog.strategy(&self.spec.scenario, &self.scenario.cure)?;
+        (asked == *classic && card.name != classic.strategy).then(|| {
+            let spec = Spec { strategy: card.name.clone(), ..self.spec.clone() };
+            self.step(self.titled(&card.title, same_schedule::Same::Luck), card.idea.clone(), &spec)
+        })
+    }
+
+    /// What would put the strategy to the test, or harder than it was.
+    fn harder(&self, is_untested: bool) -> Vec<Step> {
+        let card = self.catalog.strategy(&self.spec.scenario, &self.spec.strategy);
+        let mut steps = Vec::new();
+        if let Some((cell, witness)) = card.and_then(|card| card.shown_breach(self.spec)) {
+            let title = super::guarantees::title(self.catalog, &cell.invariant);
+            // What is different this time belongs on the button: else the same strategy seems to hold and to break alike.
+            let premise = cell.premises.split([':', ';']).next().filter(|premise| premise.contains(' '));
+            let (witness, elsewhere) = self.on_these_engines(witness);
+            steps.push(self.step(
+                premise.map_or_else(
+                    || format!("See it break \u{201c}{title}\u{201d}"),
+                    |premise| format!("See it break: {premise}"),
+                ),
+                format!(
+                    "The recorded run that breaks \u{201c}{title}\u{201d} under this very strategy{}.{elsewhere}",
+                    super::guarantees::under(cell)
+                ),
+                &witness,
+            ));
+        }
+        if is_untested {
+            steps.extend(self.classic());
+            steps.extend(self.crowd());
+        }
+        steps.extend(self.outsider());
+        steps.extend(self.trouble());
+        steps.extend(self.crowd().filter(|_| !is_untested));
+        steps
+    }
+
+    /// A witness with the lock service of this run, if a standstill is all that it takes; and what is said where it is played on
+    /// other engines than the run was. A holder that only thinks for long keeps a session alive, and no lease in a table.
+    fn on_these_engines(&self, witness: &Spec) -> (Spec, String) {
+        let mut witness = witness.clone();
+        if witness.hardships.iter().any(|hardship| hardship.kind == HardshipKind::Pause) {
+            witness.engine.locks.clone_from(&self.spec.engine.locks);
+        }
+        let (own, other) = (&self.spec.engine, &witness.engine);
+        let has_leases = self.circumstances.card.is_some_and(|card| card.leases);
+        let used = [
+            self.scenario.messages.then_some((&own.broker, &other.broker)),
+            has_leases.then_some((&own.locks, &other.locks)),
+        ];
+        let name = used.into_iter().flatten().find(|(own, other)| own != other).map(|(_, other)| other);
+        let card = self.catalog.engines.iter().find(|engine| Some(&engine.name) == name);
+        let said = card.map(|card| format!(" It is played on another engine than this run: {}.", card.title));
+        (witness, said.unwrap_or_default())
+    }
+
+    /// The order that breaks the scenario's classic failure, under this strategy.
+    fn classic(&self) -> Option<Step> {
+        let classic = &self.scenario.classic;
+        let mut spec = Spec {
+            strategy: self.spec.strategy.clone(),
+            engine: self.spec.engine.clone(),
+            pace: self.spec.pace,
+            ..classic.clone()
+        };
+        // The knobs that its promises tell apart make it the strategy that it is.
+        for (knob, _) in self.circumstances.card?.promises.iter().flat_map(|cell| cell.knobs.iter()) {
+            spec.workload.insert(knob.clone(), self.spec.knob(knob));
+        }
+        let other = self.catalog.strategy(&self.spec.scenario, &classic.strategy)?;
+        (classic.strategy != self.spec.strategy && *self.spec != spec).then(|| {
+            self.step(
+                "Give it the classic bad luck".to_owned(),
+                format!("The very order of steps and the trouble that break \u{201c}{}\u{201d}, under this strategy.", other.title),
+                &spec,
+            )
+        })
+    }
+
+    /// More who are at work at the same time.
+    fn crowd(&self) -> Option<Step> {
+        let (knob, count) = self.turned_up(&CROWD_KNOBS)?;
+        let spec = self.with(&knob.name, count);
+        let order = if spec.is_scheduled() { "in an order that the seed decides" } else { "live again" };
+        Some(self.step(
+            format!("More at the same time: {count} {}", knob.unit),
+            format!("The same workload with more who work at the same time, {order}."),
+            &spec,
+        ))
+    }
+
+    /// Somebody who does not keep to the strategy.
+    fn outsider(&self) -> Option<Step> {
+        let has = self.scenario.knobs.iter().any(|knob| knob.name == knobs::OUTSIDER);
+        (has && self.spec.knob(knobs::OUTSIDER) == 0 && !self.circumstances.is_unused(knobs::OUTSIDER)).then(|| {
+            let mut spec = self.with(knobs::OUTSIDER, 1);
+            // Among consumers it takes the place of one, and somebody must be left who takes part.
+            if let Some(consumers) = spec.workload.get_mut(knobs::CONSUMERS).filter(|_| self.scenario.messages) {
+                *consumers = (*consumers).max(2);
+            }
+            self.step(
+                "Add an outsider without the protection".to_owned(),
+                "One writer who takes no part in the protection. Most protections hold only if everybody takes part.".to_owned(),
+                &spec,
+            )
+        })
+    }
+
+    /// The same run with nobody in it who does not keep to the strategy; if that one protects from nothing, under others.
+    fn without_outsider(&self, broken: &[&str]) -> Vec<Step> {
+        let mut spec = Spec { schedule: self.again().0.schedule, ..self.spec.clone() };
+        spec.workload.insert(knobs::OUTSIDER.to_owned(), 0);
+        spec.hardships.retain(|hardship| hardship.at.actor != OUTSIDER);
+        if let Schedule::Recorded { choices } = &mut spec.schedule {
+            choices.retain(|choice| choice.actor != OUTSIDER);
+        }
+        let alone = self.about(&spec);
+        // Where the outsider did nothing, the others broke it; and alone they may do so again unless they promise not to.
+        let is_innocent = self.circumstances.seen.outsider.is_none();
+        let own = self.catalog.strategy(&spec.scenario, &spec.strategy);
+        let may_break = |own| {
+            let is_never_kept = || alone.settings(own, broken).is_none_or(|settings| !settings.is_empty());
+            !alone.keeps(own, broken) || alone.lacks_remedies(own, broken) || is_never_kept()
+        };
+        if is_innocent || own.is_some_and(may_break) {
+            let mut cures = alone.cures(broken);
+            cures.iter_mut().for_each(|cure| cure.title = format!("Without the outsider: {}", cure.title));
+            return cures;
+        }
+        vec![self.step(
+            "The same without the outsider".to_owned(),
+            "Everybody who is left takes part in the protection. One who does not breaks most other strategies, too."
+                .to_owned(),
+            &alone.again().0,
+        )]
+    }
+
+    /// More trouble on the way.
+    fn trouble(&self) -> Option<Step> {
+        let (knob, count) = self.turned_up(&TROUBLE_KNOBS)?;
+        let text = knob.help.clone();
+        Some(self.step(
+            format!("Turn up the trouble: {} at {count} {}", knob.label, knob.unit),
+            text,
+            &self.with(&knob.name, count),
+        ))
+    }
+
+    /// The first of these knobs that the scenario has and that stands lower.
+    fn turned_up(&self, knobs: &[(&str, u64)]) -> Option<(&Knob, u64)> {
+        let card = self.catalog.strategy(&self.spec.scenario, &self.spec.strategy);
+        let is_unused = |name: &str| card.is_some_and(|card| card.unused.iter().any(|unused| unused == name));
+        knobs.iter().filter(|(name, _)| !is_unused(name)).find_map(|(name, value)| {
+            let knob = self.scenario.knobs.iter().find(|knob| knob.name == *name)?;
+            let value = (*value).min(knob.max);
+            (self.spec.knob(name) < value).then_some((knob, value))
+        })
+    }
+
+    /// The spec with another knob, in an order that the seed decides: a recorded one says nothing about newcomers.
+    fn with(&self, knob: &str, value: u64) -> Spec {
+        let mut spec = self.spec.clone();
+        spec.workload.insert(knob.to_owned(), value);
+        if spec.schedule != Schedule::Live {
+            spec.schedule = Schedule::Seeded;
+        }
+        spec
+    }
+
+    fn compare(&self, is_broken: bool) -> Step {
+        let strategies = [&self.spec.strategy, &self.scenario.classic.strategy, &self.scenario.cure];
+        let mut names: Vec<&str> = Vec::new();
+        for name in strategies {
+            let card = self.catalog.strategy(&self.spec.scenario, name);
+            if !names.contains(&name.as_str())
+                && !card.is_some_and(|card| card.is_missing_on(&self.spec.engine.store))
+            {
+                names.push(name);
+            }
+        }
+        // What a hand did stands in no spec.
+        // What the seed draws strikes each strategy at steps of its own, and stays as it is.
+        // And the seed may find an order that does no harm, where that of the moment did.
+        let seen = self.circumstances.seen;
+        let is_telling = is_broken || seen.was_cut_by_hand || !seen.mishaps.struck().is_empty();
+        let is_played_again =
+            self.spec.schedule.is_by_hand() || !self.spec.is_scheduled() && !self.is_drawn() && is_telling;
+        let again =
+            is_played_again.then(|| self.again()).filter(|(_, same)| *same != same_schedule::Same::Seed);
+        let is_unlisted = |struck: &Hardship| !self.spec.hardships.iter().any(|known| known.at == struck.at);
+        let may_miss =
+            again.is_none() && !self.spec.is_scheduled() && seen.mishaps.struck().iter().any(is_unlisted);
+        let spec = again.map_or_else(|| self.for_all(), |(spec, _)| spec);
+        let address = query::compare_address(&spec, &names, self.catalog);
+        let text = if may_miss || seen.was_cut_by_hand || seen.was_tray_used {
+            "The same rows and the same seed, one picture for each, moved by one clock. What a hand broke may not break again."
+        } else {
+            "The same rows, the same seed and the same hardships, one picture for each, moved by one clock."
+        };
+        Step { title: "Put strategies side by side".to_owned(), text: text.to_owned(), address, spec: None }
+    }
+
+    fn step(&self, title: String, text: String, spec: &Spec) -> Step {
+        Step { title, text, address: query::workbench_address(spec, self.catalog), spec: Some(spec.clone()) }
+    }
+}

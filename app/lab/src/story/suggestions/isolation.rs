@@ -1,0 +1,29 @@
+//! The weakest level of isolation that keeps an anomaly out: the strongest keeps all of them out, and teaches none.
+
+use super::Asked;
+use crate::checks::no_dirty_write;
+use crate::spec::Spec;
+use crate::spec::catalog::StrategyCard;
+use crate::story::Step;
+use crate::story::guarantees::title;
+
+impl Asked<'_> {
+    /// Where strategies are levels, weakest first: the first that keeps the first thing that broke, which is the most
+    /// particular one.
+    pub(super) fn weakest_level(&self, broken: &[&str]) -> Option<Step> {
+        self.scenario.invariants.iter().find(|name| *name == no_dirty_write::CHECK.name)?;
+        let anomaly = broken.get(..1)?;
+        let is_enough = |card: &&StrategyCard| {
+            card.name != self.spec.strategy
+                && !card.is_missing_on(&self.spec.engine.store)
+                && self.keeps(card, anomaly)
+        };
+        let card = self.catalog.strategies_of(&self.spec.scenario).find(is_enough)?;
+        let (again, same) = self.again();
+        let kept = title(self.catalog, anomaly.first()?);
+        let text =
+            format!("The weakest level of this database that keeps \u{201c}{kept}\u{201d}. {}", card.idea);
+        let spec = Spec { strategy: card.name.clone(), ..again };
+        Some(self.step(self.titled(&card.title, same), text, &spec))
+    }
+}

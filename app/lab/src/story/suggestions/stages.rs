@@ -1,0 +1,51 @@
+//! One other choice, where a strategy is put together from choices and lacks one thing.
+
+use std::collections::BTreeSet;
+
+use super::Asked;
+use crate::spec::Spec;
+use crate::spec::catalog::{Knob, StrategyCard};
+use crate::story::Step;
+use crate::story::guarantees::set;
+
+impl Asked<'_> {
+    /// The same strategy with one of its own choices made otherwise, where it then keeps what broke.
+    pub(super) fn other_choice(&self, broken: &[&str]) -> Option<Step> {
+        // What is promised as it is set, and broke all the same, broke by something that no choice is about.
+        let card = self.circumstances.card.filter(|card| !self.is_mended(card, self.spec, broken))?;
+        let is_own = |knob: &&Knob| {
+            let mut others =
+                self.catalog.strategies_of(&self.spec.scenario).filter(|other| other.name != card.name);
+            !knob.words.is_empty() && others.all(|other| other.unused.contains(&knob.name))
+        };
+        let (again, same) = self.again();
+        // Trouble names steps, and another choice has others.
+        let same = if again.hardships.is_empty() { same } else { same.without_trouble() };
+        let knobs = self.scenario.knobs.iter().filter(is_own);
+        knobs.flat_map(|knob| (knob.min..=knob.max).map(move |value| (knob, value))).find_map(
+            |(knob, value)| {
+                let mut spec = again.clone();
+                spec.workload.insert(knob.name.clone(), value);
+                (value != self.spec.knob(&knob.name) && self.is_mended(card, &spec, broken)).then(|| {
+                    let title = format!("One thing otherwise: {}, {}", set(knob, value), self.words(same));
+                    self.step(title, knob.help.clone(), &spec)
+                })
+            },
+        )
+    }
+
+    /// Whether a strategy that is set like this promises to keep what broke, and breaks nothing in its place, on every database:
+    /// what one of them happens to refuse is no cure to learn.
+    fn is_mended(&self, card: &StrategyCard, spec: &Spec, broken: &[&str]) -> bool {
+        let stores: BTreeSet<&String> = card.promises.iter().map(|cell| &cell.engine).collect();
+        stores.into_iter().all(|store| {
+            let [mut before, mut after] = [self.spec.clone(), spec.clone()];
+            before.engine.store.clone_from(store);
+            after.engine.store.clone_from(store);
+            let (before, after) = (self.about(&before), self.about(&after));
+            after.settings(card, broken).is_some_and(|settings| settings.is_empty())
+                && after.keeps(card, broken)
+                && after.known_breaches(card).is_subset(&before.known_breaches(card))
+        })
+    }
+}

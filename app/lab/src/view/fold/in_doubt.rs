@@ -1,0 +1,94 @@
+//! Commits whose answer was lost: what they wrote is drawn when somebody finds it, in the final read at the latest.
+
+use std::collections::HashMap;
+
+use super::Stage;
+use super::locks::is_commit;
+use super::row_values::Change;
+use crate::journal::event::{Effect, Entry, Event, Record, RowRef};
+use crate::spec::names::{CANCELLED, DECLINED, OUTBOX, RESERVATIONS, SAGAS, VIEW};
+
+/// Of so many commits it may be open at once whether they went through; the final read tells of all others.
+const OPEN_MAX: usize = 64;
+
+/// What may or may not have been committed.
+#[derive(Debug, Clone, Default, PartialEq)]
+pub(super) struct Doubts {
+    /// Whether any connection broke off.
+    came: bool,
+    /// By actor's lane: the rows that its open transaction has inserted.
+    inserted: HashMap<usize, Vec<RowRef>>,
+    open: Vec<Doubt>,
+    /// By table's lane: how many rows the pages of the final read have had so far.
+    counted: HashMap<usize, i64>,
+}
+
+/// A commit without an answer.
+#[derive(Debug, Clone, PartialEq)]
+struct Doubt {
+    /// The rows that it would have made: whoever finds one has found all that it wrote.
+    rows: Vec<RowRef>,
+    changes: Vec<(usize, Change)>,
+}
+
+impl Stage {
+    /// Takes an actor's entry, before what its transaction was to change is forgotten.
+    pub(super) fn see_doubts(&mut self, lane: usize, entry: &Entry) {
+        let doubts = &mut self.doubts;
+        match &entry.event {
+            Event::Stored { row, effect: Effect::Inserted, committed, .. } => {
+                // It was not there.
+                doubts.open.retain(|doubt| !doubt.rows.contains(row));
+                if !committed {
+                    doubts.inserted.entry(lane).or_default().push(row.clone());
+                }
+            }
+            Event::Stored { row, .. } | Event::Looked { row, found: Some(_) } => self.found(row, entry),
+            Event::Claimed { rows, .. } => rows.iter().for_each(|record| self.found(&record.row, entry)),
+            Event::CutOff(_) => {
+                doubts.came = true;
+                let rows = doubts
+                    .inserted
+                    .remove(&lane)
+                    .filter(|_| is_commit(entry) && doubts.open.len() < OPEN_MAX);
+                let changes = self.waiting.remove(&lane).unwrap_or_default();
+                doubts.open.extend(rows.map(|rows| Doubt { rows, changes }));
+            }
+            Event::Committed | Event::RolledBack | Event::EngineRefused { .. } | Event::Crashed => {
+                doubts.inserted.remove(&lane);
+            }
+            _ => {}
+        }
+    }
+
+    fn found(&mut self, row: &RowRef, entry: &Entry) {
+        let Some(place) = self.doubts.open.iter().position(|doubt| doubt.rows.contains(row)) else { return };
+        // A view may have gone on since, and its next write says where it stands.
+        let changes = self.doubts.open.remove(place).changes.into_iter();
+        for (table, change) in changes.filter(|(_, change)| matches!(change, Change::Add(_))) {
+            self.change(table, entry, change);
+        }
+    }
+
+    /// Takes a page of the final read. An outbox counts what is to be sent, which its rows do not always say.
+    pub(super) fn settle_doubts(&mut self, entry: &Entry, records: &[Record]) {
+        if !self.doubts.came {
+            return;
+        }
+        let has_services = self.lane(RESERVATIONS).is_some();
+        for record in records.iter().filter(|record| record.row.table != OUTBOX) {
+            let table = record.row.table.as_str();
+            if table == VIEW {
+                let view = self.lane_of(&record.row.to_string());
+                self.level(view, entry, record.number("version"));
+            } else if let Some(lane) = self.lane(table) {
+                let holds_nothing =
+                    has_services && table != SAGAS && [DECLINED, CANCELLED].contains(&record.text("state"));
+                let count = self.doubts.counted.entry(lane).or_default();
+                *count += i64::from(!holds_nothing);
+                let count = *count;
+                self.level(lane, entry, count);
+            }
+        }
+    }
+}
