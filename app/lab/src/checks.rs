@@ -1,7 +1,7 @@
-//! The checks: pure functions of the journal. They know nothing of strategies and trust nobody's word.
+//! Checks invariants against a journal and produces the verdict.
 //!
-//! One pass gathers the [`history`]; each check is a function of it. A check is one file and one line in
-//! [`ALL`].
+//! The checks are pure functions and know no strategy. One pass builds the [`history`], and each check is a
+//! function of it. A check is one file and one line in [`ALL`].
 
 mod accounts;
 pub mod charges;

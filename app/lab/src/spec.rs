@@ -1,4 +1,4 @@
-//! The spec: what a run is asked to do. Every decision of a run follows from it.
+//! Defines the spec of a run, and the catalog, schedules and names that a spec refers to.
 
 pub mod catalog;
 pub mod counters;

@@ -1,13 +1,13 @@
-//! The story of a run: what was promised, what happened and why, and what to try next.
+//! Explains a run: what the strategy guarantees, what happened and why, and what to try next.
 //!
-//! It is told from the journal, the verdict and the catalog alone. Each sentence is filled from the entries that it cites:
-//! `[7]` in its text stands for entry 7, and every name and figure beside it occurs in a cited entry. What was counted over
-//! the whole run stands in `counts` too, so that anybody can count again.
+//! The explanation uses only the journal, the verdict and the catalog. Each sentence is filled from the
+//! entries that it cites: `[7]` in its text stands for entry 7, and every name and number beside it occurs in
+//! a cited entry. Totals over the whole run are also listed in `counts`, so that they can be verified.
 //!
-//! - `promise`: what the catalog says of the strategy, against the verdict.
-//! - `seen`, `overlap`, `turns`, `post`, `apart`, `snapshot`, `undone`, `lasting`, `held_up`, `glimpse`, `notice`, `saga`, `leases`, `looked`: one pass over the journal, which keeps counts and first examples.
-//! - `cause`: why an invariant broke; `held`: what was seen at work where nothing broke; `caveat`: what went wrong all the same.
-//! - `next`: what to try.
+//! `builder` makes one pass over the journal, in which `observations` and the other trackers keep counts and
+//! first examples. Then `guarantees` compares the catalog with the verdict, `cause` explains each broken
+//! invariant, `invariant_held` explains those that held, `caveat` adds what went wrong regardless, and
+//! `suggestions` proposes the next runs.
 
 mod blocked_log;
 mod builder;

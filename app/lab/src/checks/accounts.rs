@@ -1,4 +1,4 @@
-//! What a journal says about accounts: who has which, what each held, and what the postings on record took from it.
+//! Collects each account's owner, balances and postings from a journal.
 
 use std::collections::BTreeMap;
 

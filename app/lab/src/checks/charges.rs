@@ -1,4 +1,4 @@
-//! What was asked for and what was charged, payment by payment: gathered once for both checks about charges.
+//! Collects the requested and the actual charges of each payment, for both checks on charges.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,4 @@
-//! What a journal says about checkouts: what each service did for an order, and what became of the order.
+//! Collects what each service did for an order, and how the order ended.
 
 use hashbrown::HashMap;
 

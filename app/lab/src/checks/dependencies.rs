@@ -1,7 +1,8 @@
-//! Who depends on whom: what transactions read and replaced, by the stamps and versions that the engine itself returned.
+//! Builds the dependency graph of transactions from the stamps and versions that the database returned.
 //!
-//! These are Adya's dependencies (Weak Consistency, 1999), by which the anomalies are defined. An edge says who must come
-//! before whom in any serial order; a cycle says that there is none. Only committed transactions have edges.
+//! These are Adya's dependencies (Weak Consistency, 1999), which define the anomalies. An edge says which
+//! transaction must come first in any serial order, and a cycle shows that no such order exists. Only
+//! committed transactions have edges.
 
 mod commits;
 

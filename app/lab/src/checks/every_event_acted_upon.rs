@@ -1,6 +1,6 @@
-//! Every event acted upon: what was announced is acted upon, not only handed out and left aside.
+//! Checks that a consumer acted on every published event; delivery alone is not enough.
 //!
-//! Judged when everything is quiet: before that an event may be late.
+//! The check applies only once all actors are idle, because until then an event may just be late.
 
 use hashbrown::HashSet;
 

@@ -1,6 +1,6 @@
-//! Every request answered, and answered truly: whoever was told "sold" or "moved" finds that on record, once.
+//! Checks that every request was answered, and that each reported success is recorded once.
 //!
-//! An unknown answer is not a breach: it is resolved by its operation id in the final read.
+//! An unknown outcome is no violation: the final read resolves it by its operation id.
 
 use std::collections::BTreeSet;
 

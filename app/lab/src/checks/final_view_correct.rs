@@ -1,4 +1,4 @@
-//! Final view correct: when everything is quiet, the view says what the source said last.
+//! Checks that the view ends with the source's latest state.
 
 use hashbrown::HashMap;
 

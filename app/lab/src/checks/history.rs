@@ -1,7 +1,7 @@
-//! What a journal says happened, gathered in one pass for all checks.
+//! Collects the facts that all checks need, in one pass over the journal.
 //!
-//! A write counts as committed when its statement was its own transaction, or when the engine confirmed the commit
-//! of the transaction it stood in. What an actor read counts until it begins its next operation.
+//! A write counts as committed if it ran in autocommit mode or the database confirmed its transaction's
+//! commit. An actor's read counts until the actor begins its next operation.
 
 use hashbrown::{HashMap, HashSet};
 

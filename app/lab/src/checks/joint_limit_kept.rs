@@ -1,8 +1,8 @@
-//! Joint limit kept: one account of a person may be below zero as long as the other one covers it.
+//! Checks that a person's account is overdrawn only as far as their other account covers it.
 //!
-//! The rule spans rows that a transfer reads and does not write. Whoever protects only what is written lets two
-//! transfers through that are each covered alone and not together: write skew. A lost update breaks the rule too: then the
-//! accounts may be below zero for a while though the postings never were.
+//! The rule spans rows that a transfer reads but does not write. A strategy that protects only written rows
+//! admits two transfers that are covered separately but not together: write skew. A lost update can also
+//! break the rule: the balances may then be below zero for a while although the postings never were.
 
 use hashbrown::{HashMap, HashSet};
 

@@ -1,5 +1,4 @@
-//! What a journal says about messages and records, gathered in one pass: what was published, handed out, and stored
-//! for good.
+//! Collects which messages were published and delivered, and which records were committed.
 
 mod faults;
 mod redelivery;

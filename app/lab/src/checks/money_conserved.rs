@@ -1,7 +1,7 @@
-//! Money conserved: transfers move money, and neither make nor destroy any.
+//! Checks that transfers neither create nor destroy money.
 //!
-//! Judged by the postings on record, never by the total alone: two lost updates of opposite sign leave the total
-//! healthy while two people have each other's money.
+//! The check uses the recorded postings and not only the total: two lost updates of opposite sign leave the
+//! total correct while two balances are wrong.
 
 use std::collections::BTreeMap;
 

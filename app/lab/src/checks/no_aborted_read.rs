@@ -1,4 +1,4 @@
-//! G1a, aborted read: somebody commits on the strength of a value that was rolled back.
+//! Checks for G1a, aborted read: a transaction commits after reading a value that was rolled back.
 
 use super::dependencies::finding;
 use super::history::History;

@@ -1,7 +1,7 @@
-//! No account below zero: nobody's only account owes the bank.
+//! Checks that a person's only account is never overdrawn.
 //!
-//! Judged after each committed write and by the postings on record: after a lost update the balance looks healthy while
-//! more was taken out than was there.
+//! The check looks at each committed write and at the recorded postings: after a lost update the balance
+//! looks correct although more was withdrawn than it held.
 
 use hashbrown::HashSet;
 

@@ -1,5 +1,4 @@
-//! G2, anti-dependency cycle: as write skew, but what was read is a condition, and what is written are rows that were
-//! not there.
+//! Checks for G2, anti-dependency cycle: write skew between predicate reads and inserted rows.
 
 use super::dependencies::{finding, told_cycle};
 use super::history::History;

@@ -1,4 +1,4 @@
-//! G1c, circular information flow: two transactions each see what the other one wrote, so neither came first.
+//! Checks for G1c, circular information flow: two transactions each read the other's write.
 
 use super::dependencies::{Kind, finding, told_cycle};
 use super::history::History;

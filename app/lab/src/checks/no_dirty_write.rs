@@ -1,4 +1,4 @@
-//! G0, dirty write: two transactions write over each other, so that the rows that they leave are of no single one of them.
+//! Checks for G0, dirty write: two transactions overwrite each other and leave a mix of their writes.
 
 use super::dependencies::{Kind, finding, told_cycle};
 use super::history::History;

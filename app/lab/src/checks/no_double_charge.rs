@@ -1,4 +1,4 @@
-//! No double charge: nobody pays twice for one order, however often the order is delivered.
+//! Checks that no order is charged twice, however often it is delivered.
 
 use super::charges::{Charge, Payment, asked_for, payments};
 use super::history::History;

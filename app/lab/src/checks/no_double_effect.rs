@@ -1,4 +1,4 @@
-//! No double effect: an event that is delivered twice is acted upon once.
+//! Checks that an event takes effect only once, even if it is delivered twice.
 
 use hashbrown::HashMap;
 

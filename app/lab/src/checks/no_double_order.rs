@@ -1,4 +1,4 @@
-//! No double order: what a customer asks for once is carried out at most once, however often it asked.
+//! Checks that a customer's request is carried out at most once, however often it is retried.
 
 use hashbrown::{HashMap, HashSet};
 

@@ -1,9 +1,10 @@
-//! No event lost. Where a view is kept: every published event was applied, or a newer whole document of its order was,
-//! or it lies with the dead letters, where somebody will find it.
-//! Where orders are placed: everything that was committed about an order has its event at the broker, or a row in the
-//! outbox that waits for somebody to mend it.
+//! Checks that no event is lost.
 //!
-//! Judged when everything is quiet: before that an event may be late without being lost.
+//! With a view, every published event must be applied, superseded by a newer full document of its order, or
+//! in the dead-letter queue. Where orders are placed, every committed change must have its event at the
+//! broker or a parked row in the outbox.
+//!
+//! The check applies only once all actors are idle, because until then an event may just be late.
 
 use hashbrown::{HashMap, HashSet};
 

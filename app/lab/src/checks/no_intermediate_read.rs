@@ -1,4 +1,4 @@
-//! G1b, intermediate read: somebody reads a value that its writer was not done with.
+//! Checks for G1b, intermediate read: a transaction reads a value that was not its writer's final one.
 
 use super::dependencies::finding;
 use super::history::History;

@@ -1,7 +1,7 @@
-//! No lost update: nobody replaces a write that he has not seen.
+//! Checks that no write replaces another write that its writer has not read.
 //!
-//! Every write stamps its operation on the row and gets back, from the engine, the stamp it replaced. A write that
-//! had read another stamp than the one it replaced has destroyed a write unseen.
+//! Every write stamps its operation id on the row, and the database returns the stamp that it replaced. If
+//! the writer had read a different stamp, an update was lost.
 
 use super::history::{History, Write};
 use super::{Check, Finding, counted};

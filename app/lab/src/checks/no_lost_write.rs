@@ -1,4 +1,4 @@
-//! P4, lost update: two transactions read a row, and the second one to write it replaces what the first one wrote unseen.
+//! Checks for P4, lost update: two transactions read a row, and the second write overwrites the first.
 
 use super::dependencies::{Kind, finding, told_cycle};
 use super::history::History;

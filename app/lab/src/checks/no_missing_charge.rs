@@ -1,4 +1,4 @@
-//! No missing charge: whatever was to be paid has been paid, once everything is quiet.
+//! Checks that every payment that was due has been charged by the end of the run.
 
 use super::charges::{Payment, payments};
 use super::history::History;

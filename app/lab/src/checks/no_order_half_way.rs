@@ -1,4 +1,4 @@
-//! No order half way: in the end each order is whole, or nothing is left of it.
+//! Checks that each order ends either complete or fully undone.
 
 use super::checkouts::{Checkout, finding};
 use super::history::History;

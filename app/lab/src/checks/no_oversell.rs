@@ -1,7 +1,7 @@
-//! No oversell: the sales on record never add up to more than there was.
+//! Checks that the recorded sales never exceed the initial stock.
 //!
-//! Judged by the sales, never by "left >= 0": after a lost update the counter looks healthy while the shop owes
-//! goods that it never had.
+//! The check adds up the sales and does not test for stock below zero: after a lost update the counter looks
+//! correct although too much was sold.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,4 @@
-//! No phantom event: nothing is announced that did not happen.
+//! Checks that no event is published for a change that was not committed.
 
 use hashbrown::HashSet;
 

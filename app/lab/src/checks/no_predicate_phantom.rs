@@ -1,5 +1,4 @@
-//! PMP, predicate-many-preceders: the same question is asked twice and gets another answer, because somebody committed
-//! rows in between.
+//! Checks for PMP, predicate-many-preceders: a repeated query sees rows that were committed in between.
 
 use super::dependencies::{Kind, finding, told_cycle};
 use super::history::History;

@@ -1,4 +1,4 @@
-//! G-single, read skew: a transaction sees one row before and another row after somebody else's commit.
+//! Checks for G-single, read skew: a transaction reads one row before and one after another's commit.
 
 use super::dependencies::{finding, told_cycle};
 use super::history::History;

@@ -1,4 +1,4 @@
-//! OTV, observed transaction vanishes: somebody sees one write of a transaction, and then a row as it was before it.
+//! Checks for OTV, observed transaction vanishes: a reader sees one write of a transaction, then misses another.
 
 use super::dependencies::finding;
 use super::history::History;

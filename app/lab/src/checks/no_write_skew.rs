@@ -1,4 +1,4 @@
-//! G2-item, write skew: transactions read the same rows and write different ones, each on the strength of what the other one changes.
+//! Checks for G2-item, write skew: two transactions each write a row that the other one read.
 
 use super::dependencies::{Kind, finding, told_cycle};
 use super::history::History;

@@ -1,8 +1,8 @@
-//! No wrong refusal: nobody is told "sold out" while units were left.
+//! Checks that no buyer is refused as "sold out" while units are left.
 //!
-//! Units only ever leave the stock, so units that are left in the end were left at every refusal. In a scheduled
-//! run the order of entries is the order in the engine, and the units left at the refusal itself are judged; in a
-//! live run that order is unknown, and only the end is.
+//! Stock only decreases, so units that are left at the end were left at every refusal. In a scheduled run the
+//! entries are in the database's order, so the check uses the stock at the refusal itself. In a live run that
+//! order is unknown, so it uses the final stock.
 
 use hashbrown::HashMap;
 

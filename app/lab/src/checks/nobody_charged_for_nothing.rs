@@ -1,4 +1,4 @@
-//! Nobody charged for nothing: whoever paid gets a parcel.
+//! Checks that every customer who paid gets a parcel.
 
 use super::checkouts::{Checkout, finding};
 use super::history::History;

@@ -1,4 +1,4 @@
-//! None applied twice: no event changes the view a second time.
+//! Checks that no event changes the view twice.
 
 use super::history::History;
 use super::mail::{Published, Stored};

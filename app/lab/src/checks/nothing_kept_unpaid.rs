@@ -1,4 +1,4 @@
-//! Nothing kept unpaid: goods that are kept or sent were paid for.
+//! Checks that goods which stay reserved or are shipped were paid for.
 
 use super::checkouts::{Checkout, finding};
 use super::history::History;

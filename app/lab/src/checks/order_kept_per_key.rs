@@ -1,8 +1,8 @@
-//! Order kept per key: what happened to one order is acted upon in the order in which it happened.
+//! Checks that the events of one order take effect in the sequence in which they happened.
 //!
-//! What counts is the effect at the consumer, not the way there: a duplicate that the inbox catches, or an old event
-//! that the consumer leaves aside, does no harm. The order of events is that of the orders' table, where the engine
-//! numbered them; what the sender of an event believed does not count.
+//! Only the effect at the consumer counts: a duplicate that the inbox catches, or an old event that the
+//! consumer ignores, is no violation. The sequence is the one that the database assigned in the orders table,
+//! whatever the sender assumed.
 
 use hashbrown::HashMap;
 

@@ -1,4 +1,4 @@
-//! Outbox drained: when everything is quiet, no row waits to be sent. What counts is the broker, not the mark on the row.
+//! Checks that the event of every outbox row has reached the broker by the end, however the row is marked.
 
 use super::history::History;
 use super::{Check, Finding};

@@ -1,4 +1,4 @@
-//! What consumers did about events: the shipments that were committed.
+//! Collects the shipments that consumers committed for events.
 
 use super::history::History;
 use super::mail::Stored;

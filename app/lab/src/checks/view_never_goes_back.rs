@@ -1,6 +1,7 @@
-//! The view never goes back: no transaction, and no statement of its own, leaves an older version where a newer one was.
+//! Checks that no committed write replaces a newer version in the view with an older one.
 //!
-//! The version that a write replaced is kept on the row by the engine's own hand, in the statement that replaced it.
+//! The statement that replaces a version also stores the replaced one on the row, so the evidence comes from
+//! the database.
 
 use hashbrown::HashMap;
 use hashbrown::hash_map::Entry;

@@ -1,8 +1,8 @@
-//! When two journals are the same: the canonical form.
+//! Defines the canonical form, which decides whether two journals are the same.
 //!
-//! It drops what may differ between two runs of one spec on one engine (`wall_us` and `raw`), and what a new comment in
-//! a strategy would change (`line`), and writes the rest with sorted keys.
-//! Two runs are the same when their canonical forms are byte-equal.
+//! The form has sorted keys. It drops what may differ between two runs of one spec on one engine (`wall_us`
+//! and `raw`) and what a new comment in a strategy would change (`line`). Two runs are the same when their
+//! forms are byte-equal.
 
 use crate::journal::event::Entry;
 

@@ -1,5 +1,7 @@
-//! The closed list of what a run writes down. A reader who has only these types must be able to recompute every
-//! verdict. Events say what the engine answered, never what a strategy meant.
+//! Defines every event that a run can record.
+//!
+//! These types alone must be enough to recompute any verdict. An event records what the engine answered,
+//! never what a strategy intended.
 
 mod broker;
 mod call;

@@ -1,4 +1,4 @@
-//! The user's hand: what it may do next (an offer), and what it does (a move).
+//! Defines manual mode: the actions that a run offers, and the move that the user chooses.
 
 mod in_flight;
 mod outage;

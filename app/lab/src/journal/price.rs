@@ -1,4 +1,4 @@
-//! What a run cost, counted from its journal.
+//! Defines the metrics of a run: counts, throughput and latency.
 
 use serde::{Deserialize, Serialize};
 

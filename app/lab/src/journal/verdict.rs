@@ -1,4 +1,4 @@
-//! The verdict: each invariant judged, with the entries that prove it.
+//! Defines the verdict: a ruling on each invariant, with the entries that prove it.
 
 use serde::{Deserialize, Serialize};
 

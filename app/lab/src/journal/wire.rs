@@ -1,4 +1,4 @@
-//! What travels between server and browser.
+//! Defines the messages between the server and the browser.
 
 use serde::{Deserialize, Serialize};
 

@@ -1,7 +1,7 @@
-//! Every order of steps: what came of a small run in each order that its steps can come in.
+//! Summarizes the results of a small run in every possible interleaving.
 //!
-//! Where a promise table asks the dice for orders, this asks for all of them. What holds in all orders of two actors has
-//! still not been asked of three.
+//! Guarantees are tested on random interleavings, whereas this search covers all of them. A result for two
+//! actors says nothing about three.
 
 use serde::{Deserialize, Serialize};
 

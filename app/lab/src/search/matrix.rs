@@ -1,7 +1,7 @@
-//! The matrix of crash points: one run for each gap between two steps, with a crash there.
+//! Plans the crash matrix: one run for each gap between two steps, with a crash in that gap.
 //!
-//! A calm run says which steps there are. Each of them is then the place of a crash in a run of its own, under the same
-//! schedule and seed, so that everything before the crash is as it was.
+//! A run without faults lists the steps. Each crash run uses the same schedule and seed, so it is identical
+//! up to the crash.
 
 use std::collections::HashSet;
 

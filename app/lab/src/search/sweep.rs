@@ -1,4 +1,4 @@
-//! The sweep: one workload under more and more contention, live, to see what becomes of the throughput.
+//! Plans live runs of one workload under rising contention and summarizes their throughput.
 
 use serde::{Deserialize, Serialize};
 

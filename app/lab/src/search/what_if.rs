@@ -1,4 +1,4 @@
-//! What if? The same run once more, with trouble at one of its entries.
+//! Derives a spec that repeats a run with a fault injected at one of its entries.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,4 @@
-//! What a trouble has changed: a run, and the same one without it.
+//! Compares a run with the same run without its injected fault.
 
 use crate::journal::verdict::Verdict;
 use crate::journal::wire::RunSummary;

@@ -1,5 +1,7 @@
-//! What there is to choose from. The engine fills it from its registries; pages, API and tests read it, so that no
-//! other module knows how many strategies there are.
+//! Defines the catalog of scenarios, strategies, invariants and engines that a spec may name.
+//!
+//! The engine fills it from its registries. Pages, the API and tests read it, so none of them lists the
+//! strategies itself.
 
 pub(crate) mod challenge;
 pub(crate) mod lesson;

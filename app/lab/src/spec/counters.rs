@@ -1,7 +1,7 @@
-//! Tables of counters: rows with one amount that many change, and the table that records each change.
+//! Describes the counter tables: rows with one contended amount, and the table that logs each change.
 //!
-//! A scenario's rows name their table; an engine's adapter makes it, with the columns that these shapes say, and the page
-//! shows it with the same.
+//! A scenario's rows name their table. The database adapter creates it with these columns, and the page shows
+//! the same ones.
 
 /// A table of counters and the table of its records.
 #[derive(Debug, PartialEq, Eq)]

@@ -1,7 +1,7 @@
-//! Draws by name: the same seed and the same name always give the same number.
+//! Derives random numbers from a seed and a name, so the same pair always gives the same number.
 //!
-//! A draw does not depend on the draws before it, so a hardship hits the same message however the actors
-//! interleave, and adding a new draw moves none of the others.
+//! A draw does not depend on earlier draws. A fault therefore hits the same message in every interleaving,
+//! and a new draw changes none of the others.
 
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 

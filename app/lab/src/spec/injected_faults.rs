@@ -1,4 +1,4 @@
-//! Hardships: trouble that a spec asks for by name, and where.
+//! Defines the faults that a spec can inject, and where they strike.
 
 use serde::{Deserialize, Serialize};
 

@@ -1,5 +1,6 @@
-//! The names of knobs that mean something on both sides: a scenario offers them, and a story or a picture looks at them.
-//! Names that end in `_ms` are milliseconds of run time.
+//! Names the workload parameters that both scenarios and explanations or diagrams use.
+//!
+//! A name that ends in `_ms` is in milliseconds of run time.
 
 /// When a consumer acknowledges what it was handed: 0 after it has handled it, 1 before.
 pub const ACKNOWLEDGED: &str = "acknowledged";

@@ -1,4 +1,4 @@
-//! The names that a journal uses: the engine writes them, and checks, stories and pictures look for them.
+//! Names the tables, columns, states and actors that the engine records and the other layers look for.
 
 // Tables.
 

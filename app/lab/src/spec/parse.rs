@@ -1,4 +1,4 @@
-//! Reading a spec field by field, so that every fault has a path and all faults are told at once.
+//! Parses a spec field by field and reports all errors at once, each with its path.
 
 mod injected_faults;
 mod outage;

@@ -1,4 +1,4 @@
-//! A spec as the query of a URL, so that the address always says what is on the screen.
+//! Converts a spec to and from a URL query, so that the address describes the run on screen.
 //!
 //! Flat keys, defaults left out: `scenario=stock&strategy=optimistic&buyers=16&seed=7`. Retry fields carry the
 //! prefix `retry.`, engines the prefix `engine.`, a recorded schedule is `schedule=recorded&choices=a/b#1,...` (one by

@@ -1,4 +1,4 @@
-//! Retry policies: how long to wait before the next attempt, and when to give up.
+//! Defines retry policies: how long to wait before the next attempt, and when to give up.
 
 use serde::{Deserialize, Serialize};
 

@@ -1,4 +1,4 @@
-//! Choices: who moves next, named so that they can be kept, shared and replayed.
+//! Defines schedules and their choices, which name the next step so that a run can be shared and replayed.
 
 use serde::{Deserialize, Serialize};
 

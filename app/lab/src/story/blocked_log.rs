@@ -1,4 +1,4 @@
-//! What waited in the database's log behind a row that nobody could read: a log is read in order, whosever orders are in it.
+//! Tracks the rows that waited in the database's log behind an unreadable row, whatever their key.
 
 use super::phrases::{field, stored};
 use crate::checks::mail::is_relay;

@@ -1,4 +1,4 @@
-//! Tells a story: one pass over the journal, then the sentences.
+//! Builds an explanation: one pass over the journal, then the sentences.
 
 mod ack_timeouts;
 mod background;

@@ -1,4 +1,4 @@
-//! Why an invariant broke: its evidence, joined from cause to effect in one sentence form for each.
+//! Explains a broken invariant from its evidence, with one sentence form for each invariant.
 
 mod accounts;
 mod charges;

@@ -1,5 +1,6 @@
-//! What went wrong in a run that no invariant counts: chance covered it up, or it waits for a person. Whoever read that every
-//! invariant holds, and no more, would learn the wrong thing.
+//! Reports problems that break no invariant because chance hid them or they await manual repair.
+//!
+//! Without these caveats, a run in which every invariant holds could teach the wrong lesson.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,4 @@
-//! What an actor had written and not committed when it died or lost its connection: the database takes it back, and nothing half done is left.
+//! Tracks uncommitted writes that the database rolled back after a crash or a lost connection.
 
 use std::collections::BTreeMap;
 

@@ -1,5 +1,4 @@
-//! What waited behind a message that was late: where a partition has its messages one after the other, that is what keeps their
-//! order.
+//! Tracks the messages that waited behind a late one in a partition that delivers one at a time.
 
 use std::collections::{HashMap, VecDeque};
 

@@ -1,5 +1,4 @@
-//! What the broker handed out, in which order and how often: whether a run ever put anything to the test that concerns
-//! duplicates and order.
+//! Tracks the sequence and number of deliveries, which shows whether a run tested duplicates and reordering.
 
 use std::collections::BTreeSet;
 

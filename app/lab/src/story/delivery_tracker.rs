@@ -1,5 +1,4 @@
-//! Which messages were handed out before, topic by topic: what a forwarder was handed, a consumer is handed for the first
-//! time all the same.
+//! Detects redeliveries for each topic separately, so a forwarded message counts as new in the second topic.
 
 use hashbrown::HashSet;
 

@@ -1,4 +1,4 @@
-//! What was promised, invariant by invariant, and what came of it.
+//! Compares the guarantee for each invariant with the run's result.
 
 mod untested_conditions;
 

@@ -1,5 +1,6 @@
-//! What somebody saw of an order between its steps. Each service commits for itself, so nothing hides it, and no invariant
-//! is about it.
+//! Detects a read of an order's intermediate state between the steps of a checkout.
+//!
+//! Each service commits separately, so that state is visible, and no invariant forbids it.
 
 use std::collections::BTreeMap;
 

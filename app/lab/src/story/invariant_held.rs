@@ -1,5 +1,4 @@
-//! What was seen where an invariant held: the trouble that came, what kept it from doing harm, and, where no trouble of its
-//! kind came, that the run put nothing to the test.
+//! Explains an invariant that held: which faults occurred and what stopped them, or that none tested it.
 
 mod faults;
 mod protection;

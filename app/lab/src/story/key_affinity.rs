@@ -1,5 +1,4 @@
-//! An order of moves that would have given the next event of a key to a second consumer, where the partition's one consumer
-//! got both: what never came about is the cure at work.
+//! Detects when partitioning kept a key's next event from going to a second consumer.
 
 use super::Counted;
 use super::observations::role;

@@ -1,4 +1,4 @@
-//! Leases that ended without their holders: who wrote all the same, and who died with one.
+//! Tracks leases that expired while their holder kept writing or had crashed.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,4 @@
-//! A notice that nobody heard: a database keeps none for whoever does not listen at that moment.
+//! Detects a database notification that was lost because no relay was listening.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,4 +1,4 @@
-//! One pass over a journal: what came, how often, and the first example of each.
+//! Counts what happened in a journal and keeps the first example of each kind.
 
 mod faults;
 mod kinds;

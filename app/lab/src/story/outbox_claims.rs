@@ -1,4 +1,4 @@
-//! Rows of the outbox that a relay had for itself, by a claim or by a lock: who passed them over, and who took them over.
+//! Tracks which relays skipped or took over outbox rows that another relay had claimed or locked.
 
 use hashbrown::{HashMap, HashSet};
 

@@ -1,8 +1,8 @@
-//! Who was at work on a row at the same time as whom: whether a run ever put anything to the test that concerns writes.
+//! Detects concurrent operations on one row, which shows whether a run tested its writes at all.
 //!
-//! An overlap is what every lost update needs: somebody looks at a row, somebody else writes it, and then the first one
-//! tries to write. Who has not read the row has looked at it when its operation began. A write that the database took back
-//! was never there for anybody else, so it is no part of an overlap.
+//! Every lost update needs an overlap: one actor reads a row, a second writes it, and then the first tries to
+//! write. An actor that never read the row counts as having read it when its operation began. A rolled-back
+//! write was never visible, so it is not part of an overlap.
 
 use std::collections::{BTreeMap, HashMap};
 

@@ -1,4 +1,4 @@
-//! What waited in the outbox behind a row of its order that nobody could read.
+//! Tracks the outbox rows that waited behind an unreadable row of the same order.
 
 use std::collections::HashMap;
 

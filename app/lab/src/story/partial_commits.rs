@@ -1,4 +1,4 @@
-//! What somebody had changed for good when its attempts ran out: that stays, though it gave up.
+//! Tracks the changes that an actor had already committed when it ran out of attempts.
 
 use std::collections::{BTreeMap, BTreeSet};
 

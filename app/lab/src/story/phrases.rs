@@ -1,4 +1,4 @@
-//! Words for single entries, as parts of a sentence. Each ends with its entry in brackets.
+//! Builds the phrases that describe single entries, each ending with its citation in brackets.
 
 use crate::checks::mail::Slot;
 use crate::journal::event::{

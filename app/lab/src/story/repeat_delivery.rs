@@ -1,4 +1,4 @@
-//! Words for a message that was acted upon once more: how it came again, or that two had it in hand.
+//! Describes how a message was handled twice: by redelivery, or by two consumers at once.
 
 use super::phrases::{capitalised, listed, mishap, step, who};
 use crate::checks::mail::is_relay;

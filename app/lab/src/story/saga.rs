@@ -1,5 +1,4 @@
-//! What kept a checkout whole: an order that was taken up from the log, and a service that knew a call for one that came again
-//! or too late.
+//! Tracks saga recoveries, and calls that a service recognized as repeated or too late.
 
 use std::collections::BTreeMap;
 

@@ -1,5 +1,6 @@
-//! Requests about one row that were open at the same time and went through one partition: whoever owns it carries them out
-//! one after the other. Somebody who writes past the broker takes no turn.
+//! Detects concurrent requests for one row that a partition's owner carried out one at a time.
+//!
+//! A writer that bypasses the broker is not serialized in this way.
 
 use std::collections::BTreeMap;
 

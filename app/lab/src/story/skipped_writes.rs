@@ -1,4 +1,4 @@
-//! Who looked at the view or at a payment before writing, and wrote nothing for what it found.
+//! Tracks actors that read the view or a payment first and then skipped their write.
 
 use std::collections::BTreeMap;
 

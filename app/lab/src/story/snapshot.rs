@@ -1,5 +1,4 @@
-//! What a transaction was shown after somebody else had written: followed in the anomalies alone, where a question is asked
-//! twice and a row may be new.
+//! Tracks what a transaction read after a concurrent write, in the anomaly scenarios only.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,4 @@
-//! What an actor did not come to, in plain words: `ack` is a name for addresses and for code.
+//! Describes in plain words a step that an actor did not reach, such as `ack`.
 
 /// Steps, and what is done in each. A name that means one thing to a relay and another to a saga is not here.
 const DEEDS: [(&str, &str); 13] = [

@@ -1,4 +1,4 @@
-//! What to try next: a cure on the same bad luck, a harder setting, or the premise that can be violated.
+//! Suggests what to try next: a fix on the same schedule, a harder setting or a violated assumption.
 
 mod attempts;
 mod fixes;

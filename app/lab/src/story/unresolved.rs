@@ -1,4 +1,4 @@
-//! Orders that are on record as needing a person. No invariant judges them, so the story says what stands of one.
+//! Describes orders that are marked for manual repair, which no invariant covers.
 
 use std::collections::{BTreeMap, BTreeSet};
 

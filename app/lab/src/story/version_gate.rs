@@ -1,4 +1,4 @@
-//! A correction that came before its payment, and that a version gate kept out until it was its turn.
+//! Detects a correction that arrived before its payment and was held back by a version check.
 
 use std::collections::BTreeMap;
 

@@ -1,7 +1,7 @@
-//! Challenges: a situation, something to break in it or to keep whole, and what the reader may change for it.
+//! Decides whether a run solves a challenge.
 //!
-//! Whether one is solved is told by the run's verdict, and for a strategy that is to keep something whole by the promise
-//! table beside it: one that held in this run and breaks in another order of the same steps was lucky.
+//! The run's verdict decides. Where an invariant has to hold, the catalog's guarantees count too: a strategy
+//! that held in this run but breaks in another interleaving is no solution.
 
 use std::collections::BTreeSet;
 

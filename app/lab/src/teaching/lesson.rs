@@ -1,6 +1,7 @@
-//! Lessons: a subject in small parts, each with a run of its own that the reader foretells.
+//! Decides which answer to a lesson's question is correct.
 //!
-//! Which answer is right is told by nobody: each is a fact that the run's journal and verdict show or do not show.
+//! No answer is stored as the correct one. Each states a fact, which is tested against the run's journal and
+//! verdict.
 
 use crate::journal::event::{Entry, Event, Value};
 use crate::journal::verdict::{Ruling, Verdict};

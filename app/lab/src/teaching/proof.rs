@@ -1,4 +1,4 @@
-//! What `interleave prove` found out about the promises, as the file `promises.json` keeps it.
+//! Defines `promises.json`, the report in which `interleave prove` records how each guarantee was tested.
 
 use std::collections::BTreeMap;
 

@@ -1,7 +1,7 @@
-//! What became of one order, payment or purchase, as a tree: whose hands it went through, and who had it from whom.
+//! Builds the tree of actors that handled one order, payment or purchase.
 //!
-//! Lanes show when things happened, and tangle where one thing is tried, sent and handed out several times. Here each of those
-//! times is a branch of its own, so that a duplicate is a fork and a loss a branch that ends early.
+//! A timeline is hard to read when one item is retried and redelivered. Here each attempt is its own branch,
+//! so a duplicate is a fork and a loss is a branch that ends early.
 
 mod hop;
 #[cfg(test)]

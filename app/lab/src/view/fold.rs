@@ -1,7 +1,7 @@
-//! The fold: entries in, picture out. Server and browser fold with the same code, so both show the same.
+//! Folds journal entries into the timeline diagram, with the same code on the server and in the browser.
 //!
-//! The picture is made of lanes (one for each actor, one for each row), spans on them (operations, transactions,
-//! waits), marks (one for each entry that is worth a shape) and arcs (a conflict to the write that beat it).
+//! The diagram has lanes (one for each actor and each row), spans on them (operations, transactions, waits),
+//! marks (one for each entry that is drawn) and arcs (from a conflict to the write that caused it).
 
 mod activity;
 mod calls;

@@ -1,7 +1,7 @@
-//! The tables and partitions as whoever looks at them finds them at a moment: read off the journal up to there.
+//! Reconstructs the contents of tables and partitions at any point of a journal.
 //!
-//! Only what was committed is in the tables. A commit whose answer was lost shows when somebody finds one of its rows, in the
-//! final read at the latest. So does what no entry tells before: leases.
+//! Tables show committed data only. A commit whose response was lost appears when a read finds one of its
+//! rows, in the final read at the latest. The same goes for leases, which no earlier entry reports as rows.
 
 use std::collections::{BTreeMap, HashMap};
 

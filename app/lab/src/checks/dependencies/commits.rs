@@ -1,4 +1,4 @@
-//! The commits without which nobody sees why a write was hidden from somebody, and then was not.
+//! Finds the commits that explain why a write was first hidden from a transaction and then visible.
 
 use std::collections::BTreeSet;
 

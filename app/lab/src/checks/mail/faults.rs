@@ -1,4 +1,4 @@
-//! What went wrong on the way of messages, in words.
+//! Describes the faults that affected messages in transit.
 
 use super::{Mail, Stored, transit};
 use crate::journal::event::{

@@ -1,4 +1,4 @@
-//! Why a message came once more, and why its event waited: what went wrong on the way, for evidence.
+//! Finds evidence for why a message was redelivered or its event was delayed.
 
 use super::{Delivery, Mail, Published, Stored, Trouble};
 use crate::journal::event::{Effect, Message, Text};

@@ -1,4 +1,4 @@
-//! What relays did about the outbox, and why a row was left there.
+//! Tracks what relays did with the outbox, and why a row stayed unsent.
 
 use super::{Mail, Stored, Trouble};
 use crate::journal::event::{Entry, Event, Refusal, Text};

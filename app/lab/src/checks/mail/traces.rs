@@ -1,4 +1,4 @@
-//! What is known of each message and of each operation by its id, together: one look finds all of it.
+//! Indexes the facts about each message and operation by id, so that one lookup finds them all.
 
 use hashbrown::HashMap;
 

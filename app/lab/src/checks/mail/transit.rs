@@ -1,4 +1,4 @@
-//! Why a message came late, and why nobody recognised it when it came again.
+//! Finds evidence for why a message arrived late or its duplicate went undetected.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,4 @@
-//! What was published in a transaction that came to nothing.
+//! Tracks messages that were published inside a transaction that did not commit.
 
 use hashbrown::HashMap;
 

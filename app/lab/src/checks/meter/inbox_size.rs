@@ -1,4 +1,4 @@
-//! How many ids of handled messages a table remembers.
+//! Counts the ids of handled messages that a table holds.
 
 use hashbrown::HashMap;
 

@@ -1,4 +1,4 @@
-//! What an outbox cost: how deep it was, how long a row waited in it, and how fast it was emptied.
+//! Measures the outbox's depth, its longest wait and its drain rate.
 
 use hashbrown::HashMap;
 

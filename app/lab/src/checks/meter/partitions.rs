@@ -1,4 +1,4 @@
-//! How many messages lie in one partition: those that wait, and those in somebody's hand.
+//! Counts the waiting and unacknowledged messages in each partition.
 
 use std::collections::BTreeMap;
 

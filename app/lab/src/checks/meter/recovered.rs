@@ -1,4 +1,4 @@
-//! Operations that a dead process left, and that somebody took up again and brought to their end.
+//! Counts the operations that were recovered and finished after a crash.
 
 use hashbrown::HashSet;
 

@@ -1,5 +1,7 @@
-//! What services made of their customers' requests. Their answers do not say: one that is lost may be of an order that was
-//! placed, and one that arrives may be that of an earlier request, given again.
+//! Counts the requests that services carried out or answered from a stored response.
+//!
+//! Responses cannot show this: a lost one may belong to an order that was placed, and a received one may be a
+//! replay.
 
 use hashbrown::HashSet;
 

@@ -1,4 +1,4 @@
-//! Statements whose work was thrown away: what a strategy pays for trying again.
+//! Counts the statements whose work was discarded by a failed attempt.
 
 use hashbrown::HashMap;
 

@@ -1,4 +1,4 @@
-//! What a broker does with a message or a partition besides handing it out.
+//! Defines the broker's events other than delivery: dead letters, stuck messages, redrives and rebalances.
 
 use serde::{Deserialize, Serialize};
 

@@ -1,4 +1,4 @@
-//! Calls to services.
+//! Defines requests to services, and the ways in which they go unanswered.
 
 use serde::{Deserialize, Serialize};
 

@@ -1,4 +1,4 @@
-//! What events are made of: values, rows, locks, outcomes.
+//! Defines the parts of events: values, rows, locks and outcomes.
 
 use serde::{Deserialize, Serialize};
 

@@ -1,4 +1,4 @@
-//! The entry: one line of a journal.
+//! Defines an entry, which is one line of a journal.
 
 use std::collections::BTreeMap;
 

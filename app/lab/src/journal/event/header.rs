@@ -1,4 +1,4 @@
-//! The header: the first entry of a journal.
+//! Defines the header, which is the first entry of a journal.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,4 @@
-//! What the hand did to a message on its way to a consumer.
+//! Defines the event that records a manual action on an in-flight message.
 
 use serde::{Deserialize, Serialize};
 

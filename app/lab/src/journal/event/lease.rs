@@ -1,4 +1,4 @@
-//! What becomes of a lease after it was granted.
+//! Defines the events that release a lease or raise a fence.
 
 use serde::{Deserialize, Serialize};
 

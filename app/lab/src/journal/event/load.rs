@@ -1,4 +1,4 @@
-//! How hard the actors of a live run work.
+//! Defines the event that sets the load of a live run.
 
 use serde::{Deserialize, Serialize};
 

@@ -1,4 +1,4 @@
-//! Messages, and records: rows of any table, by column.
+//! Defines messages, and records that hold a row of any table by column.
 
 use std::ops::{Deref, DerefMut};
 use std::sync::Arc;

@@ -1,4 +1,4 @@
-//! Events by their names, as they stand in JSON.
+//! Maps each event to its name in JSON.
 
 use super::Event;
 

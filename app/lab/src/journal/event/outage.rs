@@ -1,4 +1,4 @@
-//! Outages: something that a run needs cannot be reached for a while, and comes back.
+//! Defines the events of an outage, in which a database, broker or lock node is unreachable for a while.
 
 use serde::{Deserialize, Serialize};
 

@@ -1,4 +1,4 @@
-//! What happens to many rows of an outbox at once.
+//! Defines the event that marks several outbox rows at once.
 
 use serde::{Deserialize, Serialize};
 

@@ -1,7 +1,7 @@
-//! The tray: messages on their way from the broker to a consumer, as cards that the hand may put into an order.
+//! Defines the in-flight messages between broker and consumer, which the user may reorder.
 //!
-//! The cards lie in the lab's own network, not in the broker. What the hand does to one is a choice of the recorded
-//! schedule like any other, made by an actor of its own, [`NETWORK`].
+//! They are held in the simulated network, not in the broker. Each action on one is an ordinary choice in the
+//! recorded schedule, made by the actor [`NETWORK`](super::NETWORK).
 
 use serde::{Deserialize, Serialize};
 

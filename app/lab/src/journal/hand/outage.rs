@@ -1,7 +1,7 @@
-//! An outage by hand as two choices of a recorded schedule: `network/cut:broker#1` and `network/lift:broker#1`.
+//! Records a manual outage as two choices of a schedule: `network/cut:broker#1` and `network/lift:broker#1`.
 //!
-//! No spec knows of such an outage, and its time by the clock of a live run means nothing in a scheduled one. Its place among the
-//! moves does: the same steps fail again.
+//! The spec does not contain such an outage, and its time in a live run means nothing in a scheduled one. Its
+//! position among the choices makes the same steps fail in a replay.
 
 use crate::journal::event::Port;
 use crate::spec::schedule::{Choice, NETWORK};

@@ -1,4 +1,4 @@
-//! Reading a move field by field, so that every fault is told in a sentence.
+//! Parses a move field by field and reports each error in a sentence.
 
 use serde_json::{Map, Value};
 

@@ -1,4 +1,4 @@
-//! Whether a run's consumers own partitions, or share one queue.
+//! Decides whether the consumers of a run own partitions or share one queue.
 
 use super::Catalog;
 use crate::spec::Spec;

@@ -1,4 +1,4 @@
-//! Reading the hardships: what strikes, where, and for how long.
+//! Parses the kind, place and duration of each injected fault.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,4 @@
-//! Outages of what cannot be cut: a database without connections, a lock service that the lab does not stand in.
+//! Rejects outages that the chosen database or lock service cannot have.
 
 use std::collections::BTreeMap;
 

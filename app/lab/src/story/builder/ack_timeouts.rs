@@ -1,4 +1,4 @@
-//! A message that was handed to a second consumer though nothing had gone wrong: the first one was only slow.
+//! Detects a message that was redelivered only because its first consumer was slow.
 
 use hashbrown::HashMap;
 

@@ -1,5 +1,4 @@
-//! What lay behind a breach and is not among its evidence: an id that was forgotten, a version that was given twice, a database
-//! that did not answer, an order that came to lie in two partitions, a request that came again.
+//! Adds context that a violation's evidence lacks, such as a pruned id, a reused version or a repeated request.
 
 use hashbrown::HashMap;
 

@@ -1,4 +1,4 @@
-//! What somebody held while it stood still: a message, which the broker hands to another one, or a lock, for which others wait.
+//! Tracks the message or lock that an actor held during a process pause.
 
 use std::collections::BTreeMap;
 

@@ -1,5 +1,4 @@
-//! An id that was in the inbox while the provider was called, and went with its transaction: the charge stays, and nothing
-//! remembers it.
+//! Detects an inbox id that was rolled back after the provider was called, leaving an unrecorded charge.
 
 use std::collections::BTreeMap;
 

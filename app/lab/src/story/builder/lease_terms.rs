@@ -1,4 +1,4 @@
-//! Everybody's latest lease, and the standstills that began while it was in force.
+//! Tracks each actor's latest lease and the process pauses that began during it.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,4 @@
-//! Why an answer of the broker got lost, and what came of that, as far as the evidence does not say it.
+//! Explains why a response of the broker was lost and what followed, where the evidence does not.
 
 use std::collections::BTreeMap;
 

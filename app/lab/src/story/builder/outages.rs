@@ -1,4 +1,4 @@
-//! Which outage of the database had a part in a breach.
+//! Finds the database outage that contributed to a violation.
 
 use crate::journal::event::{Entry, Event, Port};
 

@@ -1,4 +1,4 @@
-//! What is told beside the causes: who stood still, what nobody heard, and what somebody saw half done.
+//! Adds side notes to the causes: process pauses, missed notifications and intermediate states.
 
 use std::collections::BTreeSet;
 

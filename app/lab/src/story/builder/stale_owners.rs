@@ -1,4 +1,4 @@
-//! Who had lost a lease or a partition and did not notice, where something broke by what it did afterwards.
+//! Explains violations by an actor that kept working after it lost its lease or partition.
 
 use super::Teller;
 use super::side_notes::is_meanwhile;

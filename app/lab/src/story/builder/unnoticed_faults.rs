@@ -1,4 +1,4 @@
-//! What happened to somebody without its knowing: a standstill, and the loss of a lease or a partition.
+//! Tracks faults that an actor cannot notice: a process pause, and the loss of a lease or partition.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,4 +1,4 @@
-//! Money that is gone, or was never there.
+//! Explains lost money, created money and overdrawn accounts.
 
 use super::Proof;
 use crate::journal::event::{CounterRow, Entry, Event, RowRef};

@@ -1,4 +1,4 @@
-//! Charges that were made twice, or never.
+//! Explains double and missing charges.
 
 use hashbrown::HashSet;
 

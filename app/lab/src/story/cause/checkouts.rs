@@ -1,4 +1,4 @@
-//! Orders of which only a part was done.
+//! Explains orders that were only partly carried out.
 
 use super::Proof;
 use crate::journal::event::{Entry, Event};

@@ -1,4 +1,4 @@
-//! Transactions that cannot have run one after the other.
+//! Explains dependency cycles, which show that transactions have no serial order.
 
 use super::Proof;
 use crate::journal::event::{CounterRow, Entry, Event};

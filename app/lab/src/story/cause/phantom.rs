@@ -1,4 +1,4 @@
-//! What was told and did not happen.
+//! Explains events that were published for a change that was not committed.
 
 use super::Proof;
 use crate::journal::event::{Entry, Event};

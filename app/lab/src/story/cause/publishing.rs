@@ -1,4 +1,4 @@
-//! What happened and was not told, or was told and did not happen.
+//! Explains events that were lost, ignored, left in the outbox or acted on twice.
 
 mod order;
 mod skipped_rows;

@@ -1,4 +1,4 @@
-//! Requests that were answered wrongly, twice, or never.
+//! Explains requests that were refused wrongly, carried out twice or never answered.
 
 use super::Proof;
 use crate::journal::event::{Effect, Entry, Event, Outcome};

@@ -1,4 +1,4 @@
-//! A view that shows what is not so.
+//! Explains a view that went back, ended wrong or applied an event twice.
 
 mod dead_letters;
 mod order;

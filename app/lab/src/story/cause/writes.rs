@@ -1,4 +1,4 @@
-//! Writes that replaced each other, and what was sold too often.
+//! Explains lost updates and oversold stock.
 
 use super::Proof;
 use crate::journal::event::{Basis, Entry, Event, Sale};

@@ -1,4 +1,4 @@
-//! What a run had that a promise was never tried with.
+//! Finds the conditions of a run under which a guarantee was never tested.
 
 use super::{Circumstances, set};
 use crate::journal::event::{Entry, Event, Text};

@@ -1,4 +1,4 @@
-//! The trouble that came.
+//! Describes the faults that occurred in a run.
 
 use super::super::observations::{Seen, Sight};
 use super::super::phrases::{listed, mishap, operation, step, who};

@@ -1,4 +1,4 @@
-//! What kept trouble from doing harm, with its first example.
+//! Describes the mechanism that made a fault harmless, with its first example.
 
 use super::super::observations::{Seen, Sight, holder};
 use super::super::phrases::{field, gave_back, mishap, operation, refused_because, stored, who, wrote};

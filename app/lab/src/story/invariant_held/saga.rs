@@ -1,4 +1,4 @@
-//! What kept a checkout whole, in words.
+//! Describes what kept a checkout consistent.
 
 use super::super::Counted;
 use super::super::phrases::{field, operation, step, stored, who};

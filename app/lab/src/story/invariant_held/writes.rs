@@ -1,4 +1,4 @@
-//! Writes that met each other, or never did.
+//! Describes whether concurrent writes overlapped, and what happened when they did.
 
 use super::super::observations::Seen;
 use super::super::overlap::Quiet;

@@ -1,4 +1,4 @@
-//! Where trouble struck, which answers came late, and what lies with the dead letters.
+//! Tracks where faults struck, which responses were late and which messages were dead-lettered.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,4 +1,4 @@
-//! What an entry is by itself, whatever came before it.
+//! Classifies an entry without regard to earlier entries.
 
 use crate::journal::event::{
     Effect, Entry, Event, FenceRaised, Fields, Outcome, Port, Reason, Refusal, RowRef, Value,

@@ -1,4 +1,4 @@
-//! More attempts, where a message was put aside that a later one would have handled.
+//! Suggests more attempts when a further one would have handled a dead-lettered message.
 
 use super::Asked;
 use super::same_schedule::Same;

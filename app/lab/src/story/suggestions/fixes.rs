@@ -1,4 +1,4 @@
-//! Strategies that keep what broke, on the same bad luck as far as they can have it.
+//! Suggests strategies that preserve the broken invariant, on the same schedule where possible.
 
 use std::collections::BTreeSet;
 

@@ -1,4 +1,4 @@
-//! The weakest level of isolation that keeps an anomaly out: the strongest keeps all of them out, and teaches none.
+//! Suggests the weakest isolation level that prevents an anomaly.
 
 use super::Asked;
 use crate::checks::no_dirty_write;

@@ -1,4 +1,4 @@
-//! The bad luck of a run, made ready for another strategy: its order of steps, and its trouble where it struck.
+//! Adapts the interleaving and the faults of a run so that another strategy can replay them.
 
 use super::fixes::is_own;
 use super::{Asked, CROWD_KNOBS};

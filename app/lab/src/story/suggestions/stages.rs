@@ -1,4 +1,4 @@
-//! One other choice, where a strategy is put together from choices and lacks one thing.
+//! Suggests changing one stage of a strategy that is assembled from stages.
 
 use std::collections::BTreeSet;
 

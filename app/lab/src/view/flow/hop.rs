@@ -1,4 +1,4 @@
-//! One box of a flow, and what it takes in.
+//! Defines one node of a flow and the entries that it covers.
 
 use super::{Deed, Fate, Hop, Way};
 use crate::journal::event::{Entry, Event, Marked};

@@ -1,4 +1,4 @@
-//! Flows of journals that are written by hand; those of real runs are tried among the engine's tests.
+//! Tests flows on hand-written journals; the engine's tests cover real runs.
 
 use serde_json::{Value, json};
 

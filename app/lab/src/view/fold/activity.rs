@@ -1,4 +1,4 @@
-//! What everybody is about at a moment, and what lies in each partition: for a picture of places instead of times.
+//! Reports what each actor is doing and what each partition holds at one moment.
 
 use super::{Mark, MarkKind, Span, SpanKind, Stage};
 use crate::journal::event::{Entry, Event, Redriven, Text};

@@ -1,4 +1,4 @@
-//! Calls, memories and pruning in the picture: the provider's lane counts the charges that it is known to hold.
+//! Draws calls, remembered ids and pruning, and counts the known charges on the provider's lane.
 
 use super::row_values::Change;
 use super::{MarkKind, Stage};

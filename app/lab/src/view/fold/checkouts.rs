@@ -1,4 +1,4 @@
-//! A checkout in the picture: its three services, and its coordinator's log.
+//! Draws the three services of a checkout and its coordinator's log.
 
 use super::Stage;
 use super::records::version_label;

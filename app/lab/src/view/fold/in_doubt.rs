@@ -1,4 +1,4 @@
-//! Commits whose answer was lost: what they wrote is drawn when somebody finds it, in the final read at the latest.
+//! Draws the writes of a commit with a lost response once a read confirms them.
 
 use std::collections::HashMap;
 

@@ -1,4 +1,4 @@
-//! The lanes of a picture: which there are, and where.
+//! Creates and orders the lanes of the diagram.
 
 use super::{Lane, LaneKind, SpanKind, Stage};
 

@@ -1,4 +1,4 @@
-//! How leases and fences look: who holds a lease is a span, whatever the fence refuses a mark.
+//! Draws each lease as a span and each fenced write as a mark.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,4 @@
-//! Who has a row locked: from the statement that took the lock to the end of its transaction, as the journal tells it.
+//! Tracks each row lock from the statement that takes it to the end of its transaction.
 
 use super::{Span, SpanKind, Stage};
 use crate::journal::event::{Effect, Entry, Event, Lock};

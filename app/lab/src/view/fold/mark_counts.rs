@@ -1,4 +1,4 @@
-//! How many marks of each kind there are, kept as they come: a page asks with every picture, and a long run has 100,000.
+//! Keeps a running count of marks by kind, so that the page need not recount them for each frame.
 
 use super::{Mark, MarkKind, Stage};
 

@@ -1,5 +1,4 @@
-//! Messages and records in the picture: a lane for each partition with what lies in it, a lane for each table or
-//! versioned row, and a line from each publication to each delivery.
+//! Draws lanes for partitions, tables and versioned rows, and links each publication to its deliveries.
 
 use super::outbox::{ADVANCE, is_step};
 use super::row_values::Change;

@@ -1,4 +1,4 @@
-//! When something that the run needs could not be reached.
+//! Tracks the periods in which a database, broker or lock node was unreachable.
 
 use super::Stage;
 use crate::journal::event::{Entry, Event, Manner, Port};

@@ -1,4 +1,4 @@
-//! The outbox in the picture: its rows, and where each stands.
+//! Tracks the rows of the outbox and the state of each.
 
 use std::collections::{BTreeMap, HashMap};
 

@@ -1,4 +1,4 @@
-//! The parts of the picture: lanes, spans, marks, arcs.
+//! Defines the parts of the diagram: lanes, spans, marks and arcs.
 
 use crate::journal::event::{Entry, Text};
 

@@ -1,5 +1,7 @@
-//! What each actor has read of each row. Whether a write replaced another one unseen is told by the rows' stamps: in a
-//! live run the order of entries is not the order in the engine.
+//! Tracks what each actor has read of each row.
+//!
+//! Lost updates are detected by the rows' stamps, because the entries of a live run are not in the database's
+//! order.
 
 use std::collections::HashMap;
 

@@ -1,4 +1,4 @@
-//! What a write to a record looks like: its mark, and the words above it.
+//! Chooses the mark and the label for a write to a record.
 
 use super::{MarkKind, Stage, checkouts};
 use crate::journal::event::{Effect, Fields, RowRef, Value};

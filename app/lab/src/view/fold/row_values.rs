@@ -1,4 +1,4 @@
-//! What each row holds, step by step, and which write destroyed another one: both are undone with their transaction.
+//! Tracks each row's value and its lost updates, and reverts both when a transaction rolls back.
 
 use super::{Arc, Level, MarkKind, SpanKind, Stage};
 use crate::journal::event::{Counter, Entry, Event, RowRef};

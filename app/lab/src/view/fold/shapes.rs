@@ -1,4 +1,4 @@
-//! What an entry looks like by itself, whatever came before it.
+//! Chooses the mark for an entry that needs no earlier context.
 
 use super::{MarkKind, SpanKind, leases};
 use crate::checks::mail::is_relay;

@@ -1,4 +1,4 @@
-//! Who waits for whom at a moment: the wait-for graph, as the journal tells it.
+//! Builds the wait-for graph of a moment from the journal.
 
 use std::collections::BTreeMap;
 

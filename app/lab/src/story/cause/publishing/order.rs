@@ -1,4 +1,4 @@
-//! Events of one order that were acted upon in another order than they happened in.
+//! Explains events of one order that took effect out of sequence.
 
 use super::{Proof, event_of, is_in};
 use crate::journal::event::{Entry, Event};

@@ -1,4 +1,4 @@
-//! Rows of the outbox that a relay has passed, because it asks only for higher numbers than the last one.
+//! Explains outbox rows that a relay skipped because it polls only for higher numbers.
 
 use super::{Proof, is_in};
 use crate::checks::mail::{Slot, is_relay};

@@ -1,4 +1,4 @@
-//! An event that the view lacks because it was put aside, and what had led to that.
+//! Explains an event that is missing from the view because it was dead-lettered.
 
 use super::Proof;
 use crate::journal::event::{Entry, Event, TOO_EARLY, Tray};

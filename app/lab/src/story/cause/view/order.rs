@@ -1,4 +1,4 @@
-//! In which order events came into the view, where that is why it is wrong.
+//! Explains a wrong view by the sequence in which its events arrived.
 
 use super::{Proof, delivery, goes_by_stamps, is_view, way};
 use crate::journal::event::{Effect, Entry, Event};

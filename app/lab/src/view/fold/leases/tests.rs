@@ -1,4 +1,4 @@
-//! Leases and fences, from a few made-up entries each.
+//! Tests the drawing of leases and fences on hand-written entries.
 
 use serde_json::{Value, json};
 
