@@ -79,10 +79,9 @@ impl Waits {
     pub fn circle(&self) -> Vec<Text> {
         let arrows = self.arrows();
         let waiters = self.by_waiter.keys().chain(&self.victim);
-        let mut circle = Vec::new();
-        for actor in waiters.filter(|actor| waits_for_itself(&arrows, actor)) {
-            circle.insert(circle.partition_point(|other| other < actor), actor.clone());
-        }
+        let mut circle: Vec<Text> =
+            waiters.filter(|actor| waits_for_itself(&arrows, actor)).cloned().collect();
+        circle.sort();
         circle
     }
 
