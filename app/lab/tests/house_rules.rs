@@ -1,4 +1,4 @@
-//! The house rules, held by reading the sources as text: sizes, headers, words, imports, registries, paths, texts.
+//! Checks the house rules by reading the sources as text: function length, headers, words, imports, registries, paths.
 
 #[path = "house_rules/texts.rs"]
 mod texts;
@@ -254,6 +254,8 @@ fn every_strategy_scenario_and_check_is_registered() {
             "dependencies",
             "history",
             "mail",
+            "meter",
+            "shipments",
             "acting",
         ];
         for name in names_in(&folder).filter(|name| !shared.contains(&name.as_str())) {
