@@ -5,8 +5,6 @@ use std::io::Write;
 use anyhow::Result;
 use brotli::CompressorWriter;
 
-/// The densest setting: we compress once, every visitor downloads.
-const BROTLI_QUALITY: u32 = 11;
 /// The largest window that every browser accepts, as a power of two.
 const BROTLI_WINDOW_BITS: u32 = 22;
 const BUFFER_BYTES: usize = 64 * 1024;
@@ -14,14 +12,33 @@ const BUFFER_BYTES: usize = 64 * 1024;
 /// Formats that are text at heart; pictures and fonts are compressed already.
 const EXTENSIONS: [&str; 4] = [".js", ".wasm", ".css", ".svg"];
 
+/// How hard brotli works.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Level {
+    /// For tests, where the build time matters more than the size.
+    Fast,
+    /// For users: the site is compressed once and downloaded many times.
+    Best,
+}
+
+impl Level {
+    /// Brotli's quality setting, from 0 to 11.
+    fn quality(self) -> u32 {
+        match self {
+            Level::Fast => 2,
+            Level::Best => 11,
+        }
+    }
+}
+
 /// Whether a file of this name gains from compression.
 pub fn is_worth_it(path: &str) -> bool {
     EXTENSIONS.iter().any(|extension| path.ends_with(extension))
 }
 
 /// Compresses `content` with brotli.
-pub fn brotli(content: &[u8]) -> Result<Vec<u8>> {
-    let mut out = CompressorWriter::new(Vec::new(), BUFFER_BYTES, BROTLI_QUALITY, BROTLI_WINDOW_BITS);
+pub fn brotli(content: &[u8], level: Level) -> Result<Vec<u8>> {
+    let mut out = CompressorWriter::new(Vec::new(), BUFFER_BYTES, level.quality(), BROTLI_WINDOW_BITS);
     out.write_all(content)?;
     Ok(out.into_inner())
 }
@@ -35,11 +52,13 @@ mod tests {
     #[test]
     fn what_is_compressed_reads_back_the_same() {
         let content = b"a page is mostly the same words again and again ".repeat(1000);
-        let compressed = brotli(&content).unwrap();
-        assert!(compressed.len() * 10 < content.len());
-        let mut back = Vec::new();
-        brotli::Decompressor::new(compressed.as_slice(), BUFFER_BYTES).read_to_end(&mut back).unwrap();
-        assert_eq!(back, content);
+        for level in [Level::Fast, Level::Best] {
+            let compressed = brotli(&content, level).unwrap();
+            assert!(compressed.len() * 10 < content.len());
+            let mut back = Vec::new();
+            brotli::Decompressor::new(compressed.as_slice(), BUFFER_BYTES).read_to_end(&mut back).unwrap();
+            assert_eq!(back, content);
+        }
     }
 
     #[test]

@@ -11,13 +11,10 @@ use wasm_bindgen_cli_support::Bindgen;
 use xxhash_rust::xxh3::xxh3_64;
 
 use crate::disk::files_below;
-use crate::leave_out::NEVER_CALLED;
-use crate::merge::merged;
-use crate::short::shortened;
 use crate::split::{Part, Pieces};
 
 /// Part of the key of the kept result: to be changed when the settings below change.
-const SETTINGS: &str = "wasm-bindgen 0.2.130, web, no typescript, no names, trapped, split 0.2.4, later without hydration, merged, alike side by side, short names, long texts whole";
+const SETTINGS: &str = "wasm-bindgen 0.2.130, web, no typescript, no names, split 0.2.4, long texts whole";
 
 /// The folder for what is loaded later.
 const PARTS: &str = "parts";
@@ -41,7 +38,7 @@ pub struct Glue {
 pub fn generate(input: &Path, name: &str) -> Result<Glue> {
     let bytes = fs::read(input)
         .with_context(|| format!("reading {}: was the page compiled for wasm before?", input.display()))?;
-    let key = format!("{SETTINGS}, without {NEVER_CALLED:?}, {name}, {:016x}", xxh3_64(&bytes));
+    let key = format!("{SETTINGS}, {name}, {:016x}", xxh3_64(&bytes));
     let kept = Kept { folder: input.with_extension("glue") };
     if !kept.is_for(&key) {
         kept.renew(&key, name, &bytes)?;
@@ -92,11 +89,8 @@ impl Kept {
             .omit_default_module_path(true)
             .generate(&self.folder)
             .context("wasm-bindgen could not make the JavaScript glue")?;
-        let program = self.folder.join(format!("{name}_bg.wasm"));
         let glue = self.folder.join(format!("{name}.js"));
-        let loader = pieces.with_loader(&long_texts_whole(&fs::read_to_string(&glue)?)?)?;
-        let (wasm, js) = shortened(&merged(&fs::read(&program)?)?, &loader)?;
-        fs::write(&program, wasm)?;
+        let js = pieces.with_loader(&long_texts_whole(&fs::read_to_string(&glue)?)?)?;
         fs::write(&glue, js)?;
         fs::create_dir_all(self.folder.join(PARTS))?;
         for part in pieces.parts()? {

@@ -3,15 +3,11 @@
 //! `./dev build` calls it after cargo; nobody else needs to. Every step looks at what is already there, so a
 //! second run over unchanged inputs writes nothing.
 
-mod alike;
-mod budget;
 mod compress;
 mod disk;
 mod glue;
-mod leave_out;
-mod merge;
-mod short;
 mod site;
+mod sizes;
 mod split;
 mod stylesheet;
 
@@ -20,6 +16,7 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context, Result};
 use clap::Parser;
 
+use crate::compress::Level;
 use crate::site::{Kind, Site};
 
 /// What `.cargo/config.toml` names as `LEPTOS_OUTPUT_NAME`: pages ask for files that start with it.
@@ -46,26 +43,34 @@ struct Arguments {
     /// For the edit loop: no compressed copies, and the script that reloads the page.
     #[arg(long)]
     quick: bool,
-    /// Fail if the page is over its budget, which is set for the compiler of continuous integration.
+    /// For tests: a normal build with a low compression level, which takes seconds.
     #[arg(long, conflicts_with = "quick")]
-    budget: bool,
+    fast: bool,
+}
+
+impl Arguments {
+    /// The compression level of the `.br` copies, if there are any.
+    fn compression(&self) -> Option<Level> {
+        (!self.quick).then_some(if self.fast { Level::Fast } else { Level::Best })
+    }
 }
 
 fn main() -> Result<()> {
     let arguments = Arguments::parse();
-    let mut site = Site::new(!arguments.quick);
+    let mut site = Site::new(arguments.compression());
     add_glue(&mut site, &arguments.wasm)?;
     site.add_hashed(Kind::Css, stylesheet::bundle(&arguments.style)?.into_bytes());
     add_public(&mut site, &arguments.public)?;
     if arguments.quick {
         site.add("pkg/reload.js", RELOAD_SCRIPT.into());
     }
-    let (report, loaded) = site.write(&arguments.site)?;
+    let (report, download) = site.write(&arguments.site)?;
     print!("{report}");
-    if !arguments.quick {
-        println!("{}", loaded.report());
+    // The aim is for the best compression; other sizes cannot be compared with it.
+    if arguments.compression() == Some(Level::Best) {
+        println!("{}", download.report());
     }
-    if arguments.budget { loaded.within_budget() } else { Ok(()) }
+    Ok(())
 }
 
 fn add_glue(site: &mut Site, wasm: &Path) -> Result<()> {

@@ -10,14 +10,17 @@ use std::path::Path;
 use anyhow::{Result, ensure};
 use xxhash_rust::xxh3::xxh3_64;
 
-use crate::budget::{Loaded, kilobytes};
+use crate::compress::Level;
 use crate::disk::{files_below, sweep, write_if_changed};
+use crate::sizes::{Download, kilobytes};
 use crate::{OUTPUT_NAME, compress};
 
 /// Where leptos looks the hashes up. It also marks the folder as ours, so that it may be swept.
 const HASH_FILE: &str = "hash.txt";
 /// `./dev watch` writes here what tells an open page to reload; it is not the builder's to remove.
 const RELOAD_FILE: &str = "pkg/reload.txt";
+/// Exists while the `.br` copies may have the low compression level, so that the next normal build replaces them.
+const FAST_FILE: &str = "fast-compression.txt";
 
 /// How the names of parts end that a page lives without.
 const PART: &str = "-later.wasm";
@@ -48,13 +51,13 @@ impl Kind {
 pub struct Site {
     files: BTreeMap<String, Vec<u8>>,
     hashes: String,
-    compressed: bool,
+    compression: Option<Level>,
 }
 
 impl Site {
-    /// An empty plan; with `compressed`, each file that gains from it gets a `.br` copy beside it.
-    pub fn new(compressed: bool) -> Self {
-        Site { files: BTreeMap::new(), hashes: String::new(), compressed }
+    /// An empty plan; with a `compression` level, each file that gains from it gets a `.br` copy beside it.
+    pub fn new(compression: Option<Level>) -> Self {
+        Site { files: BTreeMap::new(), hashes: String::new(), compression }
     }
 
     /// Plans a file under the name that its content gives it.
@@ -82,21 +85,26 @@ impl Site {
     ///
     /// The order keeps a running server whole: new files, then the hashes that point to them, then the sweep
     /// of the old ones.
-    pub fn write(&self, folder: &Path) -> Result<(String, Loaded)> {
+    pub fn write(&self, folder: &Path) -> Result<(String, Download)> {
         claim(folder)?;
         let mut report = String::new();
-        let mut loaded = Loaded::default();
+        let mut download = Download::default();
         let mut wanted = BTreeSet::from([HASH_FILE.to_owned(), RELOAD_FILE.to_owned()]);
+        let must_recompress = self.compression == Some(Level::Best) && folder.join(FAST_FILE).exists();
+        if self.compression == Some(Level::Fast) {
+            write_if_changed(&folder.join(FAST_FILE), b"")?;
+            wanted.insert(FAST_FILE.to_owned());
+        }
         for (path, content) in &self.files {
             let changed = write_if_changed(&folder.join(path), content)?;
             wanted.insert(path.clone());
             let copy = format!("{path}.br");
             let mut sizes = kilobytes(content.len());
-            if self.compressed && compress::is_worth_it(path) {
-                let compressed = write_copy(&folder.join(&copy), content, changed)?;
+            if let Some(level) = self.compression.filter(|_| compress::is_worth_it(path)) {
+                let compressed = write_copy(&folder.join(&copy), content, level, changed || must_recompress)?;
                 match (self.is_hashed(path), path.ends_with(PART)) {
-                    (true, true) => loaded.later += compressed,
-                    (true, false) => loaded.first += compressed,
+                    (true, true) => download.later += compressed,
+                    (true, false) => download.first += compressed,
                     _ => {}
                 }
                 sizes += &format!(", brotli {}", kilobytes(compressed));
@@ -108,7 +116,7 @@ impl Site {
         }
         write_if_changed(&folder.join(HASH_FILE), self.hashes.as_bytes())?;
         sweep(folder, &wanted)?;
-        Ok((report, loaded))
+        Ok((report, download))
     }
 
     fn is_hashed(&self, path: &str) -> bool {
@@ -131,12 +139,12 @@ fn claim(folder: &Path) -> Result<()> {
     Ok(())
 }
 
-/// Writes the compressed copy of a file that changed or has none, and answers its size in bytes.
-fn write_copy(path: &Path, content: &[u8], changed: bool) -> Result<usize> {
+/// Writes the compressed copy of a file if it is stale or missing, and answers its size in bytes.
+fn write_copy(path: &Path, content: &[u8], level: Level, is_stale: bool) -> Result<usize> {
     match fs::metadata(path) {
-        Ok(present) if !changed => Ok(usize::try_from(present.len())?),
+        Ok(present) if !is_stale => Ok(usize::try_from(present.len())?),
         _ => {
-            let compressed = compress::brotli(content)?;
+            let compressed = compress::brotli(content, level)?;
             write_if_changed(path, &compressed)?;
             Ok(compressed.len())
         }
@@ -168,8 +176,8 @@ mod tests {
         }
     }
 
-    fn site_with_style(style: &str, compressed: bool) -> Site {
-        let mut site = Site::new(compressed);
+    fn site_with_style(style: &str, compression: Option<Level>) -> Site {
+        let mut site = Site::new(compression);
         site.add_hashed(Kind::Css, style.into());
         site.add("robots.txt", "all welcome".into());
         site
@@ -178,9 +186,9 @@ mod tests {
     #[test]
     fn names_follow_content_and_the_old_ones_are_swept() {
         let folder = Folder::new("names");
-        site_with_style("a {}", true).write(&folder.0).unwrap();
+        site_with_style("a {}", Some(Level::Best)).write(&folder.0).unwrap();
         let first = folder.files();
-        site_with_style("b {}", true).write(&folder.0).unwrap();
+        site_with_style("b {}", Some(Level::Best)).write(&folder.0).unwrap();
         let second = folder.files();
         assert_eq!(first.len(), 4, "{first:?}");
         assert_eq!(second.len(), 4, "{second:?}");
@@ -193,7 +201,7 @@ mod tests {
     #[test]
     fn a_second_run_writes_nothing() {
         let folder = Folder::new("again");
-        let site = site_with_style("a {}", true);
+        let site = site_with_style("a {}", Some(Level::Best));
         site.write(&folder.0).unwrap();
         let times = |folder: &Folder| -> Vec<_> {
             let modified = |path: &String| fs::metadata(folder.0.join(path)).unwrap().modified().unwrap();
@@ -207,9 +215,20 @@ mod tests {
     #[test]
     fn a_quick_build_leaves_no_stale_copies() {
         let folder = Folder::new("quick");
-        site_with_style("a {}", true).write(&folder.0).unwrap();
-        site_with_style("a {}", false).write(&folder.0).unwrap();
+        site_with_style("a {}", Some(Level::Best)).write(&folder.0).unwrap();
+        site_with_style("a {}", None).write(&folder.0).unwrap();
         assert!(folder.files().iter().all(|path| !path.ends_with(".br")));
+    }
+
+    #[test]
+    fn a_normal_build_replaces_the_copies_of_a_fast_build() {
+        let folder = Folder::new("fast");
+        let style: String = (0..500).map(|number| format!(".row-{number} {{ order: {number} }}\n")).collect();
+        let size = |level| site_with_style(&style, Some(level)).write(&folder.0).unwrap().1.first;
+        let (fast, best) = (size(Level::Fast), size(Level::Best));
+        assert!(best < fast, "{best} and {fast} bytes");
+        assert_eq!(best, compress::brotli(style.as_bytes(), Level::Best).unwrap().len());
+        assert!(!folder.0.join(FAST_FILE).exists());
     }
 
     #[test]
@@ -217,7 +236,7 @@ mod tests {
         let folder = Folder::new("foreign");
         fs::create_dir_all(&folder.0).unwrap();
         fs::write(folder.0.join("letter.txt"), "dear").unwrap();
-        assert!(site_with_style("a {}", false).write(&folder.0).is_err());
+        assert!(site_with_style("a {}", None).write(&folder.0).is_err());
         assert_eq!(folder.files(), ["letter.txt"]);
     }
 }

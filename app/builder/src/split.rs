@@ -9,9 +9,6 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context, Result, anyhow};
 use walrus::ModuleConfig;
 
-use crate::leave_out::{trapped, without_hydration};
-use crate::merge::merged;
-
 /// Under this name the glue asks for what loads the parts. No such file is served: [`with_loader`] puts it into the glue.
 const LOADER: &str = "./parts.js";
 
@@ -32,9 +29,8 @@ pub struct Pieces {
 impl Pieces {
     /// Cuts `wasm`, as the linker wrote it, and lays the pieces into `folder`.
     pub fn cut(wasm: &[u8], folder: &Path) -> Result<Self> {
-        let whole = trapped(wasm)?;
         let main = main_file(folder);
-        let mut options = wasm_split_cli_support::Options::new(&whole);
+        let mut options = wasm_split_cli_support::Options::new(wasm);
         options.output_dir = folder;
         options.main_out_path = &main;
         options.link_name = LOADER;
@@ -52,7 +48,7 @@ impl Pieces {
     pub fn parts(&self) -> Result<Vec<Part>> {
         let part = |path: &PathBuf| {
             let name = path.file_name().unwrap_or_default().to_string_lossy().into_owned();
-            Ok(Part { name, wasm: merged(&lean(&fs::read(path)?)?)? })
+            Ok(Part { name, wasm: stripped(&fs::read(path)?)? })
         };
         self.parts.iter().map(part).collect()
     }
@@ -69,15 +65,14 @@ fn main_file(folder: &Path) -> PathBuf {
     folder.join("main.wasm")
 }
 
-/// Without names and types that nobody uses, which wasm-bindgen takes out of the first piece alone, and without hydration.
-fn lean(wasm: &[u8]) -> Result<Vec<u8>> {
+/// Removes debug names and unused items from a lazy module. wasm-bindgen does the same for the main module.
+fn stripped(wasm: &[u8]) -> Result<Vec<u8>> {
     let mut module = ModuleConfig::new()
         .strict_validate(false)
         .generate_name_section(false)
         .generate_producers_section(false)
         .parse(wasm)?;
     module.customs.remove_raw("target_features");
-    without_hydration(&mut module);
     walrus::passes::gc::run(&mut module);
     Ok(module.emit_wasm())
 }
