@@ -172,7 +172,6 @@ mod browser {
 
     use crate::address;
     use crate::draft::encode;
-    use crate::reading::read;
 
     use super::{
         Explored, Followed, HandMove, Look, Matrix, Offer, Problem, RunSummary, Spec, Sweep,
@@ -200,7 +199,7 @@ mod browser {
     }
 
     pub(super) fn swept(spec: &Spec) -> Option<Sweep> {
-        read(crate::browser::kept_in_tab(&sweep_key(spec))?.strip_prefix(&json(spec))?).ok()
+        serde_json::from_str(crate::browser::kept_in_tab(&sweep_key(spec))?.strip_prefix(&json(spec))?).ok()
     }
 
     /// A tab keeps one answer for each strategy, the latest, behind the spec that it is of.
@@ -252,8 +251,7 @@ mod browser {
     /// The status of an answer, and its text.
     type Answered = (u16, String);
 
-    /// Everything that is asked goes this way, and only what is read of the answer depends on who asked: code for requests is
-    /// large, and would be compiled once for each answer's type.
+    /// Sends a request and returns the body of a successful response.
     async fn ask(method: Method, path: &str, body: String) -> Result<String, Problem> {
         understood(send(method, path, body).await.map_err(|error| lost(&error))?)
     }
@@ -272,11 +270,11 @@ mod browser {
         if (200..300).contains(&status) {
             return Ok(text);
         }
-        Err(read(&text).unwrap_or_else(|_| unreachable_problem(&words::status(status))))
+        Err(serde_json::from_str(&text).unwrap_or_else(|_| unreachable_problem(&words::status(status))))
     }
 
     fn told<T: DeserializeOwned>(answered: Result<String, Problem>) -> Result<T, Problem> {
-        read(&answered?).map_err(|error| unreachable_problem(&error.to_string()))
+        serde_json::from_str(&answered?).map_err(|error| unreachable_problem(&error.to_string()))
     }
 
     fn json<T: Serialize>(value: &T) -> String {

@@ -177,7 +177,7 @@ mod tests {
             causes: Vec::new(),
             event: Event::Note { text: String::new() },
             sql: Vec::new(),
-            raw: lab::sorted::Sorted::new(),
+            raw: std::collections::BTreeMap::new(),
         };
         seqs.map(note).collect()
     }

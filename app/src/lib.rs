@@ -5,7 +5,6 @@
 //! - [`draft`] and [`form`]: the controls' state; [`hand`]: who moves next; [`client`]: the way to the API.
 //! - [`address`]: what a page's address says of how its run is looked at.
 //! - `export`: a run taken out, as a document or as steps for a shell.
-//! - [`reading`]: JSON from the server into the words of `lab`.
 //! - [`later`]: what of the program comes after the page.
 //! - [`live`]: views that change, in few types.
 //! - [`page_data`]: what the server puts into a page.
@@ -31,7 +30,6 @@ pub mod page_data;
 pub mod pages;
 pub mod parts;
 pub mod play;
-pub mod reading;
 pub mod replay;
 pub mod sql;
 pub mod stage;

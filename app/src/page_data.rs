@@ -5,7 +5,7 @@
 use lab::catalog::Catalog;
 use lab::event::Entry;
 use lab::wire::RunSummary;
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 
 use crate::address::Pairs;
 
@@ -15,8 +15,7 @@ pub const COMPARED_MAX: usize = 6;
 pub const CARRIER: &str = "visit";
 
 /// All that server and browser need to draw the same page.
-#[derive(Debug, Clone, PartialEq, Deserialize)]
-#[cfg_attr(feature = "ssr", derive(serde::Serialize))]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Visit {
     /// Which page.
     pub page: Page,
@@ -29,8 +28,7 @@ pub struct Visit {
 }
 
 /// The pages.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
-#[cfg_attr(feature = "ssr", derive(serde::Serialize))]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Page {
     /// All labs.
     Home,
@@ -53,8 +51,7 @@ pub enum Page {
 }
 
 /// What a page shows.
-#[derive(Debug, Clone, PartialEq, Deserialize)]
-#[cfg_attr(feature = "ssr", derive(serde::Serialize))]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Parcel {
     /// The catalog, as far as the page shows it.
     pub catalog: Catalog,
@@ -65,8 +62,7 @@ pub struct Parcel {
 }
 
 /// A run and the first entries of its journal.
-#[derive(Debug, Clone, PartialEq, Deserialize)]
-#[cfg_attr(feature = "ssr", derive(serde::Serialize))]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Shown {
     /// The run.
     pub run: RunSummary,
@@ -84,7 +80,7 @@ impl Visit {
     }
 }
 
-/// The visit that the document carries. Each part of the work is a task of its own: a phone answers no finger during one.
+/// The visit that the document carries. It is parsed in a browser task of its own, so that input is handled before and after.
 ///
 /// # Errors
 /// When there is none, or it is not of this version.
@@ -95,9 +91,7 @@ pub async fn unpacked() -> Result<Visit, serde_json::Error> {
     sleep(0).await;
     let carrier = leptos::prelude::document().get_element_by_id(CARRIER);
     let carried = carrier.and_then(|carrier| carrier.text_content()).unwrap_or_default();
-    let json = serde_json::from_str(&carried)?;
-    sleep(0).await;
-    let visit = crate::reading::typed(&json);
+    let visit = serde_json::from_str(&carried);
     sleep(0).await;
     visit
 }
@@ -105,7 +99,6 @@ pub async fn unpacked() -> Result<Visit, serde_json::Error> {
 #[cfg(all(test, feature = "ssr"))]
 mod tests {
     use super::*;
-    use crate::reading::read;
 
     #[test]
     fn a_visit_reads_back_as_it_was_packed_and_no_text_ends_its_element() {
@@ -123,6 +116,6 @@ mod tests {
         let parcel = Parcel { catalog, shown: Vec::new(), problem: None };
         let visit = Visit { page: Page::Lesson, name: "<b>".into(), query, parcel };
         assert!(!visit.carried().contains('<'));
-        assert_eq!(read::<Visit>(&visit.carried()).expect("it can be read"), visit);
+        assert_eq!(serde_json::from_str::<Visit>(&visit.carried()).expect("it can be read"), visit);
     }
 }

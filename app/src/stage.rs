@@ -12,4 +12,3 @@ pub mod picture;
 pub mod plot;
 pub mod shape;
 pub mod svg;
-pub mod turn;

@@ -30,7 +30,6 @@ pub mod outbox;
 pub mod predict;
 pub mod price;
 pub mod promises;
-pub mod reading;
 pub mod replay_bar;
 pub mod run;
 pub mod runs;
@@ -51,12 +50,6 @@ pub mod workbench;
 
 use lab::verdict::Ruling;
 
-/// A text that never changes on a page: the server writes it, and the page's program takes over what is there without knowing
-/// it. Not for what the program builds anew, which is all that comes later ([`crate::later`]), nor for attributes.
-const fn still(text: &'static str) -> &'static str {
-    if cfg!(feature = "ssr") { text } else { " " }
-}
-
 /// The product.
 pub const NAME: &str = "Interleave";
 
@@ -74,9 +67,7 @@ pub fn titled(title: &str) -> String {
 }
 
 /// Without scripts, nothing can start a run.
-pub const NO_SCRIPT: &str = still(
-    "Starting a run needs JavaScript, because no plain link may start one. Without it you can choose a spec here, read finished runs, and start runs with the program: interleave run SPEC.json",
-);
+pub const NO_SCRIPT: &str = "Starting a run needs JavaScript, because no plain link may start one. Without it you can choose a spec here, read finished runs, and start runs with the program: interleave run SPEC.json";
 /// The heading where an address names a lab that is not here.
 pub const NO_SUCH_LAB: &str = "No such lab";
 /// On the button that starts runs, while they go on.

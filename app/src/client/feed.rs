@@ -9,7 +9,6 @@ use lab::wire::{Frame, PROTOCOL, Parting, State};
 use leptos::prelude::*;
 
 use crate::browser;
-use crate::reading::read;
 use crate::replay::{Connection, Replay};
 
 /// The wait before the first attempt to come back, in milliseconds; it doubles each time.
@@ -59,7 +58,7 @@ async fn listen(replay: Replay, id: &str) -> End {
         }
         let Message::Text(text) = message else { continue };
         // A websocket hands over whole messages alone: to ask for this one again would bring the same.
-        let Ok(frame) = read::<Frame>(&text) else {
+        let Ok(frame) = serde_json::from_str::<Frame>(&text) else {
             return other_version(replay);
         };
         heard |= matches!(frame, Frame::Entries { .. } | Frame::Offer { .. });

@@ -12,7 +12,6 @@ use web_sys::{Element, MouseEvent};
 
 use crate::browser;
 use crate::live::{Press, flag, text};
-use crate::reading::read;
 use crate::replay::{PICKED, Replay};
 use crate::testids;
 use crate::words;
@@ -75,7 +74,7 @@ pub fn cited_in_headline(replay: Replay) -> Vec<u64> {
 
 /// What the story would run next, best first, and what it calls each (tracked).
 pub fn next(replay: Replay) -> Vec<(String, Spec)> {
-    part(replay, 2).and_then(|steps| read(&steps).ok()).unwrap_or_default()
+    part(replay, 2).and_then(|steps| serde_json::from_str(&steps).ok()).unwrap_or_default()
 }
 
 /// What held though it is known to break, as HTML (tracked).

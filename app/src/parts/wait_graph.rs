@@ -1,6 +1,6 @@
 //! The wait-for graph: who waits for whom at the moment that is shown, as arrows and as sentences.
 
-use std::f64::consts::FRAC_1_SQRT_2;
+use std::f64::consts::TAU;
 
 use lab::event::Text;
 use lab::fold::{Wait, Waits};
@@ -8,24 +8,12 @@ use leptos::prelude::*;
 
 use crate::live::{Each, piece, text};
 use crate::replay::Replay;
-use crate::stage::turn::{Turn, corners};
+use crate::stage::svg::coordinate;
 use crate::testids;
-use crate::words::units::{decimal, whole};
 use crate::words::waits as words;
 
 /// More actors than this are told in sentences only.
 const NODES_MAX: usize = 10;
-/// From one actor to the next on a circle of three, of four, and so on up to [`NODES_MAX`].
-const TURNS: [Turn; NODES_MAX - 2] = [
-    (-0.5, 0.866_025),
-    (0.0, 1.0),
-    (0.309_017, 0.951_057),
-    (0.5, 0.866_025),
-    (0.623_490, 0.781_831),
-    (FRAC_1_SQRT_2, FRAC_1_SQRT_2),
-    (0.766_044, 0.642_788),
-    (0.809_017, 0.587_785),
-];
 /// The size of the drawing, in its own units.
 const WIDTH: f64 = 360.0;
 const HEIGHT_OF_TWO: f64 = 90.0;
@@ -102,7 +90,7 @@ fn drawing(arrows: &[Wait], names: &[Text], circle: &[Text]) -> AnyView {
     let height = if names.len() == 2 { HEIGHT_OF_TWO } else { HEIGHT };
     let label = arrows.iter().map(words::wait).collect::<Vec<_>>().join(" ");
     view! {
-        <svg viewBox=format!("0 0 {} {}", whole(WIDTH), whole(height)) role="img" aria-label=label>
+        <svg viewBox=format!("0 0 {WIDTH:.0} {height:.0}") role="img" aria-label=label>
             {lines.each()}
             {nodes.each()}
         </svg>
@@ -117,10 +105,9 @@ fn places(count: usize) -> Vec<(f64, f64)> {
         return vec![(NODE.0 + 2.0, y), (WIDTH - NODE.0 - 2.0, y)];
     }
     let (rx, ry) = (WIDTH / 2.0 - NODE.0 - 2.0, HEIGHT / 2.0 - NODE.1 - 2.0);
-    let turn = count.checked_sub(3).and_then(|place| TURNS.get(place)).copied().unwrap_or_default();
-    corners((-1.0, 0.0), turn, count)
-        .into_iter()
-        .map(|(x, y)| (WIDTH / 2.0 + rx * x, HEIGHT / 2.0 + ry * y))
+    (0..count)
+        .map(|place| TAU * place as f64 / count as f64)
+        .map(|angle| (WIDTH / 2.0 - rx * angle.cos(), HEIGHT / 2.0 - ry * angle.sin()))
         .collect()
 }
 
@@ -129,13 +116,13 @@ fn node(name: &str, (x, y): (f64, f64), in_circle: bool) -> AnyView {
     view! {
         <g class=class>
             <rect
-                x=decimal(x - NODE.0)
-                y=decimal(y - NODE.1)
-                width=decimal(2.0 * NODE.0)
-                height=decimal(2.0 * NODE.1)
+                x=coordinate(x - NODE.0)
+                y=coordinate(y - NODE.1)
+                width=coordinate(2.0 * NODE.0)
+                height=coordinate(2.0 * NODE.1)
                 rx="6"
             ></rect>
-            <text x=decimal(x) y=decimal(y + 4.5) text-anchor="middle">{name.to_owned()}</text>
+            <text x=coordinate(x) y=coordinate(y + 4.5) text-anchor="middle">{name.to_owned()}</text>
         </g>
     }
     .into_any()
@@ -152,8 +139,8 @@ fn line(arrow: &Wait, from: (f64, f64), to: (f64, f64), in_circle: bool, is_mutu
     let end = shift((to.0 - ux * gap_to, to.1 - uy * gap_to));
     let (bx, by) = (end.0 - ux * 10.0, end.1 - uy * 10.0);
     let (wx, wy) = (-uy * 5.0, ux * 5.0);
-    let [tail, tip, left, right] = [start, end, (bx + wx, by + wy), (bx - wx, by - wy)]
-        .map(|(x, y)| format!("{} {}", decimal(x), decimal(y)));
+    let [tail, tip, left, right] =
+        [start, end, (bx + wx, by + wy), (bx - wx, by - wy)].map(|(x, y)| format!("{x:.1} {y:.1}"));
     let path = format!("M{tail}L{tip}M{left}L{tip}L{right}");
     let words = arrow.awaited.as_ref().map(words::awaited).unwrap_or_default();
     let middle =
@@ -166,7 +153,7 @@ fn line(arrow: &Wait, from: (f64, f64), to: (f64, f64), in_circle: bool, is_mutu
     view! {
         <g class=class>
             <path d=path></path>
-            <text x=decimal(middle.0) y=decimal(middle.1) text-anchor="middle">{words}</text>
+            <text x=coordinate(middle.0) y=coordinate(middle.1) text-anchor="middle">{words}</text>
         </g>
     }
     .into_any()

@@ -2,14 +2,12 @@
 
 use std::collections::HashMap;
 
-use js_sys::Number;
 use wasm_bindgen::JsCast;
 use web_sys::{CanvasRenderingContext2d, HtmlCanvasElement};
 
 use super::picture::Picture;
 use super::shape::{Anchor, Fill, Ink, Point, Shape, TYPE_PX};
 use super::svg::{HATCH_APART, arrow_head};
-use crate::words::units::whole;
 
 /// More device pixels than this for each CSS pixel cost time and show nothing.
 const DEVICE_PIXELS_MAX: f64 = 3.0;
@@ -40,13 +38,12 @@ impl Colours {
         let [small, big] = TYPE_PX[usize::from(large)];
         let around =
             canvas.parent_element().and_then(|frame| web_sys::window()?.get_computed_style(&frame).ok()?);
-        // The browser's own reader of numbers: Rust's would be a twentieth of the page's program.
         let zoom = around.and_then(|style| style.get_property_value("zoom").ok());
         Some(Self {
             inks: Ink::ALL.iter().map(colour).collect(),
             small: format!("{small}px {face}"),
             large: format!("600 {big}px {face}"),
-            times: zoom.map(|zoom| Number::parse_float(&zoom)).filter(|zoom| *zoom > 0.0).unwrap_or(1.0),
+            times: zoom.and_then(|zoom| zoom.parse::<f64>().ok()).filter(|zoom| *zoom > 0.0).unwrap_or(1.0),
         })
     }
 
@@ -66,7 +63,7 @@ pub fn paint(canvas: &HtmlCanvasElement, picture: &Picture, colours: &Colours) {
         canvas.set_width(width);
         canvas.set_height(height);
         // Set by script, not by an attribute in the page, so the content security policy is content.
-        let _ = canvas.style().set_property("height", &format!("{}px", whole(picture.height)));
+        let _ = canvas.style().set_property("height", &format!("{:.0}px", picture.height));
     }
     let _ = context.set_transform(ratio, 0.0, 0.0, ratio, 0.0, 0.0);
     // It brings its own paper: a printer's is white, whatever the inks were chosen for.

@@ -2,7 +2,6 @@
 
 use super::picture::Picture;
 use super::shape::{Anchor, Fill, Ink, Point, Shape};
-use crate::words::units::whole;
 
 /// The plot's width, in the units of its own drawing, and on a phone: there the names stand below it.
 const WIDTH: f64 = 760.0;
@@ -56,9 +55,8 @@ pub fn plot(window: f64, values: &[u64], lines: &[Line], across: &str, up: &str)
             line.heights.iter().enumerate().map(|(place, height)| at(place, *height)).collect();
         // Lines that lie on each other are told apart by their last figure.
         if let Some(((_, y), last)) = points.last().zip(line.heights.last()) {
-            let words = format!("{} {}", whole(*last), line.name);
-            let place = names.partition_point(|(other, ..)| other >= y);
-            names.insert(place, (*y, ink, if is_narrow { whole(*last) } else { words.clone() }));
+            let words = format!("{last:.0} {}", line.name);
+            names.push((*y, ink, if is_narrow { format!("{last:.0}") } else { words.clone() }));
             if is_narrow {
                 height += NAME_PX + 3.0;
                 shapes.push(Shape::Text {
@@ -76,6 +74,7 @@ pub fn plot(window: f64, values: &[u64], lines: &[Line], across: &str, up: &str)
         shapes.extend(dots.collect::<Vec<_>>());
         shapes.push(Shape::Line { points, ink, width: 2.5, dashed: line.dashed });
     }
+    names.sort_by(|(one, ..), (other, ..)| other.total_cmp(one));
     shapes.extend(named(right + 12.0, names));
     Picture::plain(width, height, shapes)
 }
@@ -108,7 +107,7 @@ fn frame(right: f64, values: &[u64], most: f64, step: f64, across: &str, up: &st
         let share = f64::from(line) / GRID_LINES;
         let y = bottom - (bottom - TOP) * share;
         shapes.push(Shape::rule((LEFT, y), (right, y), Ink::Grid));
-        shapes.push(words((LEFT - 8.0, y + 4.0), whole(most * share), Anchor::End));
+        shapes.push(words((LEFT - 8.0, y + 4.0), format!("{:.0}", most * share), Anchor::End));
     }
     for (place, value) in values.iter().enumerate() {
         shapes.push(words((LEFT + place as f64 * step, bottom + 18.0), value.to_string(), Anchor::Middle));

@@ -6,8 +6,6 @@ use leptos::prelude::*;
 use super::paint::ROUND_PX;
 use super::picture::Picture;
 use super::shape::{Anchor, Fill, Point, Shape};
-use super::turn::{Turn, turned};
-use crate::words::units::{decimal, whole};
 
 /// A picture as SVG. `label` says in words what it shows.
 #[component]
@@ -17,7 +15,7 @@ pub fn PictureSvg(
     /// What it shows, in words.
     label: String,
 ) -> impl IntoView {
-    let view_box = format!("0 0 {} {}", whole(picture.width), whole(picture.height));
+    let view_box = format!("0 0 {:.0} {:.0}", picture.width, picture.height);
     let shapes = picture.shapes.iter().map(shape).each();
     view! {
         <svg class="picture" viewBox=view_box role="img" aria-label=label>
@@ -57,11 +55,11 @@ fn shape(shape: &Shape) -> AnyView {
             if *fill == Fill::Hatch {
                 return view! { <path d=hatched((*x, *y), *w, *h) class=class></path> }.into_any();
             }
-            view! { <rect x=decimal(*x) y=decimal(*y) width=decimal(*w) height=decimal(*h) rx=if *w < ROUND_PX { "0" } else { "3" } class=class></rect> }.into_any()
+            view! { <rect x=coordinate(*x) y=coordinate(*y) width=coordinate(*w) height=coordinate(*h) rx=if *w < ROUND_PX { "0" } else { "3" } class=class></rect> }.into_any()
         }
         Shape::Line { points, ink, width, dashed } => {
             let class = format!("line{} ink-{}", if *dashed { " dashed" } else { "" }, ink.name());
-            view! { <polyline points=list(points) stroke-width=decimal(*width) class=class></polyline> }
+            view! { <polyline points=list(points) stroke-width=coordinate(*width) class=class></polyline> }
                 .into_any()
         }
         Shape::Area { points, ink } => {
@@ -70,7 +68,8 @@ fn shape(shape: &Shape) -> AnyView {
         }
         Shape::Circle { at, r, ink, fill } => {
             let class = format!("{} ink-{}", fill_class(*fill), ink.name());
-            view! { <circle cx=decimal(at.0) cy=decimal(at.1) r=decimal(*r) class=class></circle> }.into_any()
+            view! { <circle cx=coordinate(at.0) cy=coordinate(at.1) r=coordinate(*r) class=class></circle> }
+                .into_any()
         }
         Shape::Arrow { from, via, to, ink } => {
             let [left, right] = arrow_head(*via, *to);
@@ -86,7 +85,7 @@ fn shape(shape: &Shape) -> AnyView {
                 Anchor::Middle => "middle",
                 Anchor::End => "end",
             };
-            view! { <text x=decimal(at.0) y=decimal(at.1) text-anchor=anchor class=class>{words.clone()}</text> }
+            view! { <text x=coordinate(at.0) y=coordinate(at.1) text-anchor=anchor class=class>{words.clone()}</text> }
                 .into_any()
         }
     }
@@ -106,18 +105,21 @@ fn hatched((x, y): Point, w: f64, h: f64) -> String {
     path
 }
 
-/// How far the ends of an arrow's head stand off its line: 0.45, where a right angle is 1.57.
-const BARB: Turn = (0.900_447, 0.434_966);
+/// The angle between an arrow's line and each side of its head, in radians.
+const BARB_ANGLE: f64 = 0.45;
+/// The length of each side of an arrow's head.
+const BARB_PX: f64 = 10.0;
 
 /// The two ends of an arrow's head that points from `via` to `to`.
 pub fn arrow_head(via: Point, to: Point) -> [Point; 2] {
-    let (dx, dy) = (to.0 - via.0, to.1 - via.1);
-    let length = dx.hypot(dy);
-    let along = if length > 0.0 { (10.0 * dx / length, 10.0 * dy / length) } else { (10.0, 0.0) };
-    [BARB, (BARB.0, -BARB.1)].map(|turn| {
-        let (x, y) = turned(along, turn);
-        (to.0 - x, to.1 - y)
-    })
+    let direction = (to.1 - via.1).atan2(to.0 - via.0);
+    [direction + BARB_ANGLE, direction - BARB_ANGLE]
+        .map(|angle| (to.0 - BARB_PX * angle.cos(), to.1 - BARB_PX * angle.sin()))
+}
+
+/// Formats a position or a length for an SVG attribute, to a tenth of a pixel.
+pub fn coordinate(value: f64) -> String {
+    format!("{value:.1}")
 }
 
 fn fill_class(fill: Fill) -> &'static str {
@@ -129,5 +131,5 @@ fn fill_class(fill: Fill) -> &'static str {
 }
 
 fn list(points: &[Point]) -> String {
-    points.iter().map(|(x, y)| format!("{},{}", decimal(*x), decimal(*y))).collect::<Vec<_>>().join(" ")
+    points.iter().map(|(x, y)| format!("{x:.1},{y:.1}")).collect::<Vec<_>>().join(" ")
 }

@@ -8,9 +8,9 @@ pub const NO: &str = "No";
 /// The other one.
 pub const YES: &str = "Yes";
 /// The group of what is played.
-pub const HAPPENS: &str = super::still("What happens");
+pub const HAPPENS: &str = "What happens";
 /// The group of where and how it is played.
-pub const RUNS: &str = super::still("How it runs");
+pub const RUNS: &str = "How it runs";
 /// The group of retries.
 pub const RETRIES: &str = "After a conflict";
 /// The group of hardships.
@@ -122,10 +122,8 @@ pub const CHOICES: Field = [
     "One to a line: actor/step#occurrence. By hand, they are played before you are asked.",
 ];
 /// The pace's line of help.
-pub const PACE_HELP: &str = super::still(
-    "How long a step stays on screen; in a long run what was seen before goes by faster. It decides nothing, except in a live \
-     run: there the waits themselves are made longer, and whoever comes first may be another one.",
-);
+pub const PACE_HELP: &str = "How long a step stays on screen; in a long run what was seen before goes by faster. It decides nothing, except in a live \
+     run: there the waits themselves are made longer, and whoever comes first may be another one.";
 /// What one seed does, and what not.
 pub const SEED_HELP: &str =
     "Decides every draw of the run. In a live run the order still belongs to the moment.";

@@ -1,7 +1,5 @@
 //! Where there is nothing.
 
-use super::still;
-
 /// The picture.
 pub const PICTURE: &str = "Two lanes; one of them breaks off.";
 /// The way on.
@@ -9,4 +7,4 @@ pub const ALL_LABS: &str = "All labs";
 /// An address that no route knows.
 pub const NO_PAGE: &str = "No such page";
 /// Why that may be.
-pub const NO_PAGE_WHY: &str = still("This address leads nowhere. It may have been cut when it was copied.");
+pub const NO_PAGE_WHY: &str = "This address leads nowhere. It may have been cut when it was copied.";

@@ -3,7 +3,7 @@
 use lab::price::Price;
 use lab::spec::Pace;
 
-use super::units::{count, decimal, duration};
+use super::units::{count, duration};
 
 /// Over it.
 pub const TITLE: &str = "Price";
@@ -73,7 +73,7 @@ pub fn rows(rows: u64) -> String {
 
 /// How many operations in a second. In virtual time it compares strategies on one schedule; it is no speed of the engine.
 pub fn operations_per_second(rate: f64) -> String {
-    if rate < 0.05 { "under 0.1 operations/s".to_owned() } else { format!("{} operations/s", decimal(rate)) }
+    if rate < 0.05 { "under 0.1 operations/s".to_owned() } else { format!("{rate:.1} operations/s") }
 }
 
 /// How many were carried out in a second: the throughput counts those who gave up, too.
@@ -83,7 +83,7 @@ pub fn done_rate(price: &Price) -> String {
 
 /// How many rows in a second.
 pub fn rows_per_second(rate: f64) -> String {
-    format!("{} rows/s", decimal(rate))
+    format!("{rate:.1} rows/s")
 }
 
 /// Of a live run only some waits are known.

@@ -150,7 +150,7 @@ pub fn mark(kind: MarkKind, has_messages: bool) -> Option<&'static str> {
 
 /// Above the mark of a read or a write.
 pub fn amount(is_read: bool, amount: &str) -> String {
-    [if is_read { "reads " } else { "writes " }, amount].concat()
+    format!("{} {amount}", if is_read { "reads" } else { "writes" })
 }
 
 /// Above a look for work that found none.
@@ -158,7 +158,7 @@ pub const FINDS_NOTHING: &str = "finds nothing";
 
 /// Above a relay's look into the outbox.
 pub fn finds(rows: &str) -> String {
-    ["finds ", rows].concat()
+    format!("finds {rows}")
 }
 
 /// What the bars mean: first those on an actor's lane, then those on a row's.
@@ -276,7 +276,7 @@ pub fn lease(number: u64) -> String {
 
 /// A lease where there are several, with the key of its row.
 pub fn of(lease: &str, key: &str) -> String {
-    [lease, " of ", key].concat()
+    format!("{lease} of {key}")
 }
 
 /// A lease over a short bar: a number alone would be read as an amount.

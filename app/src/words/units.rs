@@ -1,25 +1,12 @@
 //! Figures with their units.
 
-/// A number with one digit behind the point. The standard library writes any number of digits, by code that is larger than
-/// that of all our pictures together.
-pub fn decimal(number: f64) -> String {
-    let tenths = (number * 10.0).round_ties_even() as i64;
-    let (sign, tenths) = (if tenths < 0 { "-" } else { "" }, tenths.unsigned_abs());
-    format!("{sign}{}.{}", tenths / 10, tenths % 10)
-}
-
-/// A number without any.
-pub fn whole(number: f64) -> String {
-    (number.round_ties_even() as i64).to_string()
-}
-
 /// A duration in the unit that reads best.
 pub fn duration(us: u64) -> String {
     match us {
         0..1_000 => format!("{us} \u{b5}s"),
-        1_000..10_000 => format!("{} ms", decimal(us as f64 / 1e3)),
+        1_000..10_000 => format!("{:.1} ms", us as f64 / 1e3),
         10_000..999_500 => format!("{} ms", (us + 500) / 1_000),
-        _ => format!("{} s", decimal(us as f64 / 1e6)),
+        _ => format!("{:.1} s", us as f64 / 1e6),
     }
 }
 
@@ -50,13 +37,6 @@ fn civil(days: u64) -> (u64, u64, u64) {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn numbers_are_rounded_to_the_digits_that_are_shown() {
-        let shown = [0.0, 0.04, 0.06, -0.06, 12.34, -7.96].map(decimal);
-        assert_eq!(shown, ["0.0", "0.0", "0.1", "-0.1", "12.3", "-8.0"]);
-        assert_eq!([0.4, 1.6, -2.7].map(whole), ["0", "2", "-3"]);
-    }
 
     #[test]
     fn durations_read_in_their_own_unit() {

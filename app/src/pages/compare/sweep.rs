@@ -15,7 +15,6 @@ use crate::stage::plot::{Line, plot};
 use crate::stage::svg::PictureSvg;
 use crate::testids;
 use crate::words::compare as words;
-use crate::words::units::whole;
 
 /// What was measured, strategy by strategy.
 type Measured = Vec<(String, Vec<Swept>)>;
@@ -177,7 +176,7 @@ fn lines(measured: &Measured, height: fn(&Swept) -> f64) -> Vec<Line> {
 /// The plot in words.
 fn said(lines: &[Line]) -> String {
     let line = |line: &Line| {
-        let heights: Vec<String> = line.heights.iter().map(|height| whole(*height)).collect();
+        let heights: Vec<String> = line.heights.iter().map(|height| format!("{height:.0}")).collect();
         format!("{}: {}", line.name, heights.join(", "))
     };
     lines.iter().map(line).collect::<Vec<_>>().join("; ")

@@ -1,13 +1,14 @@
 //! Rings around what was picked and what is lit.
 
+use std::f64::consts::TAU;
+
 use lab::fold::LaneKind;
 
 use super::Pen;
 use crate::stage::shape::{Fill, Ink, Point, Shape};
-use crate::stage::turn::{Turn, corners};
 
-/// A ring is drawn as a polygon of 24 sides.
-const STEP: Turn = (0.965_926, 0.258_819);
+/// A ring is drawn as a polygon with this many sides.
+const RING_SIDES: u32 = 24;
 /// How far from its mark a number stands, and the radius of its ground.
 const BADGE_PX: f64 = 21.0;
 const BADGE_R: f64 = 9.0;
@@ -52,8 +53,8 @@ impl Pen<'_> {
 
     /// A ring that does not cover what it surrounds.
     fn halo(&mut self, (x, y): Point, width: f64) {
-        let corners = corners((RING_R, 0.0), STEP, 25);
-        let points = corners.into_iter().map(|(dx, dy)| (x + dx, y + dy)).collect();
+        let angles = (0..=RING_SIDES).map(|corner| TAU * f64::from(corner) / f64::from(RING_SIDES));
+        let points = angles.map(|angle| (x + RING_R * angle.cos(), y + RING_R * angle.sin())).collect();
         self.shapes.push(Shape::Line { points, ink: Ink::Lit, width, dashed: false });
     }
 

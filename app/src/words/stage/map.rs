@@ -130,7 +130,7 @@ pub fn partition(waiting: usize, handed_out: usize) -> String {
 
 /// The map: for how long the oldest row of the outbox has waited.
 pub fn oldest(us: u64) -> String {
-    ["oldest ", &crate::words::units::duration(us)].concat()
+    format!("oldest {}", crate::words::units::duration(us))
 }
 
 /// The map: the rows of the outbox that the relay has not done with, as its lane counts them.
