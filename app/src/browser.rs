@@ -11,10 +11,10 @@ use web_sys::{HtmlDialogElement, HtmlElement};
 use crate::draft::PRESENTED;
 
 mod focus;
-mod kept;
+mod storage;
 
 pub use focus::{focus, focused, hand_focus_to, is_typing, let_go_of_button};
-pub use kept::{Kept, keep, keep_in_tab, kept, kept_in_tab, remember};
+pub use storage::{Kept, keep, keep_in_tab, kept, kept_in_tab, remember};
 
 /// Told to the window when the theme changes.
 pub const THEME_EVENT: &str = "themechange";

@@ -1,13 +1,13 @@
 //! The journal as the page holds it, folded up to any entry.
 
-mod past;
+mod checkpoints;
 mod timeline;
 
 use lab::event::{Entry, Event};
 use lab::fold::Stage;
 use lab::verdict::Verdict;
 
-use self::past::Past;
+use self::checkpoints::Past;
 use self::timeline::{Trouble, proofs};
 
 /// The most entries that the page keeps; a longer journal is judged by the server and read through the API.

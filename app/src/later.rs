@@ -59,10 +59,10 @@ pub fn later(part: Later, class: &'static str) -> AnyView {
 pub fn once_alive(_: impl Fn() + 'static) {}
 
 #[cfg(feature = "hydrate")]
-pub use arriving::{bring_to_life, later, once_alive};
+pub use loader::{bring_to_life, later, once_alive};
 
 #[cfg(feature = "hydrate")]
-mod arriving {
+mod loader {
     use leptos::prelude::*;
     use leptos::tachys::reactive_graph::OwnedView;
     use leptos::task::tick;
@@ -72,7 +72,7 @@ mod arriving {
     use crate::browser;
     use crate::live::{as_drawn, effect, piece};
 
-    /// The event that tells `waking.js` that the fields of the page are listened to.
+    /// The event that tells `start.js` that the fields of the page are listened to.
     const LISTENING: &str = "listening";
     /// So often the rest is asked for; the wait between doubles each time.
     const TRIES_MAX: u32 = 6;

@@ -8,7 +8,7 @@
 //! - [`later`]: what of the program comes after the page.
 //! - [`live`]: views that change, in few types.
 //! - [`page_data`]: what the server puts into a page.
-//! - `waking`: how the document comes to life.
+//! - `scripts`: how the document comes to life.
 //! - [`words`]: our texts; [`testids`]: the names that browser tests use.
 
 // Views are deeply nested types.
@@ -31,11 +31,11 @@ pub mod pages;
 pub mod parts;
 pub mod play;
 pub mod replay;
+#[cfg(feature = "ssr")]
+mod scripts;
 pub mod sql;
 pub mod stage;
 pub mod testids;
-#[cfg(feature = "ssr")]
-mod waking;
 pub mod words;
 
 use leptos::prelude::*;
@@ -60,7 +60,7 @@ pub fn shell(options: LeptosOptions, visit: Visit, is_shared: bool) -> impl Into
                 <meta name="viewport" content="width=device-width, initial-scale=1" />
                 <meta name="color-scheme" content="light dark" />
                 <meta name="description" content=words::home::PRODUCT />
-                <waking::ThemeScript />
+                <scripts::ThemeScript />
                 <link rel="icon" href="/favicon.svg" type="image/svg+xml" />
                 <link
                     rel="preload"
@@ -70,7 +70,7 @@ pub fn shell(options: LeptosOptions, visit: Visit, is_shared: bool) -> impl Into
                     crossorigin="anonymous"
                 />
                 <HashedStylesheet options=options.clone() id="style" />
-                <waking::WakingScript options />
+                <scripts::StartScript options />
                 <MetaTags />
             </head>
             <body>

@@ -1,12 +1,12 @@
 //! One run on the screen: its journal, how far it is shown, what is picked and what is lit.
 
 mod actor;
-mod arriving;
-mod looking;
-mod playing;
-mod showing;
-mod taking_over;
-mod way;
+mod evidence;
+mod flow;
+mod incoming;
+mod playback;
+mod rerun;
+mod view_state;
 
 use lab::event::Entry;
 use lab::fold::Stage;
@@ -22,7 +22,7 @@ use crate::live::forget_followers;
 use crate::parts::Shelf;
 use crate::stage::axis::{Axis, Zoom};
 use crate::stage::picture::{Breach, View};
-pub use taking_over::Anew;
+pub use rerun::Anew;
 
 /// The id of what stands above the picture, or on a phone below it, and says what was picked.
 pub const PICKED: &str = "picked";

@@ -11,7 +11,7 @@ use lab::wire::RunSummary;
 use leptos::prelude::*;
 
 use crate::parts::stage_view::Signs;
-use crate::parts::story::told::{headline, pieces};
+use crate::parts::story::render::{headline, pieces};
 use crate::sql::filled;
 use crate::stage::axis::Axis;
 use crate::stage::picture::{Breach, Look, Picture, View};

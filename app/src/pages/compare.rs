@@ -1,9 +1,9 @@
 //! Several strategies on the same bad luck, side by side, on one clock.
 
-mod board;
 mod cards;
+mod divergence;
 mod outcomes;
-mod parting;
+mod state;
 mod sweep;
 
 use std::rc::Rc;
@@ -12,11 +12,11 @@ use lab::spec::{Hardship, HardshipKind};
 use leptos::prelude::*;
 use web_sys::KeyboardEvent;
 
-pub use self::board::address_of;
+pub use self::state::address_of;
 
-use self::board::Board;
 use self::cards::{ClockBar, Contenders};
 use self::outcomes::Outcomes;
+use self::state::Board;
 use self::sweep::SweepPanel;
 use super::frame::entitle;
 use super::lost::Lost;

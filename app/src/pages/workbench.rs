@@ -21,16 +21,16 @@ use crate::replay::{PICKED, Replay};
 use crate::testids;
 use crate::words::workbench as words;
 
+mod challenge_outcome;
 mod crash_matrix;
-mod every_order;
-mod glance;
-mod played;
+mod interleavings;
+mod results;
+mod search_panel;
 mod settings;
-mod solving;
 mod state;
-mod trying;
+mod strategy_table;
 
-pub use self::played::{Played, tables};
+pub use self::results::{Played, tables};
 use self::settings::SettingsSwitch;
 pub use self::state::Workbench;
 

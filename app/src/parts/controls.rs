@@ -1,7 +1,7 @@
 //! The controls: every field that a spec has, made from the catalog.
 
 mod field;
-mod knob;
+mod number;
 
 use lab::catalog::{EngineCard, StrategyCard};
 use lab::retry::{ATTEMPTS_MAX, BASE_MS_MAX, Policy};
@@ -10,7 +10,7 @@ use lab::spec::Pace;
 use leptos::prelude::*;
 
 use self::field::{Pick, SelectField, TextField};
-use self::knob::{KnobField, NumberField};
+use self::number::{KnobField, NumberField};
 use super::icon::{Icon, Sign};
 use crate::browser;
 use crate::draft::Draft;

@@ -2,7 +2,9 @@
 //! page shows it and knows which of its numbers is an entry.
 
 #[cfg(feature = "ssr")]
-pub mod told;
+pub mod render;
+#[cfg(feature = "ssr")]
+pub use self::render as told;
 
 use lab::spec::Spec;
 use lab::wire::State;

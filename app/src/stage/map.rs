@@ -5,10 +5,10 @@
 
 mod boxes;
 mod columns;
+mod faults;
+mod layout;
 mod lock_service;
-mod plan;
-mod signs;
-mod writing;
+mod text;
 
 pub(super) use boxes::is_partition;
 
@@ -17,8 +17,8 @@ use lab::names::OUTBOX;
 
 pub use self::boxes::key;
 use self::columns::{Column, grouped};
-pub use self::plan::CROWD;
-use self::plan::laid_out;
+pub use self::layout::CROWD;
+use self::layout::laid_out;
 use super::marks::half_width;
 use super::picture::{Look, Picture};
 use super::shape::{Ink, Point, Shape};
@@ -106,7 +106,7 @@ impl Frame {
 pub fn draw(stage: &Stage, look: &Look) -> Picture {
     let Plan { frames, height, heads, vacant, broker } = laid_out(stage, look);
     let mut shapes = Vec::new();
-    signs::outages(stage, &frames, broker, &mut shapes);
+    faults::outages(stage, &frames, broker, &mut shapes);
     vacant.iter().for_each(|frame| boxes::vacant(*frame, stage.is_over, &mut shapes));
     // In the end nobody does anything any more, unless somebody asks for a step, or one of them broke something.
     let is_at_rest =
@@ -139,11 +139,11 @@ pub fn draw(stage: &Stage, look: &Look) -> Picture {
     if let Some(broker) = broker {
         // On the arrow of another message the cross would be read as that one's.
         if told.as_ref().is_none_or(|mark| mark.kind != MarkKind::Publish) {
-            signs::never_sent(stage, look, &frames, broker, &mut shapes);
+            faults::never_sent(stage, look, &frames, broker, &mut shapes);
         }
-        told.iter().for_each(|mark| signs::unreached(mark, &frames, broker, &mut shapes));
+        told.iter().for_each(|mark| faults::unreached(mark, &frames, broker, &mut shapes));
     }
-    signs::breaches(stage, look, &frames, &mut shapes);
+    faults::breaches(stage, look, &frames, &mut shapes);
     let last = last_marks(stage);
     let area = |(lane, frame): (usize, &Frame)| {
         Some((last[lane]?, (frame.x, frame.y), (frame.x + frame.w, frame.y + frame.h)))

@@ -1,27 +1,27 @@
 //! The picture: a folded run, seen through a look, as shapes and as places that can be picked.
 
 mod bands;
-mod breaches;
 mod clock;
 mod columns;
 mod hatches;
+mod labels;
 mod leases;
-mod legible;
 mod links;
 mod look;
 mod numbers;
+mod overlap;
 mod rings;
 mod rows;
-mod said;
 mod spans;
+mod violations;
 
 use lab::fold::{LaneKind, PROVIDER, Stage};
 use lab::names::{ACCOUNTS, BUFFER, OUTBOX, PARCELS, PAYMENTS, RESERVATIONS, SHIPMENTS, STOCK, VIEW};
 
-pub use breaches::{Breach, Sign, decisive};
 pub use columns::{Reach, stands_alone};
 pub use lab::wire::View;
 pub use look::Look;
+pub use violations::{Breach, Sign, decisive};
 
 use self::columns::{Columns, Key};
 use super::axis::{Axis, BY_ENTRY_MAX, Scale, Zoom};

@@ -7,7 +7,7 @@ use lab::spec::HardshipKind;
 use lab::wire::RunSummary;
 use leptos::prelude::*;
 
-use super::board::{Board, CLOCK, Contender};
+use super::state::{Board, CLOCK, Contender};
 use crate::live::{Each, attribute, flag, piece, piece_when, press, text};
 use crate::pages::run::start_story;
 use crate::parts::icon::{Icon, Sign};

@@ -6,8 +6,8 @@ use lab::price::Price;
 use lab::verdict::{Judgement, Ruling, Verdict};
 use leptos::prelude::*;
 
-use super::board::{Board, Contender};
-use super::parting::Partings;
+use super::divergence::Partings;
+use super::state::{Board, Contender};
 use crate::live::{Each, piece};
 use crate::parts::challenge::titled;
 use crate::parts::icon::{Icon, Sign};

@@ -6,7 +6,7 @@ use leptos::ev::Custom;
 use leptos::prelude::*;
 use leptos::task::spawn_local;
 
-use super::board::Board;
+use super::state::Board;
 use crate::browser;
 use crate::client;
 use crate::live::{effect, piece, piece_when, press, text};

@@ -8,7 +8,7 @@ use wasm_bindgen::JsCast;
 use wasm_bindgen::closure::Closure;
 use web_sys::{HtmlElement, MouseEvent, PointerEvent, ResizeObserver};
 
-use super::room;
+use super::height;
 use crate::browser::{self, THEME_EVENT};
 use crate::parts::Shelf;
 use crate::parts::story;
@@ -267,11 +267,11 @@ impl Painter {
         let colours = known.or_else(|| Colours::of(&canvas, look.large))?;
         let with_legend = replay.with_stage_at(shown, |stage| stage.lanes.len() <= LANES_WITH_LEGEND)?;
         let room = if look.large {
-            room::presented(&canvas, with_legend)
+            height::presented(&canvas, with_legend)
         } else if look.view != View::Map && !look.lit.is_empty() {
-            room::for_proof(&canvas)
+            height::for_proof(&canvas)
         } else {
-            room::by_hand(&canvas).or_else(|| room::in_low_window(&canvas, replay, &look))
+            height::by_hand(&canvas).or_else(|| height::in_low_window(&canvas, replay, &look))
         };
         look.room = room.map(|room| room / colours.times);
         let picture = replay.with_stage_at(shown, |stage| Picture::of(stage, &look))?;

@@ -4,7 +4,7 @@ use lab::fold::{Doing, LaneKind, MarkKind, PROVIDER, RETRY_TOPIC, SECOND_TOPIC, 
 use lab::names::{OUTBOX, VIEW};
 
 use super::Frame;
-use super::writing::{below, letters, line, said, small_letters, title};
+use super::text::{below, letters, line, said, small_letters, title};
 use crate::stage::marks::{lock, lock_width};
 use crate::stage::picture::counted;
 use crate::stage::shape::{Fill, Ink, Point, Shape};

@@ -5,7 +5,7 @@ use lab::fold::Stage;
 use lab::spec::RAFT;
 
 use super::Frame;
-use super::writing::{said, title};
+use super::text::{said, title};
 use crate::stage::shape::{Fill, Ink, Shape};
 use crate::words::stage as words;
 

@@ -17,7 +17,7 @@ pub fn ThemeScript() -> impl IntoView {
 /// Starts the program after the first paint. Leptos' own scripts ask for it before: on a slow line it then keeps the
 /// text waiting. Without a built site there is nothing to start.
 #[component]
-pub fn WakingScript(
+pub fn StartScript(
     /// Where the site is, and the names of its files.
     options: LeptosOptions,
 ) -> impl IntoView {
@@ -29,6 +29,6 @@ pub fn WakingScript(
         let hash = names.lines().find_map(|line| line.strip_prefix(kind)?.strip_prefix(": "))?;
         Some(format!("/{}/{}.{hash}.{kind}", options.site_pkg_dir, options.output_name))
     };
-    let script = include_str!("waking.js").replace("WASM", &path("wasm")?).replace("GLUE", &path("js")?);
+    let script = include_str!("start.js").replace("WASM", &path("wasm")?).replace("GLUE", &path("js")?);
     Some(view! { <script nonce=use_nonce() inner_html=script></script> })
 }

@@ -5,8 +5,8 @@ use lab::event::{Asked, Entry, Event, RowRef};
 use lab::tables::is_taken_back;
 use leptos::prelude::*;
 
-use super::board::Contender;
 use super::cards::PICTURES;
+use super::state::Contender;
 use crate::browser;
 use crate::live::{Each, press};
 use crate::words::compare as words;

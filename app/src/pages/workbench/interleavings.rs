@@ -7,8 +7,8 @@ use lab::spec::Spec;
 use leptos::prelude::*;
 use leptos::task::spawn_local;
 
+use super::search_panel::{Column, TryPanel, Trying, outcome, settings};
 use super::state::Workbench;
-use super::trying::{Column, TryPanel, Trying, outcome, settings};
 use crate::client;
 use crate::live::piece;
 use crate::testids;

@@ -5,11 +5,11 @@ use lab::verdict::{Judgement, Ruling, Verdict};
 use leptos::prelude::*;
 
 use super::NextButton;
+use super::challenge_outcome::ChallengeOutcome;
 use super::crash_matrix::CrashMatrix;
-use super::every_order::EveryOrder;
-use super::glance::Glance;
-use super::solving::ChallengeOutcome;
+use super::interleavings::EveryOrder;
 use super::state::Workbench;
+use super::strategy_table::Glance;
 use crate::form::Form;
 use crate::live::{Each, effect, piece, press, text};
 use crate::pages::run::{start_feed, start_story};
