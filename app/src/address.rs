@@ -1,5 +1,4 @@
-//! The address of a page says how its run is looked at: the moment, the entry that is picked, the picture. So a link can
-//! lead to "entry 9, on the map".
+//! Stores the view of a run (position, selected entry and diagram) in the page's URL, so that it can be linked.
 
 use std::sync::Arc;
 use std::time::Duration;

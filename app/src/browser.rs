@@ -1,4 +1,4 @@
-//! The few things that the page asks of the browser. Nothing here is called while rendering on the server.
+//! Wraps the browser APIs that the page uses, none of which is called during server-side rendering.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;

@@ -1,6 +1,6 @@
-//! The page's side of the API: start a run, stop it, follow its feed.
+//! Calls the server's API from the browser.
 //!
-//! Only a browser calls it. The server compiles it to stand-ins, because a page is one text for both.
+//! The server compiles these functions to placeholders, because it shares the pages' code.
 
 #[cfg(feature = "hydrate")]
 mod feed;

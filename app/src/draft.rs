@@ -1,7 +1,7 @@
-//! The form as typed: texts under the keys of the URL's query, which may not be a valid spec yet.
+//! Holds the form's raw text under the URL's query keys, before it is a valid spec.
 //!
-//! A spec cannot hold a wrong value, so the form does not edit a spec. It edits a draft, and the draft is read with
-//! the same code that the server refuses with: the sentences at the fields are the server's sentences.
+//! A spec cannot hold an invalid value, so the form edits a draft. The draft is parsed by the same code as on the server,
+//! so the fields show the server's error messages.
 
 use lab::catalog::Catalog;
 use lab::query;

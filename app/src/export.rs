@@ -1,4 +1,4 @@
-//! A run taken out of the lab: as one document that needs no server, or as steps for the database's own shells.
+//! Exports a run as a standalone HTML document or as steps for database shells.
 
 pub mod document;
 pub mod shells;

@@ -1,4 +1,4 @@
-//! Screens that follow: whoever leads tells what a page shows, and every such screen shows the same.
+//! Keeps follower screens in sync with the page that a presenter shows.
 
 use std::time::Duration;
 

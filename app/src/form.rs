@@ -1,4 +1,4 @@
-//! The form's state: the draft, what is wrong with it, and what the server said.
+//! Holds the form's state: the draft, its validation errors and the server's response.
 
 use lab::catalog::Knob;
 use lab::spec::{Fault, Faults, Hardship, RAFT, Spec};

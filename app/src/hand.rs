@@ -1,4 +1,4 @@
-//! The user's hand at the run on the screen: one move at a time, and why one was not made.
+//! Sends the user's moves in manual mode, one at a time, and reports why a move was refused.
 
 use lab::hand::{Deed, HandMove, Mover, Offer};
 use lab::spec::{Pace, Spec};

@@ -1,4 +1,4 @@
-//! The journal as the page holds it, folded up to any entry.
+//! Holds a run's journal in the browser and folds it up to any entry.
 
 mod checkpoints;
 mod timeline;

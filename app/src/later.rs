@@ -1,10 +1,10 @@
-//! What of the page's program comes later.
+//! Defines which parts of the page are loaded lazily, and loads them.
 //!
-//! The server draws all that is in sight of a page. The browser first loads what it takes to press Run, and brings that to life; the rest
-//! comes right after it, in a file of its own. Until it is there, its parts of the page stay as the server drew them.
+//! The server renders everything that is visible. The browser first loads and hydrates the code that is needed to press
+//! Run, then fetches the rest as a second wasm module. Until then, the lazy parts keep their server-rendered HTML.
 //!
-//! A part is a line in [`Later`] and one in [`show`]. What only `show` calls goes into the second file (`app/builder`,
-//! `split.rs`); what the page's first half calls as well stays in the first.
+//! A lazy part is one variant of [`Later`] and one arm of [`show`]. Code that only `show` calls goes into the second module
+//! (`app/builder/src/split.rs`); code that both halves call stays in the first.
 
 use leptos::prelude::*;
 

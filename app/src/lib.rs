@@ -1,15 +1,15 @@
-//! What people see: leptos pages, rendered on the server and hydrated in the browser.
+//! Implements the leptos pages, which are rendered on the server and hydrated in the browser.
 //!
-//! - [`pages`]: the pages; [`parts`]: what they are made of.
-//! - [`stage`]: the picture of a run; [`journal`] and [`replay`]: the run behind it.
-//! - [`draft`] and [`form`]: the controls' state; [`hand`]: who moves next; [`client`]: the way to the API.
-//! - [`address`]: what a page's address says of how its run is looked at.
-//! - `export`: a run taken out, as a document or as steps for a shell.
-//! - [`later`]: what of the program comes after the page.
-//! - [`live`]: views that change, in few types.
-//! - [`page_data`]: what the server puts into a page.
-//! - `scripts`: how the document comes to life.
-//! - [`words`]: our texts; [`testids`]: the names that browser tests use.
+//! - [`pages`]: the pages; [`parts`]: their components.
+//! - [`stage`]: a run's diagrams; [`journal`] and [`replay`]: the state behind them.
+//! - [`draft`] and [`form`]: the form's state; [`hand`]: manual mode; [`client`]: API calls.
+//! - [`address`]: the view of a run in the URL.
+//! - `export`: a run as an HTML document or as steps for database shells.
+//! - [`later`]: the lazily loaded parts.
+//! - [`live`]: reactive building blocks for views.
+//! - [`page_data`]: the data that the server embeds in a document.
+//! - `scripts`: the inline scripts that apply the theme and load the wasm.
+//! - [`words`]: user-facing text; [`testids`]: the names that browser tests use.
 
 // Views are deeply nested types.
 #![recursion_limit = "512"]

@@ -1,10 +1,9 @@
-//! Parts of a view that change, in a handful of types.
+//! Provides the reactive building blocks of views: texts, attributes, conditional pieces and lists.
 //!
-//! A bare closure in a view is a type of its own, and leptos compiles its whole machinery once for each of them.
-//! Behind these few types it is compiled once for all, and the page's program is the smaller for it.
+//! They use a few boxed types, because leptos compiles its rendering code again for each closure type in a view.
 //!
-//! Nothing here should read two memos of which one is made from the other: where the first changes and the second does not, leptos
-//! may take the change for told, and the view stays as it was.
+//! A closure here should not read two memos of which one is derived from the other. If the first changes and the second
+//! does not, leptos may treat the change as handled and leave the view stale.
 
 use std::sync::Arc;
 use std::time::Duration;

@@ -1,6 +1,7 @@
-//! What a page starts with: packed by the server, carried in the document to the browser.
+//! Defines the data that the server embeds in a document for the browser to hydrate from.
 //!
-//! Every page is loaded anew, so the server alone reads addresses. The browser needs no router, and waits for nothing.
+//! Every navigation loads a new document, so only the server parses paths. The browser needs no router and no request
+//! before it hydrates.
 
 use lab::catalog::Catalog;
 use lab::event::Entry;

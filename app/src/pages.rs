@@ -1,4 +1,4 @@
-//! The pages.
+//! Declares the app's pages.
 
 pub mod challenges;
 pub mod compare;

@@ -1,4 +1,4 @@
-//! The parts that pages are made of: props in, view out. No part talks to the server.
+//! Declares the components that pages are built from, none of which calls the server.
 
 pub mod challenge;
 pub mod connection;

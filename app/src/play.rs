@@ -1,4 +1,4 @@
-//! A link that plays a run: with scripts it starts the run at once, without them it opens the workbench with the spec.
+//! Renders a link that starts a run, or opens the workbench with its spec if JavaScript is off.
 
 use lab::spec::Spec;
 use leptos::prelude::*;

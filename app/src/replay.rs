@@ -1,4 +1,4 @@
-//! One run on the screen: its journal, how far it is shown, what is picked and what is lit.
+//! Holds the state of the displayed run: its journal, the position, the selection and the highlighted entries.
 
 mod actor;
 mod evidence;

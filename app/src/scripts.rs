@@ -1,4 +1,4 @@
-//! The two scripts of the document itself: one before anything is painted, one after.
+//! Renders the document's two inline scripts, which apply the theme and load the wasm.
 
 use std::fs;
 use std::path::Path;

@@ -1,4 +1,4 @@
-//! SQL as somebody would type it, and what of it matters.
+//! Fills the parameters into SQL statements and marks their important parts for display.
 
 use lab::event::{Sql, Value};
 

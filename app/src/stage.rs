@@ -1,7 +1,7 @@
-//! The stage: the picture of a run as lanes in time.
+//! Draws the diagrams of a run.
 //!
-//! [`picture`] turns the folded state into shapes, and knows nothing of a canvas. Two painters put shapes on a
-//! screen: [`svg`] on the server, for readers without scripts, and `paint` on the canvas. So both show the same.
+//! [`picture`] turns the folded state into shapes and does not depend on a canvas. [`svg`] renders the shapes on the
+//! server, for readers without JavaScript, and [`paint`] renders the same shapes on the canvas.
 
 pub mod axis;
 pub mod lanes;

@@ -1,5 +1,6 @@
-//! The names by which browser tests find things. They are a contract: add freely, rename only with a reason in the
-//! changelog.
+//! Defines the `data-testid` names by which browser tests find elements.
+//!
+//! The names are a contract: add new ones, but do not rename or remove any.
 //!
 //! Beside these there are names made from others: `knob-NAME`, `retry-policy`, `retry-attempts_max`,
 //! `retry-base_ms`, `fault-FIELD.PATH`, `judgement-INVARIANT`, `show-me-INVARIANT`, `entry-SEQ`, `price-FIELD`,

@@ -1,8 +1,8 @@
-//! The page's own English: this is the one place for it, and a house rule holds that no page has a text of its own.
-//! A second language is a second folder with the same names.
+//! Holds all user-facing text of the pages.
 //!
-//! Each page or part has a file; what several of them say stands here. The words of labs, strategies and checks come
-//! from the catalog, from the journal and from the verdict.
+//! Each page or component has a file, and shared texts are here. A house rule test checks that no other module contains
+//! text, so a translation would be a second folder with the same names. Texts about labs, strategies and checks come from
+//! the catalog, the journal and the verdict.
 
 pub mod challenge;
 pub mod client;

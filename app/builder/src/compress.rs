@@ -1,4 +1,4 @@
-//! Compresses once, at build time, what would else be compressed for every visitor.
+//! Compresses the site's files with brotli at build time, so that the server need not do it for each request.
 
 use std::io::Write;
 

@@ -1,4 +1,4 @@
-//! Reads and writes folders of small files, with care for a server that reads them at the same time.
+//! Reads and writes the site's files safely while a server is reading them.
 
 use std::collections::BTreeSet;
 use std::fs;

@@ -1,7 +1,7 @@
-//! Runs wasm-bindgen as a library: from cargo's wasm to the wasm and JavaScript that a browser loads.
+//! Runs wasm-bindgen to produce the wasm module and the JavaScript glue that a browser loads.
 //!
-//! As a library it is compiled with the rest and pinned by the same lock file. The command-line tool must
-//! have the page's exact version too, but everybody would have to install it by hand.
+//! As a library, wasm-bindgen is pinned by our lock file. Its command-line tool would have to be installed separately, in
+//! exactly the version that the page uses.
 
 use std::fs;
 use std::path::{Path, PathBuf};

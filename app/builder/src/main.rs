@@ -1,7 +1,6 @@
-//! Turns the compiled wasm, `style/` and `public/` into the folder that the server serves to browsers.
+//! Builds the folder that the server serves to browsers from the compiled wasm, `style/` and `public/`.
 //!
-//! `./dev build` calls it after cargo; nobody else needs to. Every step looks at what is already there, so a
-//! second run over unchanged inputs writes nothing.
+//! `./dev build` runs it after cargo. A second run with unchanged inputs writes nothing.
 
 mod compress;
 mod disk;

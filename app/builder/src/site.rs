@@ -1,7 +1,7 @@
-//! The folder a browser sees: first planned in memory, then written so that the disk matches the plan.
+//! Collects the site's files in memory and updates the output folder to match them.
 //!
-//! Files under `pkg/` whose content decides over their name, `interleave.HASH.js`, may be cached for ever.
-//! `hash.txt` tells leptos the hashes, in its own format: one line each for `js`, `wasm` and `css`.
+//! Files under `pkg/` that are named by a content hash, `interleave.HASH.js`, may be cached forever. `hash.txt` gives
+//! leptos the hashes in its own format: one line each for `js`, `wasm` and `css`.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;

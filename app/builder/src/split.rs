@@ -1,7 +1,7 @@
-//! Cuts the page's program in two: what a page needs to live, and what comes after.
+//! Splits the wasm into a main module and a lazily loaded module.
 //!
-//! Where the cut goes the program says itself (`app/src/later.rs`). Both parts share one memory, and one table through which
-//! they call each other.
+//! `app/src/later.rs` defines the split point. Both modules share one memory and call each other through one function
+//! table.
 
 use std::fs;
 use std::path::{Path, PathBuf};

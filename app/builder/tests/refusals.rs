@@ -1,4 +1,4 @@
-//! The builder from outside: what it says when there is nothing to build from.
+//! Tests the builder's error when the compiled wasm is missing.
 
 use std::process::Command;
 

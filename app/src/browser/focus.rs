@@ -1,4 +1,4 @@
-//! The keyboard's focus: who has it, who gets it, and which keys are theirs.
+//! Reads and moves the keyboard focus, and decides which keys belong to the focused element.
 
 use leptos::prelude::*;
 use wasm_bindgen::JsCast;

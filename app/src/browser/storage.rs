@@ -1,4 +1,4 @@
-//! What the browser keeps from one page to the next.
+//! Persists values between pages in the browser's local and session storage.
 
 use leptos::prelude::*;
 

@@ -1,4 +1,4 @@
-//! The feed: frames from a websocket into the replay.
+//! Reads a run's WebSocket feed into the replay and reconnects when the connection is lost.
 
 use std::pin::Pin;
 

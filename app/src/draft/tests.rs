@@ -1,4 +1,4 @@
-//! The draft of a spec: what the controls say, and how the address says it.
+//! Tests how a draft maps to form controls and to the URL.
 
 use lab::catalog::{EngineCard, Knob, LabCard, ScenarioCard, StrategyCard};
 

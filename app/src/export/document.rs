@@ -1,5 +1,4 @@
-//! A run as one document: the verdict with its picture, the story, what was asked, and every entry with its SQL. It needs no server, no
-//! script and no network, and prints.
+//! Exports a run as one printable HTML document that needs no server, script or network.
 
 use crate::live::Each;
 use lab::catalog::Catalog;

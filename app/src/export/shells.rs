@@ -1,7 +1,7 @@
-//! A run as numbered steps to type into the shells of its own database, one shell for each actor.
+//! Exports a run as numbered steps to type into database shells, one shell per actor.
 //!
-//! The statements are the journal's, word for word, with their values filled in. What happened outside the database, such
-//! as a message, stands between them as a remark.
+//! The statements are those of the journal, with their values filled in. Events outside the database, such as messages,
+//! appear as comments.
 
 use std::collections::{BTreeMap, HashSet};
 use std::fmt::Write;

@@ -1,5 +1,4 @@
-//! The picture of an earlier moment. A fold goes forwards only, so copies are left on the way: a step back in a long run begins at
-//! the nearest one, and not at the first entry.
+//! Saves checkpoints of the fold, so that stepping back in a long run need not start at the first entry.
 
 use lab::event::Entry;
 use lab::fold::Stage;

@@ -1,4 +1,4 @@
-//! The marks above the scrubber: when there was a hardship, when somebody was refused or overwritten, what broke.
+//! Computes the marks above the scrubber: faults, refused or overwritten writes, and violations.
 
 use lab::event::Entry;
 use lab::fold::MarkKind;

@@ -1,4 +1,4 @@
-//! All challenges, lab by lab, with a tick at those that were solved in this browser.
+//! Lists the challenges by lab and marks those solved in this browser.
 
 use lab::catalog::LabCard;
 use lab::challenge::Challenge;

@@ -1,4 +1,4 @@
-//! Several strategies on the same bad luck, side by side, on one clock.
+//! Shows several strategies side by side on the same schedule, with one shared clock.
 
 mod cards;
 mod divergence;

@@ -1,4 +1,4 @@
-//! The crash points of the run on the screen: each is a link to the same run with a crash there.
+//! Lists a run's crash points, each as a link to the same run with a crash there.
 
 use lab::catalog::ScenarioCard;
 use lab::challenge::{Challenge, Means};

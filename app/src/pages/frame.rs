@@ -1,4 +1,4 @@
-//! What stands around every page.
+//! Renders the header and footer around every page.
 
 use leptos::prelude::*;
 

@@ -1,4 +1,4 @@
-//! The home page: each lab as a card, with the picture of a real run and one button that plays its classic failure.
+//! Renders the home page, with a card for each lab that shows a real run and plays its classic failure.
 
 use std::sync::Arc;
 

@@ -1,4 +1,4 @@
-//! One lesson: paragraphs, and runs that the reader foretells.
+//! Renders one lesson: its paragraphs, and runs whose outcome the reader predicts.
 
 mod prose;
 mod scene;

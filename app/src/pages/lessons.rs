@@ -1,4 +1,4 @@
-//! All lessons, lab by lab, with a tick at those whose runs were all played in this browser.
+//! Lists the lessons by lab and marks those completed in this browser.
 
 use lab::catalog::LabCard;
 use lab::lesson::Lesson;

@@ -1,4 +1,4 @@
-//! Nothing here: an address that leads nowhere, a run that is not there, a server that did not answer.
+//! Renders the error pages for an unknown address, a missing run or a server that did not answer.
 
 use leptos::prelude::*;
 

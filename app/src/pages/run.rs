@@ -1,4 +1,4 @@
-//! One run for good: the link to share.
+//! Renders the permanent, shareable page of one run.
 
 use std::sync::Arc;
 use std::time::Duration;

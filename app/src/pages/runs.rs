@@ -1,4 +1,4 @@
-//! The latest runs, to find one again.
+//! Lists the latest runs.
 
 use lab::catalog::Catalog;
 use lab::verdict::Verdict;

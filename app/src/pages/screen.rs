@@ -1,4 +1,4 @@
-//! A run on the screen, the same on the workbench and on the run's own page.
+//! Lays out a run's panels for both the workbench and the run's own page.
 
 use lab::catalog::StrategyCard;
 use lab::fold::Stage;

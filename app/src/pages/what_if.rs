@@ -1,4 +1,4 @@
-//! What if? The run on the screen once more, with trouble at the entry that is picked.
+//! Offers to repeat the current run with a fault injected at the selected entry.
 
 use lab::event::Entry;
 use lab::knobs::RELAY_KILLED_MS;

@@ -1,4 +1,4 @@
-//! The workbench of a lab: controls on one side, the run on the other.
+//! Renders a lab's workbench, with the controls beside the run.
 
 use leptos::prelude::*;
 

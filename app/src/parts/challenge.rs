@@ -1,4 +1,4 @@
-//! A challenge on the workbench: what is given and what to reach.
+//! Shows a challenge's starting conditions and goal on the workbench.
 
 use lab::challenge::{Challenge, Means};
 use leptos::prelude::*;

@@ -1,4 +1,4 @@
-//! Where the connection stands, in words; a banner when it is lost.
+//! Shows the connection status, and a banner when the connection is lost.
 
 use lab::catalog::Catalog;
 use lab::hand::{Mover, Offer};

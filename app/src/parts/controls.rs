@@ -1,4 +1,4 @@
-//! The controls: every field that a spec has, made from the catalog.
+//! Builds the form controls for every field of a spec from the catalog.
 
 mod field;
 mod number;

@@ -1,4 +1,4 @@
-//! The list of entries: a window of rows, however long the journal is.
+//! Shows the journal's entries as a virtual list that renders only the visible rows.
 
 pub(super) mod filter;
 pub mod rows;

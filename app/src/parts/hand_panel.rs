@@ -1,4 +1,4 @@
-//! Who moves next: a button for each actor, what keeps the others, and the schedule's own buttons.
+//! Shows the controls of manual mode: a button for each actor, why others are blocked, and the schedule's actions.
 
 use lab::catalog::{Catalog, Promise, PromiseValue, ScenarioCard};
 use lab::fold::MarkKind;

@@ -1,4 +1,4 @@
-//! Small pictures beside words, never instead of them.
+//! Renders the icons that accompany labels.
 
 use leptos::prelude::*;
 

@@ -1,4 +1,4 @@
-//! Everything about one entry.
+//! Shows all details of the selected entry.
 
 use lab::event::{Entry, Event, Request, RowRef};
 use lab::tables::is_taken_back;

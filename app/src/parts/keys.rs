@@ -1,4 +1,4 @@
-//! The keyboard: keys for everything, and a dialog that lists them.
+//! Handles keyboard shortcuts and shows the dialog that lists them.
 
 use std::rc::Rc;
 

@@ -1,4 +1,4 @@
-//! The load of a live run: a slider for each kind of actor, which acts at once.
+//! Shows a slider for each kind of actor that changes a live run's load immediately.
 
 use lab::event::{Load, Text};
 use lab::hand::{Deed, LOAD_FULL, LOAD_MIN};

@@ -1,4 +1,4 @@
-//! Trouble by hand in a live run: a button for whatever it may cut off, what is down now, and whom it may let crash.
+//! Shows the buttons that inject outages and crashes into a live run, and what is currently down.
 
 use lab::event::{Entry, Event, Manner, Port, Text};
 use lab::hand::Deed;

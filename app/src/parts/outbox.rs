@@ -1,4 +1,4 @@
-//! The outbox: its rows, and where each stands.
+//! Shows the outbox's rows and the status of each.
 
 use lab::fold::{Outbox, OutboxRow, Stage, Standing};
 use leptos::prelude::*;

@@ -1,4 +1,4 @@
-//! Predict, then run: the reader says what will happen, and is answered by the entry that settles it.
+//! Asks the reader to predict a run and then shows the entry that decides the answer.
 
 use lab::event::Entry;
 use lab::verdict::{Evidence, Ruling, Verdict};

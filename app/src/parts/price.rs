@@ -1,4 +1,4 @@
-//! What the run cost.
+//! Shows a run's metrics.
 
 use lab::fold::Stage;
 use lab::price::Price;

@@ -1,4 +1,4 @@
-//! What a strategy promises, cell by cell, with the premises beside the sign.
+//! Shows a strategy's guarantees with their assumptions.
 
 use lab::catalog::{Promise, PromiseValue, StrategyCard};
 use leptos::prelude::*;

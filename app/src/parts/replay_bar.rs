@@ -1,4 +1,4 @@
-//! The controls of a run and of its replay: play, pause, step, scrub, next trouble, and how fast a run goes on.
+//! Shows the replay controls: play, pause, step, scrub, jump to the next problem, and speed.
 
 use lab::hand::Deed;
 use lab::spec::Pace;

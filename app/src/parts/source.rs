@@ -1,4 +1,4 @@
-//! A strategy's own source file, with line numbers: what is read is what ran.
+//! Shows the source file of the strategy that ran, with line numbers.
 
 use crate::live::Each;
 use leptos::prelude::*;

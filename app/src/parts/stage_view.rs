@@ -1,4 +1,4 @@
-//! The stage on the page: the canvas, what stands around it, and the same run in words.
+//! Shows a run's diagram with its controls and its text alternative.
 
 mod canvas;
 mod caption;

@@ -1,5 +1,4 @@
-//! The story of a run: what was promised, what happened and why, what to try next. The server tells it and lays it out; the
-//! page shows it and knows which of its numbers is an entry.
+//! Shows the server-rendered explanation of a run and makes its entry references selectable.
 
 #[cfg(feature = "ssr")]
 pub mod render;

@@ -1,4 +1,4 @@
-//! A choice among a few, as buttons side by side.
+//! Renders a choice between a few options as a row of buttons.
 
 use leptos::prelude::*;
 

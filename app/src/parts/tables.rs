@@ -1,4 +1,4 @@
-//! What the tables and partitions hold at the moment that is shown, as a shell beside the run would write it.
+//! Shows the contents of the tables and partitions at the current position of the replay.
 
 use lab::event::{Fields, RowRef, Text, Value};
 use lab::fold::partition_name;

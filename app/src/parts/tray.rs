@@ -1,4 +1,4 @@
-//! The tray: the messages on their way to a consumer as cards, to be put into an order by pointer, touch or keys.
+//! Shows in-flight messages as cards that can be reordered by pointer, touch or keyboard.
 
 use lab::hand::{Card, CardAt, Deed, Mover, Offer, TrayAct, TrayMove};
 use leptos::prelude::*;

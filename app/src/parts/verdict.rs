@@ -1,4 +1,4 @@
-//! The verdict: each invariant with a sign and a word, expected against found, and the evidence.
+//! Shows the verdict for each invariant, with the expected value, the actual value and the evidence.
 
 use lab::verdict::{Evidence, Judgement, Ruling, Verdict};
 use lab::wire::State;

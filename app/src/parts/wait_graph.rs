@@ -1,4 +1,4 @@
-//! The wait-for graph: who waits for whom at the moment that is shown, as arrows and as sentences.
+//! Shows the wait-for graph at the current position of the replay, as arrows and as sentences.
 
 use std::f64::consts::TAU;
 

@@ -1,4 +1,4 @@
-//! Steps along one actor.
+//! Steps through the entries of one actor.
 
 use leptos::prelude::*;
 

@@ -1,5 +1,4 @@
-//! "Show me": the evidence of a judgement is lit piece by piece, each with its sentence. Whoever watches may stop it, and go
-//! one piece back or on.
+//! Highlights a verdict's evidence one entry at a time for "Show me", with pause and stepping.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! The way of one order, payment or purchase through everybody's hands: its entries, lit one after the other like evidence.
+//! Highlights the entries of one order, payment or purchase in sequence.
 
 use lab::event::{Entry, Event};
 use lab::flow::subject;

@@ -1,4 +1,4 @@
-//! Entries from the feed: they are taken with an animation frame, and in a crowd not with every one.
+//! Buffers entries from the feed and applies them on animation frames, less often in large runs.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! Playing a journal again, and going along with a run.
+//! Plays a journal back, or follows a run in progress.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! A run by hand that begins with the moves of the run on the screen.
+//! Builds the spec of a new run that starts with the moves of the displayed run.
 
 use lab::event::{Entry, Event};
 use lab::hand::CutMove;

@@ -1,4 +1,4 @@
-//! What is seen of a run, told to other screens and to the address, and taken over from them.
+//! Derives the current view of a run, exports it to the URL and follower screens, and restores it from them.
 
 use lab::event::{Entry, Event, Refusal};
 use lab::verdict::{Ruling, Verdict};

@@ -1,4 +1,4 @@
-//! The time axis: which part of a run is in view, and where on the picture a moment lies.
+//! Computes the visible range of the time axis and maps moments to positions.
 
 mod slices;
 

@@ -1,4 +1,4 @@
-//! Where the lanes lie from top to bottom, and how high a row's amount stands in its lane.
+//! Computes the vertical position of each lane, and of a row's amount within its lane.
 
 use lab::fold::{Lane, LaneKind, Stage};
 

@@ -1,7 +1,7 @@
-//! The map: who and what stands where at one moment, from those who ask on the left to what is kept on the right.
+//! Draws the map of a run at one moment, from the clients on the left to the stored data on the right.
 //!
-//! Actors, tables, partitions and rows are boxes in columns. The latest step is an arrow between the two boxes that it
-//! concerns; played, the arrows walk along the way of a message.
+//! Actors, tables, partitions and rows are boxes in columns. The latest step is an arrow between two boxes, so during
+//! playback the arrows follow a message's path.
 
 mod boxes;
 mod columns;

@@ -1,4 +1,4 @@
-//! The shapes of marks. Each kind has a form of its own, so that colour is never the only sign.
+//! Gives each kind of mark its own shape, so that colour is never the only cue.
 
 use lab::fold::{Mark, MarkKind};
 

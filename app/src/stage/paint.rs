@@ -1,4 +1,4 @@
-//! Puts a picture on a canvas.
+//! Paints a diagram on a canvas.
 
 use std::collections::HashMap;
 

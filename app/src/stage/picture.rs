@@ -1,4 +1,4 @@
-//! The picture: a folded run, seen through a look, as shapes and as places that can be picked.
+//! Turns a folded run and the view settings into shapes and selectable points.
 
 mod bands;
 mod clock;

@@ -1,4 +1,4 @@
-//! A plot: lines over a few values, each with its name at its end.
+//! Draws a line chart with each line's name at its end.
 
 use super::picture::Picture;
 use super::shape::{Anchor, Fill, Ink, Point, Shape};

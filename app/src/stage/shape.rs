@@ -1,4 +1,4 @@
-//! What a picture is made of: a handful of shapes in a handful of inks.
+//! Defines the shapes and colours that diagrams are made of.
 
 /// The sizes of type, of words and of names; then the same for the back of a room.
 pub const TYPE_PX: [[u32; 2]; 2] = [[12, 13], [15, 18]];

@@ -1,4 +1,4 @@
-//! The picture as SVG: what a reader without scripts sees, and the small pictures on cards.
+//! Renders a diagram as SVG, for cards and for readers without JavaScript.
 
 use crate::live::Each;
 use leptos::prelude::*;

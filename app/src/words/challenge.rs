@@ -1,4 +1,4 @@
-//! The challenges: their page, and what a workbench says of one.
+//! Texts for the list of challenges and for a challenge on the workbench.
 
 use lab::challenge::{Challenge, Goal, Means, Outcome};
 

@@ -1,4 +1,4 @@
-//! The way to the server.
+//! Error messages for failed requests to the server.
 
 /// The title of what kept an answer from coming.
 pub const NO_ANSWER: &str = "The server did not answer";

@@ -1,4 +1,4 @@
-//! Where everybody stands in a strategy's code.
+//! Texts for the view that marks each actor's line in a strategy's source.
 
 /// To those who cannot see it.
 pub const TITLE: &str = "The strategy\u{2019}s code";

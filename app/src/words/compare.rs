@@ -1,4 +1,4 @@
-//! Runs side by side.
+//! Texts for the comparison page.
 
 use lab::price::Price;
 use lab::spec::Fault;

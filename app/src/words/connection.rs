@@ -1,4 +1,4 @@
-//! Where the connection stands.
+//! Texts for the connection status.
 
 /// Before the first answer.
 pub const CONNECTING: &str = "Connecting";

@@ -1,4 +1,4 @@
-//! The controls: labels, and one line of help each.
+//! Labels and help texts for the form controls.
 
 use lab::retry::Policy;
 use lab::spec::Pace;

@@ -1,4 +1,4 @@
-//! The crash points of a run.
+//! Texts for the list of a run's crash points.
 
 /// Over them.
 pub const TITLE: &str = "What if it had crashed?";

@@ -1,4 +1,4 @@
-//! A run as one document.
+//! Texts for a run that is exported as an HTML document.
 
 /// Which run it is, when it was asked for, and where it stands.
 pub fn run(id: &str, created: &str, state: &str) -> String {

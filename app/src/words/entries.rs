@@ -1,4 +1,4 @@
-//! The list of entries.
+//! Texts for the list of entries.
 
 /// Over the list.
 pub const TITLE: &str = "Entries";

@@ -1,4 +1,4 @@
-//! Every order of steps.
+//! Texts for the panel that runs every interleaving.
 
 use super::units::count;
 

@@ -1,4 +1,4 @@
-//! What became of one order, payment or purchase.
+//! Texts for the path of one order, payment or purchase.
 
 use lab::checks::history::request_of;
 use lab::event::{Effect, Entry, Event, Fields, Record, RowRef, Value};

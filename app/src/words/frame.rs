@@ -1,4 +1,4 @@
-//! What stands around every page.
+//! Texts for the header and footer of every page.
 
 /// For the keyboard, past the header.
 pub const SKIP: &str = "Skip to the page";

@@ -1,4 +1,4 @@
-//! All levels and anomalies in one table.
+//! Texts for the table of isolation levels and anomalies.
 
 /// Over it.
 pub const TITLE: &str = "At a glance: every level, every anomaly";

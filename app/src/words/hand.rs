@@ -1,4 +1,4 @@
-//! Who moves next: where an actor stands, what its next step does, and the schedule's own buttons.
+//! Texts for manual mode: each actor's state, its next step and the schedule's actions.
 
 use lab::event::Tray;
 use lab::fold::Wait;

@@ -1,4 +1,4 @@
-//! The home page.
+//! Texts for the home page.
 
 use super::NAME;
 

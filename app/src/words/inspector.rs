@@ -1,4 +1,4 @@
-//! The inspector.
+//! Texts for the entry inspector.
 
 /// Over it.
 pub const TITLE: &str = "Inspector";

@@ -1,4 +1,4 @@
-//! The dialog that lists the keys.
+//! Texts for the dialog that lists the keyboard shortcuts.
 
 /// Over it.
 pub const TITLE: &str = "Keys";

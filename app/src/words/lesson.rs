@@ -1,4 +1,4 @@
-//! The lessons: their page, and what stands around each of their runs.
+//! Texts for the list of lessons and for the runs within a lesson.
 
 /// The page's title.
 pub const TITLE: &str = "Lessons";

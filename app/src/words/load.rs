@@ -1,4 +1,4 @@
-//! The load of a live run.
+//! Texts for the load controls of a live run.
 
 use lab::event::Load;
 use lab::hand::LOAD_FULL;

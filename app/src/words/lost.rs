@@ -1,4 +1,4 @@
-//! Where there is nothing.
+//! Texts for the error pages.
 
 /// The picture.
 pub const PICTURE: &str = "Two lanes; one of them breaks off.";

@@ -1,4 +1,4 @@
-//! The matrix of crash points and designs.
+//! Texts for the matrix of crash points and designs.
 
 use super::units::count;
 

@@ -1,4 +1,4 @@
-//! Outages by hand.
+//! Texts for the panel that injects outages.
 
 use lab::event::{Manner, Port};
 

@@ -1,4 +1,4 @@
-//! The outbox.
+//! Texts for the outbox panel.
 
 use lab::event::Record;
 use lab::fold::Standing;

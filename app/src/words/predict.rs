@@ -1,4 +1,4 @@
-//! What the reader says before a run, and what is said to it afterwards.
+//! Texts for the reader's prediction of a run and its result.
 
 /// The question.
 pub const QUESTION: &str = "What will happen?";

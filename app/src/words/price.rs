@@ -1,4 +1,4 @@
-//! What a run cost.
+//! Texts for a run's metrics.
 
 use lab::price::Price;
 use lab::spec::Pace;

@@ -1,4 +1,4 @@
-//! What a strategy promises.
+//! Texts for a strategy's guarantees.
 
 use lab::catalog::PromiseValue;
 

@@ -1,4 +1,4 @@
-//! The replay's controls.
+//! Texts for the replay controls.
 
 /// The bar.
 pub const TITLE: &str = "Replay";

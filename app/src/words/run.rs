@@ -1,4 +1,4 @@
-//! The page of one run.
+//! Texts for the page of one run.
 
 /// Where there is no run.
 pub const NO_RUN: &str = "No such run";

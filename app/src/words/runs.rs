@@ -1,4 +1,4 @@
-//! The list of runs.
+//! Texts for the list of runs.
 
 /// The page's title, and the link to it.
 pub const TITLE: &str = "Runs";

@@ -1,4 +1,4 @@
-//! One sentence for each entry.
+//! Describes each journal entry in one sentence.
 
 mod answer;
 mod call;

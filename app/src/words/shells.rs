@@ -1,4 +1,4 @@
-//! A run as steps to type into shells.
+//! Texts for a run that is exported as steps for database shells.
 
 /// The terminal in which the tables are made and read.
 pub const OBSERVER: &str = "observer";

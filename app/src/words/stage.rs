@@ -1,4 +1,4 @@
-//! The stage: what stands around the picture, and the few words in it.
+//! Texts in and around a run's diagram.
 
 mod map;
 

@@ -1,4 +1,4 @@
-//! The story of a run, around the story itself.
+//! Texts for the panel that holds the explanation of a run.
 
 /// Before there is a story.
 pub const EMPTY: &str =

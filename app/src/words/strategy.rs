@@ -1,4 +1,4 @@
-//! What is told about a strategy.
+//! Texts for the description of a strategy.
 
 /// Over it.
 pub const TITLE: &str = "What the strategy does";

@@ -1,4 +1,4 @@
-//! A spec, a stage and a run in words.
+//! Summarises specs, diagrams and runs in words.
 
 use lab::catalog::{Catalog, Knob};
 use lab::fold::{LaneKind, MarkKind, Stage};

@@ -1,4 +1,4 @@
-//! What the tables hold.
+//! Texts for the panel that shows the tables' contents.
 
 use super::units::count;
 

@@ -1,4 +1,4 @@
-//! The statements of a run, one below the other.
+//! Texts for the transcript of a run's SQL statements.
 
 /// To those who cannot see it.
 pub const TITLE: &str = "Who sent which SQL";

@@ -1,4 +1,4 @@
-//! The tray.
+//! Texts for the panel of in-flight messages.
 
 use lab::hand::CardAt;
 

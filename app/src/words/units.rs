@@ -1,4 +1,4 @@
-//! Figures with their units.
+//! Formats durations, counts and timestamps.
 
 /// A duration in the unit that reads best.
 pub fn duration(us: u64) -> String {

@@ -1,4 +1,4 @@
-//! The verdict.
+//! Texts for the verdict panel.
 
 /// Over it.
 pub const TITLE: &str = "Verdict";

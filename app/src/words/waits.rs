@@ -1,4 +1,4 @@
-//! Who waits for whom.
+//! Texts for the wait-for graph.
 
 use lab::event::Lock;
 use lab::fold::{Awaited, Wait};

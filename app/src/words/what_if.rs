@@ -1,4 +1,4 @@
-//! What if? Trouble that can strike at the entry that is picked.
+//! Texts for the faults that can be injected at the selected entry.
 
 use lab::spec::{Hardship, HardshipKind};
 

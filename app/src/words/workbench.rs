@@ -1,4 +1,4 @@
-//! The workbench of a lab.
+//! Texts for a lab's workbench.
 
 /// Where the address names a lab that is not here.
 pub const NO_LAB: &str = "There is no such lab here.";

@@ -1,4 +1,4 @@
-//! No page has a text of its own: what people read or hear stands in `app/src/words`, one folder for a language.
+//! Checks that all user-facing text of the pages is in `app/src/words`.
 
 use std::ops::Range;
 

@@ -1,4 +1,4 @@
-//! The runs side by side: a picture each, and the clock that moves them all.
+//! Shows a diagram for each compared run, and the controls of the shared clock.
 
 use std::sync::Arc;
 

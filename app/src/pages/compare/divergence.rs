@@ -1,4 +1,4 @@
-//! Where runs of one spec part: what was done before is the same, in the same order.
+//! Finds the step at which runs of the same spec diverge.
 
 use lab::checks::mail::is_relay;
 use lab::event::{Asked, Entry, Event, RowRef};

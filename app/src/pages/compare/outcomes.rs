@@ -1,4 +1,4 @@
-//! What came out, as two tables with a column for each strategy: the verdicts, and the prices. What differs stands out.
+//! Shows the verdicts and metrics of the compared runs as tables and highlights the differences.
 
 use lab::checks::outbox_drained::NO_ROW;
 use lab::event::Event;

@@ -1,4 +1,4 @@
-//! What the page of runs side by side holds: who takes part, their runs, and the one clock.
+//! Holds the comparison page's state: the strategies, their runs and the shared clock.
 
 mod clock;
 

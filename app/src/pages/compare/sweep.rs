@@ -1,4 +1,4 @@
-//! Throughput against contention: the strategies that are chosen, live, with more and more who ask at the same time.
+//! Measures and plots the throughput of the selected strategies as contention grows.
 
 use lab::spec::Spec;
 use lab::sweep::{self, Swept, VALUES};

@@ -1,4 +1,4 @@
-//! Paragraphs of a lesson: what stands between backticks is code, what stands between asterisks is a term.
+//! Renders a lesson's paragraphs, with code between backticks and terms between asterisks.
 
 use leptos::prelude::*;
 

@@ -1,4 +1,4 @@
-//! A run that the reader foretells: the answer starts it, and its record says which answer is true.
+//! Asks the reader to predict a run, plays the run, and checks the answer against its journal.
 
 use lab::catalog::Catalog;
 use lab::event::{Entry, Event};

@@ -1,4 +1,4 @@
-//! What a run on the workbench says about the challenge that is being solved, and the way on from there.
+//! Shows whether the workbench's run solves the current challenge, and what to do next.
 
 use lab::challenge::{self, Challenge, Means, Outcome};
 use lab::spec::Spec;

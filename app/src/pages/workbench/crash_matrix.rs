@@ -1,4 +1,4 @@
-//! The matrix: every crash point of the form's run in every design, each tried for real, each cell a run to watch.
+//! Runs the form's spec with every crash point and every design, and shows the results as a matrix.
 
 use lab::catalog::{Catalog, Design};
 use lab::matrix::{Point, steps_by_actor};

@@ -1,4 +1,4 @@
-//! Every order in which the steps of the form's run can come, each tried for real, each a run to watch.
+//! Runs the form's spec in every interleaving and links to each run.
 
 use lab::catalog::Catalog;
 use lab::explore::{Explored, Order};

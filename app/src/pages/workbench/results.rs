@@ -1,4 +1,4 @@
-//! What was played on the workbench, and what can be done about it.
+//! Shows the workbench's current run and the actions that can follow it.
 
 use lab::spec::Spec;
 use lab::verdict::{Judgement, Ruling, Verdict};

@@ -1,5 +1,4 @@
-//! What panels have in common that try a run many times over: a button, what is being tried, what kept it from being tried,
-//! and links that say what came of a run and play it.
+//! Provides the button, status line and result links shared by the panels that run a spec many times.
 
 use lab::catalog::Catalog;
 use lab::matrix::Point;

@@ -1,4 +1,4 @@
-//! On a phone the fields of a form would stand between its reader and the run: one line says what is set, and opens them.
+//! Collapses the form into a one-line summary on phones, so that the run stays in view.
 
 use leptos::prelude::*;
 

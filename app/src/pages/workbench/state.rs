@@ -1,4 +1,4 @@
-//! What the workbench does: start a run, stop it, try the cure, keep the address true.
+//! Holds the workbench's state and actions: start a run, stop it, replay it with a fix, and update the URL.
 
 use std::sync::Arc;
 use std::time::Duration;

@@ -1,4 +1,4 @@
-//! All strategies of a scenario in one table, where each cell has a run that shows it: what a database really promises.
+//! Shows the guarantees of a scenario's strategies in one table, with a run for each cell.
 
 use lab::catalog::{Catalog, EngineCard, Promise, PromiseValue, StrategyCard};
 use leptos::prelude::*;

@@ -1,4 +1,4 @@
-//! A field: label, control, one line of help, and what is wrong.
+//! Renders one form field with its label, control, help text and error.
 
 use leptos::prelude::*;
 

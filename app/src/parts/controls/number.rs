@@ -1,4 +1,4 @@
-//! Numbers: a field to type into, and a slider where the range is small enough for one.
+//! Renders a number input, with a slider if the range is small enough.
 
 use lab::catalog::Knob;
 use leptos::html::Input;

@@ -1,4 +1,4 @@
-//! Whose entries the list shows, and of which kind.
+//! Filters the entry list by actor and by kind of entry.
 
 use lab::event::{Entry, Event};
 use leptos::prelude::*;

@@ -1,4 +1,4 @@
-//! Which rows of a long list are in the page.
+//! Computes which rows of a long list are rendered.
 
 use std::ops::Range;
 

@@ -1,4 +1,4 @@
-//! Keeps the canvas true to the replay: one picture for each animation frame, however many entries came.
+//! Repaints the canvas from the replay, at most once per animation frame.
 
 use crate::live::{Live, effect, flag, piece_when};
 use leptos::ev::Custom;

@@ -1,4 +1,4 @@
-//! Above the picture: the entry that is looked at, in words and in SQL.
+//! Describes the current entry above the diagram, in words and in SQL.
 
 use lab::event::{Entry, Event};
 use lab::flow::subject;

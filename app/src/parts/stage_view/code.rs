@@ -1,4 +1,4 @@
-//! Above the lanes: the strategy's own code, and at which line everybody stands.
+//! Shows the strategy's source above the lanes and marks each actor's current line.
 
 use lab::event::{Entry, Event, SOURCE_BYTES};
 use lab::hand::{Mover, Stand, Standing};

@@ -1,4 +1,4 @@
-//! In place of the lanes: what became of one order, payment or purchase, as a tree of the hands that it went through.
+//! Shows the path of one order, payment or purchase as a tree of the actors that handled it.
 
 use std::cell::Cell;
 

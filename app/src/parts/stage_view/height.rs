@@ -1,4 +1,4 @@
-//! How high a picture may be, in pixels, where all of it must be seen without scrolling.
+//! Computes the maximum height at which a diagram is visible without scrolling.
 
 use leptos::prelude::{document, window};
 use web_sys::{Element, HtmlElement};

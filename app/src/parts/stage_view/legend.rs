@@ -1,4 +1,4 @@
-//! The legend: what the marks of this run mean, drawn by the same code that draws them on the stage.
+//! Explains a run's marks, drawing them with the same code as the diagram.
 
 use lab::fold::{LaneKind, Mark, MarkKind, SpanKind, Stage};
 use leptos::prelude::*;

@@ -1,4 +1,4 @@
-//! The run for those who listen: a log to read at their own pace, and the entry that is told, as often as speech can follow.
+//! Gives screen readers a log of the run and rate-limited announcements of the current entry.
 
 use std::sync::Arc;
 use std::time::Duration;

@@ -1,4 +1,4 @@
-//! Above the lanes: who sent which SQL, one below the other, each actor in a column of its own, as books on databases print it.
+//! Shows a run's SQL statements in order, with one column per actor.
 
 use lab::event::{Entry, Event};
 use leptos::prelude::*;

@@ -1,4 +1,4 @@
-//! A story laid out as HTML, on the server: the page's program need not know what a story is made of.
+//! Renders the explanation of a run as HTML on the server.
 
 use lab::story::{Counted, Kept, Kind, Pledge, Sentence, Step, Story};
 use leptos::prelude::*;

@@ -1,5 +1,6 @@
-//! The axis cut into slices of one round length. They begin at its multiples, so what one holds stays the same while the run
-//! grows or the picture is dragged.
+//! Divides the time axis into slices of a round length.
+//!
+//! Slices start at multiples of that length, so their contents stay the same while the run grows or the diagram is dragged.
 
 use lab::fold::Mark;
 

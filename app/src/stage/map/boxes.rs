@@ -1,4 +1,4 @@
-//! The boxes of the map: an actor and what it is about, a partition and what lies in it, a row and what it holds.
+//! Draws the map's boxes for actors, partitions and rows with their current contents.
 
 use lab::fold::{Doing, LaneKind, MarkKind, PROVIDER, RETRY_TOPIC, SECOND_TOPIC, Stage, Standing};
 use lab::names::{OUTBOX, VIEW};

@@ -1,4 +1,4 @@
-//! The columns of the map: who and what belongs into which, and what stands over each.
+//! Assigns the map's boxes to columns and chooses the column headings.
 
 use lab::event::Port;
 use lab::fold::{Lane, LaneKind, PROVIDER, Stage};

@@ -1,4 +1,4 @@
-//! What went wrong, on the map.
+//! Draws outages, unsent messages and violations on the map.
 
 use lab::event::Port;
 use lab::fold::{Mark, MarkKind, PROVIDER, Stage};

@@ -1,4 +1,4 @@
-//! Where the boxes of the map lie: columns side by side, or below each other where there is no room for that.
+//! Positions the map's columns side by side, or stacks them on narrow screens.
 
 use lab::fold::{PROVIDER, Stage};
 

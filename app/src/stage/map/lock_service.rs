@@ -1,4 +1,4 @@
-//! The lock service on the map: who has a lease as far as it knows, and which of its nodes are cut off.
+//! Draws the lock service on the map, with the lease holders it knows and the nodes that are cut off.
 
 use lab::event::Port;
 use lab::fold::Stage;

@@ -1,4 +1,4 @@
-//! The map: boxes that do not overlap, in the order of the flow, and the latest step between the right two.
+//! Tests that the map's boxes do not overlap, follow the flow, and are joined by the right arrow.
 
 use lab::event::{Entry, Event, Outcome};
 use lab::fold::Stage;

@@ -1,4 +1,4 @@
-//! The words in a box of the map: whole where they fit, else broken or cut.
+//! Fits text into the map's boxes by wrapping or truncating it.
 
 use super::Frame;
 use crate::stage::picture::{clip, squeeze};

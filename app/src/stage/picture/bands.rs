@@ -1,4 +1,4 @@
-//! Outages: bands behind everything, because everybody is concerned; and a line where a load was set.
+//! Draws outages as background bands and load changes as lines.
 
 use lab::fold::Outage;
 

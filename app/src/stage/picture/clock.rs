@@ -1,4 +1,4 @@
-//! The lines of the clock, behind everything, and their times below it.
+//! Draws the time grid and its labels.
 
 use super::Pen;
 use crate::stage::shape::{Anchor, Ink, Shape};

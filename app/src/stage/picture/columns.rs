@@ -1,7 +1,7 @@
-//! More marks than the eye can tell apart are counted: each actor's lane becomes a histogram.
+//! Draws each actor's lane as a histogram when its marks are too dense to tell apart.
 //!
-//! What got through stands on the lane's line, what was held up or did harm hangs below it, all lanes to one scale. So a crowd shows who starves,
-//! when conflicts come and how much is lost. Hardships and whatever is pointed at keep their marks.
+//! Successful steps extend above the lane's line, and blocked or harmful steps below it. All lanes share one scale, which
+//! shows starvation, conflicts and losses. Faults and highlighted entries keep their marks.
 
 mod key;
 

@@ -1,4 +1,4 @@
-//! What is written and not committed: slanted lines between what others find and what will be there.
+//! Draws uncommitted writes as a hatched area between the committed and the pending amount.
 
 use lab::fold::{Lane, Span, SpanKind};
 

@@ -1,4 +1,4 @@
-//! The words at a mark: which, and on which line, so that none is printed over another one.
+//! Chooses the label of each mark and a line on which it overlaps no other label.
 
 use lab::fold::{LaneKind, Mark, MarkKind, SpanKind};
 use lab::names::{ORDERS, OUTBOX, STANDS_STILL};

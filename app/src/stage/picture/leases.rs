@@ -1,4 +1,4 @@
-//! A lease is a thin bar above its holder's lane: solid as far as it is known to be held.
+//! Draws a lease as a thin bar above its holder's lane, solid while it is known to be held.
 
 use lab::fold::Span;
 

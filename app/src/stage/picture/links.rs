@@ -1,4 +1,4 @@
-//! Marks, the threads from them to the rows, and the arcs between them.
+//! Draws marks, the lines from marks to rows, and the arcs between marks.
 
 use lab::fold::{Arc, LaneKind, Mark, MarkKind};
 

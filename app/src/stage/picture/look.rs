@@ -1,4 +1,4 @@
-//! How the reader looks at a run: all that a picture is drawn from, besides the run.
+//! Defines the view settings from which a run's diagram is drawn.
 
 use super::{Breach, Reach, View};
 use crate::stage::axis::{Axis, Zoom};

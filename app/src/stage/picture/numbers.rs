@@ -1,4 +1,4 @@
-//! The numbers by which the sentence above the picture names entries, at their marks: the eye goes from one to the other.
+//! Draws the entry numbers that the sentence above the diagram cites next to their marks.
 
 use lab::fold::MarkKind;
 

@@ -1,4 +1,4 @@
-//! Words over other words can be read by nobody: those that say less make room.
+//! Removes the less important label where two labels overlap.
 
 use super::{LETTER_PX, Pen};
 use crate::stage::shape::{Anchor, Fill, Ink, Shape};

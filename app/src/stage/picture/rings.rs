@@ -1,4 +1,4 @@
-//! Rings around what was picked and what is lit.
+//! Draws rings around selected and highlighted entries.
 
 use std::f64::consts::TAU;
 

@@ -1,4 +1,4 @@
-//! The amount of each row, as a stepped band.
+//! Draws each row's amount over time as a stepped band.
 
 use lab::fold::{Lane, LaneKind, Level, PROVIDER, Stage};
 use lab::names::{LEDGER, PAYMENTS, STOCK, VIEW};

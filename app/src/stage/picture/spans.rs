@@ -1,4 +1,4 @@
-//! What lasts: operations, transactions, leases, waits, pauses and standstills.
+//! Draws intervals: operations, transactions, leases, waits and pauses.
 
 use lab::fold::{Span, SpanKind};
 

@@ -1,4 +1,4 @@
-//! Where marks and spans land, and what a click hits.
+//! Tests the positions of marks and spans, and what a click selects.
 
 use std::collections::BTreeMap;
 

@@ -1,5 +1,4 @@
-//! What went wrong, in a word or two at the entry that broke an invariant, and what kept it from going wrong: a picture is
-//! looked at before anything around it is read.
+//! Labels the entries that violated an invariant and those at which a protection took effect.
 
 use lab::catalog::Catalog;
 use lab::event::{Entry, Event};

@@ -1,4 +1,4 @@
-//! The sentence for the end of an operation.
+//! Describes the result of an operation.
 
 use lab::event::{Asked, Outcome, Reason};
 

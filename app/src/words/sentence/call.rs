@@ -1,4 +1,4 @@
-//! Sentences about calls, memories and what the broker knows.
+//! Describes entries about calls, remembered state and the broker's state.
 
 use lab::event::{Entry, Event, NoAnswer, Pruned};
 

@@ -1,4 +1,6 @@
-//! What is there when everybody is done. A long final read comes in pages, and only the first one has the counters.
+//! Describes the final contents of the tables.
+//!
+//! A long final read comes in pages, and only the first page has the counters.
 
 use lab::event::{CounterRow, Record, Sale};
 use lab::names::TEST;

@@ -1,4 +1,4 @@
-//! What a row or a message holds, in words.
+//! Describes the fields of a row or a message.
 
 use lab::event::{Fields, Message, Text, Value};
 use lab::names::{SOURCE_VERSION, STAMP};

@@ -1,4 +1,4 @@
-//! The sentences for leases, fences and standstills.
+//! Describes entries about leases, fencing and process pauses.
 
 use lab::event::{Entry, Event, FenceRaised, LeaseReleased};
 

@@ -1,4 +1,4 @@
-//! What is said about outages.
+//! Describes entries about outages.
 
 use lab::event::{Event, Manner, OutageBegan, OutageEnded};
 

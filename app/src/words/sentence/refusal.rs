@@ -1,4 +1,4 @@
-//! Why the engine refused.
+//! Describes why the database refused a statement.
 
 use lab::event::{Entry, Event, Refusal};
 

@@ -1,4 +1,4 @@
-//! The map: its key, and what its boxes say.
+//! Texts for the map's legend and boxes.
 
 use super::lease;
 

@@ -1,4 +1,4 @@
-//! The one clock of runs side by side: where it stands, and how it plays.
+//! Positions and advances the clock that the compared runs share.
 
 use std::time::Duration;
 

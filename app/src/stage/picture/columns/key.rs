@@ -1,4 +1,4 @@
-//! What columns count, and to which scale. It is a part of the picture, because the scale changes with each zoom.
+//! Draws the histogram's legend and scale inside the diagram, because the scale changes with the zoom.
 
 use lab::fold::Stage;
 

@@ -1,4 +1,4 @@
-//! What columns count, and what stays a mark.
+//! Tests which entries the histogram counts and which keep their marks.
 
 use lab::event::{Basis, Event, Refusal};
 
