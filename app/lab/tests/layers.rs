@@ -9,6 +9,25 @@ const MODULES_MAX: usize = 12;
 /// The layers of `lab`, top first.
 const LAB: [&str; 7] = ["teaching", "search", "story", "view", "checks", "journal", "spec"];
 
+/// The layers of `engine`, top first.
+const ENGINE: [&str; 10] = [
+    "search",
+    "system",
+    "script",
+    "runs",
+    "content",
+    "strategies",
+    "bench",
+    "schedule",
+    "backends",
+    "journal",
+];
+
+#[test]
+fn engine_imports_only_lower_layers() {
+    check_crate("server/engine/src", &ENGINE);
+}
+
 #[test]
 fn lab_imports_only_lower_layers() {
     check_crate("app/lab/src", &LAB);
