@@ -10,7 +10,7 @@ use lab::verdict::Ruling;
 use serde_json::{Value, json};
 use sqlx::{AssertSqlSafe, Connection, PgConnection};
 
-use crate::harness::{Folder, open_lab, postgres_url, run, spec, verdict};
+use crate::harness::{Folder, open_lab, postgres_url, run, seeds, spec, verdict};
 
 fn asked(lab: &Lab, workload: Value, choices: Option<Value>) -> Spec {
     let schedule = match choices {
@@ -42,7 +42,7 @@ fn ruling(entries: &[Entry], invariant: &str) -> Ruling {
 }
 
 #[tokio::test]
-async fn the_same_seed_gives_the_same_journal_30_times_from_the_log() {
+async fn the_same_seed_gives_the_same_journal_every_time_from_the_log() {
     let (lab, _folder) = open_lab().await;
     let workload = json!({
         "services": 2, "orders": 2, "changes": 2, "crashes": 8, "outage_ms": 40, "poison": 1, "lost_acks": 10,
@@ -50,7 +50,7 @@ async fn the_same_seed_gives_the_same_journal_30_times_from_the_log() {
     let mut asked = asked(&lab, workload, None);
     asked.seed = 7;
     let first = run(&lab, asked.clone()).await;
-    for time in 1..30 {
+    for time in seeds(3, 30).skip(1) {
         let again = run(&lab, asked.clone()).await;
         if let Some(seq) = canon::first_difference(&first, &again) {
             let place = usize::try_from(seq).expect("small") - 1;

@@ -7,7 +7,7 @@ use lab::explore::{Explored, Order};
 use lab::spec::Spec;
 use serde_json::{Value, json};
 
-use crate::harness::{STORES, open_lab, run, spec, verdict};
+use crate::harness::{STORES, is_full_tier, open_lab, run, sample, spec, verdict};
 
 /// No strategy has more orders with two buyers and one item; SQLite and PostgreSQL differ by who waits where.
 const ORDERS_MAX: usize = 400;
@@ -75,7 +75,12 @@ async fn what_holds_in_the_stock_holds_in_every_order_of_two_buyers() {
     let (lab, _folder) = open_lab().await;
     let stock = lab.catalog().scenario("concurrency", "stock").expect("it is there").clone();
     for store in STORES {
-        for card in lab.catalog().strategies_of("stock").filter(|card| !card.is_missing_on(store)) {
+        let catalog = lab.catalog();
+        let cards = catalog.strategies_of("stock").filter(|card| !card.is_missing_on(store));
+        // Some strategies have hundreds of interleavings, so the fast tier takes two small ones.
+        for card in cards
+            .filter(|card| is_full_tier() || ["atomic-update", "optimistic"].contains(&card.name.as_str()))
+        {
             if let Some(spec) = lab::explore::smallest(&stock, card, store) {
                 check_all_orders(&lab, card, store, &spec).await;
             }
@@ -124,7 +129,7 @@ async fn a_view_goes_back_in_some_orders_of_two_events_and_in_none_where_version
         let workload = json!({ "orders": 1, "steps": 2, "consumers": 2 });
         json!({ "lab": "messages", "scenario": "order-status", "strategy": strategy, "workload": workload })
     };
-    for store in STORES {
+    for store in sample(STORES, 2) {
         let bare = explored(&lab, store, fields("arrival-order")).await;
         let minded = explored(&lab, store, fields("version-ignore-stale")).await;
         let counts = (bare.orders.len(), minded.orders.len());

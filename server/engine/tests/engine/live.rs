@@ -123,5 +123,6 @@ async fn a_relay_that_listens_when_its_database_is_cut_off_connects_again() {
     let (lab, _folder) = open_lab().await;
     let address = "/labs/outbox?strategy=outbox-notify&orders=3&schedule=live&cut-database=warehouse/ship#3&engine.store=postgres";
     let entries = run_at(&lab, address).await;
-    assert!(verdict(&entries).holds(), "{:?}", verdict(&entries));
+    let interrupted = entries.iter().find(|entry| matches!(entry.event, Event::Interrupted { .. }));
+    assert!(verdict(&entries).holds(), "{interrupted:?} {:?}", verdict(&entries));
 }

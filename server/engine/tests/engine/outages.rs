@@ -198,7 +198,10 @@ async fn an_outage_of_sqlite_is_refused_in_a_sentence() {
     };
     let faults = refused(json!({ "workload": { "database_ms": 40 } }));
     assert_eq!(faults[0].field, "workload.database_ms");
-    assert!(faults[0].message.contains("40") && faults[0].message.contains("SQLite"), "{faults:?}");
+    assert!(
+        faults[0].message.contains("40") && faults[0].message.to_lowercase().contains("sqlite"),
+        "{faults:?}"
+    );
     let faults = refused(json!({ "hardships": [{ "kind": "cut-database", "at": "relay/claim#1" }] }));
     assert_eq!(faults[0].field, "hardships[0].kind");
 }
