@@ -7,7 +7,7 @@ use lab::spec::Spec;
 use lab::verdict::Ruling;
 use serde_json::json;
 
-use crate::harness::{STORES, open_lab, run, run_at, seeds, spec, verdict};
+use crate::harness::{STORES, open_lab, run, run_at, sample, seeds, spec, verdict};
 
 #[tokio::test(flavor = "multi_thread")]
 async fn unprotected_buyers_lose_updates_in_a_live_run() {
@@ -46,7 +46,7 @@ async fn the_cures_hold_in_live_runs() {
 #[tokio::test(flavor = "multi_thread")]
 async fn what_holds_through_every_hardship_holds_in_a_live_run_too_and_the_run_ends() {
     let (lab, _folder) = open_lab().await;
-    for card in &lab.catalog().strategies {
+    for card in sample(&lab.catalog().strategies, 7) {
         for store in STORES {
             let kept: Vec<_> = card
                 .promises

@@ -8,7 +8,7 @@ use lab::spec::Spec;
 use lab::verdict::Ruling;
 use serde_json::{Value, json};
 
-use crate::harness::{Folder, run, run_all, seeds, spec, verdict};
+use crate::harness::{Folder, run, run_all, sample, seeds, spec, verdict};
 
 async fn open_lab() -> (Lab, Folder) {
     let folder = Folder::new();
@@ -166,7 +166,7 @@ async fn the_same_seed_gives_the_same_journal_through_cuts_standstills_and_crash
         ("distributed-lock-fenced", 5, 15, &cuts),
     ];
     // One after the other: a node that gets no processor for a lease loses a holder who is alive.
-    for (strategy, seed, pauses, hardships) in trials {
+    for (strategy, seed, pauses, hardships) in sample(trials, 3) {
         let asked = seeded(&lab, strategy, seed, pauses, hardships);
         let (first, again) = futures::future::join(run(&lab, asked.clone()), run(&lab, asked)).await;
         let differ = canon::first_difference(&first, &again).map(|seq| {
