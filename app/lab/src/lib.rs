@@ -21,6 +21,7 @@ pub mod journal;
 pub mod search;
 pub mod spec;
 pub mod story;
+pub mod system;
 pub mod teaching;
 pub mod view;
 

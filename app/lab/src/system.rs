@@ -1,0 +1,19 @@
+//! What the dashboard's standing shop accepts and reports, shared by the server and the browser.
+
+mod action;
+mod report;
+mod settings;
+
+pub use action::{
+    Action, BURST_CLIENTS, BURST_CLIENTS_DEFAULT, COUNTDOWN_S, CUSTOMER_CHARS_MAX, IDEMPOTENCY_KEY_BYTES_MAX,
+    Link, OrderPlaced, OrderRequest, Process, RESTOCK_AMOUNT, SALE_PAYMENT_CHECK_MS_DEFAULT, TICKETS,
+};
+pub use report::{
+    Anomalies, AnomalyKind, Counters, Down, EngineNames, Evidence, Frame, Gauges, Latency, Notice,
+    NoticeKind, Rows, Sale, Sample, State, Status, TABLE_ROWS_MAX, TABLES,
+};
+pub use settings::{
+    Dedup, Engines, ORDERS_PER_S, Ordering, PAYMENT_CHECK_MS, Patch, Protection, Protections,
+    ProtectionsPatch, Publishing, RELAY_LIMIT_PER_S, Requests, Routing, Settings, Stock, Traffic,
+    TrafficPatch,
+};

@@ -1,0 +1,184 @@
+//! What callers do to a standing shop: triggers and orders.
+
+use std::ops::RangeInclusive;
+
+use serde::{Deserialize, Serialize};
+
+use super::settings::named;
+
+/// Concurrent orders in a burst.
+pub const BURST_CLIENTS: RangeInclusive<u64> = 2..=64;
+/// The same when the caller names no number.
+pub const BURST_CLIENTS_DEFAULT: u64 = 16;
+/// Units added by one restock.
+pub const RESTOCK_AMOUNT: RangeInclusive<u64> = 1..=1_000_000;
+/// Tickets in a flash sale.
+pub const TICKETS: RangeInclusive<u64> = 1..=100;
+/// Seconds until a flash sale opens.
+pub const COUNTDOWN_S: RangeInclusive<u64> = 0..=60;
+/// A flash sale's wait between read and write: long enough for human presses to overlap.
+pub const SALE_PAYMENT_CHECK_MS_DEFAULT: u64 = 500;
+/// The longest nickname, in characters.
+pub const CUSTOMER_CHARS_MAX: usize = 24;
+/// The longest idempotency key.
+pub const IDEMPOTENCY_KEY_BYTES_MAX: usize = 255;
+
+named! {
+    /// A process of the shop that can crash.
+    Process as "SystemProcess" {
+        /// The order service, between the commit and the publish of an order's last event.
+        Service = "service",
+        /// The relay, between publishing an event and marking it as sent.
+        Relay = "relay",
+        /// A consumer, between its commit and its acknowledgement.
+        Consumer = "consumer",
+    }
+}
+
+named! {
+    /// A connection that can be cut.
+    Link as "SystemLink" {
+        /// To the broker. The outage is simulated in the network.
+        Broker = "broker",
+        /// To PostgreSQL, whose TCP connections are really closed.
+        Database = "database",
+    }
+}
+
+/// A trigger. Each one places the orders that it needs.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "SystemAction"))]
+#[serde(tag = "kind", rename_all = "kebab-case", deny_unknown_fields)]
+pub enum Action {
+    /// Concurrent orders for one product.
+    Burst {
+        /// How many; 16 if left out.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        #[cfg_attr(feature = "schema", schemars(range(min = 2, max = 64)))]
+        clients: Option<u64>,
+    },
+    /// A response is lost, and the customer retries with the same key.
+    LoseResponse {},
+    /// A process dies at the worst moment and restarts.
+    Crash {
+        /// Which one.
+        target: Process,
+    },
+    /// An outage begins, and lasts until `restore`.
+    Cut {
+        /// Of what.
+        target: Link,
+    },
+    /// An outage ends.
+    Restore {
+        /// Of what.
+        target: Link,
+    },
+    /// The network delivers an order's last event twice.
+    Duplicate {},
+    /// The network lets an order's last event overtake the one before.
+    Reorder {},
+    /// One consumer stalls with an event in hand.
+    SlowConsumer {},
+    /// An order's last event cannot be read and becomes a dead letter.
+    Poison {},
+    /// The dead letters are published again, and can be read now.
+    Redrive {},
+    /// Units are added to the stock.
+    Restock {
+        /// How many for each product; 100 if left out.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        #[cfg_attr(feature = "schema", schemars(range(min = 1, max = 1_000_000)))]
+        amount: Option<u64>,
+        /// Only this product; all but tickets if left out.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        product: Option<String>,
+    },
+    /// A new product with few tickets goes on sale after a countdown.
+    FlashSale {
+        /// How many; 5 if left out.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        #[cfg_attr(feature = "schema", schemars(range(min = 1, max = 100)))]
+        tickets: Option<u64>,
+        /// Seconds until it opens; 3 if left out.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        #[cfg_attr(feature = "schema", schemars(range(max = 60)))]
+        countdown_s: Option<u64>,
+        /// The simulated wait between read and write; 500 if left out.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        #[cfg_attr(feature = "schema", schemars(range(max = 2_000)))]
+        payment_check_ms: Option<u64>,
+    },
+    /// The flash sale ends.
+    EndSale {},
+    /// Tables, counters and anomalies start from nothing. The settings stay.
+    Reset {},
+}
+
+impl Action {
+    /// Every `kind`.
+    pub const KINDS: &[&str] = &[
+        "burst",
+        "lose-response",
+        "crash",
+        "cut",
+        "restore",
+        "duplicate",
+        "reorder",
+        "slow-consumer",
+        "poison",
+        "redrive",
+        "restock",
+        "flash-sale",
+        "end-sale",
+        "reset",
+    ];
+
+    /// Its `kind` in JSON.
+    pub const fn kind(&self) -> &'static str {
+        match self {
+            Self::Burst { .. } => "burst",
+            Self::LoseResponse {} => "lose-response",
+            Self::Crash { .. } => "crash",
+            Self::Cut { .. } => "cut",
+            Self::Restore { .. } => "restore",
+            Self::Duplicate {} => "duplicate",
+            Self::Reorder {} => "reorder",
+            Self::SlowConsumer {} => "slow-consumer",
+            Self::Poison {} => "poison",
+            Self::Redrive {} => "redrive",
+            Self::Restock { .. } => "restock",
+            Self::FlashSale { .. } => "flash-sale",
+            Self::EndSale {} => "end-sale",
+            Self::Reset {} => "reset",
+        }
+    }
+}
+
+/// A request for one unit.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
+#[serde(default, deny_unknown_fields)]
+pub struct OrderRequest {
+    /// A product of the `stock` table. If left out, the shop picks one and keeps it in stock.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub product: Option<String>,
+    /// A nickname.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "schema", schemars(length(max = 24)))]
+    pub customer: Option<String>,
+}
+
+/// The response to an order that was placed.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
+pub struct OrderPlaced {
+    /// The row's `id` in `orders`.
+    pub id: u64,
+    /// The product.
+    pub product: String,
+    /// Whether this is the stored response to an earlier request with the same key. It travels as the header
+    /// `Idempotent-Replayed`, so that the body is the same both times.
+    #[serde(skip)]
+    pub replayed: bool,
+}

@@ -1,0 +1,310 @@
+//! What a standing shop reports: its status, samples, notices, evidence and the frames of its feed.
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+
+use super::settings::{Engines, Protection, Protections, Traffic, named};
+use super::{Link, Process};
+use crate::journal::event::{Entry, Value};
+
+/// The tables that can be read.
+pub const TABLES: &[&str] = &["stock", "orders", "requests", "outbox", "inbox", "order_view", "shipments"];
+/// The most rows in one page of a table.
+pub const TABLE_ROWS_MAX: u64 = 1_000;
+
+named! {
+    /// Where a system stands.
+    State as "SystemState" {
+        /// It runs, and all its engines answer.
+        Running = "running",
+        /// It runs, but an engine is cut off or does not answer.
+        Degraded = "degraded",
+        /// It was stopped, and its tables are gone.
+        Stopped = "stopped",
+    }
+}
+
+named! {
+    /// What the audit of the tables can find.
+    AnomalyKind as "SystemAnomalyKind" {
+        /// More orders than units taken from the stock.
+        LostUpdates = "lost_updates",
+        /// More orders than units ever supplied.
+        Oversold = "oversold",
+        /// Several orders with one request key.
+        DuplicateOrders = "duplicate_orders",
+        /// A committed event that never reached the broker.
+        LostEvents = "lost_events",
+        /// Several shipments for one order.
+        DoubleShipments = "double_shipments",
+        /// A view that is behind an event that was handled.
+        StaleViews = "stale_views",
+    }
+}
+
+named! {
+    /// What a notice is about.
+    NoticeKind as "SystemNoticeKind" {
+        /// A trigger was accepted; `name` is its kind.
+        Trigger = "trigger",
+        /// A protection was switched; `name` is its key.
+        Switch = "switch",
+        /// The audit found a problem; `name` is the anomaly's kind.
+        Anomaly = "anomaly",
+        /// A protection did its job; `name` is the counter that rose. At high rates these are a sample.
+        Prevented = "prevented",
+        /// A fault struck, or an engine went down or came back.
+        Fault = "fault",
+    }
+}
+
+/// Totals since the start or the last reset. `orders` is counted in the table, the others in the journal.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "SystemCounters"))]
+pub struct Counters {
+    /// Orders committed.
+    pub orders: u64,
+    /// Events that the broker accepted.
+    pub published: u64,
+    /// Writes refused by a version, a fence or the database.
+    pub conflicts: u64,
+    /// Attempts after the first.
+    pub retries: u64,
+    /// Waits for a lease, and waits for a database lock that lasted at least 25 ms.
+    pub lock_waits: u64,
+    /// Repeated requests that got the stored response.
+    pub requests_replayed: u64,
+    /// Deliveries that the inbox dropped.
+    pub duplicates_dropped: u64,
+    /// Events that the version check kept out of the view.
+    pub stale_events_ignored: u64,
+    /// Deliveries that consumers acknowledged.
+    pub handled: u64,
+    /// Orders refused: sold out, or out of retries.
+    pub refused: u64,
+}
+
+/// Levels at one moment.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "SystemGauges"))]
+pub struct Gauges {
+    /// Unsent rows in the outbox.
+    pub outbox_depth: u64,
+    /// The age of the oldest unsent row.
+    pub outbox_oldest_ms: u64,
+    /// Messages in the broker that are not acknowledged.
+    pub consumer_lag: u64,
+    /// Messages that wait for a redrive.
+    pub dead_letters: u64,
+    /// The lag of each partition.
+    pub partition_lag: Vec<u64>,
+    /// The relay's speed limit in force, in events a second; 0 for none.
+    pub relay_limit_per_s: u64,
+}
+
+/// What the audit of the tables has found.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "SystemAnomalies"))]
+pub struct Anomalies {
+    /// Over all products: orders - (supplied - amount).
+    pub lost_updates: u64,
+    /// Over all products: orders beyond the units supplied.
+    pub oversold: u64,
+    /// Surplus orders per request key.
+    pub duplicate_orders: u64,
+    /// Committed events that never reached the broker.
+    pub lost_events: u64,
+    /// Surplus shipments per order.
+    pub double_shipments: u64,
+    /// Views behind an event that was handled.
+    pub stale_views: u64,
+}
+
+impl Anomalies {
+    /// The total of one kind.
+    pub const fn of(&self, kind: AnomalyKind) -> u64 {
+        match kind {
+            AnomalyKind::LostUpdates => self.lost_updates,
+            AnomalyKind::Oversold => self.oversold,
+            AnomalyKind::DuplicateOrders => self.duplicate_orders,
+            AnomalyKind::LostEvents => self.lost_events,
+            AnomalyKind::DoubleShipments => self.double_shipments,
+            AnomalyKind::StaleViews => self.stale_views,
+        }
+    }
+
+    /// The total of all kinds.
+    pub fn total(&self) -> u64 {
+        AnomalyKind::ALL.iter().map(|kind| self.of(*kind)).sum()
+    }
+}
+
+/// How long recent orders took from request to response; 0 without any.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "SystemLatency"))]
+pub struct Latency {
+    /// The median, in microseconds.
+    pub p50_us: u64,
+    /// The 95th percentile, in microseconds.
+    pub p95_us: u64,
+}
+
+/// The numbers at one moment. A rate is the difference of two samples' counters over their times.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "SystemSample"))]
+pub struct Sample {
+    /// Milliseconds since the system was created.
+    pub at_ms: u64,
+    /// Totals.
+    pub counters: Counters,
+    /// Levels.
+    pub gauges: Gauges,
+    /// The audit's totals.
+    pub anomalies: Anomalies,
+    /// Order latency over the last five seconds.
+    pub latency: Latency,
+}
+
+/// What does not work at the moment.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "SystemDown"))]
+pub struct Down {
+    /// Links that a trigger has cut.
+    pub cut: Vec<Link>,
+    /// Engines that do not answer although no trigger cut them: `database`, `broker` or `locks`, with the error.
+    pub unreachable: BTreeMap<String, String>,
+    /// Processes that have crashed and not yet restarted.
+    pub crashed: Vec<Process>,
+    /// Consumers that stall, from 0. Consumer N owns partition N.
+    pub stalled: Vec<u64>,
+}
+
+/// A flash sale.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "SystemSale"))]
+pub struct Sale {
+    /// The product to order.
+    pub product: String,
+    /// Tickets on sale.
+    pub tickets: u64,
+    /// When it opens, on the clock of `at_ms`.
+    pub opens_at_ms: u64,
+    /// The simulated wait between read and write.
+    pub payment_check_ms: u64,
+    /// Orders for it in the table.
+    pub sold: u64,
+    /// The nicknames on the first 200 of those orders, oldest first; empty where none was given.
+    pub holders: Vec<String>,
+}
+
+/// The engines' own names and versions.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "SystemEngineNames"))]
+pub struct EngineNames {
+    /// For instance `SQLite 3.51.3`.
+    pub store: String,
+    /// For instance `NATS 2.9.10`.
+    pub broker: String,
+    /// For instance `lease table`.
+    pub locks: String,
+}
+
+/// Everything about a system at one moment.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "SystemStatus"))]
+pub struct Status {
+    /// Its id.
+    pub id: String,
+    /// Where it stands.
+    pub state: State,
+    /// True when nothing is in flight, queued or unaudited.
+    pub idle: bool,
+    /// The switches.
+    pub protections: Protections,
+    /// The load.
+    pub traffic: Traffic,
+    /// The engines that were asked for.
+    pub engine: Engines,
+    /// Their names and versions.
+    pub versions: EngineNames,
+    /// What does not work at the moment.
+    pub down: Down,
+    /// The flash sale, if one is on.
+    pub sale: Option<Sale>,
+    /// The numbers.
+    #[serde(flatten)]
+    pub sample: Sample,
+}
+
+/// One line of the integrity feed, or a marker on the chart.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "SystemNotice"))]
+pub struct Notice {
+    /// Its number, from 1. An anomaly's evidence has the same.
+    pub id: u64,
+    /// Milliseconds since the system was created.
+    pub at_ms: u64,
+    /// What it is about.
+    pub kind: NoticeKind,
+    /// Which trigger, protection, anomaly or counter.
+    pub name: String,
+    /// One sentence.
+    pub text: String,
+}
+
+/// Why an anomaly happened. The newest 100 are kept.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "SystemEvidence"))]
+pub struct Evidence {
+    /// The id of its notice.
+    pub id: u64,
+    /// What was found.
+    pub kind: AnomalyKind,
+    /// The same in a sentence, with the numbers from the tables.
+    pub text: String,
+    /// The protections that were off, each of which would have prevented it.
+    pub protections: Vec<Protection>,
+    /// The orders involved.
+    pub orders: Vec<u64>,
+    /// Their journal entries that bear on it, with the SQL that ran, numbered from 1 and timed from 0. Empty if a
+    /// long backlog has pushed them out of memory.
+    pub entries: Vec<Entry>,
+}
+
+/// One page of a table, newest first.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "SystemRows"))]
+pub struct Rows {
+    /// The columns in the table's order.
+    pub columns: Vec<String>,
+    /// The rows.
+    pub rows: Vec<BTreeMap<String, Value>>,
+    /// What to pass as `before` for the next page; null on the last one.
+    pub next: Option<u64>,
+}
+
+/// One message of a system's websocket feed.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "SystemFrame"))]
+#[serde(tag = "type", rename_all = "kebab-case")]
+pub enum Frame {
+    /// Replaces all that the client knows. It comes first, after a reset, and when the client has fallen behind.
+    Snapshot {
+        /// The present.
+        status: Box<Status>,
+        /// The last five minutes, oldest first; beyond the last minute, one a second.
+        samples: Vec<Sample>,
+        /// Recent notices, oldest first.
+        events: Vec<Notice>,
+    },
+    /// The present: five times a second, and at once after a trigger or a switch.
+    Sample(Box<Status>),
+    /// A notice.
+    Event(Notice),
+    /// The system has stopped; nothing follows.
+    Stopped {
+        /// Why.
+        reason: String,
+    },
+}
