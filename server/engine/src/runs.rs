@@ -9,6 +9,7 @@ mod persistence;
 mod provisioning;
 pub(crate) mod runner;
 mod slots;
+mod standing;
 mod validation;
 
 use std::collections::HashMap;
@@ -36,6 +37,7 @@ use admission::{Admitted, Open};
 pub use provisioning::LOCK_FILE;
 use provisioning::{ByHand, Provisioner, Reserved};
 use slots::{Turn, Turns};
+pub(crate) use standing::StandingEngines;
 
 /// Why a run ended that somebody cancelled.
 const CANCELLED: &str = "cancelled";

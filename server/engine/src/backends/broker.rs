@@ -13,6 +13,7 @@ pub mod ledger;
 pub mod named;
 pub mod nats;
 pub mod network;
+pub mod standing;
 mod topology;
 pub mod tray;
 

@@ -157,6 +157,30 @@ pub enum Statement {
     Mark(Mark),
     /// Ask something of the run's replication slot.
     Slot(OfSlot),
+    /// Run SQL that the caller wrote for every database.
+    Custom(Custom),
+}
+
+/// A statement in SQL. Its answer has the returned rows as records, with all their columns and without a key.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Custom {
+    /// The statement.
+    pub sql: Sql,
+    /// The row that it writes or locks, if any.
+    pub locks: Option<RowRef>,
+    /// A read whose rows are returned if the statement returns none. The effect is then `Unchanged`.
+    pub otherwise: Option<Sql>,
+}
+
+impl Custom {
+    /// The answer, from what ran and the last statement's rows.
+    fn answer(sql: Vec<Sql>, rows: Vec<lab::event::Fields>) -> Answer {
+        let effect = if sql.len() > 1 || rows.is_empty() { Effect::Unchanged } else { Effect::Updated };
+        let records = rows
+            .into_iter()
+            .map(|fields| Record { row: RowRef { table: Text::default(), key: Text::default() }, fields });
+        Answer { sql, effect: Some(effect), records: records.collect(), ..Answer::default() }
+    }
 }
 
 impl Statement {
@@ -351,6 +375,10 @@ pub trait Ground: Send + Sync {
     /// more, and keeps the client's locks until it gives up.
     fn notices_deaths(&self) -> bool {
         true
+    }
+    /// Replaces its own connection if the database was restarted.
+    fn revive(&self) -> BoxFuture<'_, Result<(), PortError>> {
+        Box::pin(async { Ok(()) })
     }
     /// Drops everything that belongs to the run.
     fn tear_down(&self) -> BoxFuture<'_, Result<(), PortError>>;

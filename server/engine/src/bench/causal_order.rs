@@ -256,7 +256,7 @@ fn is_taken(lock: &Lock, statement: &Statement, answer: &Answer) -> bool {
         || match statement {
             Statement::Read { .. } | Statement::RaiseFence { .. } => answer.row.is_some(),
             Statement::Write { .. } | Statement::Take { .. } => answer.overwrote.is_some(),
-            Statement::Put(_) => answer.effect != Some(Effect::Unchanged),
+            Statement::Put(_) | Statement::Custom(_) => answer.effect != Some(Effect::Unchanged),
             _ => true,
         }
 }

@@ -44,6 +44,13 @@ pub struct Lease {
     token: i64,
 }
 
+impl Lease {
+    /// Its fencing token.
+    pub fn token(&self) -> i64 {
+        self.token
+    }
+}
+
 /// An actor's access to the run's lock service.
 pub(super) struct Leases {
     /// `None` where leases are rows of the run's database.

@@ -199,7 +199,8 @@ impl Tools {
         }
     }
 
-    async fn take_message(&mut self, consumer: u64) -> Result<Option<Delivery>, Halt> {
+    /// Asks the broker once for this consumer's next message.
+    pub(crate) async fn take_message(&mut self, consumer: u64) -> Result<Option<Delivery>, Halt> {
         let mut draft = self.come_to("receive", None).await?;
         let Arrived { taken, mishap } =
             self.messages.network.take(consumer, self.now_us).await.map_err(Halt::silent)?;

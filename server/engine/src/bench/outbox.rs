@@ -33,7 +33,7 @@ const PARK_ROW_ONLY_KNOB: &str = "park_row_only";
 /// The knob for how many rows a relay takes at once.
 const RELAY_BATCH_KNOB: &str = "relay_batch";
 /// The knob for rows that are marked together.
-const MARK_TOGETHER_KNOB: &str = "mark_together";
+pub(crate) const MARK_TOGETHER_KNOB: &str = "mark_together";
 /// The knob for a relay that removes what it sent.
 pub(crate) const REMOVES_SENT_KNOB: &str = "removes_sent";
 /// The knob for an order's row that is written after its message.

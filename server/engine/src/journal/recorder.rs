@@ -95,6 +95,7 @@ pub struct Recorder {
     state: Arc<Mutex<State>>,
     clock: Clock,
     live: bool,
+    entries_max: u64,
 }
 
 #[derive(Debug, Default)]
@@ -109,7 +110,12 @@ struct State {
 impl Recorder {
     /// A recorder that sends into a [`queue`]. In a live run, run time is elapsed time.
     pub fn new(entries: mpsc::Sender<Entry>, live: bool) -> Self {
-        Self { entries, state: Arc::default(), clock: Clock::default(), live }
+        Self { entries, state: Arc::default(), clock: Clock::default(), live, entries_max: ENTRIES_MAX }
+    }
+
+    /// A live recorder for a system that runs without end. Its reader must drop old entries.
+    pub(crate) fn open_ended(entries: mpsc::Sender<Entry>) -> Self {
+        Self { entries_max: u64::MAX, ..Self::new(entries, true) }
     }
 
     /// The clock that a live run's entries are told by.
@@ -146,7 +152,7 @@ impl Recorder {
             return Err(Error::new("the run was cut off"));
         }
         state.is_cut_off |= matches!(draft.event, Event::Interrupted { .. });
-        if state.seq >= ENTRIES_MAX && !last_words {
+        if state.seq >= self.entries_max && !last_words {
             return Err(Error::new(format!(
                 "the run wrote {ENTRIES_MAX} entries, the most that one run may write"
             )));

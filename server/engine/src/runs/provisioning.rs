@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
-use lab::spec::{RAFT, Spec, ZOOKEEPER};
+use lab::spec::{Pace, RAFT, Spec, ZOOKEEPER};
 use provider::Provider;
 use tokio::sync::OnceCell;
 
@@ -31,6 +31,8 @@ const NATS_MISSING: &str = "NATS is not here: start the program with --engine na
 /// How long NATS waits for an acknowledgement in a scheduled run. Its clock goes on while the run's stands still, so
 /// this decides nothing but how long it takes until a message comes again.
 const ACK_WAIT: Duration = Duration::from_millis(250);
+/// How long a new system waits for connections that runs are using.
+const CONNECTIONS_WAIT_MAX: Duration = Duration::from_secs(2);
 /// What to do about a ZooKeeper that was not named.
 const ZOOKEEPER_MISSING: &str = "ZooKeeper is not here: start the program with --engine zookeeper=HOST:PORT.";
 /// The field of a spec that names the database.
@@ -194,12 +196,25 @@ impl Provisioner {
     /// A lock service for this run alone, or its own place in one; nothing where the leases are a table of its database.
     pub async fn locks(&self, id: &str, spec: &Spec) -> Result<Option<Arc<dyn LockService>>, StartError> {
         let lease = Duration::from_millis(spec.knob(LEASE_KNOB) * spec.stretch());
-        if leases_from(spec, RAFT) {
+        if !leases_from(spec, &spec.engine.locks) {
+            return Ok(None);
+        }
+        self.lock_service(id, &spec.engine.locks, lease).await
+    }
+
+    /// The lock service of this name; `None` for the lease table.
+    pub async fn lock_service(
+        &self,
+        id: &str,
+        name: &str,
+        lease: Duration,
+    ) -> Result<Option<Arc<dyn LockService>>, StartError> {
+        if name == RAFT {
             let run =
                 RaftRun::open(lease).await.map_err(|error| StartError::Broken(error.into_sentence()))?;
             return Ok(Some(Arc::new(run)));
         }
-        if !leases_from(spec, ZOOKEEPER) {
+        if name != ZOOKEEPER {
             return Ok(None);
         }
         let opened = self.zookeeper()?.open(id, lease).await;
@@ -220,7 +235,39 @@ impl Provisioner {
         Ok(Arc::new(opened.map_err(|error| StartError::unreachable(error.into_sentence()))?))
     }
 
-    fn nats(&self) -> Result<&Nats, StartError> {
+    /// A database for a standing system, which never waits long for connections.
+    pub async fn standing_ground(
+        &self,
+        id: &str,
+        store: &str,
+        connections: u64,
+    ) -> Result<Arc<dyn Ground>, StartError> {
+        let broken =
+            |error: crate::backends::store::PortError| StartError::unreachable(error.into_sentence());
+        if store != "postgres" {
+            let opened = SqliteGround::open(self.folder.join(format!("{id}.db")), false, Pace::Instant).await;
+            return Ok(Arc::new(opened.map_err(broken)?));
+        }
+        let database = self.database()?;
+        database.answers().await.map_err(|error| StartError::unreachable(error.to_string()))?;
+        // Systems share the budget of manual runs: both keep their connections for as long as people take.
+        let reserved =
+            async { database.reserve_by_hand(connections).await.zip(database.reserve(connections).await) };
+        let reserved = tokio::time::timeout(CONNECTIONS_WAIT_MAX, reserved).await.ok().flatten();
+        let (share, reserved) = reserved.ok_or_else(|| {
+            StartError::Full(format!(
+                "A system needs {connections} of PostgreSQL's connections, and too few are free. Delete another \
+                 system, use SQLite, or raise max_connections."
+            ))
+        })?;
+        let mut ground = PostgresGround::open(database, id, reserved, false).await.map_err(broken)?;
+        ground.hold(share);
+        ground.lay_cable().await.map_err(broken)?;
+        Ok(Arc::new(ground))
+    }
+
+    /// The NATS server, if one was named.
+    pub fn nats(&self) -> Result<&Nats, StartError> {
         self.nats.as_ref().ok_or_else(|| StartError::missing("engine.broker", NATS_MISSING))
     }
 

@@ -12,6 +12,7 @@ mod in_flight;
 mod partition;
 mod port;
 mod run;
+mod standing;
 mod tracking;
 
 use std::collections::BTreeSet;
@@ -30,6 +31,7 @@ use uuid::Uuid;
 use super::Terms;
 use crate::backends::store::PortError;
 pub use run::NatsRun;
+pub use standing::NatsTopic;
 
 /// What our streams' names begin with.
 const PREFIX: &str = "INTERLEAVE-";

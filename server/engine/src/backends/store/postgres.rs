@@ -60,6 +60,8 @@ pub struct PostgresGround {
     /// Where the actors' connections can be cut.
     cable: Option<Arc<cable::PostgresCable>>,
     _reserved: Reserved,
+    /// A further budget that it counts against.
+    held: Option<OwnedSemaphorePermit>,
 }
 
 /// What a run has of the server for as long as it lives.
@@ -113,6 +115,7 @@ impl PostgresGround {
             left: Arc::new(database.nothing_idle()),
             cable: None,
             _reserved: reserved,
+            held: None,
         };
         if scheduled {
             ground.learn_deadlock_timeout().await?;
@@ -149,6 +152,11 @@ impl PostgresGround {
         let (pids, owner) = (self.pids.clone(), self.owner.clone());
         self.cable = Some(Arc::new(cable::PostgresCable { proxy, pids, owner }));
         Ok(())
+    }
+
+    /// Keeps a permit for as long as the schema lives.
+    pub(crate) fn hold(&mut self, permit: OwnedSemaphorePermit) {
+        self.held = Some(permit);
     }
 
     /// The options of an actor's connection.
@@ -278,6 +286,18 @@ impl Ground for PostgresGround {
 
     fn cable(&self) -> Option<Arc<dyn Cable>> {
         self.cable.clone().map(|cable| cable as Arc<dyn Cable>)
+    }
+
+    fn revive(&self) -> BoxFuture<'_, Result<(), PortError>> {
+        Box::pin(async move {
+            let mut owner = self.owner.lock().await;
+            if owner.ping().await.is_err() {
+                let mut new = self.database.lend().await.map_err(errors::lost)?;
+                database::lock_name(&mut new, &self.schema, false).await.map_err(errors::lost)?;
+                *owner = new;
+            }
+            Ok(())
+        })
     }
 
     fn notices_deaths(&self) -> bool {

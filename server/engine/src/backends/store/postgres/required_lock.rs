@@ -24,6 +24,7 @@ pub(super) fn of(statement: &Statement) -> Option<Need> {
         }
         Statement::Slot(OfSlot::Make) => Some(Need::awaited(Lock::OpenTransactions)),
         Statement::TakeLock { name } => Some(Need::awaited(Lock::Advisory { name: name.clone() })),
+        Statement::Custom(custom) => custom.locks.as_ref().map(of_row),
         _ => None,
     }
 }

@@ -16,8 +16,8 @@ use crate::backends::store::counters::STOCK;
 use crate::backends::store::record_writes::RecordWrites;
 use crate::backends::store::table::{KEY, Put, Table};
 use crate::backends::store::{
-    Answer, Contents, Counters, Isolation, Layout, Locking, Need, OfSlot, PortError, Session, Statement,
-    counter_sql, record_sql,
+    Answer, Contents, Counters, Custom, Isolation, Layout, Locking, Need, OfSlot, PortError, Session,
+    Statement, counter_sql, record_sql,
 };
 
 /// What most values take at most on their way, in bytes.
@@ -84,6 +84,7 @@ impl PostgresSession {
                 self.insert(counter_sql::insert(row, *amount, operation)).await
             }
             Statement::Put(put) => self.put(put).await,
+            Statement::Custom(custom) => self.custom(custom).await,
             Statement::Prune { table, column, before } => {
                 let sql = vec![record_sql::prune(table, column, *before)];
                 let rows = self.fetch(&sql).await?;
@@ -194,6 +195,18 @@ impl PostgresSession {
         let sql = vec![sql];
         self.fetch(&sql).await?;
         Ok(Answer { sql, ..Answer::default() })
+    }
+
+    async fn custom(&mut self, custom: &Custom) -> Result<Answer, PortError> {
+        let mut ran = vec![custom.sql.clone()];
+        let mut rows = self.fetch(&ran).await?;
+        if let Some(otherwise) = custom.otherwise.as_ref().filter(|_| rows.is_empty()) {
+            ran.push(otherwise.clone());
+            rows = self.fetch(&ran).await?;
+        }
+        let fields =
+            |row: &PgRow| row.columns().iter().map(|it| Ok((it.name().into(), value(row, it)?))).collect();
+        Ok(Custom::answer(ran, rows.iter().map(fields).collect::<Result<_, PortError>>()?))
     }
 
     async fn put(&mut self, put: &Put) -> Result<Answer, PortError> {

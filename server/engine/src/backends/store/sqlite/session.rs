@@ -10,7 +10,8 @@ use crate::backends::store::counters::STOCK;
 use crate::backends::store::record_writes::RecordWrites;
 use crate::backends::store::table::{KEY, Put, Table};
 use crate::backends::store::{
-    Answer, Counters, Isolation, Locking, Need, PortError, Session, Statement, counter_sql, record_sql,
+    Answer, Counters, Custom, Isolation, Locking, Need, PortError, Session, Statement, counter_sql,
+    record_sql,
 };
 
 /// Two rows would have the same key.
@@ -62,6 +63,7 @@ impl SqliteSession {
                 self.insert(counter_sql::insert(row, *amount, operation)).await
             }
             Statement::Put(put) => self.put(put).await,
+            Statement::Custom(custom) => self.custom(custom).await,
             Statement::Prune { table, column, before } => {
                 let sql = vec![record_sql::prune(table, column, *before)];
                 let rows = self.fetch(&sql).await?;
@@ -218,6 +220,18 @@ impl SqliteSession {
         Ok(Answer { sql, records: record_sql::in_order(records), ..Answer::default() })
     }
 
+    async fn custom(&mut self, custom: &Custom) -> Result<Answer, PortError> {
+        let mut ran = vec![custom.sql.clone()];
+        let mut rows = self.fetch(&ran).await?;
+        if let Some(otherwise) = custom.otherwise.as_ref().filter(|_| rows.is_empty()) {
+            ran.push(otherwise.clone());
+            rows = self.fetch(&ran).await?;
+        }
+        self.has_read = true;
+        let rows = rows.into_iter().map(|row| row.columns.iter().cloned().zip(row.values).collect());
+        Ok(Custom::answer(ran, rows.collect()))
+    }
+
     async fn put(&mut self, put: &Put) -> Result<Answer, PortError> {
         let sql = vec![self.phrases.put(put)];
         let rows = self.fetch(&sql).await?;
@@ -269,6 +283,7 @@ impl Session for SqliteSession {
             | Statement::Put(_)
             | Statement::Mark(_)
             | Statement::Remove { .. } => true,
+            Statement::Custom(custom) => custom.locks.is_some(),
             _ => false,
         };
         writes.then_some(Need { waits: self.may_wait(), ..Need::awaited(Lock::Database) })

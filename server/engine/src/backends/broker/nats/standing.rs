@@ -1,0 +1,247 @@
+//! Keeps a standing topic in NATS JetStream, which decides every redelivery and reports the lag.
+//!
+//! The topic is a work-queue stream with one durable pull consumer for each partition. Each partition is pulled one
+//! message ahead, and every message that this process holds is kept by in-progress acknowledgements.
+
+use std::collections::HashMap;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use async_nats::Subject;
+use async_nats::connection::State;
+use async_nats::jetstream::AckKind;
+use async_nats::jetstream::consumer::{AckPolicy, Consumer, pull};
+use async_nats::jetstream::stream::{Config, DiscardPolicy, RetentionPolicy, Stream};
+use futures::StreamExt;
+use futures::future::{BoxFuture, join, join_all};
+use lab::event::Message;
+use tokio::sync::Notify;
+use tokio::time::{sleep, timeout};
+
+use super::{MARK, Nats, PREFIX};
+use crate::backends::broker::standing::{Topic, delivery};
+use crate::backends::broker::{Delivery, MESSAGES_MAX, Place};
+use crate::backends::store::PortError;
+
+/// NATS redelivers a message that it has heard nothing about for this long.
+const ACK_WAIT: Duration = Duration::from_secs(2);
+/// How often NATS is told that the messages in hand are still being worked on.
+const HEARTBEAT: Duration = Duration::from_millis(300);
+/// How long one pull request waits at the server.
+const PULL_MAX: Duration = Duration::from_secs(1);
+/// The wait after a pull that failed.
+const PULL_AGAIN: Duration = Duration::from_millis(200);
+/// Unacknowledged deliveries of one partition while consumers compete.
+const SHARED_IN_FLIGHT_MAX: i64 = 64;
+
+/// One system's stream.
+pub struct NatsTopic {
+    nats: Nats,
+    stream: Stream,
+    subject: String,
+    partitions: Vec<Partition>,
+    is_shared: AtomicBool,
+    /// Where to acknowledge each message that was pulled and is neither acknowledged nor given up.
+    in_hand: Mutex<HashMap<Place, Subject>>,
+    arrivals: Arc<Notify>,
+}
+
+struct Partition {
+    consumer: Consumer<pull::Config>,
+    /// Pulled, and not yet taken by a consumer.
+    next: Mutex<Option<Delivery>>,
+    taken: Notify,
+}
+
+impl Nats {
+    /// Creates a standing topic, which wakes the waiters of `arrivals` when a message is ready.
+    ///
+    /// # Errors
+    /// When the server does not answer or refuses.
+    pub async fn open_topic(
+        &self,
+        id: &str,
+        partitions: u64,
+        arrivals: Arc<Notify>,
+    ) -> Result<NatsTopic, PortError> {
+        let (subject, name) = (format!("interleave.run.{id}"), format!("{PREFIX}{id}"));
+        let config = Config {
+            name: name.clone(),
+            subjects: vec![format!("{subject}.>")],
+            description: Some(format!("{MARK}{}", self.maker)),
+            retention: RetentionPolicy::WorkQueue,
+            discard: DiscardPolicy::New,
+            max_messages: i64::try_from(MESSAGES_MAX).unwrap_or(i64::MAX),
+            ..Config::default()
+        };
+        let stream = self.create(config).await?;
+        let mut opened = Vec::new();
+        for number in 0..partitions {
+            match stream.create_consumer(consumer_config(&subject, number, false)).await {
+                Ok(consumer) => opened.push(Partition { consumer, next: Mutex::default(), taken: Notify::new() }),
+                Err(error) => {
+                    // The first failure says more than one of the clean-up would.
+                    let _ = self.remove(&name).await;
+                    return Err(self.refuses(error));
+                }
+            }
+        }
+        let (is_shared, in_hand) = (AtomicBool::new(false), Mutex::default());
+        Ok(NatsTopic { nats: self.clone(), stream, subject, partitions: opened, is_shared, in_hand, arrivals })
+    }
+}
+
+fn consumer_config(subject: &str, partition: u64, is_shared: bool) -> pull::Config {
+    pull::Config {
+        durable_name: Some(format!("partition-{partition}")),
+        filter_subject: format!("{subject}.partition.{partition}"),
+        ack_policy: AckPolicy::Explicit,
+        ack_wait: ACK_WAIT,
+        max_ack_pending: if is_shared { SHARED_IN_FLIGHT_MAX } else { 1 },
+        ..pull::Config::default()
+    }
+}
+
+fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+impl NatsTopic {
+    /// Fails at once while the client is reconnecting; it would buffer the request instead.
+    fn check_connected(&self) -> Result<(), PortError> {
+        match self.nats.client().connection_state() {
+            State::Connected => Ok(()),
+            _ => Err(self.nats.lost("the connection is down")),
+        }
+    }
+
+    /// The partition that holds the consumer's next message.
+    fn next_for(&self, consumer: u64) -> Option<&Partition> {
+        let is_shared = self.is_shared.load(Ordering::Relaxed);
+        let mine = self.partitions.iter().zip(0..).filter(|(_, number)| is_shared || *number == consumer);
+        let waiting = mine.filter_map(|(it, _)| Some((locked(&it.next).as_ref()?.place.offset, it)));
+        waiting.min_by_key(|(offset, _)| *offset).map(|(_, partition)| partition)
+    }
+
+    async fn keep_pulling(&self, partition: &Partition, number: u64) {
+        loop {
+            match timeout(2 * PULL_MAX, self.pull(partition, number)).await {
+                Ok(Ok(Some(pulled))) => {
+                    *locked(&partition.next) = Some(pulled);
+                    self.arrivals.notify_waiters();
+                    partition.taken.notified().await;
+                }
+                Ok(Ok(None)) | Err(_) => {}
+                Ok(Err(error)) => {
+                    tracing::debug!(%error, "a pull from NATS failed");
+                    sleep(PULL_AGAIN).await;
+                }
+            }
+        }
+    }
+
+    async fn pull(&self, partition: &Partition, number: u64) -> Result<Option<Delivery>, async_nats::Error> {
+        self.check_connected()?;
+        let mut batch = partition.consumer.batch().max_messages(1).expires(PULL_MAX).messages().await?;
+        let Some(pulled) = batch.next().await.transpose()? else { return Ok(None) };
+        let info = pulled.info()?;
+        let (place, times) = (Place { partition: number, offset: info.stream_sequence }, info.delivered);
+        let message: Message = serde_json::from_slice(&pulled.payload)?;
+        locked(&self.in_hand).insert(place, pulled.reply.clone().ok_or("NATS named no reply subject")?);
+        Ok(Some(delivery(message, place, times.unsigned_abs())))
+    }
+
+    async fn keep_beating(&self) {
+        loop {
+            sleep(HEARTBEAT).await;
+            let replies: Vec<Subject> = locked(&self.in_hand).values().cloned().collect();
+            for reply in replies.into_iter().filter(|_| self.check_connected().is_ok()) {
+                // A lost heartbeat leads to a redelivery at worst.
+                let _ = self.nats.client().publish(reply, AckKind::Progress.into()).await;
+            }
+        }
+    }
+
+    async fn answer(&self, place: Place, kind: AckKind) -> Result<(), PortError> {
+        self.check_connected()?;
+        // Out of the map first: the redelivery that follows a nack is stored under the same place.
+        let Some(reply) = locked(&self.in_hand).remove(&place) else { return Ok(()) };
+        let answered = self.nats.client().request(reply.clone(), kind.into()).await;
+        answered.map(drop).map_err(|error| {
+            locked(&self.in_hand).entry(place).or_insert(reply);
+            self.nats.lost(error)
+        })
+    }
+}
+
+impl Topic for NatsTopic {
+    fn version(&self) -> String {
+        self.nats.version.clone()
+    }
+
+    fn append<'a>(&'a self, message: &'a Message, partition: u64) -> BoxFuture<'a, Result<Place, PortError>> {
+        Box::pin(async move {
+            self.check_connected()?;
+            let payload = serde_json::to_vec(message).map_err(|error| PortError::Broken(error.to_string()))?;
+            let subject = format!("{}.partition.{partition}", self.subject);
+            let stored = async { self.nats.context.publish(subject, payload.into()).await?.await }.await;
+            Ok(Place { partition, offset: stored.map_err(|error| self.nats.lost(error))?.sequence })
+        })
+    }
+
+    fn is_ready(&self, consumer: u64) -> bool {
+        self.next_for(consumer).is_some()
+    }
+
+    fn take(&self, consumer: u64) -> Option<Delivery> {
+        let partition = self.next_for(consumer)?;
+        let taken = locked(&partition.next).take()?;
+        partition.taken.notify_one();
+        Some(taken)
+    }
+
+    fn ack(&self, place: Place) -> BoxFuture<'_, Result<(), PortError>> {
+        Box::pin(self.answer(place, AckKind::Ack))
+    }
+
+    fn nack(&self, place: Place, delay: Duration) -> BoxFuture<'_, Result<(), PortError>> {
+        Box::pin(self.answer(place, AckKind::Nak(Some(delay))))
+    }
+
+    fn abandon(&self, place: Place) {
+        locked(&self.in_hand).remove(&place);
+    }
+
+    fn share(&self, is_shared: bool) -> BoxFuture<'_, Result<(), PortError>> {
+        Box::pin(async move {
+            self.check_connected()?;
+            for number in 0..self.partitions.len() as u64 {
+                let updated = self.stream.create_consumer(consumer_config(&self.subject, number, is_shared));
+                updated.await.map_err(|error| self.nats.lost(error))?;
+            }
+            self.is_shared.store(is_shared, Ordering::Relaxed);
+            self.arrivals.notify_waiters();
+            Ok(())
+        })
+    }
+
+    fn lag(&self) -> BoxFuture<'_, Result<Vec<u64>, PortError>> {
+        Box::pin(async move {
+            self.check_connected()?;
+            let infos = join_all(self.partitions.iter().map(|partition| partition.consumer.get_info())).await;
+            let lags = infos.into_iter().map(|info| info.map(|it| it.num_pending + it.num_ack_pending as u64));
+            lags.collect::<Result<_, _>>().map_err(|error| self.nats.lost(error))
+        })
+    }
+
+    fn drive(&self) -> BoxFuture<'_, ()> {
+        let pulls = self.partitions.iter().zip(0..).map(|(partition, number)| self.keep_pulling(partition, number));
+        let pulls = join_all(pulls);
+        Box::pin(async move { drop(join(pulls, self.keep_beating()).await) })
+    }
+
+    fn tear_down(&self) -> BoxFuture<'_, Result<(), PortError>> {
+        Box::pin(self.nats.remove(&self.stream.cached_info().config.name))
+    }
+}

@@ -1,0 +1,156 @@
+//! Keeps a standing topic in this process's memory.
+
+use std::collections::VecDeque;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::{Duration, Instant};
+
+use futures::future::{BoxFuture, ready};
+use lab::event::Message;
+use tokio::sync::Notify;
+
+use super::{Topic, delivery};
+use crate::backends::broker::{Delivery, MESSAGES_MAX, Place};
+use crate::backends::store::PortError;
+
+/// A message whose consumer died is redelivered after this.
+const ACK_TIMEOUT: Duration = Duration::from_secs(1);
+
+/// The embedded broker's standing topic. It holds at most [`MESSAGES_MAX`] unacknowledged messages.
+pub struct MemoryTopic {
+    state: Mutex<State>,
+    arrivals: Arc<Notify>,
+}
+
+struct State {
+    partitions: Vec<VecDeque<Stored>>,
+    /// Offsets count over all partitions, so the lowest one is the oldest message.
+    next_offset: u64,
+    is_shared: bool,
+}
+
+struct Stored {
+    message: Message,
+    offset: u64,
+    deliveries: u64,
+    /// When it may be delivered; `None` while a consumer has it.
+    due: Option<Instant>,
+}
+
+impl MemoryTopic {
+    /// An empty topic, which wakes the waiters of `arrivals` when a message may have become ready.
+    pub fn new(partitions: u64, arrivals: Arc<Notify>) -> Self {
+        let partitions = (0..partitions).map(|_| VecDeque::new()).collect();
+        Self { state: Mutex::new(State { partitions, next_offset: 0, is_shared: false }), arrivals }
+    }
+
+    fn state(&self) -> MutexGuard<'_, State> {
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn redeliver(&self, place: Place, delay: Duration) {
+        if let Some((partition, index)) = self.state().locate(place) {
+            partition[index].due = Some(Instant::now() + delay);
+        }
+    }
+
+    fn done(&self) -> BoxFuture<'_, Result<(), PortError>> {
+        self.arrivals.notify_waiters();
+        Box::pin(ready(Ok(())))
+    }
+}
+
+impl State {
+    /// The partition and index of the consumer's next message.
+    fn next(&self, consumer: u64) -> Option<(usize, usize)> {
+        let now = Instant::now();
+        let is_due = |stored: &Stored| stored.due.is_some_and(|due| due <= now);
+        if !self.is_shared {
+            let own = usize::try_from(consumer).ok()?;
+            return self.partitions.get(own)?.front().is_some_and(is_due).then_some((own, 0));
+        }
+        let firsts = self.partitions.iter().enumerate();
+        let firsts = firsts.filter_map(|(number, stored)| Some((number, stored.iter().position(is_due)?)));
+        firsts.min_by_key(|&(number, index)| self.partitions[number][index].offset)
+    }
+
+    fn locate(&mut self, place: Place) -> Option<(&mut VecDeque<Stored>, usize)> {
+        let partition = self.partitions.get_mut(usize::try_from(place.partition).ok()?)?;
+        let index = partition.binary_search_by_key(&place.offset, |stored| stored.offset).ok()?;
+        Some((partition, index))
+    }
+
+    fn append(&mut self, message: &Message, partition: u64) -> Result<Place, PortError> {
+        if self.partitions.iter().map(VecDeque::len).sum::<usize>() >= MESSAGES_MAX {
+            return Err(PortError::Lost(format!(
+                "the broker holds {MESSAGES_MAX} messages and takes no more"
+            )));
+        }
+        let stored = usize::try_from(partition).ok().and_then(|number| self.partitions.get_mut(number));
+        let stored = stored.ok_or_else(|| PortError::Broken(format!("there is no partition {partition}")))?;
+        let offset = self.next_offset;
+        self.next_offset += 1;
+        stored.push_back(Stored {
+            message: message.clone(),
+            offset,
+            deliveries: 0,
+            due: Some(Instant::now()),
+        });
+        Ok(Place { partition, offset })
+    }
+}
+
+impl Topic for MemoryTopic {
+    fn version(&self) -> String {
+        "embedded broker".into()
+    }
+
+    fn append<'a>(&'a self, message: &'a Message, partition: u64) -> BoxFuture<'a, Result<Place, PortError>> {
+        let appended = self.state().append(message, partition);
+        self.arrivals.notify_waiters();
+        Box::pin(ready(appended))
+    }
+
+    fn is_ready(&self, consumer: u64) -> bool {
+        self.state().next(consumer).is_some()
+    }
+
+    fn take(&self, consumer: u64) -> Option<Delivery> {
+        let mut state = self.state();
+        let (partition, index) = state.next(consumer)?;
+        let stored = &mut state.partitions[partition][index];
+        stored.deliveries += 1;
+        stored.due = None;
+        let place = Place { partition: partition as u64, offset: stored.offset };
+        Some(delivery(stored.message.clone(), place, stored.deliveries))
+    }
+
+    fn ack(&self, place: Place) -> BoxFuture<'_, Result<(), PortError>> {
+        if let Some((partition, index)) = self.state().locate(place) {
+            partition.remove(index);
+        }
+        self.done()
+    }
+
+    fn nack(&self, place: Place, delay: Duration) -> BoxFuture<'_, Result<(), PortError>> {
+        self.redeliver(place, delay);
+        self.done()
+    }
+
+    fn abandon(&self, place: Place) {
+        self.redeliver(place, ACK_TIMEOUT);
+    }
+
+    fn share(&self, is_shared: bool) -> BoxFuture<'_, Result<(), PortError>> {
+        self.state().is_shared = is_shared;
+        self.done()
+    }
+
+    fn lag(&self) -> BoxFuture<'_, Result<Vec<u64>, PortError>> {
+        Box::pin(ready(Ok(self.state().partitions.iter().map(|stored| stored.len() as u64).collect())))
+    }
+
+    fn tear_down(&self) -> BoxFuture<'_, Result<(), PortError>> {
+        self.state().partitions.iter_mut().for_each(VecDeque::clear);
+        self.done()
+    }
+}

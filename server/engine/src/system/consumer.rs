@@ -1,0 +1,115 @@
+//! Handles events: keeps `order_view` at the latest version, and creates a shipment for an order's last event.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use lab::event::{Effect, Event, Message, UNREADABLE};
+use lab::names::{SHIPMENTS, VIEW};
+use lab::system::{Dedup, NoticeKind, Ordering, Process};
+use tokio::time::sleep;
+
+use super::network::POISON;
+use super::progress::Aim;
+use super::schema::{LAST_VERSION, locking, order_of, row, stored, text};
+use super::shop::Shop;
+use super::workers::{RECONNECT_EVERY, recover};
+use crate::backends::broker::Broker;
+use crate::backends::store::Answer;
+use crate::bench::{Bench, Delivery, Halt, Isolation, integer};
+
+/// How long a slow consumer stalls.
+const STALL: Duration = Duration::from_secs(2);
+
+impl Shop {
+    pub async fn consume(self: Arc<Self>, mut bench: Bench, consumer: u64) {
+        loop {
+            self.network.wait(consumer).await;
+            match bench.take_message(consumer).await {
+                Ok(Some(delivery)) => self.see_through(&mut bench, consumer, &delivery).await,
+                Ok(None) => {}
+                Err(_) => sleep(RECONNECT_EVERY).await,
+            }
+        }
+    }
+
+    /// Takes one delivery to its acknowledgement, across any outage.
+    async fn see_through(&self, bench: &mut Bench, consumer: u64, delivery: &Delivery) {
+        let event = &delivery.message;
+        let order = order_of(&event.key).unwrap_or(0);
+        if event.body.contains_key(POISON) {
+            while bench.nack(delivery, UNREADABLE).await.is_err() {
+                sleep(RECONNECT_EVERY).await;
+            }
+            return;
+        }
+        if event.version == LAST_VERSION - 1 && self.progress.strikes(order, Aim::Stall) {
+            self.stall(bench, consumer, order).await;
+        }
+        while let Err(halt) = self.handle(bench, order, event).await {
+            recover(bench, &halt).await;
+        }
+        if event.version == LAST_VERSION && self.progress.strikes(order, Aim::CrashConsumer) {
+            if let Err(halt) = bench.crash_before("ack").await {
+                recover(bench, &halt).await;
+            }
+            self.network.lose(delivery);
+            let text =
+                format!("Consumer {} crashed after shipping order {order}, before its ack.", consumer + 1);
+            self.health.restart(Process::Consumer, text).await;
+            let _ = bench.record(Event::Restarted).await;
+            return;
+        }
+        while bench.ack(delivery).await.is_err() {
+            sleep(RECONNECT_EVERY).await;
+        }
+    }
+
+    async fn stall(&self, bench: &mut Bench, consumer: u64, order: u64) {
+        let text =
+            format!("Consumer {} stalls for {} s with order {order} in hand.", consumer + 1, STALL.as_secs());
+        self.feed.notice(NoticeKind::Fault, "slow-consumer", text);
+        self.health.set_stalled(consumer, true);
+        let _ = bench.pause(STALL).await;
+        self.health.set_stalled(consumer, false);
+    }
+
+    /// One transaction. The inbox guards the view and the shipment; the version check guards the view alone.
+    async fn handle(&self, bench: &mut Bench, order: u64, event: &Message) -> Result<(), Halt> {
+        let pinned = self.switches.pin_consumers().await;
+        bench.begin(Isolation::Standard).await?;
+        if pinned.protections.dedup == Dedup::None || bench.remember(event).await? {
+            update_view(bench, order, event, pinned.protections.ordering).await?;
+            if event.version == LAST_VERSION {
+                ship(bench, order, event).await?;
+            }
+        }
+        bench.commit().await
+    }
+}
+
+async fn update_view(bench: &mut Bench, order: u64, event: &Message, ordering: Ordering) -> Result<(), Halt> {
+    let check =
+        if ordering == Ordering::VersionCheck { " where order_view.version < excluded.version" } else { "" };
+    let upsert = format!(
+        "insert into order_view (order_id, status, version) values ($1, $2, $3) on conflict (order_id) do update \
+         set status = excluded.status, version = excluded.version, previous_version = order_view.version{check} \
+         returning *"
+    );
+    let row = row(VIEW, event.key.clone());
+    let upsert = locking(&row, upsert, [integer(order), text(event.text("status")), integer(event.version)]);
+    let applied = |answer: &Answer| {
+        let is_new = answer.records.first().is_some_and(|view| view.number("previous_version") == 0);
+        stored(row, if is_new { Effect::Inserted } else { Effect::Updated }, answer)
+    };
+    bench.run_sql("apply", upsert, applied).await.map(drop)
+}
+
+async fn ship(bench: &mut Bench, order: u64, event: &Message) -> Result<(), Halt> {
+    let insert = "insert into shipments (order_id, event) values ($1, $2) returning *";
+    let insert = locking(&row(SHIPMENTS, event.id.clone()), insert, [integer(order), text(&event.id)]);
+    let shipped = |answer: &Answer| {
+        let id = answer.records.first().map_or(0, |shipment| shipment.number("id"));
+        stored(row(SHIPMENTS, format!("shipment-{id}")), Effect::Inserted, answer)
+    };
+    bench.run_sql("ship", insert, shipped).await.map(drop)
+}

@@ -1,0 +1,183 @@
+//! Keeps a system's recent samples, notices and evidence, and sends them to its watchers.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::sync::{Arc, Mutex};
+use std::time::Instant;
+
+use lab::system::{Evidence, Frame, Notice, NoticeKind, Sample, Status};
+use tokio::sync::broadcast::{self, error::RecvError};
+
+use super::{System, locked};
+
+/// How far back samples reach.
+const HISTORY_MS: u64 = 5 * 60 * 1_000;
+/// A snapshot has every stored sample of this last stretch, and one a second before it.
+const DETAILED_MS: u64 = 60 * 1_000;
+/// Samples closer together than this are sent but not stored.
+const STORED_EVERY_MS: u64 = 180;
+/// The newest notices of each kind that are kept; the same for the evidence of anomalies.
+const NOTICES_MAX: usize = 100;
+/// A watcher that is this many frames behind gets a new snapshot.
+const FRAMES_BEHIND_MAX: usize = 256;
+
+/// What a system has published.
+pub(super) struct Feed {
+    started: Instant,
+    history: Mutex<History>,
+}
+
+struct History {
+    /// `None` once the system has stopped.
+    frames: Option<broadcast::Sender<Arc<str>>>,
+    /// The last frame of a system that has stopped.
+    farewell: Option<Arc<str>>,
+    samples: VecDeque<Sample>,
+    notices: BTreeMap<NoticeKind, VecDeque<Notice>>,
+    evidence: VecDeque<Evidence>,
+    last_notice: u64,
+}
+
+fn json(frame: &Frame) -> Arc<str> {
+    serde_json::to_string(frame).unwrap_or_default().into()
+}
+
+fn push_bounded<T>(queue: &mut VecDeque<T>, item: T) {
+    if queue.len() >= NOTICES_MAX {
+        queue.pop_front();
+    }
+    queue.push_back(item);
+}
+
+impl History {
+    fn send(&self, frame: impl FnOnce() -> Frame) {
+        if let Some(frames) = self.frames.as_ref().filter(|frames| frames.receiver_count() > 0) {
+            // It fails only if the last watcher has just left.
+            let _ = frames.send(json(&frame()));
+        }
+    }
+
+    fn notice(&mut self, at_ms: u64, kind: NoticeKind, name: &str, text: String) -> u64 {
+        self.last_notice += 1;
+        let notice = Notice { id: self.last_notice, at_ms, kind, name: name.to_owned(), text };
+        self.send(|| Frame::Event(notice.clone()));
+        push_bounded(self.notices.entry(kind).or_default(), notice);
+        self.last_notice
+    }
+
+    fn snapshot(&self, status: Status) -> Frame {
+        let detailed_from = status.sample.at_ms.saturating_sub(DETAILED_MS);
+        let mut samples: Vec<Sample> = self.samples.iter().cloned().collect();
+        samples.dedup_by(|next, kept| next.at_ms < detailed_from && next.at_ms / 1_000 == kept.at_ms / 1_000);
+        let mut events: Vec<Notice> = self.notices.values().flatten().cloned().collect();
+        events.sort_by_key(|notice| notice.id);
+        Frame::Snapshot { status: Box::new(status), samples, events }
+    }
+}
+
+impl Feed {
+    pub fn new() -> Self {
+        let history = History {
+            frames: Some(broadcast::Sender::new(FRAMES_BEHIND_MAX)),
+            farewell: None,
+            samples: VecDeque::new(),
+            notices: BTreeMap::new(),
+            evidence: VecDeque::new(),
+            last_notice: 0,
+        };
+        Self { started: Instant::now(), history: Mutex::new(history) }
+    }
+
+    /// Milliseconds since the system was created.
+    pub fn now_ms(&self) -> u64 {
+        u64::try_from(self.started.elapsed().as_millis()).unwrap_or(u64::MAX)
+    }
+
+    pub fn has_watchers(&self) -> bool {
+        locked(&self.history).frames.as_ref().is_some_and(|frames| frames.receiver_count() > 0)
+    }
+
+    /// Publishes the present. It is read under the feed's lock, so that samples never go back.
+    pub fn sample(&self, status: impl FnOnce() -> Status) {
+        let mut history = locked(&self.history);
+        let status = status();
+        let at_ms = status.sample.at_ms;
+        if history.samples.back().is_none_or(|last| at_ms >= last.at_ms + STORED_EVERY_MS) {
+            history.samples.push_back(status.sample.clone());
+        }
+        while history.samples.pop_front_if(|first| first.at_ms + HISTORY_MS < at_ms).is_some() {}
+        history.send(|| Frame::Sample(Box::new(status)));
+    }
+
+    pub fn notice(&self, kind: NoticeKind, name: &str, text: String) {
+        let mut history = locked(&self.history);
+        history.notice(self.now_ms(), kind, name, text);
+    }
+
+    /// Announces an anomaly, and keeps its evidence under the notice's id.
+    pub fn anomaly(&self, evidence: Evidence) {
+        let mut history = locked(&self.history);
+        let id =
+            history.notice(self.now_ms(), NoticeKind::Anomaly, evidence.kind.name(), evidence.text.clone());
+        push_bounded(&mut history.evidence, Evidence { id, ..evidence });
+    }
+
+    pub fn evidence(&self, id: u64) -> Option<Evidence> {
+        locked(&self.history).evidence.iter().find(|evidence| evidence.id == id).cloned()
+    }
+
+    /// Forgets the past, after a reset.
+    pub fn restart(&self, status: impl FnOnce() -> Status) {
+        let mut history = locked(&self.history);
+        history.samples.clear();
+        history.notices.clear();
+        history.evidence.clear();
+        history.send(|| history.snapshot(status()));
+    }
+
+    /// Sends the last frame.
+    pub fn end(&self, reason: &str) {
+        let mut history = locked(&self.history);
+        let frame = Frame::Stopped { reason: reason.to_owned() };
+        history.farewell = Some(json(&frame));
+        history.send(|| frame);
+        history.frames = None;
+    }
+
+    /// The first frame for a watcher, and the way to those that follow it without a gap.
+    fn join(&self, status: impl FnOnce() -> Status) -> (Arc<str>, Option<broadcast::Receiver<Arc<str>>>) {
+        let history = locked(&self.history);
+        if let Some(farewell) = &history.farewell {
+            return (farewell.clone(), None);
+        }
+        let (snapshot, frames) =
+            (history.snapshot(status()), history.frames.as_ref().map(|it| it.subscribe()));
+        drop(history);
+        (json(&snapshot), frames)
+    }
+}
+
+/// One client of a system's feed. The system runs on while it has a watcher.
+pub struct Watcher {
+    system: System,
+    first: Option<Arc<str>>,
+    frames: Option<broadcast::Receiver<Arc<str>>>,
+}
+
+impl Watcher {
+    pub(super) fn new(system: System) -> Self {
+        let (first, frames) = system.feed().join(|| system.status());
+        Self { system, first: Some(first), frames }
+    }
+
+    /// The next [`Frame`] as JSON, a snapshot first; `None` after the system has stopped. It is cancel-safe.
+    pub async fn next(&mut self) -> Option<Arc<str>> {
+        if self.first.is_none() {
+            match self.frames.as_mut()?.recv().await {
+                Ok(frame) => return Some(frame),
+                Err(RecvError::Closed) => return None,
+                Err(RecvError::Lagged(_)) => *self = Self::new(self.system.clone()),
+            }
+        }
+        self.first.take()
+    }
+}

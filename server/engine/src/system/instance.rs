@@ -1,0 +1,347 @@
+//! Provides the handle of one running system: its status, settings, triggers, orders and end.
+
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, Mutex, Weak};
+use std::time::Duration;
+
+use lab::system::{
+    Action, Counters, EngineNames, Engines, Evidence, Gauges, Link, NoticeKind, OrderPlaced, OrderRequest,
+    Patch, Protection, Protections, Rows, Sample, Settings, State, Status, Traffic,
+};
+use tokio::sync::Notify;
+use tokio::time::timeout;
+use tokio_util::sync::CancellationToken;
+
+use super::feed::{Feed, Watcher};
+use super::health::LOCKS;
+use super::schema::query;
+use super::shop::{CONNECTIONS, LEASE_MS, Shop, Site};
+use super::switches::{self, Switches};
+use super::tables::unavailable;
+use super::{Registry, SystemError, detached, locked, validation};
+use crate::StartError;
+
+/// The time between two samples.
+const SAMPLE_EVERY: Duration = Duration::from_millis(200);
+/// The same right after a trigger or a switch, so that its effect shows at once.
+const EAGER_SAMPLE_EVERY: Duration = Duration::from_millis(50);
+/// For how long samples are that frequent, in milliseconds.
+const EAGER_MS: u64 = 500;
+/// How long a caller waits for an order's response.
+const RESPONSE_WAIT_MAX: Duration = Duration::from_secs(30);
+/// How long the engines may take to remove a system.
+const TEAR_DOWN_MAX: Duration = Duration::from_secs(10);
+
+/// One standing shop; cheap to clone.
+#[derive(Clone)]
+pub struct System(Arc<Inner>);
+
+struct Inner {
+    id: String,
+    registry: Weak<Registry>,
+    engine: Engines,
+    versions: EngineNames,
+    switches: Arc<Switches>,
+    feed: Arc<Feed>,
+    shop: Mutex<Arc<Shop>>,
+    /// Locked by one switch, reset or stop at a time; `None` once the system has stopped.
+    site: tokio::sync::Mutex<Option<Site>>,
+    last_used_ms: AtomicU64,
+    eager_until_ms: AtomicU64,
+    changed: Notify,
+    stopped: CancellationToken,
+}
+
+impl System {
+    pub(super) async fn start(
+        id: String,
+        settings: Settings,
+        registry: &Arc<Registry>,
+    ) -> Result<Self, SystemError> {
+        let Engines { store, broker, locks } = settings.engine.clone();
+        let engine_names = lab::spec::Engines { store, broker, locks };
+        let lease = Duration::from_millis(LEASE_MS);
+        let engines = registry.lab.standing_engines(&id, &engine_names, CONNECTIONS, lease).await;
+        let engines = engines.map_err(|error| match error {
+            StartError::Full(sentence) => SystemError::Limit(sentence),
+            other => other.into(),
+        })?;
+        let (protections, traffic) =
+            (Protections::ON.with(settings.protections), Traffic::DEFAULT.with(settings.traffic));
+        let (switches, feed) = (Arc::new(Switches::new(protections, traffic)), Arc::new(Feed::new()));
+        let site = Site {
+            engines,
+            engine_names,
+            switches: switches.clone(),
+            feed: feed.clone(),
+            limits: registry.limits,
+        };
+        let shop = match Shop::open(&site).await {
+            Ok(shop) => shop,
+            Err(error) => {
+                site.engines.tear_down().await;
+                return Err(error);
+            }
+        };
+        let locks = match site.engine_names.locks.as_str() {
+            lab::spec::RAFT => "Raft, three nodes in this process",
+            lab::spec::ZOOKEEPER => "ZooKeeper",
+            _ => "lease table",
+        };
+        let (store, broker) = (site.engines.ground.version(), shop.network.topic.version());
+        let system = Self(Arc::new(Inner {
+            id,
+            registry: Arc::downgrade(registry),
+            engine: settings.engine,
+            versions: EngineNames { store, broker, locks: locks.to_owned() },
+            switches,
+            feed,
+            shop: Mutex::new(shop),
+            site: Some(site).into(),
+            last_used_ms: AtomicU64::new(0),
+            eager_until_ms: AtomicU64::new(0),
+            changed: Notify::new(),
+            stopped: CancellationToken::new(),
+        }));
+        tokio::spawn(system.clone().keep_sampling(registry.limits.unwatched));
+        Ok(system)
+    }
+
+    /// Its id.
+    pub fn id(&self) -> &str {
+        &self.0.id
+    }
+
+    /// Everything about it now.
+    pub fn status(&self) -> Status {
+        let (inner, shop) = (&self.0, self.shop());
+        // In this order, an idle system's counters are never older than its audit.
+        let findings = shop.findings().clone();
+        let (counters, latency) = {
+            let meter = locked(&shop.meter);
+            (meter.counters, meter.latency(shop.recorder.elapsed_us()))
+        };
+        let (idle, down) = (findings.idle_at == Some(shop.progress.revision()), shop.health.down());
+        let state = match () {
+            () if inner.stopped.is_cancelled() => State::Stopped,
+            () if down.cut.is_empty() && down.unreachable.is_empty() => State::Running,
+            () => State::Degraded,
+        };
+        let sample = Sample {
+            at_ms: inner.feed.now_ms(),
+            counters: Counters { orders: findings.orders, ..counters },
+            gauges: Gauges { relay_limit_per_s: shop.relay_limit(findings.orders_per_s), ..findings.gauges },
+            anomalies: findings.anomalies,
+            latency,
+        };
+        Status {
+            id: inner.id.clone(),
+            state,
+            idle,
+            protections: inner.switches.protections(),
+            traffic: inner.switches.traffic(),
+            engine: inner.engine.clone(),
+            versions: inner.versions.clone(),
+            down,
+            sale: locked(&shop.products.sale).clone(),
+            sample,
+        }
+    }
+
+    /// Changes protections and traffic. Returns once the operations in flight at the switched stages have ended.
+    ///
+    /// # Errors
+    /// When a value is out of range, the server's traffic limit is reached, or an engine is down.
+    pub async fn patch(&self, patch: Patch) -> Result<Status, SystemError> {
+        validation::traffic(patch.traffic)?;
+        let system = self.clone();
+        detached(async move { system.apply(patch).await.map(|()| system.changed()) }).await
+    }
+
+    async fn apply(&self, patch: Patch) -> Result<(), SystemError> {
+        let site = self.0.site.lock().await;
+        let registry = site.as_ref().and(self.0.registry.upgrade()).ok_or(SystemError::Stopped)?;
+        let (switches, shop) = (&self.0.switches, self.shop());
+        let (old, protections) = (switches.traffic(), switches.protections().with(patch.protections));
+        let traffic = old.with(patch.traffic);
+        // Both the old and the new rate stay within the server's limit until the switch has succeeded.
+        registry.set_traffic(self.id(), traffic.orders_per_s.max(old.orders_per_s))?;
+        let switched = switches.switch(protections, &*shop.network.topic).await;
+        if switched.is_ok() {
+            switches.set_traffic(traffic);
+        }
+        registry.set_traffic(self.id(), switches.traffic().orders_per_s)?;
+        for protection in switched? {
+            if protection == Protection::Stock {
+                shop.health.forget(LOCKS);
+            }
+            self.0.feed.notice(
+                NoticeKind::Switch,
+                protection.name(),
+                switches::announcement(protections, protection),
+            );
+        }
+        Ok(())
+    }
+
+    /// Starts a trigger. The system is not idle again before its effects have settled.
+    ///
+    /// # Errors
+    /// When a value is out of range, the trigger has no meaning now, or the database is down.
+    pub async fn act(&self, action: Action) -> Result<Status, SystemError> {
+        validation::action(&action)?;
+        if action == (Action::Reset {}) {
+            let system = self.clone();
+            detached(async move { system.reset().await }).await?;
+        } else {
+            self.running_shop().await?.trigger(action).await?;
+        }
+        Ok(self.changed())
+    }
+
+    /// Orders one unit. A repeated `key` gets the first response while the `requests` protection is on.
+    ///
+    /// # Errors
+    /// When the request is invalid, the product is sold out, the queue is full, or the database is down.
+    pub async fn order(
+        &self,
+        request: OrderRequest,
+        key: Option<String>,
+    ) -> Result<OrderPlaced, SystemError> {
+        validation::order(&request, key.as_deref())?;
+        let shop = self.running_shop().await?;
+        let queued = shop.enqueue()?;
+        let placing = shop.clone().spawn(async move {
+            let _queued = queued;
+            shop.order(&shop.request(request, key).await?).await
+        });
+        let unavailable = |sentence: &str| Err(SystemError::Unavailable(sentence.to_owned()));
+        match timeout(RESPONSE_WAIT_MAX, placing).await {
+            Ok(Ok(Some(response))) => response,
+            Ok(_) => unavailable("The system was reset or stopped during this order."),
+            Err(_) => {
+                unavailable("The order has no response yet and may still be placed; retry with the same key.")
+            }
+        }
+    }
+
+    /// At most `limit` rows of a table, newest first; `before` is the `next` of the page before.
+    ///
+    /// # Errors
+    /// When there is no such table, or the database is down.
+    pub async fn table(&self, name: &str, before: Option<u64>, limit: u64) -> Result<Rows, SystemError> {
+        self.running_shop().await?.inspector.page(name, before, limit).await
+    }
+
+    /// The evidence of the anomaly whose notice has this id, while it is among the newest.
+    pub fn evidence(&self, id: u64) -> Option<Evidence> {
+        self.0.feed.evidence(id)
+    }
+
+    /// Joins the feed.
+    pub fn watch(&self) -> Watcher {
+        Watcher::new(self.clone())
+    }
+
+    /// Stops the system and drops its tables.
+    pub async fn stop(&self) {
+        self.stop_because("The system was deleted.").await;
+    }
+
+    pub(super) async fn stop_because(&self, reason: &str) {
+        if let Some(registry) = self.0.registry.upgrade() {
+            registry.places().remove(self.id());
+        }
+        self.0.stopped.cancel();
+        self.0.feed.end(reason);
+        let system = self.clone();
+        let removed = detached(async move {
+            // First, so that a switch that waits for operations in flight lets go of the site.
+            let _ = timeout(TEAR_DOWN_MAX, system.shop().close()).await;
+            if let Some(site) = system.0.site.lock().await.take() {
+                // A reset may have opened another shop meanwhile.
+                let removal = async {
+                    system.shop().close().await;
+                    site.engines.tear_down().await;
+                };
+                let _ = timeout(TEAR_DOWN_MAX, removal).await;
+            }
+            Ok(())
+        });
+        let _ = removed.await;
+    }
+
+    pub(super) fn feed(&self) -> &Feed {
+        &self.0.feed
+    }
+
+    /// Counts a request, which keeps the system running.
+    pub(super) fn touch(&self) {
+        self.0.last_used_ms.store(self.0.feed.now_ms(), Ordering::Relaxed);
+    }
+
+    fn shop(&self) -> Arc<Shop> {
+        locked(&self.0.shop).clone()
+    }
+
+    /// The shop, after any reset in progress.
+    async fn running_shop(&self) -> Result<Arc<Shop>, SystemError> {
+        if self.shop().is_closed() {
+            drop(self.0.site.lock().await);
+        }
+        if self.0.stopped.is_cancelled() { Err(SystemError::Stopped) } else { Ok(self.shop()) }
+    }
+
+    async fn reset(&self) -> Result<(), SystemError> {
+        let guard = self.0.site.lock().await;
+        let (site, old) = (guard.as_ref().ok_or(SystemError::Stopped)?, self.shop());
+        // The old shop runs on if an engine is down.
+        old.restore(Link::Database);
+        old.inspector.run(query("select 'up' as state", [])).await.map_err(unavailable)?;
+        old.network.topic.lag().await.map_err(|error| SystemError::Unavailable(error.into_sentence()))?;
+        old.close().await;
+        match Shop::open(site).await {
+            Ok(shop) => {
+                *locked(&self.0.shop) = shop;
+                self.0.feed.restart(|| self.status());
+                self.0.feed.notice(NoticeKind::Trigger, "reset", "Reset".into());
+                Ok(())
+            }
+            Err(error) => {
+                drop(guard);
+                self.stop_because(&format!("The reset failed. {error}")).await;
+                Err(error)
+            }
+        }
+    }
+
+    /// Has the next samples sent sooner, and returns the status.
+    fn changed(&self) -> Status {
+        self.0.eager_until_ms.store(self.0.feed.now_ms() + EAGER_MS, Ordering::Relaxed);
+        self.0.changed.notify_one();
+        self.status()
+    }
+
+    /// Publishes samples until the system stops, and stops it when it is not used.
+    async fn keep_sampling(self, unwatched_max: Duration) {
+        let inner = &self.0;
+        while !inner.stopped.is_cancelled() {
+            let began = tokio::time::Instant::now();
+            inner.feed.sample(|| self.status());
+            if inner.feed.has_watchers() {
+                self.touch();
+            }
+            let unused_ms = inner.feed.now_ms().saturating_sub(inner.last_used_ms.load(Ordering::Relaxed));
+            if Duration::from_millis(unused_ms) >= unwatched_max {
+                let minutes = unwatched_max.as_secs() / 60;
+                return self
+                    .stop_because(&format!("The system had no watcher and no request for {minutes} minutes."))
+                    .await;
+            }
+            tokio::time::sleep_until(began + EAGER_SAMPLE_EVERY).await;
+            if inner.feed.now_ms() >= inner.eager_until_ms.load(Ordering::Relaxed) {
+                let _ = tokio::time::timeout_at(began + SAMPLE_EVERY, inner.changed.notified()).await;
+            }
+        }
+    }
+}

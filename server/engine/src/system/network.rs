@@ -1,0 +1,296 @@
+//! Simulates the network in front of the shop's topic: outages, reordering, duplicates and poison messages.
+
+use std::collections::HashMap;
+use std::pin::pin;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex};
+use std::time::{Duration, Instant};
+
+use futures::future::{BoxFuture, ready};
+use lab::event::{Event, Message, Tray, Value};
+use lab::hand::{NETWORK, TrayAct};
+use tokio::sync::Notify;
+
+use super::locked;
+use super::progress::{Aim, Progress};
+use super::schema::{LAST_VERSION, order_of};
+use crate::backends::broker::standing::Topic;
+use crate::backends::broker::{Broker, DeadLetter, Delivery, Place, Prospect, Refused, Taken};
+use crate::backends::store::PortError;
+use crate::journal::recorder::{Draft, Recorder};
+
+/// The field that makes a message unreadable.
+pub(super) const POISON: &str = "poison";
+/// After this many failed deliveries a message is a dead letter.
+const DELIVERIES_MAX: u64 = 3;
+/// A delayed event goes on after this, even if the event that should overtake it never came.
+const DELAY_MAX: Duration = Duration::from_secs(30);
+/// How often a waiting consumer looks for a message whose time has come.
+const LOOK_AGAIN: Duration = Duration::from_millis(100);
+/// Stands for the entry of a publish that is no longer known.
+const UNKNOWN_SEQ: u64 = 1;
+
+/// The [`Broker`] that the shop's actors see.
+pub(super) struct ShopNetwork {
+    pub topic: Arc<dyn Topic>,
+    arrivals: Arc<Notify>,
+    progress: Arc<Progress>,
+    recorder: Recorder,
+    is_cut: AtomicBool,
+    state: Mutex<State>,
+}
+
+#[derive(Default)]
+struct State {
+    /// The entry that published each message in the topic.
+    publications: HashMap<Place, u64>,
+    /// Deliveries that only the network has; one for each trigger at most.
+    extras: Vec<Extra>,
+    dead_letters: Vec<DeadLetter>,
+}
+
+/// A delayed or duplicated delivery. It is due once its order's last event has been handled.
+struct Extra {
+    delivery: Delivery,
+    until: Instant,
+}
+
+fn order(message: &Message) -> u64 {
+    order_of(&message.key).unwrap_or(0)
+}
+
+impl ShopNetwork {
+    pub fn new(
+        topic: Arc<dyn Topic>,
+        arrivals: Arc<Notify>,
+        progress: Arc<Progress>,
+        recorder: Recorder,
+    ) -> Self {
+        Self { topic, arrivals, progress, recorder, is_cut: AtomicBool::new(false), state: Mutex::default() }
+    }
+
+    /// While it is cut, nothing is published or delivered. Acknowledgements in flight still arrive.
+    pub fn set_cut(&self, is_cut: bool) {
+        self.is_cut.store(is_cut, Ordering::SeqCst);
+        self.arrivals.notify_waiters();
+    }
+
+    pub fn dead_letter_count(&self) -> u64 {
+        locked(&self.state).dead_letters.len() as u64
+    }
+
+    /// Waits until there is a message for this consumer.
+    pub async fn wait(&self, consumer: u64) {
+        loop {
+            let mut arrival = pin!(self.arrivals.notified());
+            arrival.as_mut().enable();
+            if self.prospect(consumer, 0) == Prospect::Ready {
+                return;
+            }
+            let _ = tokio::time::timeout(LOOK_AGAIN, arrival).await;
+        }
+    }
+
+    fn due_extra(&self, state: &State, consumer: u64) -> Option<usize> {
+        state.extras.iter().position(|Extra { delivery, until }| {
+            let is_overtaken = self.progress.handled(order(&delivery.message)) == LAST_VERSION;
+            delivery.place.partition == consumer && (is_overtaken || Instant::now() >= *until)
+        })
+    }
+
+    async fn append(&self, message: &Message, partition: u64) -> Result<Place, PortError> {
+        if self.is_cut.load(Ordering::SeqCst) {
+            return Err(PortError::Lost("the link to the broker is cut".into()));
+        }
+        let id = order(message);
+        self.progress.opened(id);
+        let appended = self.topic.append(message, partition).await;
+        match appended {
+            Ok(_) => self.progress.reached(id, message.version),
+            Err(_) => self.progress.closed(id, None),
+        }
+        appended
+    }
+
+    async fn next(&self, consumer: u64) -> Option<Delivery> {
+        if self.is_cut.load(Ordering::SeqCst) {
+            return None;
+        }
+        let mut delivery = {
+            let mut state = locked(&self.state);
+            if let Some(due) = self.due_extra(&state, consumer) {
+                return Some(state.extras.remove(due).delivery);
+            }
+            let mut delivery = self.topic.take(consumer)?;
+            let unknown = if delivery.number > 1 { UNKNOWN_SEQ } else { 0 };
+            delivery.seq = state.publications.get(&delivery.place).copied().unwrap_or(unknown);
+            delivery
+        };
+        let (id, version) = (order(&delivery.message), delivery.message.version);
+        self.progress.reached(id, version);
+        if version == LAST_VERSION && self.progress.strikes(id, Aim::Duplicate) {
+            self.add_extra(Delivery { copy: true, number: 2, ..delivery.clone() }, TrayAct::Double);
+        }
+        if version == LAST_VERSION - 1 && self.progress.strikes(id, Aim::Reorder) {
+            // The broker counts it as delivered, so the partition goes on with the next event.
+            if self.topic.ack(delivery.place).await.is_err() {
+                return Some(delivery);
+            }
+            delivery.seq = self.forget(delivery.place).unwrap_or(UNKNOWN_SEQ);
+            self.add_extra(delivery, TrayAct::Hold);
+            self.progress.closed(id, None);
+            return None;
+        }
+        Some(delivery)
+    }
+
+    fn add_extra(&self, delivery: Delivery, act: TrayAct) {
+        let (id, seq) = (delivery.message.id.clone(), delivery.seq.max(UNKNOWN_SEQ));
+        self.progress.opened(order(&delivery.message));
+        let event =
+            Event::Tray(Tray { act, card: id.clone(), message: id.clone(), before: None, again_at_us: None });
+        self.recorder.write_now(Draft {
+            actor: Some(NETWORK.into()),
+            operation: Some(id),
+            ..Draft::of_run(0, event)
+        });
+        // The second card marks a delivery that the broker does not wait for.
+        let extra =
+            Extra { delivery: Delivery { card: 2, seq, ..delivery }, until: Instant::now() + DELAY_MAX };
+        locked(&self.state).extras.push(extra);
+    }
+
+    fn forget(&self, place: Place) -> Option<u64> {
+        locked(&self.state).publications.remove(&place)
+    }
+
+    async fn remove(&self, delivery: &Delivery) -> Result<(), PortError> {
+        if delivery.card == 1 {
+            self.topic.ack(delivery.place).await?;
+            self.forget(delivery.place);
+        }
+        Ok(())
+    }
+}
+
+impl Broker for ShopNetwork {
+    fn version(&self) -> String {
+        self.topic.version()
+    }
+
+    fn publish<'a>(
+        &'a self,
+        message: &'a Message,
+        partition: u64,
+        _: u64,
+        _: u64,
+    ) -> BoxFuture<'a, Result<Place, Refused>> {
+        Box::pin(async move {
+            let mut message = message.clone();
+            let can_strike = message.version == LAST_VERSION && !self.is_cut.load(Ordering::SeqCst);
+            if can_strike && self.progress.strikes(order(&message), Aim::Poison) {
+                message.body.insert(POISON.into(), Value::Integer(1));
+            }
+            self.append(&message, partition).await.map_err(|_| Refused::Unreachable)
+        })
+    }
+
+    fn published_as(&self, place: Place, seq: u64) {
+        locked(&self.state).publications.insert(place, seq);
+    }
+
+    fn publication(&self, place: Place) -> Option<u64> {
+        locked(&self.state).publications.get(&place).copied()
+    }
+
+    fn prospect(&self, consumer: u64, _: u64) -> Prospect {
+        let is_ready = !self.is_cut.load(Ordering::SeqCst)
+            && (self.topic.is_ready(consumer) || self.due_extra(&locked(&self.state), consumer).is_some());
+        if is_ready { Prospect::Ready } else { Prospect::Nothing }
+    }
+
+    fn take(&self, consumer: u64, _: u64) -> BoxFuture<'_, Result<Option<Taken>, PortError>> {
+        Box::pin(async move { Ok(self.next(consumer).await.map(Taken::Delivery)) })
+    }
+
+    /// The shop's consumers take one message at a time.
+    fn take_behind<'a>(
+        &'a self,
+        _: &'a Delivery,
+        _: u64,
+        _: u64,
+    ) -> BoxFuture<'a, Result<Vec<Delivery>, PortError>> {
+        Box::pin(ready(Ok(Vec::new())))
+    }
+
+    fn release<'a>(&'a self, delivery: &'a Delivery, _: u64) -> BoxFuture<'a, Result<(), PortError>> {
+        self.topic.nack(delivery.place, Duration::ZERO)
+    }
+
+    fn lose(&self, delivery: &Delivery) -> u64 {
+        self.topic.abandon(delivery.place);
+        self.recorder.elapsed_us()
+    }
+
+    fn double(&self, delivery: &Delivery, _: u64) {
+        self.add_extra(Delivery { copy: true, ..delivery.clone() }, TrayAct::Double);
+    }
+
+    fn ack<'a>(&'a self, deliveries: &'a [Delivery]) -> BoxFuture<'a, Result<(), PortError>> {
+        Box::pin(async move {
+            for delivery in deliveries {
+                self.remove(delivery).await?;
+                self.progress.closed(order(&delivery.message), Some(delivery.message.version));
+            }
+            self.arrivals.notify_waiters();
+            Ok(())
+        })
+    }
+
+    fn nack<'a>(
+        &'a self,
+        delivery: &'a Delivery,
+        again_us: u64,
+        reason: &'a str,
+    ) -> BoxFuture<'a, Result<Option<DeadLetter>, PortError>> {
+        Box::pin(async move {
+            let Delivery { message, place, number, .. } = delivery.clone();
+            if number < DELIVERIES_MAX {
+                let delay = Duration::from_micros(again_us.saturating_sub(self.recorder.elapsed_us()));
+                return self.topic.nack(place, delay).await.map(|()| None);
+            }
+            self.remove(delivery).await?;
+            let id = order(&message);
+            let letter =
+                DeadLetter { message, place, deliveries: number, reason: reason.into(), redriven: false };
+            self.progress.dead_letter(id, 1);
+            locked(&self.state).dead_letters.push(letter.clone());
+            self.progress.closed(id, None);
+            Ok(Some(letter))
+        })
+    }
+
+    fn dead_letters(&self) -> BoxFuture<'_, Result<Vec<DeadLetter>, PortError>> {
+        Box::pin(ready(Ok(locked(&self.state).dead_letters.clone())))
+    }
+
+    fn redrive<'a>(&'a self, letter: &'a DeadLetter, _: u64) -> BoxFuture<'a, Result<Place, PortError>> {
+        Box::pin(async move {
+            let mut message = letter.message.clone();
+            message.body.remove(POISON);
+            let place = self.append(&message, letter.place.partition).await?;
+            self.published_as(place, UNKNOWN_SEQ);
+            locked(&self.state).dead_letters.retain(|other| other.place != letter.place);
+            self.progress.dead_letter(order(&message), -1);
+            Ok(place)
+        })
+    }
+
+    fn settled(&self) -> BoxFuture<'_, Result<(), PortError>> {
+        Box::pin(async move { self.topic.lag().await.map(drop) })
+    }
+
+    fn tear_down(&self) -> BoxFuture<'_, Result<(), PortError>> {
+        self.topic.tear_down()
+    }
+}

@@ -1,0 +1,188 @@
+//! Runs an order's first transaction, with its idempotency key and its retries.
+
+mod stock;
+
+use std::time::Duration;
+
+use lab::event::{Effect, Event, Fields, Value};
+use lab::names::ORDERS;
+use lab::retry::{Policy, Retry};
+use lab::system::{OrderPlaced, Protections, Publishing, Requests};
+
+use super::SystemError;
+use super::orders::{Request, actor};
+use super::schema::{REQUESTS, count, locking, order_name, query, row, status, stored, text};
+use super::shop::Shop;
+use super::workers::{Worker, recover};
+use crate::backends::store::Answer;
+use crate::bench::{Bench, Halt, Isolation, integer};
+pub(super) use stock::Overlap;
+
+/// Enough attempts for every client of a burst to get a unit or to find none left.
+const RETRY: Retry = Retry { policy: Policy::ExponentialJitter, attempts_max: 12, base_ms: 5 };
+/// The longest wait before a retry.
+const RETRY_WAIT_MAX: Duration = Duration::from_millis(200);
+
+/// How one attempt ended. No transaction is open afterwards.
+enum Attempt {
+    Placed,
+    /// Another request has the idempotency key.
+    KeyTaken,
+    SoldOut,
+    Conflict,
+    Failed(SystemError),
+}
+
+/// One request on its way to an order.
+pub(super) struct Placement<'a> {
+    shop: &'a Shop,
+    request: &'a Request,
+    protections: Protections,
+    id: u64,
+    attempt: u64,
+    /// Borrowed for statements, and given back during waits outside a transaction or a lease.
+    worker: Option<Worker>,
+}
+
+impl<'a> Placement<'a> {
+    pub fn new(shop: &'a Shop, request: &'a Request, protections: Protections, id: u64) -> Self {
+        Self { shop, request, protections, id, attempt: 1, worker: None }
+    }
+
+    pub async fn bench(&mut self) -> &mut Bench {
+        let mut worker = match self.worker.take() {
+            Some(worker) => worker,
+            None => self.shop.pool.borrow().await,
+        };
+        worker.work_as(actor(self.id), order_name(self.id), self.attempt);
+        self.worker.insert(worker)
+    }
+
+    pub async fn run(&mut self) -> Result<OrderPlaced, SystemError> {
+        let product = self.request.product.row.key.to_string();
+        if let Some(response) = self.stored_response().await {
+            return response;
+        }
+        loop {
+            let refusal = match self.try_once().await {
+                Attempt::Placed => return Ok(OrderPlaced { id: self.id, product, replayed: false }),
+                Attempt::Failed(error) => return Err(error),
+                Attempt::Conflict if self.back_off().await => continue,
+                Attempt::SoldOut => SystemError::SoldOut(format!("{product} is sold out.")),
+                Attempt::Conflict | Attempt::KeyTaken => SystemError::OutOfRetries(format!(
+                    "The order for {product} failed in each of {} attempts; try again.",
+                    self.attempt
+                )),
+            };
+            // A concurrent request with the same key may have taken the last unit.
+            return self.stored_response().await.unwrap_or(Err(refusal));
+        }
+    }
+
+    async fn try_once(&mut self) -> Attempt {
+        let halt = match self.buy().await {
+            Ok(attempt) => return attempt,
+            Err(halt) => halt,
+        };
+        recover(self.bench().await, &halt).await;
+        if matches!(halt, Halt::Refused(_)) {
+            return Attempt::Conflict;
+        }
+        // The commit may have succeeded before the connection broke.
+        let exists = query("select id from orders where id = $1", [integer(self.id)]);
+        let found = self.look_up(row(ORDERS, order_name(self.id)), exists).await;
+        if found.records.is_empty() { Attempt::Conflict } else { Attempt::Placed }
+    }
+
+    /// Waits before the next attempt; false when there is none.
+    async fn back_off(&mut self) -> bool {
+        let name = ["retry", &order_name(self.id), &self.attempt.to_string()];
+        let Some(wait_us) = RETRY.wait_us(self.attempt, &self.shop.dice, &name) else { return false };
+        let wait = Duration::from_micros(wait_us).min(RETRY_WAIT_MAX);
+        self.attempt += 1;
+        self.worker = None;
+        let wait_us = u64::try_from(wait.as_micros()).unwrap_or(u64::MAX);
+        self.shop.note(self.id, None, Event::RetryPlanned { next_attempt: self.attempt, wait_us }).await;
+        tokio::time::sleep(wait).await;
+        true
+    }
+
+    /// Reads outside a transaction, across any outage.
+    async fn look_up(&mut self, row: lab::event::RowRef, select: crate::backends::store::Custom) -> Answer {
+        let bench = self.bench().await;
+        let looked = |answer: &Answer| Event::Looked {
+            row: row.clone(),
+            found: answer.records.first().map(|it| it.fields.clone()),
+        };
+        loop {
+            match bench.run_sql("look", select.clone(), looked).await {
+                Ok(answer) => return answer,
+                Err(halt) => recover(bench, &halt).await,
+            }
+        }
+    }
+
+    /// The key, if the protection is on and the request has one.
+    fn key(&self) -> Option<&'a str> {
+        self.request.key.as_deref().filter(|_| self.protections.requests == Requests::IdempotencyKey)
+    }
+
+    /// The request's body in one form, to compare a retry with the first request.
+    fn fingerprint(&self) -> String {
+        serde_json::to_string(&self.request.body).unwrap_or_default()
+    }
+
+    /// The response to an earlier request with the same key.
+    async fn stored_response(&mut self) -> Option<Result<OrderPlaced, SystemError>> {
+        let key = self.key()?;
+        let select = "select r.order_id, r.request, o.product from requests r join orders o on o.id = r.order_id \
+                      where r.id = $1";
+        let found = self.look_up(row(REQUESTS, key), query(select, [text(key)])).await;
+        let found = found.records.first()?;
+        let id = count(found, "order_id");
+        if found.text("request") != self.fingerprint() {
+            return Some(Err(SystemError::KeyReused(format!(
+                "This Idempotency-Key placed order {id} with a different body. Send the same body, or a new key."
+            ))));
+        }
+        let body: Fields = [("order".into(), integer(id))].into_iter().collect();
+        self.shop.note(self.id, None, Event::CallAnswered { status: 201, replayed: true, body }).await;
+        Some(Ok(OrderPlaced { id, product: found.text("product").to_owned(), replayed: true }))
+    }
+
+    /// Begins the transaction and claims the key in it; false if another request has the key.
+    async fn begin(&mut self, isolation: Isolation) -> Result<bool, Halt> {
+        let (key, id, fingerprint) = (self.key(), self.id, self.fingerprint());
+        let bench = self.bench().await;
+        bench.begin(isolation).await?;
+        let Some(key) = key else { return Ok(true) };
+        let row = row(REQUESTS, key);
+        let insert = "insert into requests (id, order_id, request) values ($1, $2, $3) \
+                      on conflict (id) do nothing returning *";
+        let insert = locking(&row, insert, [text(key), integer(id), text(&fingerprint)]);
+        let claimed = bench.run_sql("claim", insert, |answer| stored(row, Effect::Inserted, answer)).await?;
+        Ok(!claimed.records.is_empty())
+    }
+
+    /// Commits the order if the stock write succeeded, and rolls everything back otherwise.
+    async fn end(&mut self, attempt: Attempt) -> Result<Attempt, Halt> {
+        let (shop, request, id, publishing) = (self.shop, self.request, self.id, self.protections.publishing);
+        let bench = self.bench().await;
+        if !matches!(attempt, Attempt::Placed) {
+            return bench.rollback().await.map(|()| attempt);
+        }
+        let row = row(ORDERS, order_name(id));
+        let optional = |value: &Option<String>| value.as_deref().map_or(Value::Null, text);
+        let (customer, key) = (optional(&request.body.customer), optional(&request.key));
+        let insert = "insert into orders (id, product, customer, request_key, status, version) \
+                      values ($1, $2, $3, $4, $5, 1) returning *";
+        let values = [integer(id), text(&request.product.row.key), customer, key, text(status(1))];
+        bench
+            .run_sql("order", locking(&row, insert, values), |answer| stored(row, Effect::Inserted, answer))
+            .await?;
+        if publishing == Publishing::Outbox {
+            shop.write_outbox(bench, id, 1).await?;
+        }
+        bench.commit().await.map(|()| attempt)
+    }
+}

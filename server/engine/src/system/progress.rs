@@ -1,0 +1,255 @@
+//! Tracks how far each order has come, so that the audit knows which orders have settled.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::RangeInclusive;
+use std::sync::{Arc, Mutex};
+
+use super::locked;
+use super::schema::STATUSES;
+
+/// A fault that a trigger has aimed at one order.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Aim {
+    CrashService,
+    CrashRelay,
+    CrashConsumer,
+    Duplicate,
+    Reorder,
+    Stall,
+    Poison,
+}
+
+/// What the audit has counted against one order.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub(super) struct Found {
+    pub lost_events: u32,
+    pub surplus_shipments: u32,
+    pub is_stale: bool,
+}
+
+/// What the service and the broker know of one order.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub(super) struct Order {
+    aim: Option<Aim>,
+    /// Whether the service has written its last version.
+    is_done: bool,
+    /// When each version's event went into the outbox, in milliseconds on the system's clock.
+    queued_ms: [Option<u32>; STATUSES.len()],
+    /// Whether each version's event has reached the broker.
+    pub reached: [bool; STATUSES.len()],
+    /// The highest version that a consumer has committed and acknowledged.
+    pub handled: u8,
+    /// Its messages in the broker or the network.
+    open: u16,
+    dead: u16,
+    /// Rises with every change, so that the audit notices one during its query.
+    changes: u32,
+    pub found: Found,
+}
+
+impl Order {
+    fn is_at_rest(&self) -> bool {
+        self.is_done && self.open == 0
+    }
+
+    fn awaits_relay(&self) -> bool {
+        self.queued_ms.iter().zip(self.reached).any(|(queued, reached)| queued.is_some() && !reached)
+    }
+
+    fn reach(&mut self, version: u64) {
+        if let Some(reached) = self.reached.get_mut(index(version)) {
+            *reached = true;
+        }
+    }
+}
+
+fn index(version: u64) -> usize {
+    usize::try_from(version).unwrap_or(0).wrapping_sub(1)
+}
+
+/// The orders that are not yet pruned, and the work in flight.
+#[derive(Debug, Default)]
+pub(super) struct Progress(Mutex<State>);
+
+#[derive(Debug, Default)]
+struct State {
+    last_id: u64,
+    orders: BTreeMap<u64, Order>,
+    /// Orders whose first transaction has not ended.
+    placing: BTreeSet<u64>,
+    unsettled: BTreeSet<u64>,
+    /// Orders whose last version is not yet written.
+    unfinished: usize,
+    /// Requests and triggers in flight.
+    work: usize,
+    /// Rises with every change of anything above.
+    revision: u64,
+}
+
+/// Keeps the system from being idle until it is dropped.
+pub(super) struct Work(Arc<Progress>);
+
+impl Drop for Work {
+    fn drop(&mut self) {
+        self.0.change(|state| state.work -= 1);
+    }
+}
+
+impl Progress {
+    fn change<T>(&self, change: impl FnOnce(&mut State) -> T) -> T {
+        let mut state = locked(&self.0);
+        state.revision += 1;
+        change(&mut state)
+    }
+
+    /// Changes an order, which then has to be audited again.
+    fn change_order(&self, id: u64, change: impl FnOnce(&mut Order)) {
+        self.change(|state| {
+            if let Some(order) = state.orders.get_mut(&id) {
+                change(order);
+                order.changes = order.changes.wrapping_add(1);
+                state.unsettled.insert(id);
+            }
+        });
+    }
+
+    pub fn work(self: &Arc<Self>) -> Work {
+        self.change(|state| state.work += 1);
+        Work(self.clone())
+    }
+
+    /// Allots the id of a new order. As with a sequence, a refused order leaves a gap.
+    pub fn begin(&self, aim: Option<Aim>) -> u64 {
+        self.change(|state| {
+            state.last_id += 1;
+            state.orders.insert(state.last_id, Order { aim, ..Order::default() });
+            state.placing.insert(state.last_id);
+            state.unsettled.insert(state.last_id);
+            state.unfinished += 1;
+            state.last_id
+        })
+    }
+
+    /// The order's first transaction has ended, with or without a row.
+    pub fn end_placing(&self, id: u64, is_placed: bool) {
+        self.change(|state| {
+            state.placing.remove(&id);
+            if !is_placed {
+                state.orders.remove(&id);
+                state.unsettled.remove(&id);
+                state.unfinished -= 1;
+            }
+        });
+    }
+
+    /// The service has done all that it will for this order.
+    pub fn finish(&self, id: u64) {
+        self.change_order(id, |order| order.is_done = true);
+        self.change(|state| state.unfinished -= 1);
+    }
+
+    /// An event goes into the outbox.
+    pub fn queued(&self, id: u64, version: u64, at_ms: u64) {
+        self.change_order(id, |order| {
+            if let Some(queued) = order.queued_ms.get_mut(index(version)) {
+                *queued = Some(u32::try_from(at_ms).unwrap_or(u32::MAX));
+            }
+        });
+    }
+
+    pub fn queued_ms(&self, id: u64, version: u64) -> Option<u64> {
+        (*locked(&self.0).orders.get(&id)?.queued_ms.get(index(version))?).map(u64::from)
+    }
+
+    /// One more message of the order is on its way.
+    pub fn opened(&self, id: u64) {
+        self.change_order(id, |order| order.open = order.open.saturating_add(1));
+    }
+
+    /// The broker has stored, or delivered, this event.
+    pub fn reached(&self, id: u64, version: u64) {
+        self.change_order(id, |order| order.reach(version));
+    }
+
+    /// A message is no longer on its way; `handled` is its version if a consumer acknowledged it.
+    pub fn closed(&self, id: u64, handled: Option<u64>) {
+        self.change_order(id, |order| {
+            order.open = order.open.saturating_sub(1);
+            order.handled = order.handled.max(handled.and_then(|it| it.try_into().ok()).unwrap_or(0));
+        });
+    }
+
+    /// The order has one dead letter more, or one less.
+    pub fn dead_letter(&self, id: u64, change: i16) {
+        self.change_order(id, |order| order.dead = order.dead.saturating_add_signed(change));
+    }
+
+    pub fn handled(&self, id: u64) -> u64 {
+        locked(&self.0).orders.get(&id).map_or(0, |order| order.handled.into())
+    }
+
+    /// Whether this fault is aimed at the order; it strikes once.
+    pub fn strikes(&self, id: u64, aim: Aim) -> bool {
+        locked(&self.0).orders.get_mut(&id).is_some_and(|order| order.aim.take_if(|it| *it == aim).is_some())
+    }
+
+    pub fn unfinished(&self) -> usize {
+        locked(&self.0).unfinished
+    }
+
+    pub fn revision(&self) -> u64 {
+        locked(&self.0).revision
+    }
+
+    /// Every order up to this id is either in the table or refused.
+    pub fn placed_up_to(&self) -> u64 {
+        let state = locked(&self.0);
+        state.placing.first().map_or(state.last_id, |first| first - 1)
+    }
+
+    /// At most `limit` orders that seem to have settled. Those that wait for the relay are left out while the
+    /// outbox has a backlog.
+    pub fn settling(&self, has_backlog: bool, limit: usize) -> Vec<(u64, Order)> {
+        let state = locked(&self.0);
+        let orders = state.unsettled.iter().filter_map(|id| Some((*id, *state.orders.get(id)?)));
+        let waits = |order: &Order| order.dead > 0 || has_backlog && order.awaits_relay();
+        orders.filter(|(_, order)| order.is_at_rest() && !waits(order)).take(limit).collect()
+    }
+
+    /// Stores what the audit found; false if the order has changed since `seen`.
+    pub fn settle(&self, id: u64, seen: &Order, found: Found) -> bool {
+        let mut state = locked(&self.0);
+        let Some(order) = state.orders.get_mut(&id).filter(|order| order.changes == seen.changes) else {
+            return false;
+        };
+        order.found = found;
+        state.unsettled.remove(&id)
+    }
+
+    /// Whether nothing has changed since `revision`, and only orders with a dead letter are unsettled.
+    pub fn is_quiet_since(&self, revision: u64) -> bool {
+        let state = locked(&self.0);
+        let is_parked = |id: &u64| state.orders.get(id).is_some_and(|it| it.is_at_rest() && it.dead > 0);
+        state.revision == revision && state.work == 0 && state.unsettled.iter().all(is_parked)
+    }
+
+    /// The oldest unbroken range of settled orders beyond the newest `kept`: at most `limit`, none above `up_to`.
+    pub fn surplus(&self, kept: usize, up_to: u64, limit: usize) -> Option<RangeInclusive<u64>> {
+        let state = locked(&self.0);
+        let surplus = (state.orders.len() - state.unsettled.len()).saturating_sub(kept);
+        let ids = state.orders.range(..=up_to).map(|(id, _)| *id);
+        let is_settled = |id: &u64| !state.unsettled.contains(id);
+        let mut run = ids.skip_while(|id| !is_settled(id)).take_while(is_settled).take(surplus.min(limit));
+        let first = run.next()?;
+        Some(first..=run.last().unwrap_or(first))
+    }
+
+    /// Forgets orders whose rows are gone.
+    pub fn forget(&self, ids: RangeInclusive<u64>) {
+        let mut state = locked(&self.0);
+        for id in ids {
+            state.orders.remove(&id);
+            state.unsettled.remove(&id);
+        }
+    }
+}

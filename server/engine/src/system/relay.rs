@@ -1,0 +1,73 @@
+//! Publishes the outbox's rows in order, within a speed limit that makes a backlog drain visibly.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use lab::event::Event;
+use lab::system::Process;
+use tokio::time::{Instant, sleep, sleep_until, timeout};
+
+use super::progress::Aim;
+use super::schema::{LAST_VERSION, order_of};
+use super::shop::Shop;
+use super::workers::recover;
+use crate::bench::{Bench, Halt, Sent, event_of};
+
+/// The automatic limit is this many times the event rate. A backlog of 10 s then drains in 5 s.
+const SPEED_FACTOR: u64 = 3;
+/// The automatic limit is never lower, in events a second.
+const SPEED_MIN: u64 = 100;
+/// The most rows read and marked at once.
+const BATCH_MAX: u64 = 50;
+/// Under a limit, the relay sends this many batches a second, so that the backlog falls smoothly.
+const BATCHES_PER_S: u64 = 20;
+/// How often the relay looks when no commit wakes it, and how often it tries a broker that is down.
+const POLL_EVERY: Duration = Duration::from_millis(250);
+
+impl Shop {
+    /// The relay's limit in events a second; 0 for none.
+    pub fn relay_limit(&self, measured_orders_per_s: u64) -> u64 {
+        let traffic = self.switches.traffic();
+        let events_per_s = traffic.orders_per_s.max(measured_orders_per_s) * LAST_VERSION;
+        traffic.relay_limit_per_s.unwrap_or((SPEED_FACTOR * events_per_s).max(SPEED_MIN))
+    }
+
+    pub async fn relay(self: Arc<Self>, mut bench: Bench) {
+        loop {
+            if let Err(halt) = self.relay_batch(&mut bench).await {
+                recover(&mut bench, &halt).await;
+            }
+        }
+    }
+
+    async fn relay_batch(&self, bench: &mut Bench) -> Result<(), Halt> {
+        let (limit, began) = (self.relay_limit(self.findings().orders_per_s), Instant::now());
+        let size = if limit == 0 { BATCH_MAX } else { (limit / BATCHES_PER_S).clamp(1, BATCH_MAX) };
+        let rows = bench.unsent(size).await?;
+        if rows.is_empty() {
+            let _ = timeout(POLL_EVERY, self.outbox_written.notified()).await;
+            return Ok(());
+        }
+        for event in rows.iter().map(event_of) {
+            if bench.send(&event).await? != Sent::Taken {
+                bench.mark_together().await?;
+                sleep(POLL_EVERY).await;
+                return Ok(());
+            }
+            let order = order_of(&event.key).unwrap_or(0);
+            if event.version == LAST_VERSION && self.progress.strikes(order, Aim::CrashRelay) {
+                bench.crash_before("mark").await?;
+                let text =
+                    format!("The relay crashed after publishing order {order}, before marking it as sent.");
+                self.health.restart(Process::Relay, text).await;
+                return bench.record(Event::Restarted).await;
+            }
+            bench.mark_sent_or_later(&event).await?;
+        }
+        bench.mark_together().await?;
+        if let Some(lasts_us) = (rows.len() as u64 * 1_000_000).checked_div(limit) {
+            sleep_until(began + Duration::from_micros(lasts_us)).await;
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,133 @@
+//! Defines the shop's tables, and builds and reads the statements on them. The SQL runs unchanged on both databases.
+
+use lab::event::{Counter, Effect, Event, Record, RowRef, Sql, Text, Value};
+use lab::names::{INBOX, ORDERS, OUTBOX, PARKED, SHIPMENTS, STOCK, VIEW, WAITS};
+use smol_str::format_smolstr;
+
+use crate::backends::store::{Answer, Custom, Layout, Table};
+use crate::bench::{INBOX_TABLE, LEASE_TABLE, OUTBOX_TABLE};
+
+/// The table of idempotency keys.
+pub(super) const REQUESTS: &str = "requests";
+/// An order's status at each of its versions.
+pub(super) const STATUSES: [&str; 3] = ["placed", "paid", "shipped"];
+/// The version whose event creates the shipment.
+pub(super) const LAST_VERSION: u64 = 3;
+
+/// The labs' inbox, numbered so that it can be paged.
+static NUMBERED_INBOX: Table = Table { numbered: true, ..INBOX_TABLE };
+
+/// The tables that the labs have too.
+pub(super) fn layout() -> Layout {
+    Layout { tables: vec![&OUTBOX_TABLE, &NUMBERED_INBOX, &LEASE_TABLE], ..Layout::default() }
+}
+
+/// Drops every table, for a reset.
+pub(super) fn drop_all() -> impl Iterator<Item = String> {
+    let tables = [STOCK, ORDERS, REQUESTS, OUTBOX, INBOX, VIEW, SHIPMENTS, LEASE_TABLE.name];
+    tables.into_iter().map(|table| format!("drop table if exists {table}"))
+}
+
+/// Creates the rest of the schema, after [`layout`].
+pub(super) fn create(is_postgres: bool) -> Vec<String> {
+    let (number, serial) = if is_postgres {
+        ("bigint", "bigint generated always as identity primary key")
+    } else {
+        ("integer", "integer primary key autoincrement")
+    };
+    let mut statements = vec![
+        format!(
+            "create table stock (place {serial}, product text not null unique, amount {number} not null, \
+             supplied {number} not null, version {number} not null default 0, fence {number} not null default 0, \
+             last_op text not null default 'setup', previous_op text not null default '')"
+        ),
+        format!(
+            "create table orders (id {number} primary key, product text not null, customer text, \
+             request_key text, status text not null, version {number} not null)"
+        ),
+        format!(
+            "create table requests (id text primary key, order_id {number} not null, request text not null)"
+        ),
+        format!(
+            "create table order_view (order_id {number} primary key, status text not null, \
+             version {number} not null, previous_version {number} not null default 0)"
+        ),
+        format!("create table shipments (id {serial}, order_id {number} not null, event text not null)"),
+        "create index orders_by_key on orders (request_key)".to_owned(),
+        "create index requests_by_order on requests (order_id)".to_owned(),
+        "create index shipments_by_order on shipments (order_id)".to_owned(),
+    ];
+    if is_postgres {
+        // The labs switch autovacuum off, which suits only a short run.
+        let tables = [OUTBOX, INBOX, LEASE_TABLE.name];
+        statements.extend(tables.map(|table| format!("alter table {table} reset (autovacuum_enabled)")));
+    } else {
+        statements.push(format!("create index outbox_unsent on outbox (place) where state = '{WAITS}'"));
+        statements
+            .push(format!("create index outbox_parked on outbox (key, place) where state = '{PARKED}'"));
+    }
+    statements
+}
+
+/// A statement that locks no row.
+pub(super) fn query(text: impl Into<Text>, values: impl Into<Vec<Value>>) -> Custom {
+    Custom { sql: Sql { text: text.into(), values: values.into() }, locks: None, otherwise: None }
+}
+
+/// A statement that writes or locks this row.
+pub(super) fn locking(row: &RowRef, text: impl Into<Text>, values: impl Into<Vec<Value>>) -> Custom {
+    Custom { locks: Some(row.clone()), ..query(text, values) }
+}
+
+pub(super) fn text(text: &str) -> Value {
+    Value::Text(text.into())
+}
+
+pub(super) fn row(table: &str, key: impl Into<Text>) -> RowRef {
+    RowRef { table: table.into(), key: key.into() }
+}
+
+/// A column that holds a count or an id.
+pub(super) fn count(record: &Record, column: &str) -> u64 {
+    u64::try_from(record.number(column)).unwrap_or(0)
+}
+
+/// The name of an order in the journal, and the key of its events.
+pub(super) fn order_name(order: u64) -> Text {
+    format_smolstr!("order-{order}")
+}
+
+/// The id of an order's event.
+pub(super) fn event_id(order: u64, version: u64) -> Text {
+    format_smolstr!("order-{order}.{version}")
+}
+
+/// The order behind an order's name or an event's id.
+pub(super) fn order_of(name: &str) -> Option<u64> {
+    name.strip_prefix("order-")?.split('.').next()?.parse().ok()
+}
+
+/// The status at a version.
+pub(super) fn status(version: u64) -> &'static str {
+    let index = usize::try_from(version).ok().and_then(|version| version.checked_sub(1));
+    index.and_then(|index| STATUSES.get(index)).copied().unwrap_or("missing")
+}
+
+/// The stock row that a statement returned.
+pub(super) fn counter(answer: &Answer) -> Option<Counter> {
+    let found = answer.records.first()?;
+    Some(Counter {
+        amount: found.number("amount"),
+        version: found.number("version"),
+        last_op: found.text("last_op").into(),
+    })
+}
+
+/// The event for a write inside a transaction: `effect` if it returned a row, and unchanged if not.
+pub(super) fn stored(row: RowRef, effect: Effect, answer: &Answer) -> Event {
+    let (effect, now) = match answer.records.first() {
+        Some(record) => (effect, record.fields.clone()),
+        None => (Effect::Unchanged, lab::event::Fields::new()),
+    };
+    Event::Stored { row, effect, now, committed: false }
+}

@@ -1,0 +1,360 @@
+//! Sets up one shop on a system's engines, starts its actors, and stops them. A reset replaces the shop.
+
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, Mutex, MutexGuard};
+use std::time::Duration;
+
+use lab::dice::Dice;
+use lab::event::{Entry, Text};
+use lab::retry::Retry;
+use lab::schedule::Schedule;
+use lab::spec::{Pace, Spec};
+use lab::system::{Counters, Routing};
+use smol_str::format_smolstr;
+use tokio::sync::{Notify, Semaphore, mpsc, watch};
+use tokio::task::JoinHandle;
+use tokio::time::{Instant, sleep};
+use tokio_util::sync::CancellationToken;
+use tokio_util::task::TaskTracker;
+use uuid::Uuid;
+
+use super::audit::{self, Findings};
+use super::evidence::Trails;
+use super::feed::Feed;
+use super::health::Health;
+use super::meter::Meter;
+use super::network::ShopNetwork;
+use super::products::{Products, SCARCE};
+use super::progress::Progress;
+use super::schema::{self, query};
+use super::switches::Switches;
+use super::tables::{INSPECTOR, Inspector, unavailable};
+use super::triggers::TRIGGERS_MAX;
+use super::workers::{Pool, RECONNECT_EVERY};
+use super::{Limits, PARTITIONS, SystemError, locked};
+use crate::backends::broker::Topology;
+use crate::backends::broker::network::{Network, Troubles};
+use crate::backends::broker::standing::{MemoryTopic, Topic};
+use crate::backends::outages::Outages;
+use crate::backends::store::cable::Cable;
+use crate::backends::store::{Ground, PortError};
+use crate::bench::{Bench, LEASE_KNOB, MARK_TOGETHER_KNOB, Replies, Requests, Seat, Told};
+use crate::journal::recorder::{QUEUE_MAX, Recorder};
+use crate::runs::StandingEngines;
+use crate::schedule::live::{Crashes, Flights};
+use crate::schedule::quiet::Quiet;
+use crate::schedule::turn::Turn;
+
+/// Connections of the order service.
+const SERVICE_CONNECTIONS: u64 = 6;
+/// All connections of a shop: the audit, the relay, the consumers and the service.
+pub(super) const CONNECTIONS: u64 = 2 + PARTITIONS + SERVICE_CONNECTIONS;
+/// A lease outlasts the longest payment check.
+pub(super) const LEASE_MS: u64 = 5_000;
+/// Entries are read in batches this far apart: waking for each would cost more than reading it.
+const JOURNAL_READ_EVERY: Duration = Duration::from_millis(2);
+
+/// What a shop gets from its system.
+pub(super) struct Site {
+    pub engines: StandingEngines,
+    pub engine_names: lab::spec::Engines,
+    pub switches: Arc<Switches>,
+    pub feed: Arc<Feed>,
+    pub limits: Limits,
+}
+
+/// The state that a shop's actors share.
+pub(super) struct Shop {
+    pub switches: Arc<Switches>,
+    pub feed: Arc<Feed>,
+    pub limits: Limits,
+    pub is_postgres: bool,
+    pub has_lock_service: bool,
+    pub cable: Option<Arc<dyn Cable>>,
+    pub network: Arc<ShopNetwork>,
+    pub inspector: Inspector,
+    pub pool: Pool,
+    pub recorder: Recorder,
+    pub dice: Dice,
+    pub health: Health,
+    pub products: Products,
+    pub progress: Arc<Progress>,
+    pub findings: Mutex<Findings>,
+    pub meter: Mutex<Meter>,
+    /// Wakes the relay.
+    pub outbox_written: Notify,
+    /// Places for orders that wait for their response.
+    pub queue: Arc<Semaphore>,
+    /// Places for triggers in progress.
+    pub triggers: Arc<Semaphore>,
+    /// The product of bursts, locked while one runs.
+    pub burst_product: tokio::sync::Mutex<String>,
+    /// The earliest start of the next slow consumer.
+    pub next_stall: tokio::sync::Mutex<Instant>,
+    pub redriving: tokio::sync::Mutex<()>,
+    trails: Mutex<Trails>,
+    /// The last entry that the meter and the trails have seen.
+    journal_read: watch::Sender<u64>,
+    /// Keeps the shop's own idempotency keys apart from those of callers.
+    key_prefix: u16,
+    last_number: AtomicU64,
+    tasks: TaskTracker,
+    stop: CancellationToken,
+}
+
+impl Shop {
+    /// Creates empty tables and a topic, and starts the actors.
+    pub async fn open(site: &Site) -> Result<Arc<Self>, SystemError> {
+        let is_postgres = site.engine_names.store == "postgres";
+        let inspector = Inspector::new(site.engines.ground.clone());
+        create_tables(&inspector, &*site.engines.ground, is_postgres).await.map_err(unavailable)?;
+        let (entries, journal) = mpsc::channel(QUEUE_MAX);
+        let (recorder, progress) = (Recorder::open_ended(entries), Arc::<Progress>::default());
+        let arrivals = Arc::new(Notify::new());
+        let topic = open_topic(site, arrivals.clone())
+            .await
+            .map_err(|error| SystemError::Unavailable(error.into_sentence()))?;
+        let network = Arc::new(ShopNetwork::new(topic.clone(), arrivals, progress.clone(), recorder.clone()));
+        let (names, unique) = (actor_names(), Uuid::now_v7().as_u64_pair().1);
+        let flights = Flights::new(names.len());
+        let benches = benches(site, &names, &network, &recorder, &flights).await;
+        let mut benches = match benches {
+            Ok(benches) => benches.into_iter(),
+            Err(error) => return Err(abandon(&*topic, unavailable(error)).await),
+        };
+        let relay = benches.next();
+        let consumers: Vec<_> = (0..PARTITIONS).zip(benches.by_ref()).collect();
+        let shop = Arc::new(Self {
+            switches: site.switches.clone(),
+            feed: site.feed.clone(),
+            limits: site.limits,
+            is_postgres,
+            has_lock_service: site.engines.locks.is_some(),
+            cable: site.engines.ground.cable(),
+            network,
+            inspector,
+            pool: Pool::new(benches.collect()),
+            recorder,
+            dice: Dice::new(unique >> 16),
+            health: Health::new(site.feed.clone()),
+            products: Products::default(),
+            progress,
+            findings: Mutex::default(),
+            meter: Mutex::default(),
+            outbox_written: Notify::new(),
+            queue: Arc::new(Semaphore::new(site.limits.orders_in_flight)),
+            triggers: Arc::new(Semaphore::new(TRIGGERS_MAX)),
+            burst_product: SCARCE.to_owned().into(),
+            next_stall: Instant::now().into(),
+            redriving: ().into(),
+            trails: Mutex::default(),
+            journal_read: watch::Sender::new(0),
+            key_prefix: u16::try_from(unique & 0xffff).unwrap_or(0),
+            last_number: AtomicU64::new(0),
+            tasks: TaskTracker::new(),
+            stop: CancellationToken::new(),
+        });
+        if let Err(error) = shop.add_first_products().await {
+            return Err(abandon(&*topic, error).await);
+        }
+        shop.spawn(shop.clone().read_journal(journal));
+        shop.spawn(watch_locks(site.engines.ground.clone(), flights, names, shop.recorder.clone()));
+        shop.start(relay, consumers);
+        Ok(shop)
+    }
+
+    fn start(self: &Arc<Self>, relay: Option<Bench>, consumers: Vec<(u64, Bench)>) {
+        let topic = self.network.topic.clone();
+        self.spawn(async move { topic.drive().await });
+        if let Some(bench) = relay {
+            self.spawn(self.clone().relay(bench));
+        }
+        for (number, bench) in consumers {
+            self.spawn(self.clone().consume(bench, number));
+        }
+        self.spawn(audit::run(self.clone()));
+        self.spawn(self.clone().generate_traffic());
+    }
+
+    /// Stops every actor, closes the connections and removes the topic. The tables stay.
+    pub async fn close(&self) {
+        self.stop.cancel();
+        if !self.tasks.close() {
+            return;
+        }
+        self.tasks.wait().await;
+        self.pool.close();
+        self.inspector.close().await;
+        if let Some(cable) = &self.cable {
+            // PostgreSQL would keep the locks of a backend that still waits.
+            let _ = cable.cut().await;
+            cable.lift();
+        }
+        abandon(&*self.network.topic, ()).await;
+    }
+
+    pub fn is_closed(&self) -> bool {
+        self.stop.is_cancelled()
+    }
+
+    /// Runs a task until it ends or the shop stops; it yields `None` in the second case.
+    pub fn spawn<T: Send + 'static>(
+        &self,
+        task: impl Future<Output = T> + Send + 'static,
+    ) -> JoinHandle<Option<T>> {
+        self.tasks.spawn(self.stop.clone().run_until_cancelled_owned(task))
+    }
+
+    pub fn findings(&self) -> MutexGuard<'_, Findings> {
+        locked(&self.findings)
+    }
+
+    pub fn counters(&self) -> Counters {
+        locked(&self.meter).counters
+    }
+
+    pub fn trails(&self) -> MutexGuard<'_, Trails> {
+        locked(&self.trails)
+    }
+
+    pub fn next_number(&self) -> u64 {
+        self.last_number.fetch_add(1, Ordering::Relaxed) + 1
+    }
+
+    pub fn new_key(&self) -> String {
+        format!("key-{:04x}-{}", self.key_prefix, self.next_number())
+    }
+
+    /// Waits until counters and evidence have every entry written so far.
+    pub async fn wait_for_journal(&self) {
+        let written = self.recorder.last_seq();
+        let _ = self.journal_read.subscribe().wait_for(|read| *read >= written).await.map(drop);
+    }
+
+    async fn read_journal(self: Arc<Self>, mut journal: mpsc::Receiver<Entry>) {
+        let mut entries = Vec::new();
+        while journal.recv_many(&mut entries, QUEUE_MAX).await > 0 {
+            let last = entries.last().map_or(0, |entry| entry.seq);
+            let remarks: Vec<_> = {
+                let mut meter = locked(&self.meter);
+                entries.iter().filter_map(|entry| meter.see(entry)).collect()
+            };
+            {
+                let mut trails = self.trails();
+                entries.drain(..).for_each(|entry| trails.see(entry));
+            }
+            remarks.into_iter().for_each(|(kind, name, text)| self.feed.notice(kind, name, text));
+            self.journal_read.send_replace(last);
+            sleep(JOURNAL_READ_EVERY).await;
+        }
+    }
+}
+
+async fn create_tables(
+    inspector: &Inspector,
+    ground: &dyn Ground,
+    is_postgres: bool,
+) -> Result<(), PortError> {
+    for statement in schema::drop_all() {
+        inspector.run(query(statement, [])).await?;
+    }
+    ground.set_up(&schema::layout()).await?;
+    for statement in schema::create(is_postgres) {
+        inspector.run(query(statement, [])).await?;
+    }
+    Ok(())
+}
+
+async fn open_topic(site: &Site, arrivals: Arc<Notify>) -> Result<Arc<dyn Topic>, PortError> {
+    let topic: Arc<dyn Topic> = match &site.engines.nats {
+        Some(nats) => Arc::new(nats.open_topic(&Uuid::now_v7().to_string(), PARTITIONS, arrivals).await?),
+        None => Arc::new(MemoryTopic::new(PARTITIONS, arrivals)),
+    };
+    if site.switches.protections().routing == Routing::SharedQueue
+        && let Err(error) = topic.share(true).await
+    {
+        return Err(abandon(&*topic, error).await);
+    }
+    Ok(topic)
+}
+
+/// Removes a topic, and passes on why.
+async fn abandon<T>(topic: &dyn Topic, cause: T) -> T {
+    if let Err(error) = topic.tear_down().await {
+        tracing::warn!(%error, "a system's topic was not removed");
+    }
+    cause
+}
+
+/// The name behind each connection, in the order of their numbers.
+fn actor_names() -> Vec<Text> {
+    let consumers = (1..=PARTITIONS).map(|number| format_smolstr!("consumer-{number}"));
+    let services = (1..=SERVICE_CONNECTIONS).map(|number| format_smolstr!("service-{number}"));
+    ["audit".into(), "relay".into()].into_iter().chain(consumers).chain(services).collect()
+}
+
+/// A bench for each connection but the inspector's.
+async fn benches(
+    site: &Site,
+    names: &[Text],
+    broker: &Arc<ShopNetwork>,
+    recorder: &Recorder,
+    flights: &Flights,
+) -> Result<Vec<Bench>, PortError> {
+    let StandingEngines { ground, locks, .. } = &site.engines;
+    // The bench reads its settings from a spec. This one injects no faults of its own.
+    let spec = Spec {
+        version: lab::spec::VERSION,
+        lab: String::new(),
+        scenario: String::new(),
+        strategy: String::new(),
+        workload: [(LEASE_KNOB.to_owned(), LEASE_MS), (MARK_TOGETHER_KNOB.to_owned(), 1)].into(),
+        retry: Retry::default(),
+        hardships: Vec::new(),
+        engine: site.engine_names.clone(),
+        schedule: Schedule::Live,
+        pace: Pace::Instant,
+        seed: 0,
+    };
+    let outages = Arc::new(Outages::new(&spec, ground.cable(), locks.clone()));
+    let topology = Topology::Partitioned { partitions: PARTITIONS, consumers: PARTITIONS, second_hop: false };
+    let network =
+        Network::new(broker.clone(), topology, Troubles::default(), outages.clone(), Dice::new(0), 1);
+    let seat = Seat {
+        number: 0,
+        spec: Arc::new(spec),
+        ground: ground.clone(),
+        network: Arc::new(network),
+        outages,
+        doomed: Crashes::new(names),
+        locks: locks.clone(),
+        account: None,
+        told: Told::default(),
+        replies: Replies::default(),
+        requests: Requests::default(),
+        takes_messages: true,
+        acks_first: false,
+    };
+    let (quiet, mut benches) = (Quiet::new(names.len()), Vec::new());
+    for (number, name) in names.iter().enumerate().skip(INSPECTOR + 1) {
+        let (recorder, flights, quiet) = (recorder.clone(), flights.clone(), quiet.clone());
+        let turn = Turn::Live { actor: number, recorder, flights, pace: Pace::Instant, quiet, duty: None };
+        benches.push(Bench::new(
+            name,
+            ground.session(number, name).await?,
+            turn,
+            Seat { number, ..seat.clone() },
+        ));
+    }
+    Ok(benches)
+}
+
+/// Records which statements wait for a lock, and reconnects after an outage.
+async fn watch_locks(ground: Arc<dyn Ground>, flights: Flights, names: Vec<Text>, recorder: Recorder) {
+    loop {
+        if let Ok(Some(watch)) = ground.watch().await {
+            let _ = flights.watch(&names, watch, &recorder).await;
+        }
+        sleep(RECONNECT_EVERY).await;
+    }
+}

@@ -1,0 +1,159 @@
+//! Audits the `stock` table against the `orders` table for lost updates and overselling.
+
+use std::collections::HashMap;
+use std::sync::atomic::Ordering;
+
+use lab::event::Record;
+use lab::system::{Anomalies, AnomalyKind};
+
+use super::products::LOW_UNITS;
+use super::schema::{count, query, text};
+use super::shop::Shop;
+use super::tables::unavailable;
+use super::{SystemError, locked};
+use crate::backends::store::PortError;
+use crate::bench::integer;
+
+/// A finding waits for this many audits at most until the product has no order in flight.
+const POSTPONED_MAX: u32 = 10;
+/// The most ticket holders that are listed.
+const HOLDERS_MAX: u64 = 200;
+
+/// One product's row, and the number of its orders in the same snapshot.
+#[derive(Debug, Clone, Copy, Default)]
+pub(super) struct Level {
+    pub amount: u64,
+    supplied: u64,
+    orders: u64,
+}
+
+impl Level {
+    fn of(record: &Record, earlier_orders: u64) -> Self {
+        let (amount, supplied) = (count(record, "amount"), count(record, "supplied"));
+        Self { amount, supplied, orders: earlier_orders + count(record, "recent") }
+    }
+
+    pub fn lost_updates(self) -> u64 {
+        (self.orders + self.amount).saturating_sub(self.supplied)
+    }
+
+    fn oversold(self) -> u64 {
+        self.orders.saturating_sub(self.supplied)
+    }
+}
+
+/// The audit's totals for each product. They outlast the pruning of orders.
+#[derive(Default)]
+pub(super) struct StockAudit {
+    /// Orders up to this id are in the totals.
+    pub counted_up_to: u64,
+    products: HashMap<String, Account>,
+}
+
+#[derive(Default)]
+struct Account {
+    counted_orders: u64,
+    /// The level at the last audit.
+    level: Level,
+    /// The lost updates and oversold units in the system's totals.
+    totals: (u64, u64),
+    /// The highest totals that were announced. Both can fall again: by a later stale write, or a restock.
+    announced: (u64, u64),
+    postponed: u32,
+}
+
+impl StockAudit {
+    pub fn count_order(&mut self, product: &str) {
+        self.products.entry(product.to_owned()).or_default().counted_orders += 1;
+    }
+
+    /// Whether a finding waits for orders in flight.
+    pub fn is_pending(&self) -> bool {
+        self.products.values().any(|account| account.postponed > 0)
+    }
+
+    /// Writes the totals of lost updates and oversold units, and returns the number of all orders.
+    pub async fn run(&mut self, shop: &Shop, totals: &mut Anomalies) -> Result<u64, PortError> {
+        // One statement sees one snapshot, and an order commits together with its stock write. The upper
+        // bound makes the planner use the index.
+        let select = "select s.product, s.amount, s.supplied, coalesce(o.recent, 0) as recent from stock s left join \
+                      (select product, count(*) as recent from orders where id > $1 and id <= $2 group by product) o \
+                      on o.product = s.product";
+        let rows =
+            shop.inspector.run(query(select, [integer(self.counted_up_to), integer(u64::MAX)])).await?;
+        shop.wait_for_journal().await;
+        let mut orders = 0;
+        for record in &rows {
+            let name = record.text("product");
+            let account = self.products.entry(name.to_owned()).or_default();
+            let level = Level::of(record, account.counted_orders);
+            orders += level.orders;
+            let Some(product) = shop.products.get(name) else { continue };
+            product.is_low.store(level.amount < LOW_UNITS, Ordering::Relaxed);
+            let has_grown =
+                level.lost_updates() > account.announced.0 || level.oversold() > account.announced.1;
+            // One more audit after the last order has ended, so that a burst is announced once, with its final numbers.
+            let is_final = level.orders == account.level.orders && product.orders.try_write().is_ok();
+            account.level = level;
+            if has_grown && !is_final && account.postponed < POSTPONED_MAX {
+                account.postponed += 1;
+                continue;
+            }
+            account.postponed = 0;
+            account.announce(shop, name);
+            account.totals = (level.lost_updates(), level.oversold());
+        }
+        totals.lost_updates = self.products.values().map(|account| account.totals.0).sum();
+        totals.oversold = self.products.values().map(|account| account.totals.1).sum();
+        self.list_holders(shop).await?;
+        Ok(orders)
+    }
+
+    async fn list_holders(&self, shop: &Shop) -> Result<(), PortError> {
+        let Some(sale) = locked(&shop.products.sale).clone() else { return Ok(()) };
+        let sold = self.products.get(&sale.product).map_or(0, |account| account.level.orders);
+        if sold == sale.sold {
+            return Ok(());
+        }
+        let select =
+            "select coalesce(customer, '') as customer from orders where product = $1 order by id limit $2";
+        let rows =
+            shop.inspector.run(query(select, [text(&sale.product), integer(HOLDERS_MAX.min(sold))])).await?;
+        if let Some(current) = locked(&shop.products.sale).as_mut().filter(|it| it.product == sale.product) {
+            current.sold = sold;
+            current.holders = rows.iter().map(|row| row.text("customer").to_owned()).collect();
+        }
+        Ok(())
+    }
+}
+
+impl Account {
+    fn announce(&mut self, shop: &Shop, product: &str) {
+        let level @ Level { amount, supplied, orders } = self.level;
+        let (lost, oversold) = (level.lost_updates(), level.oversold());
+        if lost > self.announced.0 {
+            let updates = if lost == 1 { "update" } else { "updates" };
+            let taken = supplied.saturating_sub(amount);
+            let text =
+                format!("{lost} {updates} lost on {product}: {orders} sold, but the stock fell by {taken}.");
+            let evidence = shop.trails().of_stock(AnomalyKind::LostUpdates, product, text);
+            shop.feed.anomaly(evidence);
+        }
+        if oversold > self.announced.1 {
+            let text = format!("{product} is oversold: {orders} sold, {supplied} supplied.");
+            let evidence = shop.trails().of_stock(AnomalyKind::Oversold, product, text);
+            shop.feed.anomaly(evidence);
+        }
+        self.announced = (self.announced.0.max(lost), self.announced.1.max(oversold));
+    }
+}
+
+impl Shop {
+    /// One product's level now. Its pruned orders are missing, so it may understate lost updates.
+    pub async fn stock_level(&self, product: &str) -> Result<Level, SystemError> {
+        let select = "select amount, supplied, (select count(*) from orders where product = $1) as recent \
+                      from stock where product = $1";
+        let rows = self.inspector.run(query(select, [text(product)])).await.map_err(unavailable)?;
+        Ok(rows.first().map(|record| Level::of(record, 0)).unwrap_or_default())
+    }
+}

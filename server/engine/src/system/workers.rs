@@ -1,0 +1,82 @@
+//! Pools the order service's connections, and replaces a connection that has failed.
+
+use std::ops::{Deref, DerefMut};
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use tokio::sync::{OwnedSemaphorePermit, Semaphore};
+use tokio::time::sleep;
+
+use super::locked;
+use crate::bench::{Bench, Halt};
+
+/// The wait between two tries to reach an engine. An actor tries for as long as its system runs.
+pub(super) const RECONNECT_EVERY: Duration = Duration::from_millis(200);
+
+/// Benches that requests borrow, first come first served.
+pub(super) struct Pool {
+    idle: Arc<Mutex<Vec<Bench>>>,
+    free: Arc<Semaphore>,
+}
+
+/// A borrowed bench; it returns to the pool when dropped.
+pub(super) struct Worker {
+    bench: Option<Bench>,
+    idle: Arc<Mutex<Vec<Bench>>>,
+    _permit: Option<OwnedSemaphorePermit>,
+}
+
+impl Pool {
+    pub fn new(benches: Vec<Bench>) -> Self {
+        Self { free: Arc::new(Semaphore::new(benches.len())), idle: Arc::new(Mutex::new(benches)) }
+    }
+
+    pub async fn borrow(&self) -> Worker {
+        let permit = self.free.clone().acquire_owned().await.ok();
+        let bench = locked(&self.idle).pop();
+        if bench.is_none() {
+            // The pool is closed, and the caller's task is being cancelled.
+            std::future::pending::<()>().await;
+        }
+        Worker { bench, idle: self.idle.clone(), _permit: permit }
+    }
+
+    /// Closes the connections.
+    pub fn close(&self) {
+        locked(&self.idle).clear();
+    }
+}
+
+impl Deref for Worker {
+    type Target = Bench;
+
+    fn deref(&self) -> &Bench {
+        self.bench.as_ref().expect("a worker has its bench until it is dropped")
+    }
+}
+
+impl DerefMut for Worker {
+    fn deref_mut(&mut self) -> &mut Bench {
+        self.bench.as_mut().expect("a worker has its bench until it is dropped")
+    }
+}
+
+impl Drop for Worker {
+    fn drop(&mut self) {
+        locked(&self.idle).extend(self.bench.take());
+    }
+}
+
+/// Returns when the bench has a working connection without an open transaction.
+pub(super) async fn recover(bench: &mut Bench, halt: &Halt) {
+    if matches!(halt, Halt::Refused(_)) && bench.rollback().await.is_ok() {
+        return;
+    }
+    if let Halt::Broken(error) = halt {
+        tracing::debug!(%error, "a step of a system failed");
+        sleep(RECONNECT_EVERY).await;
+    }
+    while !bench.replace_connection().await {
+        sleep(RECONNECT_EVERY).await;
+    }
+}

@@ -1,0 +1,161 @@
+//! Starts systems for tests, waits for their states, and recomputes their anomalies from their tables.
+
+use std::collections::BTreeMap;
+use std::ops::Deref;
+use std::path::PathBuf;
+use std::time::Duration;
+
+use engine::system::{Limits, System, Systems};
+use engine::{Config, Lab, Rank};
+use lab::event::Value;
+use lab::system::{Evidence, Frame, NoticeKind, Status};
+use serde_json::{Value as Json, json};
+
+/// How long a test waits for a state before it fails.
+const WAIT_MAX: Duration = Duration::from_secs(60);
+
+pub type Row = BTreeMap<String, Value>;
+
+/// A lab with every engine, in a folder that goes with it.
+pub struct Server {
+    pub systems: Systems,
+    folder: PathBuf,
+}
+
+impl Server {
+    pub async fn start(limits: Limits) -> Self {
+        let engine =
+            |name: &str| Some(std::env::var(name).unwrap_or_else(|_| panic!("./dev test sets {name}")));
+        let folder = std::env::temp_dir().join(format!("interleave-system-{}", uuid::Uuid::now_v7()));
+        let config = Config {
+            data: folder.clone(),
+            postgres: engine("INTERLEAVE_TEST_POSTGRES"),
+            nats: engine("INTERLEAVE_TEST_NATS"),
+            zookeeper: engine("INTERLEAVE_TEST_ZOOKEEPER"),
+        };
+        Self { systems: Systems::with_limits(Lab::open(config).await.expect("a lab"), limits), folder }
+    }
+
+    pub async fn shop(&self, settings: Json) -> Shop {
+        let mut all = json!({ "traffic": { "orders_per_s": 0 } });
+        all.as_object_mut().expect("an object").extend(settings.as_object().expect("an object").clone());
+        let settings = serde_json::from_value(all).expect("settings");
+        Shop(self.systems.create(settings, Rank::InTurn).await.expect("a system"))
+    }
+}
+
+impl Drop for Server {
+    fn drop(&mut self) {
+        let _ = std::fs::remove_dir_all(&self.folder);
+    }
+}
+
+pub struct Shop(System);
+
+impl Deref for Shop {
+    type Target = System;
+
+    fn deref(&self) -> &System {
+        &self.0
+    }
+}
+
+pub fn number(row: &Row, column: &str) -> u64 {
+    match &row[column] {
+        Value::Integer(number) => u64::try_from(*number).expect("not negative"),
+        other => panic!("{column} is {other}"),
+    }
+}
+
+impl Shop {
+    pub async fn trigger(&self, action: Json) {
+        let accepted = self.act(serde_json::from_value(action.clone()).expect("an action")).await;
+        accepted.unwrap_or_else(|error| panic!("{action}: {error}"));
+    }
+
+    pub async fn change(&self, patch: Json) {
+        self.patch(serde_json::from_value(patch).expect("a patch")).await.expect("it is switched");
+    }
+
+    pub async fn until(&self, what: &str, holds: impl Fn(&Status) -> bool) -> Status {
+        let began = tokio::time::Instant::now();
+        loop {
+            let status = self.status();
+            if holds(&status) {
+                return status;
+            }
+            assert!(began.elapsed() < WAIT_MAX, "never {what}: {status:#?}");
+            tokio::time::sleep(Duration::from_millis(10)).await;
+        }
+    }
+
+    pub async fn idle(&self) -> Status {
+        self.until("idle", |status| status.idle).await
+    }
+
+    /// All rows of a table, read in small pages.
+    pub async fn rows(&self, table: &str) -> Vec<Row> {
+        let (mut rows, mut before) = (Vec::new(), None);
+        loop {
+            let page = self.table(table, before, 40).await.expect("a page");
+            rows.extend(page.rows);
+            before = page.next;
+            if before.is_none() {
+                return rows;
+            }
+        }
+    }
+
+    /// Waits until it is idle, and checks its totals against its tables.
+    pub async fn audited(&self) -> Status {
+        let status = self.idle().await;
+        let (orders, shipments) = (self.rows("orders").await, self.rows("shipments").await);
+        let (mut lost, mut oversold) = (0, 0);
+        for product in self.rows("stock").await {
+            let sold = orders.iter().filter(|order| order["product"] == product["product"]).count() as u64;
+            lost += sold + number(&product, "amount") - number(&product, "supplied");
+            oversold += sold.saturating_sub(number(&product, "supplied"));
+        }
+        let views = self.rows("order_view").await;
+        let is_shipped = |view: &&Row| shipments.iter().any(|it| it["order_id"] == view["order_id"]);
+        let behind =
+            views.iter().filter(is_shipped).filter(|view| number(view, "version") < 3).count() as u64;
+        let found = status.sample.anomalies;
+        assert_eq!(
+            [
+                found.lost_updates,
+                found.oversold,
+                found.duplicate_orders,
+                found.double_shipments,
+                found.stale_views
+            ],
+            [lost, oversold, surplus(&orders, "request_key"), surplus(&shipments, "order_id"), behind],
+            "{status:#?}"
+        );
+        assert_eq!(status.sample.counters.orders, orders.len() as u64);
+        if found.lost_events + status.sample.gauges.dead_letters == 0 {
+            assert_eq!(views.len(), orders.len(), "every order has a view");
+            assert_eq!(shipments.len() as u64, orders.len() as u64 + found.double_shipments);
+        }
+        status
+    }
+
+    /// The evidence of every anomaly in the feed.
+    pub async fn all_evidence(&self) -> Vec<Evidence> {
+        let first = self.watch().next().await.expect("a frame");
+        let Frame::Snapshot { events, .. } = serde_json::from_str(&first).expect("a frame") else {
+            panic!("the first frame is no snapshot: {first}");
+        };
+        let anomalies = events.iter().filter(|notice| notice.kind == NoticeKind::Anomaly);
+        anomalies.map(|notice| self.evidence(notice.id).expect("its evidence")).collect()
+    }
+}
+
+fn surplus(rows: &[Row], column: &str) -> u64 {
+    let mut values: Vec<String> =
+        rows.iter().filter(|row| row[column] != Value::Null).map(|row| row[column].to_string()).collect();
+    let all = values.len();
+    values.sort();
+    values.dedup();
+    (all - values.len()) as u64
+}

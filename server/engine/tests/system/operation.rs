@@ -1,0 +1,186 @@
+//! Tests a system's orders, flash sale, limits, pruning, reset and recovery from outages.
+
+use std::time::Duration;
+
+use engine::Rank;
+use engine::system::{Limits, SystemError};
+use futures::future::join_all;
+use lab::system::{Frame, OrderRequest, Settings, State};
+use serde_json::json;
+use sqlx::Connection;
+
+use crate::harness::{Server, number};
+
+fn request(product: &str, customer: &str) -> OrderRequest {
+    OrderRequest { product: Some(product.into()), customer: Some(customer.into()) }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn concurrent_requests_with_one_key_place_one_order_and_another_body_is_refused() {
+    let server = Server::start(Limits::default()).await;
+    for store in ["sqlite", "postgres"] {
+        let shop = server.shop(json!({ "engine": { "store": store } })).await;
+        let order = |customer| shop.order(request("console", customer), Some("it's one key".into()));
+        let responses: Vec<_> =
+            join_all((0..8).map(|_| order("<b>'ann'</b>"))).await.into_iter().flatten().collect();
+        assert_eq!(responses.iter().filter(|it| it.id == responses[0].id).count(), 8, "{responses:?}");
+        assert_eq!(responses.iter().filter(|it| !it.replayed).count(), 1);
+        assert!(matches!(order("bob").await, Err(SystemError::KeyReused(_))));
+        let counters = shop.audited().await.sample.counters;
+        assert_eq!((counters.orders, counters.requests_replayed), (1, 7));
+        assert_eq!(shop.rows("orders").await[0]["customer"], lab::event::Value::Text("<b>'ann'</b>".into()));
+        shop.stop().await;
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn seven_people_hold_five_tickets_until_a_protection_is_on() {
+    let server = Server::start(Limits::default()).await;
+    let shop = server.shop(json!({ "engine": { "locks": "raft" } })).await;
+    for (stock, holders) in [("none", 7), ("optimistic", 5), ("distributed-lock", 5)] {
+        shop.change(json!({ "protections": { "stock": stock } })).await;
+        let check_ms = if stock == "none" { 1_000 } else { 50 };
+        shop.trigger(json!({ "kind": "flash-sale", "countdown_s": 0, "payment_check_ms": check_ms })).await;
+        let product = shop.status().sale.expect("a sale").product;
+        let buy = |guest: usize| shop.order(request(&product, &format!("guest {guest}")), None);
+        let responses = join_all((0..7).map(buy)).await;
+        let sold_out = responses.iter().filter(|it| matches!(it, Err(SystemError::SoldOut(_)))).count();
+        let status = shop.audited().await;
+        assert_eq!((status.sale.expect("a sale").holders.len(), sold_out), (holders, 7 - holders), "{stock}");
+        assert_eq!(status.sample.anomalies.oversold, 2);
+    }
+    shop.trigger(json!({ "kind": "flash-sale", "countdown_s": 60 })).await;
+    let early = shop.order(request(&shop.status().sale.expect("a sale").product, ""), None).await;
+    assert!(matches!(early, Err(SystemError::SoldOut(_))), "{early:?}");
+    shop.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn pruning_keeps_the_newest_orders_and_the_totals() {
+    let server = Server::start(Limits { orders_kept: 5, ..Limits::default() }).await;
+    for store in ["sqlite", "postgres"] {
+        let protections = json!({ "stock": "none", "dedup": "none" });
+        let shop = server.shop(json!({ "engine": { "store": store }, "protections": protections })).await;
+        shop.trigger(json!({ "kind": "duplicate" })).await;
+        shop.idle().await;
+        shop.change(json!({ "protections": { "dedup": "inbox" } })).await;
+        shop.trigger(json!({ "kind": "burst" })).await;
+        let before = shop.idle().await.sample;
+        shop.order(OrderRequest::default(), None).await.expect("an order");
+        let after = shop.idle().await.sample;
+        assert_eq!((after.anomalies, after.counters.orders), (before.anomalies, 18));
+        assert_eq!((after.anomalies.lost_updates, after.anomalies.double_shipments), (15, 1));
+        let ids: Vec<u64> = shop.rows("orders").await.iter().map(|row| number(row, "id")).collect();
+        assert_eq!(ids, [18, 17, 16, 15, 14]);
+        for (table, rows) in
+            [("outbox", 15), ("inbox", 15), ("shipments", 5), ("order_view", 5), ("requests", 4)]
+        {
+            assert_eq!(shop.rows(table).await.len(), rows, "{table} on {store}");
+        }
+        shop.stop().await;
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_reset_empties_the_tables_and_keeps_the_settings_and_the_watchers() {
+    let server = Server::start(Limits::default()).await;
+    for engine in [json!({}), json!({ "store": "postgres", "broker": "nats" })] {
+        let shop = server.shop(json!({ "engine": engine, "protections": { "dedup": "none" } })).await;
+        shop.trigger(json!({ "kind": "duplicate" })).await;
+        assert_eq!(shop.idle().await.sample.anomalies.total(), 1);
+        let mut watcher = shop.watch();
+        shop.trigger(json!({ "kind": "cut", "target": "broker" })).await;
+        shop.trigger(json!({ "kind": "reset" })).await;
+        let fresh = shop.audited().await;
+        assert_eq!(
+            (fresh.state, fresh.sample.counters.orders, fresh.sample.anomalies.total()),
+            (State::Running, 0, 0)
+        );
+        shop.trigger(json!({ "kind": "duplicate" })).await;
+        assert_eq!(shop.audited().await.sample.anomalies.total(), 1);
+        shop.stop().await;
+        let mut frames = Vec::new();
+        while let Some(frame) = watcher.next().await {
+            frames.push(serde_json::from_str::<Frame>(&frame).expect("a frame"));
+        }
+        assert_eq!(frames.iter().filter(|it| matches!(it, Frame::Snapshot { .. })).count(), 2);
+        assert!(matches!(frames.last(), Some(Frame::Stopped { .. })));
+        assert!(server.systems.get(shop.id()).is_none());
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_system_recovers_from_a_cut_and_from_losing_every_connection() {
+    let server = Server::start(Limits::default()).await;
+    let shop =
+        server.shop(json!({ "engine": { "store": "postgres" }, "traffic": { "orders_per_s": 50 } })).await;
+    let more_orders = async || {
+        let orders = shop.status().sample.counters.orders;
+        shop.until("more orders", |it| it.state == State::Running && it.sample.counters.orders > orders + 10)
+            .await;
+    };
+    more_orders().await;
+    shop.trigger(json!({ "kind": "cut", "target": "database" })).await;
+    assert_eq!(shop.status().state, State::Degraded);
+    assert!(matches!(shop.order(OrderRequest::default(), None).await, Err(SystemError::Unavailable(_))));
+    shop.trigger(json!({ "kind": "restore", "target": "database" })).await;
+    more_orders().await;
+
+    // As in a restart of the server, the connection that owns the schema goes too.
+    let url = std::env::var("INTERLEAVE_TEST_POSTGRES").expect("a PostgreSQL");
+    let mut admin = sqlx::PgConnection::connect(&url).await.expect("a connection");
+    let schema = format!("interleave_run_{}", shop.id().replace('-', ""));
+    let end_owner = "select count(pg_terminate_backend(pid, 5000)) from pg_locks where locktype = 'advisory' \
+                     and (classid::bigint << 32 | objid::bigint) = hashtextextended($1, 0)";
+    let ended: i64 =
+        sqlx::query_scalar(end_owner).bind(&schema).fetch_one(&mut admin).await.expect("an answer");
+    assert_eq!(ended, 1);
+    for kind in ["cut", "restore"] {
+        shop.trigger(json!({ "kind": kind, "target": "database" })).await;
+    }
+    more_orders().await;
+    shop.change(json!({ "traffic": { "orders_per_s": 0 } })).await;
+    assert_eq!(shop.audited().await.sample.anomalies.total(), 0);
+    shop.stop().await;
+    let left =
+        sqlx::query("select 1 from pg_namespace where nspname = $1").bind(&schema).fetch_all(&mut admin);
+    assert!(left.await.expect("an answer").is_empty(), "its tables are dropped");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn limits_refuse_systems_traffic_and_orders_and_the_system_runs_on() {
+    let server =
+        Server::start(Limits { systems: 3, orders_in_flight: 2, outbox_depth: 2, ..Limits::default() }).await;
+    let shop = server.shop(json!({ "traffic": { "orders_per_s": 0, "payment_check_ms": 300 } })).await;
+    let other = server.shop(json!({ "traffic": { "orders_per_s": 1 } })).await;
+    let create = |rank| server.systems.create(Settings::default(), rank);
+    assert!(matches!(create(Rank::InTurn).await, Err(SystemError::Limit(_))));
+    create(Rank::First).await.expect("the teacher's place");
+    assert!(matches!(create(Rank::First).await, Err(SystemError::Limit(_))));
+    let too_much = serde_json::from_value(json!({ "traffic": { "orders_per_s": 1_990 } })).expect("a patch");
+    assert!(matches!(other.patch(too_much).await, Err(SystemError::Limit(_))));
+    assert_eq!(other.status().traffic.orders_per_s, 1);
+
+    let responses = join_all((0..3).map(|_| shop.order(OrderRequest::default(), None))).await;
+    assert_eq!(responses.iter().filter(|it| matches!(it, Err(SystemError::Busy(_)))).count(), 1);
+    shop.idle().await;
+    shop.trigger(json!({ "kind": "cut", "target": "broker" })).await;
+    shop.until("a full outbox", |it| it.sample.gauges.outbox_depth > 2).await;
+    assert!(matches!(shop.order(OrderRequest::default(), None).await, Err(SystemError::Busy(_))));
+    shop.trigger(json!({ "kind": "restore", "target": "broker" })).await;
+    assert_eq!(shop.audited().await.sample.counters.orders, 3);
+    server.systems.close().await;
+    assert!(server.systems.all().is_empty());
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_unwatched_system_stops_and_a_watched_one_runs_on() {
+    let server = Server::start(Limits { unwatched: Duration::from_secs(2), ..Limits::default() }).await;
+    let watched = server.shop(json!({})).await;
+    let _watcher = watched.watch();
+    let unwatched = server.shop(json!({})).await;
+    unwatched.until("stopped", |it| it.state == State::Stopped).await;
+    assert!(matches!(unwatched.order(OrderRequest::default(), None).await, Err(SystemError::Stopped)));
+    assert_eq!(watched.status().state, State::Running);
+    watched.stop().await;
+}

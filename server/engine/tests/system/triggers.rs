@@ -1,0 +1,262 @@
+//! Fires every trigger with its protection off and on, on each combination of engines.
+
+use engine::system::Limits;
+use lab::dice::Dice;
+use lab::event::Event;
+use lab::system::{AnomalyKind, Counters, Protection, Protections, Status};
+use serde_json::{Value as Json, json};
+
+use crate::harness::{Server, Shop};
+
+fn engines(name: &str) -> Json {
+    match name {
+        "embedded" => json!({}),
+        _ => json!({ "store": "postgres", "broker": "nats", "locks": "zookeeper" }),
+    }
+}
+
+/// One row of the trigger table.
+struct Case {
+    action: Json,
+    protection: Protection,
+    anomaly: AnomalyKind,
+    counter: fn(&Counters) -> u64,
+    /// An entry that the evidence must contain.
+    shows: fn(&Event) -> bool,
+}
+
+async fn switch(shop: &Shop, protection: Protection, to: Protections) {
+    shop.change(json!({ "protections": { protection.name(): to.value(protection) } })).await;
+}
+
+/// The trigger makes its anomaly alone without the protection, and no further one with it.
+async fn off_then_on(on: &str, case: Case) {
+    let server = Server::start(Limits::default()).await;
+    let shop = server.shop(json!({ "engine": engines(on) })).await;
+    switch(&shop, case.protection, Protections::OFF).await;
+    shop.trigger(case.action.clone()).await;
+    assert!(!shop.status().idle || shop.status().sample.anomalies.total() > 0);
+    let off = shop.audited().await.sample;
+    assert!(off.anomalies.of(case.anomaly) > 0, "{off:#?}");
+    assert_eq!(off.anomalies.total() - off.anomalies.oversold, off.anomalies.of(case.anomaly), "{off:#?}");
+    let evidence = shop.all_evidence().await;
+    let evidence = evidence.iter().find(|it| it.kind == case.anomaly).expect("evidence");
+    assert_eq!(evidence.protections, [case.protection]);
+    assert!(evidence.entries.iter().any(|entry| (case.shows)(&entry.event)), "{evidence:#?}");
+    assert!(evidence.entries.iter().any(|entry| !entry.sql.is_empty()), "{evidence:#?}");
+
+    switch(&shop, case.protection, Protections::ON).await;
+    shop.trigger(case.action).await;
+    let protected = shop.audited().await.sample;
+    assert_eq!(protected.anomalies, off.anomalies);
+    assert!((case.counter)(&protected.counters) > (case.counter)(&off.counters), "{protected:#?}");
+    shop.stop().await;
+}
+
+fn delivered_twice(action: Json, shows: fn(&Event) -> bool) -> Case {
+    let (protection, anomaly) = (Protection::Dedup, AnomalyKind::DoubleShipments);
+    Case { action, protection, anomaly, counter: |it| it.duplicates_dropped, shows }
+}
+
+fn is_crash(event: &Event) -> bool {
+    *event == Event::Crashed
+}
+
+async fn a_burst_loses_updates_without_stock_protection(on: &str) {
+    let (action, protection) = (json!({ "kind": "burst", "clients": 2 }), Protection::Stock);
+    let shows =
+        |event: &Event| matches!(event, Event::Wrote { overwrote, .. } if overwrote.starts_with("order-"));
+    off_then_on(
+        on,
+        Case { action, protection, anomaly: AnomalyKind::LostUpdates, counter: |it| it.conflicts, shows },
+    )
+    .await;
+}
+
+async fn a_lost_response_duplicates_the_order_without_a_key(on: &str) {
+    let (action, protection) = (json!({ "kind": "lose-response" }), Protection::Requests);
+    let (anomaly, shows) =
+        (AnomalyKind::DuplicateOrders, |event: &Event| matches!(event, Event::Note { .. }));
+    off_then_on(on, Case { action, protection, anomaly, counter: |it| it.requests_replayed, shows }).await;
+}
+
+async fn a_service_crash_loses_an_event_without_the_outbox(on: &str) {
+    let (action, protection) = (json!({ "kind": "crash", "target": "service" }), Protection::Publishing);
+    off_then_on(
+        on,
+        Case {
+            action,
+            protection,
+            anomaly: AnomalyKind::LostEvents,
+            counter: |it| it.published,
+            shows: is_crash,
+        },
+    )
+    .await;
+}
+
+async fn a_duplicate_ships_twice_without_the_inbox(on: &str) {
+    off_then_on(on, delivered_twice(json!({ "kind": "duplicate" }), |event| matches!(event, Event::Tray(_))))
+        .await;
+}
+
+async fn a_relay_crash_ships_twice_without_the_inbox(on: &str) {
+    off_then_on(on, delivered_twice(json!({ "kind": "crash", "target": "relay" }), is_crash)).await;
+}
+
+async fn a_consumer_crash_ships_twice_without_the_inbox(on: &str) {
+    off_then_on(on, delivered_twice(json!({ "kind": "crash", "target": "consumer" }), is_crash)).await;
+}
+
+async fn a_reordering_leaves_a_stale_view_without_the_version_check(on: &str) {
+    let (action, protection) = (json!({ "kind": "reorder" }), Protection::Ordering);
+    let (anomaly, shows) = (AnomalyKind::StaleViews, |event: &Event| matches!(event, Event::Tray(_)));
+    off_then_on(on, Case { action, protection, anomaly, counter: |it| it.stale_events_ignored, shows }).await;
+}
+
+async fn every_stock_protection_sells_each_unit_once_and_none_oversells(on: &str) {
+    let server = Server::start(Limits::default()).await;
+    let shop = server.shop(json!({ "engine": engines(on), "protections": { "stock": "none" } })).await;
+    shop.trigger(json!({ "kind": "burst" })).await;
+    let mut before = shop.audited().await.sample;
+    assert_eq!((before.anomalies.lost_updates, before.anomalies.oversold), (15, 6));
+    for stock in ["optimistic", "row-lock", "atomic-update", "distributed-lock"] {
+        shop.change(json!({ "protections": { "stock": stock } })).await;
+        shop.trigger(json!({ "kind": "burst" })).await;
+        let after = shop.audited().await.sample;
+        assert_eq!(after.anomalies, before.anomalies, "{stock}");
+        let (old, new) = (before.counters, after.counters);
+        assert_eq!((new.orders - old.orders, new.refused - old.refused), (10, 6), "{stock}");
+        match stock {
+            "optimistic" => assert!(new.conflicts > old.conflicts && new.retries > old.retries),
+            "atomic-update" => assert_eq!(new.retries, old.retries),
+            _ => assert!(new.lock_waits > old.lock_waits, "{stock}"),
+        }
+        before = after;
+    }
+    shop.stop().await;
+}
+
+async fn a_broker_outage_loses_events_or_fills_the_outbox(on: &str) {
+    let server = Server::start(Limits::default()).await;
+    let shop = server.shop(json!({ "engine": engines(on) })).await;
+    let (cut, restore) =
+        (json!({ "kind": "cut", "target": "broker" }), json!({ "kind": "restore", "target": "broker" }));
+    shop.trigger(cut.clone()).await;
+    let full = shop.until("three unsent rows", |it| it.sample.gauges.outbox_depth == 3).await;
+    assert!(!full.idle && full.sample.gauges.outbox_oldest_ms > 0 && full.sample.counters.published == 0);
+    shop.trigger(restore.clone()).await;
+    let drained = shop.audited().await.sample;
+    assert_eq!(
+        (drained.anomalies.total(), drained.gauges.outbox_depth, drained.counters.published),
+        (0, 0, 3)
+    );
+
+    switch(&shop, Protection::Publishing, Protections::OFF).await;
+    shop.trigger(cut).await;
+    assert_eq!(shop.idle().await.sample.anomalies.lost_events, 3);
+    shop.trigger(restore).await;
+    assert_eq!(shop.audited().await.sample.anomalies.total(), 3);
+    assert_eq!(shop.rows("order_view").await.len(), 1, "the second order has no view");
+    shop.stop().await;
+}
+
+async fn a_slow_consumer_reorders_a_shared_queue_and_delays_a_partition(on: &str) {
+    let server = Server::start(Limits::default()).await;
+    let protections = json!({ "ordering": "last-write-wins", "routing": "shared-queue" });
+    let shop = server.shop(json!({ "engine": engines(on), "protections": protections })).await;
+    shop.trigger(json!({ "kind": "slow-consumer" })).await;
+    assert_eq!(shop.audited().await.sample.anomalies.stale_views, 1);
+    assert_eq!(shop.all_evidence().await[0].protections, [Protection::Ordering, Protection::Routing]);
+
+    switch(&shop, Protection::Routing, Protections::ON).await;
+    shop.trigger(json!({ "kind": "slow-consumer" })).await;
+    let lags_on_its_partition = |it: &Status| {
+        it.down.stalled.first().is_some_and(|stalled| it.sample.gauges.partition_lag[*stalled as usize] == 2)
+    };
+    assert_eq!(shop.until("a lag", lags_on_its_partition).await.sample.gauges.consumer_lag, 2);
+    assert_eq!(shop.audited().await.sample.anomalies.total(), 1);
+    shop.stop().await;
+}
+
+async fn a_poison_message_is_a_dead_letter_until_it_is_redriven(on: &str) {
+    let server = Server::start(Limits::default()).await;
+    let shop = server.shop(json!({ "engine": engines(on) })).await;
+    shop.trigger(json!({ "kind": "poison" })).await;
+    let parked = shop.audited().await.sample;
+    assert_eq!((parked.gauges.dead_letters, parked.anomalies.total()), (1, 0));
+    assert!(shop.rows("shipments").await.is_empty());
+    shop.trigger(json!({ "kind": "redrive" })).await;
+    let redriven = shop.audited().await.sample;
+    assert_eq!((redriven.gauges.dead_letters, redriven.anomalies.total()), (0, 0));
+    assert_eq!(shop.rows("shipments").await.len(), 1);
+    shop.stop().await;
+}
+
+async fn random_triggers_and_switches_among_protections_leave_no_anomaly(on: &str) {
+    let is_full = std::env::var("INTERLEAVE_TEST_TIER").is_ok_and(|tier| tier == "full");
+    let crash = |target: &str| json!({ "kind": "crash", "target": target });
+    let mut actions = vec![crash("service"), crash("relay"), crash("consumer")];
+    let kinds = ["burst", "lose-response", "duplicate", "reorder", "slow-consumer", "poison", "restock"];
+    actions.extend(kinds.map(|kind| json!({ "kind": kind })));
+    let links = if on == "embedded" { &["broker"][..] } else { &["broker", "database"] };
+    for seed in 0..if is_full { 5 } else { 1 } {
+        let (server, dice) = (Server::start(Limits::default()).await, Dice::new(seed));
+        let shop = server.shop(json!({ "engine": engines(on), "traffic": { "orders_per_s": 20 } })).await;
+        for step in 0..30 {
+            let draw =
+                |name: &str, below: usize| dice.below(&[name, &step.to_string()], below as u64) as usize;
+            match draw("what", 6) {
+                0 => {
+                    let stock =
+                        ["optimistic", "row-lock", "atomic-update", "distributed-lock"][draw("stock", 4)];
+                    let routing = ["partition-by-key", "shared-queue"][draw("routing", 2)];
+                    shop.change(json!({ "protections": { "stock": stock, "routing": routing } })).await;
+                }
+                1 => {
+                    let target = links[draw("link", links.len())];
+                    shop.trigger(json!({ "kind": "cut", "target": target })).await;
+                    shop.trigger(json!({ "kind": "restore", "target": target })).await;
+                    shop.until("up again", |it| it.down.unreachable.is_empty()).await;
+                }
+                _ => shop.trigger(actions[draw("action", actions.len())].clone()).await,
+            }
+            let orders = shop.status().sample.counters.orders;
+            let now = shop.until("one more order", |it| it.sample.counters.orders > orders).await;
+            assert_eq!(now.sample.anomalies.total(), 0, "seed {seed}, step {step}: {now:#?}");
+        }
+        shop.change(json!({ "traffic": { "orders_per_s": 0 } })).await;
+        shop.idle().await;
+        shop.trigger(json!({ "kind": "redrive" })).await;
+        let end = shop.audited().await.sample;
+        assert_eq!((end.anomalies.total(), end.gauges.dead_letters), (0, 0), "seed {seed}: {end:#?}");
+        shop.stop().await;
+    }
+}
+
+/// Makes two tests of each function: on SQLite with the embedded broker, and on PostgreSQL, NATS and ZooKeeper.
+macro_rules! on_all_engines {
+    ($($name:ident),+ $(,)?) => {
+        mod embedded {
+            $(#[tokio::test(flavor = "multi_thread")] async fn $name() { super::$name("embedded").await })+
+        }
+        mod servers {
+            $(#[tokio::test(flavor = "multi_thread")] async fn $name() { super::$name("servers").await })+
+        }
+    };
+}
+
+on_all_engines!(
+    a_burst_loses_updates_without_stock_protection,
+    a_lost_response_duplicates_the_order_without_a_key,
+    a_service_crash_loses_an_event_without_the_outbox,
+    a_duplicate_ships_twice_without_the_inbox,
+    a_relay_crash_ships_twice_without_the_inbox,
+    a_consumer_crash_ships_twice_without_the_inbox,
+    a_reordering_leaves_a_stale_view_without_the_version_check,
+    every_stock_protection_sells_each_unit_once_and_none_oversells,
+    a_broker_outage_loses_events_or_fills_the_outbox,
+    a_slow_consumer_reorders_a_shared_queue_and_delays_a_partition,
+    a_poison_message_is_a_dead_letter_until_it_is_redriven,
+    random_triggers_and_switches_among_protections_leave_no_anomaly,
+);
