@@ -26,6 +26,7 @@ pub mod share;
 pub mod site;
 pub mod state;
 pub mod story;
+pub mod text_file;
 
 mod body_drain;
 mod connections;

@@ -6,6 +6,7 @@
 //!
 //! | layer | job |
 //! |---|---|
+//! | [`system`] | defines what the dashboard's shop accepts and reports |
 //! | [`teaching`] | grades lessons and challenges |
 //! | [`search`] | plans sets of related runs: crash points, interleavings, contention |
 //! | [`story`] | explains a run in sentences |

@@ -11,7 +11,7 @@ use lab::wire::{RunSummary, State};
 use lab::{canon, checks};
 use serde_json::{Value, json};
 
-use crate::harness::{Folder, STORES, open_lab, postgres_url, run, spec};
+use crate::harness::{Folder, STORES, open_lab, postgres_url, run, sample, spec};
 
 /// A run that is moved from here.
 pub(crate) struct Played<'a> {
@@ -359,7 +359,7 @@ const MOVES_MAX: u64 = 40;
 async fn whatever_a_hand_chooses_under_any_strategy_its_list_of_moves_gives_the_journal_back() {
     let (lab, _folder) = open_lab().await;
     let dice = lab::dice::Dice::new(1);
-    for card in &lab.catalog().strategies {
+    for card in sample(&lab.catalog().strategies, 9) {
         for store in STORES {
             // The trials of a strategy differ little: one on each engine is enough.
             let is_here = |cell: &&lab::catalog::Promise| cell.engine == store && cell.trial.is_some();

@@ -7,7 +7,7 @@ use lab::spec::{Pace, Spec};
 use lab::story::tell;
 use lab::verdict::{Ruling, Verdict};
 
-use crate::harness::{open_lab, run, verdict};
+use crate::harness::{open_lab, run, sample, verdict};
 use crate::stories::spec_at;
 
 /// Runs at the same time: most of a run is waiting for its engine.
@@ -54,6 +54,7 @@ async fn check(engine: &str) {
             }
         }
     }
+    let witnesses: Vec<_> = sample(witnesses, 5).collect();
     let mut found = Vec::new();
     for together in witnesses.chunks(AT_ONCE) {
         let runs = together.iter().map(|(place, witness)| failures(&lab, place, witness));

@@ -79,7 +79,9 @@ impl Nats {
         let mut opened = Vec::new();
         for number in 0..partitions {
             match stream.create_consumer(consumer_config(&subject, number, false)).await {
-                Ok(consumer) => opened.push(Partition { consumer, next: Mutex::default(), taken: Notify::new() }),
+                Ok(consumer) => {
+                    opened.push(Partition { consumer, next: Mutex::default(), taken: Notify::new() })
+                }
                 Err(error) => {
                     // The first failure says more than one of the clean-up would.
                     let _ = self.remove(&name).await;
@@ -88,7 +90,15 @@ impl Nats {
             }
         }
         let (is_shared, in_hand) = (AtomicBool::new(false), Mutex::default());
-        Ok(NatsTopic { nats: self.clone(), stream, subject, partitions: opened, is_shared, in_hand, arrivals })
+        Ok(NatsTopic {
+            nats: self.clone(),
+            stream,
+            subject,
+            partitions: opened,
+            is_shared,
+            in_hand,
+            arrivals,
+        })
     }
 }
 
@@ -183,7 +193,8 @@ impl Topic for NatsTopic {
     fn append<'a>(&'a self, message: &'a Message, partition: u64) -> BoxFuture<'a, Result<Place, PortError>> {
         Box::pin(async move {
             self.check_connected()?;
-            let payload = serde_json::to_vec(message).map_err(|error| PortError::Broken(error.to_string()))?;
+            let payload =
+                serde_json::to_vec(message).map_err(|error| PortError::Broken(error.to_string()))?;
             let subject = format!("{}.partition.{partition}", self.subject);
             let stored = async { self.nats.context.publish(subject, payload.into()).await?.await }.await;
             Ok(Place { partition, offset: stored.map_err(|error| self.nats.lost(error))?.sequence })
@@ -230,13 +241,15 @@ impl Topic for NatsTopic {
         Box::pin(async move {
             self.check_connected()?;
             let infos = join_all(self.partitions.iter().map(|partition| partition.consumer.get_info())).await;
-            let lags = infos.into_iter().map(|info| info.map(|it| it.num_pending + it.num_ack_pending as u64));
+            let lags =
+                infos.into_iter().map(|info| info.map(|it| it.num_pending + it.num_ack_pending as u64));
             lags.collect::<Result<_, _>>().map_err(|error| self.nats.lost(error))
         })
     }
 
     fn drive(&self) -> BoxFuture<'_, ()> {
-        let pulls = self.partitions.iter().zip(0..).map(|(partition, number)| self.keep_pulling(partition, number));
+        let pulls =
+            self.partitions.iter().zip(0..).map(|(partition, number)| self.keep_pulling(partition, number));
         let pulls = join_all(pulls);
         Box::pin(async move { drop(join(pulls, self.keep_beating()).await) })
     }

@@ -19,10 +19,16 @@ const SAYINGS: [(&str, &str); 5] = [
     ("42501", ". Grant the role that --engine names what it lacks."),
 ];
 
+/// How sqlx reports a connection that was closed before the server answered its request for TLS.
+const CLOSED_BEFORE_TLS: &str = "unexpected response from SSLRequest: 0x00";
+
 /// An error that no statement of ours should meet, or a lost connection.
 pub(super) fn lost(error: sqlx::Error) -> PortError {
     match error {
         sqlx::Error::Io(error) => PortError::Lost(error.to_string()),
+        sqlx::Error::Protocol(text) if text.starts_with(CLOSED_BEFORE_TLS) => {
+            PortError::Lost("the connection was closed while it was being opened".to_owned())
+        }
         sqlx::Error::Database(error) if error.code().is_some_and(|code| ENDED.contains(&code.as_ref())) => {
             PortError::Lost(error.message().to_owned())
         }
