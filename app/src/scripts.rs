@@ -21,12 +21,14 @@ pub fn StartScript(
     /// Where the site is, and the names of its files.
     options: LeptosOptions,
 ) -> impl IntoView {
-    let names = options
-        .hash_files
-        .then(|| fs::read_to_string(Path::new(options.hash_file.as_ref())).ok())
-        .flatten()?;
+    let names =
+        options.hash_files.then(|| fs::read_to_string(Path::new(options.hash_file.as_ref())).ok()).flatten();
     let path = |kind: &str| {
-        let hash = names.lines().find_map(|line| line.strip_prefix(kind)?.strip_prefix(": "))?;
+        // An embedded site has no hash file: the hash is part of the output name.
+        if options.output_name.contains('.') {
+            return Some(format!("/{}/{}.{kind}", options.site_pkg_dir, options.output_name));
+        }
+        let hash = names.as_ref()?.lines().find_map(|line| line.strip_prefix(kind)?.strip_prefix(": "))?;
         Some(format!("/{}/{}.{hash}.{kind}", options.site_pkg_dir, options.output_name))
     };
     let script = include_str!("start.js").replace("WASM", &path("wasm")?).replace("GLUE", &path("js")?);

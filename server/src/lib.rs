@@ -10,6 +10,9 @@
 //!
 //! This crate decides nothing about a run: it passes a spec to the engine and gets a journal back.
 
+// The types of leptos' views are deeply nested.
+#![recursion_limit = "512"]
+
 pub mod api;
 pub mod calls;
 pub mod class;
