@@ -1,11 +1,11 @@
-//! Recorded journals of real runs, and the verdicts that they must get.
+//! Tests the verdicts and diagrams of recorded journals.
 
 use lab::canon;
 use lab::checks;
 use lab::event::{CounterRow, Entry, Event, RowRef, Sale};
 use lab::fold::{MarkKind, SpanKind, Stage};
 use lab::schedule;
-use lab::verdict::Ruling;
+use lab::verdict::{Ruling, Verdict};
 
 fn journal(name: &str) -> Vec<Entry> {
     let path = format!("{}/tests/golden/{name}.jsonl", env!("CARGO_MANIFEST_DIR"));
@@ -47,8 +47,19 @@ fn a_journal_with_the_largest_and_the_least_numbers_is_judged() {
     }
 }
 
+/// A verdict without its sentences.
+fn facts(mut verdict: Verdict) -> Verdict {
+    for judgement in &mut verdict.judgements {
+        judgement.expected.clear();
+        judgement.found.clear();
+        judgement.evidence.iter_mut().for_each(|piece| piece.sentence.clear());
+    }
+    verdict
+}
+
 #[test]
 fn each_recorded_journal_gets_its_verdict() {
+    let mut lines = Vec::new();
     for (name, expected) in [
         ("unprotected-sqlite", [BROKEN, BROKEN, HOLDS, HOLDS]),
         ("optimistic-sqlite", [HOLDS; 4]),
@@ -57,11 +68,21 @@ fn each_recorded_journal_gets_its_verdict() {
     ] {
         let entries = journal(name);
         assert_eq!(rulings(&entries), expected, "{name}");
+        let verdict = checks::judge(&entries);
+        lines.push(format!("# {name}"));
+        for judged in &verdict.judgements {
+            lines.push(format!("{:?} ({})", judged.ruling, judged.invariant));
+            lines.push(format!("    expected: {}\n    found: {}", judged.expected, judged.found));
+            lines.extend(
+                judged.evidence.iter().map(|piece| format!("    [{}] {}", piece.seq, piece.sentence)),
+            );
+        }
         match entries.last().map(|entry| &entry.event) {
-            Some(Event::Verdict(written)) => assert_eq!(**written, checks::judge(&entries), "{name}"),
+            Some(Event::Verdict(written)) => assert_eq!(facts((**written).clone()), facts(verdict), "{name}"),
             other => panic!("{name} ends with {other:?}"),
         }
     }
+    insta::assert_snapshot!(lines.join("\n"));
 }
 
 #[test]

@@ -1,7 +1,8 @@
-//! Why a message was acted upon twice, read off short journals: whose trouble it was, among that of others.
+//! Tests which fault the evidence blames when a message took effect twice.
 
 use lab::checks;
 use lab::event::Entry;
+use lab::verdict::Evidence;
 use serde_json::{Value, json};
 
 const ID: &str = "order-1.placed";
@@ -37,13 +38,20 @@ fn shipped(key: &str) -> Value {
 }
 
 /// What the evidence says of the double effect.
-fn evidence(events: Vec<(&str, &str, Value)>) -> Vec<String> {
+fn evidence(events: Vec<(&str, &str, Value)>) -> Vec<Evidence> {
     let history = journal(events).iter().fold(checks::history::History::default(), |mut history, entry| {
         history.see(entry);
         history
     });
-    let finding = (checks::no_double_effect::CHECK.judge)(&history);
-    finding.evidence.into_iter().map(|piece| piece.sentence).collect()
+    (checks::no_double_effect::CHECK.judge)(&history).evidence
+}
+
+fn cites(evidence: &[Evidence], seq: u64) -> bool {
+    evidence.iter().any(|piece| piece.seq == seq)
+}
+
+fn text(evidence: &[Evidence]) -> String {
+    evidence.iter().map(|piece| format!("[{}] {}\n", piece.seq, piece.sentence)).collect()
 }
 
 #[test]
@@ -58,9 +66,9 @@ fn another_copy_is_explained_by_what_its_publisher_met_at_whatever_step() {
         ("warehouse", ID, delivered(6, 1)),
         ("warehouse", ID, shipped("2")),
     ]);
-    let why = ["relay crashes before its step.", "relay publishes order-1.placed once more."];
-    assert!(why.iter().all(|why| told.iter().any(|told| told == why)), "{told:#?}");
-    assert!(!told.iter().any(|told| told.contains("acknowledges")), "{told:#?}");
+    // The crash and the second publication, but not the lost ack.
+    assert!(cites(&told, 5) && cites(&told, 6) && !cites(&told, 4), "{told:#?}");
+    insta::assert_snapshot!(text(&told));
 }
 
 #[test]
@@ -75,12 +83,9 @@ fn another_delivery_is_explained_by_whoever_had_the_message_before() {
         ("consumer-2", ID, delivered(1, 3)),
         ("consumer-2", ID, shipped("2")),
     ]);
-    let why = [
-        "consumer-1 acknowledges order-1.placed, and the answer is lost.",
-        "consumer-2 is handed order-1.placed, delivery 3.",
-    ];
-    assert!(why.iter().all(|why| told.iter().any(|told| told == why)), "{told:#?}");
-    assert!(!told.iter().any(|told| told.contains("crashes")), "{told:#?}");
+    // The lost ack and the third delivery, but not the crash.
+    assert!(cites(&told, 4) && cites(&told, 7) && !cites(&told, 6), "{told:#?}");
+    insta::assert_snapshot!(text(&told));
 }
 
 fn moved(act: &str, card: &str) -> Value {
@@ -89,6 +94,7 @@ fn moved(act: &str, card: &str) -> Value {
 
 #[test]
 fn the_network_is_blamed_for_a_copy_only_where_that_copy_was_handled() {
+    let mut texts = Vec::new();
     for is_copy in [false, true] {
         let mut again = delivered(1, 2);
         again["doubled"] = json!(is_copy);
@@ -101,7 +107,9 @@ fn the_network_is_blamed_for_a_copy_only_where_that_copy_was_handled() {
             ("consumer-1", ID, again),
             ("consumer-1", ID, shipped("2")),
         ]);
-        let says = |words: &str| told.iter().any(|told| told.contains(words));
-        assert_eq!((says("twice"), says("crashes")), (is_copy, !is_copy), "{told:#?}");
+        // Entry 2 is the duplication, entry 5 the crash.
+        assert_eq!((cites(&told, 2), cites(&told, 5)), (is_copy, !is_copy), "{told:#?}");
+        texts.push(text(&told));
     }
+    insta::assert_snapshot!(texts.join("\n"));
 }

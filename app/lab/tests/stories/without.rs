@@ -1,4 +1,4 @@
-//! A run, and the same one without its last trouble.
+//! Tests the link from a run to the same run without its last fault.
 
 use serde_json::{Value, json};
 
@@ -25,8 +25,7 @@ fn run(id: &str, hardships: &Value, ruling: &str) -> RunSummary {
 }
 
 fn catalog() -> Catalog {
-    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/excerpts/promises.json");
-    serde_json::from_str(&std::fs::read_to_string(path).expect("the catalog")).expect("a catalog")
+    crate::recorded::catalog("promises.json")
 }
 
 #[test]
@@ -39,8 +38,8 @@ fn a_run_leads_to_the_one_that_had_all_but_its_last_trouble() {
     let told =
         |others: &[RunSummary]| beside(&now, now.verdict.as_ref().expect("it is over"), others, &catalog);
     let step = told(&others).expect("one of them");
-    assert!(step.title.ends_with("without \u{201c}crash consumer-1/ack#1\u{201d}"), "{}", step.title);
-    assert!(step.text.ends_with("\u{201d} held there."), "{}", step.text);
+    assert!(step.title.contains("consumer-1/ack#1"), "{}", step.title);
+    insta::assert_snapshot!(format!("{}\n{}", step.title, step.text));
     assert!(step.address == "/runs/before", "{}", step.address);
     assert_eq!(told(&others[..1]), None, "that one had a trouble of its own");
     assert_eq!(

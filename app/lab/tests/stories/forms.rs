@@ -1,0 +1,196 @@
+//! Tests each form of sentence on an excerpt of a recorded run.
+
+use std::collections::BTreeSet;
+
+use lab::checks;
+use lab::event::{Entry, Event};
+use lab::story::{Kind, tell};
+use serde::Deserialize;
+
+use crate::explained::Explained;
+use crate::recorded::{self, bare_catalog, citations, explain};
+
+/// Anomalies that neither SQLite nor PostgreSQL lets happen at any level.
+const NEVER_BROKEN: [&str; 5] = [
+    "no-dirty-write",
+    "no-aborted-read",
+    "no-intermediate-read",
+    "no-circular-flow",
+    "no-vanishing-transaction",
+];
+
+/// The entries that one sentence cites, between the header and the verdict of their run.
+#[derive(Deserialize)]
+struct Excerpt {
+    cites: BTreeSet<u64>,
+    entries: Vec<Entry>,
+}
+
+fn excerpts() -> Vec<Excerpt> {
+    recorded::lines("excerpts/stories.jsonl")
+}
+
+fn story_of_charges(name: &str) -> Explained {
+    explain(recorded::entries("charges.jsonl", name), &bare_catalog())
+}
+
+fn journal(name: &str) -> Vec<Entry> {
+    recorded::lines(&format!("golden/{name}.jsonl"))
+}
+
+fn story(name: &str) -> Explained {
+    explain(journal(name), &bare_catalog())
+}
+
+#[test]
+fn wording_of_charges() {
+    insta::assert_snapshot!(recorded::all_stories("charges.jsonl", &bare_catalog(), Explained::why_text));
+}
+
+#[test]
+fn each_excerpt_is_told_in_its_sentence() {
+    let catalog = bare_catalog();
+    let mut text = Vec::new();
+    for (line, Excerpt { cites, entries }) in (1..).zip(excerpts()) {
+        let mut story = explain(entries, &catalog);
+        let all = format!("{:#?}", story.why);
+        story.story.why.retain(|sentence| BTreeSet::from_iter(sentence.entries.iter().copied()) == cites);
+        assert!(!story.why.is_empty(), "line {line}: no sentence cites {cites:?}:\n{all}");
+        text.push(format!("# line {line}\n{}", story.why_text()));
+    }
+    insta::assert_snapshot!(text.join("\n"));
+}
+
+#[test]
+fn every_invariant_has_an_excerpt_of_its_breach() {
+    let catalog = bare_catalog();
+    let told: Vec<String> = excerpts()
+        .iter()
+        .filter_map(|excerpt| tell(&excerpt.entries, &catalog))
+        .flat_map(|story| story.why)
+        .filter(|sentence| sentence.kind == Kind::Cause)
+        .flat_map(|sentence| sentence.about)
+        .collect();
+    for check in checks::ALL.iter().filter(|check| !NEVER_BROKEN.contains(&check.name)) {
+        assert!(told.iter().any(|name| name == check.name), "{} was never broken", check.name);
+    }
+}
+
+#[test]
+fn a_lost_update_is_told_from_the_read_to_the_write_that_replaced_another_one() {
+    let story = story("unprotected-sqlite");
+    assert_eq!(
+        citations(&story, Kind::Cause),
+        [
+            "[6] buyer-2 read, [9] buyer-1 wrote, [11] buyer-2 wrote",
+            "[2] setup, [9] buyer-1 wrote, [11] buyer-2 wrote, [13] final-read",
+        ]
+    );
+
+    assert!(!story.has(Kind::Untested));
+    insta::assert_snapshot!(story.why_text());
+}
+
+#[test]
+fn the_victim_of_a_lost_update_is_not_blamed_where_its_answer_came_last() {
+    let mut entries = journal("unprotected-sqlite");
+    entries.retain(|entry| !matches!(entry.event, Event::Verdict(_)));
+    // As in a live run: buyer-2 wrote last, and was answered first.
+    let at = |seq| entries.iter().position(|entry: &Entry| entry.seq == seq).expect("an entry");
+    let (first, second) = (at(9), at(11));
+    entries.swap(first, second);
+    (entries[first].seq, entries[second].seq) = (9, 11);
+    let story = explain(entries, &bare_catalog());
+    assert_eq!(citations(&story, Kind::Cause)[0], "[6] buyer-2 read, [9] buyer-2 wrote, [11] buyer-1 wrote");
+    insta::assert_snapshot!(story.why_text());
+}
+
+#[test]
+fn a_cure_says_which_conflict_protected_it() {
+    let story = story("optimistic-sqlite");
+    assert!(story.cites(Kind::Protection, "conflict"), "{story:?}");
+    insta::assert_snapshot!(story.why_text());
+}
+
+#[test]
+fn a_lock_says_who_waited_for_whom() {
+    let story = story("row-lock-postgres");
+    assert!(story.cites(Kind::Protection, "buyer-1 blocked"), "{story:?}");
+    insta::assert_snapshot!(story.why_text());
+}
+
+#[test]
+fn a_journal_that_breaks_off_says_that_nobody_can_say() {
+    let mut entries = journal("optimistic-sqlite");
+    entries.truncate(10);
+    let story = explain(entries, &bare_catalog());
+    assert!(story.cites(Kind::Undecided, "[10]") && !story.has(Kind::Untested), "{story:?}");
+    insta::assert_snapshot!(story.why_text());
+}
+
+#[test]
+fn a_buyer_who_is_alone_puts_nothing_to_the_test() {
+    let mut entries = journal("unprotected-sqlite");
+    entries.retain(|entry| {
+        entry.actor.as_deref() != Some("buyer-2") && !matches!(entry.event, Event::Verdict(_))
+    });
+    for entry in &mut entries {
+        if let Event::FinalRead { rows, sales, .. } = &mut entry.event {
+            sales.retain(|sale| sale.operation == "buyer-1.1");
+            rows[0].counter.last_op = "buyer-1.1".into();
+        }
+    }
+    let story = explain(entries, &bare_catalog());
+    assert_eq!(citations(&story, Kind::Untested), ["[5] buyer-1 read, [9] buyer-1 wrote"]);
+    insta::assert_snapshot!(story.why_text());
+}
+
+#[test]
+fn an_id_that_was_remembered_and_never_charged_for_is_no_protection() {
+    for name in ["remembered-and-never-charged", "correction-charged-alone"] {
+        let story = story_of_charges(name);
+        assert!(!story.has(Kind::Protection), "{name}: {:#?}", story.why);
+    }
+}
+
+#[test]
+fn a_payment_that_was_remembered_too_early_is_passed_over_when_it_comes_again() {
+    assert_eq!(
+        citations(&story_of_charges("correction-charged-alone"), Kind::Cause),
+        [
+            "[3] publisher published, [6] consumer-1 stored, [7] consumer-1 crashed, [14] consumer-1 stored, [16] final-read"
+        ]
+    );
+}
+
+#[test]
+fn a_call_that_was_answered_with_the_first_answer_is_not_blamed_for_the_second_charge() {
+    assert_eq!(
+        citations(&story_of_charges("key-forgotten"), Kind::Cause),
+        [
+            "[3] publisher published, [6] consumer-1 called, [8] consumer-1 ack-lost, [14] consumer-1 called, [15] consumer-1 call-answered, [21] service-read"
+        ]
+    );
+}
+
+#[test]
+fn a_correction_is_not_blamed_for_the_charge_that_it_corrects() {
+    assert_eq!(
+        citations(&story_of_charges("correction-handled-twice"), Kind::Cause),
+        [
+            "[4] publisher published, [11] consumer-1 stored, [12] consumer-1 crashed, [15] consumer-1 looked, [16] consumer-1 stored, [18] final-read"
+        ]
+    );
+}
+
+#[test]
+fn what_came_between_two_charges_is_told() {
+    for (name, cited) in [
+        ("crash-before-remembering", "[7] consumer-1 crashed"),
+        ("answer-lost", "[7] consumer-1 no-answer"),
+        ("both-looked", "consumer-2 stored"),
+    ] {
+        let story = story_of_charges(name);
+        assert!(story.cites(Kind::Cause, cited), "{name}: {story:?}");
+    }
+}

@@ -1,0 +1,78 @@
+//! Loads the recorded runs and catalogs in `tests/excerpts`.
+
+use lab::catalog::Catalog;
+use lab::checks;
+use lab::event::Entry;
+use lab::story::{Kind, tell};
+use lab::verdict::EVIDENCE_MAX;
+use serde::Deserialize;
+use serde::de::DeserializeOwned;
+
+use crate::explained::Explained;
+
+/// A recorded run without its SQL and its verdict; the tests judge it again.
+#[derive(Deserialize)]
+struct Run {
+    name: String,
+    entries: Vec<Entry>,
+}
+
+fn read(file: &str) -> String {
+    let path = format!("{}/tests/{file}", env!("CARGO_MANIFEST_DIR"));
+    std::fs::read_to_string(&path).unwrap_or_else(|error| panic!("{path}: {error}"))
+}
+
+/// The lines of a JSON Lines file below `tests`.
+pub fn lines<T: DeserializeOwned>(file: &str) -> Vec<T> {
+    read(file).lines().map(|line| serde_json::from_str(line).expect("a valid line")).collect()
+}
+
+/// The journal of the run with this name.
+pub fn entries(file: &str, name: &str) -> Vec<Entry> {
+    let mut runs = lines::<Run>(&format!("excerpts/{file}")).into_iter();
+    runs.find(|run| run.name == name).unwrap_or_else(|| panic!("no run is called {name}")).entries
+}
+
+/// The catalog as it was when the runs were recorded.
+pub fn catalog(file: &str) -> Catalog {
+    serde_json::from_str(&read(&format!("excerpts/{file}"))).expect("a catalog")
+}
+
+/// A catalog with the invariants and nothing else.
+pub fn bare_catalog() -> Catalog {
+    Catalog {
+        version: String::new(),
+        labs: Vec::new(),
+        scenarios: Vec::new(),
+        strategies: Vec::new(),
+        invariants: checks::cards(),
+        engines: Vec::new(),
+        challenges: Vec::new(),
+        lessons: Vec::new(),
+    }
+}
+
+/// The story of a journal.
+pub fn explain(entries: Vec<Entry>, catalog: &Catalog) -> Explained {
+    Explained { story: tell(&entries, catalog).expect("a journal with a header"), entries }
+}
+
+/// The stories of all runs in a file, for one snapshot.
+pub fn all_stories(file: &str, catalog: &Catalog, text: fn(&Explained) -> String) -> String {
+    let runs = lines::<Run>(&format!("excerpts/{file}")).into_iter();
+    let stories = runs.map(|run| format!("# {}\n{}", run.name, text(&explain(run.entries, catalog))));
+    stories.collect::<Vec<_>>().join("\n")
+}
+
+/// For each sentence of a kind, the entries that it cites.
+pub fn citations(story: &Explained, kind: Kind) -> Vec<String> {
+    story.of_kind(kind).map(|sentence| story.cited(sentence)).collect()
+}
+
+/// The entries that the verdict cites for a broken invariant.
+pub fn evidence(entries: &[Entry], invariant: &str) -> Vec<u64> {
+    let verdict = checks::judge(entries);
+    let pieces = &verdict.on(invariant).expect("it is judged").evidence;
+    assert!((3..=EVIDENCE_MAX).contains(&pieces.len()), "{pieces:?}");
+    pieces.iter().map(|piece| piece.seq).collect()
+}
