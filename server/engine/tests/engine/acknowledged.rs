@@ -1,34 +1,34 @@
-//! Consumers that acknowledge before they handle: who is told to have done so, and who is not.
+//! Tests which consumer the evidence blames for acknowledging a message before handling it.
 
-use lab::checks;
+use lab::event::Entry;
 use serde_json::json;
 
 use crate::harness::{open_lab, run, spec};
+use crate::told::transcript::{evidence, evidence_text};
 
-/// The sentences that prove that an event was lost.
-async fn proof(workload: serde_json::Value, crash: &str) -> Vec<String> {
+/// The journal of a run with this crash.
+async fn crashed(workload: serde_json::Value, crash: &str) -> Vec<Entry> {
     let (lab, _folder) = open_lab().await;
     let fields = json!({
         "lab": "messages", "strategy": "partitioned", "schedule": { "kind": "seeded" }, "workload": workload,
         "hardships": [{ "kind": "crash", "at": crash }],
     });
-    let entries = run(&lab, spec(&lab, "sqlite", fields)).await;
-    let verdict = checks::judge(&*entries);
-    let judged = verdict.on("no-event-lost").expect("it is judged");
-    judged.evidence.iter().map(|piece| piece.sentence.clone()).collect()
+    run(&lab, spec(&lab, "sqlite", fields)).await.to_vec()
 }
 
 #[tokio::test]
 async fn what_was_acknowledged_and_not_handled_is_lost_with_its_consumer() {
-    let told = proof(json!({ "consumers": 1, "acknowledged": "before" }), "consumer-1/apply#2").await;
-    let early = "consumer-1 acknowledges order-1.paid before it handles it.";
-    assert!(told.iter().any(|sentence| sentence == early), "{told:?}");
+    let entries = crashed(json!({ "consumers": 1, "acknowledged": "before" }), "consumer-1/apply#2").await;
+    let cited = evidence(&entries, "no-event-lost");
+    assert!(cited.iter().any(|entry| entry.ends_with("consumer-1 acked")), "{cited:?}");
+    insta::assert_snapshot!(evidence_text(&entries));
 }
 
 #[tokio::test]
 async fn a_forwarder_has_done_its_part_when_it_acknowledges() {
     let workload = json!({ "consumers": 1, "acknowledged": "before", "second_hop": "by-order" });
-    let told = proof(workload, "consumer-1/apply#2").await;
-    assert!(!told.is_empty());
-    assert!(!told.iter().any(|sentence| sentence.starts_with("forwarder acknowledges")), "{told:?}");
+    let entries = crashed(workload, "consumer-1/apply#2").await;
+    let cited = evidence(&entries, "no-event-lost");
+    assert!(!cited.is_empty() && !cited.iter().any(|entry| entry.ends_with("forwarder acked")), "{cited:?}");
+    insta::assert_snapshot!(evidence_text(&entries));
 }

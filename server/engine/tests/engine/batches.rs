@@ -1,14 +1,11 @@
-//! Messages that a consumer takes at once: what a batch saves, and what it risks.
+//! Tests consumers that take messages in batches.
 
 use engine::Lab;
 use lab::event::{Entry, Event, Text};
 use lab::verdict::Ruling;
 use serde_json::{Value, json};
 
-use crate::harness::{open_lab, run, spec, verdict};
-
-/// As many seeds as a promise is tried with.
-const SEEDS: u64 = 30;
+use crate::harness::{open_lab, run, seeds, spec, verdict};
 
 async fn events(lab: &Lab, store: &str, fields: Value) -> Vec<Entry> {
     let mut asked =
@@ -95,7 +92,7 @@ fn dead_letter(entry: &Entry) -> Option<Text> {
 async fn versions_keep_their_promise_with_batches_through_every_trouble() {
     let (lab, _folder) = open_lab().await;
     for (store, seed) in
-        ["sqlite", "postgres"].into_iter().flat_map(|store| (0..SEEDS).map(move |seed| (store, seed)))
+        ["sqlite", "postgres"].into_iter().flat_map(|store| seeds(4, 30).map(move |seed| (store, seed)))
     {
         let workload = json!({
             "consumers": 3, "partitions": 3, "orders": 3, "steps": 4, "deltas": 1, "together": 5, "held_back": 30,

@@ -1,39 +1,47 @@
-//! Of two troubles a story blames the one that did the harm, and credits none that never came.
+//! Tests that a story blames the fault that did the harm, and never one that did not strike.
 
 use lab::event::Event;
 use lab::story::Kind;
 
 use crate::harness::{open_lab, run_at, verdict};
-use crate::reasons::{says, told};
+use crate::told::transcript::Transcript;
 
 #[tokio::test]
 async fn a_copy_is_charged_for_because_the_first_charge_was_not_remembered() {
-    for (strategy, trouble, words) in [
+    let mut stories = Transcript::new().await;
+    for (strategy, trouble, cited) in [
         (
             "effect-then-dedup",
             "crash=consumer-1/remember#1&lost-confirm=publisher/publish#1",
             "consumer-1 crashed",
         ),
-        ("inbox", "lost-answer=consumer-1/call#1&lost-confirm=publisher/publish#1", "got no answer"),
+        ("inbox", "lost-answer=consumer-1/call#1&lost-confirm=publisher/publish#1", "consumer-1 no-answer"),
         ("inbox", "crash=consumer-1/commit#1&double-message=payment-1/event#1", "consumer-1 crashed"),
     ] {
-        let (_, story) = told(&format!("duplicates?effect=1&strategy={strategy}&seed=1&{trouble}")).await;
-        assert!(says(&story, Kind::Cause, words), "{trouble}: {:#?}", story.why);
+        let (_, story) =
+            stories.at(&format!("duplicates?effect=1&strategy={strategy}&seed=1&{trouble}")).await;
+        assert!(story.cites(Kind::Cause, cited), "{trouble}: {story:?}");
     }
+    insta::assert_snapshot!(stories);
 }
 
 #[tokio::test]
 async fn an_order_that_a_crash_cut_short_is_not_called_harmless() {
-    let (_, story) =
-        told("concurrency?scenario=transfer&strategy=versions-of-moved&seed=8&crash=teller-1/commit#1").await;
-    assert!(story.promise.iter().all(|pledge| !pledge.text.contains("does no harm")), "{:#?}", story.promise);
+    let mut stories = Transcript::full().await;
+    let (_, story) = stories
+        .at("concurrency?scenario=transfer&strategy=versions-of-moved&seed=8&crash=teller-1/commit#1")
+        .await;
+    assert!(story.cites_anywhere("teller-1 crashed"), "{story:?}");
+    insta::assert_snapshot!(stories);
 }
 
 #[tokio::test]
 async fn an_answer_that_cannot_be_lost_is_said_to_have_changed_nothing() {
+    let mut stories = Transcript::new().await;
     let checkout = "concurrency?scenario=checkout&strategy=compensation-in-memory&declined=100&seed=4";
-    let (_, story) = told(&format!("{checkout}&lost-answer=coordinator-1/release#1")).await;
-    assert!(story.why.iter().any(|sentence| sentence.text.contains("changed nothing")), "{:#?}", story.why);
+    let (_, story) = stories.at(&format!("{checkout}&lost-answer=coordinator-1/release#1")).await;
+    assert!(story.cites_anywhere("header"), "{story:?}");
+    insta::assert_snapshot!(stories);
 }
 
 const ON_RAFT: &str =
@@ -41,24 +49,32 @@ const ON_RAFT: &str =
 
 #[tokio::test]
 async fn a_lock_service_without_a_majority_is_not_said_to_have_ended_a_lease() {
-    let (_, story) =
-        told(&format!("{ON_RAFT}&quantity=3&buyers=3&cut-node=buyer-2/acquire#1,buyer-1/write#1")).await;
-    let is_said = |words: &str| story.why.iter().any(|sentence| sentence.text.contains(words));
-    assert!(is_said("No majority was left") && !is_said("ended its lease"), "{:#?}", story.why);
+    let mut stories = Transcript::new().await;
+    let (_, story) = stories
+        .at(&format!("{ON_RAFT}&quantity=3&buyers=3&cut-node=buyer-2/acquire#1,buyer-1/write#1"))
+        .await;
+    assert!(story.cites_anywhere("outage-began"), "{story:?}");
+    insta::assert_snapshot!(stories);
 }
 
 #[tokio::test]
 async fn a_second_standstill_does_not_hide_the_lease_that_was_lost_in_the_first() {
-    let (_, story) = told(&format!("{ON_RAFT}&quantity=2&pause=buyer-2/write#1,buyer-2/release#1")).await;
-    assert!(says(&story, Kind::Caveat, "was luck"), "{:#?}", story.why);
-    assert!(story.why.iter().any(|sentence| sentence.text.contains("ran out meanwhile")), "{:#?}", story.why);
+    let mut stories = Transcript::new().await;
+    let (_, story) =
+        stories.at(&format!("{ON_RAFT}&quantity=2&pause=buyer-2/write#1,buyer-2/release#1")).await;
+    assert!(story.has(Kind::Caveat), "{story:?}");
+    assert!(story.cites_anywhere("paused"), "{story:?}");
+    insta::assert_snapshot!(stories);
 }
 
 #[tokio::test]
 async fn a_standstill_before_the_grant_is_not_blamed_for_the_lease_that_thinking_used_up() {
+    let mut stories = Transcript::new().await;
     let trouble = "lease_ms=40&think_ms=100&quantity=3&pause=buyer-1/acquire#1@5,buyer-2/acquire#1@5&seed=1";
-    let (_, story) = told(&format!("concurrency?strategy=distributed-lock&schedule=seeded&{trouble}")).await;
-    assert!(says(&story, Kind::Trouble, "The lease of"), "{:#?}", story.why);
+    let (_, story) =
+        stories.at(&format!("concurrency?strategy=distributed-lock&schedule=seeded&{trouble}")).await;
+    assert!(story.cites(Kind::Trouble, "lease-granted"), "{story:?}");
+    insta::assert_snapshot!(stories);
 }
 
 #[tokio::test]

@@ -1,4 +1,4 @@
-//! Runs by hand: who moves next is said from outside, on the real engines.
+//! Tests manual mode on the real engines: the test chooses who moves next.
 
 use std::time::Duration;
 
@@ -79,6 +79,15 @@ pub(crate) fn stand<'a>(offer: &'a Offer, actor: &str) -> &'a Stand {
     &offer.actors.iter().find(|standing| standing.actor == actor).expect("an actor").stand
 }
 
+/// Why a move is not possible now.
+#[track_caller]
+fn not_now(answer: Result<Offer, HandRefusal>) -> String {
+    match answer {
+        Err(HandRefusal::NotNow(why)) => why,
+        other => panic!("{other:?}"),
+    }
+}
+
 /// The same choices, from a list.
 pub(crate) async fn recorded(lab: &Lab, spec: &Spec, journal: &[Entry]) -> std::sync::Arc<[Entry]> {
     let schedule = Schedule::Recorded { choices: schedule::of_journal(journal) };
@@ -117,11 +126,9 @@ async fn a_sleeper_that_is_chosen_moves_before_somebody_who_could_have() {
         let mut played = Played::start(&lab, spec.clone()).await;
         let offer = played.plays(&["buyer-1", "buyer-1"]).await;
         assert_eq!(stand(&offer, "buyer-1"), &Stand::Done);
-        assert_eq!(
-            played.choose("buyer-1").await,
-            Err(HandRefusal::NotNow("buyer-1 is done.".into())),
-            "{store}"
-        );
+        let why = not_now(played.choose("buyer-1").await);
+        assert!(why.contains("buyer-1"), "{store}: {why}");
+        insta::assert_snapshot!("an_actor_that_is_done", why);
         played.plays(&["buyer-2"]).await;
         let (journal, _) = played.journal().await;
         assert!(checks::judge(&journal).holds(), "{store}");
@@ -133,13 +140,10 @@ async fn a_sleeper_that_is_chosen_moves_before_somebody_who_could_have() {
 #[tokio::test]
 async fn a_blocked_actor_is_refused_with_whom_it_waits_for_and_a_third_is_queued() {
     let (lab, _folder) = open_lab().await;
-    for (store, opening, lock) in [
-        ("sqlite", &["buyer-1", "buyer-2", "buyer-3"][..], "the database's write lock"),
-        (
-            "postgres",
-            &["buyer-1", "buyer-2", "buyer-3", "buyer-1", "buyer-2", "buyer-3"],
-            "the row lock of stock sku-001",
-        ),
+    let mut reasons = Vec::new();
+    for (store, opening) in [
+        ("sqlite", &["buyer-1", "buyer-2", "buyer-3"][..]),
+        ("postgres", &["buyer-1", "buyer-2", "buyer-3", "buyer-1", "buyer-2", "buyer-3"]),
     ] {
         let fields = json!({ "strategy": "row-lock", "workload": { "buyers": 3, "quantity": 2 } });
         let spec = by_hand(&lab, store, fields);
@@ -147,11 +151,11 @@ async fn a_blocked_actor_is_refused_with_whom_it_waits_for_and_a_third_is_queued
         let offer = played.plays(opening).await;
         let Stand::Waits { by, .. } = stand(&offer, "buyer-2") else { panic!("{store}: {offer:?}") };
         assert_eq!(by, &["buyer-1"], "{store}");
-        let refused = |words: String| Err(HandRefusal::NotNow(words));
-        let waits = format!("buyer-2 waits for {lock}, held by buyer-1.");
-        assert_eq!(played.choose("buyer-2").await, refused(waits), "{store}");
-        let queued = format!("buyer-3 is queued behind buyer-2 for {lock}.");
-        assert_eq!(played.choose("buyer-3").await, refused(queued), "{store}");
+        for (actor, waits_for) in [("buyer-2", "buyer-1"), ("buyer-3", "buyer-2")] {
+            let why = not_now(played.choose(actor).await);
+            assert!(why.contains(actor) && why.contains(waits_for), "{store}: {why}");
+            reasons.push(format!("{store}: {why}"));
+        }
         let unknown = played.choose("buyer-9").await;
         assert!(matches!(unknown, Err(HandRefusal::NoSuchActor(_))), "{unknown:?}");
         assert_eq!(played.waits().await.number, offer.number, "what is refused changes nothing");
@@ -161,6 +165,7 @@ async fn a_blocked_actor_is_refused_with_whom_it_waits_for_and_a_third_is_queued
         let again = recorded(&lab, &spec, &journal).await;
         assert_eq!(canon::form(&journal[1..]), canon::form(&again[1..]), "{store}");
     }
+    insta::assert_snapshot!(reasons.join("\n"));
 }
 
 #[tokio::test]
@@ -299,10 +304,11 @@ async fn a_run_by_hand_that_nobody_moves_is_interrupted_and_a_paused_one_goes_on
     let idle = lab.start(by_hand(&lab, "postgres", json!({}))).await.expect("it starts");
     let (journal, state) = journal_of(&lab, &idle.id).await;
     assert_eq!(state, State::Interrupted);
-    let told = journal.iter().any(|entry| {
-        matches!(&entry.event, Event::Interrupted { reason } if reason.contains("nobody made a move"))
+    let reason = journal.iter().find_map(|entry| match &entry.event {
+        Event::Interrupted { reason } => Some(reason),
+        _ => None,
     });
-    assert!(told, "{journal:?}");
+    insta::assert_snapshot!(reason.expect("the journal gives the reason"));
     let fields = json!({ "schedule": { "kind": "seeded" }, "pace": "brisk" });
     let mut paused = Played::start(&lab, spec(&lab, "sqlite", fields)).await;
     paused.offers.wait_for(Option::is_some).await.expect("it goes on");

@@ -1,4 +1,4 @@
-//! Checkouts: what a crash leaves behind, and what cannot be resolved is said and not hidden.
+//! Tests sagas: what a crash leaves behind, and that an unresolved order is reported.
 
 use lab::event::{Effect, Entry, Event};
 use lab::names::{NEEDS_A_PERSON, ORDERS};
@@ -59,7 +59,8 @@ async fn a_compensation_that_keeps_failing_is_told_as_not_resolved() {
         assert_eq!(ends(&entries), [NEEDS_A_PERSON]);
         let judgement = verdict(&entries).on("no-order-half-way").expect("it is judged");
         assert_eq!(judgement.ruling, Ruling::Holds);
-        assert!(judgement.found.contains("not resolved"), "{store}: {}", judgement.found);
+        assert!(verdict(&entries).needs_a_person, "{store}");
+        insta::assert_snapshot!("an_unresolved_order", judgement.found);
     }
 }
 

@@ -1,49 +1,42 @@
-//! The proof of each classic failure has the step that its lab is about.
+//! Tests that the evidence of each classic failure cites the step that its lab is about.
 
-use lab::spec::{Pace, Spec};
-use lab::story::tell;
+use lab::story::Kind;
 use serde_json::json;
 
-use crate::harness::{open_lab, run, spec, verdict};
+use crate::harness::verdict;
+use crate::told::transcript::Transcript;
 
 #[tokio::test]
 async fn a_classic_proof_cites_the_commit_the_redelivery_and_who_was_slower() {
-    let (lab, _folder) = open_lab().await;
-    let catalog = lab.catalog();
-    for (scenario, invariant, events, said) in [
-        ("order-placed", "no-event-lost", "stored committed crashed final-read", "committed that"),
-        (
-            "payments",
-            "no-double-charge",
-            "published stored crashed delivered stored final-read",
-            "came once more",
-        ),
-        (
-            "order-status",
-            "view-never-goes-back",
-            "published delivered delivered stored stored",
-            "had come first",
-        ),
+    let mut stories = Transcript::new().await;
+
+    let catalog = stories.lab.catalog();
+    for (scenario, invariant, events, cited_by_story) in [
+        ("order-placed", "no-event-lost", "stored committed crashed final-read", "committed"),
+        ("payments", "no-double-charge", "published stored crashed delivered stored final-read", "stored"),
+        ("order-status", "view-never-goes-back", "published delivered delivered stored stored", "stored"),
     ] {
         let classic = &catalog.scenarios.iter().find(|card| card.name == scenario).unwrap().classic;
-        let entries = run(&lab, Spec { pace: Pace::Instant, ..classic.clone() }).await;
+        let story = stories.of_spec(classic.clone()).await;
+        let entries = &story.entries;
         let judgement =
-            verdict(&entries).judgements.iter().find(|judged| judged.invariant == invariant).unwrap();
+            verdict(entries).judgements.iter().find(|judged| judged.invariant == invariant).unwrap();
         let cited = judgement.evidence.iter().map(|piece| &entries[piece.seq as usize - 1]);
         assert_eq!(cited.map(|entry| entry.event.name()).collect::<Vec<_>>().join(" "), events);
-        let why = tell(&entries[..], &catalog).unwrap().why;
-        assert!(why.iter().any(|sentence| sentence.text.contains(said)), "{why:?}");
+        assert!(story.cites(Kind::Cause, cited_by_story), "{story:?}");
     }
+    insta::assert_snapshot!(stories);
 }
 
 #[tokio::test]
 async fn a_copy_that_the_network_made_is_blamed_on_no_time_out() {
-    let (lab, _folder) = open_lab().await;
+    let mut stories = Transcript::new().await;
+
     let workload = json!({ "payments": 1, "consumers": 1, "doubled": 100 });
     let fields = json!({
         "lab": "duplicates", "scenario": "payments", "strategy": "none", "workload": workload, "schedule": { "kind": "seeded" },
     });
-    let entries = run(&lab, spec(&lab, "sqlite", fields)).await;
-    let cause = tell(&entries[..], &lab.catalog()).unwrap().why.remove(0).text;
-    assert!(cause.contains("network") && !cause.contains("in time"), "{cause}");
+    let story = stories.of(fields).await;
+    assert!(story.cites(Kind::Cause, "tray"), "{story:?}");
+    insta::assert_snapshot!(stories);
 }

@@ -1,4 +1,4 @@
-//! Whatever a story offers against a broken promise is tried, on the very bad luck that broke it.
+//! Runs every fix that a story suggests for a counterexample, and checks that the broken invariant then holds.
 
 use engine::Lab;
 use futures::future::join_all;

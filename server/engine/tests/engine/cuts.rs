@@ -1,14 +1,13 @@
-//! An outage by hand comes again from a list of moves, and a story tells what an outage did.
+//! Tests that a manual outage replays from its list of moves, and that a story says what the outage did.
 
 use lab::canon;
 use lab::event::Event;
 use lab::schedule::{Schedule, of_journal};
 use lab::spec::Spec;
-use lab::story::Kind;
+use lab::story::{Kept, Kind};
 
 use crate::harness::{open_lab, run, run_at, verdict};
-use crate::meddled::{check, next};
-use crate::reasons::{says, told};
+use crate::told::transcript::Transcript;
 
 /// A service commits its order, and somebody finds the broker cut off so many times.
 fn unreached(who: &str, times: u64) -> String {
@@ -18,16 +17,16 @@ fn unreached(who: &str, times: u64) -> String {
 
 #[tokio::test]
 async fn an_outage_in_a_list_lasts_for_its_moves_and_the_outbox_meets_it_too() {
-    assert!(told(&format!("outbox?strategy=publish-after-commit&{}", unreached("service-1", 7))).await.0);
-    let (holds, story) =
-        told(&format!("outbox?strategy=publish-after-commit&{}", unreached("service-1", 8))).await;
-    assert!(!holds && story.next[0].title.ends_with("through the same outage"), "{:#?}", story.next);
-    let (holds, cure) = next(&story).await;
+    let mut stories = Transcript::full().await;
     assert!(
-        holds && says(&cure, Kind::Protection, "when relay could not reach the broker"),
-        "{:#?}",
-        cure.why
+        stories.at(&format!("outbox?strategy=publish-after-commit&{}", unreached("service-1", 7))).await.0
     );
+    let (holds, story) =
+        stories.at(&format!("outbox?strategy=publish-after-commit&{}", unreached("service-1", 8))).await;
+    assert!(!holds && story.next[0].address.contains("cut"), "{story:?}");
+    let (holds, cure) = stories.first_fix(&story).await;
+    assert!(holds && cure.cites(Kind::Protection, "unreachable"), "{cure:?}");
+    insta::assert_snapshot!(stories);
 }
 
 #[tokio::test]
@@ -58,33 +57,39 @@ async fn whatever_a_list_cuts_off_its_run_ends_and_replays() {
 
 #[tokio::test]
 async fn an_event_is_lost_by_what_ended_the_attempts() {
+    let mut stories = Transcript::new().await;
     let address = "outbox?strategy=publish-after-commit&outage_ms=2000";
-    check(address, Kind::Cause, "gave up when its attempts had run out").await;
-    check(&format!("{address}&crash=service-1/publish#4"), Kind::Cause, "service-1 crashed").await;
+    stories.check(address, Kind::Cause, "service-1").await;
+    stories.check(&format!("{address}&crash=service-1/publish#4"), Kind::Cause, "service-1, crashed").await;
+    insta::assert_snapshot!(stories);
 }
 
 #[tokio::test]
 async fn a_transaction_that_a_cut_rolled_back_is_told() {
+    let mut stories = Transcript::new().await;
     let address = "outbox?strategy=outbox-polling&engine.store=postgres&cut-database=service-1/outbox#1";
-    check(address, Kind::Protection, "lost its connection before its commit").await;
+    stories.check(address, Kind::Protection, "").await;
+    insta::assert_snapshot!(stories);
 }
 
 #[tokio::test]
 async fn through_an_outage_the_outbox_is_told_before_the_inbox() {
-    let (_, story) = told("outbox?strategy=outbox-polling&orders=6&outage_ms=500&outage_at_ms=25").await;
-    let first = story.why.iter().find(|told| told.kind == Kind::Protection).expect("a protection");
-    assert!(
-        first.text.contains("lay in the outbox") && says(&story, Kind::Protection, "among the ids"),
-        "{:#?}",
-        story.why
-    );
+    let mut stories = Transcript::new().await;
+    let (_, story) =
+        stories.at("outbox?strategy=outbox-polling&orders=6&outage_ms=500&outage_at_ms=25").await;
+    let first = story.of_kind(Kind::Protection).next().expect("a protection");
+    assert!(story.cited(first).contains("published"), "{story:?}");
+    assert!(story.cites(Kind::Protection, "stored"), "{story:?}");
+    insta::assert_snapshot!(stories);
 }
 
 #[tokio::test]
 async fn of_two_outages_the_one_is_told_that_did_the_harm() {
+    let mut stories = Transcript::new().await;
     let cuts = "cut-database=consumer-1/remember#1,consumer-1/charge#2";
     let address = format!("duplicates?strategy=dedup-then-effect&payments=3&engine.store=postgres&{cuts}");
-    check(&address, Kind::Trouble, "did not answer for a while [19]").await;
+    stories.check(&address, Kind::Trouble, "[19]").await;
+    insta::assert_snapshot!(stories);
 }
 
 #[tokio::test]
@@ -101,30 +106,30 @@ async fn a_relays_tries_in_vain_have_a_price_and_so_has_a_row_that_waits_when_th
 
 #[tokio::test]
 async fn a_dual_write_that_outlives_an_outage_is_said_to_be_lucky() {
-    let (holds, story) = told("outbox?strategy=publish-after-commit&outage_ms=50").await;
-    let said = "for longer than the service tries. It held this time: nobody's attempts ran out";
-    assert!(holds && story.promise.iter().any(|pledge| pledge.text.contains(said)), "{:#?}", story.promise);
+    let mut stories = Transcript::full().await;
+    let (holds, story) = stories.at("outbox?strategy=publish-after-commit&outage_ms=50").await;
+    assert!(holds && story.pledge("no-event-lost").outcome == Kept::HeldThisTime, "{story:?}");
+    insta::assert_snapshot!(stories);
 }
 
 #[tokio::test]
 async fn under_the_list_of_an_outbox_a_dual_write_loses_by_a_long_outage_and_not_by_a_short_one() {
+    let mut stories = Transcript::new().await;
     let address = "outbox?strategy=publish-after-commit&orders=2";
-    assert!(!told(&format!("{address}&{}", unreached("relay", 9))).await.0);
+    assert!(!stories.at(&format!("{address}&{}", unreached("relay", 9))).await.0);
     let short = unreached("relay", 2).replace(",network/lift", ",service-1/begin#2,network/lift");
-    assert!(told(&format!("{address}&{short}")).await.0);
+    assert!(stories.at(&format!("{address}&{short}")).await.0);
 }
 
 #[tokio::test]
 async fn a_promise_names_the_outage_that_came_and_none_that_did_not() {
-    for (given, is_named) in
-        [(unreached("service-1", 8), true), ("outage_ms=2000&outage_at_ms=5000".to_owned(), false)]
-    {
-        let (_, story) = told(&format!("outbox?strategy=publish-after-commit&{given}")).await;
-        assert_eq!(
-            story.promise.iter().any(|pledge| pledge.text.contains("the broker is away")),
-            is_named,
-            "{:#?}",
-            story.promise
-        );
+    let mut stories = Transcript::full().await;
+    for (given, outcome) in [
+        (unreached("service-1", 8), Kept::Broke),
+        ("outage_ms=2000&outage_at_ms=5000".to_owned(), Kept::HeldThisTime),
+    ] {
+        let (_, story) = stories.at(&format!("outbox?strategy=publish-after-commit&{given}")).await;
+        assert_eq!(story.pledge("no-event-lost").outcome, outcome, "{story:?}");
     }
+    insta::assert_snapshot!(stories);
 }

@@ -1,11 +1,11 @@
-//! Dead letters and early events: what happens past a limit, and what a redrive does to what came after.
+//! Tests dead letters, the buffer for early events, and redrives.
 
 use engine::Lab;
 use lab::event::{Entry, Event, Text};
 use lab::verdict::Ruling;
 use serde_json::{Value, json};
 
-use crate::harness::{STORES, open_lab, run, spec, verdict};
+use crate::harness::{STORES, open_lab, run, seeds, spec, verdict};
 
 async fn events(lab: &Lab, store: &str, strategy: &str, workload: Value, hardships: Value) -> Vec<Entry> {
     let fields = json!({
@@ -122,7 +122,9 @@ async fn a_live_run_with_an_operator_ends() {
 #[tokio::test]
 async fn the_operator_stays_for_what_a_slow_relay_has_yet_to_publish() {
     let (lab, _folder) = open_lab().await;
-    for (seed, kind) in (1..=6).map(|seed| (seed, "seeded")).chain((1..=12).map(|seed| (seed, "live"))) {
+    for (seed, kind) in
+        seeds(2, 6).map(|seed| (seed + 1, "seeded")).chain(seeds(3, 12).map(|seed| (seed + 1, "live")))
+    {
         let fields = json!({
             "lab": "whole", "strategy": "every-stage", "seed": seed, "schedule": { "kind": kind },
             "workload": { "poisoned": 100, "deliveries_max": 1, "redrive": 1 },

@@ -1,4 +1,4 @@
-//! A machine that is gone for a while: what becomes of its locks depends on who keeps them.
+//! Tests what happens to the locks and connections of a machine that is down for a while.
 
 use engine::{Config, Lab};
 use lab::canon;

@@ -1,4 +1,4 @@
-//! The lab as a guest on somebody's PostgreSQL: with a role that may do little, or a server that says nothing.
+//! Tests a PostgreSQL that belongs to somebody else: a role with few rights, a pooler, a silent server.
 
 use std::net::TcpListener;
 
@@ -37,22 +37,29 @@ async fn a_run_that_the_limit_of_the_role_has_no_room_for_is_refused_before_it_s
     };
     assert!(verdict(&run(&lab, with(3)).await).holds());
     let refusal = lab.start(with(4)).await.expect_err("one is too many").to_string();
-    assert!(refusal.contains("need 4") && refusal.contains("can have 3"), "{refusal}");
+    assert!(refusal.contains(" 4") && refusal.contains(" 3"), "{refusal}");
+    insta::assert_snapshot!(refusal);
 }
 
 #[tokio::test]
 async fn a_server_that_refuses_is_not_said_to_be_out_of_reach() {
     let url = guest("", false).await;
-    for (url, remedy) in [
-        (url.clone(), "grant the role"),
-        (url.replace(":right@", ":wrong@"), "its password"),
-        (format!("{url}_is_not_there"), "make that database"),
-        (format!("{url}?sslmode=require"), "does not speak"),
-        (format!("{url}?options=-c%20default_transaction_read_only%3Don"), "may be written"),
+    let (_, address) = url.rsplit_once('@').expect("a host");
+    let (host, name) = address.split_once('/').expect("a database");
+    let mut messages = Vec::new();
+    for url in [
+        url.clone(),
+        url.replace(":right@", ":wrong@"),
+        format!("{url}_is_not_there"),
+        format!("{url}?sslmode=require"),
+        format!("{url}?options=-c%20default_transaction_read_only%3Don"),
     ] {
-        let said = Database::reach(&url).await.expect_err("it refuses").to_string();
-        assert!(said.contains(remedy) && !said.contains("reached") && !said.contains(" at line "), "{said}");
+        let error = Database::reach(&url).await.expect_err("it refuses");
+        assert!(!matches!(error, DatabaseError::Unreachable { .. }), "{error}");
+        assert!(!error.to_string().contains(" at line "), "{error}");
+        messages.push(error.to_string().replace(host, "HOST").replace(name, "NAME"));
     }
+    insta::assert_snapshot!(messages.join("\n"));
 }
 
 #[tokio::test]
@@ -60,10 +67,8 @@ async fn a_server_that_takes_the_connection_and_says_nothing_is_out_of_reach() {
     let silent = TcpListener::bind("127.0.0.1:0").expect("a port");
     let url = format!("postgres://lab@{}/lab", silent.local_addr().expect("an address"));
     let error = Database::reach(&url).await.expect_err("nobody answers");
-    assert!(
-        matches!(&error, DatabaseError::Unreachable { why, .. } if why.starts_with("no answer")),
-        "{error}"
-    );
+    let DatabaseError::Unreachable { why, .. } = &error else { panic!("{error}") };
+    insta::assert_snapshot!(why);
 }
 
 #[tokio::test]

@@ -1,4 +1,4 @@
-//! Kept runs: the journal, the feed, and what a restart finds.
+//! Tests stored runs: the journal, the feed, and what a restart finds.
 
 use engine::{Config, Forgetting, Lab};
 use lab::event::Entry;

@@ -1,4 +1,4 @@
-//! Leases, fences and standstills, on both stores.
+//! Tests leases, fencing tokens and process pauses on both stores.
 
 use lab::event::{Entry, Event, LeaseReleased};
 use lab::verdict::Ruling;

@@ -1,4 +1,4 @@
-//! A row lock with a time-out: run time decides who has waited too long, and PostgreSQL itself refuses it.
+//! Tests row locks with a timeout: run time decides who waited too long, and PostgreSQL refuses it.
 
 use std::sync::Arc;
 
@@ -9,7 +9,7 @@ use lab::fold::Stage;
 use serde_json::{Value, json};
 
 use crate::by_hand::recorded;
-use crate::harness::{open_lab, run, spec, verdict};
+use crate::harness::{is_full_tier, open_lab, run, seeds, spec, verdict};
 
 /// The journal of a run; a scheduled one comes out the same from its recorded moves.
 async fn check(lab: &Lab, mut fields: Value) -> Arc<[Entry]> {
@@ -85,7 +85,7 @@ async fn behind_a_holder_that_stands_still_a_buyer_gives_up_and_the_holder_keeps
 async fn the_same_buyers_time_out_again_beside_crashes_and_an_outsider() {
     let (lab, _folder) = open_lab().await;
     let mut refused = 0;
-    for seed in 0..6 {
+    for seed in seeds(2, 6) {
         let workload = json!({
             "buyers": 4, "purchases": 2, "quantity": 9, "think_ms": 6, "lock_timeout_ms": 5,
             "outsider": 1, "opened": seed % 2, "crashes": 5,
@@ -93,7 +93,7 @@ async fn the_same_buyers_time_out_again_beside_crashes_and_an_outsider() {
         let fields = json!({ "schedule": { "kind": "seeded" }, "seed": seed, "workload": workload });
         refused += timed_out(&check(&lab, fields).await).len();
     }
-    assert!(refused > 0);
+    assert!(refused > 0 || !is_full_tier());
 }
 
 #[tokio::test(flavor = "multi_thread")]

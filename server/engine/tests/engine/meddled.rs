@@ -1,11 +1,11 @@
-//! What a hand did to messages strikes the card that was meant, lets the run end, and is told as it was.
+//! Tests that a manual move on a message hits the right message, lets the run end, and appears in the story.
 
 use lab::event::Event;
 use lab::story::{Kept, Kind, Story};
 
 use crate::harness::{nats_url, open_lab, run_at, verdict};
 use crate::nats::open_at;
-use crate::reasons::{says, told};
+use crate::told::transcript::Transcript;
 
 /// Two messages are on their way.
 const SENT: &str = "schedule=recorded&choices=publisher/publish#1,publisher/publish#2";
@@ -33,20 +33,16 @@ async fn a_lost_message_does_not_come_again_once_its_copy_is_acknowledged() {
     }
 }
 
-/// Whether every invariant holds in the run that is offered first, and its story.
-pub async fn next(story: &Story) -> (bool, Story) {
-    told(&story.next[0].address.trim_start_matches("/labs/").replace("%23", "#")).await
-}
-
 #[tokio::test]
 async fn what_is_held_goes_on_when_another_message_keeps_coming_back_for_it() {
+    let mut stories = Transcript::new().await;
     let gate = format!("duplicates?strategy=version-gate&corrections=100&{SENT},network/hold:payment-1#1");
-    assert!(told(&gate).await.0);
+    assert!(stories.at(&gate).await.0);
     let requeue =
         format!("messages?strategy=version-requeue&consumers=1&{SENT},network/hold:order-1.placed#1");
-    assert!(told(&requeue).await.0);
-    let (holds, story) = told(&format!("{requeue}&deliveries_max=2")).await;
-    assert!(!holds && next(&story).await.0, "{:#?}", story.next[0]);
+    assert!(stories.at(&requeue).await.0);
+    let (holds, story) = stories.at(&format!("{requeue}&deliveries_max=2")).await;
+    assert!(!holds && stories.first_fix(&story).await.0, "{:#?}", story.next[0]);
 }
 
 /// Whether an invariant broke outside the premises of its promise or as is known, and none within them.
@@ -57,53 +53,57 @@ fn is_explained(story: &Story) -> bool {
 
 #[tokio::test]
 async fn a_redrive_by_hand_contradicts_no_promise_and_the_cure_meets_it_too() {
+    let mut stories = Transcript::new().await;
     let moves = "network/drop:order-1.placed#1,consumer-1/ack#1,network/redrive:order-1.placed#1";
     for strategy in ["partitioned", "partitioned-versioned&deltas=1"] {
-        let (_, story) =
-            told(&format!("messages?strategy={strategy}&consumers=1&deliveries_max=1&{SENT},{moves}")).await;
-        assert!(is_explained(&story), "{:#?}", story.promise);
-        let (holds, cure) = next(&story).await;
-        assert!(holds && cure.why.iter().any(|told| told.text.contains("sent again")), "{:#?}", cure.why);
+        let (_, story) = stories
+            .at(&format!("messages?strategy={strategy}&consumers=1&deliveries_max=1&{SENT},{moves}"))
+            .await;
+        assert!(is_explained(&story), "{story:?}");
+        let (holds, cure) = stories.first_fix(&story).await;
+        assert!(holds);
+        assert!(cure.cites_anywhere("order-1.placed"), "{cure:?}");
     }
+    insta::assert_snapshot!(stories);
 }
 
 #[tokio::test]
 async fn a_hand_that_outlasts_all_attempts_contradicts_no_promise() {
+    let mut stories = Transcript::new().await;
     let nacks: String =
         (1..=engine::broker::ledger::NACKS_MAX).map(|nth| format!(",consumer-1/nack#{nth}")).collect();
     let moves = format!("network/hold:order-1.placed#1{nacks},consumer-1/receive#13");
-    let (_, story) = told(&format!("messages?strategy=version-requeue&consumers=1&{SENT},{moves}")).await;
-    assert!(is_explained(&story), "{:#?}", story.promise);
-}
-
-pub async fn check(address: &str, kind: Kind, words: &str) {
-    let (_, story) = told(address).await;
-    assert!(says(&story, kind, words), "{address}: {:#?}", story.why);
+    let (_, story) =
+        stories.at(&format!("messages?strategy=version-requeue&consumers=1&{SENT},{moves}")).await;
+    assert!(is_explained(&story), "{story:?}");
 }
 
 #[tokio::test]
 async fn a_partition_that_waits_for_a_lost_message_has_protected_its_order() {
+    let mut stories = Transcript::new().await;
     let address = format!("messages?strategy=partitioned&consumers=1&{SENT},network/drop:order-1.placed#1");
-    check(
-        &address,
-        Kind::Protection,
-        "The network lost a delivery of order-1.placed [5]. order-1.paid lay behind",
-    )
-    .await;
+    stories.check(&address, Kind::Protection, "[5], order-1.placed, order-1.paid").await;
+    insta::assert_snapshot!(stories);
 }
 
 #[tokio::test]
 async fn a_hold_that_let_nothing_pass_is_not_blamed_for_a_swap() {
+    let mut stories = Transcript::new().await;
     let moves = "network/hold:order-1.placed#1,network/release:order-1.placed#1,network/put:order-1.paid:order-1.placed#1";
-    check(&format!("messages?strategy=arrival-order&consumers=1&{SENT},{moves}"), Kind::Cause, "[7]").await;
+    stories
+        .check(&format!("messages?strategy=arrival-order&consumers=1&{SENT},{moves}"), Kind::Cause, "[7]")
+        .await;
+    insta::assert_snapshot!(stories);
 }
 
 #[tokio::test]
 async fn of_an_event_that_is_left_aside_twice_the_first_delivery_is_told() {
+    let mut stories = Transcript::new().await;
     let asked = "customer-1/request#1,service-1/respond#1,customer-1/request#2,service-1/publish#2";
     let moves = "network/lose-ack:order-1.placed#1,network/put:order-1.placed#1";
     let address = format!(
         "whole?strategy=stage-by-stage&sequence=by-version&changes=1&schedule=recorded&choices={asked},{moves}"
     );
-    check(&address, Kind::Cause, "behind all others").await;
+    stories.check(&address, Kind::Cause, "").await;
+    insta::assert_snapshot!(stories);
 }

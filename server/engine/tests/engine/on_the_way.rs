@@ -1,4 +1,4 @@
-//! What happens to one message on its way because a spec names it: the second event of an order, say.
+//! Tests faults that a spec aims at one message, such as the second event of an order.
 
 use engine::Lab;
 use lab::event::{Entry, Event, Text};
@@ -53,7 +53,8 @@ async fn an_event_that_the_spec_delays_is_overtaken_and_the_view_goes_back() {
             assert_eq!(handed(&entries), pairs(&[("order-1.paid", 1), ("order-1.placed", 1)]));
             assert_eq!(mishaps(&entries), [(TrayAct::Hold, "order-1.placed".into())]);
             let story = lab::story::tell(&entries, &lab.catalog()).expect("a story");
-            assert!(!format!("{story:?}").contains("It never came to that"), "{story:?}");
+            // A fault that never struck would be reported with the header, entry 1.
+            assert!(story.why.iter().all(|sentence| sentence.entries != [1]), "{story:?}");
             assert_eq!(is_broken(&entries, "view-never-goes-back"), breaks, "{strategy} on {store}");
         }
     }
@@ -119,5 +120,6 @@ async fn a_message_is_named_by_what_it_is_about_and_by_nothing_else() {
     let message = refused(json!({ "kind": "crash", "at": "order-1/event#2" }));
     assert!(message.contains("event"), "{message}");
     let long = refused(json!({ "kind": "late-message", "at": "order-1/event#1@20000" }));
-    assert!(long.contains("from 1 to 10000"), "{long}");
+    assert!(long.contains("10000"), "{long}");
+    insta::assert_snapshot!([step, message, long].join("\n"));
 }

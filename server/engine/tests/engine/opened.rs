@@ -1,13 +1,10 @@
-//! Writes that are opened into begin, write and commit: what the engine does in one step, steered in three.
+//! Tests writes that run as an explicit BEGIN, write and COMMIT instead of autocommit.
 
 use engine::Lab;
 use lab::event::{Entry, Event, Lock, Text};
 use serde_json::{Value, json};
 
-use crate::harness::{STORES, open_lab, run, spec, verdict};
-
-/// Seeds for each strategy and store.
-const SEEDS: u64 = 10;
+use crate::harness::{STORES, open_lab, run, seeds, spec, verdict};
 
 async fn played(lab: &Lab, store: &str, fields: Value) -> Vec<Entry> {
     run(lab, spec(lab, store, fields)).await.to_vec()
@@ -43,7 +40,7 @@ async fn opening_a_write_changes_what_is_seen_and_no_promise() {
     let (lab, _folder) = open_lab().await;
     for store in STORES {
         for strategy in ["atomic-update", "check-constraint", "optimistic"] {
-            for seed in 0..SEEDS {
+            for seed in seeds(2, 10) {
                 let fields = json!({
                     "strategy": strategy, "seed": seed, "schedule": { "kind": "seeded" },
                     "workload": { "buyers": 3, "purchases": 2, "quantity": 4, "think_ms": 3, "opened": "opened" },

@@ -1,13 +1,15 @@
-//! The outbox: rows that cannot be read, notifications that nobody hears, consumers that mind versions.
+//! Tests the outbox: unreadable rows, missed notifications, relay crashes and consumers that check versions.
 
 use lab::event::{Entry, Event};
 use lab::verdict::Ruling;
 use serde_json::{Value, json};
 
-use crate::harness::{STORES, open_lab, run, run_at, spec, verdict};
+use crate::harness::{STORES, open_lab, run, run_at, seeds, spec, verdict};
 
 /// Two writers meet in about one of four.
-const SEEDS: u64 = 12;
+fn sweep() -> std::ops::Range<u64> {
+    seeds(4, 12)
+}
 
 fn fields(strategy: &str, workload: Value) -> Value {
     json!({
@@ -81,7 +83,7 @@ async fn a_relay_that_dies_after_each_look_ends_when_everybody_else_is_done() {
 async fn rows_are_marked_together_while_others_write() {
     let (lab, _folder) = open_lab().await;
     for store in STORES {
-        for seed in 0..SEEDS {
+        for seed in sweep() {
             let mut asked = fields("outbox-polling", json!({ "services": 2, "mark_together": 1 }));
             asked["seed"] = json!(seed);
             let entries = run(&lab, spec(&lab, store, asked)).await;
@@ -93,7 +95,7 @@ async fn rows_are_marked_together_while_others_write() {
 #[tokio::test]
 async fn a_consumer_that_minds_versions_keeps_the_order_without_an_inbox() {
     let (lab, _folder) = open_lab().await;
-    for seed in 0..30 {
+    for seed in seeds(6, 30) {
         let workload = json!({
             "services": 2, "orders": 2, "changes": 1, "relays": 2, "lease_ms": 40, "pauses": 10, "crashes": 5,
             "keeps_inbox": 0, "version_check": 1,
@@ -115,7 +117,7 @@ async fn a_commit_wakes_the_relay_that_listens() {
     let entries = run(&lab, spec(&lab, "postgres", asked)).await;
     let sent_us = at(&entries, |event| matches!(event, Event::Published { .. }));
     assert!(sent_us < 100_000, "it did not wait for the safety net, but sent after {sent_us} us");
-    assert!(is_woken(&entries));
+    insta::assert_snapshot!(notes(&entries));
 }
 
 #[tokio::test]
@@ -132,7 +134,8 @@ async fn a_notification_that_nobody_hears_is_made_up_for_by_a_look() {
     let mut asked = fields("outbox-notify", json!({}));
     asked["schedule"] = json!({ "kind": "recorded", "choices": choices });
     let entries = run(&lab, spec(&lab, "postgres", asked)).await;
-    assert!(!is_woken(&entries), "nothing was said after it began to listen");
+    // The relay was not woken: nothing was sent after it began to listen.
+    insta::assert_snapshot!(notes(&entries));
     assert!(verdict(&entries).holds());
 }
 
@@ -159,8 +162,13 @@ async fn a_long_final_read_comes_in_pages_and_a_proof_leads_to_the_page_that_say
     assert!(longest < Some(256 * 1024), "{longest:?} bytes");
 }
 
-fn is_woken(entries: &[Entry]) -> bool {
-    entries.iter().any(|entry| matches!(&entry.event, Event::Note { text } if text.contains("wakes it")))
+/// The notes in a journal; the relay writes one when a notification wakes it.
+fn notes(entries: &[Entry]) -> String {
+    let note = |entry: &Entry| match &entry.event {
+        Event::Note { text } => Some(format!("{}: {text}\n", entry.step.as_deref().unwrap_or_default())),
+        _ => None,
+    };
+    entries.iter().filter_map(note).collect()
 }
 
 fn at(entries: &[Entry], is_it: impl Fn(&Event) -> bool) -> u64 {
@@ -224,7 +232,7 @@ async fn in_the_picture_a_row_waits_until_it_is_marked_and_a_crash_before_that_c
 async fn a_relay_that_removes_what_it_sent_loses_nothing_while_no_number_is_given_twice() {
     let (lab, _folder) = open_lab().await;
     for store in STORES {
-        for seed in 0..SEEDS {
+        for seed in sweep() {
             let workload = json!({ "orders": 4, "changes": 1, "removes_sent": 1, "crashes": 5 });
             let mut asked = fields("outbox-last-id", workload);
             asked["seed"] = json!(seed);

@@ -1,4 +1,4 @@
-//! The troubles of partitions: keys that spread badly, and what overtakes where nothing waits.
+//! Tests partitions: skewed keys, retry topics, second hops and consumers that join.
 
 use std::collections::BTreeMap;
 
@@ -9,7 +9,7 @@ use lab::spec::{Pace, Spec};
 use lab::verdict::Ruling;
 use serde_json::{Value, json};
 
-use crate::harness::{open_lab, run, spec, verdict};
+use crate::harness::{is_full_tier, open_lab, run, seeds, spec, verdict};
 
 async fn events(lab: &Lab, strategy: &str, workload: Value, seed: u64) -> Vec<Entry> {
     let fields = json!({
@@ -88,7 +88,7 @@ async fn a_retry_topic_lets_later_events_overtake_and_a_retry_at_its_place_does_
     let (lab, _folder) = open_lab().await;
     let workload = |retry: &str| json!({ "orders": 2, "steps": 4, "failures": 40, "retry_topic": retry });
     let mut overtaken = 0;
-    for seed in 0..10 {
+    for seed in seeds(3, 10) {
         let waits = events(&lab, "partitioned", workload("at-its-place"), seed).await;
         assert!(verdict(&waits).holds(), "seed {seed}: {:?}", verdict(&waits));
         let beside = events(&lab, "partitioned", workload("retry-topic"), seed).await;
@@ -97,7 +97,7 @@ async fn a_retry_topic_lets_later_events_overtake_and_a_retry_at_its_place_does_
         let versioned = events(&lab, "partitioned-versioned", workload("retry-topic"), seed).await;
         assert!(verdict(&versioned).holds(), "seed {seed}: {:?}", verdict(&versioned));
     }
-    assert!(overtaken > 0, "nothing was overtaken in ten seeds");
+    assert!(overtaken > 0 || !is_full_tier(), "nothing was overtaken with any seed");
 }
 
 #[tokio::test]
@@ -105,7 +105,7 @@ async fn a_second_hop_by_the_order_keeps_order_and_one_by_another_key_does_not()
     let (lab, _folder) = open_lab().await;
     let workload = |hop: &str| json!({ "orders": 2, "steps": 5, "held_back": 30, "second_hop": hop });
     let mut overtaken = 0;
-    for seed in 0..10 {
+    for seed in seeds(3, 10) {
         let kept = events(&lab, "partitioned", workload("by-order"), seed).await;
         assert!(verdict(&kept).holds(), "seed {seed}: {:?}", verdict(&kept));
         let lost = events(&lab, "partitioned", workload("by-step"), seed).await;
@@ -114,7 +114,7 @@ async fn a_second_hop_by_the_order_keeps_order_and_one_by_another_key_does_not()
         let versioned = events(&lab, "partitioned-versioned", workload("by-step"), seed).await;
         assert!(verdict(&versioned).holds(), "seed {seed}: {:?}", verdict(&versioned));
     }
-    assert!(overtaken > 0, "nothing was overtaken in ten seeds");
+    assert!(overtaken > 0 || !is_full_tier(), "nothing was overtaken with any seed");
 }
 
 #[tokio::test]
@@ -156,7 +156,7 @@ async fn a_consumer_that_joins_is_handed_what_another_one_has_in_hand_and_versio
     let workload =
         json!({ "orders": 4, "steps": 4, "partitions": 2, "consumers": 2, "deltas": 1, "joins_at_ms": 12 });
     let (mut moved, mut broken) = (0, 0);
-    for seed in 0..30 {
+    for seed in seeds(6, 30) {
         let plain = events(&lab, "partitioned", workload.clone(), seed).await;
         let is_by_joining =
             |entry: &&Entry| matches!(&entry.event, Event::Rebalanced(change) if change.joined);
@@ -165,5 +165,5 @@ async fn a_consumer_that_joins_is_handed_what_another_one_has_in_hand_and_versio
         let versioned = events(&lab, "partitioned-versioned", workload.clone(), seed).await;
         assert!(verdict(&versioned).holds(), "seed {seed}: {:?}", verdict(&versioned));
     }
-    assert!(moved > 20 && broken > 0, "{moved} partitions moved, {broken} runs broke");
+    assert!((moved > 20 && broken > 0) || !is_full_tier(), "{moved} partitions moved, {broken} runs broke");
 }

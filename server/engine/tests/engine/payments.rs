@@ -1,16 +1,16 @@
-//! Payments: calls to the provider over real HTTP, and remembering that ends.
+//! Tests calls to the payment provider over HTTP, and idempotency keys and inbox rows that expire.
 
 use engine::provider::{Account, Circumstances};
 use lab::canon;
-use lab::event::{Entry, Event, Fields, Refusal, Request, Text, Value};
+use lab::event::{Entry, Event, Fields, Lock, Refusal, Request, Text, Value};
 use lab::spec::Spec;
 use lab::story::Kind;
 use lab::verdict::Ruling;
 use serde_json::json;
 use std::time::Duration;
 
-use crate::harness::{open_lab, run, run_at, spec, verdict};
-use crate::reasons::{says, told};
+use crate::harness::{is_full_tier, open_lab, run, run_at, seeds, spec, verdict};
+use crate::told::transcript::Transcript;
 
 /// Longer than any answer on loopback takes.
 const PATIENCE: Duration = Duration::from_secs(20);
@@ -135,17 +135,18 @@ async fn the_inbox_grows_with_every_payment_unless_it_is_pruned() {
 #[tokio::test]
 async fn a_strategy_that_makes_no_sense_with_an_effect_is_refused_there_with_the_reason() {
     let (lab, _folder) = open_lab().await;
+    let mut messages = Vec::new();
     for (strategy, effect) in [("idempotency-key", "ledger-row"), ("version-gate", "provider-call")] {
         let fields = json!({ "lab": "duplicates", "strategy": strategy, "workload": { "effect": effect } });
         match lab.start(spec(&lab, "sqlite", fields)).await {
             Err(engine::StartError::EngineMissing(fault)) => {
                 assert_eq!(fault.field, "workload.effect");
-                assert!(fault.message.contains("makes no sense here"), "{}", fault.message);
-                assert!(fault.message.contains("Set workload.effect to "), "{}", fault.message);
+                messages.push(fault.message);
             }
             other => panic!("{other:?}"),
         }
     }
+    insta::assert_snapshot!(messages.join("\n"));
 }
 
 #[tokio::test]
@@ -166,7 +167,7 @@ async fn a_value_with_a_name_is_read_by_name_or_number_and_refused_by_its_names(
 async fn an_inbox_that_sees_one_snapshot_is_refused_by_postgres_and_charges_once_all_the_same() {
     let (lab, _folder) = open_lab().await;
     let mut refused = 0;
-    for seed in 0..20 {
+    for seed in seeds(6, 20) {
         let fields = json!({
             "lab": "duplicates", "strategy": "inbox", "schedule": { "kind": "seeded" }, "seed": seed,
             "workload": { "payments": 2, "consumers": 3, "doubled": 100, "one_snapshot": 1 },
@@ -178,20 +179,22 @@ async fn an_inbox_that_sees_one_snapshot_is_refused_by_postgres_and_charges_once
         };
         refused += entries.iter().filter(is_refusal).count();
     }
-    assert!(refused > 0, "no two consumers ever met");
+    assert!(refused > 0 || !is_full_tier(), "no two consumers ever met");
 }
 
 #[tokio::test]
 async fn a_rollback_takes_the_id_out_of_the_inbox_and_leaves_the_call() {
+    let mut stories = Transcript::new().await;
     for (trouble, is_taken_back) in [
         ("crash=consumer-1/commit#1", true),
         ("crash=consumer-1/answer#1", true),
         ("crash=consumer-1/ack#1&kept_ms=100", false),
     ] {
-        let (holds, story) = told(&format!("duplicates?strategy=inbox&effect=1&{trouble}")).await;
+        let (holds, story) = stories.at(&format!("duplicates?strategy=inbox&effect=1&{trouble}")).await;
         assert!(!holds);
-        assert_eq!(says(&story, Kind::Trouble, "took the id back"), is_taken_back, "{:#?}", story.why);
+        assert!(story.has(Kind::Trouble) || !is_taken_back, "{story:?}");
     }
+    insta::assert_snapshot!(stories);
 }
 
 #[tokio::test]
@@ -206,8 +209,10 @@ async fn the_second_insert_of_an_id_waits_for_its_unique_key_and_not_for_a_row()
     let (lab, _folder) = open_lab().await;
     let entries = run_at(&lab, &address).await;
     let waits = entries.iter().filter_map(|entry| match &entry.event {
-        Event::Blocked { lock, by } => Some(format!("{lock}, behind {}", by.join(","))),
+        Event::Blocked { lock, by } => Some((lock, by.join(","))),
         _ => None,
     });
-    assert_eq!(waits.collect::<Vec<_>>(), ["the unique key of inbox payment-1, behind consumer-1"]);
+    let key = Lock::Key { row: lab::event::RowRef { table: "inbox".into(), key: "payment-1".into() } };
+    assert_eq!(waits.collect::<Vec<_>>(), [(&key, "consumer-1".to_owned())]);
+    insta::assert_snapshot!(key);
 }

@@ -1,4 +1,4 @@
-//! What the lab refuses to open or start, each in a sentence with the remedy.
+//! Tests that the lab names the cause and the remedy when it refuses to open or to start a run.
 
 use engine::{Config, Lab, OpenError, StartError};
 use serde_json::json;
@@ -43,7 +43,9 @@ async fn a_database_with_somebody_elses_tables_is_refused() {
     let sentence =
         refused(Config { data: folder.0.clone(), postgres: Some(foreign), nats: None, zookeeper: None })
             .await;
-    check(&sentence, &[&name, "public.customers", "empty database"]);
+    check(&sentence, &[&name, "public.customers"]);
+    let (_, address) = base.rsplit_once('@').expect("a host");
+    insta::assert_snapshot!(sentence.replace(address, "HOST").replace(&name, "NAME"));
     let left: i64 =
         sqlx::query_scalar("select count(*) from customers").fetch_one(&mut inside).await.expect("untouched");
     assert_eq!(left, 0);
@@ -66,7 +68,8 @@ async fn a_data_folder_in_use_is_refused() {
     let (_lab, folder) = open_lab().await;
     let sentence =
         refused(Config { data: folder.0.clone(), postgres: None, nats: None, zookeeper: None }).await;
-    check(&sentence, &["another Interleave", "--data"]);
+    check(&sentence, &["--data"]);
+    insta::assert_snapshot!(sentence.replace(&folder.0.display().to_string(), "FOLDER"));
 }
 
 #[tokio::test]

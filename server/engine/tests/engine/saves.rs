@@ -1,23 +1,26 @@
-//! The signs that a picture puts up for protections: each classic cure has one, and nothing that was merely lucky.
+//! Tests that the diagram marks a protection for each classic fix, and none for a lucky run.
 
 use lab::spec::{Pace, Spec};
-use lab::story::Story;
+use lab::story::{Counted, Story};
 use serde_json::json;
 
 use crate::harness::{open_lab, run, spec};
 use crate::stories::check;
 
-fn signs(story: &Story) -> Vec<&str> {
-    story.saves().map(|saved| saved.words.as_str()).collect()
+fn signs(story: &Story) -> Vec<Counted> {
+    story.saves().map(|saved| saved.of).collect()
 }
 
 #[tokio::test]
 async fn the_cure_of_a_classic_failure_has_its_sign_at_an_entry_that_is_cited_and_the_failure_has_none() {
     let (lab, _folder) = open_lab().await;
     let catalog = lab.catalog();
-    for (scenario, sign) in
-        [("stock", "conflict noticed"), ("payments", "id is known"), ("shop", "key is known")]
-    {
+    let mut labels = Vec::new();
+    for (scenario, sign) in [
+        ("stock", Counted::Conflicts),
+        ("payments", Counted::KnownToInbox),
+        ("shop", Counted::KnownToProvider),
+    ] {
         let card = catalog.scenarios.iter().find(|card| card.name == scenario).expect("a scenario");
         let classic = Spec { pace: Pace::Instant, ..card.classic.clone() };
         let broken = check(scenario, &run(&lab, classic.clone()).await, &catalog);
@@ -25,6 +28,7 @@ async fn the_cure_of_a_classic_failure_has_its_sign_at_an_entry_that_is_cited_an
         let cured =
             check(scenario, &run(&lab, Spec { strategy: card.cure.clone(), ..classic }).await, &catalog);
         assert!(signs(&cured).contains(&sign), "{scenario}: {:?}", signs(&cured));
+        labels.extend(cured.saves().map(|saved| format!("{scenario}, {:?}: {}", saved.of, saved.words)));
         for sentence in &cured.why {
             assert!(
                 sentence.saved.as_ref().is_none_or(|saved| sentence.entries.contains(&saved.seq)),
@@ -32,6 +36,7 @@ async fn the_cure_of_a_classic_failure_has_its_sign_at_an_entry_that_is_cited_an
             );
         }
     }
+    insta::assert_snapshot!(labels.join("\n"));
 }
 
 #[tokio::test]

@@ -1,4 +1,4 @@
-//! What pictures, tables and prices show of a run is what its journal says.
+//! Tests that diagrams, tables and metrics agree with the journal.
 
 use std::sync::Arc;
 

@@ -1,4 +1,4 @@
-//! One writer for each product: what a rebalance and a redelivery do to it, and what fence and inbox do about them.
+//! Tests one writer per product under rebalances and redeliveries, with and without fencing and an inbox.
 
 use lab::checks::history::request_of;
 use lab::event::{Effect, Entry, Event, Text};

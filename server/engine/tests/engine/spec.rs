@@ -1,4 +1,4 @@
-//! What a spec may say, checked against the real catalog: every refusal names the field, the value and the range.
+//! Tests that a spec is checked against the catalog, and that an error names the field, the value and the range.
 
 use lab::event::Event;
 use lab::query;
@@ -8,7 +8,8 @@ use serde_json::{Value, json};
 
 use crate::harness::{open_lab, run};
 
-async fn check_refused(json: Value, field: &str, parts: &[&str]) {
+/// Checks that a spec has one fault, in this field, whose message names these values. Returns a line for a snapshot.
+async fn check_refused(json: Value, field: &str, parts: &[&str]) -> String {
     let (lab, _folder) = open_lab().await;
     let faults = Spec::read(&json, &lab.catalog()).expect_err("it is refused").0;
     assert_eq!(faults.len(), 1, "{faults:?}");
@@ -16,6 +17,7 @@ async fn check_refused(json: Value, field: &str, parts: &[&str]) {
     for part in parts {
         assert!(faults[0].message.contains(part), "{:?} does not say {part:?}", faults[0].message);
     }
+    format!("{json}\n    {}\n", faults[0].message)
 }
 
 #[tokio::test]
@@ -44,49 +46,61 @@ async fn the_documented_spec_is_read() {
 
 #[tokio::test]
 async fn what_is_out_of_range_is_refused_with_the_range() {
-    check_refused(json!({ "workload": { "buyers": 0 } }), "workload.buyers", &["is 0", "from 1 to 64"]).await;
+    let mut messages = String::new();
+    messages +=
+        &check_refused(json!({ "workload": { "buyers": 0 } }), "workload.buyers", &["0", "1", "64"]).await;
     let million = json!({ "workload": { "buyers": 1_000_000 } });
-    check_refused(million, "workload.buyers", &["is 1000000", "from 1 to 64"]).await;
-    check_refused(json!({ "seed": 9_007_199_254_740_992_u64 }), "seed", &["0 to 9007199254740991"]).await;
-    check_refused(json!({ "seed": -1 }), "seed", &["is -1"]).await;
-    check_refused(json!({ "retry": { "attempts_max": 0 } }), "retry.attempts_max", &["1 to 100"]).await;
-    check_refused(json!({ "version": 2 }), "version", &["is 2", "it must be 1."]).await;
+    messages += &check_refused(million, "workload.buyers", &["1000000", "1", "64"]).await;
+    messages +=
+        &check_refused(json!({ "seed": 9_007_199_254_740_992_u64 }), "seed", &["0", "9007199254740991"])
+            .await;
+    messages += &check_refused(json!({ "seed": -1 }), "seed", &["-1"]).await;
+    messages +=
+        &check_refused(json!({ "retry": { "attempts_max": 0 } }), "retry.attempts_max", &["1", "100"]).await;
+    messages += &check_refused(json!({ "version": 2 }), "version", &["2", "1"]).await;
+    insta::assert_snapshot!(messages);
 }
 
 #[tokio::test]
 async fn more_units_than_a_strategy_can_keep_rows_for_are_refused_with_the_bound() {
     let workload = json!({ "products": 2, "quantity": 51 });
     let many = json!({ "strategy": "units-skip-locked", "workload": workload });
-    check_refused(many, "workload.quantity", &["102 units", "at most 100", "units-skip-locked"]).await;
+    let message = check_refused(many, "workload.quantity", &["102", "100", "units-skip-locked"]).await;
     let (lab, _folder) = open_lab().await;
     assert!(Spec::read(&json!({ "strategy": "optimistic", "workload": workload }), &lab.catalog()).is_ok());
+    insta::assert_snapshot!(message);
 }
 
 #[tokio::test]
 async fn a_hardship_that_names_no_place_is_refused_with_the_way_to_write_one() {
+    let mut messages = String::new();
     let with = |hardships: Value| json!({ "lab": "duplicates", "hardships": hardships });
-    check_refused(with(json!("rain")), "hardships", &["\"rain\"", "list of at most 64"]).await;
-    check_refused(with(json!([{ "kind": "rain", "at": "a/b#1" }])), "hardships[0].kind", &["crash"]).await;
-    check_refused(with(json!([{ "kind": "crash" }])), "hardships[0].at", &["missing", "actor"]).await;
-    check_refused(
+    messages += &check_refused(with(json!("rain")), "hardships", &["\"rain\"", "64"]).await;
+    messages +=
+        &check_refused(with(json!([{ "kind": "rain", "at": "a/b#1" }])), "hardships[0].kind", &["crash"])
+            .await;
+    messages += &check_refused(with(json!([{ "kind": "crash" }])), "hardships[0].at", &["actor"]).await;
+    messages += &check_refused(
         with(json!([{ "kind": "crash", "at": "ack" }])),
         "hardships[0].at",
         &["\"ack\"", "actor/step"],
     )
     .await;
     let nth = json!([{ "kind": "crash", "at": { "actor": "consumer-1", "step": "ack", "nth": 0 } }]);
-    check_refused(with(nth), "hardships[0].at.nth", &["is 0", "from 1"]).await;
+    messages += &check_refused(with(nth), "hardships[0].at.nth", &["0", "1"]).await;
     let nth = json!([{ "kind": "crash", "at": "consumer-1/ack#99999999" }]);
-    check_refused(with(nth), "hardships[0].at", &["#99999999", "from 1 to 20000"]).await;
+    messages += &check_refused(with(nth), "hardships[0].at", &["#99999999", "1", "20000"]).await;
     let nobody = json!([{ "kind": "crash", "at": { "step": "ack" } }]);
-    check_refused(with(nobody), "hardships[0].at.actor", &["missing"]).await;
+    messages += &check_refused(with(nobody), "hardships[0].at.actor", &[]).await;
     let none_here =
         json!({ "lab": "duplicates", "hardships": [{ "kind": "pause", "at": "consumer-1/ack#1" }] });
-    check_refused(none_here, "hardships[0].kind", &["pause", "crash"]).await;
+    messages += &check_refused(none_here, "hardships[0].kind", &["pause", "crash"]).await;
+    insta::assert_snapshot!(messages);
 }
 
 #[tokio::test]
 async fn a_standstill_may_say_for_how_long_in_json_and_on_an_address() {
+    let mut messages = String::new();
     let (lab, _folder) = open_lab().await;
     let at = json!({ "actor": "buyer-1", "step": "write", "nth": 1 });
     let asked = json!({ "hardships": [{ "kind": "pause", "for_ms": 3000, "at": at }] });
@@ -99,16 +113,13 @@ async fn a_standstill_may_say_for_how_long_in_json_and_on_an_address() {
     let entries = run(&lab, seeded).await;
     assert!(entries.iter().any(|entry| entry.event == Event::Paused { for_us: 3_000_000 }));
     let too_long = json!({ "hardships": [{ "kind": "pause", "for_ms": 10_001, "at": "buyer-1/write#1" }] });
-    check_refused(too_long, "hardships[0].for_ms", &["is 10001", "from 1 to 10000"]).await;
+    messages += &check_refused(too_long, "hardships[0].for_ms", &["10001", "1", "10000"]).await;
     let word = json!({ "hardships": [{ "kind": "pause", "at": "buyer-1/write#1@long" }] });
-    check_refused(word, "hardships[0].for_ms", &["\"long\"", "from 1 to 10000"]).await;
+    messages += &check_refused(word, "hardships[0].for_ms", &["\"long\"", "1", "10000"]).await;
     let ack = json!({ "kind": "lost-ack", "for_ms": 3, "at": "order-1/event#1" });
-    check_refused(
-        json!({ "lab": "messages", "hardships": [ack] }),
-        "hardships[0].for_ms",
-        &["not a known field"],
-    )
-    .await;
+    messages +=
+        &check_refused(json!({ "lab": "messages", "hardships": [ack] }), "hardships[0].for_ms", &[]).await;
+    insta::assert_snapshot!(messages);
 }
 
 #[tokio::test]
@@ -123,32 +134,34 @@ async fn a_wrong_name_keeps_no_other_fault_from_being_told() {
 
 #[tokio::test]
 async fn unknown_names_are_refused_with_the_known_ones() {
-    check_refused(json!({ "strategy": "hope" }), "strategy", &["\"hope\"", "unprotected", "optimistic"])
-        .await;
-    check_refused(json!({ "lab": "x" }), "lab", &["concurrency"]).await;
-    check_refused(json!({ "pace": "slow" }), "pace", &["watch", "instant"]).await;
-    check_refused(json!({ "engine": { "store": "oracle" } }), "engine.store", &["sqlite", "postgres"]).await;
-    check_refused(json!({ "colour": "red" }), "colour", &["not a known field"]).await;
-    check_refused(json!({ "workload": { "buyer": 2 } }), "workload.buyer", &["not a known field", "buyers"])
-        .await;
+    let mut messages = String::new();
+    messages +=
+        &check_refused(json!({ "strategy": "hope" }), "strategy", &["\"hope\"", "unprotected", "optimistic"])
+            .await;
+    messages += &check_refused(json!({ "lab": "x" }), "lab", &["concurrency"]).await;
+    messages += &check_refused(json!({ "pace": "slow" }), "pace", &["watch", "instant"]).await;
+    messages +=
+        &check_refused(json!({ "engine": { "store": "oracle" } }), "engine.store", &["sqlite", "postgres"])
+            .await;
+    messages += &check_refused(json!({ "colour": "red" }), "colour", &[]).await;
+    messages += &check_refused(json!({ "workload": { "buyer": 2 } }), "workload.buyer", &["buyers"]).await;
+    insta::assert_snapshot!(messages);
 }
 
 #[tokio::test]
 async fn wrong_types_are_refused_with_what_was_given() {
-    check_refused(json!([]), "", &["must be an object"]).await;
-    check_refused(
-        json!({ "workload": { "buyers": "two" } }),
-        "workload.buyers",
-        &["\"two\"", "whole number"],
-    )
-    .await;
-    check_refused(json!({ "workload": { "buyers": 1.5 } }), "workload.buyers", &["1.5"]).await;
-    check_refused(json!({ "schedule": "live" }), "schedule", &["must be an object"]).await;
+    let mut messages = String::new();
+    messages += &check_refused(json!([]), "", &[]).await;
+    messages +=
+        &check_refused(json!({ "workload": { "buyers": "two" } }), "workload.buyers", &["\"two\""]).await;
+    messages += &check_refused(json!({ "workload": { "buyers": 1.5 } }), "workload.buyers", &["1.5"]).await;
+    messages += &check_refused(json!({ "schedule": "live" }), "schedule", &[]).await;
     let choices = json!({ "schedule": { "kind": "recorded", "choices": ["buyer-1"] } });
-    check_refused(choices, "schedule.choices[0]", &["buyer-1/read#1"]).await;
-    check_refused(json!({ "schedule": { "kind": "recorded" } }), "schedule.choices", &["missing"]).await;
+    messages += &check_refused(choices, "schedule.choices[0]", &["buyer-1/read#1"]).await;
+    messages += &check_refused(json!({ "schedule": { "kind": "recorded" } }), "schedule.choices", &[]).await;
     let listed = json!({ "schedule": { "kind": "seeded", "choices": [] } });
-    check_refused(listed, "schedule.choices", &["\"recorded\" and \"by-hand\" alone"]).await;
+    messages += &check_refused(listed, "schedule.choices", &["recorded", "by-hand"]).await;
+    insta::assert_snapshot!(messages);
 }
 
 #[tokio::test]
@@ -194,5 +207,6 @@ async fn a_whole_number_may_be_written_with_a_point_and_any_other_may_not() {
     let json = json!({ "lab": "messages", "workload": { "consumers": 3.0, "numbering": 1.0 }, "seed": 1e3 });
     let spec = Spec::read(&json, &lab.catalog()).expect("all are whole");
     assert_eq!((spec.knob("consumers"), spec.knob("numbering"), spec.seed), (3, 1, 1_000));
-    check_refused(json!({ "seed": 1.5 }), "seed", &["1.5", "whole number"]).await;
+    let message = check_refused(json!({ "seed": 1.5 }), "seed", &["1.5"]).await;
+    insta::assert_snapshot!(message);
 }

@@ -1,4 +1,4 @@
-//! Transfers: deadlocks that come again, circles that only the engine can break, and whoever does not take part.
+//! Tests transfers: deadlocks that replay, lock order, and an unprotected writer.
 
 use lab::canon;
 use lab::catalog::{PromiseValue, StrategyCard};
@@ -6,12 +6,8 @@ use lab::event::{Entry, Event, Refusal};
 use lab::verdict::Ruling;
 use serde_json::{Value, json};
 
-use crate::harness::{STORES, open_lab, run, spec, verdict};
+use crate::harness::{STORES, is_full_tier, open_lab, run, seeds, spec, verdict};
 
-/// How often a deadlock must come out the same.
-const TIMES: usize = 20;
-/// Seeds under which circles are looked for.
-const SEEDS: u64 = 6;
 /// Seeds under which an outsider is given the chance to break something.
 const OUTSIDER_SEEDS: u64 = 30;
 
@@ -42,7 +38,7 @@ async fn whoever_closes_the_circle_is_refused_every_time_and_starts_again() {
         assert_eq!(deadlocks(&first), [closer]);
         assert!(verdict(&first).holds(), "{:?}", verdict(&first));
         assert_eq!((verdict(&first).price.done, verdict(&first).price.retries), (2, 1));
-        for _ in 1..TIMES {
+        for _ in seeds(3, 20).skip(1) {
             assert_eq!(canon::form(&first), canon::form(&run(&lab, spec.clone()).await));
         }
     }
@@ -68,7 +64,7 @@ async fn nobody_closes_a_circle_in_key_order_or_on_sqlite() {
 async fn a_circle_that_is_kept_at_the_gate_is_let_in_and_broken() {
     let (lab, _folder) = open_lab().await;
     let mut broken = 0;
-    for seed in 0..SEEDS {
+    for seed in seeds(3, 6) {
         let fields = json!({
             "scenario": "transfer", "strategy": "locks-request-order", "seed": seed,
             "workload": { "orders": 3, "tellers": 4, "transfers": 2 }, "schedule": { "kind": "seeded" },
@@ -82,7 +78,7 @@ async fn a_circle_that_is_kept_at_the_gate_is_let_in_and_broken() {
         let recorded = run(&lab, lab::spec::Spec { schedule, ..seeded }).await;
         assert_eq!(canon::form(&entries[1..]), canon::form(&recorded[1..]), "seed {seed}");
     }
-    assert!(broken > 0, "no deadlock in {SEEDS} seeds");
+    assert!(broken > 0 || !is_full_tier(), "no deadlock with any seed");
 }
 
 #[tokio::test]

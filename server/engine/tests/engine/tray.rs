@@ -1,5 +1,4 @@
-//! The tray: a hand puts messages into an order, holds, doubles and loses them, and the list of its moves gives the
-//! journal back.
+//! Tests manual moves on in-flight messages (reorder, hold, duplicate, drop), and that they replay.
 
 use engine::HandRefusal;
 use lab::event::{Entry, Event, Text};
@@ -14,6 +13,7 @@ use serde_json::{Value, json};
 use crate::by_hand::{Played, by_hand, recorded};
 use crate::harness::{STORES, nats_url, open_lab, spec};
 use crate::nats::{open_at, through_nats};
+use crate::told::transcript::evidence_text;
 
 fn order_status(strategy: &str, workload: Value) -> Value {
     json!({ "lab": "messages", "scenario": "order-status", "strategy": strategy, "workload": workload })
@@ -59,6 +59,19 @@ fn broken(entries: &[Entry]) -> Vec<String> {
     broken.map(|judged| judged.invariant.clone()).collect()
 }
 
+/// The moves on messages that the verdict cites as evidence.
+fn cited_moves(entries: &[Entry]) -> Vec<(TrayAct, &str)> {
+    let verdict = checks::judge(entries);
+    let cited: Vec<u64> =
+        verdict.judgements.iter().flat_map(|judged| &judged.evidence).map(|piece| piece.seq).collect();
+    let moves =
+        entries.iter().filter(|entry| cited.contains(&entry.seq)).filter_map(|entry| match &entry.event {
+            Event::Tray(moved) => Some((moved.act, moved.message.as_str())),
+            _ => None,
+        });
+    moves.collect()
+}
+
 fn deliveries(entries: &[Entry]) -> Vec<(&str, u64)> {
     let of = |entry: &'_ Entry| match &entry.event {
         Event::Delivered { message, delivery, .. } => Some((message.id.clone(), *delivery)),
@@ -99,11 +112,11 @@ async fn two_swapped_cards_break_arrival_order_and_leave_versions_alone() {
                 is_broken,
                 "{strategy}"
             );
-            let judgements = checks::judge(&journal).judgements;
-            let mut evidence = judgements.iter().flat_map(|judged| &judged.evidence);
-            let tells = evidence
-                .any(|piece| piece.sentence == "order-1.paid is put in front of order-1.placed on its way.");
-            assert_eq!(tells, is_broken, "{strategy}");
+            assert_eq!(
+                cited_moves(&journal).contains(&(TrayAct::Put, "order-1.paid")),
+                is_broken,
+                "{strategy}"
+            );
         }
     }
 }
@@ -115,8 +128,7 @@ async fn what_would_overtake_inside_a_partition_is_refused_and_nothing_changes()
     let mut played = Played::start(&lab, spec.clone()).await;
     let before = played.plays(&["publisher", "publisher"]).await;
     let refused = played.tray(TrayAct::Put, "order-1.paid", Some("order-1.placed")).await;
-    let Err(HandRefusal::NotNow(why)) = refused else { panic!("{refused:?}") };
-    assert!(why.contains("This broker keeps order inside a partition"), "{why}");
+    let Err(HandRefusal::NotNow(overtakes)) = refused else { panic!("{refused:?}") };
     let refused = played.tray(TrayAct::Put, "order-1.placed", None).await;
     assert!(matches!(refused, Err(HandRefusal::NotNow(_))), "{refused:?}");
     let behind = played.tray(TrayAct::Drop, "order-1.paid", None).await;
@@ -124,7 +136,8 @@ async fn what_would_overtake_inside_a_partition_is_refused_and_nothing_changes()
     assert_eq!(played.waits().await, before, "what is refused changes nothing");
     let unknown = played.tray(TrayAct::Hold, "order-9.paid", None).await;
     let Err(HandRefusal::NoSuchCard(why)) = unknown else { panic!("{unknown:?}") };
-    assert_eq!(why, "\"order-9.paid\" is not in flight: no message of this name is on its way.");
+    assert!(why.contains("order-9.paid"), "{why}");
+    insta::assert_snapshot!(format!("{overtakes}\n{why}"));
     played.deed(Deed::Resume, None).await.expect("the seed goes on");
     assert_replays(played, &spec).await;
 }
@@ -197,7 +210,8 @@ async fn redrives_by_hand(broker: &str) {
     assert!(!offer.actors.iter().any(|standing| standing.stand.may_be_chosen()), "{offer:?}");
     let cards = offer.tray.expect("a tray");
     assert_eq!(names(&cards), ["order-1.placed"]);
-    assert_eq!(cards[0].at, CardAt::Dead { reason: "cannot be read".into() });
+    let CardAt::Dead { reason } = &cards[0].at else { panic!("{cards:?}") };
+    insta::assert_snapshot!("reason_of_a_dead_letter", reason);
     let held = played.tray(TrayAct::Hold, "order-1.placed", None).await;
     assert!(matches!(held, Err(HandRefusal::NoSuchCard(_))), "{held:?}");
     let alive = played.tray(TrayAct::Redrive, "order-1.paid", None).await;
@@ -311,9 +325,7 @@ async fn a_swap_that_was_undone_is_not_blamed_for_a_race_of_two_consumers() {
     played.plays_out("consumer-1").await;
     let journal = assert_replays(played, &spec).await;
     assert!(!broken(&journal).is_empty());
-    let verdict = checks::judge(&journal);
-    let mut evidence = verdict.judgements.iter().flat_map(|judged| &judged.evidence);
-    assert!(!evidence.any(|piece| piece.sentence.contains("in front of")), "{verdict:#?}");
+    assert_eq!(cited_moves(&journal), []);
 }
 
 #[tokio::test]
@@ -330,15 +342,13 @@ async fn an_acknowledgement_is_lost_by_hand_though_its_partition_has_moved() {
     assert!(journal.iter().any(|entry| matches!(entry.event, Event::AckLost { .. })));
 }
 
-/// What the evidence says of a run of the order's status that follows these choices.
-async fn evidence_after(workload: Value, choices: &[&str]) -> Vec<String> {
+/// The journal of a run that follows these choices.
+async fn journal_after(workload: Value, choices: &[&str]) -> Vec<Entry> {
     let (lab, _folder) = open_lab().await;
     let mut fields = order_status("arrival-order", workload);
     fields["schedule"] = json!({ "kind": "recorded", "choices": choices });
     fields["pace"] = json!("instant");
-    let journal = lab.run_headless(spec(&lab, "sqlite", fields), |_| ()).await.expect("it runs");
-    let judgements = checks::judge(&journal).judgements.into_iter();
-    judgements.flat_map(|judged| judged.evidence).map(|piece| piece.sentence).collect()
+    lab.run_headless(spec(&lab, "sqlite", fields), |_| ()).await.expect("it runs")
 }
 
 #[tokio::test]
@@ -350,14 +360,20 @@ async fn the_move_that_broke_the_order_is_blamed_and_not_one_that_kept_it() {
         "network/put:order-1.packed:order-1.paid#1",
         "network/put:order-1.placed:order-1.paid#1",
     ];
-    let told = evidence_after(json!({ "consumers": 1, "steps": 3 }), &choices).await;
-    let says = |words: &str| told.iter().any(|told| told.starts_with(words));
-    assert!(says("order-1.packed is put in front") && !says("order-1.placed is put in front"), "{told:#?}");
+    let journal = journal_after(json!({ "consumers": 1, "steps": 3 }), &choices).await;
+    let cited = cited_moves(&journal);
+    assert!(
+        cited.contains(&(TrayAct::Put, "order-1.packed"))
+            && !cited.contains(&(TrayAct::Put, "order-1.placed")),
+        "{cited:?}"
+    );
+    insta::assert_snapshot!(evidence_text(&journal));
 }
 
 #[tokio::test]
 async fn a_drop_that_used_up_the_last_attempt_is_among_the_evidence() {
     let choices = ["publisher/publish#1", "publisher/publish#2", "network/drop:order-1.paid#1"];
-    let told = evidence_after(json!({ "consumers": 1, "deliveries_max": 1 }), &choices).await;
-    assert!(told.iter().any(|told| told == "The network loses order-1.paid on its way."), "{told:#?}");
+    let journal = journal_after(json!({ "consumers": 1, "deliveries_max": 1 }), &choices).await;
+    assert_eq!(cited_moves(&journal), [(TrayAct::Drop, "order-1.paid")]);
+    insta::assert_snapshot!(evidence_text(&journal));
 }

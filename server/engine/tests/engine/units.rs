@@ -1,4 +1,4 @@
-//! Units as rows of their own: whom a lock keeps away, and what whoever wants several does about it.
+//! Tests stock with one row per unit: SKIP LOCKED, and buyers who want several units.
 
 use std::sync::Arc;
 
@@ -143,7 +143,7 @@ async fn sqlite_finds_a_unit_and_has_no_locks_to_skip() {
     assert_eq!(key_found(&mut session, Locking::None).await.as_deref(), Some("sku-001.001"));
     for locking in [Locking::SkipLocked, Locking::Wait] {
         match session.run(&find(locking)).await {
-            Err(PortError::Broken(sentence)) => assert!(sentence.contains("no row locks"), "{sentence}"),
+            Err(PortError::Broken(sentence)) => insta::assert_snapshot!("no_row_locks_on_sqlite", sentence),
             other => panic!("{other:?}"),
         }
     }
@@ -219,9 +219,10 @@ async fn whoever_finds_every_unit_taken_waits_for_one_holder_after_the_other() {
     for entry in run(&lab, spec(&lab, "postgres", fields)).await.iter() {
         stage.see(entry);
         let wait = stage.waits.of("buyer-3");
-        told.extend(wait.and_then(|wait| Some(format!("{} of {}", wait.awaited?, wait.holder))));
+        told.extend(wait.and_then(|wait| Some((wait.holder.to_string(), wait.awaited?.to_string()))));
     }
     told.dedup();
-    let of = |holder| format!("the row lock of a unit of stock sku-001 of {holder}");
-    assert_eq!(told, [of("buyer-1"), of("buyer-2")]);
+    let (holders, locks): (Vec<_>, Vec<_>) = told.into_iter().unzip();
+    assert_eq!(holders, ["buyer-1", "buyer-2"]);
+    insta::assert_snapshot!(locks.join("\n"));
 }

@@ -1,4 +1,4 @@
-//! Knobs that a form leaves out because they change nothing under a strategy: they change nothing.
+//! Tests that a setting that a strategy declares unused does not change its journal.
 
 use engine::Lab;
 use lab::canon;

@@ -1,4 +1,4 @@
-//! What if? Whatever the page offers at an entry can be run, and strikes there.
+//! Tests that each fault that the page offers at an entry can be run, and strikes there.
 
 use std::collections::BTreeSet;
 
