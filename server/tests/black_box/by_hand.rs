@@ -1,4 +1,4 @@
-//! The user's hand over HTTP: offers, moves, and what is refused.
+//! Tests manual mode over HTTP: offers, moves and refusals.
 
 use lab::event::{Event, Manner, Port};
 use lab::hand::{CardAt, Down, Mover, Offer};
@@ -100,7 +100,7 @@ async fn what_the_hand_may_not_do_is_refused_with_its_reason() {
     assert_eq!(unknown.problem().faults[0].field, "actor");
     let wrong = server.moves(&id, r#"{"move_id":"m","kind":"jump"}"#, &[]).await;
     assert_eq!(refusal(&wrong), (422, "/problems/bad-move".into()));
-    assert!(wrong.problem().detail.contains("kind is \"jump\""), "{wrong:?}");
+    assert!(wrong.problem().detail.contains("jump"), "{wrong:?}");
     let huge = format!(r#"{{"move_id":"{}"}}"#, "x".repeat(10_000));
     assert_eq!(refusal(&server.moves(&id, &huge, &[]).await), (413, "/problems/too-large".into()));
     let path = format!("POST /api/v1/runs/{id}/hand");
@@ -167,7 +167,7 @@ async fn a_message_on_its_way_is_moved_over_http_and_what_would_overtake_is_refu
     let put = on_tray("m-1", format!(r#""act":"put","card":"{second}","before":"{first}""#));
     let overtakes = server.moves(&id, &put, &[]).await;
     assert_eq!(refusal(&overtakes), (409, "/problems/move-refused".into()));
-    assert!(overtakes.problem().detail.contains("keeps order inside a partition"), "{overtakes:?}");
+    insta::assert_snapshot!(overtakes.problem().detail);
     let wrong = on_tray("m-2", format!(r#""act":"burn","card":"{first}","before":7"#));
     let faults = server.moves(&id, &wrong, &[]).await.problem().faults;
     let fields: Vec<&str> = faults.iter().map(|fault| fault.field.as_str()).collect();
@@ -203,7 +203,7 @@ async fn an_outage_of_the_broker_is_begun_and_lifted_over_http_and_sqlite_cannot
     assert_eq!(cut.json::<Offer>().down, [Down { port: Port::Broker, manner: Manner::Cut }]);
     let database = server.moves(&id, &on("inject", "database"), &[]).await;
     assert_eq!(refusal(&database), (409, "/problems/move-refused".into()));
-    assert!(database.problem().detail.contains("a file in this process"), "{database:?}");
+    insta::assert_snapshot!(database.problem().detail);
     let wrong = server.moves(&id, &on("inject", "moon"), &[]).await;
     assert_eq!(refusal(&wrong), (422, "/problems/bad-move".into()));
     assert!(wrong.problem().detail.contains("database, broker"), "{wrong:?}");

@@ -1,4 +1,4 @@
-//! A class: the teacher's page, the talk, and screens that follow.
+//! Tests a class: the teacher's page, talks, and screens that follow the teacher.
 
 use lab::wire::{Followed, Look, View};
 use server::class::Class;
@@ -55,7 +55,9 @@ async fn clearing_the_room_ends_and_forgets_what_is_not_pinned() {
     assert_eq!(pinned.status, 200, "{pinned:?}");
     assert_eq!(server.send("POST /room/clear", &[(JOIN, &code)], b"").await.status, 403);
     let cleared = server.send("POST /room/clear", &[(TEACHER, &teacher)], b"").await;
-    assert!(cleared.status == 200 && cleared.body.contains("ended or forgotten: 1."), "{cleared:?}");
+    let said = super::client::main_text(&cleared.body);
+    assert!(cleared.status == 200 && said.contains('1'), "{cleared:?}");
+    insta::assert_snapshot!(said);
     let status =
         async |id: &str| server.send(&format!("GET /api/v1/runs/{id}"), &[(JOIN, &code)], b"").await.status;
     assert_eq!((status(&kept).await, status(&going).await), (200, 404));

@@ -1,4 +1,4 @@
-//! A server on a free port, and a client that may be as rude as a test needs.
+//! Starts a server on a free port, and sends it raw HTTP and WebSocket requests.
 
 use std::net::SocketAddr;
 use std::path::PathBuf;
@@ -292,6 +292,20 @@ impl Answer {
         assert!(problem.kind.starts_with("/problems/") && problem.detail.ends_with('.'), "{problem:?}");
         problem
     }
+}
+
+/// For a snapshot: the text of a page's `main` element, a line for each piece between tags.
+pub fn main_text(html: &str) -> String {
+    let main = html.split_once("<main").and_then(|(_, rest)| rest.split_once("</main>")).expect("a page").0;
+    let pieces = main
+        .split('<')
+        .filter(|piece| !piece.starts_with("script"))
+        .filter_map(|piece| piece.split_once('>'));
+    pieces
+        .map(|(_, text)| text.trim())
+        .filter(|text| !text.is_empty())
+        .map(|text| format!("{text}\n"))
+        .collect()
 }
 
 fn unchunked(mut body: &[u8]) -> Vec<u8> {

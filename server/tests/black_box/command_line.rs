@@ -1,4 +1,4 @@
-//! The program as a script calls it: exit codes, and sentences on stderr.
+//! Tests the command line as a script uses it: exit codes, stdout and stderr.
 
 use std::io::{BufRead, BufReader, Write};
 use std::path::Path;
@@ -31,6 +31,45 @@ pub fn check(arguments: &[&str], code: i32, words: &[&str]) -> Output {
     assert_eq!(output.status.code(), Some(code), "{arguments:?}: {said}");
     words.iter().for_each(|word| assert!(said.contains(word), "{arguments:?} does not say {word:?}: {said}"));
     output
+}
+
+/// The output of a test's commands, for one snapshot of their wording.
+pub struct Transcript {
+    folder: String,
+    text: String,
+}
+
+impl Transcript {
+    /// In the snapshot, `DIR` stands for this folder.
+    pub fn new(folder: &Folder) -> Self {
+        Self { folder: show(&folder.0).to_owned(), text: String::new() }
+    }
+
+    /// Runs [`check`] and records the command with its stderr.
+    pub fn check(&mut self, arguments: &[&str], code: i32, facts: &[&str]) -> Output {
+        let output = check(arguments, code, facts);
+        self.text += &format!("$ interleave {}\n{}", arguments.join(" "), text(&output.stderr));
+        output
+    }
+
+    /// Also records stdout, for a command whose output is the same each time.
+    pub fn check_all(&mut self, arguments: &[&str], code: i32, facts: &[&str]) {
+        let output = self.check(arguments, code, facts);
+        self.text += &text(&output.stdout);
+    }
+
+    /// Records the lines of stdout that name a fact, for a command whose other lines differ between runs or machines.
+    pub fn check_lines(&mut self, arguments: &[&str], code: i32, facts: &[&str]) {
+        let stdout = text(&self.check(arguments, code, facts).stdout);
+        let lines = stdout.lines().filter(|line| facts.iter().any(|fact| line.contains(fact)));
+        self.text.extend(lines.map(|line| format!("{line}\n")));
+    }
+}
+
+impl std::fmt::Display for Transcript {
+    fn fmt(&self, out: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        out.write_str(&self.text.replace(&self.folder, "DIR"))
+    }
 }
 
 pub fn show(path: &Path) -> &str {
@@ -66,7 +105,7 @@ fn what_cannot_be_written_is_exit_5_on_either_channel() {
     for arguments in [&["run", show(&spec)][..], &["catalog"]] {
         let output = interleave(arguments).stdout(full()).output().unwrap();
         assert_eq!(output.status.code(), Some(5), "{arguments:?}: {}", text(&output.stderr));
-        assert!(text(&output.stderr).contains("cannot be written to stdout"));
+        assert!(text(&output.stderr).contains("stdout"));
     }
     check(&["run", show(&spec), "--journal", "/dev/full"], 5, &["/dev/full", "No space left"]);
 }
@@ -74,21 +113,25 @@ fn what_cannot_be_written_is_exit_5_on_either_channel() {
 #[test]
 fn a_refused_run_leaves_the_journals_file_as_it_was_and_a_journal_is_judged_from_stdin_too() {
     let folder = Folder::new();
+    let mut said = Transcript::new(&folder);
     let journal = folder.file("run.jsonl", "kept");
     let refused = folder.file("refused.json", r#"{"strategy":"repeatable-read"}"#);
-    check(&["run", show(&refused), "--journal", show(&journal)], 2, &["not on this engine"]);
+    said.check(&["run", show(&refused), "--journal", show(&journal)], 2, &["repeatable-read"]);
     assert_eq!(std::fs::read_to_string(&journal).unwrap(), "kept");
     check(&["run", show(&folder.file("spec.json", SPEC)), "--journal", show(&journal)], 0, &[]);
     let judged = interleave(&["judge", "-"]).stdin(std::fs::File::open(&journal).unwrap()).output().unwrap();
     assert_eq!(judged.status.code(), Some(0), "{}", text(&judged.stderr));
+    insta::assert_snapshot!(said);
 }
 
 #[test]
 fn a_run_does_not_write_its_journal_over_its_own_spec() {
     let folder = Folder::new();
+    let mut said = Transcript::new(&folder);
     let spec = folder.file("spec.json", SPEC);
-    check(&["run", show(&spec), "--journal", show(&spec)], 2, &["--journal names the spec itself"]);
+    said.check(&["run", show(&spec), "--journal", show(&spec)], 2, &["--journal"]);
     assert_eq!(std::fs::read_to_string(&spec).unwrap(), SPEC);
+    insta::assert_snapshot!(said);
 }
 
 #[test]
@@ -106,6 +149,7 @@ fn a_spec_without_a_pace_is_played_at_once_and_one_with_a_pace_keeps_it() {
 #[test]
 fn a_journal_of_another_version_is_not_judged_and_one_of_another_catalog_with_a_remark() {
     let folder = Folder::new();
+    let mut said = Transcript::new(&folder);
     let spec = folder.file("spec.json", SPEC);
     let journal = folder.0.join("run.jsonl");
     check(&["run", show(&spec), "--journal", show(&journal)], 0, &[]);
@@ -116,10 +160,11 @@ fn a_journal_of_another_version_is_not_judged_and_one_of_another_catalog_with_a_
         folder.file("edited.jsonl", &format!("{}\n{rest}", first.replacen(from, to, 1)))
     };
     let newer = edited("\"version\":1,\"lab\"", "\"version\":9,\"lab\"");
-    check(&["judge", show(&newer)], 2, &["version 9", "must be 1"]);
+    said.check(&["judge", show(&newer)], 2, &["9", "1"]);
     let catalog = format!("\"catalog\":\"{}\"", engine::catalog::VERSION);
     let other = edited(&catalog, "\"catalog\":\"99\"");
-    check(&["judge", show(&other)], 0, &["The catalog was 99"]);
+    said.check(&["judge", show(&other)], 0, &["99"]);
+    insta::assert_snapshot!(said.to_string().replace(&format!(" {}", engine::catalog::VERSION), " VERSION"));
 }
 
 #[test]
@@ -135,7 +180,8 @@ fn a_port_in_use_is_named_with_the_remedy() {
     let folder = Folder::new();
     let taken = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
     let address = taken.local_addr().unwrap().to_string();
-    check(&["--listen", &address, "--data", show(&folder.0)], 1, &[&address, "in use", "--listen"]);
+    let output = check(&["--listen", &address, "--data", show(&folder.0)], 1, &[&address, "--listen"]);
+    insta::assert_snapshot!(text(&output.stderr).replace(&address, "ADDRESS"));
 }
 
 #[test]
@@ -149,6 +195,7 @@ fn a_data_folder_that_cannot_be_written_to_is_named() {
 #[test]
 fn a_run_is_judged_again_from_its_journal_alone() {
     let folder = Folder::new();
+    let mut said = Transcript::new(&folder);
     let spec = folder.file("spec.json", SPEC);
     let journal = folder.0.join("run.jsonl");
     check(&["run", show(&spec), "--journal", show(&journal)], 0, &["no-lost-update", "verdict: holds"]);
@@ -158,10 +205,11 @@ fn a_run_is_judged_again_from_its_journal_alone() {
     check(&["judge", show(&journal)], 0, &["verdict: holds"]);
     check(&["judge", show(&journal), "--expect", "breaks:no-oversell"], 1, &[]);
     check(&["judge", show(&journal), "--expect", "breaks:no-idea"], 2, &["no-idea", "no-oversell"]);
-    check(&["replay", show(&journal)], 2, &["live", "cannot be replayed exactly"]);
+    said.check(&["replay", show(&journal)], 2, &["live"]);
     let output = check(&["judge", show(&journal), "--json"], 0, &[]);
     let json: serde_json::Value = serde_json::from_slice(&output.stdout).unwrap();
     assert_eq!((&json["outcome"], &json["as_expected"]), (&"holds".into(), &true.into()));
+    insta::assert_snapshot!(said);
 }
 
 #[test]
@@ -177,11 +225,9 @@ fn a_scheduled_run_replays_exactly() {
 fn a_strategy_of_another_lab_is_refused_with_its_lab_and_scenario() {
     let spec = r#"{"strategy":"outbox-polling"}"#;
     let folder = Folder::new();
-    check(
-        &["run", show(&folder.file("spec.json", spec))],
-        2,
-        &["lab is outbox and scenario is order-placed"],
-    );
+    let mut said = Transcript::new(&folder);
+    said.check(&["run", show(&folder.file("spec.json", spec))], 2, &["outbox", "order-placed"]);
+    insta::assert_snapshot!(said);
 }
 
 #[test]
@@ -190,38 +236,45 @@ fn a_run_is_told_as_a_story_below_its_verdict() {
     let alone =
         r#"{"strategy":"unprotected","pace":"instant","workload":{"buyers":1},"schedule":{"kind":"seeded"}}"#;
     let spec = folder.file("spec.json", alone);
-    let words = ["verdict: holds", "What happened here", "was no test of", "Try next", "/labs/concurrency?"];
-    check(&["run", show(&spec)], 0, &words);
+    let printed = text(&check(&["run", show(&spec)], 0, &["verdict: holds", "/labs/concurrency?"]).stdout);
     let output = check(&["run", show(&spec), "--json"], 0, &[]);
     let json: serde_json::Value = serde_json::from_slice(&output.stdout).unwrap();
     assert_eq!(json["story"]["why"][0]["kind"], "untested");
+    let printed = printed.split_whitespace().collect::<Vec<_>>().join(" ");
+    for said in [&json["story"]["why"][0]["text"], &json["story"]["next"][0]["title"]] {
+        assert!(printed.contains(said.as_str().unwrap()), "{said}: {printed}");
+    }
 }
 
 #[test]
 fn a_run_by_hand_is_refused_where_there_is_no_hand() {
     let folder = Folder::new();
+    let mut said = Transcript::new(&folder);
     let spec = folder.file("spec.json", r#"{"schedule":{"kind":"by-hand"}}"#);
-    check(&["run", show(&spec)], 2, &["the command line has no hand", "\"recorded\""]);
+    said.check(&["run", show(&spec)], 2, &["\"recorded\""]);
+    insta::assert_snapshot!(said);
 }
 
 #[test]
 fn a_broken_journal_is_named_by_its_line() {
     let folder = Folder::new();
+    let mut said = Transcript::new(&folder);
     let spec = folder.file("spec.json", SPEC);
     let whole = folder.0.join("run.jsonl");
     check(&["run", show(&spec), "--journal", show(&whole)], 0, &[]);
     let lines: Vec<String> = std::fs::read_to_string(&whole).unwrap().lines().map(str::to_owned).collect();
-    let judge = |name: &str, lines: &[String], code: i32, words: &[&str]| {
-        check(&["judge", show(&folder.file(name, &(lines.join("\n") + "\n")))], code, words);
+    let mut judge = |name: &str, lines: &[String], code: i32, words: &[&str]| {
+        said.check(&["judge", show(&folder.file(name, &(lines.join("\n") + "\n")))], code, words);
     };
-    judge("missing", &[&lines[..3], &lines[4..]].concat(), 2, &["line 4", "missing"]);
-    judge("garbled", &[&lines[..3], &["{oops".to_owned()], &lines[4..]].concat(), 2, &["line 4", "no entry"]);
+    judge("missing", &[&lines[..3], &lines[4..]].concat(), 2, &["line 4"]);
+    judge("garbled", &[&lines[..3], &["{oops".to_owned()], &lines[4..]].concat(), 2, &["line 4"]);
     judge("headless", &lines[1..], 2, &["line 1"]);
     judge("cut", &lines[..lines.len() - 3], 3, &["undecided"]);
     judge("empty", &[], 2, &["line 1"]);
     let half = lines[..5].join("\n") + "\n" + &lines[5][..20];
-    check(&["judge", show(&folder.file("half", &half))], 3, &["cut off in its line 6", "the 5 entries"]);
-    check(&["judge", show(&folder.file("nothing", ""))], 2, &["is empty", "--journal"]);
+    said.check(&["judge", show(&folder.file("half", &half))], 3, &["line 6", "5"]);
+    said.check(&["judge", show(&folder.file("nothing", ""))], 2, &["--journal"]);
+    insta::assert_snapshot!(said);
 }
 
 #[test]
@@ -250,19 +303,25 @@ fn a_spec_is_read_from_stdin_and_its_faults_are_told() {
     let output = child.wait_with_output().unwrap();
     let said = text(&output.stderr);
     assert_eq!(output.status.code(), Some(2), "{said}");
-    assert!(said.contains("workload.buyers is 0") && said.contains("seed is -1"), "{said}");
+    assert!(["workload.buyers", "seed", "-1"].iter().all(|fact| said.contains(fact)), "{said}");
+    insta::assert_snapshot!(said);
 }
 
 #[test]
 fn the_help_of_a_verdict_says_what_the_exit_code_means() {
+    let mut ends = Vec::new();
     for command in ["run", "judge"] {
-        check(&[command, "--help"], 0, &["3 undecided", "is proved all the same"]);
+        let help = text(&check(&[command, "--help"], 0, &["3 undecided"]).stdout);
+        ends.extend(
+            help.split("\n\n").filter(|paragraph| paragraph.contains("3 undecided")).map(str::to_owned),
+        );
     }
+    insta::assert_snapshot!(ends.join("\n"));
 }
 
 #[test]
 fn the_catalog_is_listed_for_people_and_for_programs() {
-    let of_stock = ["scenario stock", "strategy optimistic", "knob buyers", "hardship crash: at buyer-1"];
+    let of_stock = ["scenario stock", "strategy optimistic", "buyers", "crash", "buyer-1"];
     check(&["catalog"], 0, &[&of_stock[..], &["| provider-call", "invariants", "store sqlite"]].concat());
     let output = check(&["catalog", "--json"], 0, &[]);
     let catalog: lab::catalog::Catalog = serde_json::from_slice(&output.stdout).unwrap();
@@ -275,7 +334,10 @@ fn the_doctor_looks_at_port_folder_and_disk() {
     let output =
         interleave(&["doctor", "--listen", "127.0.0.1:0", "--data", show(&folder.0)]).output().unwrap();
     let said = text(&output.stdout);
-    for word in ["ok  127.0.0.1:0 is free", "ok  journals can be kept", "disk", "SQLite"] {
+    let is_ok =
+        |about: &str| said.lines().any(|line| line.trim_start().starts_with("ok ") && line.contains(about));
+    assert!(is_ok("127.0.0.1:0") && is_ok(show(&folder.0)), "{said}");
+    for word in ["disk", "SQLite"] {
         assert!(said.contains(word), "{word}: {said}");
     }
 }
@@ -288,7 +350,7 @@ fn a_log_that_cannot_be_read_is_told_by_doctor_and_catalog_and_refused_with_exit
         "spec.json",
         r#"{"lab":"outbox","scenario":"order-placed","strategy":"outbox-cdc","engine":{"store":"postgres"},"pace":"instant"}"#,
     );
-    let why = "because its wal_level is replica; set wal_level = logical and restart PostgreSQL";
+    let facts = ["replica", "wal_level = logical", "restart"];
     let on_such_a_postgres = |arguments: &str| {
         let script = concat!(env!("CARGO_MANIFEST_DIR"), "/engine/throwaway-postgres.sh");
         let line = format!(
@@ -305,7 +367,7 @@ fn a_log_that_cannot_be_read_is_told_by_doctor_and_catalog_and_refused_with_exit
     ] {
         let output = on_such_a_postgres(&arguments);
         let said = text(&output.stdout) + &text(&output.stderr);
-        assert!(said.contains(why), "{arguments}: {said}");
+        assert!(facts.iter().all(|fact| said.contains(fact)), "{arguments}: {said}");
         // What else the doctor finds is not asked here.
         assert!(code.is_none() || output.status.code() == code, "{arguments}: {said}");
     }
@@ -359,33 +421,32 @@ fn every_order_of_steps_is_tried_and_told() {
     let folder = Folder::new();
     let spec = folder.0.join("spec.json");
     std::fs::write(&spec, r#"{"strategy":"unprotected"}"#).unwrap();
-    let told = [
-        "fine in 2 of 6 orders",
-        "buyer-1 read; buyer-2 read, write; buyer-1 write: ",
-        "no-lost-update BROKEN",
-    ];
-    check(&["explore", show(&spec)], 1, &told);
-    check(&["explore", show(&spec), "--orders", "3"], 1, &["of 3 orders; there are more"]);
+    let mut said = Transcript::new(&folder);
+    said.check_all(&["explore", show(&spec)], 1, &["2 of 6", "no-lost-update"]);
+    said.check_all(&["explore", show(&spec), "--orders", "3"], 1, &["of 3"]);
     std::fs::write(&spec, r#"{"strategy":"atomic-update"}"#).unwrap();
-    check(&["explore", show(&spec)], 0, &["fine in 2 of 2 orders"]);
+    said.check_all(&["explore", show(&spec)], 0, &["2 of 2"]);
     // What holds in those that were tried may break in the others.
-    check(&["explore", show(&spec), "--orders", "1"], 3, &["fine in 1 of 1 order; there are more"]);
+    said.check_all(&["explore", show(&spec), "--orders", "1"], 3, &["1 of 1"]);
+    insta::assert_snapshot!(said);
 }
 
 #[test]
 fn a_matrix_finds_the_crash_points_that_break_and_those_that_do_not() {
     let folder = Folder::new();
     let spec = folder.0.join("spec.json");
+    let mut said = Transcript::new(&folder);
     for (strategy, effect, code, words) in [
-        ("inbox", "ledger-row", 0, &["consumer-1/commit#1", "fine"][..]),
-        ("inbox", "provider-call", 1, &["consumer-1/commit#1", "no-double-charge BROKEN"]),
-        ("dedup-then-effect", "ledger-row", 1, &["consumer-1/charge#1", "never charged"]),
+        ("inbox", "ledger-row", 0, &["consumer-1/commit#1"][..]),
+        ("inbox", "provider-call", 1, &["consumer-1/commit#1", "no-double-charge"]),
+        ("dedup-then-effect", "ledger-row", 1, &["consumer-1/charge#1", "no-missing-charge"]),
     ] {
         let text =
             format!(r#"{{"lab":"duplicates","strategy":"{strategy}","workload":{{"effect":"{effect}"}}}}"#);
         std::fs::write(&spec, text).unwrap();
-        check(&["matrix", show(&spec), "--actor", "consumer-1"], code, words);
+        said.check_all(&["matrix", show(&spec), "--actor", "consumer-1"], code, words);
     }
     std::fs::write(&spec, r#"{"scenario":"anomalies","strategy":"serializable"}"#).unwrap();
-    check(&["matrix", show(&spec)], 2, &["anomalies", "no matrix"]);
+    said.check_all(&["matrix", show(&spec)], 2, &["anomalies"]);
+    insta::assert_snapshot!(said);
 }

@@ -1,4 +1,4 @@
-//! The program is killed in the middle of runs. What anybody was shown must be there afterwards.
+//! Tests that every entry that a client has seen survives when the server is killed.
 
 use std::io::{BufRead, BufReader};
 use std::path::Path;

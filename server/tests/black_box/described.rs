@@ -1,4 +1,4 @@
-//! What the server says of itself: the OpenAPI description, the readable page, the journal's schema, the metrics.
+//! Tests the OpenAPI description, the API page, the journal schema and the metrics.
 
 use serde_json::Value;
 

@@ -1,4 +1,4 @@
-//! The doctor on real engines.
+//! Tests the doctor command on real engines.
 
 use super::command_line::check;
 
@@ -8,6 +8,8 @@ fn the_doctor_plays_a_small_run_on_each_engine_that_is_named() {
         let url = std::env::var(format!("INTERLEAVE_TEST_{}", name.to_uppercase()));
         let engine = format!("{name}={}", url.expect("./dev test rust starts the engines"));
         let arguments = ["doctor", "--listen", "127.0.0.1:0", "--engine", &engine];
-        check(&arguments, 0, &["ok  a small run went through", word]);
+        let said = String::from_utf8(check(&arguments, 0, &[word]).stdout).unwrap();
+        let is_run = |line: &str| line.trim_start().starts_with("ok ") && line.contains(" run ");
+        assert!(said.lines().any(is_run), "{said}");
     }
 }

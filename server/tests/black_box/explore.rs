@@ -1,4 +1,4 @@
-//! Every order of steps over HTTP.
+//! Tests the search of all interleavings over HTTP.
 
 use lab::explore::Explored;
 use serde_json::{Value, json};

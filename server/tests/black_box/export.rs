@@ -1,4 +1,4 @@
-//! Runs taken out of the lab: as one document, and as steps that real shells follow to the same end.
+//! Tests exports: one HTML document, and steps that real SQL shells follow to the same result.
 
 use std::collections::HashMap;
 use std::process::Stdio;
@@ -31,12 +31,11 @@ async fn a_run_is_one_document_with_every_entry_and_without_any_script() {
     for entry in entries {
         assert!(answer.body.contains(&format!("id=\"entry-{}\"", entry.seq)), "{}", entry.seq);
     }
-    for words in [
-        "Broken invariants: “No lost update”",
-        "from what they had read before",
-        "<svg",
-        "update stock set quantity",
-    ] {
+    let story: lab::story::Story = server.get(&format!("/api/v1/runs/{id}/story")).await.json();
+    // The citations in a sentence become links, so only the text between them is compared.
+    let causes = story.why.iter().flat_map(|sentence| sentence.text.split(['[', ']']));
+    let titles = story.promise.iter().map(|pledge| pledge.title.as_str());
+    for words in causes.chain(titles).chain(["<svg", "update stock set quantity"]) {
         assert!(answer.body.contains(words), "{words}");
     }
     assert!(!answer.body.contains("<script") && !answer.body.contains("<link"), "{answer:?}");
@@ -56,7 +55,7 @@ async fn what_cannot_be_taken_out_is_refused_in_words() {
     refused("pdf", 400, "html, psql, sqlite3").await;
     let long = ended(&server, r#"{"strategy":"atomic-update","pace":"instant","workload":{"buyers":8,"purchases":60,"quantity":500,"think_ms":0}}"#).await.0;
     let answer = server.get(&format!("/api/v1/runs/{long}/export?as=sqlite3")).await;
-    assert!(answer.problem().detail.contains("at most 1000"), "{answer:?}");
+    assert!(answer.problem().detail.contains("1000"), "{answer:?}");
     let slow = server.run(super::client::SLOW).await;
     let answer = server.get(&format!("/api/v1/runs/{slow}/export")).await;
     assert_eq!((answer.status, answer.problem().kind.as_str()), (409, "/problems/not-exportable"));

@@ -1,4 +1,4 @@
-//! The feed: everything, once, in order, whatever happens to the connection.
+//! Tests that the feed delivers each entry once and in order, also across reconnects.
 
 use lab::event::{Entry, Event};
 use lab::wire::{Frame, PROTOCOL, Parting};

@@ -1,13 +1,14 @@
-//! Journals in files, as people and other programs leave them.
+//! Tests judge and replay on journal files that were edited, cut off or written by another version.
 
 use serde_json::{Value, json};
 
 use super::client::Folder;
-use super::command_line::{SPEC, check, show};
+use super::command_line::{SPEC, Transcript, check, show};
 
 #[test]
 fn empty_lines_behind_a_journal_count_for_nothing() {
     let folder = Folder::new();
+    let mut said = Transcript::new(&folder);
     let spec = folder.file("spec.json", &SPEC.replacen('{', r#"{"schedule":{"kind":"seeded"},"#, 1));
     let journal = folder.0.join("run.jsonl");
     check(&["run", show(&spec), "--journal", show(&journal)], 0, &[]);
@@ -17,23 +18,22 @@ fn empty_lines_behind_a_journal_count_for_nothing() {
     check(&["replay", show(&longer)], 0, &["exact\n"]);
     let (first, rest) = whole.split_once('\n').unwrap();
     let apart = folder.file("apart.jsonl", &format!("{first}\n\n{rest}"));
-    check(&["judge", show(&apart)], 2, &["line 2 is empty"]);
+    said.check(&["judge", show(&apart)], 2, &["line 2"]);
+    insta::assert_snapshot!(said);
 }
 
 #[test]
 fn a_line_that_is_too_long_is_not_taken_for_one_that_was_cut_off() {
     let folder = Folder::new();
+    let mut said = Transcript::new(&folder);
     let spec = folder.file("spec.json", SPEC);
     let journal = folder.0.join("run.jsonl");
     check(&["run", show(&spec), "--journal", show(&journal)], 0, &[]);
     let whole = std::fs::read_to_string(&journal).unwrap();
     let first = whole.lines().next().unwrap();
     let text = format!("{first}\n{{\"seq\":2,\"actor\":\"{}", "x".repeat(17 * 1024 * 1024));
-    check(
-        &["judge", show(&folder.file("endless.jsonl", &text))],
-        2,
-        &["line 2", "longer than 16777216 bytes"],
-    );
+    said.check(&["judge", show(&folder.file("endless.jsonl", &text))], 2, &["line 2", "16777216"]);
+    insta::assert_snapshot!(said);
 }
 
 /// The journal of a seeded run of a strategy, entry by entry.
@@ -44,36 +44,40 @@ fn entries_of(folder: &Folder, strategy: &str, exit: i32) -> Vec<Value> {
     std::fs::read_to_string(&journal).unwrap().lines().map(|line| line.parse().unwrap()).collect()
 }
 
-fn judge(folder: &Folder, entries: &[Value], exit: i32, words: &[&str]) {
+fn judge(said: &mut Transcript, folder: &Folder, entries: &[Value], exit: i32, words: &[&str]) {
     let text: String = entries.iter().map(|entry| format!("{entry}\n")).collect();
-    check(&["judge", "--json", show(&folder.file("doctored.jsonl", &text))], exit, words);
+    said.check(&["judge", "--json", show(&folder.file("doctored.jsonl", &text))], exit, words);
 }
 
 #[test]
 fn a_journal_does_not_choose_what_it_is_judged_by() {
     let folder = Folder::new();
+    let mut said = Transcript::new(&folder);
     let mut entries = entries_of(&folder, "unprotected", 1);
     entries[0]["event"]["invariants"] = json!(["no-wrong-refusal"]);
-    judge(&folder, &entries, 1, &["leaves out no-lost-update", "\"written_verdict_agrees\": false"]);
+    judge(&mut said, &folder, &entries, 1, &["no-lost-update", "\"written_verdict_agrees\": false"]);
+    insta::assert_snapshot!(said);
 }
 
 #[test]
 fn a_journal_that_contradicts_itself_does_not_hold() {
     let folder = Folder::new();
+    let mut said = Transcript::new(&folder);
     let whole = entries_of(&folder, "optimistic", 0);
-    judge(&folder, &whole, 0, &["\"written_verdict_agrees\": true"]);
+    judge(&mut said, &folder, &whole, 0, &["\"written_verdict_agrees\": true"]);
     let read = whole.len() - 2;
     let mut entries = whole.clone();
     entries[read]["event"]["rows"][0]["amount"] = json!(77);
-    judge(&folder, &entries, 2, &["contradicts itself", "has 77 in stock sku-001"]);
+    judge(&mut said, &folder, &entries, 2, &["77", "sku-001"]);
     entries[read]["event"]["rows"][0]["last_op"] = json!("nobody");
-    judge(&folder, &entries, 2, &["not what nobody left there"]);
+    judge(&mut said, &folder, &entries, 2, &["nobody"]);
     entries[read]["event"]["rows"] = json!([]);
-    judge(&folder, &entries, 2, &["lacks stock sku-001"]);
+    judge(&mut said, &folder, &entries, 2, &["sku-001"]);
     let mut entries = whole.clone();
     entries.push(whole[read].clone());
     entries[whole.len()]["seq"] = json!(whole.len() + 1);
-    judge(&folder, &entries, 2, &["ends with its verdict"]);
+    judge(&mut said, &folder, &entries, 2, &["verdict"]);
+    insta::assert_snapshot!(said);
 }
 
 #[test]
@@ -99,9 +103,11 @@ fn a_journal_of_a_program_that_knew_fewer_settings_replays_exactly() {
 #[test]
 fn a_journal_of_a_program_that_priced_otherwise_replays_exactly() {
     let folder = Folder::new();
+    let mut said = Transcript::new(&folder);
     let spec = folder.file("spec.json", &SPEC.replacen('{', r#"{"schedule":{"kind":"seeded"},"#, 1));
     let journal = folder.0.join("run.jsonl");
     check(&["run", show(&spec), "--journal", show(&journal)], 0, &[]);
     let older = std::fs::read_to_string(&journal).unwrap().replace(r#""published":0"#, r#""published":1"#);
-    check(&["replay", show(&folder.file("older.jsonl", &older))], 0, &["exact\n", "prices them otherwise"]);
+    said.check(&["replay", show(&folder.file("older.jsonl", &older))], 0, &["exact\n"]);
+    insta::assert_snapshot!(said);
 }

@@ -1,4 +1,4 @@
-//! The matrix of crash points over HTTP.
+//! Tests the crash-point table and the throughput sweep over HTTP.
 
 use lab::matrix::Matrix;
 use lab::spec::Spec;
@@ -94,7 +94,7 @@ async fn what_has_no_matrix_is_refused_with_the_field() {
     refused("?actor=nobody", orders("outbox-polling", 1), "actor", &["nobody"]).await;
     let mut many = orders("outbox-polling", 1);
     many["workload"]["orders"] = 50.into();
-    refused("", many, "workload", &["steps", "at most 200"]).await;
+    refused("", many, "workload", &["200"]).await;
     let answer = ask(&server, "?act=relay", &orders("outbox-polling", 1)).await;
     assert_eq!(answer.problem().kind, "/problems/bad-query");
     assert!(server.journal_count().await == 0, "a matrix keeps nothing");
@@ -121,7 +121,10 @@ async fn a_sweep_tells_the_throughput_for_each_number_of_askers_and_refuses_wher
     assert!(swept.points.iter().all(|point| !point.holds && point.breaches > 0), "{swept:?}");
     let refused = sweep(&orders("outbox-polling", 1)).await;
     assert_eq!(refused.status, 422, "{refused:?}");
-    assert!(refused.problem().detail.contains("stock and order-status"), "{refused:?}");
+    assert!(
+        ["stock", "order-status"].iter().all(|name| refused.problem().detail.contains(name)),
+        "{refused:?}"
+    );
     assert!(server.journal_count().await == 0, "a sweep keeps nothing");
 }
 

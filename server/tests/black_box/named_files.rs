@@ -1,39 +1,46 @@
-//! Files and folders that somebody names and that are not what they should be.
+//! Tests the errors for files and folders that are not what the command line says they are.
 
 use super::client::Folder;
-use super::command_line::{check, show};
+use super::command_line::{Transcript, check, show};
 
 #[test]
 #[cfg(unix)]
 fn a_file_without_an_end_is_refused() {
-    let words = ["/dev/zero", "larger than"];
-    check(&["prove", "--seeds", "1", "--out", "/dev/zero", "unprotected/no-oversell/sqlite"], 2, &words);
-    check(&["--listen", "127.0.0.1:0", "--playlist", "/dev/zero"], 2, &words);
-    check(&["run", "/dev/zero"], 2, &words);
+    let words = ["/dev/zero"];
+    let mut said = Transcript::new(&Folder::new());
+    said.check(&["prove", "--seeds", "1", "--out", "/dev/zero", "unprotected/no-oversell/sqlite"], 2, &words);
+    said.check(&["--listen", "127.0.0.1:0", "--playlist", "/dev/zero"], 2, &words);
+    said.check(&["run", "/dev/zero"], 2, &words);
+    insta::assert_snapshot!(said);
 }
 
 #[test]
 fn the_doctor_finds_a_file_in_the_journals_place_that_is_no_journal() {
     let folder = Folder::new();
+    let mut said = Transcript::new(&folder);
     folder.file("journal.db", &"no journal".repeat(10));
     let arguments = ["doctor", "--listen", "127.0.0.1:0", "--data", show(&folder.0)];
-    check(&arguments, 1, &["journal.db is no journal of Interleave"]);
+    said.check_lines(&arguments, 1, &["journal.db"]);
+    insta::assert_snapshot!(said);
 }
 
 #[test]
 fn whatever_is_wrong_with_a_file_is_told_with_its_name() {
     let folder = Folder::new();
+    let mut said = Transcript::new(&folder);
     let empty = folder.file("empty.json", "");
-    check(&["judge", "-"], 2, &["stdin is empty"]);
-    check(&["run", "-"], 2, &["stdin: The spec is not JSON"]);
-    check(&["run", show(&empty)], 2, &["empty.json: The spec is not JSON"]);
+    said.check(&["judge", "-"], 2, &["stdin"]);
+    said.check(&["run", "-"], 2, &["stdin", "JSON"]);
+    said.check(&["run", show(&empty)], 2, &["empty.json", "JSON"]);
     let arguments = ["--listen", "127.0.0.1:0", "--data", show(&empty)];
-    check(&arguments, 1, &["empty.json: it is a file and no folder", "--data DIR"]);
+    said.check(&arguments, 1, &["empty.json", "--data DIR"]);
+    insta::assert_snapshot!(said);
 }
 
 #[test]
 fn the_doctor_finds_stops_of_a_talk_that_lead_nowhere() {
     let folder = Folder::new();
+    let mut said = Transcript::new(&folder);
     let stop = |link: &str| format!("{{\"title\": \"A stop\", \"link\": \"{link}\"}}");
     let talk = |links: &[&str]| {
         let stops: Vec<String> = links.iter().map(|link| stop(link)).collect();
@@ -51,12 +58,8 @@ fn the_doctor_finds_stops_of_a_talk_that_lead_nowhere() {
     let found = ["/", "/lessons/two-rows", "/compare?lab=outbox", "/runs/some-run", "/class#top"];
     let found = folder.file("found.json", &talk(&found));
     let doctor = |talk| ["doctor", "--listen", "127.0.0.1:0", "--playlist", talk];
-    let words = [
-        "there is no page \"/lessons/nothing\"",
-        "there is no page \"/nowhere?present=1\"",
-        "workload.buyers is 900",
-        "strategy is \"prayer\"",
-    ];
-    check(&doctor(show(&lost)), 2, &words);
+    let facts = ["/lessons/nothing", "/nowhere?present=1", "workload.buyers", "900", "prayer"];
+    said.check_lines(&doctor(show(&lost)), 2, &facts);
     check(&doctor(show(&found)), 0, &[]);
+    insta::assert_snapshot!(said);
 }

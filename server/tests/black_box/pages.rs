@@ -1,4 +1,4 @@
-//! The pages' outside: their headers, their files.
+//! Tests the headers and static files of pages.
 
 use app::draft::Draft;
 use lab::catalog::Catalog;
@@ -176,7 +176,9 @@ async fn what_an_address_says_ends_no_element_of_its_page_and_what_cannot_be_rea
     let page = server.get("/labs/concurrency?seed=%3C/script%3E%3Cb%3E").await;
     assert_eq!(page.status, 200, "{page:?}");
     assert!(!page.body.contains("</script><b>") && page.body.contains(r"\u003c/script>"));
-    assert!(page.body.contains("<title>Concurrent writes"));
+    let catalog: lab::catalog::Catalog = server.get("/api/v1/catalog").await.json();
+    let lab = catalog.labs.iter().find(|lab| lab.name == "concurrency").unwrap();
+    assert!(page.body.contains(&format!("<title>{}", lab.title)));
     for path in ["/labs/%ff", "/runs/%ff", "/lessons/%ff"] {
         let page = server.get(path).await;
         assert!(page.status == 404 && page.body.contains("<h1"), "{path}: {}", page.status);

@@ -1,4 +1,4 @@
-//! What is refused, with which sentence, and that nothing is lost by it.
+//! Tests that bad requests are refused with the right status and field, and do no harm.
 
 use super::client::{Answer, QUICK, Server};
 
@@ -9,8 +9,8 @@ async fn check_still_serves(server: &Server) {
     assert_eq!(server.get("/api/v1/catalog").await.status, 200);
 }
 
-/// A spec is refused for this field, with a sentence that holds these words.
-async fn check(server: &Server, spec: &str, field: &str, words: &[&str]) {
+/// Checks that a spec is refused for this field, with a message that names these values. Returns the message.
+async fn check(server: &Server, spec: &str, field: &str, words: &[&str]) -> String {
     let answer = server.post_spec(spec).await;
     assert_eq!(answer.status, 422, "{spec}: {answer:?}");
     let problem = answer.problem();
@@ -19,26 +19,30 @@ async fn check(server: &Server, spec: &str, field: &str, words: &[&str]) {
     let fault = fault.unwrap_or_else(|| panic!("no fault of {field:?}: {problem:?}"));
     words.iter().for_each(|word| assert!(fault.message.contains(word), "{word}: {fault:?}"));
     check_still_serves(server).await;
+    format!("{}\n", fault.message)
 }
 
 #[tokio::test]
 async fn a_wrong_spec_is_refused_by_field_value_and_range() {
+    let mut said = String::new();
     let server = Server::start().await;
-    check(&server, r#"{"strategy":"magic"}"#, "strategy", &["magic", "optimistic"]).await;
-    check(&server, r#"{"lab":7}"#, "lab", &["7", "concurrency"]).await;
-    check(&server, r#"{"workload":{"buyers":0}}"#, "workload.buyers", &["is 0", "from 1 to"]).await;
-    check(&server, r#"{"workload":{"buyers":1000000}}"#, "workload.buyers", &["1000000", "from 1 to"]).await;
-    check(&server, r#"{"workload":{"buyers":"two"}}"#, "workload.buyers", &["two", "whole number"]).await;
-    check(&server, r#"{"workload":{"buyers":1.5}}"#, "workload.buyers", &["1.5"]).await;
-    check(&server, r#"{"workload":[]}"#, "workload", &["object"]).await;
-    check(&server, r#"{"wrkload":{}}"#, "wrkload", &["not a known field"]).await;
-    check(&server, r#"{"seed":-1}"#, "seed", &["-1"]).await;
-    check(&server, r#"{"seed":9007199254740992}"#, "seed", &["9007199254740992"]).await;
-    check(&server, r#"{"engine":{"store":"oracle"}}"#, "engine.store", &["oracle", "sqlite"]).await;
-    check(&server, "[]", "", &["object"]).await;
-    check(&server, r#"{"seed":1,"seed":2}"#, "seed", &["given twice"]).await;
-    check(&server, r#"{"seed":1e999}"#, "seed", &["1e999", "from 0 to"]).await;
+    said += &check(&server, r#"{"strategy":"magic"}"#, "strategy", &["magic", "optimistic"]).await;
+    said += &check(&server, r#"{"lab":7}"#, "lab", &["7", "concurrency"]).await;
+    said += &check(&server, r#"{"workload":{"buyers":0}}"#, "workload.buyers", &["0", "64"]).await;
+    said +=
+        &check(&server, r#"{"workload":{"buyers":1000000}}"#, "workload.buyers", &["1000000", "64"]).await;
+    said += &check(&server, r#"{"workload":{"buyers":"two"}}"#, "workload.buyers", &["two"]).await;
+    said += &check(&server, r#"{"workload":{"buyers":1.5}}"#, "workload.buyers", &["1.5"]).await;
+    said += &check(&server, r#"{"workload":[]}"#, "workload", &["object"]).await;
+    said += &check(&server, r#"{"wrkload":{}}"#, "wrkload", &["wrkload"]).await;
+    said += &check(&server, r#"{"seed":-1}"#, "seed", &["-1"]).await;
+    said += &check(&server, r#"{"seed":9007199254740992}"#, "seed", &["9007199254740992"]).await;
+    said += &check(&server, r#"{"engine":{"store":"oracle"}}"#, "engine.store", &["oracle", "sqlite"]).await;
+    said += &check(&server, "[]", "", &["object"]).await;
+    said += &check(&server, r#"{"seed":1,"seed":2}"#, "seed", &["seed"]).await;
+    said += &check(&server, r#"{"seed":1e999}"#, "seed", &["1e999"]).await;
     assert!(server.journal_count().await == 0, "a refused spec starts nothing");
+    insta::assert_snapshot!(said);
 }
 
 #[tokio::test]
@@ -58,17 +62,19 @@ async fn of_a_spec_with_very_many_faults_the_first_are_told_and_how_many_there_a
     assert!(answer.body.len() < 32 * 1024, "{} bytes", answer.body.len());
     let problem = answer.problem();
     let last = problem.faults.last().unwrap();
-    assert!(last.message.starts_with("49980 more faults"), "{last:?}");
+    assert!(last.message.contains("49980"), "{last:?}");
 }
 
 #[tokio::test]
 async fn what_is_not_json_is_refused_with_its_place() {
+    let mut said = String::new();
     let server = Server::start().await;
-    check(&server, r#"{"lab": "#, "", &["not JSON", "line 1"]).await;
-    check(&server, "", "", &["not JSON"]).await;
-    check(&server, &"[".repeat(10_000), "", &["not JSON"]).await;
+    said += &check(&server, r#"{"lab": "#, "", &["JSON", "line 1"]).await;
+    said += &check(&server, "", "", &["JSON"]).await;
+    said += &check(&server, &"[".repeat(10_000), "", &["JSON"]).await;
     let answer = server.send("POST /api/v1/runs", &[JSON], b"{\"lab\":\"\xff\"}").await;
     assert_eq!((answer.status, answer.problem().kind.as_str()), (422, "/problems/bad-spec"));
+    insta::assert_snapshot!(said);
 }
 
 #[tokio::test]

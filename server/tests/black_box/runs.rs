@@ -1,4 +1,4 @@
-//! Runs over HTTP, from the spec to the verdict.
+//! Tests runs over HTTP, from the spec to the verdict.
 
 use futures::StreamExt;
 use futures::stream::FuturesUnordered;
@@ -44,13 +44,13 @@ async fn a_run_goes_from_its_spec_to_its_verdict() {
 async fn a_run_that_is_over_has_a_story_as_soon_as_its_verdict_is_told() {
     const ALONE: &str = r#"{"strategy":"optimistic","pace":"instant","workload":{"buyers":1}}"#;
     let server = Server::start().await;
-    for (spec, words) in [(QUICK, ""), (ALONE, "was no test of")] {
+    for (spec, kind) in [(QUICK, None), (ALONE, Some(lab::story::Kind::Untested))] {
         let id = server.run(spec).await;
         let entries = server.feed(&id, 0).await.entries().await;
         let answer = server.get(&format!("/api/v1/runs/{id}/story")).await;
         assert_eq!(answer.status, 200, "{answer:?}");
         let story: lab::story::Story = answer.json();
-        assert!(story.why.iter().any(|sentence| sentence.text.contains(words)), "{story:#?}");
+        assert!(story.why.iter().any(|sentence| kind.is_none_or(|kind| sentence.kind == kind)), "{story:#?}");
         let last = entries.last().map_or(0, |entry| entry.seq);
         let cited = story.why.iter().flat_map(|sentence| &sentence.entries);
         assert!(cited.clone().count() > 0 && cited.clone().all(|seq| *seq <= last), "{story:#?}");

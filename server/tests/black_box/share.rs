@@ -1,4 +1,4 @@
-//! A shared lab: strangers stay outside, guests play, everybody disposes of his own runs alone, the teacher of all.
+//! Tests who may do what in a shared lab: strangers, guests and the teacher.
 
 use server::share::{JOIN, Share, TEACHER};
 
@@ -35,7 +35,8 @@ async fn the_right_code_opens_the_door_and_a_wrong_one_says_so() {
     assert_eq!(server.get("/join").await.status, 200);
     let wrong = server.send("POST /join", &[FORM], b"code=WRONG").await;
     assert_eq!(wrong.status, 403);
-    assert!(wrong.body.contains("not the join code"), "{wrong:?}");
+    assert!(wrong.body.contains("role=\"alert\""), "{wrong:?}");
+    insta::assert_snapshot!(super::client::main_text(&wrong.body));
     let right = server.send("POST /join", &[FORM], format!("code={}", code.to_lowercase()).as_bytes()).await;
     assert_eq!((right.status, right.header("location")), (303, "/class"));
     let cookie = right.header("set-cookie").split(';').next().unwrap().to_owned();
@@ -103,7 +104,8 @@ async fn figures_are_the_teachers() {
     let link = server.get(&format!("/teach/{teacher}")).await;
     assert!(link.status == 303 && link.header("set-cookie").starts_with(TEACHER), "{link:?}");
     let wrong = server.get("/teach/guess").await;
-    assert!(wrong.status == 403 && wrong.body.contains("a new one each time it starts"), "{wrong:?}");
+    assert!(wrong.status == 403 && wrong.body.contains("role=\"alert\""), "{wrong:?}");
+    insta::assert_snapshot!(super::client::main_text(&wrong.body));
 }
 
 #[tokio::test]
@@ -117,7 +119,7 @@ async fn a_key_that_came_through_tls_goes_back_no_other_way() {
     }
     assert!(!server.send(&link, &[], b"").await.header("set-cookie").contains("Secure"));
     let unknown = server.send("GET /", &[("Host", "other.example")], b"").await.problem().detail;
-    assert!(unknown.contains("use https://lab.example, or start it with --host"), "{unknown}");
+    assert!(unknown.contains("https://lab.example") && unknown.contains("--host"), "{unknown}");
 }
 
 #[tokio::test]

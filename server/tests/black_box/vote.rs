@@ -1,11 +1,11 @@
-//! The vote: a room says what will happen in a run, and sees who was right.
+//! Tests votes: a room predicts the outcome of a run, and then sees who was right.
 
 use lab::wire::Followed;
 use server::class::Class;
 use server::class::talk::{Stop, Talk};
 use server::share::{JOIN, Share, TEACHER};
 
-use super::client::{Answer, Server};
+use super::client::{Answer, Server, main_text};
 
 const JSON: (&str, &str) = ("Content-Type", "application/json");
 const FORM: (&str, &str) = ("Content-Type", "application/x-www-form-urlencoded");
@@ -14,6 +14,14 @@ const LINK: &str = "/labs/concurrency?scenario=stock%26strategy=unprotected%26sc
                     buyer-1/read%25231,buyer-2/read%25231,buyer-1/write%25231,buyer-2/write%25231";
 const SPEC: &str = r#"{ "lab": "concurrency", "scenario": "stock", "strategy": "unprotected", "pace": "instant",
     "schedule": { "kind": "recorded", "choices": ["buyer-1/read#1", "buyer-2/read#1", "buyer-1/write#1", "buyer-2/write#1"] } }"#;
+
+// The markup that shows the state of a page, whatever its words are.
+const BALLOT: &str = r#"name="guess""#;
+const OWN_VOTE: &str = r#"aria-pressed="true""#;
+const OUTCOME: &str = r#"class="came-out""#;
+const RUN_BUTTON: &str = r#"id="run""#;
+const ALERT: &str = r#"role="alert""#;
+const VOTE_FIRST: &str = r#"class="button first" href="/vote""#;
 
 struct Room {
     server: Server,
@@ -71,20 +79,23 @@ async fn whoever_has_joined_is_told_when_the_room_is_asked() {
     let room = Room::open().await;
     let welcome = async || room.server.send("GET /class", &[(JOIN, &room.code)], b"").await.body;
     let quiet = welcome().await;
-    assert!(quiet.contains("Nothing is asked") && quiet.contains("href=\"/vote\""), "{quiet}");
+    assert!(!quiet.contains(VOTE_FIRST) && quiet.contains("href=\"/vote\""), "{quiet}");
     room.ask(LINK).await;
-    assert!(welcome().await.contains("The room is asked"));
+    let asked = welcome().await;
+    assert!(asked.contains(VOTE_FIRST), "{asked}");
     room.run().await;
-    assert!(welcome().await.contains("Nothing is asked"), "the run has begun");
+    assert!(!welcome().await.contains(VOTE_FIRST), "the run has begun");
+    insta::assert_snapshot!([quiet, asked].map(|page| main_text(&page)).join("\n"));
 }
 
 #[tokio::test]
 async fn the_room_votes_before_the_run_and_sees_afterwards_who_was_right() {
     let room = Room::open().await;
-    assert!(room.paper("").await.contains("Nothing is asked yet"));
+    let empty = room.paper("").await;
+    assert!(!empty.contains(BALLOT), "{empty}");
     let asked = room.ask(LINK).await;
     assert_eq!((asked.status, asked.header("location")), (303, "/vote"), "{asked:?}");
-    assert!(room.paper("").await.contains("It breaks"));
+    assert!(room.paper("").await.contains(BALLOT));
 
     let (_, wrong) = room.vote(1, "it-holds", "").await;
     let (_, right) = room.vote(1, "it-holds", "").await;
@@ -92,22 +103,22 @@ async fn the_room_votes_before_the_run_and_sees_afterwards_who_was_right() {
     assert_eq!(again, right, "a browser has one vote, and may change it");
     let voted = room.paper(&right).await;
     let place = |words: &str| voted.find(words).expect(words);
-    assert!(place("Your vote counts") < place("buyer-1 read"), "a telephone shows the top: {voted}");
+    assert!(place(OWN_VOTE) < place("buyer-1"), "a telephone shows the top: {voted}");
     let before = room.teachers().await;
     assert!(
-        before.contains("2 votes") && !before.contains("<meter"),
+        before.contains(&format!("{}2 ", server::plain::COUNT)) && !before.contains("<meter"),
         "nobody is to vote with the others: {before}"
     );
 
     room.run().await;
     let after = room.teachers().await;
     assert_eq!(after.matches("value=\"1\"></meter>").count(), 2, "{after}");
-    let told = room.paper(&right).await;
-    assert!(told.contains("It broke: lost update, oversold") && told.contains("You were right"), "{told}");
-    let told = room.paper(&wrong).await;
-    assert!(told.contains("You said: It holds. It came out otherwise."), "{told}");
+    let (right_page, wrong_page) = (room.paper(&right).await, room.paper(&wrong).await);
+    assert!(right_page.contains(OUTCOME) && wrong_page.contains(OUTCOME), "{right_page}");
     let (late, _) = room.vote(1, "it-breaks", &wrong).await;
-    assert!(late.body.contains("The run has begun"), "{late:?}");
+    assert!(late.body.contains(ALERT), "{late:?}");
+    let pages = [empty, voted, right_page, wrong_page, late.body];
+    insta::assert_snapshot!(pages.map(|page| main_text(&page)).join("\n"));
 }
 
 #[tokio::test]
@@ -119,11 +130,11 @@ async fn a_run_that_was_stopped_can_be_run_again_for_the_same_votes() {
     let headers = [JSON, (TEACHER, room.teacher.as_str())];
     let started = room.server.send("POST /api/v1/runs", &headers, spec.as_bytes()).await;
     let id = started.header("location").rsplit('/').next().unwrap();
-    assert!(!room.teachers().await.contains("Run it"), "it goes on");
+    assert!(!room.teachers().await.contains(RUN_BUTTON), "it goes on");
     room.server.send(&format!("POST /api/v1/runs/{id}/cancel"), &headers, b"{}").await;
     room.server.feed_as(id, 0, Some((TEACHER, &room.teacher))).await.unwrap().entries().await;
     let stopped = room.teachers().await;
-    assert!(stopped.contains("Run it again") && stopped.contains("value=\"1\"></meter>"), "{stopped}");
+    assert!(stopped.contains(RUN_BUTTON) && stopped.contains("value=\"1\"></meter>"), "{stopped}");
 }
 
 #[tokio::test]
@@ -131,27 +142,32 @@ async fn a_vote_that_does_not_count_is_told_why() {
     let room = Room::open().await;
     room.ask(LINK).await;
     let (passed, _) = room.vote(7, "it-holds", "").await;
-    assert!(passed.body.contains("Another question"), "{passed:?}");
+    assert!(passed.body.contains(ALERT), "{passed:?}");
     let (unknown, _) = room.vote(1, "%3Cscript%3E", "").await;
-    assert!(unknown.body.contains("no such answer"), "{unknown:?}");
+    assert!(unknown.body.contains(ALERT), "{unknown:?}");
+    insta::assert_snapshot!([passed, unknown].map(|page| main_text(&page.body)).join("\n"));
 }
 
 #[tokio::test]
 async fn only_the_teacher_asks_and_only_about_a_workbench() {
     let room = Room::open().await;
-    for (link, sentence) in [
-        ("https://elsewhere.example/", "not the address of a workbench"),
+    let mut alerts = Vec::new();
+    for (link, fact) in [
+        ("https://elsewhere.example/", ""),
         ("/labs/nowhere", "nowhere"),
         ("/labs/concurrency?buyers=900", "buyers"),
     ] {
         let refused = room.ask(link).await;
         assert!(refused.status == 200 && refused.body.contains("role=\"alert\""), "{refused:?}");
-        assert!(refused.body.contains(sentence), "{link}: {refused:?}");
+        let alert = refused.body.split_once(ALERT).unwrap().1.split(['>', '<']).nth(1).unwrap().to_owned();
+        assert!(alert.contains(fact), "{link}: {alert}");
+        alerts.push(alert);
     }
+    insta::assert_snapshot!(alerts.join("\n"));
     let body = format!("link={LINK}");
     let guest = room.server.send("POST /room/ask", &[(JOIN, &room.code), FORM], body.as_bytes()).await;
     assert_eq!(guest.status, 403, "{guest:?}");
-    assert!(room.paper("").await.contains("Nothing is asked yet"));
+    assert!(!room.paper("").await.contains(BALLOT));
     assert_eq!(Server::start().await.get("/vote").await.status, 404);
 }
 
@@ -161,16 +177,17 @@ async fn a_question_keeps_its_votes_and_its_answer_while_another_is_asked() {
     room.ask(LINK).await;
     let (_, voter) = room.vote(1, "it-breaks", "").await;
     room.ask("/labs/outbox").await;
-    assert!(room.paper(&voter).await.contains("It breaks"));
+    assert!(room.paper(&voter).await.contains(BALLOT));
     room.ask(LINK).await;
-    assert!(room.paper(&voter).await.contains("Your vote counts"));
+    assert!(room.paper(&voter).await.contains(OWN_VOTE));
     room.run().await;
     room.ask("/labs/outbox").await;
     let told = room.paper(&voter).await;
-    assert!(told.contains("Before that") && told.contains("You were right"), "{told}");
+    assert!(told.contains(BALLOT) && told.contains(OUTCOME), "{told}");
+    insta::assert_snapshot!(main_text(&told));
     // Asked anew after it was answered, it is a new question.
     room.ask(LINK).await;
-    assert!(!room.paper(&voter).await.contains("Your vote counts"));
+    assert!(!room.paper(&voter).await.contains(OWN_VOTE));
 }
 
 #[tokio::test]
@@ -195,7 +212,7 @@ async fn a_stop_of_a_talk_asks_the_room_and_shows_who_was_right_before_the_next(
     };
     assert_eq!(go("next", "").await, "/vote");
     assert_eq!(led().await.as_deref(), Some("/vote?follow=1"), "who follows is asked, too");
-    assert!(room.paper("").await.contains("buyer-1 read, buyer-2 read, buyer-1 write, buyer-2 write"));
+    insta::assert_snapshot!(main_text(&room.paper("").await));
     room.vote(1, "it-breaks", "").await;
     room.run().await;
     assert!(led().await.is_some_and(|page| page.starts_with("/runs/")));
@@ -206,9 +223,9 @@ async fn a_stop_of_a_talk_asks_the_room_and_shows_who_was_right_before_the_next(
     assert_eq!(go("next", "1").await, "/lessons");
     assert_eq!(go("back", "2").await, "/vote");
     assert_eq!(go("back", "30").await, "/vote", "the place is that of a longer talk");
-    assert!(room.teachers().await.contains("It broke"), "the answer is still there");
+    assert!(room.teachers().await.contains(OUTCOME), "the answer is still there");
     assert_eq!(go("1", "1").await, "/vote");
-    assert!(!room.teachers().await.contains("It broke"), "what was answered before was a rehearsal");
+    assert!(!room.teachers().await.contains(OUTCOME), "what was answered before was a rehearsal");
     room.run().await;
     assert_eq!(go("next", "1").await, "/lessons", "nobody voted, so nobody was right");
 }
@@ -217,7 +234,8 @@ async fn a_stop_of_a_talk_asks_the_room_and_shows_who_was_right_before_the_next(
 async fn whoever_opens_a_teachers_page_in_a_browser_reads_whose_it_is() {
     let room = Room::open().await;
     let page = room.server.send("GET /room", &[(JOIN, &room.code), ("Accept", "text/html")], b"").await;
-    assert!(page.status == 403 && page.body.contains("the teacher's"), "{page:?}");
+    assert_eq!(page.status, 403, "{page:?}");
+    insta::assert_snapshot!(main_text(&page.body));
 }
 
 #[tokio::test]
@@ -230,7 +248,7 @@ async fn without_a_talk_the_key_for_next_shows_every_screen_who_was_right() {
     room.run().await;
     assert_eq!(room.server.send("GET /talk/next", &guest, b"").await.status, 204);
     assert_eq!(room.server.send("GET /talk/next", &teacher, b"").await.header("location"), "/vote");
-    assert!(followed().await.starts_with("/vote") && room.teachers().await.contains("Who was right?"));
+    assert!(followed().await.starts_with("/vote") && room.teachers().await.contains(OUTCOME));
     assert!(
         room.server.send("GET /room/answer", &teacher, b"").await.header("location").starts_with("/runs/")
     );
