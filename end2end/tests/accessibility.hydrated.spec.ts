@@ -2,6 +2,7 @@
 import { AxeBuilder } from '@axe-core/playwright';
 import { CLASSIC_ADDRESS, expect, test, type Lab } from './lab.js';
 import { PAGES } from './pages.js';
+import { WORDING } from './wording.js';
 
 const TAGS = ['wcag2a', 'wcag2aa', 'wcag21a', 'wcag21aa', 'wcag22aa'];
 const WIDTHS = [1440, 360];
@@ -54,14 +55,14 @@ test('a finished run tells its verdict and its entries to those who cannot see i
   await lab.breaks();
   await expect(lab.at('verdict')).toHaveAttribute('aria-live', 'polite');
   await expect(lab.at('stage')).toHaveAccessibleName(/2 actors.*1 row.*2 reads, 2 writes/);
-  await expect(lab.at('stage-log')).toContainText('The verdict: not every invariant holds.');
+  await expect(lab.at('stage-log')).toContainText(WORDING.notAllHold);
   await expect(lab.at('stage-log')).toHaveAttribute('role', 'log');
 });
 
 test('what is read out is the entry that is shown, backwards and in a proof, too', async ({ lab }) => {
   await lab.breaks();
   await lab.at('show-first').click();
-  await expect(lab.at('spoken')).toContainText(/Lost update, \d of \d/);
+  await expect(lab.at('spoken')).toContainText(WORDING.spokenProof);
   // Enter starts no run from here.
   await lab.page.keyboard.press('Enter');
   await lab.page.keyboard.press('Escape');

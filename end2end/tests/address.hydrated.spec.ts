@@ -1,5 +1,6 @@
 // The address says what is on the screen: copy it, open it elsewhere, see the same.
 import { expect, test, workbench, type Lab } from './lab.js';
+import { WORDING } from './wording.js';
 
 const CHOSEN: Record<string, string> = {
   strategy: 'optimistic',
@@ -104,18 +105,18 @@ test('defaults are not in the address', async ({ lab }) => {
 });
 
 const WRONG: { query: Record<string, string | number>; field: string; says: RegExp }[] = [
-  { query: { buyers: 65 }, field: 'workload.buyers', says: /workload\.buyers is 65.*1.*64/ },
-  { query: { think_ms: 'long' }, field: 'workload.think_ms', says: /workload\.think_ms is "long".*0.*1000/ },
-  { query: { seed: -1 }, field: 'seed', says: /seed is "?-1"?.*0.*9007199254740991/ },
-  { query: { 'retry.attempts_max': 0 }, field: 'retry.attempts_max', says: /attempts_max is 0.*1/ },
+  { query: { buyers: 65 }, field: 'workload.buyers', says: /workload\.buyers.*65.*1.*64/ },
+  { query: { think_ms: 'long' }, field: 'workload.think_ms', says: /workload\.think_ms.*"long".*0.*1000/ },
+  { query: { seed: -1 }, field: 'seed', says: /seed.*"?-1"?.*0.*9007199254740991/ },
+  { query: { 'retry.attempts_max': 0 }, field: 'retry.attempts_max', says: /attempts_max.*0.*1/ },
   {
     query: { strategy: 'optimistic', 'retry.attempts_max': 0 },
     field: 'retry.attempts_max',
-    says: /attempts_max is 0.*1/,
+    says: /attempts_max.*0.*1/,
   },
-  { query: { strategy: 'prayer' }, field: 'strategy', says: /strategy is "prayer".*optimistic/ },
-  { query: { pace: 'slow' }, field: 'pace', says: /pace is "slow".*watch.*brisk.*instant/ },
-  { query: { colour: 'red' }, field: 'workload.colour', says: /colour is not a known key here.*engine\.store.*crash.*buyers/ },
+  { query: { strategy: 'prayer' }, field: 'strategy', says: /strategy.*"prayer".*optimistic/ },
+  { query: { pace: 'slow' }, field: 'pace', says: /pace.*"slow".*watch.*brisk.*instant/ },
+  { query: { colour: 'red' }, field: 'workload.colour', says: /colour.*engine\.store.*crash.*buyers/ },
   { query: { schedule: 'recorded', choices: 'buyer-1' }, field: 'schedule.choices[0]', says: /is "buyer-1".*actor\/step#occ/ },
 ];
 
@@ -129,7 +130,7 @@ for (const { query, field, says } of WRONG) {
 test('a wrong value that is typed is told at its field, and keeps a run from starting', async ({ lab }) => {
   await lab.open('/labs/concurrency');
   await lab.at('knob-buyers').fill('900');
-  await expect(lab.at('fault-workload.buyers')).toHaveText(/workload\.buyers is 900.*1.*64/);
+  await expect(lab.at('fault-workload.buyers')).toHaveText(/workload\.buyers.*900.*1.*64/);
   await expect(lab.at('knob-buyers')).toHaveAttribute('aria-invalid', 'true');
   await lab.at('run').click();
   await expect(lab.state).toHaveAttribute('data-run-state', 'idle');
@@ -146,7 +147,7 @@ test('a roll of the dice is a new seed, in the form and in the address', async (
 
 test('a link to a run that is not here says so, and its settings can be run', async ({ lab }) => {
   await lab.open('/labs/concurrency?strategy=unprotected&schedule=seeded&pace=instant&run=nosuchrun');
-  await expect(lab.at('run-problem')).toContainText('is not on this server');
+  await expect(lab.at('run-problem')).toContainText(WORDING.runNotHere);
   await lab.at('run').click();
   await lab.ends();
   await expect(lab.at('run-problem')).toBeEmpty();

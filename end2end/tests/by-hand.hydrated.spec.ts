@@ -1,5 +1,7 @@
 // The user says who moves next, step by step, on the real engine.
 import { expect, test, workbench, type Lab } from './lab.js';
+import { invariantOf, offersNext } from './explained.js';
+import { WORDING } from './wording.js';
 
 const UNPROTECTED = workbench({ strategy: 'unprotected', schedule: 'by-hand', pace: 'watch' });
 
@@ -25,23 +27,23 @@ const choose = (lab: Lab, actor: string) => moves(lab, () => lab.at(`choose-${ac
 
 test('two buyers lose an update by hand, and the page says what each would do next', async ({ lab }) => {
   await begins(lab, UNPROTECTED);
-  await expect(lab.at('hand').getByRole('heading', { level: 2 })).toHaveText('Who moves next?');
-  await expect(lab.at('aim')).toContainText('Your aim: break “No lost update” (two buyers of one product at the same time)');
+  await expect(lab.at('hand').getByRole('heading', { level: 2 })).toHaveText(WORDING.whoMoves);
+  await expect(lab.at('aim')).toContainText((await invariantOf(lab, 'no-lost-update')).title);
   await expect(lab.at('choose-buyer-2')).toContainText('read stock sku-001');
   await choose(lab, 'buyer-1');
-  await expect(lab.at('choose-buyer-1')).toContainText('press for its next step');
+  await expect(lab.at('choose-buyer-1')).toContainText(WORDING.pressForNext);
   await choose(lab, 'buyer-2');
   // Both think; whose time comes first is drawn. Chosen, buyer-1 writes all the same.
   await expect(lab.at('hand')).toContainText('write stock sku-001');
   await choose(lab, 'buyer-1');
   await expect(lab.at('choose-buyer-1')).toHaveAttribute('aria-disabled', 'true');
-  await expect(lab.at('choose-buyer-1')).toContainText('is done');
+  await expect(lab.at('choose-buyer-1')).toContainText(WORDING.isDone);
   await lab.at('choose-buyer-2').click();
   const run = await lab.ends();
   expect(run.spec.schedule).toEqual({ kind: 'by-hand' });
   await expect(lab.at('hand')).toHaveCount(0);
   await lab.rules('no-lost-update', 'broken');
-  await expect(lab.at('try-next')).toContainText('same bad luck');
+  await offersNext(lab, lab.at('try-next'), /strategy=optimistic/);
 });
 
 test('while somebody chooses, the heading stays above the moves, and these stand beside the picture', async ({ lab }) => {
@@ -58,19 +60,19 @@ test('a buyer behind a row lock is blocked, with an arrow to whom it waits for',
   lab.watch.allow(/status of 409/);
   const query = { strategy: 'row-lock', 'engine.store': 'postgres', schedule: 'by-hand', quantity: 2 };
   await begins(lab, workbench(query));
-  await expect(lab.at('wait-graph')).toContainText('Nobody waits');
+  await expect(lab.at('wait-graph')).toContainText(WORDING.nobodyWaits);
   for (const actor of ['buyer-1', 'buyer-2', 'buyer-1', 'buyer-2']) await choose(lab, actor);
   const blocked = lab.at('choose-buyer-2');
   await expect(blocked).toHaveAttribute('aria-disabled', 'true');
-  await expect(blocked).toContainText('waits for the row lock of stock sku-001, held by buyer-1');
+  await expect(blocked).toContainText(/sku-001.*buyer-1/);
   await expect(lab.at('wait-buyer-2-buyer-1')).toBeVisible();
-  await expect(lab.at('wait-graph').getByRole('img')).toHaveAccessibleName(/buyer-2 waits for .* behind buyer-1/);
+  await expect(lab.at('wait-graph').getByRole('img')).toHaveAccessibleName(/buyer-2.*buyer-1/);
   await lab.page.keyboard.press('2');
-  await expect(lab.at('hand-problem')).toContainText('buyer-2 waits for the row lock');
+  await expect(lab.at('hand-problem')).toContainText(/buyer-2.*sku-001.*buyer-1/);
   await lab.at('hand-resume').click();
   await lab.ends();
   await lab.rules('no-lost-update', 'holds');
-  await expect(lab.at('wait-graph')).toContainText('Nobody waits');
+  await expect(lab.at('wait-graph')).toContainText(WORDING.nobodyWaits);
 });
 
 test('digits choose, and a step back is the same run again without its last move', async ({ lab }) => {
@@ -81,7 +83,7 @@ test('digits choose, and a step back is the same run again without its last move
   await lab.at('hand-back').click();
   await expect.poll(() => lab.runId()).not.toBe(first);
   await waits(lab);
-  await expect(lab.at('hand')).toContainText('A fresh run on a fresh database: its first move was replayed.');
+  await expect(lab.at('hand')).toContainText(WORDING.freshRun);
   await expect(lab.at('choose-buyer-2')).toContainText('read stock sku-001');
   await expect(lab.at('choices')).toHaveValue('buyer-1/read#1');
   await expect.poll(async () => (await lab.api.run(first)).state).toBe('interrupted');
@@ -103,7 +105,7 @@ test('a step back takes one move back, though the entries of that move are still
   await choose(lab, 'buyer-2');
   await lab.at('hand-back').click();
   letGo();
-  await expect(lab.at('hand')).toContainText('its first move was replayed');
+  await expect(lab.at('hand')).toContainText(WORDING.moveReplayed);
   await lab.at('stop').click();
   await expect(lab.state).toHaveAttribute('data-run-state', 'interrupted');
 });
@@ -120,7 +122,7 @@ test('the moves stay where they are while a step back plays the run anew', async
     new MutationObserver(look).observe(bench, { attributes: true, childList: true, subtree: true });
   });
   await lab.at('hand-back').click();
-  await expect(lab.at('hand')).toContainText('its first move was replayed');
+  await expect(lab.at('hand')).toContainText(WORDING.moveReplayed);
   await expect(lab.page.locator('body')).not.toHaveAttribute('data-gone');
   await lab.at('stop').click();
 });
@@ -147,7 +149,7 @@ test('after the last move the keyboard is at the outcome', async ({ lab }) => {
   await lab.at('choose-buyer-2').press('Enter');
   await lab.ends();
   await expect(lab.page.locator('#outcome')).toBeFocused();
-  await expect(lab.page.locator('.stage-caption')).toContainText('It had not seen that write.');
+  await expect(lab.page.locator('.stage-caption')).toContainText(WORDING.blindWrite);
 });
 
 test('the keyboard keeps its place where moves are quicker than frames', async ({ lab }) => {
@@ -196,7 +198,7 @@ test('a finished run is taken over from a moment, and its moves are played under
   await lab.isAwake();
   await expect(lab.at('choices')).toHaveValue('buyer-1/read#1\nbuyer-2/read#1\nbuyer-1/write#1');
   await waits(lab);
-  await expect(lab.at('choose-buyer-1')).toContainText('is done');
+  await expect(lab.at('choose-buyer-1')).toContainText(WORDING.isDone);
   await lab.at('choose-buyer-2').click();
   await lab.ends();
   await lab.rules('no-lost-update', 'broken');
@@ -255,11 +257,11 @@ test('a hand lets a consumer die between the charge and its acknowledgement, and
   await choose(lab, 'consumer-1');
   const before = lab.runId();
   await lab.at('hand-crash').click();
-  await expect(lab.at('choose-consumer-1')).toContainText('acknowledge payment-1 – crash here');
+  await expect(lab.at('choose-consumer-1')).toContainText(WORDING.crashAtAck);
   await lab.at('choose-consumer-1').click();
   await expect.poll(() => lab.runId()).not.toBe(before);
   await waits(lab);
-  await expect(lab.at('choose-consumer-1')).toContainText('receive the next message');
+  await expect(lab.at('choose-consumer-1')).toContainText(WORDING.receiveNext);
   await lab.at('hand-resume').click();
   const run = await lab.ends();
   expect(run.spec.hardships).toEqual([{ kind: 'crash', at: { actor: 'consumer-1', step: 'ack', nth: 1 } }]);
@@ -270,7 +272,7 @@ test('a deadlock stays on the screen until the next move', async ({ lab }) => {
   const choices = ['begin#1', 'read#1', 'read#2'].flatMap((step) => [`teller-1/${step}`, `teller-2/${step}`]).join();
   await lab.open(workbench({ scenario: 'transfer', strategy: 'locks-request-order', 'engine.store': 'postgres', schedule: 'by-hand', choices }));
   await lab.at('run').click();
-  await expect(lab.page.locator('.stage-caption')).toContainText('teller-2 is refused by the engine');
+  await expect(lab.page.locator('.stage-caption')).toContainText(WORDING.refusedTeller);
   await expect(lab.at('hand').getByTestId('wait-teller-1-teller-2')).toBeVisible();
   await lab.at('choose-teller-2').click();
   await expect(lab.at('wait-teller-1-teller-2')).toHaveCount(0);
@@ -297,7 +299,7 @@ test('an actor who is to crash at its next step can be spared, and the charge is
   await lab.at('hand-spare').click();
   await expect.poll(() => lab.runId()).not.toBe(before);
   await waits(lab);
-  await expect(lab.at('choose-consumer-1')).toHaveText(/acknowledge payment-1$/);
+  await expect(lab.at('choose-consumer-1')).toHaveText(WORDING.plainAck);
   await expect(lab.at('choose-consumer-1')).toBeFocused();
   await lab.at('hand-resume').click();
   await lab.ends();

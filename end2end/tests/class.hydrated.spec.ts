@@ -1,6 +1,7 @@
 // A shared lab: the teacher asks, a telephone votes, and both see who was right.
 import { expect, test } from '@playwright/test';
 import { Server } from './server.js';
+import { WORDING } from './wording.js';
 
 test('a room votes, the count changes in its place, and n shows who was right', async ({ browser }) => {
   const server = await Server.start(['--share']);
@@ -15,21 +16,21 @@ test('a room votes, the count changes in its place, and n shows who was right', 
     await expect(phone.getByRole('link', { name: 'Class', exact: true })).toBeVisible();
     expect(await phone.evaluate(() => document.documentElement.scrollWidth)).toBe(360);
     await phone.getByRole('link', { name: 'Class', exact: true }).click();
-    await phone.getByRole('link', { name: 'Say what will happen' }).click();
+    await phone.getByRole('link', { name: WORDING.voteLink }).click();
 
-    await teacher.getByRole('link', { name: 'Ask the room' }).click();
+    await teacher.getByRole('link', { name: WORDING.askTheRoom }).click();
     await teacher.getByRole('listitem').getByRole('button').first().click();
     await expect(teacher.locator('.count')).toHaveText('0 votes');
     await teacher.evaluate(() => (document.body.dataset.stays = 'yes'));
-    await phone.getByRole('button', { name: 'It breaks' }).click();
+    await phone.getByRole('button', { name: WORDING.itBreaks }).click();
     await expect(teacher.locator('.count')).toHaveText('1 vote');
     await expect(teacher.locator('body')).toHaveAttribute('data-stays', 'yes');
 
     await teacher.keyboard.press('r');
     await expect(teacher.getByTestId('workbench')).toHaveAttribute('data-run-state', 'finished', { timeout: 60_000 });
-    await expect(phone.getByText('You were right')).toBeInViewport();
+    await expect(phone.getByText(WORDING.youWereRight)).toBeInViewport();
     await teacher.keyboard.press('n');
-    await expect(teacher.getByRole('heading')).toHaveText('Who was right?');
+    await expect(teacher.getByRole('heading')).toHaveText(WORDING.whoWasRight);
   } finally {
     await Promise.all([desk.close(), hand.close()]);
     await server.stop();

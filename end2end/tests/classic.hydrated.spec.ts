@@ -1,5 +1,7 @@
 // The first minute of a stranger: two clicks, a broken row, the proof, and the cure on the same bad luck.
 import { CLASSIC_ADDRESS, expect, test, workbench } from './lab.js';
+import { offersNext } from './explained.js';
+import { proofCaption, WORDING } from './wording.js';
 
 test('two clicks from home break a real row, and show the proof', async ({ lab }) => {
   await lab.open('/');
@@ -11,7 +13,7 @@ test('two clicks from home break a real row, and show the proof', async ({ lab }
   // The run has the window, and its room for the verdict says meanwhile what to look for.
   await expect(lab.page.getByRole('heading', { level: 1 })).not.toBeInViewport();
   await expect(lab.page.locator('#outcome')).toBeInViewport({ ratio: 1 });
-  await expect(lab.page.locator('#outcome')).toContainText('nothing holds them together');
+  await expect(lab.page.locator('#outcome')).toContainText(WORDING.lookFor);
   await expect(lab.at('entry-5')).toBeVisible();
   const run = await lab.ends();
   expect(run.entries).toBeLessThanOrEqual(14);
@@ -42,7 +44,7 @@ test('"show me" lights the proof piece by piece, in order, each with its sentenc
   const lit = lab.at('entries').locator('.is-lit');
   const caption = lab.page.locator('.stage-caption');
   for (const [place, { seq, sentence }] of evidence!.entries()) {
-    await expect(caption).toHaveText(`Oversold, ${place + 1} of ${evidence!.length}. Entry ${seq}: ${sentence}`);
+    await expect(caption).toHaveText(proofCaption(WORDING.oversold, place + 1, evidence!.length, seq, sentence));
     await expect(lit).toHaveCount(place + 1);
     await expect(lab.at(`entry-${seq}`)).toHaveClass(/is-lit/);
   }
@@ -53,7 +55,7 @@ test('whoever is shown the proof may stop it, and go one piece back and on', asy
   const { evidence } = run.verdict!.judgements.find(({ invariant }) => invariant === 'no-lost-update')!;
   const caption = lab.page.locator('.stage-caption');
   const says = (place: number) =>
-    expect(caption).toHaveText(`Lost update, ${place} of ${evidence!.length}. Entry ${evidence![place - 1]!.seq}: ${evidence![place - 1]!.sentence}`);
+    expect(caption).toHaveText(proofCaption(WORDING.lostUpdate, place, evidence!.length, evidence![place - 1]!.seq, evidence![place - 1]!.sentence));
   await lab.at('show-me-no-lost-update').click();
   await says(2);
   await lab.at('play-pause').click();
@@ -85,13 +87,13 @@ test('a piece of the proof picks its entry', async ({ lab }) => {
 test('the cure holds in the order that broke the classic', async ({ lab }) => {
   await lab.breaks();
   const order = new URL(lab.page.url()).searchParams.get('choices');
-  await expect(lab.at('try-next')).toContainText('same bad luck');
+  await offersNext(lab, lab.at('try-next'), /strategy=optimistic/);
   const cured = await lab.another(() => lab.at('try-next').click());
   expect(cured.spec.strategy).toBe('optimistic');
   expect(new URL(lab.page.url()).searchParams.get('choices')).toBe(order);
   await expect(lab.at('strategy')).toHaveValue('optimistic');
   for (const { invariant } of cured.verdict!.judgements) await lab.rules(invariant, 'holds');
-  await expect(lab.at('verdict')).toContainText('Every invariant holds');
+  await expect(lab.at('verdict')).toContainText(WORDING.allHold);
   await expect(lab.at('try-next')).toContainText('Next: ');
 });
 
@@ -136,7 +138,7 @@ test('a run is stopped by its button, and nothing is decided about it', async ({
   await lab.at('stop').click();
   await expect(lab.state).toHaveAttribute('data-run-state', 'interrupted');
   for (const invariant of ['no-lost-update', 'no-oversell']) await lab.rules(invariant, 'undecided');
-  await expect(lab.at('entries')).toContainText('The run was cut off');
+  await expect(lab.at('entries')).toContainText(WORDING.runCutOff);
   await expect(lab.at('run')).toHaveAttribute('aria-disabled', 'false');
   expect((await lab.api.run(lab.runId())).state).toBe('interrupted');
 });
@@ -146,9 +148,9 @@ test('what was said before the run is answered by the entry that settles it', as
   await lab.at('predict-it-holds').click();
   await expect(lab.at('predict-it-holds')).toHaveAttribute('aria-pressed', 'true');
   await lab.run();
-  await expect(lab.at('answer')).toContainText('You said that it holds, but it broke');
+  await expect(lab.at('answer')).toContainText(WORDING.wrongGuess);
   await lab.at('answer').getByRole('button').click();
-  await expect(lab.at('inspector')).not.toContainText('Pick an entry');
+  await expect(lab.at('inspector')).not.toContainText(WORDING.pickAnEntry);
   // The cure is another run, of which nothing was said.
   await lab.another(() => lab.at('try-next').click());
   await expect(lab.at('answer')).toHaveCount(0);
@@ -159,9 +161,9 @@ test('what was said stays with its run through a reload and through Back', async
   await lab.at('predict-it-holds').click();
   await lab.run();
   await lab.page.reload();
-  await expect(lab.at('answer')).toContainText('You said that it holds, but it broke');
+  await expect(lab.at('answer')).toContainText(WORDING.wrongGuess);
   await lab.another(() => lab.at('try-next').click());
   await expect(lab.at('answer')).toHaveCount(0);
   await lab.page.goBack();
-  await expect(lab.at('answer')).toContainText('You said that it holds, but it broke');
+  await expect(lab.at('answer')).toContainText(WORDING.wrongGuess);
 });

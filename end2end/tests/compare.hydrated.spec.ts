@@ -1,5 +1,6 @@
 // Runs side by side: the same seed under several strategies, and one clock for all.
 import { expect, test, type Lab } from './lab.js';
+import { WORDING } from './wording.js';
 
 const WORKLOAD = 'lab=concurrency&scenario=stock&buyers=3&purchases=2&quantity=4&seed=42';
 const STRATEGIES = ['unprotected', 'optimistic', 'row-lock'];
@@ -59,7 +60,7 @@ test('one clock moves all pictures, and the verdict waits for its end', async ({
   await lab.at('clock').fill('0');
   await expect(lab.at('outcomes')).toBeHidden();
   for (const strategy of STRATEGIES) {
-    await expect(lab.at(`contender-${strategy}`)).toContainText('No verdict yet');
+    await expect(lab.at(`contender-${strategy}`)).toContainText(WORDING.noVerdictYet);
     await expect(lab.at(`contender-${strategy}`)).toContainText('buyer-');
   }
   const end = await lab.at('clock').getAttribute('max');
@@ -153,7 +154,7 @@ test('a strategy without an outbox is not ticked for draining one, and the wides
   await lab.at('compare').click();
   await lab.page.waitForURL(/compare/);
   await lab.isAwake();
-  await lab.page.getByRole('button', { name: 'Run all on this seed' }).click();
+  await lab.page.getByRole('button', { name: WORDING.runAll }).click();
   await expect(lab.at('outcome-every-stage-outbox-drained')).toHaveAttribute('data-ruling', 'holds');
   await expect(lab.at('outcome-no-stage-outbox-drained')).toHaveText('no rows');
   const row = (name: string) => lab.at('outcomes').getByRole('row', { name });
@@ -189,9 +190,9 @@ test('a comparison of which one run is refused shows none, and says why, also in
 test('a strategy that is known to break does not look like the cure beside it', async ({ lab }) => {
   await lab.open('/compare?lab=duplicates&scenario=payments&strategies=inbox,dedup-then-effect&crash=consumer-1/ack%231');
   await lab.at('run').click();
-  await expect(lab.at('contender-dedup-then-effect')).toContainText('Known to break');
-  await expect(lab.at('outcome-dedup-then-effect-no-missing-charge')).toHaveText('held, without what breaks it');
-  await expect(lab.at('contender-inbox')).not.toContainText('Known to break');
+  await expect(lab.at('contender-dedup-then-effect')).toContainText(WORDING.knownToBreak);
+  await expect(lab.at('outcome-dedup-then-effect-no-missing-charge')).toHaveText(WORDING.heldWithoutFault);
+  await expect(lab.at('contender-inbox')).not.toContainText(WORDING.knownToBreak);
 });
 
 test('the scrubber keeps its length when it leaves the end', async ({ lab }) => {
@@ -219,7 +220,7 @@ test('each run says why it held or broke, and what it cites can be pressed witho
 test('a lease that met no trouble is not told as luck, and what a broken run got done is no merit', async ({ lab }) => {
   await lab.open('/compare?lab=concurrency&scenario=stock&strategies=unprotected,distributed-lock&pace=instant');
   await lab.at('run').click();
-  await expect(lab.at('outcome-distributed-lock-no-lost-update')).toHaveText('held, without what breaks it');
+  await expect(lab.at('outcome-distributed-lock-no-lost-update')).toHaveText(WORDING.heldWithoutFault);
   await expect(lab.at('outcomes')).toContainText('Unprotected (broke)');
 });
 
@@ -227,13 +228,13 @@ test('what held by the order of its steps alone is told as luck', async ({ lab }
   const inTurn = 'schedule=recorded&choices=buyer-1/read%231,buyer-1/write%231';
   await lab.open(`/compare?lab=concurrency&scenario=stock&strategies=unprotected,optimistic&think_ms=0&pace=instant&${inTurn}`);
   await lab.at('run').click();
-  await expect(lab.at('outcome-unprotected-no-lost-update')).toHaveText('held this time');
+  await expect(lab.at('outcome-unprotected-no-lost-update')).toHaveText(WORDING.heldThisTime);
 });
 
 test('side by side offers no strategy that the database lacks', async ({ lab }) => {
   await lab.open('/labs/concurrency?scenario=anomalies&pace=instant');
   await lab.run();
-  await lab.page.getByRole('link', { name: 'Put strategies side by side' }).click();
+  await lab.page.getByRole('link', { name: WORDING.compareLink }).click();
   await expect(lab.at('outcomes')).toBeVisible();
 });
 
@@ -243,21 +244,21 @@ test('a repeated request that is only answered again is not counted as carried o
   await lab.open('/compare?lab=whole&scenario=shop&lost-answer=customer-1/request%231&strategies=no-stage,every-stage');
   await expect(lab.at('compared-in')).not.toBeEmpty();
   await lab.at('run').click();
-  await expect(lab.page.getByRole('row', { name: /^Carried out/ }).getByRole('cell')).toHaveText(['2', '1']);
-  await expect(lab.page.getByRole('row', { name: /only answered again/ }).getByRole('cell')).toHaveText(['0', '1']);
+  await expect(lab.page.getByRole('row', { name: WORDING.carriedOut }).getByRole('cell')).toHaveText(['2', '1']);
+  await expect(lab.page.getByRole('row', { name: WORDING.repeatedAnswers }).getByRole('cell')).toHaveText(['0', '1']);
 });
 
 test('runs part where the provider knows a call again', async ({ lab }) => {
   await lab.open('/compare?lab=duplicates&scenario=payments&effect=provider-call&crash=consumer-1/answer%231&strategies=none,idempotency-key');
   await lab.at('run').click();
   await expect(parted(lab).getByRole('definition')).toHaveCount(2);
-  await expect(parted(lab)).not.toContainText('nothing more');
+  await expect(parted(lab)).not.toContainText(WORDING.nothingMore);
 });
 
 test('runs that part by what becomes of one write say so', async ({ lab }) => {
   await lab.open('/compare?lab=outbox&scenario=order-placed&crash=service-1/publish%231&strategies=publish-after-commit,publish-before-commit');
   await lab.at('run').click();
-  await expect(parted(lab).getByRole('definition')).toHaveText([/It will stay\.$/, /It will be taken back\.$/]);
+  await expect(parted(lab).getByRole('definition')).toHaveText([WORDING.writeStays, WORDING.writeRolledBack]);
 });
 
 test('whoever asks again and again for a lease has waited once', async ({ lab }) => {
@@ -274,7 +275,7 @@ test('a single strategy gets another one beside it, also where the database lack
 test('the queue before a single writer shows in how long an answer takes', async ({ lab }) => {
   await lab.open('/compare?lab=concurrency&scenario=stock&strategies=atomic-update,single-writer&buyers=8&quantity=8');
   await lab.at('run').click();
-  const row = lab.at('outcomes').getByRole('row', { name: /Answered within, p95/ });
+  const row = lab.at('outcomes').getByRole('row', { name: WORDING.p95 });
   await expect(row.getByRole('cell')).toHaveText([/\d\sms$/, /\d\sms$/]);
   const [atomic, single] = (await row.getByRole('cell').allTextContents()).map(parseFloat);
   expect(single).toBeGreaterThan(atomic!);

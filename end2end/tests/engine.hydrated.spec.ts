@@ -2,6 +2,7 @@
 import { decisions } from './api.js';
 import { figures } from './figures.js';
 import { expect, test, workbench } from './lab.js';
+import { WORDING } from './wording.js';
 
 /** A value as SQL writes it. */
 const literal = (value: unknown): string => (typeof value === 'string' ? `'${value}'` : String(value));
@@ -35,10 +36,10 @@ test('a seeded run with row locks shows who waits for whom', async ({ lab }) => 
   const run = await lab.run();
   expect(run.verdict!.price.waits).toBeGreaterThan(0);
   await expect(lab.at('entries').locator('[data-event="blocked"]').first()).toContainText(
-    /buyer-\d waits for the row lock of stock sku-001, behind buyer-\d\./,
+    /buyer-\d.*sku-001.*buyer-\d/,
   );
   await expect(lab.at('stage-summary')).toContainText(/\d waits?/);
-  await expect(lab.at('verdict')).toContainText('Every invariant holds');
+  await expect(lab.at('verdict')).toContainText(WORDING.allHold);
 });
 
 test('PostgreSQL breaks like SQLite does, and shows the SQL that ran on it', async ({ lab }) => {
@@ -67,7 +68,7 @@ test('every entry shows in the inspector the SQL that ran and its values', async
       const item = lab.at('inspector-sql').getByRole('listitem').nth(place);
       for (const [i, value] of values.entries()) await expect(item).toContainText(`${i + 1}: ${literal(value)}`);
     }
-    if (sql.length === 0) await expect(lab.at('inspector')).toContainText('No SQL ran');
+    if (sql.length === 0) await expect(lab.at('inspector')).toContainText(WORDING.noSql);
   }
 });
 

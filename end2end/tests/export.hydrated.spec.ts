@@ -1,6 +1,7 @@
 // A run as files to take along.
 import { readFile } from 'node:fs/promises';
 import { expect, test } from './lab.js';
+import { WORDING } from './wording.js';
 
 test('a run is saved as one file that shows verdict, picture and SQL without a server', async ({ lab, context }) => {
   await lab.breaks();
@@ -13,9 +14,9 @@ test('a run is saved as one file that shows verdict, picture and SQL without a s
   const page = await context.newPage();
   await context.setOffline(true);
   await page.setContent(html);
-  await expect(page.getByRole('heading', { name: /^Verdict: Broken/ })).toBeVisible();
+  await expect(page.getByRole('heading', { name: WORDING.verdictBroken })).toBeVisible();
   await expect(page.getByRole('img')).toBeVisible();
-  await expect(page.locator('.legend')).toContainText('write over an unseen write');
+  await expect(page.locator('.legend')).toContainText(WORDING.blindWriteLegend);
   await expect(page.locator('pre').filter({ hasText: 'update stock set quantity' }).first()).toBeVisible();
   await page.locator('.judgements a').first().click();
   await expect(page.locator('li:target')).toHaveCount(1);
@@ -25,7 +26,7 @@ test('a run is saved as steps for the shells of its own database', async ({ lab 
   await lab.breaks();
   await lab.open(`/runs/${lab.runId()}`);
   const waiting = lab.page.waitForEvent('download');
-  await expect(lab.at('export-steps')).toHaveText('Steps to type into sqlite3');
+  await expect(lab.at('export-steps')).toHaveText(WORDING.sqliteSteps);
   await lab.at('export-steps').click();
   const steps = await readFile(await (await waiting).path(), 'utf8');
   expect(steps).toMatch(/-- Step 3 in buyer-1: buyer-1 reads/);
@@ -55,8 +56,8 @@ test('whoever asks for steps that nobody can type reads why, and is led back', a
   await lab.breaks();
   const id = lab.runId();
   await lab.page.goto(new URL(`/api/v1/runs/${id}/export?as=psql`, lab.page.url()).href);
-  await expect(lab.page.getByRole('heading', { name: 'No steps to type' })).toBeVisible();
-  await expect(lab.page.getByRole('link', { name: 'Back to the run' })).toHaveAttribute('href', `/runs/${id}`);
+  await expect(lab.page.getByRole('heading', { name: WORDING.noSteps })).toBeVisible();
+  await expect(lab.page.getByRole('link', { name: WORDING.backToRun })).toHaveAttribute('href', `/runs/${id}`);
 });
 
 test('paper says what was run, and has the answers of a lesson to choose from', async ({ lab }) => {

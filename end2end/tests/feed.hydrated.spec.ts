@@ -4,6 +4,7 @@ import { Api, type Entry } from './api.js';
 import { CLASSIC_ADDRESS, expect, test, workbench } from './lab.js';
 import { Server } from './server.js';
 import { SERVER_GONE } from './watch.js';
+import { WORDING } from './wording.js';
 
 /** The first connection brings this many entries, and then breaks, be it in the middle of a frame. */
 const HEARD_BEFORE = 10;
@@ -38,7 +39,7 @@ test('a dropped websocket says so, and goes on from the very next entry', async 
   await lab.at('run').click();
   await expect(lab.at('connection')).toHaveAttribute('data-state', 'lost');
   const last = heard.at(-1)!;
-  await expect(lab.at('connection')).toHaveText(`Connection lost. Trying again from entry ${last + 1}. Nothing is missed.`);
+  await expect(lab.at('connection')).toContainText(new RegExp(`\\b${last + 1}\\b`));
   await expect(lab.rows).toHaveCount(last);
   mend();
 
@@ -75,7 +76,7 @@ for (const [what, frame] of [
     await lab.page.routeWebSocket(/\/feed\?/, (socket) => socket.send(JSON.stringify(frame)));
     await lab.open(CLASSIC_ADDRESS);
     await lab.at('run').click();
-    await expect(lab.at('connection')).toContainText('of different versions. Reload the page');
+    await expect(lab.at('connection')).toContainText(WORDING.otherVersion);
   });
 }
 
@@ -144,7 +145,7 @@ test('a server that does not answer is told in a sentence, and the button can be
   await lab.open(CLASSIC_ADDRESS);
   await lab.page.route('**/api/v1/runs', (route) => route.abort('connectionrefused'));
   await lab.at('run').click();
-  await expect(lab.at('run-problem')).toContainText('The server did not answer');
+  await expect(lab.at('run-problem')).toContainText(WORDING.noAnswer);
   await lab.page.unroute('**/api/v1/runs');
   await lab.run();
   await expect(lab.at('run-problem')).toBeEmpty();

@@ -12,7 +12,7 @@ test('the list narrowed to an actor and an event has just those entries of the j
   await lab.at('filter-actor').selectOption(actor!);
   await lab.at('filter-kind').selectOption('conflict');
   await expect(lab.rows.locator('.seq')).toHaveText(seqs.map(String));
-  await expect(lab.at('entries-listed')).toHaveText(`1 to ${seqs.length} of ${seqs.length} up to entry ${run.entries}`);
+  await expect(lab.at('entries-listed')).toHaveText(new RegExp(`^\\D*1\\D+${seqs.length}\\D+${seqs.length}\\D+${run.entries}\\D*$`));
   await lab.rows.first().click();
   await lab.at('entries').press('ArrowDown');
   await expect(lab.at(`entry-${seqs[1]}`)).toHaveAttribute('aria-selected', 'true');

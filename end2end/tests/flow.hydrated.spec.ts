@@ -1,5 +1,6 @@
 // What became of one order, as a tree.
 import { expect, test, type Lab } from './lab.js';
+import { WORDING } from './wording.js';
 
 const SHOP = '/labs/whole?scenario=shop&schedule=recorded&choices=&picture=flow&pace=instant';
 const hops = (lab: Lab, way: string) => lab.at('flow').locator('li', { has: lab.page.locator(`> .way:text-is("${way}")`) });
@@ -8,19 +9,19 @@ test('a row that is sent twice is a fork, and only one of its branches ships', a
   await lab.open(`${SHOP}&strategy=every-stage&crash=relay/mark%231`);
   await lab.run();
   await expect(lab.at('flow').getByRole('heading', { level: 3 })).toHaveText('order-11 request, 2 publications, 2 deliveries');
-  await expect(hops(lab, 'outbox')).toContainText([/crashes before mark.*inserts into shipments/, /outbox: sent.*finds it in the inbox/]);
-  await expect(lab.at('flow').getByText('inserts into shipments')).toHaveCount(1);
+  await expect(hops(lab, 'outbox')).toContainText([WORDING.outboxHop, WORDING.inboxHop]);
+  await expect(lab.at('flow').getByText(WORDING.shipment)).toHaveCount(1);
   await expect(lab.at('stage')).toBeHidden();
 });
 
 test('a write is open until its transaction ends, and struck out by a crash before the commit', async ({ lab }) => {
   await lab.open(`${SHOP}&strategy=every-stage&crash=consumer-1/commit%231`);
   const run = await lab.run();
-  const shipped = lab.at('flow').locator('.deed', { hasText: 'inserts into shipments' });
+  const shipped = lab.at('flow').locator('.deed', { hasText: WORDING.shipment });
   await expect(shipped).toContainText(['rolled back', 'shipments']);
   const { seq } = (await lab.api.journal(run.id)).find((entry) => entry.event.type === 'crashed')!;
   await lab.at('scrubber').fill(String(seq - 1));
-  await expect(shipped).toContainText(['not committed yet']);
+  await expect(shipped).toContainText([WORDING.notCommitted]);
   await shipped.click();
   await expect(lab.at('stage-sql')).toContainText('insert into shipments');
 });
@@ -30,7 +31,7 @@ test('the line that is told is scrolled to in a flow that is higher than its roo
   await lab.run();
   await lab.page.keyboard.press('p');
   await lab.page.locator('.headline .cite').click();
-  await expect(lab.at('flow').locator('.is-lit')).toContainText('the kept answer');
+  await expect(lab.at('flow').locator('.is-lit')).toContainText(WORDING.storedResponse);
   await expect(lab.at('flow').locator('.is-lit')).toBeInViewport();
   await expect(lab.page.locator('.stage-caption')).toBeInViewport();
 });
@@ -38,7 +39,7 @@ test('the line that is told is scrolled to in a flow that is higher than its roo
 test('what broke an invariant is named at its line', async ({ lab }) => {
   await lab.open(`${SHOP}&strategy=no-stage&crash=service-1/publish%231`);
   await lab.run();
-  await expect(lab.at('flow').locator('.deed', { hasText: 'crashes before publish' })).toContainText('event lost');
+  await expect(lab.at('flow').locator('.deed', { hasText: WORDING.crashBeforePublish })).toContainText(WORDING.eventLost);
 });
 
 test('of many orders one is shown: the one that is chosen, else that of the entry', async ({ lab }) => {

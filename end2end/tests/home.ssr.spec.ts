@@ -1,12 +1,13 @@
 // The home page without scripts.
 import { CLASSIC } from './api.js';
 import { expect, test } from './lab.js';
+import { WORDING } from './wording.js';
 
 test.describe('home', () => {
   test('says what it is and lists every lab of the catalog', async ({ lab }) => {
     await lab.page.goto('/');
     await expect(lab.page).toHaveTitle(/Interleave/);
-    await expect(lab.page.getByRole('heading', { level: 1 })).toContainText('Break data on purpose');
+    await expect(lab.page.getByRole('heading', { level: 1 })).toContainText(WORDING.homeHeading);
     const { labs } = await lab.api.catalog();
     expect(labs.length).toBeGreaterThan(0);
     for (const { name, title, idea } of labs) {
@@ -60,7 +61,7 @@ test.describe('home', () => {
     const card = lab.at('lab-concurrency');
     await expect(card.getByRole('img', { name: /2 actors.*1 row.*2 reads/ })).toBeVisible();
     await expect(card.locator('figcaption')).toContainText('Broken');
-    await card.getByRole('link', { name: 'The latest run of it' }).click();
+    await card.getByRole('link', { name: WORDING.latestRun }).click();
     await expect(lab.page).toHaveURL(new RegExp(`/runs/${run.id}$`));
   });
 });

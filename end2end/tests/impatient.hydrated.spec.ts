@@ -1,5 +1,6 @@
 // Whoever is quicker than the page or the line loses nothing by it.
 import { expect, test, type Lab } from './lab.js';
+import { showsSentence } from './explained.js';
 
 const QUICK = '/labs/concurrency?strategy=unprotected&schedule=seeded&seed=1&pace=instant';
 const SLOW = '/labs/concurrency?strategy=unprotected&schedule=seeded&purchases=50&pace=watch';
@@ -68,7 +69,7 @@ test('a story that was lost on its way is asked for again', async ({ lab }) => {
   lab.watch.allow(/ERR_FAILED/);
   await lab.page.route('**/story*', (route) => route.abort(), { times: 1 });
   await lab.at('run').click();
-  await expect(lab.page.locator('#outcome')).toContainText('that write is lost');
+  await showsSentence(lab, lab.page.locator('#outcome'), 'cause');
 });
 
 test('back leads to the run before with its own settings', async ({ lab }) => {

@@ -90,7 +90,7 @@ test('a crash that is typed strikes before its step', async ({ lab }) => {
   await lab.at('crash').blur();
   await expect(lab.page).toHaveURL(/crash=consumer-1/);
   await lab.run();
-  await expect(lab.rows.filter({ hasText: 'consumer-1 crashes before it can commit' })).toHaveCount(1);
+  await expect(lab.at('entries').locator('[data-event="crashed"]', { hasText: /consumer-1.*commit/ })).toHaveCount(1);
   await lab.rules('no-double-charge', 'holds');
   await lab.rules('no-missing-charge', 'holds');
 });
@@ -107,8 +107,10 @@ test('an outbox grows while the broker is down and drains when it is back', asyn
   await lab.open(`/labs/outbox?scenario=order-placed&${query}`);
   const run = await lab.run();
   for (const { invariant, ruling } of run.verdict!.judgements) expect(ruling, invariant).toBe('holds');
-  await expect(lab.rows.filter({ hasText: 'does not reach the broker' })).not.toHaveCount(0);
-  await expect(lab.judgement('outbox-drained')).toContainText('6 of 6 rows are sent');
+  await expect(lab.at('entries').locator('[data-event="unreachable"]')).not.toHaveCount(0);
+  const { found } = run.verdict!.judgements.find(({ invariant }) => invariant === 'outbox-drained')!;
+  expect(found).toMatch(/6\D+6/);
+  await expect(lab.judgement('outbox-drained')).toContainText(found);
 });
 
 test('a strategy takes along the setting without which it makes no sense', async ({ lab }) => {

@@ -1,5 +1,6 @@
 // Lessons without scripts: they read from end to end, and each run is a way to the workbench.
 import { expect, test } from './lab.js';
+import { WORDING } from './wording.js';
 
 test('every lesson is on the list, and reads without scripts', async ({ lab }) => {
   const { lessons } = await lab.api.catalog();
@@ -16,7 +17,7 @@ test('every lesson is on the list, and reads without scripts', async ({ lab }) =
     await expect(lab.page.getByRole('heading', { level: 2 })).toHaveCount(parts.length);
     for (const [place, part] of parts.entries()) {
       const scene = lab.at(`scene-${place + 1}`);
-      const link = scene.getByRole('link', { name: 'Change it on the workbench' });
+      const link = scene.getByRole('link', { name: WORDING.changeIt });
       await expect(link).toHaveAttribute('href', new RegExp(`strategy=${part.spec.strategy}`));
       await scene.locator('summary').click();
       await expect(scene.locator('details p').first()).toBeVisible();

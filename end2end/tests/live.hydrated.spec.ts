@@ -1,12 +1,14 @@
 // While a run goes on: what happens is told in words, and one button pauses it.
 import { expect, test, workbench } from './lab.js';
+import { offersNext, showsSentence } from './explained.js';
+import { WORDING } from './wording.js';
 
 const SLOW = workbench({ strategy: 'unprotected', schedule: 'seeded', pace: 'watch' });
 
 test('each entry is told as it comes, and the bar pauses the run itself and lets it go on', async ({ lab }) => {
   await lab.open(SLOW);
   await lab.at('run').click();
-  await expect(lab.page.locator('.stage-caption')).toHaveText(/^Entry \d+: buyer-\d asks for 1 of stock sku-001\.$/);
+  await expect(lab.page.locator('.stage-caption')).toHaveText(WORDING.firstRequest);
   await expect(lab.page.locator('#stage-title')).toHaveText('Unprotected');
   await expect(lab.at('play-pause')).toHaveAccessibleName('Pause');
   await lab.at('play-pause').click();
@@ -92,7 +94,7 @@ test('a hand lets the relay of a live run crash, and nothing is lost', async ({ 
   const run = await lab.ends();
   const crashed = (await lab.api.journal(run.id)).filter(({ event }) => event.type === 'crashed');
   expect(crashed.map(({ actor }) => actor)).toEqual(['relay']);
-  await expect(lab.at('verdict')).toContainText('Every invariant holds');
+  await expect(lab.at('verdict')).toContainText(WORDING.allHold);
 });
 
 test('whoever is to crash in a paused run says so until it has', async ({ lab }) => {
@@ -102,9 +104,9 @@ test('whoever is to crash in a paused run says so until it has', async ({ lab })
   await lab.at('play-pause').click();
   await expect(lab.at('connection')).toContainText('Paused');
   await lab.at('crash-buyer-3').click();
-  await expect(lab.at('crash-buyer-3')).toHaveText('buyer-3 will crash');
+  await expect(lab.at('crash-buyer-3')).toHaveText(WORDING.willCrash);
   await lab.at('play-pause').click();
-  await expect(lab.at('crash-buyer-3')).toHaveText('Crash buyer-3');
+  await expect(lab.at('crash-buyer-3')).toHaveText(WORDING.crashBuyer);
   await lab.at('stop').click();
 });
 
@@ -139,13 +141,13 @@ test('a slider sets the load of the relay while the run goes on, by keyboard, to
   const set = (await lab.api.journal(run.id)).filter(({ event }) => event.type === 'load-set');
   expect(set.at(-1)?.event).toMatchObject({ actors: 'relay', percent: 70 });
   await expect(lab.at('price-slowed')).toBeVisible();
-  await expect(lab.at('verdict')).toContainText('Every invariant holds');
+  await expect(lab.at('verdict')).toContainText(WORDING.allHold);
 });
 
 test('a standstill in a live run is shown while it lasts', async ({ lab }) => {
   await lab.open('/labs/concurrency?strategy=unprotected&buyers=1&pause=buyer-1/write%231&schedule=live&pace=watch');
   await lab.at('run').click();
-  await expect(lab.page.locator('.stage-caption')).toContainText(/buyer-1 stands still from now on, for [\d.]+\sm?s/);
+  await expect(lab.page.locator('.stage-caption')).toContainText(WORDING.pauseBegins);
   await expect(lab.state).toHaveAttribute('data-run-state', 'running');
 });
 
@@ -158,10 +160,11 @@ test('the cure and the comparison meet the outage that a hand made', async ({ la
   await lab.ends(90_000);
   await lab.rules('no-event-lost', 'broken');
   await expect(lab.page.locator('a[href^="/compare"][href*="cut"]')).toHaveCount(2);
-  await expect(lab.at('try-next')).toContainText('through the same outage');
+  await offersNext(lab, lab.at('try-next'), /strategy=outbox-polling.*cut/);
   await lab.another(async () => {
     await lab.at('try-next').click();
     await lab.at('pace-instant').click();
   });
-  await expect(lab.page.locator('.headline')).toContainText('when relay could not reach the broker');
+  await showsSentence(lab, lab.page.locator('.headline'), 'protection');
+  await expect(lab.page.locator('.headline')).toContainText('relay');
 });

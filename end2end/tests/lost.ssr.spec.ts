@@ -1,10 +1,11 @@
 // Addresses that lead nowhere.
 import { expect, test } from './lab.js';
+import { WORDING } from './wording.js';
 
 const NOWHERE = [
-  { path: '/nowhere', title: 'No such page', says: /leads nowhere/ },
-  { path: '/labs/alchemy', title: 'No such lab', says: /no such lab/ },
-  { path: '/runs/01a20bd2-0000-702f-ae70-8d5cc31691f8', title: 'No such run', says: /no run at this address/ },
+  { path: '/nowhere', title: WORDING.noSuchPage, says: WORDING.leadsNowhere },
+  { path: '/labs/alchemy', title: WORDING.noSuchLab, says: WORDING.noSuchLabText },
+  { path: '/runs/01a20bd2-0000-702f-ae70-8d5cc31691f8', title: WORDING.noSuchRun, says: WORDING.noSuchRunText },
 ];
 
 for (const { path, title, says } of NOWHERE) {
@@ -14,7 +15,7 @@ for (const { path, title, says } of NOWHERE) {
     lab.watch.allow(/status of 404/);
     await expect(lab.page.getByRole('heading', { level: 1 })).toHaveText(title);
     await expect(lab.page.getByRole('main')).toContainText(says);
-    await lab.page.getByRole('main').getByRole('link', { name: 'All labs' }).click();
+    await lab.page.getByRole('main').getByRole('link', { name: WORDING.allLabs }).click();
     await expect(lab.page).toHaveURL(/\/$/);
     await expect(lab.at('play-classic').first()).toBeVisible();
   });
@@ -24,5 +25,5 @@ test('an id that is no id is told the same way as a run that is not there', asyn
   const answer = await lab.page.goto('/runs/not-an-id');
   lab.watch.allow(/status of 404/);
   expect(answer!.status()).toBe(404);
-  await expect(lab.page.getByRole('heading', { level: 1 })).toHaveText('No such run');
+  await expect(lab.page.getByRole('heading', { level: 1 })).toHaveText(WORDING.noSuchRun);
 });

@@ -34,7 +34,7 @@ export const PAGES: Stop[] = [
       await lab.page.emulateMedia({ reducedMotion: 'reduce' });
       await lab.open('/lessons/versions');
       await lab.at('scene-2').getByTestId('answer-1').click();
-      await expect(lab.at('scene-2').getByTestId('told')).toContainText('More than seven');
+      await expect(lab.at('scene-2').locator('[data-mark="right"]')).toBeVisible();
     },
   },
   { name: 'all challenges', go: (lab) => lab.open('/challenges') },

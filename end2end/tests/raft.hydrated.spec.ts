@@ -1,27 +1,28 @@
 // Raft in this process: picked in the form, a node cut off before a step and by hand.
 import { expect, test, workbench } from './lab.js';
+import { WORDING } from './wording.js';
 
 test('a holder whose node is cut off writes over the next one, and the page says what happened', async ({ lab }) => {
   await lab.open(workbench({ strategy: 'distributed-lock', schedule: 'recorded', choices: 'buyer-1/acquire#1' }));
   await expect(lab.at('cut-node-at')).toHaveCount(0);
   await lab.at('locks').selectOption('raft');
-  await expect(lab.page.getByText(/their links are simulated, so that a node can be cut off/)).toBeVisible();
+  await expect(lab.page.getByText(WORDING.simulatedLinks)).toBeVisible();
   await lab.at('cut-node-at').fill('buyer-1/read#1');
   const run = await lab.run();
   await expect(lab.page).toHaveURL(/engine\.locks=raft/);
   expect(run.verdict!.judgements.find(({ invariant }) => invariant === 'no-lost-update')!.ruling).toBe('broken');
   const entries = lab.at('entries');
   await expect(entries.locator('[data-event="outage-began"]')).toContainText(
-    'Node 1 of the lock service is cut off from nodes 2 and 3',
+    WORDING.nodeCutOff,
   );
   await expect(entries.locator('[data-event="lease-released"]').last()).toContainText(
-    'node 1, which reaches no majority: nobody else hears of it',
+    WORDING.releaseWithoutMajority,
   );
 });
 
 test('a cut that nobody can make is refused in the form', async ({ lab }) => {
   await lab.open(workbench({ strategy: 'distributed-lock', 'cut-node': 'buyer-1/read#1' }));
-  await expect(lab.page.getByText(/only on the lock service "raft", because/).first()).toBeVisible();
+  await expect(lab.page.getByText(WORDING.raftOnly).first()).toBeVisible();
 });
 
 test('a hand cuts a node of a live run off, and links it again', async ({ lab }) => {
@@ -29,7 +30,7 @@ test('a hand cuts a node of a live run off, and links it again', async ({ lab })
   await lab.open(workbench({ strategy: 'distributed-lock-fenced', 'engine.locks': 'raft', ...buyers }));
   await lab.at('run').click();
   await lab.at('cut-node-2').click();
-  await expect(lab.at('lift-node-2')).toHaveText('Mend node 2');
+  await expect(lab.at('lift-node-2')).toHaveText(WORDING.mendNode);
   await expect(lab.at('cut-node-3')).toBeVisible();
   await lab.at('lift-node-2').click();
   await expect(lab.at('cut-node-2')).toBeVisible();
@@ -40,20 +41,20 @@ test('a hand cuts a node of a live run off, and links it again', async ({ lab })
     { type: 'outage-began', port: 'node-2', by_hand: true, simulated: true },
     { type: 'outage-ended', port: 'node-2', by_hand: true },
   ]);
-  await expect(lab.at('verdict')).toContainText('Every invariant holds');
+  await expect(lab.at('verdict')).toContainText(WORDING.allHold);
 });
 
 test('by hand the aim says that a holder must stand still, and one who does is told from one who thinks', async ({ lab }) => {
   const address = '/labs/concurrency?strategy=distributed-lock&engine.locks=raft&schedule=by-hand&choices=buyer-1/acquire%231';
   await lab.open(address);
   await lab.at('run').click();
-  await expect(lab.at('aim')).toContainText('a holder that is not chosen keeps its lease');
+  await expect(lab.at('aim')).toContainText(WORDING.holderKeepsLease);
   await lab.at('stop').click();
   await expect(lab.state).toHaveAttribute('data-run-state', 'interrupted');
   await lab.open(`${address}&pause=buyer-1/read%231`);
   await lab.at('run').click();
-  await expect(lab.at('choose-buyer-1')).toContainText('stands still');
-  await expect(lab.at('aim')).not.toContainText('keeps its lease');
+  await expect(lab.at('choose-buyer-1')).toContainText(WORDING.paused);
+  await expect(lab.at('aim')).not.toContainText(WORDING.keepsLease);
   await lab.at('stop').click();
   await expect(lab.state).toHaveAttribute('data-run-state', 'interrupted');
 });

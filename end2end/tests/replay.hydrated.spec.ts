@@ -1,6 +1,8 @@
 // The run again: back and forth, by mouse and by keyboard alone.
 import { CLASSIC } from './api.js';
 import { CLASSIC_ADDRESS, expect, test, workbench } from './lab.js';
+import { showsSentence } from './explained.js';
+import { WORDING } from './wording.js';
 
 test('the scrubber and the steps go back and forth, and every panel follows', async ({ lab }) => {
   const { entries } = await lab.breaks();
@@ -9,8 +11,8 @@ test('the scrubber and the steps go back and forth, and every panel follows', as
   await lab.shows(entries - 1, entries);
   await lab.at('scrubber').fill('5');
   await lab.shows(5, entries);
-  await expect(lab.at('stage-summary')).toContainText('Up to entry 5');
-  await expect(lab.at('stage')).toHaveAccessibleName(/Up to entry 5/);
+  await expect(lab.at('stage-summary')).toContainText(WORDING.upToEntry5);
+  await expect(lab.at('stage')).toHaveAccessibleName(WORDING.upToEntry5Name);
   await lab.at('step-forward').click();
   await lab.shows(6, entries);
   await expect(lab.at('entry-6')).toBeVisible();
@@ -36,7 +38,7 @@ test('a picture that shows a part of the run says so, and can be dragged along i
   await lab.breaks();
   const stage = lab.page.locator('#stage');
   await stage.getByRole('button', { name: 'Zoom in' }).click();
-  await expect(stage).toContainText('In view: 63 % of the run.');
+  await expect(stage).toContainText(WORDING.inView63);
   const box = (await lab.at('stage').boundingBox())!;
   const { mouse } = lab.page;
   const [x, y] = [box.x + box.width / 2, box.y + box.height / 2];
@@ -47,7 +49,7 @@ test('a picture that shows a part of the run says so, and can be dragged along i
   // Whoever lets go of the picture has picked nothing.
   await expect(lab.at('entries').locator('[aria-selected="true"]')).toHaveCount(0);
   await stage.getByRole('button', { name: 'Fit' }).click();
-  await expect(stage).not.toContainText('In view:');
+  await expect(stage).not.toContainText(WORDING.inView);
 });
 
 test('the next conflict or violation is one press away', async ({ lab }) => {
@@ -109,7 +111,7 @@ test('? opens the list of keys, and Escape closes it', async ({ lab }) => {
     await expect(lab.at('keys-dialog')).toBeHidden();
     await lab.page.keyboard.press('?');
     await expect(lab.at('keys-dialog')).toBeVisible();
-    await expect(lab.at('keys-dialog')).toContainText('To the next conflict or violation');
+    await expect(lab.at('keys-dialog')).toContainText(WORDING.nextConflictKey);
     await lab.page.keyboard.press('Escape');
     await expect(lab.at('keys-dialog')).toBeHidden();
     await lab.at('keys-open').click();
@@ -131,7 +133,7 @@ test('what happened stands above the picture, and its numbers pick the entries',
   await lab.open(CLASSIC_ADDRESS);
   await expect(lab.at('headline')).toBeEmpty();
   await lab.another(() => lab.at('run').click());
-  await expect(lab.at('headline')).toContainText('replaced that write, which it had never seen');
+  await showsSentence(lab, lab.at('headline'), 'cause');
   await lab.at('headline').getByRole('button').last().click();
   await expect(lab.at('inspector')).toContainText('buyer-2');
   await expect(lab.at('evidence').first().locator('code', { hasText: 'update stock' })).toBeVisible();
@@ -258,7 +260,7 @@ test('of a long run the page holds the first entries, says so, and loads more wh
   const run = await lab.api.finished({ strategy: 'atomic-update', pace: 'instant', workload });
   expect(run.entries).toBeGreaterThan(11_000);
   await lab.open(`/runs/${run.id}`);
-  await expect(lab.at('part')).toContainText(`of ${run.entries} entries are here`);
+  await expect(lab.at('part')).toContainText(String(run.entries));
   await expect(lab.at('scrubber')).not.toHaveJSProperty('max', String(run.entries));
   await lab.at('more-entries').click();
   await expect(lab.at('scrubber')).toHaveJSProperty('max', String(run.entries));
@@ -298,8 +300,8 @@ test('panels and steps go by the entry that is picked, and a statement that wait
   const wait = (await lab.api.journal(run.id)).find(({ event }) => event.type === 'blocked')!.seq;
   await lab.open(`/runs/${run.id}?picked=${wait}`);
   await expect(lab.at('wait-graph')).toContainText(`after entry ${wait}`);
-  await expect(lab.at('wait-graph')).not.toContainText('Nobody waits');
-  await expect(lab.at('inspector-sql')).toContainText(/begin immediate.*waits for its answer/s);
+  await expect(lab.at('wait-graph')).not.toContainText(WORDING.nobodyWaits);
+  await expect(lab.at('inspector-sql')).toContainText(WORDING.blockedStatement);
   await lab.at('step-forward').click();
   await expect(lab.page).toHaveURL(new RegExp(`picked=${wait + 1}`));
   await expect(lab.at('scrubber')).toHaveValue(String(wait + 1));

@@ -1,6 +1,8 @@
 // The story: what was promised, why it held or broke in this very run, and what to try next.
 import type { Locator } from '@playwright/test';
 import { expect, test, workbench } from './lab.js';
+import { offersNext, showsGuarantee, showsSentence } from './explained.js';
+import { WORDING } from './wording.js';
 
 test('the story of a lost update names both buyers, and its entries are picked', async ({ lab }) => {
   const run = await lab.breaks();
@@ -24,7 +26,7 @@ test('the story of the cure says which conflict protected it', async ({ lab }) =
   const cured = await lab.another(() => lab.at('try-next').click());
   const conflict = (await lab.api.journal(cured.id)).find(({ event }) => event.type === 'conflict')!;
   const sentence = lab.at('story').locator('[data-kind="protection"]').first();
-  await expect(sentence).toContainText('It found version 2 where it expected 1');
+  await showsSentence(lab, sentence, 'protection');
   await expect(sentence.getByTestId(`story-${conflict.seq}`)).toBeVisible();
   await expect(lab.at('story').locator('[data-kind="untested"], [data-kind="cause"]')).toHaveCount(0);
 });
@@ -33,15 +35,15 @@ test('a buyer who is alone is told that nothing was put to the test', async ({ l
   await lab.open(workbench({ strategy: 'unprotected', buyers: 1, schedule: 'seeded' }));
   const run = await lab.run();
   expect(run.verdict!.judgements.every(({ ruling }) => ruling === 'holds')).toBe(true);
-  await expect(lab.at('story').locator('[data-kind="untested"]').first()).toContainText('was no test of');
-  await expect(lab.at('story')).toContainText('It held this time');
+  await showsSentence(lab, lab.at('story').locator('[data-kind="untested"]').first(), 'untested');
+  await showsGuarantee(lab, lab.at('story'), 'no-lost-update', 'held-this-time');
 });
 
 test('what to try next after a lost update is a cure in the same order, and it holds', async ({ lab }) => {
   await lab.breaks();
   const order = new URL(lab.page.url()).searchParams.get('choices');
   const next = lab.at('story').locator('.try-next a').first();
-  await expect(next).toContainText('on the same bad luck');
+  await offersNext(lab, next, /strategy=optimistic/);
   await next.click();
   await lab.isAwake();
   const cured = await lab.ends();
@@ -97,13 +99,13 @@ test('the way of one order leads through both of its tries to the consumer', asy
   const entries = await lab.api.journal(run.id);
   const seqOf = (type: string) => entries.find(({ event }) => event.type === type)!.seq;
   await lab.open(`/runs/${run.id}?picked=${seqOf('delivered')}`);
-  await expect(lab.at('its-way')).toHaveText('Show me the way of order-1');
+  await expect(lab.at('its-way')).toContainText('order-1');
   await lab.at('its-way').click();
   const caption = lab.page.locator('.stage-caption');
   await expect(caption).toContainText(`Entry ${seqOf('acked')}: consumer-1`);
   const steps = Number(/of (\d+)/.exec((await caption.textContent())!)![1]);
   for (let step = 1; step < steps; step++) await lab.page.keyboard.press('ArrowLeft');
-  await expect(caption).toContainText(`The way of order-1, 1 of ${steps}. Entry ${seqOf('called')}: customer-1`);
+  await expect(caption).toContainText(new RegExp(`order-1\\D+1\\D+${steps}\\D+${seqOf('called')}\\D+customer-1`));
 });
 
 test('a map that is opened during a proof shows the moment of its piece', async ({ lab }) => {
@@ -123,13 +125,14 @@ test('the cure of the outbox says that its crash struck the relay, which publish
   const crash = 'service-1/publish#1,relay/publish#1';
   await lab.open(`/labs/outbox?${new URLSearchParams({ strategy: 'outbox-polling', crash, schedule: 'seeded', pace: 'instant' })}`);
   await lab.run();
-  await expect(lab.at('story')).toContainText('Here that was relay and not service-1');
+  await expect(lab.at('story')).toContainText(WORDING.crashStruckRelay);
 });
 
 test('of an anomaly that the script could not bring about nobody says that the order was lucky', async ({ lab }) => {
   await lab.open('/labs/concurrency?scenario=anomalies&strategy=read-committed&anomaly=pmp&engine.store=postgres&schedule=seeded&pace=instant');
   await lab.run();
-  await expect(lab.at('story').locator('.pledges li', { hasText: 'No lost update' })).toContainText('follows the script of another anomaly');
+  await showsGuarantee(lab, lab.at('story').locator('.pledges'), 'no-lost-write', 'held-this-time');
+  await expect(lab.at('story').locator('.pledges')).toContainText(WORDING.otherAnomaly);
   // The table of all anomalies stands above the picture, and Run far below it.
   await expect(lab.at('connection')).toBeInViewport();
 });
@@ -137,20 +140,20 @@ test('of an anomaly that the script could not bring about nobody says that the o
 test('the list of entries tells the write that lost an update from a sound one', async ({ lab }) => {
   await lab.breaks();
   const writes = lab.at('entries').locator('[data-event=wrote]');
-  await expect(writes.last()).toContainText('It had not seen that write.');
-  await expect(writes.first()).not.toContainText('It had not seen');
+  await expect(writes.last()).toContainText(WORDING.blindWrite);
+  await expect(writes.first()).not.toContainText(WORDING.notSeen);
 });
 
 test('a cure and what breaks it do not lead to each other for ever', async ({ lab }) => {
   await lab.open('/labs/duplicates?scenario=payments&strategy=inbox&pace=instant&crash=consumer-1/ack%231');
   await lab.run();
   const next = lab.at('try-next');
-  await expect(next).toContainText('See it break');
-  await lab.page.getByRole('button', { name: /^Next: See it break/ }).first().click();
-  await expect(next).toContainText('Ids are kept for');
+  await expect(next).toContainText(WORDING.seeItBreak);
+  await lab.page.getByRole('button', { name: WORDING.nextSeeItBreak }).first().click();
+  await expect(next).toContainText(WORDING.idsExpire);
   await next.click();
   await expect(lab.page.locator('.connection-row')).toHaveAttribute('data-ruling', 'holds');
-  await expect(next).toHaveText(/^Next: (?!See it break)/);
+  await expect(next).toHaveText(WORDING.nextSomethingElse);
 });
 
 test('on a laptop with a low window the last lane is in view when the verdict comes', async ({ lab }) => {

@@ -1,6 +1,7 @@
 // The story of a run without scripts: it is in the page that the server sends.
 import { CLASSIC, spec } from './api.js';
 import { expect, test } from './lab.js';
+import { shown } from './explained.js';
 
 test('the page of a finished run tells its story', async ({ lab }) => {
   const run = await lab.api.finished(CLASSIC);
@@ -18,5 +19,6 @@ test('the page of a finished run tells its story', async ({ lab }) => {
 test('a run that met no trouble says so on its page', async ({ lab }) => {
   const run = await lab.api.finished(spec('optimistic', { workload: { buyers: 1 } }));
   await lab.page.goto(`/runs/${run.id}`);
-  await expect(lab.at('story')).toContainText('So this run was no test of');
+  const untested = (await lab.api.story(run.id)).why.find(({ kind }) => kind === 'untested')!;
+  await expect(lab.at('story').locator('[data-kind="untested"]').first()).toHaveText(shown(untested.text));
 });

@@ -1,5 +1,6 @@
 // What the tables hold at the moment that is looked at.
 import { expect, test } from './lab.js';
+import { WORDING } from './wording.js';
 
 test('the tables of any moment can be opened, and go along with the scrubber', async ({ lab }) => {
   await lab.open('/labs/duplicates?strategy=inbox&schedule=seeded&pace=instant');
@@ -11,9 +12,9 @@ test('the tables of any moment can be opened, and go along with the scrubber', a
   await expect(tables.locator('pre')).toContainText('inbox: 1 row');
   await expect(tables.locator('pre')).toContainText(/partition +\| acknowledged up to \| next offset .*\n.*\n +partition 0 +\| 1 +\| 1 /);
   await lab.at('scrubber').fill('1');
-  await expect(tables.locator('pre')).toHaveText('No table has a row yet.');
+  await expect(tables.locator('pre')).toHaveText(WORDING.noRows);
   await lab.at('scrubber').fill('4');
-  await expect(tables.locator('pre')).toContainText('Partitions of the broker');
+  await expect(tables.locator('pre')).toContainText(WORDING.partitionsTable);
   await expect(tables.locator('pre')).not.toContainText('inbox');
 });
 

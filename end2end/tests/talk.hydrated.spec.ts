@@ -1,5 +1,6 @@
 // A key for a talk that nobody gives, and a screen that follows.
 import { expect, test } from './lab.js';
+import { WORDING } from './wording.js';
 
 test('without a talk its keys leave the page as it is', async ({ lab }) => {
   await lab.open('/labs/concurrency');
@@ -57,7 +58,7 @@ test('a screen that follows shows runs side by side', async ({ lab, context }) =
 
 test('a presentation asks the room before its run, and goes on as one', async ({ lab }) => {
   await lab.open('/labs/concurrency?strategy=unprotected&present=1');
-  await expect(lab.page.getByRole('button', { name: 'It breaks' })).toBeVisible();
+  await expect(lab.page.getByRole('button', { name: WORDING.itBreaks })).toBeVisible();
   await expect(lab.at('scenario')).toBeHidden();
   await lab.run();
   await expect(lab.at('stage')).toBeVisible();

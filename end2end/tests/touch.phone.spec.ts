@@ -2,6 +2,7 @@
 import { CLASSIC_ADDRESS, expect, test } from './lab.js';
 import { PAGES } from './pages.js';
 import { begins, cards, goesBack, TRAY_ADDRESS } from './tray.js';
+import { WORDING } from './wording.js';
 
 /** The smallest side of what a thumb can hit, in CSS pixels. */
 const TOUCH_PX_MIN = 44;
@@ -83,7 +84,7 @@ test('the words of the proof and what steps through it are on one screen', async
   await lab.another(() => lab.at('run').tap());
   await lab.at('show-first').tap();
   const caption = lab.page.locator('.stage-caption');
-  await expect(caption).toHaveText(/^Lost update, \d of \d\./);
+  await expect(caption).toHaveText(WORDING.proofOnPhone);
   await lab.at('proof-back').tap();
   const before = await caption.textContent();
   await lab.at('proof-on').tap();

@@ -1,10 +1,11 @@
 // Messages on their way are cards, and the user puts them into an order.
 import { expect, test } from './lab.js';
 import { begins, cards, goesBack, swap, TRAY_ADDRESS } from './tray.js';
+import { WORDING } from './wording.js';
 
 test('two cards swapped with the keyboard turn the view back, and the link gives the same run', async ({ lab }) => {
   await begins(lab, TRAY_ADDRESS);
-  await expect(lab.at('tray')).toContainText("the lab's own network");
+  await expect(lab.at('tray')).toContainText(WORDING.ownNetwork);
   const earlier = lab.at('tray-earlier-order-1.paid');
   await swap(lab, async () => {
     await earlier.focus();
@@ -41,8 +42,9 @@ test('what may not overtake is refused with the reason, and what is held, double
   // What is refused is an answer of 409, which the browser notes too.
   lab.watch.allow(/status of 409/);
   await begins(lab, TRAY_ADDRESS.replace('arrival-order', 'partitioned'));
+  const refusal = lab.page.waitForResponse((answer) => answer.status() === 409);
   await lab.at('tray-earlier-order-1.paid').click();
-  await expect(lab.at('hand-problem')).toContainText('This broker keeps order inside a partition');
+  await expect(lab.at('hand-problem')).toContainText((await (await refusal).json()).detail);
   await expect.poll(() => cards(lab)).toEqual(['order-1.placed', 'order-1.paid']);
   await lab.at('tray-hold-order-1.placed').click();
   await expect(lab.at('tray-card').first()).toContainText('held');
@@ -51,9 +53,9 @@ test('what may not overtake is refused with the reason, and what is held, double
   await lab.at('tray-double-order-1.placed').click();
   await expect(lab.at('tray-card')).toHaveCount(3);
   await lab.at('tray-drop-order-1.placed').click();
-  await expect(lab.at('tray-card').first()).toContainText('due at');
+  await expect(lab.at('tray-card').first()).toContainText(WORDING.dueAt);
   await lab.at('hand-back').click();
-  await expect(lab.at('tray-card').first()).toContainText('may be received');
+  await expect(lab.at('tray-card').first()).toContainText(WORDING.deliverable);
 });
 
 test('a double click holds a message, and does not release it again', async ({ lab }) => {

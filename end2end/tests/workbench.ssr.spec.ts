@@ -1,6 +1,7 @@
 // The workbench without scripts: a form to read and to fill in, and everything about the strategies.
 import type { Card, Catalog, Knob } from './api.js';
 import { expect, test, workbench } from './lab.js';
+import { WORDING } from './wording.js';
 
 const CONTROLS = ['scenario', 'strategy', 'store', 'schedule', 'pace', 'seed'];
 
@@ -88,7 +89,7 @@ test.describe('workbench', () => {
 
   test('says that starting a run needs scripts, and what works without', async ({ lab }) => {
     await lab.page.goto('/labs/concurrency');
-    await expect(lab.page.getByText(/Starting a run needs JavaScript/)).toBeVisible();
+    await expect(lab.page.getByText(WORDING.needsScripts)).toBeVisible();
     await expect(lab.page.locator('#about')).toBeVisible();
   });
 
@@ -107,7 +108,7 @@ test.describe('workbench', () => {
 
   test('names the field, the value and the range of what is wrong in its address', async ({ lab }) => {
     await lab.page.goto(workbench({ buyers: 900, seed: 'none' }));
-    await expect(lab.at('fault-workload.buyers')).toHaveText(/workload\.buyers is 900.*1.*64/);
-    await expect(lab.at('fault-seed')).toHaveText(/seed is "none".*0.*9007199254740991/);
+    await expect(lab.at('fault-workload.buyers')).toHaveText(/workload\.buyers.*900.*1.*64/);
+    await expect(lab.at('fault-seed')).toHaveText(/seed.*"none".*0.*9007199254740991/);
   });
 });
