@@ -2,8 +2,6 @@
 
 #[cfg(feature = "ssr")]
 pub mod render;
-#[cfg(feature = "ssr")]
-pub use self::render as told;
 
 use lab::spec::Spec;
 use lab::wire::State;

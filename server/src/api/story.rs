@@ -1,6 +1,6 @@
 //! `GET /runs/{id}/story`: returns the explanation of a finished run.
 
-use app::parts::story::told::html;
+use app::parts::story::render::html;
 use axum::Json;
 use axum::extract::State;
 use axum::http::Method;

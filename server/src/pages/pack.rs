@@ -3,7 +3,7 @@
 use app::address::{listed, value};
 use app::draft::{CHALLENGE_KEY, RUN_KEY};
 use app::page_data::{COMPARED_MAX, Page, Parcel, Shown};
-use app::parts::story::told::html;
+use app::parts::story::render::html;
 use engine::{Error, Lab};
 use lab::event::{Entry, Event};
 use lab::spec::Spec;
