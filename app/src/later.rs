@@ -10,7 +10,7 @@ use leptos::prelude::*;
 
 use crate::page_data::Parcel;
 use crate::pages::workbench::{Played, Workbench};
-use crate::pages::{challenges, compare, lesson, lessons, run, workbench};
+use crate::pages::{challenges, compare, dashboard, lesson, lessons, run, workbench};
 
 /// A part of a page whose code comes later.
 pub enum Later {
@@ -28,6 +28,8 @@ pub enum Later {
     Lesson(Parcel, String),
     /// The list of challenges.
     Challenges(Parcel),
+    /// The live dashboard.
+    Dashboard(Parcel),
 }
 
 /// The class of an element around a whole page: it is not there for the layout.
@@ -45,6 +47,7 @@ fn show(part: Later) -> AnyView {
         Later::Lessons(parcel) => lessons::show(parcel),
         Later::Lesson(parcel, name) => lesson::show(parcel, &name),
         Later::Challenges(parcel) => challenges::show(parcel),
+        Later::Dashboard(parcel) => dashboard::show(parcel),
     }
 }
 

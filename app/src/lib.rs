@@ -93,6 +93,7 @@ fn page(Visit { page, name, query, parcel }: Visit) -> AnyView {
         Page::Lessons => later(Later::Lessons(parcel), WHOLE),
         Page::Lesson => later(Later::Lesson(parcel, name), WHOLE),
         Page::Challenges => later(Later::Challenges(parcel), WHOLE),
+        Page::Dashboard => later(Later::Dashboard(parcel), WHOLE),
         Page::Missing => lost::no_such_page(),
     }
 }

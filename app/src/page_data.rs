@@ -47,6 +47,8 @@ pub enum Page {
     Lesson,
     /// All challenges.
     Challenges,
+    /// The live dashboard.
+    Dashboard,
     /// What is at any other address.
     Missing,
 }

@@ -3,6 +3,7 @@
 pub mod challenges;
 pub mod compare;
 pub mod crash_points;
+pub mod dashboard;
 pub mod frame;
 pub mod home;
 pub mod lesson;

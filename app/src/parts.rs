@@ -20,6 +20,7 @@ pub mod stage_view;
 pub mod story;
 pub mod switch;
 pub mod tables;
+pub mod tile;
 pub mod tray;
 pub mod verdict;
 pub mod wait_graph;

@@ -288,6 +288,10 @@ pub const FALLEN: &str = "fallen";
 pub const KEYS_DIALOG: &str = "keys-dialog";
 /// To the page of all lessons; there each is `lesson-NAME`.
 pub const LESSONS: &str = "lessons";
+/// The link to the dashboard in the header.
+pub const TO_DASHBOARD: &str = "to-dashboard";
+/// The home page's main button, which opens the dashboard.
+pub const OPEN_DASHBOARD: &str = "open-dashboard";
 /// How many are done.
 pub const LESSONS_DONE: &str = "lessons-done";
 /// An answer to a lesson's question: `answer-1`, `answer-2` and so on, within `scene-1`, `scene-2` and so on. Carries

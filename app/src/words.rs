@@ -11,6 +11,7 @@ pub mod compare;
 pub mod connection;
 pub mod controls;
 pub mod crash_points;
+pub mod dashboard;
 pub mod document;
 pub mod entries;
 pub mod explore;

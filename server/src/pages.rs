@@ -22,8 +22,9 @@ use crate::site;
 use crate::state::AppState;
 
 /// Where the pages are.
-const PATHS: [(&str, Page); 8] = [
+const PATHS: [(&str, Page); 9] = [
     ("/", Page::Home),
+    ("/dashboard", Page::Dashboard),
     ("/labs/{lab}", Page::Workbench),
     ("/runs", Page::Runs),
     ("/runs/{id}", Page::Run),

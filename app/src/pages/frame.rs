@@ -2,6 +2,7 @@
 
 use leptos::prelude::*;
 
+use super::dashboard::PAGE as DASHBOARD;
 use super::lessons::PAGE as LESSONS;
 use crate::browser;
 use crate::live::press;
@@ -9,7 +10,7 @@ use crate::parts::challenge::PAGE;
 use crate::parts::keys::{DIALOG, KeysDialog};
 use crate::testids;
 use crate::words::challenge::TITLE as CHALLENGES;
-use crate::words::{frame as words, lesson};
+use crate::words::{dashboard, frame as words, lesson};
 
 /// The id of the element that holds the page.
 pub const MAIN: &str = "main";
@@ -35,6 +36,7 @@ pub fn Frame(
                 <span class="brand-name">{crate::words::NAME}</span>
             </a>
             <div class="site-tools">
+                <a class="button quiet-button" href=DASHBOARD data-testid=testids::TO_DASHBOARD>{dashboard::TITLE}</a>
                 <a class="button quiet-button to-class" href="/class">{words::CLASS}</a>
                 <a class="button quiet-button" href=LESSONS data-testid=testids::LESSONS>{lesson::TITLE}</a>
                 <a class="button quiet-button" href=PAGE data-testid=testids::CHALLENGES>{CHALLENGES}</a>

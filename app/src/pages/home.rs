@@ -8,6 +8,7 @@ use lab::schedule::Schedule;
 use lab::spec::{Engines, Pace, Spec};
 use leptos::prelude::*;
 
+use super::dashboard::PAGE as DASHBOARD;
 use super::frame::entitle;
 use super::lessons::PAGE as LESSONS;
 use super::runs::PAGE as RUNS;
@@ -20,7 +21,7 @@ use crate::stage::axis::Axis;
 use crate::stage::picture::{Breach, Look, Picture};
 use crate::stage::svg::still;
 use crate::testids;
-use crate::words::{home as words, summary};
+use crate::words::{dashboard, home as words, summary};
 
 /// The width of a card's picture, in the units of its own drawing.
 const PICTURE_WIDTH: f64 = 760.0;
@@ -55,6 +56,10 @@ pub fn show(Parcel { catalog, shown, .. }: Parcel) -> AnyView {
             <div class="home-head">
                 <h1>{words::PRODUCT}</h1>
                 <p>{words::PRODUCT_MORE}</p>
+                <p class="play-classic">
+                    <a class="button primary" href=DASHBOARD data-testid=testids::OPEN_DASHBOARD>{dashboard::OPEN}</a>
+                    <span class="quiet">{dashboard::INVITATION}</span>
+                </p>
                 <ul class="home-ways home-labs" aria-label=words::LABS>{index}</ul>
             </div>
             {first}
@@ -157,7 +162,7 @@ fn PlayClassic(spec: Spec, shelf: Shelf, testid: &'static str) -> impl IntoView 
     let starting = Starting::default();
     view! {
         <p class="play-classic">
-            <Play spec shelf starting class="button primary" testid=testid.to_owned()>
+            <Play spec shelf starting class="button" testid=testid.to_owned()>
                 {text(move || if starting.is_on.get() { words::STARTING } else { words::BREAK_IT })}
             </Play>
             <span class="quiet">{words::CLASSIC}</span>

@@ -1,0 +1,136 @@
+//! Lays out the live dashboard: a running shop with triggers, protections, charts and an integrity feed.
+
+mod api;
+mod buy;
+mod chart;
+mod commands;
+mod dots;
+mod flow;
+mod head;
+mod history;
+mod integrity;
+mod metrics;
+mod notices;
+mod rows;
+mod sale;
+mod session;
+mod settings;
+mod setup;
+mod state;
+mod storage;
+mod switches;
+mod testids;
+mod tips;
+mod transport;
+mod triggers;
+mod why;
+mod widgets;
+
+use std::rc::Rc;
+use std::sync::Arc;
+
+use lab::wire::Look;
+use leptos::prelude::*;
+
+use self::metrics::Metric;
+use self::setup::{BUY_KEY, Request, SALE_KEY, SYSTEM_KEY};
+use self::state::Shop;
+use super::frame::entitle;
+use crate::draft::{PRESENT_KEY, encode};
+use crate::live::{effect, flag, piece, text};
+use crate::page_data::Parcel;
+use crate::parts::keys;
+use crate::words::dashboard as words;
+use crate::{address, following};
+
+/// The page's path.
+pub const PAGE: &str = "/dashboard";
+
+/// The dashboard, or the customer's view of it.
+pub fn show(Parcel { catalog, .. }: Parcel) -> AnyView {
+    entitle(|| crate::words::titled(words::TITLE));
+    let request = Request::read(&address::query());
+    let is_customer = address::said(BUY_KEY).is_some();
+    let shop = Shop::new(&request);
+    effect(move || untrack(|| session::open(shop, request.clone(), is_customer)));
+    if is_customer {
+        return buy::page(shop);
+    }
+    keep_address(shop);
+    sync_followers(shop);
+    listen_to_keys(shop);
+    let shows_sale = Memo::new(move |_| shop.wants_sale.get() || shop.sale.with(Option::is_some));
+    view! {
+        <div
+            class="dashboard"
+            class:presenting=flag(move || shop.is_presenting.get())
+            data-testid=testids::DASHBOARD
+            data-phase=text(move || shop.phase.with(|phase| phase.name()))
+            data-system=text(move || shop.id.get().unwrap_or_default())
+        >
+            {head::head(shop)}
+            {head::banners(shop)}
+            {tips::tips(shop)}
+            {triggers::toolbar(shop)}
+            {flow::diagram(shop)}
+            {metrics::tiles(shop)}
+            <div class="dash-bottom">
+                {piece(move || {
+                    let shows_sale = shows_sale.get();
+                    untrack(|| if shows_sale { sale::panel(shop) } else { chart::panel(shop) })
+                })}
+                {integrity::panel(shop)}
+            </div>
+            {settings::footer(shop)}
+            {settings::dialog(shop, catalog.engines)}
+            {why::dialog(shop)}
+            {rows::dialog(shop)}
+        </div>
+    }
+    .into_any()
+}
+
+/// Keeps the settings in the address. A follower's address must stay the one that it was sent to.
+fn keep_address(shop: Shop) {
+    if following::follows() {
+        return;
+    }
+    let pairs = move || {
+        let named = shop.named_system.get().map(|id| (SYSTEM_KEY.to_owned(), id));
+        let flags = [(SALE_KEY, shop.wants_sale.get()), (PRESENT_KEY, shop.is_presenting.get())];
+        let flags = flags.into_iter().filter(|(_, is_on)| *is_on).map(|(key, _)| (key.into(), "1".into()));
+        named.into_iter().chain(shop.setup.with(setup::Setup::pairs)).chain(flags).collect()
+    };
+    address::keep(Arc::new(pairs), Arc::new(Vec::new));
+}
+
+/// Followers get the system, the selected tile (as `picked`) and whether the charts are paused (as `shown`).
+fn sync_followers(shop: Shop) {
+    following::lead(move || {
+        let mut pairs = vec![(SYSTEM_KEY.to_owned(), shop.id.get().filter(|_| shop.is_owner.get())?)];
+        if shop.wants_sale.get() {
+            pairs.push((SALE_KEY.to_owned(), "1".to_owned()));
+        }
+        let (picked, shown) = (Some(shop.metric.get() as u64 + 1), shop.is_paused.get().then_some(0));
+        Some(([PAGE, &encode(&pairs)].concat(), Look { picked, shown, ..Look::default() }))
+    });
+    following::go_along(move |look| {
+        if let Some(metric) = Metric::ALL.into_iter().find(|metric| Some(*metric as u64 + 1) == look.picked) {
+            shop.metric.set(metric);
+        }
+        shop.pause(look.shown.is_some());
+    });
+}
+
+fn listen_to_keys(shop: Shop) {
+    keys::listen(Rc::new(move |event| {
+        match event.key().as_str() {
+            "p" => shop.is_presenting.update(|is_on| *is_on = !*is_on),
+            " " => shop.pause(!shop.is_paused.get_untracked()),
+            "Escape" if triggers::close_menu() => {}
+            "Escape" => shop.is_presenting.set(false),
+            _ => return false,
+        }
+        true
+    }));
+}

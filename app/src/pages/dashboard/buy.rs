@@ -1,0 +1,103 @@
+//! Shows the customer's view: a nickname and a button that places a real order.
+
+use lab::system::{CUSTOMER_CHARS_MAX, OrderRequest};
+use leptos::prelude::*;
+use leptos::task::spawn_local;
+
+use super::setup::{BUY_KEY, SYSTEM_KEY};
+use super::state::{Phase, Shop};
+use super::widgets::Button;
+use super::{PAGE, api, head, sale, session, storage, testids};
+use crate::live::{flag, piece_when, text};
+use crate::words::dashboard::{NO_SCRIPT, NO_TEACHER, sale as words};
+
+/// The address of the customer's view of the system on the screen.
+pub fn address(shop: Shop) -> String {
+    match shop.id.get() {
+        Some(id) => format!("{PAGE}?{BUY_KEY}&{SYSTEM_KEY}={id}"),
+        None => format!("{PAGE}?{BUY_KEY}"),
+    }
+}
+
+pub fn page(shop: Shop) -> AnyView {
+    let dashboard = move || match shop.named_system.get() {
+        Some(id) => format!("{PAGE}?{SYSTEM_KEY}={id}"),
+        None if session::is_shared() => head::teacher_address(),
+        None => PAGE.to_owned(),
+    };
+    let intro = move || if shop.phase.get() == Phase::Waiting { NO_TEACHER } else { words::INTRO };
+    view! {
+        <div class="dash-customer" data-testid=testids::DASHBOARD data-phase=text(move || shop.phase.with(Phase::name))>
+            <div class="dash-head"><h1>{words::SHOP}</h1>{head::status(shop)}</div>
+            <noscript><p class="dash-banner">{NO_SCRIPT}</p></noscript>
+            {head::gone(shop, false)}
+            <p class="quiet">{text(intro)}</p>
+            {form(shop)}
+            {piece_when(move || shop.sale.with(Option::is_some), move || sale::board(shop))}
+            <a href=text(dashboard)>{words::WATCH}</a>
+        </div>
+    }
+    .into_any()
+}
+
+/// What came of the last press.
+#[derive(Debug, Clone, PartialEq)]
+struct Receipt {
+    /// The flash sale's product, if it was for one.
+    ticket: Option<String>,
+    is_placed: bool,
+    sentence: String,
+}
+
+pub fn form(shop: Shop) -> AnyView {
+    let nickname = RwSignal::new(storage::get(storage::NICKNAME).unwrap_or_default());
+    let (is_busy, last) = (RwSignal::new(false), RwSignal::new(None::<Receipt>));
+    let ticket = move || shop.sale.with(|sale| sale.as_ref().map(|sale| sale.product.clone()));
+    let receipt = move || last.get().filter(|receipt| receipt.ticket == ticket());
+    // One ticket each, so that the number of orders is the number of people.
+    let has_ticket = move || receipt().is_some_and(|receipt| receipt.is_placed && receipt.ticket.is_some());
+    let buy = move || {
+        let (Some(id), ticket) = (shop.id.get_untracked(), untrack(ticket)) else { return };
+        let name = nickname.get_untracked().trim().to_owned();
+        storage::set(storage::NICKNAME, &name);
+        let order = OrderRequest { product: ticket.clone(), customer: (!name.is_empty()).then_some(name) };
+        is_busy.set(true);
+        spawn_local(async move {
+            let (is_placed, sentence) = match api::order(&id, &order).await {
+                Ok(placed) => (true, words::placed(&placed, ticket.is_some())),
+                Err(failure) => (false, failure.detail),
+            };
+            last.try_set(Some(Receipt { ticket, is_placed, sentence }));
+            is_busy.try_set(false);
+        });
+    };
+    let label = text(move || match sale::countdown(shop) {
+        _ if is_busy.get() => words::BUYING.to_owned(),
+        _ if has_ticket() => words::BOUGHT.to_owned(),
+        0 => words::BUY.to_owned(),
+        seconds => seconds.to_string(),
+    });
+    let can_buy =
+        flag(move || shop.is_running() && sale::countdown(shop) == 0 && !is_busy.get() && !has_ticket());
+    let tone = move || if receipt().is_some_and(|receipt| receipt.is_placed) { "good" } else { "bad" };
+    view! {
+        <div class="dash-buy">
+            <label for=testids::NICKNAME>{words::NICKNAME}</label>
+            <input
+                type="text"
+                id=testids::NICKNAME
+                data-testid=testids::NICKNAME
+                autocomplete="nickname"
+                maxlength=CUSTOMER_CHARS_MAX.to_string()
+                value=nickname.get_untracked()
+                disabled=cfg!(feature = "ssr")
+                on:input=move |event| nickname.set(event_target_value(&event))
+            />
+            {Button::changing(testids::BUY, label).class("button primary").enabled(can_buy).on_press(buy)}
+            <p role="status" data-testid=testids::RECEIPT data-tone=text(tone)>
+                {text(move || receipt().map(|receipt| receipt.sentence).unwrap_or_default())}
+            </p>
+        </div>
+    }
+    .into_any()
+}

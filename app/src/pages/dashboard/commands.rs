@@ -1,0 +1,82 @@
+//! Sends triggers and switches to the server one at a time, in the order in which they were pressed.
+
+use lab::system::{Action, Patch, Protection, Protections, ProtectionsPatch, TrafficPatch};
+use leptos::prelude::*;
+use leptos::task::spawn_local;
+
+use super::api;
+use super::state::{Shop, change};
+use crate::words::dashboard as words;
+
+/// The most commands that wait for their turn.
+const QUEUED_MAX: usize = 32;
+
+/// A request that changes the system.
+#[derive(Debug, Clone)]
+pub enum Command {
+    Patch(Patch),
+    Act(Action),
+}
+
+impl Shop {
+    pub fn act(self, action: Action) {
+        self.submit(Command::Act(action));
+    }
+
+    pub fn set_protections(self, protections: ProtectionsPatch) {
+        self.submit(Command::Patch(Patch { protections, ..Patch::default() }));
+    }
+
+    /// Moves one switch to its position in `all`.
+    pub fn switch(self, protection: Protection, all: Protections) {
+        self.set_protections(ProtectionsPatch::of(protection, all.value(protection)).unwrap_or_default());
+    }
+
+    pub fn set_traffic(self, traffic: TrafficPatch) {
+        self.submit(Command::Patch(Patch { traffic, ..Patch::default() }));
+    }
+
+    /// A switch is in force only when its call returns, so a trigger that is pressed right after it has to wait.
+    fn submit(self, command: Command) {
+        if !untrack(|| self.can_control()) {
+            return;
+        }
+        self.pause(false);
+        change(self.problem, None);
+        // A switch may be waiting for the very outage that this ends.
+        let is_cut = |link| self.down.with_untracked(|down| down.cut.contains(link));
+        if matches!(&command, Command::Act(Action::Restore { target }) if is_cut(target)) {
+            return spawn_local(self.send(command));
+        }
+        let queued = self.commands.with_value(|commands| commands.len());
+        if queued >= QUEUED_MAX {
+            return self.problem.set(Some(words::TOO_MANY_COMMANDS.to_owned()));
+        }
+        self.commands.update_value(|commands| commands.push_back(command));
+        if queued == 0 {
+            spawn_local(async move {
+                while let Some(command) = self.commands.with_value(|commands| commands.front().cloned()) {
+                    self.send(command).await;
+                    self.commands.update_value(|commands| drop(commands.pop_front()));
+                }
+            });
+        }
+    }
+
+    async fn send(self, command: Command) {
+        let Some(id) = self.id.get_untracked() else { return };
+        let outcome = match &command {
+            Command::Patch(patch) => api::patch(&id, patch).await,
+            Command::Act(action) => api::act(&id, action).await,
+        };
+        match outcome {
+            _ if self.id.get_untracked() != Some(id) => {}
+            Ok(status) => self.apply_status(&status),
+            Err(failure) => {
+                self.problem.set(Some(failure.detail));
+                // Fields go back to the values in force.
+                self.setup.notify();
+            }
+        }
+    }
+}

@@ -1,0 +1,156 @@
+//! Keeps the last five minutes of samples and derives rates from their counters.
+
+use std::collections::VecDeque;
+
+use lab::system::{Counters, Sample};
+
+/// How far back samples are kept.
+pub const KEPT_MS: u64 = 300_000;
+/// The most samples kept. Five a second are regular; triggers and switches add more.
+const SAMPLES_MAX: usize = 2_500;
+/// A rate is measured over at least this long.
+const RATE_MS: u64 = 1_000;
+
+/// A number that can be charted.
+#[derive(Debug, Clone, Copy)]
+pub enum Series {
+    /// A counter's increase per second.
+    Rate(fn(&Counters) -> u64),
+    /// A level.
+    Level(fn(&Sample) -> f64),
+}
+
+/// A sample, with the earlier counters against which its rates are measured.
+#[derive(Debug, Clone)]
+struct Point {
+    sample: Sample,
+    base: Counters,
+    base_ms: u64,
+}
+
+impl Point {
+    fn value(&self, series: Series) -> f64 {
+        match series {
+            Series::Level(read) => read(&self.sample),
+            Series::Rate(read) => {
+                let rise = read(&self.sample.counters).saturating_sub(read(&self.base));
+                rise as f64 * 1e3 / (self.sample.at_ms - self.base_ms).max(RATE_MS) as f64
+            }
+        }
+    }
+}
+
+/// Samples, oldest first.
+#[derive(Debug, Clone, Default)]
+pub struct History(VecDeque<Point>);
+
+impl History {
+    /// Adds a sample, unless it is older than the newest.
+    pub fn push(&mut self, sample: Sample) {
+        let now = sample.at_ms;
+        if self.0.back().is_some_and(|last| last.sample.at_ms > now) {
+            return;
+        }
+        let base = self.at(now.saturating_sub(RATE_MS)).or(self.0.front().map(|point| &point.sample));
+        let base = base.unwrap_or(&sample);
+        let (base, base_ms) = (base.counters, base.at_ms);
+        self.0.push_back(Point { sample, base, base_ms });
+        let is_old = |point: &Point| point.sample.at_ms + KEPT_MS + RATE_MS < now;
+        while self.0.len() > SAMPLES_MAX || self.0.front().is_some_and(is_old) {
+            self.0.pop_front();
+        }
+    }
+
+    fn point_at(&self, ms: u64) -> Option<&Point> {
+        self.0.get(self.0.partition_point(|point| point.sample.at_ms <= ms).checked_sub(1)?)
+    }
+
+    /// The newest sample at or before a moment.
+    pub fn at(&self, ms: u64) -> Option<&Sample> {
+        self.point_at(ms).map(|point| &point.sample)
+    }
+
+    /// A series' value at a moment; 0 before the first sample.
+    pub fn value(&self, series: Series, ms: u64) -> f64 {
+        self.point_at(ms).map_or(0.0, |point| point.value(series))
+    }
+
+    /// The times and values from one moment to another, both included.
+    pub fn between(&self, series: Series, from_ms: u64, to_ms: u64) -> impl Iterator<Item = (u64, f64)> {
+        let points = self.0.range(self.0.partition_point(|point| point.sample.at_ms < from_ms)..);
+        points
+            .map(move |point| (point.sample.at_ms, point.value(series)))
+            .take_while(move |(at, _)| *at <= to_ms)
+    }
+
+    /// The peak in each of the last `count` periods, oldest first. Periods are aligned to the system's clock, so that a
+    /// sparkline keeps its shape as it moves.
+    pub fn peaks(&self, series: Series, now_ms: u64, period_ms: u64, count: u64) -> Vec<f64> {
+        let peak = |back: u64| {
+            let Some(from) = (now_ms / period_ms).checked_sub(back).map(|period| period * period_ms) else {
+                return 0.0;
+            };
+            let values = self.between(series, from, now_ms.min(from + period_ms - 1));
+            values.map(|(_, value)| value).reduce(f64::max).unwrap_or_else(|| self.value(series, from))
+        };
+        (0..count).rev().map(peak).collect()
+    }
+
+    /// Whether the outbox grew in each of the last three seconds although the relay was publishing.
+    pub fn is_relay_outrun(&self, now_ms: u64) -> bool {
+        let ago = |seconds: u64| self.at(now_ms.checked_sub(seconds * 1_000)?);
+        // A healthy outbox holds the rows of the last moment, and their number varies.
+        let is_behind = ago(0).is_some_and(|now| now.gauges.outbox_oldest_ms >= 1_000);
+        is_behind
+            && (0..3).all(|seconds| {
+                ago(seconds).zip(ago(seconds + 1)).is_some_and(|(after, before)| {
+                    after.gauges.outbox_depth > before.gauges.outbox_depth
+                        && after.counters.published > before.counters.published
+                })
+            })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const ORDERS: Series = Series::Rate(|counters| counters.orders);
+
+    /// Five samples a second, each filled in from its time.
+    fn history(seconds: u64, fill: impl Fn(&mut Sample)) -> History {
+        let mut history = History::default();
+        for at_ms in (0..=seconds * 1_000).step_by(200) {
+            let mut sample = Sample { at_ms, ..Sample::default() };
+            fill(&mut sample);
+            history.push(sample);
+        }
+        history
+    }
+
+    #[test]
+    fn a_rate_is_the_counters_rise_over_a_second() {
+        let history = history(4, |sample| sample.counters.orders = sample.at_ms.min(2_000) / 50);
+        assert_eq!([2_000, 2_600, 4_000].map(|ms| history.value(ORDERS, ms)), [20.0, 8.0, 0.0]);
+        assert_eq!(history.peaks(ORDERS, 4_000, 1_000, 6), [0.0, 16.0, 20.0, 20.0, 0.0, 0.0]);
+    }
+
+    #[test]
+    fn an_hour_keeps_five_minutes() {
+        let history = history(3_600, |_| ());
+        assert!(history.at(3_300_000).is_some() && history.at(3_290_000).is_none());
+    }
+
+    #[test]
+    fn an_outage_is_not_an_outrun_relay() {
+        let filling = |published_per_s: u64| {
+            history(5, |sample| {
+                (sample.gauges.outbox_depth, sample.gauges.outbox_oldest_ms) =
+                    (sample.at_ms / 10, sample.at_ms);
+                sample.counters.published = sample.at_ms * published_per_s / 1_000;
+            })
+        };
+        assert!(filling(30).is_relay_outrun(5_000));
+        assert!(!filling(0).is_relay_outrun(5_000));
+    }
+}

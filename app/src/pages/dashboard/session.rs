@@ -1,0 +1,188 @@
+//! Finds or starts the page's system, and follows its feed over lost connections.
+
+use lab::system::{Frame, Status};
+use leptos::prelude::*;
+use leptos::task::spawn_local;
+
+use super::api::{self, Failure, TEACHER};
+use super::setup::{Request, Setup};
+use super::state::{Phase, Shop, change};
+use super::storage;
+use super::transport::{Socket, sleep};
+use crate::words::dashboard as words;
+
+/// The wait before the first attempt to reconnect; it doubles each time.
+const BACKOFF_MS: u32 = 250;
+const BACKOFF_MS_MAX: u32 = 4_000;
+/// Failed attempts in a row before the page gives up: about ten minutes, after which the server stops an unwatched system.
+const ATTEMPTS_MAX: u32 = 150;
+/// How often a guest looks for the teacher's system.
+const LOOK_AGAIN_MS: u32 = 1_000;
+/// How many times: for about three hours.
+const LOOKS_MAX: u32 = 10_000;
+
+/// Whether the server was started with `--share`.
+pub fn is_shared() -> bool {
+    cfg!(feature = "hydrate")
+        && document().document_element().is_some_and(|root| root.has_attribute("data-shared"))
+}
+
+/// Connects the page to the system that its address and this browser call for.
+pub fn open(shop: Shop, request: Request, is_customer: bool) {
+    spawn_local(async move {
+        let outcome = match request.system.as_deref() {
+            Some(TEACHER) => watch_teacher(shop).await,
+            Some(id) => watch(shop, id).await,
+            None if is_customer && is_shared() => watch_teacher(shop).await,
+            None => reuse_or_start(shop, &request).await,
+        };
+        if let Err(failure) = outcome {
+            shop.phase.set(Phase::Gone(failure.detail));
+        }
+    });
+}
+
+/// Starts a system of this browser's own. A running one that it replaces is stopped once the new one is there.
+pub fn start(shop: Shop, setup: Setup) {
+    if shop.phase.get_untracked() == Phase::Starting {
+        return;
+    }
+    let replaced = shop.id.get_untracked().filter(|_| untrack(|| shop.can_control()));
+    let before = shop.phase.get_untracked();
+    shop.phase.set(Phase::Starting);
+    shop.problem.set(None);
+    spawn_local(async move {
+        match create(&setup, replaced).await {
+            Ok(status) => {
+                shop.named_system.set(None);
+                follow(shop, status, true).await;
+            }
+            Err(failure) if matches!(before, Phase::Gone(_)) => shop.phase.set(Phase::Gone(failure.detail)),
+            Err(failure) => {
+                shop.phase.set(before);
+                shop.problem.set(Some(failure.detail));
+                shop.setup.notify();
+            }
+        }
+    });
+}
+
+async fn create(setup: &Setup, replaced: Option<String>) -> Result<Status, Failure> {
+    let status = api::create(&setup.settings()).await?;
+    storage::set(storage::SYSTEM, &status.id);
+    if let Some(id) = replaced {
+        // If this fails, the server stops it when it has been unwatched for long enough.
+        spawn_local(async move { drop(api::stop(&id).await) });
+    }
+    Ok(status)
+}
+
+/// A system and whether this browser owns it, or nothing if there is no such system.
+async fn find(id: &str) -> Result<Option<(Status, bool)>, Failure> {
+    match api::find(id).await {
+        Ok((status, _)) if id == TEACHER => Box::pin(find(&status.id)).await,
+        Ok(found) => Ok(Some(found)),
+        Err(failure) if failure.is_missing() => Ok(None),
+        Err(failure) => Err(failure),
+    }
+}
+
+async fn watch(shop: Shop, id: &str) -> Result<(), Failure> {
+    match find(id).await? {
+        Some((status, is_owner)) => follow(shop, status, is_owner).await,
+        None => shop.phase.set(Phase::Gone(words::GONE.to_owned())),
+    }
+    Ok(())
+}
+
+/// Watches the teacher's system, and the next one when that stops, until the guest starts their own.
+async fn watch_teacher(shop: Shop) -> Result<(), Failure> {
+    let mut turn = shop.turn.get_value();
+    for _ in 0..LOOKS_MAX {
+        let found = match find(TEACHER).await {
+            Err(failure) if failure.is_temporary() => None,
+            found => found?,
+        };
+        if shop.turn.get_value() != turn {
+            return Ok(());
+        }
+        if let Some((status, is_owner)) = found {
+            turn += 1;
+            follow(shop, status, is_owner).await;
+            if shop.turn.get_value() != turn {
+                return Ok(());
+            }
+        }
+        change(shop.phase, Phase::Waiting);
+        sleep(LOOK_AGAIN_MS).await;
+    }
+    shop.phase.set(Phase::Gone(words::NO_TEACHER.to_owned()));
+    Ok(())
+}
+
+async fn reuse_or_start(shop: Shop, request: &Request) -> Result<(), Failure> {
+    let mut found = match storage::get(storage::SYSTEM) {
+        Some(id) => find(&id).await?.filter(|(_, is_owner)| *is_owner),
+        None => None,
+    };
+    if found.is_none() && is_shared() {
+        found = find(TEACHER).await?;
+    }
+    let status = match found {
+        Some((_, false)) => return watch_teacher(shop).await,
+        Some((status, _)) if request.has_engine && status.engine != request.setup.engine => {
+            create(&request.setup, Some(status.id)).await?
+        }
+        Some((status, _)) if request.has_settings => {
+            api::patch(&status.id, &request.setup.patch()).await.unwrap_or_else(|failure| {
+                shop.problem.set(Some(failure.detail));
+                status
+            })
+        }
+        Some((status, _)) => status,
+        None => create(&request.setup, None).await?,
+    };
+    follow(shop, status, true).await;
+    Ok(())
+}
+
+/// Applies a system's feed until the system is gone or the page turns to another. Each connection begins with a snapshot,
+/// so a lost one leaves no hole in the charts.
+async fn follow(shop: Shop, status: Status, is_owner: bool) {
+    shop.turn.update_value(|turn| *turn += 1);
+    let (turn, id) = (shop.turn.get_value(), status.id.clone());
+    let is_current = || shop.turn.get_value() == turn;
+    shop.id.set(Some(id.clone()));
+    shop.is_owner.set(is_owner);
+    shop.clock_ms.set(0);
+    shop.apply_status(&status);
+    let mut attempts = 0;
+    let reason = loop {
+        if let Some(mut socket) = Socket::open(&api::path(&id, "/feed")) {
+            while let Some(text) = socket.next().await.filter(|_| is_current()) {
+                let frame = serde_json::from_str(&text)
+                    .unwrap_or_else(|_| Frame::Stopped { reason: words::OTHER_VERSION.to_owned() });
+                let is_last = matches!(frame, Frame::Stopped { .. });
+                shop.apply(frame);
+                if is_last {
+                    return;
+                }
+                attempts = 0;
+            }
+        }
+        if !is_current() {
+            return;
+        }
+        change(shop.phase, Phase::Reconnecting);
+        sleep((BACKOFF_MS << attempts.min(8)).min(BACKOFF_MS_MAX)).await;
+        attempts += 1;
+        match api::find(&id).await {
+            _ if !is_current() => return,
+            Err(failure) if failure.is_missing() => break words::GONE.to_owned(),
+            Err(failure) if !failure.is_temporary() => break failure.detail,
+            _ if attempts >= ATTEMPTS_MAX => break words::UNREACHABLE.to_owned(),
+            _ => {}
+        }
+    };
+    shop.phase.set(Phase::Gone(reason));
+}

@@ -1,0 +1,110 @@
+//! Shows the choice of engines, the list of what is simulated, and the curl command.
+
+use js_sys::{Function, Reflect};
+use lab::catalog::EngineCard;
+use lab::system::TrafficPatch;
+use leptos::prelude::*;
+use wasm_bindgen::JsCast;
+
+use super::setup::PORTS;
+use super::state::Shop;
+use super::widgets::{self, Button, Choice, choice};
+use super::{api, session, testids};
+use crate::live::{Each, effect, flag, text};
+use crate::words::dashboard as words;
+
+pub const DIALOG: &str = "settings-dialog";
+/// The payment checks on offer, in milliseconds.
+const PAYMENT_CHECKS: [&str; 5] = ["0", "5", "20", "100", "500"];
+
+pub fn dialog(shop: Shop, engines: Vec<EngineCard>) -> AnyView {
+    let ports = PORTS.into_iter().zip(words::PORTS).map(|(port, label)| engine(shop, &engines, port, label));
+    let choices =
+        PAYMENT_CHECKS.map(|value| Choice { value: value.into(), label: words::milliseconds(value) });
+    let current = text(move || shop.setup.with(|setup| setup.traffic.payment_check_ms.to_string()));
+    let choose = Callback::new(move |value: String| {
+        shop.set_traffic(TrafficPatch { payment_check_ms: value.parse().ok(), ..TrafficPatch::default() });
+    });
+    let names = (testids::PAYMENT_CHECK, words::PAYMENT_CHECK);
+    let body = view! {
+        <div class="dash-fields">
+            {ports.each()}
+            <div class="field">
+                <label for=testids::PAYMENT_CHECK>{words::PAYMENT_CHECK}</label>
+                {choice(shop, names, choices.into(), words::milliseconds, current, choose)}
+                <p class="help">{words::PAYMENT_CHECK_HELP}</p>
+            </div>
+        </div>
+        <p class="quiet">{words::ENGINE_HELP}</p>
+        <p class="fault">{text(move || shop.problem.get().unwrap_or_default())}</p>
+        <h3>{words::SIMULATED_TITLE}</h3>
+        <p>{words::REAL}</p>
+        <ul class="dash-list">{words::SIMULATED.map(|line| view! { <li>{line}</li> }).each()}</ul>
+    };
+    widgets::dialog(DIALOG, text(|| words::SETTINGS), body.into_any())
+}
+
+fn engine(shop: Shop, engines: &[EngineCard], port: &'static str, label: &'static str) -> AnyView {
+    let (here, missing): (Vec<_>, Vec<_>) = engines
+        .iter()
+        .filter(|card| card.port == port && is_supported(card))
+        .partition(|card| card.available);
+    let choices =
+        here.iter().map(|card| Choice { value: card.name.clone(), label: card.title.clone() }).collect();
+    let current = text(move || shop.setup.with(|setup| setup.engine_at(port).to_owned()));
+    let choose = Callback::new(move |name| {
+        let mut setup = shop.setup.get_untracked();
+        setup.set_engine(port, name);
+        session::start(shop, setup);
+    });
+    let id = format!("engine-{port}");
+    view! {
+        <div class="field">
+            <label for=id.clone()>{label}</label>
+            {choice(shop, (&id, label), choices, str::to_owned, current, choose)}
+            {missing.iter().map(|card| view! { <p class="help">{card.remedy.clone()}</p> }).each()}
+        </div>
+    }
+    .into_any()
+}
+
+/// The shop runs on two databases, whatever else the labs have.
+fn is_supported(card: &EngineCard) -> bool {
+    card.port != "store" || ["sqlite", "postgres"].contains(&card.name.as_str())
+}
+
+/// The command that places an order from a terminal, and the way to the list of what is simulated.
+pub fn footer(shop: Shop) -> AnyView {
+    let (command, label) = (RwSignal::new(String::new()), RwSignal::new(words::COPY));
+    effect(move || {
+        let Some(id) = shop.id.get() else { return };
+        let origin = window().location().origin().unwrap_or_default();
+        command.set(words::curl(&[origin, api::path(&id, "/orders")].concat(), session::is_shared()));
+        label.set(words::COPY);
+    });
+    let copy = move || {
+        label.set(if copy(&command.get_untracked()).is_some() { words::COPIED } else { words::COPY_BY_HAND })
+    };
+    view! {
+        <div class="dash-foot">
+            <span>{words::CURL}</span>
+            <code data-testid=testids::CURL>{text(move || command.get())}</code>
+            {Button::changing(testids::COPY, text(move || label.get()))
+                .class("link-button")
+                .enabled(flag(move || shop.is_running()))
+                .on_press(copy)}
+            <span class="dash-foot-links">
+                {Button::new("simulated", words::SIMULATED_TITLE).class("link-button").on_press(|| widgets::open(DIALOG))}
+                <a href="/api/docs">{crate::words::frame::API}</a>
+            </span>
+        </div>
+    }
+    .into_any()
+}
+
+/// Browsers offer the clipboard only on HTTPS and on localhost.
+fn copy(text: &str) -> Option<()> {
+    let clipboard = Reflect::get(&window().navigator(), &"clipboard".into()).ok()?;
+    let write: Function = Reflect::get(&clipboard, &"writeText".into()).ok()?.dyn_into().ok()?;
+    write.call1(&clipboard, &text.into()).ok().map(drop)
+}

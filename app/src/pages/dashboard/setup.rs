@@ -1,0 +1,186 @@
+//! Reads a system's settings from the page's address and writes them back.
+
+use std::ops::RangeInclusive;
+
+use lab::system::{
+    Engines, ORDERS_PER_S, PAYMENT_CHECK_MS, Patch, Protection, Protections, ProtectionsPatch,
+    RELAY_LIMIT_PER_S, Settings, Status, Traffic, TrafficPatch,
+};
+
+use crate::address::Pairs;
+use crate::draft::PRESENT_KEY;
+use crate::words::dashboard as words;
+
+/// Names the system to watch.
+pub const SYSTEM_KEY: &str = "system";
+/// Opens the flash sale's panel.
+pub const SALE_KEY: &str = "sale";
+/// Opens the customer's view.
+pub const BUY_KEY: &str = "buy";
+const ORDERS_KEY: &str = "orders_per_s";
+const PAYMENT_KEY: &str = "payment_check_ms";
+const RELAY_KEY: &str = "relay_limit_per_s";
+/// The keys of the engines, which are also their ports in the catalog.
+pub const PORTS: [&str; 3] = ["store", "broker", "locks"];
+
+/// All settings of a system.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Setup {
+    pub protections: Protections,
+    pub traffic: Traffic,
+    pub engine: Engines,
+}
+
+impl Default for Setup {
+    fn default() -> Self {
+        Self { protections: Protections::ON, traffic: Traffic::DEFAULT, engine: Engines::default() }
+    }
+}
+
+impl Setup {
+    pub fn of(status: &Status) -> Self {
+        Self { protections: status.protections, traffic: status.traffic, engine: status.engine.clone() }
+    }
+
+    /// The patch that gives a running system these protections and this traffic.
+    pub fn patch(&self) -> Patch {
+        let traffic = TrafficPatch {
+            orders_per_s: Some(self.traffic.orders_per_s),
+            payment_check_ms: Some(self.traffic.payment_check_ms),
+            relay_limit_per_s: Some(self.traffic.relay_limit_per_s),
+        };
+        Patch { protections: self.protections.into(), traffic }
+    }
+
+    /// The body that creates such a system.
+    pub fn settings(&self) -> Settings {
+        let Patch { protections, traffic } = self.patch();
+        Settings { protections, traffic, engine: self.engine.clone() }
+    }
+
+    /// The name of the engine at one of the [`PORTS`].
+    pub fn engine_at(&self, port: &str) -> &str {
+        match port {
+            "store" => &self.engine.store,
+            "broker" => &self.engine.broker,
+            _ => &self.engine.locks,
+        }
+    }
+
+    pub fn set_engine(&mut self, port: &str, name: String) {
+        match port {
+            "store" => self.engine.store = name,
+            "broker" => self.engine.broker = name,
+            _ => self.engine.locks = name,
+        }
+    }
+
+    /// The settings that differ from the defaults, for the address.
+    pub fn pairs(&self) -> Pairs {
+        let defaults = Self::default().all_pairs();
+        self.all_pairs().into_iter().filter(|pair| !defaults.contains(pair)).collect()
+    }
+
+    fn all_pairs(&self) -> Pairs {
+        let protections =
+            Protection::ALL.iter().map(|key| (key.name(), self.protections.value(*key).to_owned()));
+        let Traffic { orders_per_s, payment_check_ms, relay_limit_per_s } = self.traffic;
+        let numbers = [
+            (ORDERS_KEY, Some(orders_per_s)),
+            (PAYMENT_KEY, Some(payment_check_ms)),
+            (RELAY_KEY, relay_limit_per_s),
+        ];
+        let numbers = numbers.into_iter().filter_map(|(key, number)| Some((key, number?.to_string())));
+        let engines = PORTS.map(|port| (port, self.engine_at(port).to_owned()));
+        protections.chain(numbers).chain(engines).map(|(key, value)| (key.to_owned(), value)).collect()
+    }
+}
+
+/// What an address asks for.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct Request {
+    /// The settings that it names, and the defaults of the others.
+    pub setup: Setup,
+    /// Whether it names a protection or a traffic setting. If not, a system that is reused keeps its own.
+    pub has_settings: bool,
+    /// Whether it names an engine. If not, a system on any engines is reused.
+    pub has_engine: bool,
+    pub system: Option<String>,
+    pub wants_sale: bool,
+    pub is_presenting: bool,
+    /// One sentence for each value that was ignored.
+    pub faults: Vec<String>,
+}
+
+impl Request {
+    pub fn read(pairs: &[(String, String)]) -> Self {
+        let mut request = Self::default();
+        for (key, value) in pairs {
+            if let Err(expected) = request.take(key, value) {
+                request.faults.push(words::ignored(key, value, &expected));
+            }
+        }
+        request
+    }
+
+    /// Takes one pair, or says what its value should have been.
+    fn take(&mut self, key: &str, value: &str) -> Result<(), String> {
+        let number = |range: RangeInclusive<u64>| {
+            value.parse().ok().filter(|number| range.contains(number)).ok_or_else(|| words::number_in(&range))
+        };
+        let traffic = &mut self.setup.traffic;
+        match key {
+            ORDERS_KEY => traffic.orders_per_s = number(ORDERS_PER_S)?,
+            PAYMENT_KEY => traffic.payment_check_ms = number(PAYMENT_CHECK_MS)?,
+            RELAY_KEY => traffic.relay_limit_per_s = Some(number(RELAY_LIMIT_PER_S)?),
+            SALE_KEY => self.wants_sale = value != "0",
+            PRESENT_KEY => self.is_presenting = true,
+            // The id becomes part of a path.
+            SYSTEM_KEY if is_id(value) => self.system = Some(value.to_owned()),
+            SYSTEM_KEY => return Err(words::AN_ID.to_owned()),
+            port if PORTS.contains(&port) => {
+                self.setup.set_engine(port, value.to_owned());
+                self.has_engine = true;
+            }
+            _ => {
+                let Some(protection) = Protection::named(key) else { return Ok(()) };
+                let patch =
+                    ProtectionsPatch::of(protection, value).ok_or_else(|| words::one_of(protection))?;
+                self.setup.protections = self.setup.protections.with(patch);
+                self.has_settings = true;
+            }
+        }
+        self.has_settings |= [ORDERS_KEY, PAYMENT_KEY, RELAY_KEY].contains(&key);
+        Ok(())
+    }
+}
+
+fn is_id(text: &str) -> bool {
+    !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_".contains(&byte))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn settings_survive_the_address_and_defaults_stay_out_of_it() {
+        assert_eq!(Setup::default().pairs(), []);
+        let traffic = Traffic { orders_per_s: 0, payment_check_ms: 50, relay_limit_per_s: Some(0) };
+        let mut setup = Setup { protections: Protections::OFF, traffic, ..Setup::default() };
+        setup.set_engine("store", "postgres".into());
+        let request = Request::read(&setup.pairs());
+        assert_eq!((request.setup, request.has_settings, request.has_engine), (setup, true, true));
+    }
+
+    #[test]
+    fn a_bad_value_is_named_and_ignored() {
+        let pairs = [("stock", "hope"), ("orders_per_s", "2001"), ("system", "../runs")];
+        let request = Request::read(&pairs.map(|(key, value)| (key.to_owned(), value.to_owned())));
+        assert_eq!(request.faults.len(), pairs.len());
+        for ((key, value), fault) in pairs.iter().zip(&request.faults) {
+            assert!(fault.contains(key) && fault.contains(value), "{fault}");
+        }
+        assert_eq!(Request { faults: Vec::new(), ..request }, Request::default());
+    }
+}

@@ -1,0 +1,248 @@
+//! Holds what the page knows of its system, and applies the feed's frames to it.
+
+use std::collections::VecDeque;
+
+use lab::system::{
+    Down, EngineNames, Frame, Link, Notice, NoticeKind, Protection, Protections, Sale, Sample, Status,
+};
+use leptos::prelude::*;
+
+use super::commands::Command;
+use super::history::{History, Series};
+use super::metrics::Metric;
+use super::notices::Notices;
+use super::setup::{Request, Setup};
+use crate::following;
+
+/// Screen readers hear of the audit's findings at most this often.
+const ANNOUNCE_MS: u64 = 10_000;
+
+/// Where the page stands with its system.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Phase {
+    Starting,
+    /// The teacher has no system to watch yet.
+    Waiting,
+    Live,
+    Reconnecting,
+    /// There is no system, for this reason.
+    Gone(String),
+}
+
+impl Phase {
+    pub const fn name(&self) -> &'static str {
+        match self {
+            Self::Starting => "starting",
+            Self::Waiting => "waiting",
+            Self::Live => "live",
+            Self::Reconnecting => "reconnecting",
+            Self::Gone(_) => "gone",
+        }
+    }
+}
+
+/// The page's state. Copies share it.
+#[derive(Clone, Copy)]
+pub struct Shop {
+    pub phase: RwSignal<Phase>,
+    pub id: RwSignal<Option<String>>,
+    /// The system that the address names, if it names one.
+    pub named_system: RwSignal<Option<String>>,
+    /// Counts the times that the page has turned to another system. Tasks of an earlier turn end.
+    pub turn: StoredValue<u64>,
+    pub is_owner: RwSignal<bool>,
+    pub is_follower: bool,
+    /// The settings in force; before there is a system, those of the address.
+    pub setup: RwSignal<Setup>,
+    pub versions: RwSignal<EngineNames>,
+    pub down: RwSignal<Down>,
+    pub sale: RwSignal<Option<Sale>>,
+    /// The system's clock, which goes on during a pause.
+    pub clock_ms: RwSignal<u64>,
+    /// The numbers on the screen, which stand still during a pause.
+    pub sample: RwSignal<Sample>,
+    pub history: StoredValue<History>,
+    pub notices: RwSignal<Notices>,
+    /// What a screen reader says next.
+    pub announcement: RwSignal<String>,
+    announce_from_ms: StoredValue<u64>,
+    pub commands: StoredValue<VecDeque<Command>>,
+    /// Why the last command failed, or what is wrong with the address.
+    pub problem: RwSignal<Option<String>>,
+    /// What the large chart shows. It follows the triggers until the user picks a tile.
+    pub metric: RwSignal<Metric>,
+    pub has_picked_metric: StoredValue<bool>,
+    pub is_paused: RwSignal<bool>,
+    pub is_presenting: RwSignal<bool>,
+    pub wants_sale: RwSignal<bool>,
+    /// The anomaly whose evidence was last asked for.
+    pub why: RwSignal<Option<u64>>,
+    /// The table whose rows were last asked for.
+    pub table: RwSignal<Option<&'static str>>,
+}
+
+/// Sets a signal only if that changes it, so that nothing is redrawn in vain five times a second.
+pub fn change<T: PartialEq + Send + Sync + 'static>(signal: RwSignal<T>, value: T) {
+    if signal.with_untracked(|current| *current != value) {
+        signal.set(value);
+    }
+}
+
+impl Shop {
+    pub fn new(request: &Request) -> Self {
+        Self {
+            phase: RwSignal::new(Phase::Starting),
+            id: RwSignal::default(),
+            named_system: RwSignal::new(request.system.clone()),
+            turn: StoredValue::default(),
+            is_owner: RwSignal::new(true),
+            is_follower: following::follows(),
+            setup: RwSignal::new(request.setup.clone()),
+            versions: RwSignal::default(),
+            down: RwSignal::default(),
+            sale: RwSignal::default(),
+            clock_ms: RwSignal::default(),
+            sample: RwSignal::default(),
+            history: StoredValue::default(),
+            notices: RwSignal::default(),
+            announcement: RwSignal::default(),
+            announce_from_ms: StoredValue::default(),
+            commands: StoredValue::default(),
+            problem: RwSignal::new((!request.faults.is_empty()).then(|| request.faults.join(" "))),
+            metric: RwSignal::new(Metric::Orders),
+            has_picked_metric: StoredValue::default(),
+            is_paused: RwSignal::default(),
+            is_presenting: RwSignal::new(request.is_presenting),
+            wants_sale: RwSignal::new(request.wants_sale),
+            why: RwSignal::default(),
+            table: RwSignal::default(),
+        }
+    }
+
+    /// Whether there is a system that may take a request.
+    pub fn is_running(self) -> bool {
+        self.phase.with(|phase| matches!(phase, Phase::Live | Phase::Reconnecting))
+    }
+
+    /// Whether triggers and switches work.
+    pub fn can_control(self) -> bool {
+        self.is_running() && self.is_owner.get() && !self.is_follower
+    }
+
+    pub fn protections(self) -> Protections {
+        self.setup.with(|setup| setup.protections)
+    }
+
+    pub fn is_on(self, protection: Protection) -> bool {
+        self.protections().is_on(protection)
+    }
+
+    pub fn is_on_sqlite(self) -> bool {
+        self.setup.with(|setup| setup.engine.store == "sqlite")
+    }
+
+    /// Whether a trigger has cut a link, or its engine does not answer.
+    pub fn is_down(self, link: Link) -> bool {
+        self.down.with(|down| down.cut.contains(&link) || down.unreachable.contains_key(link.name()))
+    }
+
+    /// Reads the history as of the moment on the screen.
+    pub fn with_history<T>(self, read: impl FnOnce(&History, u64) -> T) -> T {
+        let now_ms = self.sample.with(|sample| sample.at_ms);
+        self.history.with_value(|history| read(history, now_ms))
+    }
+
+    /// A series' value at the moment on the screen.
+    pub fn value(self, series: Series) -> f64 {
+        self.with_history(|history, now_ms| history.value(series, now_ms))
+    }
+
+    /// Freezes the numbers on the screen, or lets them catch up.
+    pub fn pause(self, is_paused: bool) {
+        if self.is_paused.get_untracked() != is_paused {
+            self.is_paused.set(is_paused);
+            self.notices.notify();
+        }
+    }
+
+    pub fn apply(self, frame: Frame) {
+        match frame {
+            Frame::Snapshot { status, samples, events } => {
+                let (mut history, mut notices) = (History::default(), Notices::default());
+                samples.into_iter().for_each(|sample| history.push(sample));
+                events.into_iter().for_each(|notice| notices.push(notice));
+                self.history.set_value(history);
+                self.notices.set(notices);
+                self.clock_ms.set(0);
+                self.pause(false);
+                self.apply_sample(*status);
+                change(self.phase, Phase::Live);
+            }
+            Frame::Sample(status) => self.apply_sample(*status),
+            Frame::Event(notice) => self.apply_notice(notice),
+            Frame::Stopped { reason } => self.phase.set(Phase::Gone(reason)),
+        }
+    }
+
+    fn apply_sample(self, status: Status) {
+        self.apply_status(&status);
+        self.history.update_value(|history| history.push(status.sample.clone()));
+        if !self.is_paused.get_untracked() {
+            self.sample.set(status.sample);
+        }
+    }
+
+    /// Takes all but the numbers from a status, unless a newer one has overtaken it.
+    pub fn apply_status(self, status: &Status) {
+        if status.sample.at_ms < self.clock_ms.get_untracked() {
+            return;
+        }
+        let is_new = |link: &&Link| self.down.with_untracked(|down| !down.cut.contains(link));
+        match status.down.cut.iter().find(is_new) {
+            Some(Link::Broker) if status.protections.is_on(Protection::Publishing) => {
+                self.suggest(Metric::Outbox)
+            }
+            Some(_) => self.suggest(Metric::Orders),
+            None => {}
+        }
+        self.clock_ms.set(status.sample.at_ms);
+        change(self.setup, Setup::of(status));
+        change(self.versions, status.versions.clone());
+        change(self.down, status.down.clone());
+        change(self.sale, status.sale.clone());
+    }
+
+    fn apply_notice(self, notice: Notice) {
+        let protections = self.setup.with_untracked(|setup| setup.protections);
+        if notice.kind == NoticeKind::Trigger
+            && let Some(metric) = Metric::moved_by(&notice.name, protections)
+        {
+            self.suggest(metric);
+        }
+        if self.is_paused.get_untracked() {
+            return self.notices.update_untracked(|notices| notices.push(notice));
+        }
+        self.announce(&notice);
+        self.notices.update(|notices| notices.push(notice));
+    }
+
+    /// Announces every trigger and its first outcome, and otherwise an anomaly now and then.
+    fn announce(self, notice: &Notice) {
+        let from_ms = self.announce_from_ms.get_value();
+        let next_ms = match notice.kind {
+            NoticeKind::Trigger => 0,
+            NoticeKind::Fault => from_ms,
+            NoticeKind::Prevented if from_ms == 0 => notice.at_ms,
+            NoticeKind::Anomaly if notice.at_ms >= from_ms => notice.at_ms + ANNOUNCE_MS,
+            _ => return,
+        };
+        self.announce_from_ms.set_value(next_ms);
+        self.announcement.set(notice.text.clone());
+    }
+
+    fn suggest(self, metric: Metric) {
+        if !self.has_picked_metric.get_value() && !self.is_follower {
+            change(self.metric, metric);
+        }
+    }
+}

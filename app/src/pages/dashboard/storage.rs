@@ -1,0 +1,26 @@
+//! Stores what the dashboard remembers across reloads.
+
+use leptos::prelude::window;
+
+/// The id of this browser's own system.
+pub const SYSTEM: &str = "dashboard-system";
+/// How many first-visit suggestions are done.
+pub const TIPS: &str = "dashboard-tips";
+/// The customer's nickname.
+pub const NICKNAME: &str = "dashboard-nickname";
+
+fn storage() -> Option<web_sys::Storage> {
+    if cfg!(feature = "hydrate") { window().local_storage().ok()? } else { None }
+}
+
+/// The stored value; nothing on the server.
+pub fn get(key: &str) -> Option<String> {
+    storage()?.get_item(key).ok()?
+}
+
+/// Stores a value, if the browser allows it.
+pub fn set(key: &str, value: &str) {
+    if let Some(storage) = storage() {
+        let _ = storage.set_item(key, value);
+    }
+}

@@ -1,0 +1,72 @@
+//! Suggests three things to try on a first visit, one at a time.
+
+use lab::system::{Action, Dedup, Link, Protections, Stock};
+use leptos::prelude::*;
+
+use super::state::{Phase, Shop};
+use super::widgets::Button;
+use super::{storage, testids};
+use crate::browser;
+use crate::live::{piece_when, text};
+use crate::words::dashboard::triggers as words;
+
+/// For each of [`words::TIPS`]: the protections that it sets, and the trigger that it then presses.
+const EXPERIMENTS: [(Protections, Action); words::TIPS.len()] = [
+    (Protections { stock: Stock::None, ..Protections::ON }, Action::Burst { clients: None }),
+    (Protections::ON, Action::Cut { target: Link::Broker }),
+    (Protections { dedup: Dedup::None, ..Protections::ON }, Action::Duplicate {}),
+];
+
+pub fn tips(shop: Shop) -> AnyView {
+    let done =
+        RwSignal::new(storage::get(storage::TIPS).and_then(|done| done.parse().ok()).unwrap_or(0_usize));
+    let is_tried = RwSignal::new(false);
+    let go_to = move |next: usize| {
+        if next >= EXPERIMENTS.len() {
+            browser::hand_focus_to(testids::TRAFFIC);
+        }
+        is_tried.set(false);
+        done.set(next);
+        storage::set(storage::TIPS, &next.to_string());
+    };
+    let proceed = move || {
+        let place = done.get_untracked();
+        let Some((protections, action)) = EXPERIMENTS.get(place).cloned() else { return };
+        if is_tried.get_untracked() {
+            // The next experiment needs the broker.
+            if shop.down.with_untracked(|down| down.cut.contains(&Link::Broker)) {
+                shop.act(Action::Restore { target: Link::Broker });
+            }
+            return go_to(place + 1);
+        }
+        shop.set_protections(protections.into());
+        shop.act(action);
+        is_tried.set(true);
+    };
+    let sentence = move || {
+        words::TIPS
+            .get(done.get())
+            .map_or("", |(before, after)| if is_tried.get() { *after } else { *before })
+    };
+    let label = move || match is_tried.get() {
+        false => words::TRY,
+        true if done.get() + 1 < EXPERIMENTS.len() => words::NEXT,
+        true => words::DONE,
+    };
+    let is_shown = move || {
+        let has_system = shop.phase.get() == Phase::Starting || shop.can_control();
+        done.get() < EXPERIMENTS.len() && has_system && !shop.is_follower && !shop.wants_sale.get()
+    };
+    let banner = move || {
+        view! {
+            <aside class="dash-banner dash-tip" aria-label=words::SUGGESTION data-testid=testids::TIP>
+                <p aria-live="polite"><b>{text(move || words::tip_number(done.get() + 1))}</b>" "{text(sentence)}</p>
+                {Button::changing(testids::TIP_ACTION, text(label)).class("button primary").for_owner(shop).on_press(proceed)}
+                {Button::new(testids::TIP_DISMISS, crate::words::dashboard::DISMISS)
+                    .class("button quiet-button")
+                    .on_press(move || go_to(EXPERIMENTS.len()))}
+            </aside>
+        }
+    };
+    piece_when(is_shown, banner).into_any()
+}

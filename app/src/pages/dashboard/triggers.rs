@@ -1,0 +1,152 @@
+//! Shows the traffic slider and the buttons that inject faults.
+
+use lab::system::{Action, Link, Process, Protection, TrafficPatch};
+use leptos::prelude::*;
+use wasm_bindgen::JsCast;
+
+use super::state::Shop;
+use super::testids;
+use super::widgets::Button;
+use crate::browser;
+use crate::live::{Each, effect, flag, text};
+use crate::words::dashboard::triggers as words;
+
+/// The slider's positions, in orders a second.
+const RATES: [u64; 12] = [0, 1, 2, 5, 10, 20, 50, 100, 200, 500, 1_000, 2_000];
+/// The triggers that are always in sight.
+const MAIN: [Action; 7] = [
+    Action::Burst { clients: None },
+    Action::Reorder {},
+    Action::Duplicate {},
+    Action::LoseResponse {},
+    Action::Crash { target: Process::Service },
+    Action::SlowConsumer {},
+    Action::Cut { target: Link::Broker },
+];
+/// Those in the menu.
+const MORE: [Action; 6] = [
+    Action::Crash { target: Process::Relay },
+    Action::Crash { target: Process::Consumer },
+    Action::Cut { target: Link::Database },
+    Action::Poison {},
+    Action::Redrive {},
+    Action::Restock { amount: None, product: None },
+];
+const MENU: &str = "trigger-menu";
+
+pub fn toolbar(shop: Shop) -> AnyView {
+    let hint = RwSignal::new(words::HINT);
+    let main = MAIN.map(|action| {
+        let help = words::help(&action);
+        view! {
+            <span class="dash-trigger" on:pointerenter=move |_| hint.set(help) on:focusin=move |_| hint.set(help)>
+                {trigger(shop, action)}
+            </span>
+        }
+    });
+    let more = MORE.map(|action| {
+        let (help, asked) = (words::help(&action), action.clone());
+        view! { <li>{trigger(shop, action)}<p>{text(move || obstacle(shop, &asked).unwrap_or(help))}</p></li> }
+    });
+    close_menu_on_outside_press();
+    view! {
+        <section class="dash-toolbar" aria-label=words::TITLE>
+            {traffic(shop)}
+            <div class="dash-triggers">
+                {main.each()}
+                <details class="dash-menu" id=MENU>
+                    <summary class="button" id=testids::MORE data-testid=testids::MORE>{words::MORE}</summary>
+                    <ul>{more.each()}</ul>
+                </details>
+            </div>
+            <p class="dash-hint quiet">{text(move || hint.get())}</p>
+        </section>
+    }
+    .into_any()
+}
+
+/// Why a trigger cannot be used with the current settings.
+fn obstacle(shop: Shop, action: &Action) -> Option<&'static str> {
+    match action {
+        Action::Crash { target: Process::Relay } if !shop.is_on(Protection::Publishing) => {
+            Some(words::NEEDS_OUTBOX)
+        }
+        Action::Cut { target: Link::Database } if shop.is_on_sqlite() => Some(words::NEEDS_POSTGRES),
+        _ => None,
+    }
+}
+
+/// A trigger's button. That of a cut restores the link while it is cut.
+fn trigger(shop: Shop, action: Action) -> AnyView {
+    let testid = match &action {
+        Action::Crash { target } => format!("trigger-crash-{}", target.name()),
+        Action::Cut { target } => format!("trigger-cut-{}", target.name()),
+        other => format!("trigger-{}", other.kind()),
+    };
+    let current = Memo::new(move |_| match action {
+        Action::Cut { target } if shop.down.with(|down| down.cut.contains(&target)) => {
+            Action::Restore { target }
+        }
+        _ => action.clone(),
+    });
+    let button = Button::changing(&testid, text(move || current.with(words::label)))
+        .enabled(flag(move || shop.can_control() && obstacle(shop, &current.get()).is_none()))
+        .on_press(move || {
+            shop.act(current.get_untracked());
+            close_menu();
+        });
+    let is_restore = flag(move || current.with(|action| matches!(action, Action::Restore { .. })));
+    view! { <span class="dash-action" class:is-restore=is_restore>{button}</span> }.into_any()
+}
+
+/// Closes the menu, and says whether it was open.
+pub fn close_menu() -> bool {
+    let Some(menu) = browser::element::<web_sys::Element>(MENU).filter(|menu| menu.has_attribute("open"))
+    else {
+        return false;
+    };
+    if menu.matches(":focus-within").unwrap_or(false) {
+        browser::focus(testids::MORE);
+    }
+    menu.remove_attribute("open").is_ok()
+}
+
+fn close_menu_on_outside_press() {
+    effect(|| {
+        let handle = window_event_listener(leptos::ev::click, |event| {
+            let target = event.target().and_then(|target| target.dyn_into::<web_sys::Element>().ok());
+            if target.and_then(|target| target.closest(".dash-menu").ok()?).is_none() {
+                close_menu();
+            }
+        });
+        on_cleanup(move || handle.remove());
+    });
+}
+
+fn traffic(shop: Shop) -> AnyView {
+    // While the slider is dragged it shows its own value; the server gets the one at which it is released.
+    let shown = RwSignal::new(shop.setup.with_untracked(|setup| setup.traffic.orders_per_s));
+    effect(move || shown.set(shop.setup.with(|setup| setup.traffic.orders_per_s)));
+    let position = move || RATES.partition_point(|rate| *rate < shown.get()).to_string();
+    let rate = |event: &web_sys::Event| RATES.get(event_target_value(event).parse::<usize>().ok()?).copied();
+    view! {
+        <div class="dash-traffic">
+            <label for=testids::TRAFFIC>{words::TRAFFIC}</label>
+            <input
+                type="range"
+                id=testids::TRAFFIC
+                data-testid=testids::TRAFFIC
+                min="0"
+                max=(RATES.len() - 1).to_string()
+                value=untrack(position)
+                prop:value=text(position)
+                aria-valuetext=text(move || words::rate(shown.get()))
+                disabled=flag(move || !shop.can_control())
+                on:input=move |event| shown.set(rate(&event).unwrap_or_default())
+                on:change=move |event| shop.set_traffic(TrafficPatch { orders_per_s: rate(&event), ..TrafficPatch::default() })
+            />
+            <span aria-hidden="true">{text(move || words::rate(shown.get()))}</span>
+        </div>
+    }
+    .into_any()
+}

@@ -1,0 +1,136 @@
+//! Builds the buttons, choices and dialogs that the dashboard's panels share.
+
+use std::sync::Arc;
+
+use leptos::prelude::*;
+use web_sys::HtmlDialogElement;
+
+use super::state::Shop;
+use crate::browser;
+use crate::live::{Each, Live, Press, attribute, flag, piece, press, text};
+use crate::words::dashboard as words;
+
+/// A button. While it is disabled it keeps the focus and does nothing.
+pub struct Button {
+    class: &'static str,
+    testid: String,
+    label: Live<String>,
+    is_enabled: Live<bool>,
+}
+
+impl Button {
+    pub fn new(testid: &str, label: &'static str) -> Self {
+        Self::changing(testid, text(move || label))
+    }
+
+    pub fn changing(testid: &str, label: Live<String>) -> Self {
+        Self { class: "button", testid: testid.to_owned(), label, is_enabled: flag(|| true) }
+    }
+
+    pub fn class(self, class: &'static str) -> Self {
+        Self { class, ..self }
+    }
+
+    pub fn enabled(self, is_enabled: Live<bool>) -> Self {
+        Self { is_enabled, ..self }
+    }
+
+    /// Enables it only for those who control the system.
+    pub fn for_owner(self, shop: Shop) -> Self {
+        self.enabled(flag(move || shop.can_control()))
+    }
+
+    pub fn on_press(self, act: impl Fn() + 'static) -> AnyView {
+        self.build(press(act))
+    }
+
+    fn build(self, mut act: Press) -> AnyView {
+        let Self { class, testid, label, is_enabled } = self;
+        let is_still_enabled = Arc::clone(&is_enabled);
+        let on_click: Press = Box::new(move |event| {
+            if untrack(|| is_still_enabled()) {
+                act(event);
+            }
+        });
+        let disabled = attribute(move || (!is_enabled()).then_some("true"));
+        view! { <button type="button" class=class data-testid=testid aria-disabled=disabled on:click=on_click>{label}</button> }
+            .into_any()
+    }
+}
+
+/// One option of a [`choice`].
+#[derive(Clone, PartialEq)]
+pub struct Choice {
+    pub value: String,
+    pub label: String,
+}
+
+/// A select that shows the setting in force and that only the system's owner can change. A value that is not among the
+/// `choices`, set through the address or the API, is added with the label that `describe` gives it.
+pub fn choice(
+    shop: Shop,
+    (testid, label): (&str, &'static str),
+    choices: Vec<Choice>,
+    describe: fn(&str) -> String,
+    current: Live<String>,
+    choose: Callback<String>,
+) -> AnyView {
+    let options = piece(move || {
+        let (mut choices, current) = (choices.clone(), current());
+        if choices.iter().all(|choice| choice.value != current) {
+            choices.push(Choice { label: describe(&current), value: current.clone() });
+        }
+        let option = |Choice { value, label }| {
+            let is_selected = value == current;
+            view! { <option value=value selected=is_selected prop:selected=is_selected>{label}</option> }
+        };
+        choices.into_iter().map(option).each()
+    });
+    view! {
+        <select
+            id=testid.to_owned()
+            data-testid=testid.to_owned()
+            aria-label=label
+            disabled=flag(move || !shop.can_control())
+            on:change=move |event| choose.run(event_target_value(&event))
+        >
+            {options}
+        </select>
+    }
+    .into_any()
+}
+
+/// A modal dialog whose id is also its name for tests.
+pub fn dialog(id: &'static str, title: Live<String>, body: AnyView) -> AnyView {
+    let title_id = format!("{id}-title");
+    // Only a press on the backdrop has the dialog itself as its target.
+    let on_click: Press = Box::new(move |event| {
+        if event.target() == event.current_target() {
+            close(id);
+        }
+    });
+    view! {
+        <dialog id=id class="dash-dialog" aria-labelledby=title_id.clone() data-testid=id on:click=on_click>
+            <div class="dash-dialog-content">
+                <form method="dialog" class="dash-dialog-head">
+                    <h2 id=title_id.clone()>{title}</h2>
+                    <button class="button">{words::CLOSE}</button>
+                </form>
+                {body}
+            </div>
+        </dialog>
+    }
+    .into_any()
+}
+
+pub fn open(id: &str) {
+    if let Some(dialog) = browser::element::<HtmlDialogElement>(id).filter(|dialog| !dialog.open()) {
+        let _ = dialog.show_modal();
+    }
+}
+
+pub fn close(id: &str) {
+    if let Some(dialog) = browser::element::<HtmlDialogElement>(id) {
+        dialog.close();
+    }
+}

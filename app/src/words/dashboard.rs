@@ -1,0 +1,163 @@
+//! Holds the texts of the dashboard's frame, banners and settings.
+
+pub mod flow;
+pub mod integrity;
+pub mod metrics;
+pub mod sale;
+pub mod triggers;
+
+use std::ops::RangeInclusive;
+
+use lab::system::{EngineNames, Notice, NoticeKind, Protection, Protections, Stock};
+
+/// Declares texts whose names say where they stand.
+macro_rules! texts {
+    ($($name:ident = $text:literal;)+) => { $(#[doc = $text] pub const $name: &str = $text;)+ };
+}
+use texts;
+
+texts! {
+    TITLE = "Dashboard";
+    HEADING = "Live shop";
+    OPEN = "Open the live dashboard";
+    INVITATION = "A running shop on a real database. Inject faults, switch protections, and watch what breaks.";
+    NO_SCRIPT = "The dashboard needs JavaScript to start a shop and follow it.";
+
+    STARTING = "Starting";
+    WAITING = "Waiting";
+    LIVE = "Live";
+    DEGRADED = "Outage";
+    PAUSED = "Charts paused; the shop runs on";
+    RECONNECTING = "Reconnecting";
+    STOPPED = "Stopped";
+
+    PAUSE = "Pause";
+    RESUME = "Resume";
+    RESET = "Reset";
+    SETTINGS = "Settings";
+    PRESENT = "Present";
+    STOP_PRESENTING = "Stop presenting";
+    CLOSE = "Close";
+    DISMISS = "Dismiss";
+    LOADING = "Loading\u{2026}";
+
+    GONE = "This shop no longer exists. A shop ends when its server stops, or after ten minutes without a watcher.";
+    START_AGAIN = "Start a new shop with the same settings";
+    START_ON_DEFAULTS = "Use the built-in engines";
+    START_OWN = "Start my own shop";
+    WATCHING = "You are watching this shop. Only its owner can use the triggers and switches.";
+    NO_TEACHER = "The teacher has not started a shop yet.";
+    UNREACHABLE = "The server does not answer.";
+    OTHER_VERSION = "The server runs another version than this page. Reload the page.";
+    TOO_MANY_COMMANDS = "Too many presses are waiting for the server. Try again in a moment.";
+    AN_ID = "the id of a system";
+
+    ROWS = "Rows";
+    NO_ROWS = "The table is empty.";
+    REFRESH = "Refresh";
+
+    ENGINE_HELP = "Another engine starts a new shop with empty tables and the same settings.";
+    PAYMENT_CHECK = "Payment check (simulated)";
+    PAYMENT_CHECK_HELP = "A wait between reading the stock and writing it. A longer one makes more orders overlap.";
+    SIMULATED_TITLE = "What is simulated?";
+    REAL = "Every transaction runs on the database, and anomalies come from an audit of its tables. These parts are simulated:";
+
+    CURL = "Place an order:";
+    COPY = "Copy";
+    COPIED = "Copied";
+    COPY_BY_HAND = "Select it to copy";
+}
+
+/// The labels of the database, the broker and the lock service.
+pub const PORTS: [&str; 3] = [super::DATABASE, super::BROKER, super::LOCK_SERVICE];
+
+/// What is not real.
+pub const SIMULATED: [&str; 6] = [
+    "Customers, and the payment check, which only waits.",
+    "Duplicates and reordering. They are injected in the network behind the broker, so partitioning does not prevent them.",
+    "A lost response and a broker outage. The network drops the messages; the broker keeps running.",
+    "Crashes. The service, the relay and the consumers are tasks in the server, which lose their work in progress and restart.",
+    "A slow consumer and a poison message.",
+    "The relay's speed limit, which makes a backlog drain slowly enough to watch.",
+];
+
+/// A whole number with its thousands apart.
+pub fn number(value: f64) -> String {
+    let mut digits = (value.round() as u64).to_string();
+    for place in (1..digits.len()).rev().skip(2).step_by(3) {
+        digits.insert(place, ',');
+    }
+    digits
+}
+
+/// The engines under the shop.
+pub fn engines(names: &EngineNames) -> String {
+    let names = [&names.store, &names.broker, &names.locks].map(String::as_str);
+    names.into_iter().filter(|name| !name.is_empty()).collect::<Vec<_>>().join(" \u{b7} ")
+}
+
+/// A response that is not a problem document.
+pub fn status(status: u16) -> String {
+    format!("The server answered with status {status}.")
+}
+
+/// A bad value in the address.
+pub fn ignored(key: &str, value: &str, expected: &str) -> String {
+    format!("{key}={value} in the address was ignored: it must be {expected}.")
+}
+
+/// What a number must be.
+pub fn number_in(range: &RangeInclusive<u64>) -> String {
+    format!("a whole number from {} to {}", range.start(), range.end())
+}
+
+/// What a protection's value must be.
+pub fn one_of(protection: Protection) -> String {
+    let names: Vec<&str> = match protection {
+        Protection::Stock => Stock::ALL.iter().map(|stock| stock.name()).collect(),
+        _ => vec![Protections::OFF.value(protection), Protections::ON.value(protection)],
+    };
+    format!("one of {}", names.join(", "))
+}
+
+/// The label of a marker on the chart.
+pub fn marker(notice: &Notice) -> String {
+    match Protection::named(&notice.name).filter(|_| notice.kind == NoticeKind::Switch) {
+        Some(protection) => format!("Switch: {}", flow::protection(protection)),
+        None => super::capital(notice.name.replace(['-', '_'], " ")),
+    }
+}
+
+/// The label of a marker that stands for several notices.
+pub fn merged_markers(kind: NoticeKind, count: u64) -> String {
+    format!("{count} {}", if kind == NoticeKind::Switch { "switches" } else { "anomalies" })
+}
+
+/// The title over a table's rows.
+pub fn newest_rows(table: &str) -> String {
+    format!("Newest rows of {table}")
+}
+
+/// A duration on offer.
+pub fn milliseconds(value: &str) -> String {
+    format!("{value} ms")
+}
+
+/// The command that places an order. A shared server also wants its join code.
+pub fn curl(url: &str, is_shared: bool) -> String {
+    let code = if is_shared { " -H 'interleave-join: JOIN-CODE'" } else { "" };
+    format!("curl {url}{code} -H 'Content-Type: application/json' -d '{{}}'")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn thousands_are_set_apart() {
+        assert_eq!(
+            [0.4, 999.0, 1_000.0, 123_456.0, 1_234_567.0].map(number),
+            ["0", "999", "1,000", "123,456", "1,234,567"]
+        );
+    }
+}

@@ -1,0 +1,145 @@
+//! Holds the texts of the dashboard's flow diagram and protections.
+
+use lab::system::{Protection, Protections, Sample, Stock};
+
+use super::{number, texts};
+use crate::words::units::count;
+
+texts! {
+    TITLE = "Order flow";
+    CUSTOMERS = "Customers";
+    SERVICE = "Order service";
+    OUTBOX = "Outbox";
+    RELAY = "Relay";
+    BROKER = "Broker";
+    CONSUMERS = "Consumers";
+    RESULTS = "Results";
+    TABLES = "Tables: press one to see its newest rows";
+    DIRECT = "publish after commit";
+
+    REQUESTS_PER_S = "requests/s";
+    EVENTS_PER_S = "events/s";
+    ORDERS = "orders";
+    UNSENT = "unsent";
+    PARTITION_LAG = "lag by partition";
+
+    CRASHED = "Crashed";
+    NO_DATABASE = "No database";
+    UNREACHABLE = "Unreachable";
+    STALLED = "Stalled";
+    BACKLOG = "Backlog";
+    IS_DRAINING = "Draining";
+    DEAD_LETTERS = "Dead letters";
+    WRONG_ROWS = "Wrong rows";
+    UNUSED = "Not used";
+
+    BROKER_CUT = "The broker is cut off (simulated). Events wait in the outbox.";
+    BROKER_CUT_DIRECT = "The broker is cut off (simulated). Without an outbox, new events are lost.";
+    DATABASE_CUT = "The database is cut off, so orders fail. Restore it under More.";
+    OUTRUN = "Orders make events faster than the relay publishes them. Raise its limit or lower the traffic.";
+    DRAINING = "The relay is catching up.";
+
+    PROTECTIONS = "Protections";
+    ALL_ON = "All on";
+    ALL_OFF = "All off";
+    RELAY_LIMIT = "Relay speed limit";
+}
+
+/// An engine that is down although no trigger cut it.
+pub fn unreachable(engine: &str, error: &str) -> String {
+    format!("The {} does not answer: {error}", if engine == "locks" { "lock service" } else { engine })
+}
+
+/// How many switches are on.
+pub fn protections_on(on: usize) -> String {
+    format!("{on} of {} protections on", Protection::ALL.len())
+}
+
+/// A switch's label.
+pub const fn protection(protection: Protection) -> &'static str {
+    match protection {
+        Protection::Stock => "Stock locking",
+        Protection::Requests => "Idempotency key",
+        Protection::Publishing => "Outbox",
+        Protection::Routing => "Partition by key",
+        Protection::Dedup => "Inbox",
+        Protection::Ordering => "Version check",
+    }
+}
+
+/// What a protection does.
+pub const fn about(protection: Protection) -> &'static str {
+    match protection {
+        Protection::Stock => {
+            "Optimistic locking checks the row's version in the UPDATE, and retries on a conflict."
+        }
+        Protection::Requests => "A request that repeats an idempotency key gets the stored response.",
+        Protection::Publishing => {
+            "The event commits with the order, and a relay publishes it until the broker confirms."
+        }
+        Protection::Routing => "One consumer gets all events of an order, one at a time.",
+        Protection::Dedup => "The event's id commits with its effects, so a second delivery is dropped.",
+        Protection::Ordering => "The view accepts an event only if its version is higher.",
+    }
+}
+
+/// A way to protect the stock.
+pub const fn stock(stock: Stock) -> &'static str {
+    match stock {
+        Stock::None => "No stock locking",
+        Stock::Optimistic => "Optimistic locking",
+        Stock::RowLock => "Row lock",
+        Stock::AtomicUpdate => "Atomic update",
+        Stock::DistributedLock => "Distributed lock",
+    }
+}
+
+/// The line below a switch: what it has done so far, or what happens without it.
+pub fn effect(protection: Protection, all: Protections, sample: &Sample, is_sqlite: bool) -> String {
+    let counters = &sample.counters;
+    let fixed = match (protection, all.is_on(protection)) {
+        (Protection::Stock, false) => "Updates can be lost",
+        (Protection::Stock, true) => match all.stock {
+            Stock::RowLock if is_sqlite => "Locks the whole database",
+            Stock::RowLock | Stock::DistributedLock => {
+                return count(counters.lock_waits, "lock wait", "lock waits");
+            }
+            Stock::AtomicUpdate => "One conditional UPDATE",
+            _ => return count(counters.conflicts, "conflict caught", "conflicts caught"),
+        },
+        (Protection::Requests, false) => "A retry orders again",
+        (Protection::Requests, true) => {
+            return count(counters.requests_replayed, "response replayed", "responses replayed");
+        }
+        (Protection::Publishing, false) => "Events can be lost",
+        (Protection::Publishing, true) => "Commits with the order",
+        (Protection::Routing, false) => "One shared queue",
+        (Protection::Routing, true) => "One consumer per order",
+        (Protection::Dedup, false) => "A duplicate ships again",
+        (Protection::Dedup, true) => {
+            return count(counters.duplicates_dropped, "duplicate dropped", "duplicates dropped");
+        }
+        (Protection::Ordering, false) => "Last write wins",
+        (Protection::Ordering, true) => {
+            return count(counters.stale_events_ignored, "late event ignored", "late events ignored");
+        }
+    };
+    fixed.to_owned()
+}
+
+/// A speed limit on offer: empty for the automatic one, 0 for none.
+pub fn relay_limit(value: &str) -> String {
+    match value {
+        "" => "Speed limit: auto".to_owned(),
+        "0" => "No speed limit".to_owned(),
+        limit => format!("Limit: {limit}/s"),
+    }
+}
+
+/// The speed limit in force.
+pub fn limit_in_force(per_s: u64) -> String {
+    match per_s {
+        0 => "As fast as it can".to_owned(),
+        _ => format!("At most {} events/s", number(per_s as f64)),
+    }
+}

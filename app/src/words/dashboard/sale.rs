@@ -1,0 +1,69 @@
+//! Holds the texts of the flash sale and the customer's view.
+
+use std::ops::RangeInclusive;
+
+use lab::system::{OrderPlaced, Stock};
+
+use super::{flow, number_in, texts};
+use crate::words::units::count;
+
+texts! {
+    TITLE = "Flash sale";
+    NO_SALE = "Few tickets, and everyone presses Buy at once";
+    TICKETS = "Tickets";
+    START = "Start countdown";
+    AGAIN = "Run again";
+    START_PROTECTED = "Run with optimistic locking";
+    START_UNPROTECTED = "Run without locking";
+    HOLDERS = "Ticket holders";
+    FREE = "free";
+    ANONYMOUS = "anonymous";
+    BUY_PAGE = "Buy page";
+    OPEN_BUY_PAGE = "Open the Buy page";
+
+    SHOP = "Shop";
+    INTRO = "Each press places a real order.";
+    NICKNAME = "Nickname";
+    BUY = "Buy";
+    BUYING = "Paying\u{2026}";
+    BOUGHT = "Bought";
+    WATCH = "Watch the dashboard";
+}
+
+/// What decides the outcome.
+pub fn conditions(stock: Stock, payment_check_ms: u64) -> String {
+    format!(
+        "{} \u{b7} simulated payment check of {payment_check_ms} ms between read and write",
+        flow::stock(stock)
+    )
+}
+
+/// The countdown.
+pub fn opens_in(tickets: u64, seconds: u64) -> String {
+    format!("{} on sale in {seconds}", count(tickets, "ticket", "tickets"))
+}
+
+/// The state of an open sale.
+pub fn result(sold: u64, tickets: u64) -> String {
+    let on_sale = count(tickets, "ticket", "tickets");
+    match sold {
+        0 => format!("Buy now: {on_sale}"),
+        _ if sold < tickets => format!("{sold} of {on_sale} sold"),
+        _ if sold == tickets => format!("Sold out: {} {on_sale}", count(sold, "person holds", "people hold")),
+        _ => format!("{sold} people hold {on_sale}"),
+    }
+}
+
+/// A bad number of tickets.
+pub fn bad_tickets(range: &RangeInclusive<u64>) -> String {
+    format!("The number of tickets must be {}.", number_in(range))
+}
+
+/// The receipt.
+pub fn placed(order: &OrderPlaced, is_ticket: bool) -> String {
+    if is_ticket {
+        format!("You got a ticket: order {}.", order.id)
+    } else {
+        format!("Order {} placed: {}.", order.id, order.product)
+    }
+}

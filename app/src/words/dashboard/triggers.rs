@@ -1,0 +1,110 @@
+//! Holds the texts of the dashboard's triggers and first-visit suggestions.
+
+use lab::system::{Action, BURST_CLIENTS_DEFAULT, Link, Process};
+
+use super::{number, texts};
+
+texts! {
+    TITLE = "Traffic and triggers";
+    TRAFFIC = "Traffic";
+    MORE = "More";
+    HINT = "Each button injects a fault. Try it with its protection on, then off.";
+    NEEDS_OUTBOX = "Needs the outbox: without it there is no relay.";
+    NEEDS_POSTGRES = "Needs PostgreSQL: SQLite has no connection to cut. See Settings.";
+    SUGGESTION = "Suggestion";
+    TRY = "Try it";
+    NEXT = "Next";
+    DONE = "Done";
+}
+
+/// Each suggestion, before and after it was tried.
+pub const TIPS: [(&str, &str); 3] = [
+    (
+        "Lose an update: switch the stock protection off and send a burst of concurrent orders.",
+        "Press Why? under Data integrity to see the SQL and switch the fix on. Then press Burst again.",
+    ),
+    (
+        "Survive an outage: switch all protections on and cut the broker.",
+        "Orders go on, and their events wait in the outbox. Press Restore broker and watch it drain.",
+    ),
+    (
+        "Ship an order twice: switch the inbox off and deliver an event twice.",
+        "Now switch Inbox on and press Duplicate: the second delivery is dropped.",
+    ),
+];
+
+/// Which suggestion this is, from 1.
+pub fn tip_number(number: usize) -> String {
+    format!("{number} of {}", TIPS.len())
+}
+
+/// The slider's value.
+pub fn rate(orders_per_s: u64) -> String {
+    format!("{} orders/s", number(orders_per_s as f64))
+}
+
+/// What a trigger's button says.
+pub fn label(action: &Action) -> &'static str {
+    match action {
+        Action::Burst { .. } => "Burst",
+        Action::LoseResponse {} => "Lose response",
+        Action::Crash { target: Process::Service } => "Crash service",
+        Action::Crash { target: Process::Relay } => "Crash relay",
+        Action::Crash { target: Process::Consumer } => "Crash consumer",
+        Action::Cut { target: Link::Broker } => "Cut broker",
+        Action::Cut { target: Link::Database } => "Cut database",
+        Action::Restore { target: Link::Broker } => "Restore broker",
+        Action::Restore { target: Link::Database } => "Restore database",
+        Action::Duplicate {} => "Duplicate",
+        Action::Reorder {} => "Reorder",
+        Action::SlowConsumer {} => "Slow consumer",
+        Action::Poison {} => "Poison message",
+        Action::Redrive {} => "Redrive",
+        Action::Restock { .. } => "Restock",
+        Action::FlashSale { .. } | Action::EndSale {} => super::sale::TITLE,
+        Action::Reset {} => super::RESET,
+    }
+}
+
+// The help of a burst names the number.
+const _: () = assert!(BURST_CLIENTS_DEFAULT == 16);
+
+/// What a trigger does, and which protection answers it.
+pub fn help(action: &Action) -> &'static str {
+    match action {
+        Action::Burst { .. } => {
+            "Burst: 16 customers order one product at the same moment. Protection: stock locking."
+        }
+        Action::LoseResponse {} => {
+            "Lose response: the simulated network drops a response, and the customer retries. Protection: idempotency key."
+        }
+        Action::Crash { target: Process::Service } => {
+            "Crash service: a simulated crash after the commit, before the event is published. Protection: outbox."
+        }
+        Action::Crash { target: Process::Relay } => {
+            "It dies after publishing an event, before marking it as sent."
+        }
+        Action::Crash { target: Process::Consumer } => {
+            "It dies after its commit, before its acknowledgement."
+        }
+        Action::Cut { target: Link::Broker } => {
+            "Cut broker: a simulated network outage that lasts until you restore it. Protection: outbox."
+        }
+        Action::Cut { target: Link::Database } => {
+            "Closes the connections to PostgreSQL until you restore them."
+        }
+        Action::Duplicate {} => {
+            "Duplicate: the simulated network delivers an order's last event twice. Protection: inbox."
+        }
+        Action::Reorder {} => {
+            "Reorder: two events swap in the simulated network behind the broker, so partitioning does not help. Protection: version check."
+        }
+        Action::SlowConsumer {} => {
+            "Slow consumer: one consumer stalls while it holds an event. Protection: partition by key, or version check."
+        }
+        Action::Poison {} => "An event cannot be read and becomes a dead letter.",
+        Action::Redrive {} => "Publishes the dead letters again.",
+        Action::Restock { .. } => "Adds units of every product.",
+        Action::Restore { .. } | Action::FlashSale { .. } | Action::EndSale {} | Action::Reset {} => HINT,
+    }
+}
