@@ -49,10 +49,7 @@ impl PostgresSession {
             Statement::Commit => self.control(sql::COMMIT, false).await,
             Statement::Rollback => self.control(sql::ROLLBACK, false).await,
             Statement::Read { row, locking: Locking::Within(ms) } => self.read_within(row, *ms).await,
-            Statement::Read { row, locking } => {
-                let read = self.counting.read(row, *locking);
-                self.read(vec![read]).await
-            }
+            Statement::Read { row, locking } => self.read_row(row, *locking).await,
             Statement::Find { product, after, locking } => {
                 let sql = vec![sql::find(&product.key, after.as_deref(), *locking)];
                 let rows = self.fetch(&sql).await?;
@@ -133,6 +130,11 @@ impl PostgresSession {
         self.open = open && result.is_ok();
         result?;
         Ok(Answer { sql, ..Answer::default() })
+    }
+
+    async fn read_row(&mut self, row: &RowRef, locking: Locking) -> Result<Answer, PortError> {
+        let read = self.counting.read(row, locking);
+        self.read(vec![read]).await
     }
 
     async fn read(&mut self, ran: Vec<Sql>) -> Result<Answer, PortError> {
