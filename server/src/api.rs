@@ -18,6 +18,7 @@ pub mod runs;
 pub mod spec;
 pub mod story;
 pub mod sweep;
+pub mod systems;
 pub mod token;
 
 use axum::Router;

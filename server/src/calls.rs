@@ -9,14 +9,14 @@ use axum::routing::MethodRouter;
 
 use crate::api::{
     catalog, docs, explore, export, feed, hand, journal, journal_schema, matrix, openapi, query, runs, story,
-    sweep,
+    sweep, systems,
 };
 use crate::class::follow;
 use crate::state::AppState;
 use crate::{health, metrics};
 
 /// All calls, in the order in which the documentation shows them.
-pub const ALL: [&Call; 25] = [
+pub const ALL: [&Call; 34] = [
     &catalog::CATALOG,
     &runs::CREATE,
     &matrix::MATRIX,
@@ -34,6 +34,15 @@ pub const ALL: [&Call; 25] = [
     &story::STORY,
     &export::EXPORT,
     &feed::FEED,
+    &systems::CREATE,
+    &systems::SHOW,
+    &systems::CHANGE,
+    &systems::ACT,
+    &systems::ORDER,
+    &systems::TABLE,
+    &systems::EVIDENCE,
+    &systems::FEED,
+    &systems::STOP,
     &follow::FOLLOW,
     &follow::LEAD,
     &journal_schema::JOURNAL_SCHEMA,

@@ -2,12 +2,14 @@
 //!
 //! - [`crate::share`] admits other machines; [`room`] is the teacher's page with the join code.
 //! - [`welcome`] is the page that participants see after joining.
+//! - `buy` invites the audience to order from the teacher's system.
 //! - [`talk`] is a list of links with notes, stepped through with two keys.
 //! - `links` finds the spec behind a talk's stop or a vote's question.
 //! - [`vote`] lets participants predict a run's outcome; [`ballot`] counts the votes.
-//! - [`follow`] sends following screens to the run that the teacher started last.
+//! - [`follow`] sends following screens to the run or the dashboard that the teacher is on.
 
 pub mod ballot;
+mod buy;
 pub mod follow;
 mod links;
 pub mod room;
@@ -52,7 +54,7 @@ pub struct Class {
 /// The pages of a class.
 pub fn routes(state: AppState) -> Router {
     let pages = room::routes().merge(welcome::routes()).merge(vote::routes());
-    let pages = pages.merge(talk::routes()).merge(follow::routes());
+    let pages = pages.merge(talk::routes()).merge(follow::routes()).merge(buy::routes());
     let is_shared = state.share.is_some();
     // A door stands where there is somebody to let in.
     let alone =

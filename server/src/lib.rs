@@ -35,6 +35,7 @@ mod body_drain;
 mod connections;
 mod cookies;
 mod limited_read;
+mod open_files;
 mod router;
 mod serve;
 mod strict_json;

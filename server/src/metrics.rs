@@ -1,7 +1,9 @@
 //! `GET /api/v1/metrics`: reports the server's counters in Prometheus' text format.
 //!
-//! The format is simple and there are seven families. The `metrics` crates would bring a global recorder, which two
+//! The format is simple. The `metrics` crates would bring a global recorder, which two
 //! servers in one process (as in tests) would share.
+
+mod systems;
 
 use std::collections::BTreeMap;
 use std::fmt::Write;
@@ -113,6 +115,7 @@ async fn tell(State(state): State<AppState>, headers: HeaderMap) -> Result<Respo
     }
     let mut text = Families(String::new());
     write_runs(&state, &mut text).await?;
+    systems::write(&state.systems, &mut text);
     let clients = (FEEDS_MAX + TEACHERS_FEEDS_MAX)
         .saturating_sub(state.feeds.available_permits() + state.teachers_feeds.available_permits());
     text.only("interleave_feed_clients", "gauge", "Live feeds that are open.", clients as u64);

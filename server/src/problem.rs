@@ -1,10 +1,14 @@
 //! Formats API errors as `application/problem+json` (RFC 9457), each with one sentence that names the remedy.
 
+mod system;
+
 use axum::http::{HeaderName, HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use engine::{HandRefusal, StartError};
 use lab::spec::{Fault, Faults};
 use lab::wire::Problem;
+
+pub use self::system::SystemProblem;
 
 /// The content type of every refusal.
 pub const PROBLEM_JSON: &str = "application/problem+json";
@@ -33,7 +37,7 @@ pub enum ApiError {
     QueueFull(String),
     #[error("{0}")]
     NoRoom(String),
-    #[error("This session asks for runs faster than they are taken; try again in {retry_s} s.")]
+    #[error("This session starts runs or systems too fast; try again in {retry_s} s.")]
     Flood { retry_s: u64 },
     #[error("There is no run {0}; GET /api/v1/runs lists them.")]
     NoSuchRun(String),
@@ -88,6 +92,8 @@ pub enum ApiError {
     NotJoined,
     #[error("The run {0} is somebody else's; whoever started it or the teacher may do this.")]
     NotYours(String),
+    #[error(transparent)]
+    System(#[from] SystemProblem),
     #[error("The server is stopping.")]
     Stopping,
     #[error("{0}")]
@@ -139,6 +145,7 @@ impl ApiError {
             Self::NotJoined => (StatusCode::UNAUTHORIZED, "not-joined", "Not joined"),
             Self::NotYours(_) => (StatusCode::FORBIDDEN, "not-yours", "Not yours"),
             Self::NotToldHere => (StatusCode::FORBIDDEN, "not-told-here", "Not told here"),
+            Self::System(problem) => problem.face(),
             Self::Stopping => (StatusCode::SERVICE_UNAVAILABLE, "stopping", "The server stops"),
             Self::Broken(_) => (StatusCode::INTERNAL_SERVER_ERROR, "broken", "The lab broke"),
         }
@@ -152,7 +159,10 @@ impl ApiError {
             other => other.to_string(),
         };
         let faults = match self {
-            Self::BadSpec(faults) | Self::BadQuery(faults) | Self::BadMove(faults) => faults.0.clone(),
+            Self::BadSpec(faults)
+            | Self::BadQuery(faults)
+            | Self::BadMove(faults)
+            | Self::System(SystemProblem::BadBody(faults)) => faults.0.clone(),
             Self::EngineMissing(fault) => vec![fault.clone()],
             _ => Vec::new(),
         };
@@ -171,6 +181,9 @@ impl ApiError {
         match self {
             Self::QueueFull(_) => vec![(header::RETRY_AFTER, QUEUE_RETRY_S.into())],
             Self::Flood { retry_s } => vec![(header::RETRY_AFTER, (*retry_s).into())],
+            Self::System(problem) => {
+                problem.retry_after_s().map(|wait| (header::RETRY_AFTER, wait.into())).into_iter().collect()
+            }
             Self::NotAWebsocket(_) => {
                 vec![(header::UPGRADE, text("websocket")), (header::CONNECTION, text("upgrade"))]
             }
@@ -184,7 +197,8 @@ impl IntoResponse for ApiError {
     /// The one place where a refusal is logged.
     fn into_response(self) -> Response {
         let (status, name, _) = self.face();
-        if status.is_server_error() {
+        // A database outage is part of the dashboard, and a load test would fill the log.
+        if status.is_server_error() && !matches!(self, Self::System(_)) {
             tracing::error!(name, "{self}");
         } else {
             tracing::debug!(name, "{self}");
@@ -202,7 +216,7 @@ pub fn examples() -> Vec<ApiError> {
     let fault =
         |field: &str, message: &str| Faults(vec![Fault { field: field.into(), message: message.into() }]);
     let buyers = "workload.buyers is 0; it must be a whole number from 1 to 64.";
-    vec![
+    let all = [
         ApiError::BadSpec(fault("workload.buyers", buyers)),
         ApiError::BadQuery(fault("limit", "limit is \"0\"; it must be a whole number from 1 to 100.")),
         ApiError::EngineMissing(Fault {
@@ -242,7 +256,8 @@ pub fn examples() -> Vec<ApiError> {
         ApiError::NotYours(id()),
         ApiError::Stopping,
         ApiError::Broken(String::new()),
-    ]
+    ];
+    all.into_iter().chain(system::examples().into_iter().map(ApiError::System)).collect()
 }
 
 impl From<StartError> for ApiError {

@@ -10,16 +10,20 @@ use tokio_util::sync::CancellationToken;
 
 use crate::class::Class;
 use crate::connections::{self, Bounds};
+use crate::open_files;
 use crate::router::router;
 use crate::site::Site;
 use crate::state::AppState;
 
 /// How long open answers may take to end once the server is to stop.
 const ANSWERS_END: Duration = Duration::from_secs(3);
+/// How long the dashboard's systems may take to stop and to drop their tables.
+const SYSTEMS_END: Duration = Duration::from_secs(10);
 /// How long the engine may take to end its runs and to write what is open.
 const RUNS_END: Duration = Duration::from_secs(5);
 
-/// Serves until `stop` is cancelled, with what `class` says of sharing and talks; then closes the feeds, ends the runs and returns.
+/// Serves until `stop` is cancelled, with what `class` says of sharing and talks; then closes the feeds, stops the systems,
+/// ends the runs and returns.
 ///
 /// # Errors
 /// When the socket has no address.
@@ -30,8 +34,9 @@ pub async fn serve(
     class: Class,
     stop: CancellationToken,
 ) -> io::Result<()> {
+    open_files::raise_limit();
     let state = AppState::new(lab.clone(), listener.local_addr()?, site, class, stop.clone());
-    let samples = state.samples.clone();
+    let (samples, systems) = (state.samples.clone(), state.systems.clone());
     let making = tokio::spawn({
         let lab = lab.clone();
         async move { samples.make(&lab).await }
@@ -43,6 +48,9 @@ pub async fn serve(
         }
     }
     making.abort();
+    if timeout(SYSTEMS_END, systems.close()).await.is_err() {
+        tracing::warn!("the dashboard's systems did not stop within {SYSTEMS_END:?}");
+    }
     if timeout(RUNS_END, lab.close()).await.is_err() {
         tracing::warn!("the runs did not end within {RUNS_END:?}; the next start marks them as interrupted");
     }

@@ -6,11 +6,13 @@ use std::sync::atomic::AtomicUsize;
 
 use axum::http::HeaderMap;
 use engine::Lab;
+use engine::system::Systems;
 use tokio::sync::Semaphore;
 use tokio_util::sync::CancellationToken;
 
 use crate::api::many_runs::Turns;
 use crate::api::rate_limit::RateLimiter;
+use crate::api::systems::owners::Owners;
 use crate::class::Class;
 use crate::class::ballot::Ballot;
 use crate::class::follow::Lead;
@@ -33,6 +35,10 @@ pub const WAITING_MAX: usize = 64;
 pub struct AppState {
     /// The engine.
     pub lab: Lab,
+    /// The dashboard's systems.
+    pub systems: Systems,
+    /// Who started each of them.
+    pub owners: Owners,
     /// The address that the server listens on, with its real port.
     pub address: SocketAddr,
     /// Where the browser's files are.
@@ -72,6 +78,8 @@ impl AppState {
     pub fn new(lab: Lab, address: SocketAddr, site: Site, class: Class, stop: CancellationToken) -> Self {
         let share = class.share.map(Arc::new);
         Self {
+            systems: Systems::new(lab.clone()),
+            owners: Owners::default(),
             lab,
             address,
             site: Arc::new(site),

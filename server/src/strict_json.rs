@@ -1,4 +1,4 @@
-//! Parses specs and moves, rejecting duplicate keys and naming the field of an oversized number.
+//! Parses request bodies, rejecting duplicate keys and naming the field of an oversized number.
 //!
 //! serde_json silently keeps the last of two equal keys, and reports an oversized number without its field.
 
@@ -28,7 +28,11 @@ pub fn hand_move(text: &str) -> Result<HandMove, Faults> {
     read(text, HandMove::parse)
 }
 
-fn read<T>(text: &str, parse: impl Fn(&str) -> Result<T, Faults>) -> Result<T, Faults> {
+/// Reads any body with `parse`.
+///
+/// # Errors
+/// As `parse`, and when a field is given twice.
+pub fn read<T>(text: &str, parse: impl Fn(&str) -> Result<T, Faults>) -> Result<T, Faults> {
     if let Some(field) = given_twice(text) {
         let field = clip(&field);
         let message = format!("{field} is given twice; it must be given once.");

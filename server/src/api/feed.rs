@@ -5,7 +5,7 @@
 
 mod batch;
 mod offers;
-mod socket;
+pub(super) mod socket;
 
 use std::pin::pin;
 use std::sync::Arc;
@@ -20,6 +20,7 @@ use axum::routing::get;
 use engine::{CutShort, Feed, Lines};
 use futures::{Stream, StreamExt, stream};
 use lab::wire::{Frame, PROTOCOL, Parting};
+use tokio::sync::OwnedSemaphorePermit;
 use tokio::time::{Instant, sleep_until};
 use tokio_util::sync::CancellationToken;
 
@@ -34,7 +35,7 @@ use crate::problem::ApiError;
 use crate::state::{AppState, FEEDS_MAX};
 
 /// The largest message that is taken from a client, in bytes: it has nothing to say but that it is there, and ready for more.
-const HEARD_BYTES_MAX: usize = 1_024;
+pub(super) const HEARD_BYTES_MAX: usize = 1_024;
 /// Two frames are at least this far apart, unless the client has to catch up: a display draws no faster.
 const TICK: Duration = Duration::from_millis(33);
 /// How frames can be written.
@@ -136,11 +137,7 @@ pub async fn open(
     let upgrade = upgrade.map_err(|rejection| ApiError::NotAWebsocket(rejection.body_text()))?;
     let run = runs::find(&state, id).await?;
     runs::check_after(&state, &run, after).await?;
-    let mut places =
-        std::iter::once(&state.feeds).chain(state.is_teacher(&shown).then_some(&state.teachers_feeds));
-    let permit = places
-        .find_map(|feeds| Arc::clone(feeds).try_acquire_owned().ok())
-        .ok_or(ApiError::FeedsTaken(FEEDS_MAX))?;
+    let permit = permit(&state, &shown)?;
     let feed = state.lab.feed(&run.id, after).await?.ok_or_else(|| ApiError::NoSuchRun(run.id.clone()))?;
     let offers = state.lab.offers(&run.id).filter(|_| tells_all || run.spec.is_scheduled());
     let offers = Offers::new(offers);
@@ -156,6 +153,13 @@ pub async fn open(
             tracing::debug!("a feed was cut: {cut:?}");
         }
     }))
+}
+
+/// Takes one of the permits that all feeds share; when none is left, the teacher takes a reserved one.
+pub(super) fn permit(state: &AppState, shown: &HeaderMap) -> Result<OwnedSemaphorePermit, ApiError> {
+    let mut places =
+        std::iter::once(&state.feeds).chain(state.is_teacher(shown).then_some(&state.teachers_feeds));
+    places.find_map(|feeds| Arc::clone(feeds).try_acquire_owned().ok()).ok_or(ApiError::FeedsTaken(FEEDS_MAX))
 }
 
 /// What one client is told: entries behind `seq`, and offers.

@@ -13,14 +13,16 @@ use lab::matrix::Matrix;
 use lab::spec::Spec;
 use lab::story::Story;
 use lab::sweep::Sweep;
+use lab::system;
 use lab::wire::{Followed, Frame, Problem, RunSummary};
 use schemars::generate::{SchemaGenerator, SchemaSettings};
 use serde_json::{Map, Value, json};
 
 use super::runs;
+use super::systems::{self, IDEMPOTENCY_KEY, SYSTEMS};
 use super::token::TOKEN_HEADER;
 use crate::calls::{self, Answer, Call, Content, Limit, Parameter, Takes};
-use crate::problem::{self, PROBLEM_JSON};
+use crate::problem::{self, ApiError, PROBLEM_JSON, SystemProblem};
 use crate::share;
 
 /// The dialect of OpenAPI; 3.1 takes JSON Schema as it is.
@@ -63,7 +65,8 @@ pub fn document() -> Value {
         "info": {
             "title": "Interleave",
             "version": env!("CARGO_PKG_VERSION"),
-            "description": "Runs of a teaching lab for data integrity: start them, follow them, read their journals.",
+            "description": "A dashboard and teaching lab for data integrity: start runs and read their journals, or start a system, \
+                            order from it and inject faults.",
             "license": { "name": "MIT OR Apache-2.0" },
         },
         "paths": paths(),
@@ -103,7 +106,9 @@ fn operation(call: &Call) -> Value {
         "responses": responses(call),
     });
     if let Some(body) = &call.body {
-        operation["requestBody"] = json!({ "required": true, "content": content(body) });
+        // A system reads an empty body as `{}`, which is enough for all but an action.
+        let is_required = !call.path.starts_with(SYSTEMS) || call.id == systems::ACT.id;
+        operation["requestBody"] = json!({ "required": is_required, "content": content(body) });
     }
     operation
 }
@@ -114,6 +119,9 @@ pub fn limit_sentence(limit: &Limit) -> String {
 }
 
 fn parameters(call: &Call) -> Vec<Value> {
+    if call.path.starts_with(SYSTEMS) {
+        return system_parameters(call).chain(call.query.iter().map(parameter)).collect();
+    }
     let id = call.path.contains("{id}").then(|| {
         let schema = json!({ "type": "string", "pattern": "^[0-9A-Za-z-]{1,64}$" });
         json!({ "name": "id", "in": "path", "required": true, "description": "The run's id.", "schema": schema })
@@ -125,6 +133,31 @@ fn parameters(call: &Call) -> Vec<Value> {
         json!({ "name": TOKEN_HEADER.as_str(), "in": "header", "required": false, "description": text, "schema": schema })
     });
     id.into_iter().chain(token).chain(call.query.iter().map(parameter)).collect()
+}
+
+/// The path parameters and headers of a call on a system.
+fn system_parameters(call: &Call) -> impl Iterator<Item = Value> {
+    let in_path = |name: &str, text: &str, schema: Value| {
+        let described =
+            json!({ "name": name, "in": "path", "required": true, "description": text, "schema": schema });
+        call.path.contains(&format!("{{{name}}}")).then_some(described)
+    };
+    let header = |name: &str, text: &str| json!({ "name": name, "in": "header", "required": false, "description": text, "schema": { "type": "string" } });
+    let token = "The owner's token from POST /api/v1/systems. Browsers have it as a cookie; only a shared server asks for it.";
+    [
+        in_path(
+            "id",
+            "The system's id, or `teacher` for the teacher's newest system.",
+            json!({ "type": "string" }),
+        ),
+        in_path("name", "The table.", json!({ "type": "string", "enum": system::TABLES })),
+        in_path("n", "The id of the anomaly's notice.", json!({ "type": "integer", "minimum": 1 })),
+        call.refusals.contains(&NOT_YOURS).then(|| header(TOKEN_HEADER.as_str(), token)),
+        (call.id == systems::ORDER.id)
+            .then(|| header(IDEMPOTENCY_KEY, "Identifies the request, so that it is safe to repeat.")),
+    ]
+    .into_iter()
+    .flatten()
 }
 
 fn parameter(parameter: &Parameter) -> Value {
@@ -194,7 +227,12 @@ pub fn refusals(call: &Call) -> Vec<lab::wire::Problem> {
             || COMMON_REFUSALS.contains(&name)
             || [origin, joined].contains(&Some(name))
     };
-    problem::examples().iter().filter(|error| named(error.name())).map(|error| error.problem()).collect()
+    let example = |error: ApiError| match error {
+        ApiError::NotYours(id) if call.path.starts_with(SYSTEMS) => SystemProblem::NotYours(id).into(),
+        error => error,
+    };
+    let errors = problem::examples().into_iter().filter(|error| named(error.name()));
+    errors.map(|error| example(error).problem()).collect()
 }
 
 fn schemas() -> Map<String, Value> {
@@ -217,6 +255,15 @@ fn schemas() -> Map<String, Value> {
     generator.subschema_for::<Spec>();
     generator.subschema_for::<Story>();
     generator.subschema_for::<Sweep>();
+    generator.subschema_for::<system::Action>();
+    generator.subschema_for::<system::Evidence>();
+    generator.subschema_for::<system::Frame>();
+    generator.subschema_for::<system::OrderPlaced>();
+    generator.subschema_for::<system::OrderRequest>();
+    generator.subschema_for::<system::Patch>();
+    generator.subschema_for::<system::Rows>();
+    generator.subschema_for::<system::Settings>();
+    generator.subschema_for::<system::Status>();
     let mut schemas = generator.take_definitions(true);
     let draft = spec_schema::spec(&schemas);
     schemas.extend(draft.map(|draft| ("SpecDraft".to_owned(), draft)));

@@ -37,7 +37,7 @@ pub(super) async fn body(request: Request, bytes_max: usize) -> Result<Bytes, Ap
     read(request.into_body(), bytes_max).await
 }
 
-fn check_content_type(request: &Request) -> Result<(), ApiError> {
+pub(super) fn check_content_type(request: &Request) -> Result<(), ApiError> {
     let value = request.headers().get(header::CONTENT_TYPE);
     let Some(value) = value else {
         return Err(ApiError::NotJson("of no declared type".into()));
@@ -58,7 +58,7 @@ fn check_content_type(request: &Request) -> Result<(), ApiError> {
     Err(ApiError::NotJson(essence.chars().take(ECHO_MAX).collect()))
 }
 
-async fn read(body: Body, bytes_max: usize) -> Result<Bytes, ApiError> {
+pub(super) async fn read(body: Body, bytes_max: usize) -> Result<Bytes, ApiError> {
     let mut chunks = body.into_data_stream();
     let mut read = Vec::new();
     while let Some(chunk) = chunks.next().await {

@@ -1,4 +1,4 @@
-//! Issues and checks run tokens, which prove that a client started a run.
+//! Issues and checks run tokens, which prove that a client started a run or a system.
 //!
 //! Only a shared server checks them.
 
@@ -24,9 +24,13 @@ const SESSION_PATH: &str = "/api/v1";
 
 /// Gives a new run's token, as a cookie that only this run's calls carry, and as a header. Returns it.
 pub fn give(headers: &mut HeaderMap, run: &str) -> String {
+    give_for(headers, &format!("/api/v1/runs/{run}"))
+}
+
+/// The same for whatever is at `path`: a run or a system.
+pub fn give_for(headers: &mut HeaderMap, path: &str) -> String {
     let token = draw();
-    let path = format!("/api/v1/runs/{run}");
-    cookies::keep(headers, TOKEN_HEADER.as_str(), &token, &path);
+    cookies::keep(headers, TOKEN_HEADER.as_str(), &token, path);
     if let Ok(value) = HeaderValue::from_str(&token) {
         headers.insert(TOKEN_HEADER, value);
     }
@@ -58,6 +62,11 @@ impl FromRequestParts<AppState> for Session {
 }
 
 impl Session {
+    /// Its id. Programs that keep no cookies on a shared server all have the nil id.
+    pub fn id(&self) -> Uuid {
+        self.id
+    }
+
     /// A place for one run more of this session.
     pub fn place<'a>(&self, state: &'a AppState) -> Result<Place<'a>, ApiError> {
         state.rate_limiter.place(self.id, |run| state.lab.is_open(run)).ok_or_else(|| {

@@ -1,4 +1,4 @@
-//! Makes every screen at `/follow` show what the leader sees: a run, a comparison or a vote.
+//! Makes every screen at `/follow` show what the leader sees: a run, a comparison, a dashboard or a vote.
 //!
 //! On a shared server the teacher leads; otherwise every client does.
 
@@ -13,6 +13,7 @@ use axum::{Extension, Json, Router};
 use lab::event::ENTRIES_MAX;
 use lab::wire::{Followed, Look, RunSummary, View};
 
+use super::links::DASHBOARD;
 use super::vote::VOTE;
 use crate::api::query::{Pairs, clip};
 use crate::calls::{Answer, Call, Content, Parameter, Takes};
@@ -28,6 +29,8 @@ pub const FOLLOWS: &str = "follow=1";
 const RUNS: &str = "/runs/";
 /// Where several are shown side by side.
 const COMPARE: &str = "/compare?";
+/// The key in a dashboard's address that names its system.
+const SYSTEM: &str = "system=";
 /// The longest address that is led to, in bytes.
 const PAGE_MAX: usize = 8_000;
 /// The most pieces of evidence that are lit.
@@ -49,7 +52,7 @@ pub const FOLLOW: Call = Call {
     body: None,
     answers: &[Answer {
         status: 200,
-        text: "The run and its page, or null before the first one and when that run was forgotten.",
+        text: "The run and its page, or null before the first one and when that run was forgotten or that system has stopped.",
         headers: &[],
         content: Some(LED),
     }],
@@ -68,7 +71,7 @@ pub const LEAD: Call = Call {
     query: &[
         Parameter {
             name: "page",
-            text: "A run's page, or one with runs side by side.",
+            text: "A run's page, one with runs side by side, or /dashboard?system=ID.",
             takes: Takes::Text("/runs/0198a7e2-0000-7000-8000-000000000000"),
         },
         Parameter {
@@ -146,8 +149,21 @@ pub fn lead(state: &AppState, headers: &HeaderMap, RunSummary { id, spec, .. }: 
     }
 }
 
+/// Leads to the dashboard of a system that was started, switched or triggered, if the caller leads.
+pub fn lead_to_system(state: &AppState, headers: &HeaderMap, system: &str) {
+    if leads(state, headers) && state.lead.get().0.as_deref().and_then(system_of) != Some(system) {
+        state.lead.set(format!("{DASHBOARD}?{SYSTEM}{system}"), Look::default());
+    }
+}
+
+/// The id of the system in a dashboard's address.
+fn system_of(page: &str) -> Option<&str> {
+    let query = page.strip_prefix(DASHBOARD)?.strip_prefix('?')?;
+    query.split('&').find_map(|pair| pair.strip_prefix(SYSTEM))
+}
+
 /// Whether whoever asks leads the others.
-pub(super) fn leads(state: &AppState, headers: &HeaderMap) -> bool {
+pub(crate) fn leads(state: &AppState, headers: &HeaderMap) -> bool {
     state.share.as_ref().is_none_or(|share| share.guest(headers) == Guest::Teacher)
 }
 
@@ -166,13 +182,13 @@ async fn show(
     mut pairs: Pairs,
 ) -> Result<Json<Followed>, ApiError> {
     let page = pairs.text("page").unwrap_or_default();
-    let is_shown = [RUNS, COMPARE].iter().any(|known| page.starts_with(known));
+    let is_shown = [RUNS, COMPARE].iter().any(|known| page.starts_with(known)) || system_of(&page).is_some();
     if !is_shown || !is_as_browsers_write(&page) || page.len() > PAGE_MAX {
         pairs.fault(
             "page",
             format!(
-                "page is {:?}; it must begin with {RUNS} or {COMPARE}, be written as a browser's address bar has it, \
-                 without #, and have at most {PAGE_MAX} bytes.",
+                "page is {:?}; it must begin with {RUNS}, {COMPARE} or {DASHBOARD}?{SYSTEM}, be written as a browser's \
+                 address bar has it, without #, and have at most {PAGE_MAX} bytes.",
                 clip(&page)
             ),
         );
@@ -197,13 +213,16 @@ fn is_as_browsers_write(page: &str) -> bool {
     is_ours(page) && page.bytes().all(|byte| byte.is_ascii_graphic() && !b"\"#<>'`{}".contains(&byte))
 }
 
-/// What to show; nothing when the run is gone meanwhile.
+/// What to show; nothing when the run or the system is gone.
 async fn led(state: &AppState) -> Result<Followed, ApiError> {
     let (Some(page), look) = state.lead.get() else { return Ok(Followed::default()) };
     let run = page.strip_prefix(RUNS).map(str::to_owned);
     if let Some(run) = &run
         && state.lab.run(run).await?.is_none()
     {
+        return Ok(Followed::default());
+    }
+    if system_of(&page).is_some_and(|system| state.systems.get(system).is_none()) {
         return Ok(Followed::default());
     }
     let joint = if page.contains('?') { '&' } else { '?' };
@@ -217,6 +236,7 @@ async fn go_along(
     if let Some(page) = led(&state).await?.page {
         return Ok(Redirect::to(&page).into_response());
     }
-    let body = "<p>Nothing has been started yet. This screen will show the next run by itself.</p>";
+    let body =
+        "<p>Nothing has been started yet. This screen will show the next run or dashboard by itself.</p>";
     Ok(page(&nonce, "Waiting for a run", Some(LOOK_AGAIN_S), body).into_response())
 }

@@ -1,13 +1,16 @@
-//! Finds the spec that a link to one of our pages would run.
+//! Finds the spec that a link to one of our pages would run, and checks that this server can run it.
 
 use app::draft::Draft;
 use axum::extract::Query;
 use axum::http::Uri;
 use lab::catalog::{Catalog, EngineCard};
 use lab::spec::Spec;
+use lab::system::{ORDERS_PER_S, Protection, Protections, ProtectionsPatch};
 
 /// Where the workbenches are.
 pub(super) const LABS: &str = "/labs/";
+/// The dashboard; its query holds its settings.
+pub(super) const DASHBOARD: &str = "/dashboard";
 /// Where strategies stand side by side, and the key that lists them.
 const COMPARE: &str = "/compare";
 const STRATEGIES: &str = "strategies";
@@ -62,7 +65,40 @@ pub(super) fn missing(link: &str, catalog: &Catalog) -> Option<String> {
         return spec_of(link, catalog).err();
     }
     let page = link.split(['?', '#']).next();
-    if page == Some(COMPARE) { check_compared(link, catalog).err() } else { None }
+    match page {
+        Some(COMPARE) => check_compared(link, catalog).err(),
+        Some(DASHBOARD) => check_dashboard(link, catalog).err(),
+        _ => None,
+    }
+}
+
+/// Checks the protections, the traffic and the engines in a dashboard's address.
+fn check_dashboard(link: &str, catalog: &Catalog) -> Result<(), String> {
+    let uri: Uri = link.trim().parse().map_err(|_| "That is no address.".to_owned())?;
+    let Query(pairs) =
+        Query::<Vec<(String, String)>>::try_from_uri(&uri).map_err(|error| error.to_string())?;
+    for (key, value) in &pairs {
+        let wrong = |expected: String| Err(format!("{key} is {value:?}; it must be {expected}."));
+        if let Some(protection) = Protection::named(key) {
+            if ProtectionsPatch::of(protection, value).is_none() {
+                let (off, on) = (Protections::OFF.value(protection), Protections::ON.value(protection));
+                return wrong(format!("a setting of that protection, such as {off} or {on}"));
+            }
+        } else if key == "orders_per_s" {
+            if !value.parse::<u64>().is_ok_and(|rate| ORDERS_PER_S.contains(&rate)) {
+                return wrong(format!("a whole number from 0 to {}", ORDERS_PER_S.end()));
+            }
+        } else if ["store", "broker", "locks"].contains(&key.as_str()) {
+            let Some(card) = catalog.engines_of(key).find(|card| card.name == *value) else {
+                let names: Vec<&str> = catalog.engines_of(key).map(|card| card.name.as_str()).collect();
+                return wrong(format!("one of {}", names.join(", ")));
+            };
+            if !card.available {
+                return Err(card.remedy.clone());
+            }
+        }
+    }
+    Ok(())
 }
 
 /// Whether the address of strategies side by side is right, and each of them can be played.

@@ -7,11 +7,14 @@ use axum::http::{HeaderMap, header};
 use axum::response::Html;
 use axum::routing::{get, post};
 use axum::{Extension, Router};
+use engine::system::System;
 use engine::{Forgetting, Lab};
+use futures::future::join_all;
 use qrcode::QrCode;
 use qrcode::render::svg;
 use tokio::time::sleep;
 
+use super::buy::{BUY, INVITATION};
 use super::talk;
 use super::vote::QUESTION;
 use crate::headers::PageNonce;
@@ -47,10 +50,12 @@ async fn room(
     let way_in = way_in(&state, share, &headers, "/");
     let body = format!(
         "{way_in}{}<p>A screen that is to show whatever you start: <a href=\"/follow\">{shown}/follow</a></p>\
-         <nav><a class=\"button\" href=\"/\">To the labs</a><a class=\"button\" href=\"/talk\">The talk</a>\
+         <p>The audience orders from your system at <a href=\"{BUY}\">{shown}{BUY}</a></p>\
+         <nav><a class=\"button\" href=\"/dashboard\">The dashboard</a><a class=\"button\" href=\"{INVITATION}\">Invite to Buy</a>\
+         <a class=\"button\" href=\"/\">To the labs</a><a class=\"button\" href=\"/talk\">The talk</a>\
          <a class=\"button\" href=\"/room/ask\">Ask the room</a><a class=\"button\" href=\"{QUESTION}\">The last question</a></nav>\
          <details><summary>Clear the room</summary><form method=\"post\" action=\"/room/clear\">\
-         <button>End every run, forget those that are not pinned, and all votes</button></form></details>",
+         <button>Stop all systems and runs, and delete all votes and unpinned runs</button></form></details>",
         talk::keys(&nonce)
     );
     Ok(page(&nonce, "The room", None, &body))
@@ -84,7 +89,7 @@ fn picture(address: &str) -> String {
     drawn.find("<svg").map_or_else(String::new, |start| drawn[start..].to_owned())
 }
 
-/// Ends every run that goes on, and forgets all that are not pinned.
+/// Stops every system and every run, and deletes the runs that are not pinned.
 async fn clear(
     State(state): State<AppState>,
     Extension(PageNonce(nonce)): Extension<PageNonce>,
@@ -96,6 +101,9 @@ async fn clear(
     lab.cancel_all();
     state.ballot.clear();
     state.lead.clear();
+    let systems = state.systems.all();
+    let stopped = systems.len();
+    join_all(systems.iter().map(System::stop)).await;
     let (mut cleared, mut left) = (0, 0);
     let mut before: Option<String> = None;
     for _ in 0..PAGES_CLEARED_MAX {
@@ -112,7 +120,7 @@ async fn clear(
         left => format!(" Still ending: {left}. Clear the room again in a moment."),
     };
     let body = format!(
-        "<p role=\"status\">Runs that were ended or forgotten: {cleared}.{left}</p>\
+        "<p role=\"status\">Runs that were ended or forgotten: {cleared}.{left} Systems stopped: {stopped}.</p>\
          <nav><a class=\"button\" href=\"/room\">Back to the room</a></nav>"
     );
     Ok(page(&nonce, "The room is cleared", None, &body))

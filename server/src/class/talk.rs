@@ -42,10 +42,10 @@ const PRESENTS: &str = "interleave-talk-presents";
 /// Where both are sent.
 const TALK: &str = "/talk";
 /// Pages that can be a presentation, and say so in their address.
-const PRESENTING: [&str; 3] = ["/labs/", "/runs/", "/compare?"];
+const PRESENTING: [&str; 4] = ["/labs/", "/runs/", "/compare?", "/dashboard"];
 /// Pages that have no others below them, without the slash.
-const PAGES: [&str; 10] =
-    ["", "lessons", "challenges", "runs", "compare", "room", "follow", "vote", "class", "talk"];
+const PAGES: [&str; 11] =
+    ["", "dashboard", "lessons", "challenges", "runs", "compare", "room", "follow", "vote", "class", "talk"];
 const KEYS: &str = include_str!("keys.js");
 
 /// A talk.
@@ -253,7 +253,7 @@ async fn go(
 fn not_here(state: &AppState, nonce: &Nonce, stop: &Stop, why: &str) -> Html<String> {
     let (why, link) = (escaped(why), escaped(&stop.link));
     let body = format!(
-        "<p role=\"alert\">Not on this server: {why}</p><p><a href=\"{link}\">Open the workbench all the same</a></p>{}",
+        "<p role=\"alert\">Not on this server: {why}</p><p><a href=\"{link}\">Open the page anyway</a></p>{}",
         way_on(state, nonce)
     );
     page(nonce, &stop.title, None, &body)

@@ -7,6 +7,7 @@ use axum::routing::get;
 use axum::{Extension, Router};
 
 use super::ballot::Question;
+use super::buy::BUY;
 use super::follow::leads;
 use super::room::not_shared;
 use super::vote::VOTE;
@@ -43,8 +44,12 @@ async fn show(
     } else {
         ("Nothing is asked at the moment. When something is, this page says so.", "button", "button first")
     };
+    let buy = match state.owners.teachers(&state.systems) {
+        Some(_) => format!("<a class=\"button\" href=\"{BUY}\">Buy in the teacher's shop</a>"),
+        None => String::new(),
+    };
     let body = format!(
-        "<p role=\"status\">{told}</p><nav><a class=\"{vote}\" href=\"{VOTE}\">Say what will happen</a>\
+        "<p role=\"status\">{told}</p><nav><a class=\"{vote}\" href=\"{VOTE}\">Say what will happen</a>{buy}\
          <a class=\"button\" href=\"/follow\">Watch what the teacher starts</a>\
          <a class=\"{labs}\" href=\"/\">Try it yourself</a></nav>"
     );

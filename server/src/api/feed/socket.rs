@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use axum::extract::ws::{CloseFrame, Message, WebSocket, close_code};
-use lab::wire::Frame;
+use serde::Serialize;
 use tokio::time::{Instant, Interval, MissedTickBehavior, interval_at, timeout};
 
 use crate::metrics::Metrics;
@@ -12,7 +12,7 @@ use crate::metrics::Metrics;
 /// How often the client is asked whether it is there; a quiet connection is cut by what lies between.
 const PING_EVERY: Duration = Duration::from_secs(20);
 /// A client that was not heard for so long is gone.
-pub(super) const SILENCE_MAX: Duration = Duration::from_secs(50);
+pub(in crate::api) const SILENCE_MAX: Duration = Duration::from_secs(50);
 /// A client that takes one frame for longer than this is gone; it resumes when it comes back.
 const SEND_MAX: Duration = Duration::from_secs(20);
 /// The fastest of zstd's usual levels: a frame is packed once for each client.
@@ -22,7 +22,7 @@ const CLOSE_MAX: Duration = Duration::from_secs(2);
 
 /// Why a connection was given up.
 #[derive(Debug)]
-pub(super) enum Cut {
+pub(in crate::api) enum Cut {
     /// The client asked to close it.
     Closed,
     /// It broke.
@@ -38,7 +38,7 @@ const UNHEARD: &str = "a message from the client was too long, or could not be r
 
 /// How a client wants to be told.
 #[derive(Debug, Clone, Copy)]
-pub(super) struct Manner {
+pub(in crate::api) struct Manner {
     /// Whether frames are compressed.
     pub is_binary: bool,
     /// Whether frames with entries are asked for, one by one.
@@ -46,7 +46,7 @@ pub(super) struct Manner {
 }
 
 /// The connection.
-pub(super) struct FeedSocket {
+pub(in crate::api) struct FeedSocket {
     socket: WebSocket,
     pings: Interval,
     heard_at: Instant,
@@ -58,7 +58,7 @@ pub(super) struct FeedSocket {
 
 impl FeedSocket {
     /// Takes a fresh connection.
-    pub(super) fn new(socket: WebSocket, metrics: Arc<Metrics>, manner: Manner) -> Self {
+    pub(in crate::api) fn new(socket: WebSocket, metrics: Arc<Metrics>, manner: Manner) -> Self {
         let now = Instant::now();
         let mut pings = interval_at(now + PING_EVERY, PING_EVERY);
         pings.set_missed_tick_behavior(MissedTickBehavior::Delay);
@@ -66,13 +66,13 @@ impl FeedSocket {
     }
 
     /// Sends a frame.
-    pub(super) async fn tell(&mut self, frame: &Frame) -> Result<(), Cut> {
+    pub(in crate::api) async fn tell(&mut self, frame: &impl Serialize) -> Result<(), Cut> {
         let text = serde_json::to_string(frame).map_err(|_| Cut::Gone)?;
         self.send(text).await
     }
 
     /// Sends a frame that is written already.
-    pub(super) async fn send(&mut self, text: String) -> Result<(), Cut> {
+    pub(in crate::api) async fn send(&mut self, text: String) -> Result<(), Cut> {
         let bytes = text.len();
         let message = if self.manner.is_binary {
             let packed = zstd::bulk::compress(text.as_bytes(), ZSTD_LEVEL).map_err(|_| Cut::Gone)?;
@@ -86,17 +86,17 @@ impl FeedSocket {
     }
 
     /// Whether the client asks for each frame with entries.
-    pub(super) fn is_asked(&self) -> bool {
+    pub(in crate::api) fn is_asked(&self) -> bool {
         self.manner.is_asked
     }
 
     /// Whether the client is ready for entries.
-    pub(super) fn may_send(&self) -> bool {
+    pub(in crate::api) fn may_send(&self) -> bool {
         self.is_ready || !self.manner.is_asked
     }
 
     /// Sends a frame with entries, as soon as the client is ready for it.
-    pub(super) async fn send_in_turn(&mut self, text: String) -> Result<(), Cut> {
+    pub(in crate::api) async fn send_in_turn(&mut self, text: String) -> Result<(), Cut> {
         while !self.may_send() {
             self.listen().await?;
         }
@@ -105,7 +105,7 @@ impl FeedSocket {
     }
 
     /// Keeps the connection alive until one thing was heard or asked. Giving it up loses nothing.
-    pub(super) async fn listen(&mut self) -> Result<(), Cut> {
+    pub(in crate::api) async fn listen(&mut self) -> Result<(), Cut> {
         tokio::select! {
             message = self.socket.recv() => match message {
                 // What a client says has no meaning here, but that it speaks does. Who is owed entries and asks for none is as
@@ -135,7 +135,7 @@ impl FeedSocket {
     }
 
     /// Says that this was all, and waits for the client to hang up, so that it surely has the last frame.
-    pub(super) async fn close(&mut self) -> Result<(), Cut> {
+    pub(in crate::api) async fn close(&mut self) -> Result<(), Cut> {
         let frame = CloseFrame { code: close_code::NORMAL, reason: Default::default() };
         self.post(Message::Close(Some(frame))).await?;
         self.hang_up().await
@@ -143,7 +143,7 @@ impl FeedSocket {
 
     /// Reads to the connection's end. A client that asked to close is answered on the way: without that it would be told
     /// that the connection broke.
-    pub(super) async fn hang_up(&mut self) -> Result<(), Cut> {
+    pub(in crate::api) async fn hang_up(&mut self) -> Result<(), Cut> {
         let hung_up = async { while let Some(Ok(_)) = self.socket.recv().await {} };
         timeout(CLOSE_MAX, hung_up).await.map_err(|_| Cut::Slow)
     }

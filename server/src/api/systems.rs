@@ -1,0 +1,207 @@
+//! Handlers that start, show, change and stop the dashboard's systems, and place orders on them.
+
+mod body;
+mod calls;
+mod examples;
+mod feed;
+pub mod owners;
+
+use axum::Json;
+use axum::extract::{FromRequestParts, Path, RawPathParams, Request, State};
+use axum::http::request::Parts;
+use axum::http::{HeaderMap, HeaderName, HeaderValue, StatusCode, header};
+use axum::response::{IntoResponse, Response};
+use engine::Rank;
+use engine::system::System;
+use lab::system::{Action, Evidence, OrderRequest, Patch, Rows, Settings, Status, TABLE_ROWS_MAX, Traffic};
+
+use self::owners::Owner;
+use super::query::{Pairs, clip};
+use super::token::{self, Session};
+use crate::class::follow;
+use crate::problem::{ApiError, SystemProblem};
+use crate::state::AppState;
+
+pub use self::calls::{ACT, CHANGE, CREATE, EVIDENCE, FEED, ORDER, SHOW, STOP, TABLE};
+
+/// The path of all calls on systems.
+pub const SYSTEMS: &str = "/api/v1/systems";
+/// In place of an id, this names the teacher's newest running system.
+pub const TEACHERS: &str = "teacher";
+/// The request header that makes an order safe to repeat.
+pub const IDEMPOTENCY_KEY: &str = "Idempotency-Key";
+/// The response header that marks a stored response.
+const REPLAYED: &str = "idempotent-replayed";
+/// The response header that says whether the caller may change the system.
+const OWNER: &str = "interleave-owner";
+/// Rows in a page of a table when the caller names no limit.
+const TABLE_ROWS_DEFAULT: u64 = 100;
+/// The largest row number that a database stores.
+const ROW_NUMBER_MAX: u64 = i64::MAX.unsigned_abs();
+
+/// The running system that the path names.
+struct Found(System);
+
+impl FromRequestParts<AppState> for Found {
+    type Rejection = ApiError;
+
+    async fn from_request_parts(parts: &mut Parts, state: &AppState) -> Result<Self, ApiError> {
+        let path = RawPathParams::from_request_parts(parts, state).await;
+        let path = path.map_err(|_| ApiError::NoSuchPath(super::path_of(parts)))?;
+        let found = match path.iter().next().map_or("", |(_, id)| id) {
+            TEACHERS => state.owners.teachers(&state.systems).ok_or(SystemProblem::NoTeachersSystem),
+            id => state.systems.get(id).ok_or_else(|| SystemProblem::NoSuchSystem(clip(id))),
+        };
+        Ok(Self(found?))
+    }
+}
+
+/// The same, for a caller who may change it.
+struct Owned(System);
+
+impl FromRequestParts<AppState> for Owned {
+    type Rejection = ApiError;
+
+    async fn from_request_parts(parts: &mut Parts, state: &AppState) -> Result<Self, ApiError> {
+        let Found(system) = Found::from_request_parts(parts, state).await?;
+        if !owns(state, &system, &parts.headers) {
+            return Err(SystemProblem::NotYours(system.id().to_owned()).into());
+        }
+        Ok(Self(system))
+    }
+}
+
+fn owns(state: &AppState, system: &System, headers: &HeaderMap) -> bool {
+    state.share.as_ref().is_none_or(|share| share.owns(system.id(), headers))
+}
+
+/// `POST /systems`.
+async fn create(
+    State(state): State<AppState>,
+    session: Session,
+    shown: HeaderMap,
+    request: Request,
+) -> Result<Response, ApiError> {
+    let settings: Settings = body::read(request, &body::SETTINGS).await?;
+    let owner = Owner::of(&state, &shown, &session);
+    if let Owner::Guest(_) = owner {
+        state.owners.check_traffic(
+            &state.systems,
+            None,
+            Traffic::DEFAULT.with(settings.traffic).orders_per_s,
+        )?;
+    }
+    let place = state.owners.reserve(&state.systems, owner)?;
+    let rank = if owner == Owner::Teacher { Rank::First } else { Rank::InTurn };
+    let systems = state.systems.clone();
+    // In a task, so that the system counts for its owner even if the client disconnects.
+    let starting = tokio::spawn(async move {
+        systems.create(settings, rank).await.inspect(|system| place.taken_by(system.id()))
+    });
+    let system =
+        starting.await.map_err(|error| ApiError::Broken(format!("a system did not start: {error}")))??;
+    follow::lead_to_system(&state, &shown, system.id());
+    let path = format!("{SYSTEMS}/{}", system.id());
+    let mut headers = owner_header(true);
+    if let Ok(location) = path.as_str().try_into() {
+        headers.insert(header::LOCATION, location);
+    }
+    let token = token::give_for(&mut headers, &path);
+    if let Some(share) = &state.share {
+        share.remember(system.id(), &token);
+    }
+    session.give(&mut headers);
+    Ok((StatusCode::CREATED, headers, Json(system.status())).into_response())
+}
+
+fn owner_header(is_owner: bool) -> HeaderMap {
+    let value = HeaderValue::from_static(if is_owner { "true" } else { "false" });
+    HeaderMap::from_iter([(HeaderName::from_static(OWNER), value)])
+}
+
+/// `GET /systems/{id}`.
+async fn show(
+    State(state): State<AppState>,
+    Found(system): Found,
+    shown: HeaderMap,
+) -> (HeaderMap, Json<Status>) {
+    (owner_header(owns(&state, &system, &shown)), Json(system.status()))
+}
+
+/// `PATCH /systems/{id}`.
+async fn change(
+    State(state): State<AppState>,
+    Owned(system): Owned,
+    shown: HeaderMap,
+    request: Request,
+) -> Result<Json<Status>, ApiError> {
+    let patch: Patch = body::read(request, &body::PATCH).await?;
+    if let Some(rate) = patch.traffic.orders_per_s
+        && !follow::leads(&state, &shown)
+        && rate > system.status().traffic.orders_per_s
+    {
+        state.owners.check_traffic(&state.systems, Some(system.id()), rate)?;
+    }
+    let status = system.patch(patch).await?;
+    follow::lead_to_system(&state, &shown, &status.id);
+    Ok(Json(status))
+}
+
+/// `POST /systems/{id}/actions`.
+async fn act(
+    State(state): State<AppState>,
+    Owned(system): Owned,
+    shown: HeaderMap,
+    request: Request,
+) -> Result<(StatusCode, Json<Status>), ApiError> {
+    let action: Action = body::read(request, &body::ACTION).await?;
+    let status = system.act(action).await?;
+    follow::lead_to_system(&state, &shown, &status.id);
+    Ok((StatusCode::ACCEPTED, Json(status)))
+}
+
+/// `POST /systems/{id}/orders`.
+async fn order(Found(system): Found, request: Request) -> Result<Response, ApiError> {
+    let key = idempotency_key(request.headers())?;
+    let order: OrderRequest = body::read_any_type(request, &body::ORDER).await?;
+    let placed = system.order(order, key).await?;
+    let replayed = placed.replayed.then_some([(REPLAYED, "true")]);
+    Ok((StatusCode::CREATED, replayed, Json(placed)).into_response())
+}
+
+fn idempotency_key(headers: &HeaderMap) -> Result<Option<String>, SystemProblem> {
+    let wrong = |why: &str| SystemProblem::bad_field(IDEMPOTENCY_KEY, format!("{IDEMPOTENCY_KEY} {why}."));
+    let mut keys = headers.get_all(IDEMPOTENCY_KEY).iter();
+    let Some(key) = keys.next() else { return Ok(None) };
+    if keys.next().is_some() {
+        return Err(wrong("is given twice; it must be given once"));
+    }
+    key.to_str().map(|key| Some(key.to_owned())).map_err(|_| wrong("must be printable ASCII"))
+}
+
+/// `GET /systems/{id}/tables/{name}?limit=N&before=N`.
+async fn table(
+    Found(system): Found,
+    Path((_, name)): Path<(String, String)>,
+    mut query: Pairs,
+) -> Result<Json<Rows>, ApiError> {
+    let limit = query.number("limit", 1..=TABLE_ROWS_MAX, TABLE_ROWS_DEFAULT);
+    let before = query.number_if_there("before", 0..=ROW_NUMBER_MAX);
+    query.end()?;
+    Ok(Json(system.table(&name, before, limit).await?))
+}
+
+/// `GET /systems/{id}/anomalies/{n}`.
+async fn evidence(
+    Found(system): Found,
+    Path((_, number)): Path<(String, String)>,
+) -> Result<Json<Evidence>, ApiError> {
+    let found = number.parse().ok().and_then(|number| system.evidence(number));
+    Ok(Json(found.ok_or_else(|| SystemProblem::NoSuchAnomaly(clip(&number)))?))
+}
+
+/// `DELETE /systems/{id}`.
+async fn stop(Owned(system): Owned) -> StatusCode {
+    system.stop().await;
+    StatusCode::NO_CONTENT
+}

@@ -1,0 +1,336 @@
+//! Declares the parameters, responses and limits of the calls on systems.
+
+use axum::http::Method;
+use axum::routing::{delete, get, patch, post};
+use engine::system::{ORDERS_IN_FLIGHT_MAX, OUTBOX_DEPTH_MAX, SYSTEMS_MAX, UNWATCHED_MAX};
+use lab::system::{CUSTOMER_CHARS_MAX, IDEMPOTENCY_KEY_BYTES_MAX, ORDERS_PER_S, TABLE_ROWS_MAX};
+
+use super::owners::{
+    GUEST_ORDERS_PER_S_MAX, GUEST_SYSTEMS_MAX, GUESTS_ORDERS_PER_S_MAX, PROGRAMS_SYSTEMS_MAX,
+};
+use super::{
+    OWNER, SYSTEMS, TABLE_ROWS_DEFAULT, act, change, create, evidence, examples, feed, order, show, stop,
+    table,
+};
+use crate::api::feed::HEARD_BYTES_MAX;
+use crate::api::feed::socket::SILENCE_MAX;
+use crate::api::rate_limit;
+use crate::calls::{Answer, Call, Content, Limit, Parameter, Takes};
+use crate::state::FEEDS_MAX;
+
+const STATUS: Content = json("SystemStatus", None);
+const TOKEN: (&str, &str) =
+    ("interleave-run-token", "The owner's token, for programs; browsers get it as a cookie.");
+const IS_OWNER: (&str, &str) =
+    (OWNER, "`true` if this caller may trigger, switch, reset and stop; else `false`.");
+
+const ALL_TRAFFIC: Limit = Limit {
+    name: "background orders a second over all systems",
+    max: *ORDERS_PER_S.end(),
+    text: "More are refused: system-limit.",
+};
+const GUEST_TRAFFIC: Limit = Limit {
+    name: "background orders a second on a guest's system",
+    max: GUEST_ORDERS_PER_S_MAX,
+    text: "More are refused: system-limit.",
+};
+const GUESTS_TRAFFIC: Limit = Limit {
+    name: "background orders a second over all guests' systems",
+    max: GUESTS_ORDERS_PER_S_MAX,
+    text: "The rest is left to the teacher.",
+};
+
+/// `POST /systems`.
+pub const CREATE: Call = Call {
+    id: "createSystem",
+    method: Method::POST,
+    path: SYSTEMS,
+    summary: "Start a system: the dashboard's shop",
+    text: "Every field is optional, and an empty body counts as {}: all protections on, 20 orders a second, SQLite and the \
+           embedded broker. The caller gets the owner's token; only a shared server asks for it. A system does not outlive \
+           its server.",
+    query: &[],
+    body: Some(json("SystemSettings", Some(examples::SETTINGS))),
+    answers: &[Answer {
+        status: 201,
+        text: "The system runs.",
+        headers: &[("Location", "The system's address."), TOKEN, IS_OWNER],
+        content: Some(STATUS),
+    }],
+    refusals: &[
+        "bad-body",
+        "not-json",
+        "too-large",
+        "broken-body",
+        "engine-missing",
+        "engine-unreachable",
+        "no-room",
+        "flood",
+        "system-limit",
+    ],
+    limits: &[
+        Limit {
+            name: "systems",
+            max: SYSTEMS_MAX as u64,
+            text: "One place is reserved for the teacher. More are refused: system-limit.",
+        },
+        Limit {
+            name: "systems of one guest",
+            max: GUEST_SYSTEMS_MAX as u64,
+            text: "More are refused: system-limit.",
+        },
+        Limit {
+            name: "systems of all guests' programs that keep no cookies",
+            max: PROGRAMS_SYSTEMS_MAX as u64,
+            text: "They count as one session.",
+        },
+        ALL_TRAFFIC,
+        GUEST_TRAFFIC,
+        GUESTS_TRAFFIC,
+        Limit {
+            name: "systems and runs started at once in a session",
+            max: rate_limit::BURST as u64,
+            text: "After that, one a second; more are refused: flood.",
+        },
+        Limit {
+            name: "seconds without a watcher or a request",
+            max: UNWATCHED_MAX.as_secs(),
+            text: "Then the system is stopped.",
+        },
+    ],
+    handler: || post(create),
+};
+
+/// `GET /systems/{id}`.
+pub const SHOW: Call = Call {
+    id: "getSystem",
+    method: Method::GET,
+    path: "/api/v1/systems/{id}",
+    summary: "A system's settings, counters, gauges and anomalies",
+    text: "With traffic at 0 and `idle` true, the anomalies agree with the tables. In this call and all others, the id \
+           `teacher` names the teacher's newest running system on a shared server: /api/v1/systems/teacher.",
+    query: &[],
+    body: None,
+    answers: &[Answer {
+        status: 200,
+        text: "The status.",
+        headers: &[IS_OWNER],
+        content: Some(json("SystemStatus", Some(examples::STATUS))),
+    }],
+    refusals: &["no-such-system"],
+    limits: &[],
+    handler: || get(show),
+};
+
+/// `PATCH /systems/{id}`.
+pub const CHANGE: Call = Call {
+    id: "changeSystem",
+    method: Method::PATCH,
+    path: "/api/v1/systems/{id}",
+    summary: "Switch protections or change the traffic",
+    text: "Fields that are left out keep their values. A switch takes effect once the operations in flight at its stage have \
+           ended, and the call returns then.",
+    query: &[],
+    body: Some(json("SystemPatch", Some(examples::PATCH))),
+    answers: &[ok("The change is in force.", STATUS)],
+    refusals: &[
+        "no-such-system",
+        "not-yours",
+        "bad-body",
+        "not-json",
+        "too-large",
+        "broken-body",
+        "system-limit",
+        "system-busy",
+        "engine-unreachable",
+        "system-unavailable",
+    ],
+    limits: &[ALL_TRAFFIC, GUEST_TRAFFIC, GUESTS_TRAFFIC],
+    handler: || patch(change),
+};
+
+/// `POST /systems/{id}/actions`.
+pub const ACT: Call = Call {
+    id: "triggerSystem",
+    method: Method::POST,
+    path: "/api/v1/systems/{id}/actions",
+    summary: "Trigger a race, a fault, a flash sale or a reset",
+    text: "`kind` is one of burst, lose-response, crash, cut, restore, duplicate, reorder, slow-consumer, poison, redrive, \
+           restock, flash-sale, end-sale and reset. A trigger places the orders that it needs.",
+    query: &[],
+    body: Some(json("SystemAction", Some(examples::ACTION))),
+    answers: &[Answer {
+        status: 202,
+        text: "The trigger was accepted. `idle` is false until its effects have settled.",
+        headers: &[],
+        content: Some(STATUS),
+    }],
+    refusals: &[
+        "no-such-system",
+        "not-yours",
+        "bad-body",
+        "not-json",
+        "too-large",
+        "broken-body",
+        "not-possible",
+        "system-busy",
+        "system-unavailable",
+    ],
+    limits: &[],
+    handler: || post(act),
+};
+
+/// `POST /systems/{id}/orders`.
+pub const ORDER: Call = Call {
+    id: "placeOrder",
+    method: Method::POST,
+    path: "/api/v1/systems/{id}/orders",
+    summary: "Order one unit",
+    text: "For curl, k6, wrk and Playwright: an empty body counts as {}, and a JSON object is read whatever its declared \
+           type. With the protection `requests` on, a request that repeats the header Idempotency-Key gets the stored \
+           response. Every guest of a shared server may order.",
+    query: &[],
+    body: Some(json("OrderRequest", Some(examples::ORDER))),
+    answers: &[Answer {
+        status: 201,
+        text: "The order is committed.",
+        headers: &[("Idempotent-Replayed", "`true` if this is the stored response; otherwise absent.")],
+        content: Some(json("OrderPlaced", Some(examples::PLACED))),
+    }],
+    refusals: &[
+        "no-such-system",
+        "bad-body",
+        "not-json",
+        "too-large",
+        "broken-body",
+        "sold-out",
+        "out-of-retries",
+        "key-reused",
+        "system-busy",
+        "system-unavailable",
+    ],
+    limits: &[
+        Limit {
+            name: "orders in flight or queued",
+            max: ORDERS_IN_FLIGHT_MAX as u64,
+            text: "More are refused: system-busy, with Retry-After.",
+        },
+        Limit {
+            name: "unsent outbox rows",
+            max: OUTBOX_DEPTH_MAX,
+            text: "Beyond that, orders are refused: system-busy.",
+        },
+        Limit {
+            name: "characters in `customer`",
+            max: CUSTOMER_CHARS_MAX as u64,
+            text: "More are refused: bad-body.",
+        },
+        Limit {
+            name: "bytes in Idempotency-Key",
+            max: IDEMPOTENCY_KEY_BYTES_MAX as u64,
+            text: "More are refused: bad-body.",
+        },
+    ],
+    handler: || post(order),
+};
+
+/// `GET /systems/{id}/tables/{name}`.
+pub const TABLE: Call = Call {
+    id: "getSystemTable",
+    method: Method::GET,
+    path: "/api/v1/systems/{id}/tables/{name}",
+    summary: "A table's rows, newest first, page by page",
+    text: "The tables are stock, orders, requests, outbox, inbox, order_view and shipments.",
+    query: &[
+        Parameter {
+            name: "limit",
+            text: "The most rows in the page.",
+            takes: Takes::Number { min: 1, max: TABLE_ROWS_MAX, default: TABLE_ROWS_DEFAULT },
+        },
+        Parameter { name: "before", text: "The `next` of the previous page.", takes: Takes::Text("411") },
+    ],
+    body: None,
+    answers: &[ok("A page. `next` is null on the last one.", json("SystemRows", Some(examples::ROWS)))],
+    refusals: &["no-such-system", "no-such-table", "system-unavailable"],
+    limits: &[Limit { name: "rows in a page", max: TABLE_ROWS_MAX, text: "More are refused: bad-query." }],
+    handler: || get(table),
+};
+
+/// `GET /systems/{id}/anomalies/{n}`.
+pub const EVIDENCE: Call = Call {
+    id: "getSystemAnomaly",
+    method: Method::GET,
+    path: "/api/v1/systems/{id}/anomalies/{n}",
+    summary: "Why an anomaly happened",
+    text: "`n` is the id of the anomaly's notice in the feed. The evidence of the newest 100 anomalies is kept.",
+    query: &[],
+    body: None,
+    answers: &[ok(
+        "The journal entries of the orders involved, and the protections that were off.",
+        json("SystemEvidence", Some(examples::EVIDENCE)),
+    )],
+    refusals: &["no-such-system", "no-such-anomaly"],
+    limits: &[],
+    handler: || get(evidence),
+};
+
+/// `GET /systems/{id}/feed`.
+pub const FEED: Call = Call {
+    id: "openSystemFeed",
+    method: Method::GET,
+    path: "/api/v1/systems/{id}/feed",
+    summary: "A system's samples and notices, live, over a websocket",
+    text: "The first frame is a snapshot with the last five minutes, so a client that reconnects misses nothing. Samples \
+           follow five times a second, and events as they happen. A new snapshot follows a reset, and replaces the frames \
+           that a slow client missed. The last frame is `stopped`. An open feed keeps the system running.",
+    query: &[],
+    body: None,
+    answers: &[Answer {
+        status: 101,
+        text: "The websocket is open; each text message is a frame.",
+        headers: &[],
+        content: Some(json("SystemFrame", Some(examples::FRAME))),
+    }],
+    refusals: &["no-such-system", "not-a-websocket", "feeds-taken"],
+    limits: &[
+        Limit {
+            name: "seconds without a pong or a message from the client",
+            max: SILENCE_MAX.as_secs(),
+            text: "The server pings every 20 seconds. It also disconnects a client that blocks a frame for 20 seconds.",
+        },
+        Limit {
+            name: "open feeds of runs and systems",
+            max: FEEDS_MAX as u64,
+            text: "More are refused: feeds-taken.",
+        },
+        Limit {
+            name: "bytes in a message from the client",
+            max: HEARD_BYTES_MAX as u64,
+            text: "Messages are ignored, and a longer one ends the feed.",
+        },
+    ],
+    handler: || get(feed::open),
+};
+
+/// `DELETE /systems/{id}`.
+pub const STOP: Call = Call {
+    id: "stopSystem",
+    method: Method::DELETE,
+    path: "/api/v1/systems/{id}",
+    summary: "Stop a system and drop its tables",
+    text: "",
+    query: &[],
+    body: None,
+    answers: &[Answer { status: 204, text: "It has stopped.", headers: &[], content: None }],
+    refusals: &["no-such-system", "not-yours"],
+    limits: &[],
+    handler: || delete(stop),
+};
+
+const fn json(schema: &'static str, example: Option<&'static str>) -> Content {
+    Content { media: "application/json", schema: Some(schema), example }
+}
+
+const fn ok(text: &'static str, content: Content) -> Answer {
+    Answer { status: 200, text, headers: &[], content: Some(content) }
+}

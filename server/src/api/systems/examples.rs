@@ -1,0 +1,70 @@
+//! Example bodies of the calls on systems; a test parses each of them.
+
+pub(super) const SETTINGS: &str = r#"{
+  "protections": { "stock": "none", "dedup": "none" },
+  "traffic": { "orders_per_s": 20 },
+  "engine": { "store": "sqlite", "broker": "embedded", "locks": "lease-table" }
+}"#;
+
+pub(super) const PATCH: &str =
+    r#"{ "protections": { "dedup": "inbox" }, "traffic": { "orders_per_s": 50 } }"#;
+
+pub(super) const ACTION: &str = r#"{ "kind": "burst", "clients": 16 }"#;
+
+pub(super) const ORDER: &str = r#"{ "product": "console", "customer": "night-owl" }"#;
+
+pub(super) const PLACED: &str = r#"{ "id": 412, "product": "console" }"#;
+
+pub(super) const STATUS: &str = r#"{
+  "id": "01997d3e-8f00-7000-8000-000000000002", "state": "running", "idle": false, "at_ms": 20600,
+  "protections": { "stock": "optimistic", "requests": "idempotency-key", "publishing": "outbox",
+    "routing": "partition-by-key", "dedup": "none", "ordering": "version-check" },
+  "traffic": { "orders_per_s": 20, "payment_check_ms": 5, "relay_limit_per_s": null },
+  "engine": { "store": "sqlite", "broker": "embedded", "locks": "lease-table" },
+  "versions": { "store": "SQLite 3.51.3", "broker": "embedded broker", "locks": "lease table" },
+  "down": { "cut": [], "unreachable": {}, "crashed": [], "stalled": [] }, "sale": null,
+  "counters": { "orders": 412, "published": 1233, "conflicts": 3, "retries": 3, "lock_waits": 0, "requests_replayed": 0,
+    "duplicates_dropped": 0, "stale_events_ignored": 0, "handled": 1233, "refused": 0 },
+  "gauges": { "outbox_depth": 3, "outbox_oldest_ms": 12, "consumer_lag": 1, "dead_letters": 0,
+    "partition_lag": [0, 1, 0, 0], "relay_limit_per_s": 180 },
+  "anomalies": { "lost_updates": 0, "oversold": 0, "duplicate_orders": 0, "lost_events": 0, "double_shipments": 1,
+    "stale_views": 0 },
+  "latency": { "p50_us": 6800, "p95_us": 9100 }
+}"#;
+
+pub(super) const ROWS: &str = r#"{
+  "columns": ["order_id", "version"],
+  "rows": [{ "order_id": 412, "version": 2 }, { "order_id": 411, "version": 3 }],
+  "next": 411
+}"#;
+
+pub(super) const EVIDENCE: &str = r#"{
+  "id": 7, "kind": "double_shipments", "text": "Order 398 was shipped twice.",
+  "protections": ["dedup"], "orders": [398], "entries": []
+}"#;
+
+pub(super) const FRAME: &str = r#"{
+  "type": "event", "id": 7, "at_ms": 20100, "kind": "anomaly", "name": "double_shipments",
+  "text": "Order 398 was shipped twice."
+}"#;
+
+#[cfg(test)]
+mod tests {
+    use lab::system::{Action, Evidence, Frame, OrderPlaced, OrderRequest, Patch, Rows, Settings, Status};
+    use serde_json::from_str;
+
+    use super::*;
+
+    #[test]
+    fn every_example_parses_as_its_type() {
+        from_str::<Settings>(SETTINGS).expect("settings");
+        from_str::<Patch>(PATCH).expect("a patch");
+        from_str::<Action>(ACTION).expect("an action");
+        from_str::<OrderRequest>(ORDER).expect("an order");
+        from_str::<OrderPlaced>(PLACED).expect("a placed order");
+        from_str::<Status>(STATUS).expect("a status");
+        from_str::<Rows>(ROWS).expect("rows");
+        from_str::<Evidence>(EVIDENCE).expect("evidence");
+        from_str::<Frame>(FRAME).expect("a frame");
+    }
+}

@@ -1,0 +1,65 @@
+//! `GET /systems/{id}/feed`: streams a system's samples and notices over a websocket.
+
+use std::sync::Arc;
+
+use axum::extract::State;
+use axum::extract::ws::WebSocketUpgrade;
+use axum::extract::ws::rejection::WebSocketUpgradeRejection;
+use axum::http::HeaderMap;
+use axum::response::Response;
+use engine::system::Watcher;
+use lab::system::Frame;
+use tokio_util::sync::CancellationToken;
+
+use super::Found;
+use crate::api::feed::socket::{Cut, FeedSocket, Manner};
+use crate::api::feed::{HEARD_BYTES_MAX, permit};
+use crate::problem::ApiError;
+use crate::state::AppState;
+
+/// Opens the feed.
+pub(super) async fn open(
+    State(state): State<AppState>,
+    Found(system): Found,
+    shown: HeaderMap,
+    upgrade: Result<WebSocketUpgrade, WebSocketUpgradeRejection>,
+) -> Result<Response, ApiError> {
+    let upgrade = upgrade.map_err(|rejection| ApiError::NotAWebsocket(rejection.body_text()))?;
+    let permit = permit(&state, &shown)?;
+    let (stop, metrics) = (state.stop.clone(), Arc::clone(&state.metrics));
+    // The default read buffer is 128 KiB for each watcher, who sends nothing but pongs.
+    let upgrade = upgrade.max_message_size(HEARD_BYTES_MAX).read_buffer_size(HEARD_BYTES_MAX);
+    Ok(upgrade.on_upgrade(async move |socket| {
+        let _permit = permit;
+        let mut socket = FeedSocket::new(socket, metrics, Manner { is_binary: false, is_asked: false });
+        let sent = match send_frames(&mut socket, system.watch(), stop).await {
+            Err(Cut::Closed) => socket.hang_up().await,
+            sent => sent,
+        };
+        if let Err(cut) = sent {
+            tracing::debug!("a system's feed was cut: {cut:?}");
+        }
+    }))
+}
+
+/// Nothing is queued here: a client that falls behind gets a new snapshot from its watcher.
+async fn send_frames(
+    socket: &mut FeedSocket,
+    mut watcher: Watcher,
+    stop: CancellationToken,
+) -> Result<(), Cut> {
+    loop {
+        tokio::select! {
+            heard = socket.listen() => heard?,
+            frame = watcher.next() => match frame {
+                Some(frame) => socket.send(frame.as_ref().to_owned()).await?,
+                None => break,
+            },
+            () = stop.cancelled() => {
+                socket.tell(&Frame::Stopped { reason: "The server has stopped.".into() }).await?;
+                break;
+            }
+        }
+    }
+    socket.close().await
+}

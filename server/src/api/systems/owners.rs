@@ -1,0 +1,148 @@
+//! Records who started each system, and keeps the guests of a shared server from crowding out each other or the teacher.
+
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+use axum::http::HeaderMap;
+use engine::system::{System, Systems};
+use uuid::Uuid;
+
+use crate::api::token::Session;
+use crate::problem::SystemProblem;
+use crate::state::AppState;
+
+/// The most systems that one guest's session runs.
+pub const GUEST_SYSTEMS_MAX: usize = 4;
+/// The most that programs without cookies run together. They share one session, because they cannot be told apart.
+pub const PROGRAMS_SYSTEMS_MAX: usize = 48;
+/// The most background orders a second on one guest's system.
+pub const GUEST_ORDERS_PER_S_MAX: u64 = 200;
+/// The most on all guests' systems together. The rest of the server's limit is left to the teacher.
+pub const GUESTS_ORDERS_PER_S_MAX: u64 = 1_500;
+
+/// Who starts a system.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Owner {
+    /// Any client of a server that is not shared.
+    Local,
+    /// The teacher of a shared server.
+    Teacher,
+    /// A guest, by session.
+    Guest(Uuid),
+}
+
+impl Owner {
+    pub(super) fn of(state: &AppState, headers: &HeaderMap, session: &Session) -> Self {
+        match state.share {
+            None => Self::Local,
+            Some(_) if state.is_teacher(headers) => Self::Teacher,
+            Some(_) => Self::Guest(session.id()),
+        }
+    }
+
+    fn systems_max(self) -> Option<usize> {
+        match self {
+            Self::Local | Self::Teacher => None,
+            Self::Guest(session) if session.is_nil() => Some(PROGRAMS_SYSTEMS_MAX),
+            Self::Guest(_) => Some(GUEST_SYSTEMS_MAX),
+        }
+    }
+}
+
+/// The owners of a server's systems; cheap to clone.
+#[derive(Debug, Clone, Default)]
+pub struct Owners(Arc<Mutex<Lists>>);
+
+#[derive(Debug, Default)]
+struct Lists {
+    /// Owners and ids, oldest first. Systems that have stopped are removed at the next reservation.
+    running: Vec<(Owner, String)>,
+    /// One owner for each system that is being started.
+    starting: Vec<Owner>,
+}
+
+/// An owner's place for one more system, held while it starts.
+#[derive(Debug)]
+pub(super) struct Place {
+    owners: Owners,
+    owner: Owner,
+    system: Option<String>,
+}
+
+impl Place {
+    /// The system runs, and keeps the place until it stops.
+    pub(super) fn taken_by(mut self, system: &str) {
+        self.system = Some(system.to_owned());
+    }
+}
+
+impl Drop for Place {
+    fn drop(&mut self) {
+        let mut lists = self.owners.lock();
+        if let Some(index) = lists.starting.iter().position(|owner| *owner == self.owner) {
+            lists.starting.swap_remove(index);
+        }
+        lists.running.extend(self.system.take().map(|id| (self.owner, id)));
+    }
+}
+
+impl Owners {
+    /// The teacher's newest running system.
+    pub fn teachers(&self, systems: &Systems) -> Option<System> {
+        let lists = self.lock();
+        let teachers = lists.running.iter().rev().filter(|(owner, _)| *owner == Owner::Teacher);
+        teachers.map(|(_, id)| id).find_map(|id| systems.get(id))
+    }
+
+    /// Reserves a place, unless the owner has as many systems as one may.
+    pub(super) fn reserve(&self, systems: &Systems, owner: Owner) -> Result<Place, SystemProblem> {
+        let mut lists = self.lock();
+        let all = systems.all();
+        lists.running.retain(|(_, id)| all.iter().any(|system| system.id() == id));
+        let owners = lists.running.iter().map(|(owner, _)| owner).chain(&lists.starting);
+        let count = owners.filter(|other| **other == owner).count();
+        if let Some(max) = owner.systems_max().filter(|max| count >= *max) {
+            return Err(SystemProblem::Limit(format!(
+                "This session runs {max} systems, the most that a guest may; stop one first."
+            )));
+        }
+        lists.starting.push(owner);
+        Ok(Place { owners: self.clone(), owner, system: None })
+    }
+
+    /// Checks the background traffic that a guest asks for, on a running system or a new one. Requests that arrive together
+    /// can exceed the guests' sum; the engine's own limit is exact.
+    pub(super) fn check_traffic(
+        &self,
+        systems: &Systems,
+        changed: Option<&str>,
+        rate: u64,
+    ) -> Result<(), SystemProblem> {
+        if rate > GUEST_ORDERS_PER_S_MAX {
+            return Err(SystemProblem::Limit(format!(
+                "traffic.orders_per_s is {rate}; on a shared server a guest's system takes at most {GUEST_ORDERS_PER_S_MAX}."
+            )));
+        }
+        let lists = self.lock();
+        let is_other_guests = |system: &&System| {
+            Some(system.id()) != changed
+                && lists
+                    .running
+                    .iter()
+                    .any(|(owner, id)| matches!(owner, Owner::Guest(_)) && id == system.id())
+        };
+        let all = systems.all();
+        let others = all.iter().filter(is_other_guests).map(|system| system.status().traffic.orders_per_s);
+        let left = GUESTS_ORDERS_PER_S_MAX.saturating_sub(others.sum());
+        if rate > left {
+            return Err(SystemProblem::Limit(format!(
+                "traffic.orders_per_s is {rate}; guests share {GUESTS_ORDERS_PER_S_MAX} orders a second, and {left} are left."
+            )));
+        }
+        Ok(())
+    }
+
+    /// The lists are consistent after every statement, so a panic elsewhere does not matter.
+    fn lock(&self) -> MutexGuard<'_, Lists> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}

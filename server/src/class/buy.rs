@@ -1,0 +1,49 @@
+//! Renders the teacher's page that invites the audience to Buy: the address, the join code and their QR code.
+
+use axum::extract::State;
+use axum::http::HeaderMap;
+use axum::response::Html;
+use axum::routing::get;
+use axum::{Extension, Router};
+
+use super::room::{teachers, way_in};
+use super::talk;
+use crate::headers::PageNonce;
+use crate::plain::page;
+use crate::problem::ApiError;
+use crate::state::AppState;
+
+/// The page's address.
+pub(super) const INVITATION: &str = "/room/buy";
+/// The phone's view of the teacher's system, where each press is an order.
+pub(super) const BUY: &str = "/dashboard?buy";
+
+pub(super) fn routes() -> Router<AppState> {
+    Router::new().route(INVITATION, get(invite))
+}
+
+async fn invite(
+    State(state): State<AppState>,
+    Extension(PageNonce(nonce)): Extension<PageNonce>,
+    headers: HeaderMap,
+) -> Result<Html<String>, ApiError> {
+    // A talk leads here, and a talk is also rehearsed on a server that is not shared.
+    let invitation = if state.share.is_none() {
+        "<p>This server is not shared. With <code>interleave serve --share</code>, this page shows a QR code that opens Buy \
+         on every phone.</p>"
+            .to_owned()
+    } else {
+        let way_in = way_in(&state, teachers(&state, &headers)?, &headers, BUY);
+        let status = match state.owners.teachers(&state.systems) {
+            Some(_) => "Each press of Buy is a real order on your system.",
+            None => "You have no running system yet. Open the dashboard to start one.",
+        };
+        format!("{way_in}<p role=\"status\">{status}</p>")
+    };
+    let body = format!(
+        "{invitation}<nav><a class=\"button first\" href=\"/dashboard\">Open the dashboard</a>\
+         <a class=\"button\" href=\"/dashboard?sale=1\">Start a flash sale</a></nav>{}",
+        talk::way_on(&state, &nonce)
+    );
+    Ok(page(&nonce, "Buy on your phone", None, &body))
+}

@@ -1,0 +1,60 @@
+//! Writes the counters, gauges and anomalies of the dashboard's systems, labelled with each system's id.
+
+use engine::system::{System, Systems};
+use lab::system::{AnomalyKind, Sample, Status};
+
+use super::Families;
+
+/// A family's name after `interleave_system_`, its help text, and its value.
+type Family = (&'static str, &'static str, fn(&Sample) -> u64);
+
+const COUNTERS: [Family; 10] = [
+    ("orders_total", "Orders committed.", |now| now.counters.orders),
+    ("refused_total", "Orders refused: sold out, or out of retries.", |now| now.counters.refused),
+    ("published_total", "Events that the broker accepted.", |now| now.counters.published),
+    ("handled_total", "Deliveries that consumers acknowledged.", |now| now.counters.handled),
+    ("conflicts_total", "Writes refused by a version, a fence or the database.", |now| {
+        now.counters.conflicts
+    }),
+    ("retries_total", "Attempts after the first.", |now| now.counters.retries),
+    ("lock_waits_total", "Waits for a lease or a database lock.", |now| now.counters.lock_waits),
+    ("requests_replayed_total", "Requests that got the stored response.", |now| {
+        now.counters.requests_replayed
+    }),
+    ("duplicates_dropped_total", "Deliveries that the inbox dropped.", |now| now.counters.duplicates_dropped),
+    ("stale_events_ignored_total", "Events that the version check ignored.", |now| {
+        now.counters.stale_events_ignored
+    }),
+];
+
+const GAUGES: [Family; 6] = [
+    ("outbox_depth", "Unsent rows in the outbox.", |now| now.gauges.outbox_depth),
+    ("outbox_oldest_ms", "The age of the oldest unsent row.", |now| now.gauges.outbox_oldest_ms),
+    ("consumer_lag", "Messages in the broker that are not acknowledged.", |now| now.gauges.consumer_lag),
+    ("dead_letters", "Messages that wait for a redrive.", |now| now.gauges.dead_letters),
+    ("latency_p50_us", "The median order latency over five seconds.", |now| now.latency.p50_us),
+    ("latency_p95_us", "The p95 order latency over five seconds.", |now| now.latency.p95_us),
+];
+
+const ANOMALIES: &str = "interleave_system_anomalies";
+
+pub(super) fn write(systems: &Systems, text: &mut Families) {
+    let all: Vec<Status> = systems.all().iter().map(System::status).collect();
+    text.only("interleave_systems", "gauge", "Systems that run.", all.len() as u64);
+    for (kind, families) in [("counter", &COUNTERS[..]), ("gauge", &GAUGES[..])] {
+        for (name, help, value) in families {
+            let name = format!("interleave_system_{name}");
+            text.family(&name, kind, help);
+            for status in &all {
+                text.line(&name, &format!("{{system=\"{}\"}}", status.id), value(&status.sample));
+            }
+        }
+    }
+    text.family(ANOMALIES, "gauge", "What the audit of the tables has found, by kind.");
+    for status in &all {
+        for kind in AnomalyKind::ALL {
+            let labels = format!("{{system=\"{}\",kind=\"{}\"}}", status.id, kind.name());
+            text.line(ANOMALIES, &labels, status.sample.anomalies.of(*kind));
+        }
+    }
+}

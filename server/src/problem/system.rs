@@ -1,0 +1,146 @@
+//! The errors of the calls on the dashboard's systems.
+
+use axum::http::StatusCode;
+use engine::StartError;
+use engine::system::{SYSTEMS_MAX, SystemError};
+use lab::spec::{Fault, Faults};
+use lab::system::TABLES;
+
+use super::ApiError;
+
+/// Seconds after which a caller may try again when a limit on systems or traffic is reached.
+const LIMIT_RETRY_S: u64 = 5;
+/// The same when a system is overloaded or an engine is down.
+const BUSY_RETRY_S: u64 = 1;
+
+/// Why a call on a system is refused.
+#[derive(Debug, thiserror::Error)]
+pub enum SystemProblem {
+    /// A field or a header is wrong.
+    #[error("{0}")]
+    BadBody(Faults),
+    /// No running system has this id.
+    #[error("There is no system {0}; it may have stopped. POST /api/v1/systems starts a new one.")]
+    NoSuchSystem(String),
+    /// The system stopped during the call.
+    #[error("The system has stopped. POST /api/v1/systems starts a new one.")]
+    Stopped,
+    /// The server is not shared, or its teacher runs no system.
+    #[error("The teacher has no running system. On a shared server, the teacher starts one at /dashboard.")]
+    NoTeachersSystem,
+    /// The table's name is unknown.
+    #[error("{0}")]
+    NoSuchTable(String),
+    /// No evidence is kept under this number.
+    #[error(
+        "There is no evidence for anomaly {0}; only the newest 100 anomalies since the last reset are kept."
+    )]
+    NoSuchAnomaly(String),
+    /// The caller is neither the owner nor the teacher.
+    #[error(
+        "Only the owner of system {0} or the teacher may change it; guests may watch it and place orders."
+    )]
+    NotYours(String),
+    /// Too many systems, or too much traffic.
+    #[error("{0}")]
+    Limit(String),
+    /// A queue of the system is full.
+    #[error("{0}")]
+    Busy(String),
+    /// The product is not on sale.
+    #[error("{0}")]
+    SoldOut(String),
+    /// Every attempt at the order met a conflict.
+    #[error("{0}")]
+    OutOfRetries(String),
+    /// An idempotency key came again with another body.
+    #[error("{0}")]
+    KeyReused(String),
+    /// The trigger does not apply to these protections or engines.
+    #[error("{0}")]
+    NotPossible(String),
+    /// The database, the broker or the lock service does not answer.
+    #[error("{0}")]
+    Unavailable(String),
+}
+
+impl SystemProblem {
+    /// One wrong field or header.
+    pub fn bad_field(field: &str, message: String) -> Self {
+        Self::BadBody(Faults(vec![Fault { field: field.into(), message }]))
+    }
+
+    /// Status, stable name and title.
+    pub(super) fn face(&self) -> (StatusCode, &'static str, &'static str) {
+        match self {
+            Self::BadBody(_) => (StatusCode::UNPROCESSABLE_ENTITY, "bad-body", "The request is wrong"),
+            Self::NoSuchSystem(_) | Self::Stopped | Self::NoTeachersSystem => {
+                (StatusCode::NOT_FOUND, "no-such-system", "No such system")
+            }
+            Self::NoSuchTable(_) => (StatusCode::NOT_FOUND, "no-such-table", "No such table"),
+            Self::NoSuchAnomaly(_) => (StatusCode::NOT_FOUND, "no-such-anomaly", "No such anomaly"),
+            Self::NotYours(_) => (StatusCode::FORBIDDEN, "not-yours", "Not yours"),
+            Self::Limit(_) => (StatusCode::TOO_MANY_REQUESTS, "system-limit", "A limit is reached"),
+            Self::Busy(_) => (StatusCode::TOO_MANY_REQUESTS, "system-busy", "The system is overloaded"),
+            Self::SoldOut(_) => (StatusCode::CONFLICT, "sold-out", "Sold out"),
+            Self::OutOfRetries(_) => (StatusCode::CONFLICT, "out-of-retries", "Out of retries"),
+            Self::KeyReused(_) => {
+                (StatusCode::UNPROCESSABLE_ENTITY, "key-reused", "The idempotency key was used before")
+            }
+            Self::NotPossible(_) => (StatusCode::CONFLICT, "not-possible", "Not possible on this system"),
+            Self::Unavailable(_) => {
+                (StatusCode::SERVICE_UNAVAILABLE, "system-unavailable", "An engine of the system is down")
+            }
+        }
+    }
+
+    /// The value of `Retry-After`, where waiting can help.
+    pub(super) fn retry_after_s(&self) -> Option<u64> {
+        match self {
+            Self::Limit(_) => Some(LIMIT_RETRY_S),
+            Self::Busy(_) | Self::Unavailable(_) => Some(BUSY_RETRY_S),
+            _ => None,
+        }
+    }
+}
+
+impl From<SystemError> for ApiError {
+    fn from(error: SystemError) -> Self {
+        let sentence = error.to_string();
+        Self::System(match error {
+            SystemError::Invalid(fault) | SystemError::Start(StartError::BadSpec(fault)) => {
+                SystemProblem::BadBody(Faults(vec![fault]))
+            }
+            SystemError::Limit(_) | SystemError::Start(StartError::Full(_)) => SystemProblem::Limit(sentence),
+            SystemError::Start(error) => return error.into(),
+            SystemError::Busy(_) => SystemProblem::Busy(sentence),
+            SystemError::NoSuchTable(_) => SystemProblem::NoSuchTable(sentence),
+            SystemError::SoldOut(_) => SystemProblem::SoldOut(sentence),
+            SystemError::OutOfRetries(_) => SystemProblem::OutOfRetries(sentence),
+            SystemError::KeyReused(_) => SystemProblem::KeyReused(sentence),
+            SystemError::NotNow(_) => SystemProblem::NotPossible(sentence),
+            SystemError::Unavailable(_) => SystemProblem::Unavailable(sentence),
+            SystemError::Stopped => SystemProblem::Stopped,
+        })
+    }
+}
+
+/// One example of each problem type that only systems have.
+pub(super) fn examples() -> Vec<SystemProblem> {
+    vec![
+        SystemProblem::bad_field("clients", "clients is 1; it must be a whole number from 2 to 64.".into()),
+        SystemProblem::NoSuchSystem("01997d3e-8f00-7000-8000-000000000002".into()),
+        SystemProblem::NoSuchTable(format!(
+            "There is no table \"carts\"; the tables are {}.",
+            TABLES.join(", ")
+        )),
+        SystemProblem::NoSuchAnomaly("7".into()),
+        SystemProblem::Limit(format!("This server runs {SYSTEMS_MAX} systems at most; stop one first.")),
+        SystemProblem::Busy("The order service's queue is full; try again in a second.".into()),
+        SystemProblem::SoldOut("console is sold out.".into()),
+        SystemProblem::OutOfRetries("Every attempt at the order met a conflict; try again.".into()),
+        SystemProblem::KeyReused("This Idempotency-Key was used with another body; send a new key.".into()),
+        SystemProblem::NotPossible("There is no relay to crash while the outbox is off.".into()),
+        SystemProblem::Unavailable("The database does not answer; try again when it is back.".into()),
+    ]
+}
