@@ -1,0 +1,202 @@
+//! The gallery: well-known races, each with a plausible fix that still breaks and a fix that holds.
+//!
+//! An example is a script in the folder beside this file. Its first comment line is its title, and its second is its
+//! description. The tests check every verdict.
+
+use serde::Serialize;
+
+use super::{Database, Verdict};
+
+/// A race and its fixes.
+#[derive(Debug, Clone, Serialize)]
+pub struct Problem {
+    /// A stable name, for addresses.
+    pub name: &'static str,
+    /// The race's usual name.
+    pub title: &'static str,
+    /// The situation, in one line.
+    pub description: &'static str,
+    /// The bug, then the wrong fix, then one or more right fixes.
+    pub examples: Vec<Example>,
+}
+
+/// What an example shows of its problem.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Role {
+    /// The code as people first write it.
+    Bug,
+    /// A plausible fix that still breaks.
+    WrongFix,
+    /// A fix that holds.
+    Fix,
+}
+
+/// One script of the gallery.
+#[derive(Debug, Clone, Serialize)]
+pub struct Example {
+    /// A stable name, unique in the gallery.
+    pub name: &'static str,
+    /// The approach that it takes.
+    pub title: &'static str,
+    /// What happens, in one line.
+    pub description: &'static str,
+    /// Its place in its problem.
+    pub role: Role,
+    /// The database that it is written for.
+    pub database: Database,
+    /// Its verdict on that database.
+    pub expected: Verdict,
+    /// The script.
+    pub text: &'static str,
+}
+
+fn problem(
+    name: &'static str,
+    title: &'static str,
+    description: &'static str,
+    files: &[(&'static str, &'static str)],
+) -> Problem {
+    let roles = [Role::Bug, Role::WrongFix].into_iter().chain(std::iter::repeat(Role::Fix));
+    let examples = files.iter().zip(roles).map(|(&(name, text), role)| {
+        let comment = |line: usize| text.lines().nth(line).unwrap_or_default().trim_start_matches("-- ");
+        Example {
+            name,
+            title: comment(0),
+            description: comment(1),
+            role,
+            database: comment(2).trim_start_matches("@database ").parse().unwrap_or_default(),
+            expected: if role == Role::Fix { Verdict::Holds } else { Verdict::Broken },
+            text,
+        }
+    });
+    Problem { name, title, description, examples: examples.collect() }
+}
+
+macro_rules! files {
+    ($($name:literal),+ $(,)?) => { &[$(($name, include_str!(concat!("examples/", $name, ".sql")))),+] };
+}
+
+/// All problems. Those on SQLite, which need nothing installed, come first.
+pub fn problems() -> &'static [Problem] {
+    static PROBLEMS: std::sync::OnceLock<Vec<Problem>> = std::sync::OnceLock::new();
+    PROBLEMS.get_or_init(|| [on_sqlite(), on_postgres(), on_mysql()].concat())
+}
+
+/// The examples of all problems.
+pub fn all() -> impl Iterator<Item = &'static Example> {
+    problems().iter().flat_map(|problem| &problem.examples)
+}
+
+/// The example with this name.
+pub fn find(name: &str) -> Option<&'static Example> {
+    all().find(|example| example.name == name)
+}
+
+fn on_sqlite() -> Vec<Problem> {
+    vec![
+        problem(
+            "lost-update",
+            "Lost update",
+            "Two buyers read the stock, subtract one and write it back.",
+            files!["lost-update", "lost-update-late-transaction", "lost-update-begin-immediate"],
+        ),
+        problem(
+            "get-or-create",
+            "Get or create",
+            "Two requests look for a label and create it if it is missing.",
+            files!["get-or-create", "get-or-create-unique-index", "get-or-create-upsert"],
+        ),
+        problem(
+            "stale-cache",
+            "Stale cache",
+            "A reader fills a cache while a writer changes the price. A table stands for the cache.",
+            files!["stale-cache", "stale-cache-evict-after-commit", "stale-cache-lease"],
+        ),
+        problem(
+            "optimistic-locking",
+            "Optimistic locking",
+            "Two writers add to a bill that has a version column.",
+            files!["optimistic-locking", "optimistic-locking-no-retry", "optimistic-locking-retry"],
+        ),
+        problem(
+            "double-charge",
+            "Double charge",
+            "A client sends the same payment twice with one idempotency key.",
+            files!["double-charge", "double-charge-ignore-conflict", "double-charge-claim-key"],
+        ),
+        problem(
+            "overdraft",
+            "Overdraft",
+            "Two withdrawals of 70 meet a balance of 100.",
+            files!["overdraft", "overdraft-atomic-decrement", "overdraft-guarded-update"],
+        ),
+    ]
+}
+
+fn on_postgres() -> Vec<Problem> {
+    vec![
+        problem(
+            "read-committed",
+            "Lost update in a transaction",
+            "Two buyers read and write the stock at READ COMMITTED, PostgreSQL's default.",
+            files![
+                "lost-update-read-committed",
+                "lost-update-lock-without-transaction",
+                "lost-update-for-update",
+                "lost-update-repeatable-read-postgres"
+            ],
+        ),
+        problem(
+            "double-booking",
+            "Double booking",
+            "Two guests book one room for hours that overlap.",
+            files!["double-booking", "double-booking-for-update", "double-booking-exclusion"],
+        ),
+        problem(
+            "write-skew",
+            "Write skew",
+            "Two doctors each go off call if the other is still on.",
+            files!["write-skew", "write-skew-repeatable-read", "write-skew-serializable"],
+        ),
+        problem(
+            "foreign-key-deadlock",
+            "Foreign key deadlock",
+            "One transaction locks a project and its tasks while another adds a task.",
+            files!["foreign-key-deadlock", "foreign-key-weaker-child-lock", "foreign-key-no-key-update"],
+        ),
+        problem(
+            "job-limit",
+            "Job limit",
+            "Workers take jobs from a queue, and at most one job may run at a time.",
+            files!["job-limit", "job-limit-one-statement", "job-limit-lock-queue"],
+        ),
+        problem(
+            "transfer-deadlock",
+            "Transfer deadlock",
+            "Two transfers move money between the same accounts in opposite directions.",
+            files!["transfer-deadlock", "transfer-lock-source-first", "transfer-lock-in-order"],
+        ),
+    ]
+}
+
+fn on_mysql() -> Vec<Problem> {
+    vec![
+        problem(
+            "innodb-repeatable-read",
+            "Lost update on InnoDB",
+            "REPEATABLE READ prevents a lost update on PostgreSQL, but not on MySQL.",
+            files![
+                "lost-update-repeatable-read-mysql",
+                "lost-update-share-lock-mysql",
+                "lost-update-for-update-mysql"
+            ],
+        ),
+        problem(
+            "gap-lock",
+            "Gap lock deadlock",
+            "Two requests lock a missing row on InnoDB, and then insert it.",
+            files!["gap-lock", "gap-lock-read-committed", "gap-lock-upsert"],
+        ),
+    ]
+}

@@ -1,0 +1,22 @@
+-- Lock the queue before counting
+-- The second worker waits, and then counts the running job.
+-- @database postgres
+
+-- @setup
+create table job (id int primary key, state text not null);
+insert into job values (1, 'queued'), (2, 'queued');
+create table queue (name text primary key);
+insert into queue values ('default');
+
+-- @session worker x2
+begin;
+select name from queue where name = 'default' for update;
+select count(*) as running from job where state = 'running' \gset
+\if :running < 1
+  select id from job where state = 'queued' order by id limit 1 for update skip locked \gset
+  update job set state = 'running' where id = :id;
+\endif
+commit;
+
+-- @invariant at most one job runs
+select count(*) <= 1 from job where state = 'running';

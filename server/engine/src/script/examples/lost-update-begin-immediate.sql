@@ -1,0 +1,20 @@
+-- BEGIN IMMEDIATE before the read
+-- The second buyer waits for the write lock, and then reads the new amount.
+-- @database sqlite
+
+-- @setup
+create table stock (id int primary key, amount int not null);
+create table sale (buyer int not null);
+insert into stock values (1, 2);
+
+-- @session buyer x2
+begin immediate;
+select amount from stock where id = 1 \gset
+\if :amount > 0
+  update stock set amount = :amount - 1 where id = 1;
+  insert into sale values (:client_id);
+\endif
+commit;
+
+-- @invariant stock and sales add up
+select (select amount from stock) + (select count(*) from sale) = 2;

@@ -1,0 +1,20 @@
+-- A transaction around the writes
+-- The read is still outside the transaction, so it can be stale.
+-- @database sqlite
+
+-- @setup
+create table stock (id int primary key, amount int not null);
+create table sale (buyer int not null);
+insert into stock values (1, 2);
+
+-- @session buyer x2
+select amount from stock where id = 1 \gset
+\if :amount > 0
+  begin immediate;
+  update stock set amount = :amount - 1 where id = 1;
+  insert into sale values (:client_id);
+  commit;
+\endif
+
+-- @invariant stock and sales add up
+select (select amount from stock) + (select count(*) from sale) = 2;

@@ -1,0 +1,66 @@
+//! Why a script could not be read or run.
+
+use serde::{Deserialize, Serialize};
+
+/// A fault of the script, with its place.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
+#[error("line {line}, column {column}: {message}")]
+pub struct ScriptError {
+    /// The line, from 1.
+    pub line: usize,
+    /// The column in characters, from 1.
+    pub column: usize,
+    /// The cause.
+    pub message: String,
+}
+
+/// Why there is no report.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+pub enum Failure {
+    /// The script is at fault.
+    #[error(transparent)]
+    Script(#[from] ScriptError),
+    /// The database is not configured, cannot be reached, or refuses a scratch database.
+    #[error("{0}")]
+    Engine(String),
+    /// A given choice names a session that cannot move.
+    #[error("{0}")]
+    Choice(String),
+    /// The work was cancelled, or reached its time limit, before it had a result.
+    #[error("Interrupted before there was a result.")]
+    Cancelled,
+}
+
+/// A place in a script.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Place {
+    pub line: usize,
+    pub column: usize,
+}
+
+impl Place {
+    pub const START: Self = Self { line: 1, column: 1 };
+
+    pub fn error(self, message: impl Into<String>) -> ScriptError {
+        ScriptError { line: self.line, column: self.column, message: message.into() }
+    }
+
+    /// The place behind `text`, which starts here.
+    pub fn after(self, text: &str) -> Self {
+        match text.rsplit_once('\n') {
+            Some((before, last)) => {
+                Self { line: self.line + before.matches('\n').count() + 1, column: last.chars().count() + 1 }
+            }
+            None => Self { line: self.line, column: self.column + text.chars().count() },
+        }
+    }
+}
+
+/// Shortens a user's text for a message.
+pub fn clip(text: &str) -> String {
+    const CHARACTERS_MAX: usize = 60;
+    match text.char_indices().nth(CHARACTERS_MAX) {
+        Some((end, _)) => format!("{}…", &text[..end]),
+        None => text.to_owned(),
+    }
+}

@@ -1,0 +1,34 @@
+//! The limits of scripts and of their searches.
+
+use std::time::Duration;
+
+/// The size of a script.
+pub const SCRIPT_BYTES_MAX: usize = 256 * 1024;
+/// Connections of one script, copies included.
+pub const SESSIONS_MAX: usize = 8;
+/// Statements of one session.
+pub const STEPS_MAX: usize = 100;
+/// The largest `retry N`.
+pub const RETRIES_MAX: u32 = 20;
+/// Tokens in the expression of one `\if`.
+pub const EXPRESSION_TOKENS_MAX: usize = 200;
+/// `\if`, `\elif`, `\else` and `\retry` in one session.
+pub const BRANCHES_MAX: usize = 1_000;
+/// Rows of one result, and rows of a final table in a report.
+pub const ROWS_MAX: usize = 1_000;
+/// The size of one result, and of one statement with its variables filled in.
+pub const RESULT_BYTES_MAX: usize = 1024 * 1024;
+/// Rows of a table that is compared with the serial orders.
+pub const TABLE_ROWS_MAX: usize = 100_000;
+/// The size of all final tables together.
+pub const TABLES_BYTES_MAX: usize = 16 * 1024 * 1024;
+/// The size of a SQLite scratch database.
+pub const SQLITE_BYTES_MAX: usize = 64 * 1024 * 1024;
+/// Serial orders that one final state is compared with.
+pub const SERIAL_ORDERS_MAX: usize = 720;
+/// The default of [`super::Options::statement_timeout`].
+pub const STATEMENT_TIMEOUT: Duration = Duration::from_secs(5);
+/// The default of [`super::Options::max_runs`].
+pub const RUNS_DEFAULT: u64 = 10_000;
+/// The size of a journal that is read.
+pub const JOURNAL_BYTES_MAX: usize = 256 * 1024 * 1024;

@@ -1,0 +1,152 @@
+//! A parsed script: its setup, the program of each session, and its invariants.
+
+pub mod expression;
+pub mod program;
+pub mod statement;
+pub mod tokens;
+
+mod sections;
+pub mod spec;
+mod spec_script;
+
+use std::sync::Arc;
+
+use serde::{Deserialize, Serialize};
+
+use super::failure::Place;
+use super::limits::SCRIPT_BYTES_MAX;
+use super::{Database, ScriptError};
+use program::Program;
+use statement::Statement;
+
+/// The two kinds of file that can be checked.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum Format {
+    /// SQL with `-- @session` sections.
+    Sql,
+    /// A spec of PostgreSQL's `isolationtester`.
+    Spec,
+}
+
+impl Format {
+    /// Tells the formats apart by the first word: a spec starts with `setup`, `teardown` or `session`.
+    pub fn of(text: &str) -> Self {
+        let mut lines = text.trim_start_matches('\u{feff}').lines().map(str::trim);
+        let first = lines.find(|line| !line.is_empty() && !line.starts_with('#')).unwrap_or_default();
+        let word = first.split(|letter: char| !letter.is_alphanumeric()).next().unwrap_or_default();
+        if ["setup", "teardown", "session"].contains(&word) { Self::Spec } else { Self::Sql }
+    }
+}
+
+/// A script that has been parsed for one database. Cloning it is cheap.
+#[derive(Debug, Clone)]
+pub struct Script(pub(super) Arc<Parts>);
+
+#[derive(Debug)]
+pub struct Parts {
+    pub text: String,
+    pub format: Format,
+    pub database: Database,
+    pub setup: Vec<Statement>,
+    /// Only a spec has one. It drops what lives outside the scratch database, such as roles.
+    pub teardown: Option<Statement>,
+    pub programs: Vec<Program>,
+    pub sessions: Vec<Session>,
+    pub invariants: Vec<Invariant>,
+}
+
+/// One connection.
+#[derive(Debug)]
+pub struct Session {
+    pub name: String,
+    /// An index into [`Parts::programs`]. Copies share it.
+    pub program: usize,
+}
+
+#[derive(Debug)]
+pub struct Invariant {
+    pub name: String,
+    pub query: Statement,
+}
+
+impl Script {
+    /// Parses a script or a spec, whichever the text is. `database` overrides `@database`.
+    ///
+    /// # Errors
+    /// The first fault, with its place. The SQL itself is checked by the database when it runs.
+    pub fn parse(text: &str, database: Option<Database>) -> Result<Self, ScriptError> {
+        Self::parse_as(text, Format::of(text), database)
+    }
+
+    /// Parses a text of a known format.
+    ///
+    /// # Errors
+    /// As [`Self::parse`].
+    pub fn parse_as(text: &str, format: Format, database: Option<Database>) -> Result<Self, ScriptError> {
+        let text = normalize(text)?;
+        let parts = match format {
+            Format::Sql => sections::parse(text, database)?,
+            Format::Spec => spec_script::parse(text, database.unwrap_or(Database::Postgres))?,
+        };
+        Ok(Self(Arc::new(parts)))
+    }
+
+    /// The database that it runs on.
+    pub fn database(&self) -> Database {
+        self.0.database
+    }
+
+    /// The format of its text.
+    pub fn format(&self) -> Format {
+        self.0.format
+    }
+
+    /// Its text, with LF line ends.
+    pub fn text(&self) -> &str {
+        &self.0.text
+    }
+
+    /// The names of its connections, in the order of `:client_id`. Copies are `NAME-1`, `NAME-2` and so on.
+    pub fn sessions(&self) -> Vec<String> {
+        self.0.sessions.iter().map(|session| session.name.clone()).collect()
+    }
+
+    /// The names of its invariants.
+    pub fn invariants(&self) -> Vec<String> {
+        self.0.invariants.iter().map(|invariant| invariant.name.clone()).collect()
+    }
+}
+
+impl Parts {
+    pub fn program(&self, session: usize) -> &Program {
+        &self.programs[self.sessions[session].program]
+    }
+
+    /// The statements of all sessions.
+    pub fn statements(&self) -> impl Iterator<Item = &Statement> {
+        self.programs.iter().flat_map(Program::statements)
+    }
+
+    /// Whether the text contains one of these lower-case pieces anywhere, also in strings and function bodies.
+    pub fn mentions(&self, pieces: &[&str]) -> bool {
+        self.setup.iter().chain(self.statements()).any(|statement| {
+            let sql = statement.sql.to_lowercase();
+            pieces.iter().any(|piece| sql.contains(piece))
+        })
+    }
+}
+
+/// Checks the size, and removes a byte order mark and carriage returns.
+pub fn normalize(text: &str) -> Result<String, ScriptError> {
+    if text.len() > SCRIPT_BYTES_MAX {
+        let limit = SCRIPT_BYTES_MAX / 1024;
+        let place = Place::START.after(&text[..text.floor_char_boundary(SCRIPT_BYTES_MAX)]);
+        return Err(place.error(format!("the script is larger than the limit of {limit} KiB")));
+    }
+    let text = text.trim_start_matches('\u{feff}').replace("\r\n", "\n").replace('\r', "\n");
+    match text.find('\0') {
+        Some(at) => Err(Place::START.after(&text[..at]).error("the script contains a NUL character")),
+        None => Ok(text),
+    }
+}
