@@ -5,11 +5,13 @@ pub mod engines;
 pub mod exit;
 
 mod catalog;
+mod check;
 mod doctor;
 mod expectation;
 mod explore;
 mod folders;
 mod headless;
+mod isolation;
 mod journal;
 mod judge;
 mod listen;
@@ -40,6 +42,10 @@ pub async fn main(cli: Cli) -> ExitCode {
     let done = match cli.command.unwrap_or(Command::Serve(cli.serve)) {
         Command::Serve(arguments) => serve::serve(arguments).await,
         Command::Run(arguments) => run::run(arguments).await,
+        Command::Check(arguments) => check::check(arguments).await,
+        Command::Isolation(arguments) => isolation::isolation(arguments).await,
+        Command::Judge(arguments) if check::is_journal(&arguments.journal) => check::judge(&arguments),
+        Command::Replay(arguments) if check::is_journal(&arguments.journal) => check::replay(arguments).await,
         Command::Judge(arguments) => judge::judge(arguments),
         Command::Replay(arguments) => replay::replay(arguments).await,
         Command::Catalog(arguments) => catalog::catalog(arguments).await,

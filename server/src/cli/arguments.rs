@@ -1,9 +1,12 @@
 //! The flags, their environment twins and their help.
 
 use std::path::PathBuf;
+use std::time::Duration;
 
 use clap::builder::BoolishValueParser;
 use clap::{Args, Parser, Subcommand};
+use engine::script::Database;
+use engine::script::limits::RUNS_DEFAULT;
 
 use crate::share::origin;
 
@@ -12,6 +15,11 @@ const EXITS: &str = "\
 Exit code: 0 as expected, 1 not, 2 the spec, the journal or the command line is wrong,
 3 undecided or interrupted, 4 an engine cannot be reached, 5 what was found cannot be written.
 What was broken before an interruption is proved all the same: 1, or 0 with --expect breaks.";
+
+/// The exit codes of `check`.
+const CHECK_EXITS: &str = "\
+Exit code: 0 holds, 1 broken, 2 the script or the command line is wrong, 3 the search is incomplete,
+4 the database cannot be reached, 5 the result cannot be written.";
 
 /// Real concurrent writes on real databases, watched and judged. Without a command: serve.
 #[derive(Debug, Parser)]
@@ -33,6 +41,11 @@ pub enum Command {
     /// Run a spec without a server; the verdict is the exit code.
     #[command(after_help = EXITS)]
     Run(RunArguments),
+    /// Run the sessions of your own SQL script in every interleaving, and show one that breaks it.
+    #[command(after_help = CHECK_EXITS)]
+    Check(CheckArguments),
+    /// Run a spec of PostgreSQL's isolationtester, and print what that tool prints.
+    Isolation(IsolationArguments),
     /// Judge a journal again, from the file alone.
     #[command(after_help = EXITS)]
     Judge(JudgeArguments),
@@ -82,6 +95,7 @@ pub struct ServeArguments {
 #[derive(Debug, Args)]
 pub struct EngineArguments {
     /// An engine to experiment on, such as postgres=postgres://user:password@host/database; may be repeated.
+    /// The names are postgres, nats, zookeeper and, for SQL scripts, mysql.
     /// In the environment: a list with commas.
     #[arg(long = "engine", value_name = "NAME=URL", env = "INTERLEAVE_ENGINE", hide_env_values = true)]
     pub engine: Vec<String>,
@@ -114,6 +128,69 @@ pub struct RunArguments {
     pub engines: EngineArguments,
 }
 
+/// The flags of `check`.
+#[derive(Debug, Args)]
+pub struct CheckArguments {
+    /// The script or isolationtester spec, or - for stdin.
+    pub script: PathBuf,
+    /// The database to run on: sqlite, postgres or mysql [default: the script's @database].
+    #[arg(long, value_name = "NAME")]
+    pub store: Option<Database>,
+    /// The report as JSON.
+    #[arg(long)]
+    pub json: bool,
+    /// Also run interleavings that are equivalent to one that ran.
+    #[arg(long)]
+    pub no_reduce: bool,
+    /// Go on after the first counterexample, and count the broken interleavings.
+    #[arg(long)]
+    pub all: bool,
+    /// The most interleavings.
+    #[arg(long, value_name = "N", default_value_t = RUNS_DEFAULT, value_parser = clap::value_parser!(u64).range(1..=100_000_000))]
+    pub max_runs: u64,
+    /// Also run the sessions N times without the scheduler, to try races inside statements.
+    #[arg(long, value_name = "N", default_value_t = 0, value_parser = clap::value_parser!(u64).range(0..=100_000_000))]
+    pub stress: u64,
+    /// Write the journal of the counterexample, or else of the first interleaving, to this file.
+    #[arg(long, value_name = "FILE")]
+    pub journal: Option<PathBuf>,
+    /// Run the script under a new login without privileges.
+    #[arg(long)]
+    pub untrusted: bool,
+    /// The limit of a statement.
+    #[command(flatten)]
+    pub limit: StatementArguments,
+    /// The engines.
+    #[command(flatten)]
+    pub engines: EngineArguments,
+}
+
+/// The flags of `isolation`.
+#[derive(Debug, Args)]
+pub struct IsolationArguments {
+    /// The spec's file, or - for stdin.
+    pub spec: PathBuf,
+    /// The limit of a statement.
+    #[command(flatten)]
+    pub limit: StatementArguments,
+    /// The engines.
+    #[command(flatten)]
+    pub engines: EngineArguments,
+}
+
+/// How long a statement of a script may run.
+#[derive(Debug, Args)]
+pub struct StatementArguments {
+    /// The longest that one statement of a script may run.
+    #[arg(long, value_name = "SECONDS", default_value = "5", value_parser = seconds)]
+    pub statement_timeout: Duration,
+}
+
+fn seconds(text: &str) -> Result<Duration, String> {
+    let seconds = text.parse().ok().filter(|seconds| (0.01..=86_400.0).contains(seconds));
+    seconds.map(Duration::from_secs_f64).ok_or_else(|| "write a number of seconds from 0.01 to 86400".into())
+}
+
 /// The flags of `judge`.
 #[derive(Debug, Args)]
 pub struct JudgeArguments {
@@ -129,6 +206,12 @@ pub struct JudgeArguments {
 pub struct ReplayArguments {
     /// The journal's file, or - for stdin: JSON Lines, as `run --journal` and the API write it.
     pub journal: PathBuf,
+    /// Run the SQL in a script's journal under the login of --engine, and not under a new one without privileges.
+    #[arg(long)]
+    pub trusted: bool,
+    /// The limit of a statement.
+    #[command(flatten)]
+    pub limit: StatementArguments,
     /// The engines.
     #[command(flatten)]
     pub engines: EngineArguments,

@@ -4,7 +4,7 @@ use std::path::Path;
 use std::process::Command;
 
 use engine::store::postgres::Database;
-use engine::{Config, Lab};
+use engine::{Config, Lab, script};
 use lab::catalog::Catalog;
 use lab::event::Event;
 use lab::schedule::Schedule;
@@ -43,6 +43,7 @@ pub(super) async fn doctor(arguments: ServeArguments) -> Result<Exit, Failure> {
     ];
     findings.extend(embedded().await);
     findings.extend(given(&engines).await);
+    findings.extend(scripts(&engines).await);
     if let Some(file) = &arguments.playlist {
         findings.extend(talk(file, &engines).await);
     }
@@ -169,7 +170,7 @@ async fn talk(file: &Path, engines: &Engines) -> Vec<Finding> {
 }
 
 /// Each engine by itself: one that cannot be reached says nothing of the others.
-async fn given(Engines { postgres, nats, zookeeper }: &Engines) -> Vec<Finding> {
+async fn given(Engines { postgres, nats, zookeeper, .. }: &Engines) -> Vec<Finding> {
     let each = [
         Engines { postgres: postgres.clone(), ..Engines::default() },
         Engines { nats: nats.clone(), ..Engines::default() },
@@ -201,6 +202,34 @@ async fn one(engines: &Engines, spec: &str) -> Vec<Finding> {
         }
         Err(failure) => vec![Err(failure)],
     }
+}
+
+/// Whether SQL scripts can run on the given servers. The labs work without that, so only MySQL fails over it.
+async fn scripts(engines: &Engines) -> Vec<Finding> {
+    let mut findings = Vec::new();
+    for (database, url) in
+        [(script::Database::Postgres, &engines.postgres), (script::Database::Mysql, &engines.mysql)]
+    {
+        if url.is_none() {
+            continue;
+        }
+        let (trusted, title) = (engines.script_options(), database.title());
+        let untrusted = script::Options { untrusted: true, ..trusted.clone() };
+        findings.extend(match script::probe(database, &untrusted).await {
+            Ok(server) => Some(Ok(format!("SQL scripts run on {server}, also from the page"))),
+            Err(_) => match script::probe(database, &trusted).await {
+                Ok(server) => Some(Ok(format!(
+                    "SQL scripts run on {server} with `check` only: no login can be created"
+                ))),
+                Err(error) if database == script::Database::Mysql => Some(Err(Failure {
+                    exit: Exit::NoEngine,
+                    sentence: format!("SQL scripts do not run on {title}: {error}"),
+                })),
+                Err(_) => None,
+            },
+        });
+    }
+    findings
 }
 
 /// How many actors a run on this PostgreSQL can have.

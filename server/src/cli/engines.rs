@@ -1,11 +1,17 @@
 //! `--engine NAME=URL`: which engines there are. A password in a URL is never printed.
 
+use engine::script;
+
 use super::exit::Failure;
 
 /// The engines that a flag may name.
-const KNOWN: [&str; 3] = ["postgres", "nats", "zookeeper"];
+const KNOWN: [&str; 4] = ["postgres", "nats", "zookeeper", "mysql"];
 /// What the URL of a PostgreSQL begins with.
 const POSTGRES_SCHEMES: [&str; 2] = ["postgres://", "postgresql://"];
+/// What the URL of a MySQL or MariaDB begins with.
+const MYSQL_SCHEMES: [&str; 2] = ["mysql://", "mariadb://"];
+/// What a MySQL is given as.
+const MYSQL_EXAMPLE: &str = "--engine mysql=mysql://user:password@127.0.0.1:3306";
 /// What the URL of a NATS begins with: this program speaks no TLS.
 const NATS_SCHEME: &str = "nats://";
 /// What a NATS is given as.
@@ -26,6 +32,8 @@ pub struct Engines {
     pub nats: Option<String>,
     /// The addresses of a ZooKeeper.
     pub zookeeper: Option<String>,
+    /// The URL of a MySQL or MariaDB. Only SQL scripts use it.
+    pub mysql: Option<String>,
 }
 
 impl Engines {
@@ -64,6 +72,10 @@ impl Engines {
                 engines.name_nats(url)?;
                 continue;
             }
+            if name == "mysql" {
+                engines.name_mysql(url)?;
+                continue;
+            }
             if !POSTGRES_SCHEMES.iter().any(|scheme| url.starts_with(scheme)) {
                 let shown = masked(url);
                 return Err(Failure::usage(format!(
@@ -77,6 +89,24 @@ impl Engines {
             }
         }
         Ok(engines)
+    }
+
+    /// The options of a SQL script that may use these engines.
+    pub fn script_options(&self) -> script::Options {
+        script::Options { postgres: self.postgres.clone(), mysql: self.mysql.clone(), ..Default::default() }
+    }
+
+    fn name_mysql(&mut self, url: &str) -> Result<(), Failure> {
+        if !MYSQL_SCHEMES.iter().any(|scheme| url.starts_with(scheme)) {
+            let shown = masked(url);
+            return Err(Failure::usage(format!(
+                "--engine mysql is {shown:?}; it must be a URL: {MYSQL_EXAMPLE}."
+            )));
+        }
+        if self.mysql.replace(url.to_owned()).is_some() {
+            return Err(Failure::usage("--engine names mysql twice; a script runs on one at a time."));
+        }
+        Ok(())
     }
 
     fn name_nats(&mut self, url: &str) -> Result<(), Failure> {
@@ -117,12 +147,13 @@ impl Engines {
         let postgres = self.postgres.iter().map(|url| format!("PostgreSQL at {}", masked(url)));
         let zookeeper = self.zookeeper.iter().map(|addresses| format!("ZooKeeper at {addresses}"));
         let nats = self.nats.iter().map(|url| format!("NATS at {}", masked(url)));
-        postgres.chain(nats).chain(zookeeper).collect()
+        let mysql = self.mysql.iter().map(|url| format!("MySQL at {}", masked(url)));
+        postgres.chain(nats).chain(zookeeper).chain(mysql).collect()
     }
 
     /// Takes the passwords out of a sentence that somebody else wrote.
     pub fn mask(&self, sentence: &str) -> String {
-        let urls = self.postgres.iter().chain(&self.nats);
+        let urls = self.postgres.iter().chain(&self.nats).chain(&self.mysql);
         urls.fold(sentence.to_owned(), |sentence, url| {
             let sentence = sentence.replace(url.as_str(), &masked(url));
             match password(url) {
@@ -185,9 +216,9 @@ pub fn masked(url: &str) -> String {
 fn password(url: &str) -> Option<&str> {
     let start = url.find("://").map_or(0, |at| at + "://".len());
     let (credentials, _) = url[start..].rsplit_once('@')?;
-    // What stands alone before the host is a role's name for PostgreSQL, and else a token.
-    let is_postgres = POSTGRES_SCHEMES.iter().any(|scheme| url.contains(scheme));
-    credentials.split_once(':').map(|(_, password)| password).or((!is_postgres).then_some(credentials))
+    // What stands alone before the host is a user's name for a database, and else a token.
+    let is_database = POSTGRES_SCHEMES.iter().chain(&MYSQL_SCHEMES).any(|scheme| url.contains(scheme));
+    credentials.split_once(':').map(|(_, password)| password).or((!is_database).then_some(credentials))
 }
 
 /// What to write instead, if a part of the password would be taken for a host, a database or a parameter. A port and a query with
@@ -286,6 +317,13 @@ mod tests {
         let failure = read("nats=u:secret@host").unwrap_err();
         assert!(failure.sentence.contains("nats://") && !failure.sentence.contains("secret"), "{failure:?}");
         assert!(read("nats=nats://a:1,nats=nats://b:2").is_err());
+    }
+
+    #[test]
+    fn a_mysql_is_named_by_its_url() {
+        assert_eq!(read("mysql=mysql://u:secret@host").unwrap().shown(), ["MySQL at mysql://u:***@host"]);
+        assert!(!read("mysql=u:secret@host").unwrap_err().sentence.contains("secret"));
+        assert!(read("mysql=mysql://a,mysql=mariadb://b").is_err());
     }
 
     #[test]

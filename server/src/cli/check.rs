@@ -1,0 +1,127 @@
+//! `interleave check`: a SQL script in every interleaving of its sessions.
+
+mod journal;
+mod summary;
+mod transcript;
+
+use std::path::Path;
+use std::time::Duration;
+
+use engine::script::limits::SCRIPT_BYTES_MAX;
+use engine::script::{self, Format, Options, Progress, Report, Script, Verdict};
+use indicatif::ProgressBar;
+pub(super) use journal::{is_journal, judge, replay};
+
+use super::arguments::{CheckArguments, StatementArguments};
+use super::engines::Engines;
+use super::exit::{Exit, Failure};
+use super::{is_stdin, say, say_to_programs, shown, signals};
+use crate::text_file;
+
+const SPINNER_TICK: Duration = Duration::from_millis(120);
+
+pub(super) async fn check(arguments: CheckArguments) -> Result<Exit, Failure> {
+    let (path, engines) = (&arguments.script, Engines::read(&arguments.engines.engine)?);
+    let text = read(path)?;
+    let is_spec = path.extension().is_some_and(|extension| extension.eq_ignore_ascii_case("spec"));
+    let format = if is_spec { Format::Spec } else { Format::of(&text) };
+    let script = Script::parse_as(&text, format, arguments.store)
+        .map_err(|error| failure(error.into(), path, &engines))?;
+    if let Some(journal) = &arguments.journal {
+        check_destination(journal, path)?;
+    }
+    let options = Options {
+        untrusted: arguments.untrusted,
+        reduce: !arguments.no_reduce,
+        exhaustive: arguments.all,
+        max_runs: arguments.max_runs,
+        stress: arguments.stress,
+        ..options(&engines, &arguments.limit)?
+    };
+    // It draws on stderr, and only if that is a terminal.
+    let spinner = ProgressBar::new_spinner().with_message("setting up");
+    spinner.enable_steady_tick(SPINNER_TICK);
+    let shown_on = spinner.clone();
+    let report =
+        script::check(&script, &options, move |progress| shown_on.set_message(describe(progress))).await;
+    spinner.finish_and_clear();
+    let report = report.map_err(|error| failure(error, path, &engines))?;
+    if arguments.json {
+        say_to_programs(&format!("{:#}\n", serde_json::json!(report)));
+    } else {
+        say(&summary::of_report(&report));
+    }
+    if let Some(path) = &arguments.journal {
+        write_journal(&report, path)?;
+    }
+    Ok(match report.verdict {
+        Verdict::Holds => Exit::Fine,
+        Verdict::Broken => Exit::Not,
+        Verdict::Undecided => Exit::Undecided,
+    })
+}
+
+/// Reads a script or a spec.
+pub(super) fn read(path: &Path) -> Result<String, Failure> {
+    text_file::read(path, SCRIPT_BYTES_MAX)
+        .map_err(|error| Failure::usage(format!("{} {error}.", shown(path))))
+}
+
+/// Options that a signal cancels, so that the scratch database is still dropped.
+pub(super) fn options(engines: &Engines, limit: &StatementArguments) -> Result<Options, Failure> {
+    let options = Options { statement_timeout: limit.statement_timeout, ..engines.script_options() };
+    signals::cancel(options.cancel.clone())?;
+    Ok(options)
+}
+
+pub(super) fn failure(failure: script::Failure, path: &Path, engines: &Engines) -> Failure {
+    let (exit, sentence) = match &failure {
+        script::Failure::Script(error) => {
+            let remedy = if error.message.contains("s a statement") {
+                " --statement-timeout raises the limit."
+            } else {
+                ""
+            };
+            (Exit::BadSpec, format!("{}, {}.{remedy}", shown(path), error.to_string().trim_end_matches('.')))
+        }
+        script::Failure::Choice(sentence) => (Exit::BadSpec, sentence.clone()),
+        script::Failure::Engine(sentence) => (Exit::NoEngine, engines.mask(sentence)),
+        script::Failure::Cancelled => (Exit::Undecided, failure.to_string()),
+    };
+    Failure { exit, sentence }
+}
+
+fn describe(Progress { runs, pending, stress_runs }: Progress) -> String {
+    match stress_runs {
+        0 => format!("{runs} interleavings ran, at least {pending} to go"),
+        _ => format!("{runs} interleavings and {stress_runs} stress runs ran"),
+    }
+}
+
+/// Refuses before the search what would fail, or destroy the script, after it.
+fn check_destination(journal: &Path, script: &Path) -> Result<(), Failure> {
+    if is_stdin(journal) {
+        return Err(Failure::usage("--journal needs the name of a file."));
+    }
+    if journal.canonicalize().is_ok_and(|journal| script.canonicalize().is_ok_and(|script| journal == script))
+    {
+        return Err(Failure::usage("--journal names the script itself; choose another file."));
+    }
+    let folder = journal.parent().filter(|folder| !folder.as_os_str().is_empty());
+    match folder.map(std::fs::metadata) {
+        Some(Err(error)) => Err(unwritten(journal, &error)),
+        _ => Ok(()),
+    }
+}
+
+fn write_journal(report: &Report, path: &Path) -> Result<(), Failure> {
+    let Some(journal) = &report.journal else { return Ok(()) };
+    std::fs::write(path, journal.to_lines()).map_err(|error| unwritten(path, &error))
+}
+
+fn unwritten(path: &Path, error: &std::io::Error) -> Failure {
+    Failure {
+        exit: Exit::Unwritten,
+        sentence: format!("The journal cannot be written to {}: {error}.", shown(path)),
+    }
+}

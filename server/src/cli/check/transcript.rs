@@ -1,0 +1,125 @@
+//! An interleaving as a table with one column for each session.
+
+use engine::script::Step;
+
+use super::summary::counted;
+
+/// The width that the columns share, unless `COLUMNS` gives another.
+const WIDTH: usize = 120;
+const COLUMN_WIDTH_MIN: usize = 18;
+/// Rows of a result that are printed.
+const ROWS_SHOWN: usize = 3;
+const VALUE_CHARACTERS_MAX: usize = 60;
+const STATEMENT_CHARACTERS_MAX: usize = 600;
+
+/// A row of the table: a step's number, and the paragraphs in its session's column.
+struct Cell<'a> {
+    number: String,
+    session: &'a str,
+    paragraphs: Vec<String>,
+}
+
+pub(super) fn table(sessions: &[String], steps: &[Step]) -> String {
+    let total = std::env::var("COLUMNS").ok().and_then(|columns| columns.parse().ok()).unwrap_or(WIDTH);
+    let width_max = (total.saturating_sub(4) / sessions.len().max(1)).saturating_sub(3).max(COLUMN_WIDTH_MIN);
+    let cells = cells(steps);
+    let width_of = |session: &String| {
+        let paragraphs =
+            cells.iter().filter(|cell| cell.session == session).flat_map(|cell| &cell.paragraphs);
+        let widest = paragraphs.map(|text| text.chars().count()).max().unwrap_or(0);
+        widest.min(width_max).max(session.chars().count())
+    };
+    let widths: Vec<usize> = sessions.iter().map(width_of).collect();
+    let line = |number: &str, text_of: &dyn Fn(usize) -> String| {
+        let columns: String =
+            widths.iter().enumerate().map(|(index, width)| format!(" | {:width$}", text_of(index))).collect();
+        format!("{number:>3}{columns}").trim_end().to_owned() + "\n"
+    };
+    let mut text = line("#", &|index| sessions[index].clone());
+    text += &format!(
+        "----{}\n",
+        widths.iter().map(|width| format!("+{}", "-".repeat(width + 2))).collect::<String>()
+    );
+    for cell in &cells {
+        let Some(column) = sessions.iter().position(|session| session == cell.session) else { continue };
+        let pieces = cell.paragraphs.iter().flat_map(|paragraph| wrap(paragraph, widths[column]));
+        for (index, piece) in pieces.enumerate() {
+            let number = if index == 0 { cell.number.as_str() } else { "" };
+            text += &line(number, &|other| if other == column { piece.clone() } else { String::new() });
+        }
+    }
+    text
+}
+
+/// A step that waited takes two rows: one where it started and one where it finished.
+fn cells(steps: &[Step]) -> Vec<Cell<'_>> {
+    let mut cells = Vec::new();
+    for (index, step) in steps.iter().enumerate() {
+        let mut paragraphs = Vec::new();
+        let previous = steps[..index].iter().rfind(|earlier| earlier.session == step.session);
+        if previous.map_or(1, |previous| previous.attempt) != step.attempt {
+            paragraphs.push(format!("(attempt {})", step.attempt));
+        }
+        let sql = clip(&one_line(&step.sql), STATEMENT_CHARACTERS_MAX);
+        paragraphs.push(if step.implicit { format!("({sql})") } else { sql });
+        match &step.waits_for {
+            Some(blockers) if blockers.is_empty() => paragraphs.push("-> waits for a lock".into()),
+            Some(blockers) => paragraphs.push(format!("-> waits for {}", blockers.join(", "))),
+            None => paragraphs.extend(outcome(step)),
+        }
+        cells.push(Cell { number: (index + 1).to_string(), session: &step.session, paragraphs });
+        for (number, resumed) in
+            (1..).zip(&steps[..=index]).filter(|(_, earlier)| earlier.resumed_after == Some(index))
+        {
+            let paragraphs =
+                [format!("(step {number} resumes)")].into_iter().chain(outcome(resumed)).collect();
+            cells.push(Cell { number: String::new(), session: &resumed.session, paragraphs });
+        }
+    }
+    cells
+}
+
+fn outcome(step: &Step) -> Vec<String> {
+    if let Some(error) = &step.error {
+        return vec![format!("-> ERROR {}: {}", error.code, one_line(&error.message))];
+    }
+    let mut lines: Vec<String> =
+        step.rows.iter().take(ROWS_SHOWN).map(|cells| format!("-> {}", row(&step.columns, cells))).collect();
+    if step.rows.is_empty() || step.rows.len() > ROWS_SHOWN {
+        lines.extend(step.row_count.map(|count| format!("-> {}", counted(count, "row"))));
+    }
+    lines
+}
+
+/// A row as `column = value` pairs.
+pub(super) fn row(columns: &[String], cells: &[Option<String>]) -> String {
+    let pairs = columns.iter().zip(cells).map(|(column, cell)| {
+        let value = cell.as_deref().map_or("NULL".into(), |text| clip(&one_line(text), VALUE_CHARACTERS_MAX));
+        format!("{} = {value}", one_line(column))
+    });
+    pairs.collect::<Vec<_>>().join(", ")
+}
+
+pub(super) fn one_line(text: &str) -> String {
+    text.lines().map(str::trim).collect::<Vec<_>>().join(" ").replace('\t', " ")
+}
+
+fn clip(text: &str, characters_max: usize) -> String {
+    text.char_indices().nth(characters_max).map_or(text.to_owned(), |(end, _)| format!("{}…", &text[..end]))
+}
+
+/// Breaks at spaces where it can, and indents the lines after the first.
+fn wrap(text: &str, width: usize) -> Vec<String> {
+    let (mut lines, mut rest, mut indent) = (Vec::new(), text, "");
+    while let Some((end, _)) = rest.char_indices().nth(width.saturating_sub(indent.len()).max(1)) {
+        let end = if rest[end..].starts_with(' ') {
+            end
+        } else {
+            rest[..end].rfind(' ').filter(|at| *at > 0).unwrap_or(end)
+        };
+        lines.push(format!("{indent}{}", &rest[..end]));
+        (rest, indent) = (rest[end..].trim_start(), "  ");
+    }
+    lines.push(format!("{indent}{rest}"));
+    lines
+}
