@@ -1,0 +1,168 @@
+//! `interleave check` and `interleave isolation`, as a user runs them.
+
+use std::io::Write;
+use std::path::PathBuf;
+use std::process::{Command, Stdio};
+use std::time::{Duration, Instant};
+
+use engine::script::examples;
+
+/// A folder that is the command's working and temporary folder.
+struct Folder(PathBuf);
+
+struct Outcome {
+    code: Option<i32>,
+    stdout: String,
+    stderr: String,
+}
+
+impl Folder {
+    fn new() -> Self {
+        let path = std::env::temp_dir().join(format!("interleave-check-{}", uuid::Uuid::new_v4()));
+        std::fs::create_dir(&path).unwrap();
+        Self(path)
+    }
+
+    fn with(self, name: &str, content: impl AsRef<[u8]>) -> Self {
+        std::fs::write(self.0.join(name), content).unwrap();
+        self
+    }
+
+    fn command(&self, line: &str) -> Command {
+        let mut command = Command::new(env!("CARGO_BIN_EXE_interleave"));
+        command.args(line.split(' ')).current_dir(&self.0).env("TMPDIR", &self.0);
+        command.env_remove("INTERLEAVE_ENGINE").env_remove("COLUMNS");
+        command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
+        command
+    }
+
+    fn pipe(&self, line: &str, input: &[u8]) -> Outcome {
+        let mut child = self.command(line).spawn().unwrap();
+        child.stdin.take().unwrap().write_all(input).unwrap();
+        let output = child.wait_with_output().unwrap();
+        let text = |bytes: Vec<u8>| String::from_utf8(bytes).unwrap();
+        Outcome { code: output.status.code(), stdout: text(output.stdout), stderr: text(output.stderr) }
+    }
+
+    fn run(&self, line: &str) -> Outcome {
+        self.pipe(line, b"")
+    }
+
+    fn files(&self) -> usize {
+        std::fs::read_dir(&self.0).unwrap().count()
+    }
+}
+
+impl Drop for Folder {
+    fn drop(&mut self) {
+        std::fs::remove_dir_all(&self.0).unwrap();
+    }
+}
+
+fn example(name: &str) -> &'static str {
+    examples::find(name).unwrap().text
+}
+
+fn engine(name: &str) -> String {
+    format!("--engine {name}={}", std::env::var(format!("INTERLEAVE_TEST_{}", name.to_uppercase())).unwrap())
+}
+
+#[test]
+fn the_exit_code_is_the_verdict() {
+    let folder = Folder::new()
+        .with("bug.sql", example("lost-update"))
+        .with("fix.sql", example("optimistic-locking-retry"));
+    let folder = folder.with("bad.sql", "-- @session a\nselec 1;");
+    for (line, code, text) in [
+        ("check fix.sql", 0, "holds"),
+        ("check bug.sql", 1, "broken: stock and sales add up"),
+        ("check bad.sql", 2, "bad.sql, line 2, column 1"),
+        ("check missing.sql", 2, "missing.sql cannot be read"),
+        ("check bug.sql --journal bug.sql", 2, "the script itself"),
+        ("check fix.sql --max-runs 2", 3, "no violation in 2 interleavings; incomplete"),
+        ("check fix.sql --store postgres", 4, "--engine postgres="),
+        ("check bug.sql --journal nowhere/journal", 5, "cannot be written"),
+    ] {
+        let outcome = folder.run(line);
+        let output = outcome.stdout + &outcome.stderr;
+        assert!(outcome.code == Some(code) && output.contains(text), "{line}: {:?} {output}", outcome.code);
+    }
+    assert_eq!(folder.files(), 3);
+}
+
+#[test]
+fn the_counterexample_is_a_table_with_waits_and_final_rows() {
+    let folder = Folder::new().with("bug.sql", example("transfer-deadlock"));
+    let text = folder.run(&format!("check bug.sql {}", engine("postgres"))).stdout;
+    let heading = text.lines().find(|line| line.contains("# |")).unwrap();
+    assert_eq!(heading.split('|').map(str::trim).collect::<Vec<_>>(), ["#", "one_to_two", "two_to_one"]);
+    for piece in ["-> waits for ", "-> ERROR 40P01", "resumes)", "Final rows:", "id = 1, balance = "] {
+        assert!(text.contains(piece), "{piece}: {text}");
+    }
+}
+
+#[test]
+fn json_has_the_fields_of_the_contract_and_utf16_is_read_from_stdin() {
+    let text = format!("\u{feff}{}", example("lost-update").replace('\n', "\r\n"));
+    let bytes: Vec<u8> = text.encode_utf16().flat_map(u16::to_le_bytes).collect();
+    let outcome = Folder::new().pipe(&format!("check - --json --store mysql {}", engine("mysql")), &bytes);
+    let json: serde_json::Value = serde_json::from_str(&outcome.stdout).unwrap();
+    assert_eq!((&json["verdict"], &json["database"]), (&"broken".into(), &"mysql".into()));
+    assert!(json["complete"].is_boolean() && json["runs"].as_u64() > Some(1));
+    assert_eq!(json["broken_invariants"][0], "stock and sales add up");
+    assert_eq!(json["counterexample"][0]["session"], "buyer-1");
+    assert_eq!(json["counterexample"][0]["sql"], "select amount from stock where id = 1");
+}
+
+#[test]
+fn the_journal_is_judged_and_replayed() {
+    let (folder, postgres) =
+        (Folder::new().with("bug.sql", example("lost-update-read-committed")), engine("postgres"));
+    assert_eq!(folder.run(&format!("check bug.sql --journal bug.jsonl {postgres}")).code, Some(1));
+    assert_eq!(folder.run("judge bug.jsonl").code, Some(1));
+    let journal = std::fs::read(folder.0.join("bug.jsonl")).unwrap();
+    assert_eq!(folder.pipe("judge - --expect breaks", &journal).code, Some(0));
+    let replayed = folder.run(&format!("replay bug.jsonl {postgres}"));
+    assert_eq!((replayed.code, replayed.stdout.as_str()), (Some(0), "exact\n"), "{}", replayed.stderr);
+}
+
+#[test]
+fn a_wrong_password_is_not_shown() {
+    let folder = Folder::new().with("bug.sql", example("lost-update"));
+    for name in ["postgres", "mysql"] {
+        let outcome = folder
+            .run(&format!("check bug.sql --store {name} {}", engine(name).replace("lab:", "lab:secret")));
+        assert!(outcome.code == Some(4) && !outcome.stderr.contains("secret"), "{}", outcome.stderr);
+    }
+}
+
+#[test]
+fn ctrl_c_ends_a_statement_and_removes_the_database() {
+    let endless = "-- @session a\nwith recursive r(n) as (select 1 union all select n + 1 from r) select count(*) from r;";
+    let folder = Folder::new().with("endless.sql", endless);
+    let (mut child, started) =
+        (folder.command("check endless.sql --statement-timeout 60").spawn().unwrap(), Instant::now());
+    while folder.files() == 1 && started.elapsed() < Duration::from_secs(30) {
+        std::thread::sleep(Duration::from_millis(20));
+    }
+    Command::new("sh").args(["-c", &format!("kill -INT {}", child.id())]).status().unwrap();
+    assert_eq!((child.wait().unwrap().code(), folder.files()), (Some(3), 1));
+}
+
+#[test]
+fn isolation_prints_the_testers_output_and_refuses_a_malformed_spec() {
+    let folder = Folder::new()
+        .with("one.spec", "session a\nstep s { select 1 as n }")
+        .with("bad.spec", "session a\nstep {");
+    let outcome = folder.run(&format!("isolation one.spec {}", engine("postgres")));
+    let expected = "Parsed test spec with 1 sessions\n\nstarting permutation: s\nstep s: select 1 as n\nn\n-\n1\n(1 row)\n\n";
+    assert_eq!((outcome.code, outcome.stdout.as_str()), (Some(0), expected));
+    let refused = folder.run("isolation bad.spec");
+    assert!(refused.code == Some(2) && refused.stderr.contains("line 2"), "{}", refused.stderr);
+}
+
+#[test]
+fn doctor_tries_mysql() {
+    let outcome = Folder::new().run(&format!("doctor --data data --listen 127.0.0.1:0 {}", engine("mysql")));
+    assert!(outcome.stdout.contains("ok  SQL scripts run on M"), "{}", outcome.stdout);
+}
