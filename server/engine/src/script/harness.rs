@@ -168,6 +168,29 @@ impl<'a> Harness<'a> {
         self.set_up().await
     }
 
+    /// Whether a statement outside a transaction takes two steps, itself and its commit. Besides the writes, that is a
+    /// call of the script's own code, as long as that code runs in one transaction anyway.
+    pub fn may_write(&self, statement: &Statement) -> bool {
+        let ends_transactions = |other: &Statement| {
+            let sql = other.sql.to_lowercase();
+            sql.contains("commit") || sql.contains("rollback")
+        };
+        match statement.kind {
+            Kind::Write => true,
+            Kind::Read => statement
+                .tokens
+                .iter()
+                .any(|token| token.is_name() && self.catalog.functions.contains(&token.text)),
+            Kind::Other
+                if self.script.database == Database::Postgres
+                    && statement.tokens[0].is_any(&["call", "do"]) =>
+            {
+                !statement.has(";") && !self.script.setup.iter().chain([statement]).any(ends_transactions)
+            }
+            _ => false,
+        }
+    }
+
     /// Whether a session may have created, changed or dropped tables.
     pub fn changes_schema(&self) -> bool {
         const DDL: [&str; 6] = ["create", "alter", "drop", "rename", "grant", "revoke"];

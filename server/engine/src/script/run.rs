@@ -189,7 +189,7 @@ impl<'h, 'a> Run<'h, 'a> {
         let (job, place) = match session.next {
             Next::Statement(statement) => {
                 let sql = statement.render(script.database, |name| session.variable(name))?;
-                let begins = self.mode == Mode::Scheduled && statement.kind == Kind::Write && autocommits;
+                let begins = self.mode == Mode::Scheduled && autocommits && self.harness.may_write(statement);
                 (
                     Job { sql, hints: Hints::of(statement, Keep::Result), begins, rolls_back: true },
                     statement.place,

@@ -138,6 +138,19 @@ select count(*) = 2 from log;";
 }
 
 #[tokio::test]
+async fn a_routine_that_checks_and_inserts_races_like_a_write() {
+    let body = "insert into t select 1 where not exists (select from t)";
+    for call in ["select f()".to_owned(), "call p()".to_owned(), format!("do $$ begin {body}; end $$")] {
+        let text = format!(
+            "-- @setup\ncreate table t (n int);\ncreate function f() returns void language sql as '{body}';\n\
+             create procedure p() language sql as '{body}';\n-- @session a x2\n{call};\n\
+             -- @invariant one row\nselect count(*) <= 1 from t"
+        );
+        assert_eq!(check(&text, Database::Postgres).await.verdict, Verdict::Broken, "{call}");
+    }
+}
+
+#[tokio::test]
 async fn trigger_bodies_stay_whole() {
     let trigger = "create trigger bump after insert on t for each row begin\n\
         update u set n = case when n < 9 then n + 1 else n end; update u set n = n + 1;\nend";

@@ -21,10 +21,14 @@ const CONNECTIONS_MAX: usize = 32;
 /// The process list shows a wait until the thread that got the lock has run again.
 const STATE_LAG: std::time::Duration = std::time::Duration::from_millis(5);
 
+/// `blocking_thread_id` names the thread that created the lock, which for a freshly inserted row is the waiter itself.
+/// A transaction's table locks are always its own.
 const ROW_LOCK_WAITS: &str =
     "select waiter.processlist_id, blocker.processlist_id from performance_schema.data_lock_waits
     join performance_schema.threads waiter on waiter.thread_id = requesting_thread_id
-    join performance_schema.threads blocker on blocker.thread_id = blocking_thread_id";
+    left join performance_schema.data_locks held
+        on held.engine_transaction_id = blocking_engine_transaction_id and held.lock_type = 'TABLE'
+    left join performance_schema.threads blocker on blocker.thread_id = held.thread_id";
 const OTHER_LOCK_WAITS: &str = "select id from information_schema.processlist where state like 'Waiting for%lock' or state = 'User lock'";
 
 pub struct Scratch {
@@ -134,8 +138,11 @@ impl Scratch {
             }
         } else {
             for row in self.admin.query(ROW_LOCK_WAITS).await? {
-                if let (Some(waiter), Some(blocker)) = (self.session_of(&row[0]), self.session_of(&row[1])) {
-                    waits.entry(waiter).or_default().push(blocker);
+                if let Some(waiter) = self.session_of(&row[0]) {
+                    waits
+                        .entry(waiter)
+                        .or_default()
+                        .extend(self.session_of(&row[1]).filter(|blocker| *blocker != waiter));
                 }
             }
         }
