@@ -1,4 +1,5 @@
 //! `interleave check` and `interleave isolation`, as a user runs them.
+#![expect(clippy::unwrap_used, reason = "in a test, a panic is the report")]
 
 use std::io::Write;
 use std::path::PathBuf;

@@ -1,4 +1,5 @@
 //! SQL scripts on real databases. Run it under `throwaway-postgres.sh` and `throwaway-mariadb.sh`.
+#![expect(clippy::unwrap_used, reason = "in a test, a panic is the report")]
 
 #[path = "script/bad_input.rs"]
 mod bad_input;

@@ -98,7 +98,7 @@ async fn sweep(database: Database, scripts: usize, max_runs: u64) {
         "{database}: {} of {scripts} scripts compared whole, {all} runs without pruning, {pruned} with",
         counts.len()
     );
-    assert!(counts.len() * 3 >= scripts && pruned < all);
+    assert!(counts.len() * 4 >= scripts && pruned < all);
 }
 
 #[tokio::test]

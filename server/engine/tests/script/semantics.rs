@@ -36,7 +36,7 @@ async fn postgres_values_keep_their_types() {
         -- @session one
         select now() as at, 'a\b' as path, 5::numeric as five, true as yes, 2 as two \gset
         insert into t select :at + interval '1 day' > :at and length(:path) = 3 and :five / 2 = 2.5 and :yes
-          and (array[1, 2, 3])[1:two] = array[1, 2] and :two::text = '2';
+          and (array[1, 2, 3])[1:abs(-2)] = array[1, 2] and :two::text = '2';
         -- @invariant typed
         select bool_and(ok) from t";
     assert_eq!(check(text, Database::Postgres).await.verdict, Verdict::Holds);
