@@ -20,6 +20,7 @@ use_build_cache() {
 remove_own_build_output() {
     local profile
     cargo clean --quiet --workspace
+    cargo clean --quiet --workspace --release
     for profile in wasm-test wasm-release; do
         cargo clean --quiet --workspace --target-dir "$CARGO_TARGET_DIR/wasm" --target wasm32-unknown-unknown --profile "$profile"
     done

@@ -22,7 +22,7 @@ jobs:
     runs-on: ubuntu-24.04
     # Debian 12 with rustup, a C compiler and git: what .ci/run asks for. It installs the rest itself.
     container: rust:1-bookworm
-    timeout-minutes: 120
+    timeout-minutes: 180
     env:
       INTERLEAVE_TEST_TIER: ${{ (github.event_name == 'schedule' || github.event_name == 'workflow_dispatch') && 'full' || 'fast' }}
     defaults:

@@ -3,6 +3,7 @@
 #
 #   wasm-toolchain.sh route     prints `own` (plain cargo can do it) or `debian`; installs the packages of
 #                               that route, so it may ask for a password: call it in the foreground
+#   wasm-toolchain.sh find      prints the route that is ready and installs nothing; else names the command to run
 #   wasm-toolchain.sh prepare   makes the Debian toolchain when it is not there yet (about a minute, once)
 #
 # Most people have rustup and a network, and `rustup target add` is all it takes. Where that
@@ -82,6 +83,20 @@ route() {
         install_packages "the page (wasm)" rustc-web rust-web-src
     fi
     echo "$chosen"
+}
+
+find_route() {
+    if [ "${INTERLEAVE_WASM:-}" != debian ] && own_compiler_is_ready; then
+        echo own
+    elif debian_is_ready && rustup run "$TOOLCHAIN" cargo --version >/dev/null 2>&1; then
+        echo debian
+    elif [ "${INTERLEAVE_WASM:-}" = debian ]; then
+        fail "the page needs the toolchain $TOOLCHAIN. Run this in a clone, then try again:
+    INTERLEAVE_WASM=debian ./dev build"
+    else
+        fail "the page needs Rust's wasm target. Run this, then try again:
+    rustup target add $TARGET"
+    fi
 }
 
 # Compiles the standard library for wasm into $1/target, driven by an empty crate.
@@ -174,6 +189,7 @@ prepare() {
 
 case "${1:-}" in
 route) route ;;
+find) find_route ;;
 prepare) prepare ;;
-*) fail "usage: wasm-toolchain.sh route|prepare" ;;
+*) fail "usage: wasm-toolchain.sh route|find|prepare" ;;
 esac

@@ -1,5 +1,8 @@
 //! The `interleave` program.
 
+// The types of leptos' views are deeply nested.
+#![recursion_limit = "512"]
+
 mod memory;
 
 use std::io::{IsTerminal, stderr};

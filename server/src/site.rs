@@ -1,121 +1,154 @@
 //! Locates and serves the static files of the page.
 
+mod embedded;
+
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 
 use axum::Router;
 use axum::extract::Request;
 use axum::http::{HeaderValue, header};
-use axum::middleware::{Next, from_fn};
+use axum::middleware::{Next, from_fn, from_fn_with_state};
 use axum::response::Response;
 use leptos::config::{Env, LeptosOptions};
 use tower_http::services::ServeDir;
 
-/// The name with which the built files begin. It is compiled into the page too.
+use self::embedded::Embedded;
+
+/// The prefix of the built files' names.
 const OUTPUT_NAME: &str = "interleave";
 /// The folder of the built files, inside the site.
 const PKG: &str = "pkg";
-/// No file's name is longer, in bytes.
+/// The longest file name that file systems accept, in bytes.
 const NAME_MAX: usize = 255;
-/// Where nothing is.
-const NOWHERE: &str = "/-";
-/// Tells the hashes in the names of the built files; a folder without it is no site.
+/// A path at which there is no file.
+const MISSING_PATH: &str = "/-";
+/// Lists the hashes in the names of the built files. A folder without it is not a site.
 const HASH_FILE: &str = "hash.txt";
-/// The folder's name, beside the program or in the build folder above it.
+/// The name of the site's folder.
 const SITE: &str = "site";
-/// How far above the program its folder is looked for: beside it, then in the build folder, then for a test.
+/// How many folders are searched for the site, from the program's own upwards. Test programs lie deepest.
 const LEVELS_UP: usize = 3;
 
-/// A file whose content decides over its name never changes.
-const FOR_EVER: HeaderValue = HeaderValue::from_static("public, max-age=31536000, immutable");
-/// Where the fonts are. Their names carry no hash, but they hardly ever change.
+/// For files that are named by a content hash.
+const CACHE_FOREVER: HeaderValue = HeaderValue::from_static("public, max-age=31536000, immutable");
+/// Fonts have no hash in their names, but rarely change.
 const FONTS: &str = "/fonts/";
-const A_WEEK: HeaderValue = HeaderValue::from_static("public, max-age=604800");
-/// Any other may: the browser keeps it, but asks whether it is still true.
-const ASK_AGAIN: HeaderValue = HeaderValue::from_static("no-cache");
+const CACHE_A_WEEK: HeaderValue = HeaderValue::from_static("public, max-age=604800");
+const REVALIDATE: HeaderValue = HeaderValue::from_static("no-cache");
 
-/// The folder that browsers load from, if there is one.
+/// The files that browsers load: code, style and fonts.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Site {
-    folder: Option<PathBuf>,
+pub struct Site(Source);
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+enum Source {
+    Folder(PathBuf),
+    Embedded(Embedded),
+    Missing,
 }
 
 impl Site {
-    /// The site at `folder`.
+    /// The site in `folder`.
     ///
     /// # Errors
-    /// A sentence when the builder did not make that folder.
+    /// The builder did not make that folder.
     pub fn at(folder: &Path) -> Result<Self, String> {
         if folder.join(HASH_FILE).is_file() {
-            return Ok(Self { folder: Some(folder.to_owned()) });
+            return Ok(Self(Source::Folder(folder.to_owned())));
         }
         let shown = folder.display();
-        Err(format!("{shown} is not a built site: it has no {HASH_FILE}; make it with `./dev build`."))
+        Err(format!("{shown} is not a built site: it has no {HASH_FILE}. Build one with `./dev build`."))
     }
 
-    /// The site that belongs to this program, found from where the program is.
+    /// The site that belongs to this program: the embedded one, or else a folder named `site` near the program.
     pub fn beside_program() -> Self {
+        if let Some(embedded) = Embedded::in_program() {
+            return Self(Source::Embedded(embedded));
+        }
         let program = std::env::current_exe().unwrap_or_default();
-        let folders = program.ancestors().skip(1).take(LEVELS_UP).map(|above| above.join(SITE));
-        Self { folder: folders.into_iter().find(|folder| Self::at(folder).is_ok()) }
+        let mut folders = program.ancestors().skip(1).take(LEVELS_UP);
+        folders.find_map(|above| Self::at(&above.join(SITE)).ok()).unwrap_or_else(Self::none)
     }
 
-    /// No site: pages are readable, but nothing in them moves.
+    /// No site: pages are readable, but have no style and no scripts.
     pub fn none() -> Self {
-        Self { folder: None }
+        Self(Source::Missing)
     }
 
-    /// The folder.
+    /// The folder, if the site is on disk.
     pub fn folder(&self) -> Option<&Path> {
-        self.folder.as_deref()
+        match &self.0 {
+            Source::Folder(folder) => Some(folder),
+            Source::Embedded(_) | Source::Missing => None,
+        }
     }
 
-    /// What leptos must know, so that nobody has to set it in the environment.
+    /// Where the files are, for people: a folder or "the program".
+    ///
+    /// # Errors
+    /// There is no site.
+    pub fn location(&self) -> Result<String, &'static str> {
+        match &self.0 {
+            Source::Folder(folder) => Ok(folder.display().to_string()),
+            Source::Embedded(_) => Ok("the program".to_owned()),
+            Source::Missing => Err(
+                "This build does not include the browser's files, so pages have no style and no scripts. \
+                 Run `./dev build` in the checkout, pass --site DIR, or use a release build.",
+            ),
+        }
+    }
+
+    /// The options for leptos, which would otherwise read them from the environment.
     pub fn options(&self, address: SocketAddr) -> LeptosOptions {
-        let folder = self.folder.clone().unwrap_or_else(|| SITE.into());
+        let folder = self.folder().unwrap_or(Path::new(SITE));
         let hashes = std::path::absolute(folder.join(HASH_FILE)).unwrap_or_default();
+        // An embedded site has no hash file. Its files share one hash, which is part of the output name.
+        let output_name = match &self.0 {
+            Source::Embedded(embedded) => format!("{OUTPUT_NAME}.{}", embedded.version),
+            Source::Folder(_) | Source::Missing => OUTPUT_NAME.to_owned(),
+        };
         LeptosOptions::builder()
-            .output_name(OUTPUT_NAME)
+            .output_name(output_name)
             .site_root(folder.to_string_lossy().into_owned())
             .site_pkg_dir(PKG)
             .site_addr(address)
             .env(Env::PROD)
-            // Leptos takes this path from the program's folder; an absolute one stays as it is.
+            // Leptos would resolve a relative path from the program's folder.
             .hash_file(hashes.to_string_lossy().into_owned().into())
-            // With hashes switched on, a missing file would be a panic in the first page.
-            .hash_files(self.folder.is_some())
+            .hash_files(self.folder().is_some())
             .build()
     }
 }
 
-/// The site's files as a router; what is not among them is answered by `missing`.
+/// The site's files as a router. `missing` answers every other request.
 pub fn files(site: &Site, missing: Router) -> Router {
-    let served = match site.folder() {
-        Some(folder) => {
+    let served = match &site.0 {
+        Source::Folder(folder) => {
             let files = ServeDir::new(folder).precompressed_br().append_index_html_on_directories(false);
             Router::new().fallback_service(files.call_fallback_on_method_not_allowed(true).fallback(missing))
         }
-        None => missing,
+        Source::Embedded(embedded) => missing.layer(from_fn_with_state(*embedded, embedded::serve)),
+        Source::Missing => missing,
     };
-    served.layer(from_fn(keep))
+    served.layer(from_fn(set_cache_control))
 }
 
-/// Says how long a browser may keep a file.
-async fn keep(mut request: Request, next: Next) -> Response {
-    // The system would call it a fault to look for such a name, and not say that there is none.
+async fn set_cache_control(mut request: Request, next: Next) -> Response {
+    // The file system would report such a name as an error, not as a missing file.
     if request.uri().path().split('/').any(|name| name.len() > NAME_MAX) {
-        *request.uri_mut() = NOWHERE.parse().unwrap_or_default();
+        *request.uri_mut() = MISSING_PATH.parse().unwrap_or_default();
     }
     let path = request.uri().path();
     let value = match () {
-        () if is_hashed(path) => FOR_EVER,
-        // A page asks for them early, and would ask in vain if the browser had to ask again each time.
-        () if path.starts_with(FONTS) => A_WEEK,
-        () => ASK_AGAIN,
+        () if is_hashed(path) => CACHE_FOREVER,
+        // Pages preload fonts, which gains nothing if the browser must revalidate them.
+        () if path.starts_with(FONTS) => CACHE_A_WEEK,
+        () => REVALIDATE,
     };
     let mut response = next.run(request).await;
     let found = response.status().is_success() || response.status().is_redirection();
-    let value = if found { value } else { ASK_AGAIN };
+    let value = if found { value } else { REVALIDATE };
     response.headers_mut().entry(header::CACHE_CONTROL).or_insert(value);
     response
 }

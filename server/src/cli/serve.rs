@@ -26,7 +26,7 @@ pub(super) async fn serve(arguments: ServeArguments) -> Result<Exit, Failure> {
         )));
     }
     let engines = Engines::read(&arguments.engines.engine)?;
-    let talk = arguments.playlist.as_deref().map(Talk::read).transpose().map_err(Failure::usage)?;
+    let talk = arguments.playlist.as_deref().map(talk).transpose().map_err(Failure::usage)?;
     let site = site(arguments.site.as_deref())?;
     let data = folders::data(arguments.data)?;
     folders::check_writable(&data)?;
@@ -59,15 +59,22 @@ pub(super) async fn serve(arguments: ServeArguments) -> Result<Exit, Failure> {
     Ok(Exit::Fine)
 }
 
+/// Reads `--playlist`: a file, or `sample` for the talk that is embedded in the program.
+fn talk(file: &Path) -> Result<Talk, String> {
+    if file == Path::new("sample") && !file.is_file() {
+        return serde_json::from_str(include_str!("../../talks/an-hour.json"))
+            .map_err(|error| error.to_string());
+    }
+    Talk::read(file)
+}
+
 fn site(told: Option<&Path>) -> Result<Site, Failure> {
     let site = match told {
         Some(folder) => Site::at(folder).map_err(Failure::usage)?,
         None => Site::beside_program(),
     };
-    if site.folder().is_none() {
-        warn(
-            "The browser's files are not there, so pages can be read but nothing in them moves: run `./dev build`.",
-        );
+    if let Err(problem) = site.location() {
+        warn(problem);
     }
     Ok(site)
 }

@@ -1,0 +1,98 @@
+# shellcheck shell=bash
+# shellcheck disable=SC2034,SC2154 # `target`, `site` and `program` belong to ./dev.
+# Sourced by ./dev: packages the self-contained program, and tests both ways to install it.
+
+# The browser tests that an installed program must pass. Together they load the style and both wasm modules.
+readonly INSTALL_TESTS=(alive.hydrated classic.hydrated lessons.hydrated home.ssr)
+
+# Builds target/package/interleave-VERSION-PLATFORM.tar.gz and its checksum, and sets `archive` to its path.
+package() {
+    need_cargo
+    need_wasm
+    site=$target/package/site
+    start_wasm wasm-release
+    step "builder" cargo build "${HOST_PACKAGES[@]}" --locked --bin builder
+    step "page (wasm)" finish_wasm
+    step "site" fill_site
+    step "release program" env INTERLEAVE_EMBED_SITE="$site" cargo build --release --locked -p server
+    step "archive" write_archive
+    note "$archive"
+}
+
+write_archive() {
+    local version name folder
+    version=$("$target/release/interleave" --version)
+    name=interleave-${version##* }-$(rustc -vV | sed -n 's/^host: //p')
+    folder=$target/package/$name
+    archive=$folder.tar.gz
+    rm -rf "$folder"
+    mkdir -p "$folder/licenses"
+    cp "$target/release/interleave" README.md LICENSE-APACHE LICENSE-MIT "$folder"
+    cp public/fonts/*.LICENSE.txt "$folder/licenses"
+    collect_crate_licenses "$folder/licenses"
+    tar -czf "$archive" -C "$target/package" "$name"
+    rm -rf "$folder"
+    (cd "$target/package" && sha256 "$name.tar.gz" >"$name.tar.gz.sha256")
+}
+
+sha256() { if have sha256sum; then sha256sum "$@"; else shasum -a 256 "$@"; fi; }
+
+# collect_crate_licenses FOLDER: lists the crates in the program and the page, and copies their licence texts.
+collect_crate_licenses() {
+    local tree=(cargo tree --locked --edges "normal,no-proc-macro" --prefix none --format '{p} {l}') name version file
+    {
+        "${tree[@]}" -p server
+        "${tree[@]}" -p app --features hydrate --target wasm32-unknown-unknown
+    } | sed 's/ (\*)$//' | grep -vF ' (/' | sort -u >"$1/crates.txt"
+    while read -r name version _; do
+        for file in "${CARGO_HOME:-$HOME/.cargo}"/registry/src/*/"$name-${version#v}"/{LICEN[CS]E,COPYING,NOTICE}*; do
+            [ -f "$file" ] || continue
+            mkdir -p "$1/$name-${version#v}"
+            cp "$file" "$1/$name-${version#v}"
+        done
+    done <"$1/crates.txt"
+}
+
+test_install() {
+    step "packages" need_for_browser_tests
+    step "node modules" need_node_modules
+    package
+    step "test the archive" test_archive
+    step "test cargo install" test_cargo_install
+}
+
+test_archive() (
+    scratch=$(mktemp -d)
+    trap 'rm -rf "$scratch"' EXIT
+    (cd "$(dirname "$archive")" && sha256 -c "$archive.sha256")
+    tar -xzf "$archive" -C "$scratch" --strip-components 1
+    for file in LICENSE-APACHE LICENSE-MIT licenses/crates.txt licenses/jetbrains-mono.LICENSE.txt; do
+        [ -s "$scratch/$file" ] || fail "the archive lacks $file"
+    done
+    test_installed_program "$scratch/interleave"
+)
+
+# Installs from a new repository, which includes uncommitted changes and works for a shallow clone too. It has its own
+# CARGO_TARGET_DIR, and runs outside the checkout, as it does for users.
+test_cargo_install() (
+    scratch=$(mktemp -d)
+    trap 'rm -rf "$scratch"' EXIT
+    git init --quiet "$scratch/source"
+    copy=(git --git-dir "$scratch/source/.git" --work-tree "$PWD" -c user.name=test -c user.email=test@example.com)
+    "${copy[@]}" add --all
+    "${copy[@]}" commit --quiet --no-gpg-sign --message "Test installation"
+    (cd "$scratch" && CARGO_TARGET_DIR=$scratch/target cargo install --locked --git "file://$scratch/source" --root "$scratch" server)
+    rm -rf "$scratch/target" "$scratch/source"
+    test_installed_program "$scratch/bin/interleave"
+)
+
+# test_installed_program PROGRAM: runs the browser tests while the target folder is moved out of reach.
+test_installed_program() (
+    program=$1
+    hidden=$(mktemp -d "$target.hidden.XXXXXX")
+    mv "$target" "$hidden/target"
+    trap 'rm -rf "$target"; mv "$hidden/target" "$target" && rmdir "$hidden"' EXIT
+    unset INTERLEAVE_SITE
+    (cd "$(dirname "$program")" && "$program" doctor --listen 127.0.0.1:0 --data data --playlist sample)
+    run_browser_tests "${INSTALL_TESTS[@]}"
+)

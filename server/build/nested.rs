@@ -1,0 +1,104 @@
+//! Builds the site from inside a build script, by running cargo again.
+
+use std::env;
+use std::path::{Path, PathBuf};
+use std::process::{Command, Stdio};
+
+const WASM_TARGET: &str = "wasm32-unknown-unknown";
+const WASM_PROFILE: &str = "wasm-release";
+/// What the site is built from.
+const SOURCES: [&str; 9] = [
+    "app/src",
+    "app/Cargo.toml",
+    "app/lab/src",
+    "app/lab/Cargo.toml",
+    "app/builder",
+    "style",
+    "public",
+    "Cargo.toml",
+    "Cargo.lock",
+];
+
+/// Prefixes of the variables that describe the outer build. They would misdirect the nested one.
+const OUTER_PREFIXES: [&str; 6] = ["CARGO_", "RUSTC", "RUSTDOC", "RUSTFLAGS", "CLIPPY_", "DEP_"];
+const OUTER_NAMES: [&str; 7] = ["OUT_DIR", "TARGET", "HOST", "PROFILE", "OPT_LEVEL", "DEBUG", "NUM_JOBS"];
+/// The exceptions: where crates come from, and the job server, which limits the jobs of both builds together.
+const SHARED_PREFIXES: [&str; 5] =
+    ["CARGO_HOME", "CARGO_NET_", "CARGO_HTTP_", "CARGO_REGISTR", "CARGO_MAKEFLAGS"];
+
+/// Builds the site of the repository at `root` below `out`, and returns its folder.
+///
+/// The outer cargo has locked its target folder, so each nested build gets its own.
+pub fn build_site(root: &Path, out: &Path) -> Result<PathBuf, String> {
+    println!("cargo::rerun-if-env-changed=INTERLEAVE_WASM");
+    for source in SOURCES {
+        println!("cargo::rerun-if-changed={}", root.join(source).display());
+    }
+    let (wasm, host, site) = (out.join("wasm"), out.join("host"), out.join("site"));
+
+    let mut page = wasm_cargo(root)?;
+    page.args(["build", "--locked", "-p", "app", "--lib", "--no-default-features", "--features", "hydrate"]);
+    page.args(["--target", WASM_TARGET, "--profile", WASM_PROFILE, "--target-dir"]).arg(&wasm);
+    run(page.env("CARGO_ENCODED_RUSTFLAGS", wasm_flags()), "compile the page")?;
+
+    let mut builder = host_cargo(root);
+    builder.args(["run", "--locked", "-p", "builder", "--target-dir"]).arg(&host);
+    builder.args(["--", "--site"]).arg(&site);
+    builder.arg("--wasm").arg(wasm.join(WASM_TARGET).join(WASM_PROFILE).join("app.wasm"));
+    run(builder.env("CARGO_ENCODED_RUSTFLAGS", ""), "assemble the site")?;
+    Ok(site)
+}
+
+/// The page hydrates only if it agrees with the server on `erase_components`.
+///
+/// `.cargo/config.toml` sets that flag, but `cargo install --git` ignores the file. So the page follows the server.
+fn wasm_flags() -> &'static str {
+    if env::var_os("CARGO_CFG_ERASE_COMPONENTS").is_some() {
+        "--cfg\x1ferase_components\x1f-Clink-args=--emit-relocs"
+    } else {
+        "-Clink-args=--emit-relocs"
+    }
+}
+
+/// A cargo that can compile for wasm. Installs nothing: without one, the error names the command that does.
+fn wasm_cargo(root: &Path) -> Result<Command, String> {
+    let found = command("bash", root).args(["app/builder/wasm-toolchain.sh", "find"]).output();
+    let found = found.map_err(|error| format!("Cannot run bash to find a wasm toolchain: {error}"))?;
+    match String::from_utf8_lossy(&found.stdout).trim() {
+        "own" => Ok(host_cargo(root)),
+        "debian" => {
+            let mut cargo = command("rustup", root);
+            cargo.args(["run", "interleave-wasm", "cargo"]);
+            Ok(cargo)
+        }
+        _ => Err(String::from_utf8_lossy(&found.stderr).trim().to_owned()),
+    }
+}
+
+fn host_cargo(root: &Path) -> Command {
+    command(&env::var("CARGO").unwrap_or_else(|_| "cargo".to_owned()), root)
+}
+
+/// A command that runs in `root` without the variables of the outer build.
+fn command(program: &str, root: &Path) -> Command {
+    let mut command = Command::new(program);
+    for name in env::vars_os().filter_map(|(name, _)| name.into_string().ok()) {
+        let has_prefix = |prefixes: &[&str]| prefixes.iter().any(|prefix| name.starts_with(prefix));
+        if (has_prefix(&OUTER_PREFIXES) || OUTER_NAMES.contains(&name.as_str()))
+            && !has_prefix(&SHARED_PREFIXES)
+        {
+            command.env_remove(name);
+        }
+    }
+    command.current_dir(root).stdin(Stdio::null());
+    command
+}
+
+fn run(command: &mut Command, purpose: &str) -> Result<(), String> {
+    // Cargo reads a build script's standard output as instructions.
+    match command.stdout(std::io::stderr()).status() {
+        Ok(status) if status.success() => Ok(()),
+        Ok(status) => Err(format!("Cannot {purpose}: cargo ended with {status}. Its output is above.")),
+        Err(error) => Err(format!("Cannot {purpose}: cargo did not start: {error}")),
+    }
+}
