@@ -162,7 +162,8 @@ fn other_wording_or_statement_text_is_a_note_and_no_failure() {
         let journal = edited_journal(&folder, name, from, to);
         let output = check(&["replay", show(&journal)], 0, &[note]);
         assert_eq!(output.stdout, b"exact\n", "{to}");
-        check(&["judge", "--json", show(&journal)], 1, &[r#""written_verdict_agrees": true"#]);
+        let exit = i32::from(name.ends_with("breaks"));
+        check(&["judge", "--json", show(&journal)], exit, &[r#""written_verdict_agrees": true"#]);
     }
 }
 
