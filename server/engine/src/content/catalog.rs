@@ -79,8 +79,8 @@ const PAIRS: [Pair; 8] = [
 ];
 
 /// What is real of the Raft in this process.
-const RAFT_NOTE: &str = "elections, majority and log are openraft's own and real; the nodes keep everything in memory and \
-                         their links are simulated, so that a node can be cut off.";
+const RAFT_NOTE: &str = "openraft runs real elections, quorums and log replication. Node state is in memory \
+    and the network is simulated, so that a node can be partitioned off.";
 
 /// Why a server lacks an engine; nothing where it has it.
 #[derive(Debug, Clone, Default)]
@@ -216,32 +216,32 @@ fn labs() -> Vec<LabCard> {
         lab(
             "concurrency",
             "Concurrent writes",
-            "Several writers change the same row at the same time. Each is correct alone; together they lose \
-             updates and sell what is not there.",
+            "Several writers change the same row at once. Each is correct alone; together they lose updates \
+             and oversell.",
         ),
         lab(
             "messages",
             "Messages out of order",
-            "Events are published in one order and written down in another. Who lets the last write count shows what was \
-             true first.",
+            "Events are published in one order and applied in another. With last-write-wins, a late event \
+             overwrites newer state.",
         ),
         lab(
             "duplicates",
-            "Duplicates",
-            "A broker that loses nothing delivers some things twice. A charge that is written twice is money taken \
-             twice.",
+            "Duplicate messages",
+            "At-least-once delivery means that some messages arrive twice. Without deduplication, the \
+             customer is charged twice.",
         ),
         lab(
             "outbox",
-            "The outbox",
-            "Database and broker have no transaction in common. Whoever writes to both can die in between, and then \
-             one of them knows of an order and the other does not.",
+            "Transactional outbox",
+            "A database and a broker share no transaction. A crash between the two writes causes a lost or \
+             a phantom event.",
         ),
         lab(
             "whole",
-            "The whole way",
-            "A request, an order, an outbox, a broker, a warehouse: each stage has a failure of its own. Protect all of \
-             them, or find out which one you forgot.",
+            "End to end",
+            "An order passes from a request through an outbox and a broker to the warehouse. Each stage can \
+             fail and needs its own protection.",
         ),
     ]
 }
@@ -258,14 +258,11 @@ fn engines(missing: &Missing) -> Vec<EngineCard> {
     vec![
         card("store", "sqlite", "SQLite (embedded)", None),
         card("store", "postgres", "PostgreSQL", missing.postgres),
-        card("log", "logical-decoding", "Logical decoding (PostgreSQL's log)", missing.log.as_deref()),
+        card("log", "logical-decoding", "Logical decoding (PostgreSQL WAL)", missing.log.as_deref()),
         card("broker", "embedded", "Embedded log (in memory)", None),
         card("broker", "nats", "NATS JetStream", missing.nats),
         card("locks", "lease-table", "Lease table (in the run's database)", None),
-        EngineCard {
-            note: RAFT_NOTE.into(),
-            ..card("locks", RAFT, "Raft, three nodes in this process", None)
-        },
+        EngineCard { note: RAFT_NOTE.into(), ..card("locks", RAFT, "Raft (three in-process nodes)", None) },
         card("locks", ZOOKEEPER, "ZooKeeper (consensus)", missing.zookeeper),
     ]
 }

@@ -170,15 +170,15 @@ fn broker_outage() -> Vec<Knob> {
     vec![
         knob(
             "outage_ms",
-            "Broker outage lasts",
-            "For how long the simulated network lets nothing through to the broker; 0 for no outage.",
+            "Broker outage duration",
+            "How long the simulated network blocks all traffic to the broker. 0 means no outage.",
             "ms",
             [0, 10_000, 0],
         ),
         knob(
             "outage_at_ms",
-            "Broker outage begins",
-            "When the broker cannot be reached any more, in run time. Only where an outage lasts.",
+            "Broker outage start",
+            "When the broker becomes unreachable, in run time. Needs a duration above 0.",
             "ms",
             [0, 10_000, 0],
         ),
@@ -190,23 +190,25 @@ fn database_outage() -> Vec<Knob> {
     vec![
         knob(
             DATABASE_OUTAGE_KNOB,
-            "Database outage lasts",
-            "For how long; 0 for no outage. Not on SQLite: there the database is a file in this process.",
+            "Database outage duration",
+            "How long the database is unreachable. 0 means no outage. Not available on SQLite, which runs \
+             in this process.",
             "ms",
             [0, 10_000, 0],
         ),
         knob(
             outages::DATABASE_AT_KNOB,
-            "Database outage begins",
-            "When the connections to the database are cut, in run time. Only where an outage lasts.",
+            "Database outage start",
+            "When the database becomes unreachable, in run time. Needs a duration above 0.",
             "ms",
             [0, 10_000, 0],
         ),
         named(
             outages::DATABASE_MANNER_KNOB,
-            "Database outage is",
-            "Cut: real TCP connections break, new ones are turned away. Stalled: nothing breaks, nothing gets through.",
-            &[("cut", "Cut"), ("stall", "Stalled")],
+            "Database outage type",
+            "Disconnect: real TCP connections are closed and new ones are refused. Stall: connections stay \
+             open, but no data passes.",
+            &[("cut", "Disconnect"), ("stall", "Stall")],
         ),
     ]
 }

@@ -3,7 +3,7 @@
 use super::{About, Cell, EVERY_STORE, Play, Strategy};
 
 /// Somebody who takes no part in the strategy.
-const ONE_ASIDE: &str = "one coordinator takes no part: it keeps no log and takes nothing back";
+const ONE_ASIDE: &str = "one coordinator bypasses the strategy: it keeps no log and never compensates";
 
 registry! {
     "checkout" in "checkout", check_out:

@@ -50,9 +50,10 @@ const NUMBERED_BEFORE_LOCKED: &[&str] = &[
 const OVERTAKES_A_PARKED_ROW: &[&str] = &["changes=1", "poison=1", "park_row_only=1"];
 
 /// Why every event is acted upon.
-const ACTED_UPON: &str = "no version check at the consumer: everything is acted upon, in whatever order";
+const ACTED_UPON: &str = "the consumer has no version check: it handles every event, in any order";
 /// Why one is not.
-const LEFT_ASIDE: &str = "an event that is overtaken, and a consumer that checks versions: what is late is left aside, and nobody ships for it";
+const LEFT_ASIDE: &str = "an event is overtaken and the consumer checks versions: the late event is skipped \
+    and never shipped";
 /// What is set for that.
 const MINDS_VERSIONS: &[&str] = &["version_check=1"];
 
@@ -60,16 +61,17 @@ const MINDS_VERSIONS: &[&str] = &["version_check=1"];
 pub(super) const WRITES_ALONE: &[&str] = &["outsider=1"];
 /// What that one does not do, where there is an outbox.
 pub(super) const NOTHING_BESIDE: &str =
-    "one writer takes no part: it changes an order and puts nothing into the outbox";
+    "one writer bypasses the strategy: it changes an order without writing to the outbox";
 /// What keeps events from being lost with an outbox whose rows are marked.
-pub(super) const EVENT_BESIDE_CHANGE: &str = "every writer puts its event beside its change, in one transaction; relays that start again after a crash; a broker that keeps what it took";
+pub(super) const EVENT_BESIDE_CHANGE: &str = "every writer saves its event in the same transaction as its \
+    change; relays restart after a crash; the broker retains what it accepted";
 
 /// What catches an event that comes again.
 const INBOX: &str =
-    "the consumer has an inbox in the database that holds its shipments, and its ids are kept for ever";
+    "the consumer has an inbox in the same database as its shipments, and never deletes its IDs";
 
 /// The premise that the first order of steps violates.
 const LOCKED_LATE: &str =
-    "the order's row is written after the outbox: numbers are handed out before anything is locked";
+    "the order's row is written after the outbox row: IDs are assigned before any lock is taken";
 /// The premise that the second one violates.
-const PARKED_ALONE: &str = "a row that cannot be read is parked alone, and its order's later rows go on";
+const PARKED_ALONE: &str = "only the unreadable row is parked, and later rows of its order are published";

@@ -15,11 +15,11 @@ registry! {
 }
 
 /// What every strategy that goes by versions relies on, and may not have.
-const ANEW: &str = "the source begins to number anew, and says nothing of it";
+const ANEW: &str = "the source resets its versions without signalling it";
 /// The second event has the first one's version, and looks like it.
 const NUMBERED_ANEW: &[&str] = &["numbering=1", "consumers=1", "publisher/publish#1", "publisher/publish#2"];
 
-const ANEW_AND_LATE: &str = "the source begins to number anew, and an event from before comes late";
+const ANEW_AND_LATE: &str = "the source resets its versions, and an event from before the reset arrives late";
 /// The third event has version 1, and is the first that anybody writes. The second one looks newer.
 const OLDER_LOOKS_NEWER: &[&str] = &[
     "numbering=1",
@@ -35,6 +35,6 @@ const OLDER_LOOKS_NEWER: &[&str] = &[
     "consumer-2/apply#1",
 ];
 
-const EPOCH: &str = "the source begins to number anew, with an epoch: nobody knows the version before";
+const EPOCH: &str = "the source resets its versions with a new epoch: the preceding version is unknown";
 /// The second event has version 1001, and waits for 1000.
 const NO_PREDECESSOR: &[&str] = &["numbering=2", "consumers=1", "publisher/publish#1", "publisher/publish#2"];

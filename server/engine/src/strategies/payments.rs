@@ -22,7 +22,7 @@ const TROUBLE: &[&str] = &[
 ];
 /// When a payment is left out, whatever protects from charging it twice.
 const ACKNOWLEDGED_FIRST: &str =
-    "a message is acknowledged before it is handled, and the consumer dies between the two";
+    "a message is acknowledged before it is handled, and the consumer crashes in between";
 /// The broker has its acknowledgement, and the process dies before it charges.
 const DIES_ACKNOWLEDGED: &[&str] =
     &["acknowledged=1", "crash consumer-1/charge#1", "publisher/publish#1", "consumer-1/receive#1"];
@@ -41,7 +41,7 @@ const TROUBLE_AT_PROVIDER: &[&str] = &[
     "late_answers=20",
 ];
 /// Why everybody pays in the end.
-const COMES_AGAIN: &str = "the broker hands out again what was not acknowledged";
+const COMES_AGAIN: &str = "the broker redelivers unacknowledged messages";
 
 /// A cell of a strategy that would mean nothing in a setting.
 const fn senseless(invariant: &'static str, why: &'static str) -> Cell {

@@ -7,11 +7,10 @@ use super::Plan;
 pub(super) const ALL: [Plan; 5] = [
     Plan {
         name: "charged-twice",
-        title: "Charged twice",
-        setting: "A message asks for a payment. The consumer writes the charge into its table and then acknowledges the \
-                  message. One message, one consumer, and one crash that is yours.",
-        hint: "Crash the consumer when the charge is written and the broker does not know it yet: before \
-               consumer-1/ack#1.",
+        title: "Cause a double charge",
+        setting: "A message requests a payment. One consumer writes the charge to its table and then \
+                  acknowledges the message. Inject one crash so that the customer is charged twice.",
+        hint: "Crash the consumer after the charge and before the ack: choose consumer-1/ack#1.",
         goal: Goal::Break,
         means: Means::Crash,
         most: 1,
@@ -19,15 +18,15 @@ pub(super) const ALL: [Plan; 5] = [
         strategy: "none",
         invariant: "no-double-charge",
         knobs: &[("effect", 0)],
-        premises: "a crash between the charge and the acknowledgement",
+        premises: "a crash between the charge and the ack",
         also: &[],
     },
     Plan {
         name: "never-charged",
-        title: "Remembered, and never done",
-        setting: "The consumer now remembers each message's id, and does nothing when it meets one again. First it \
-                  remembers, then it charges. Let a payment be forgotten for good, with one crash.",
-        hint: "Whoever remembers first and dies before the charge will believe that it was done: crash before \
+        title: "Lose a charge to deduplication",
+        setting: "The consumer now stores each message ID and skips IDs that it knows. It stores the ID \
+                  first and charges afterwards. Inject one crash so that a payment is never charged.",
+        hint: "If the ID is stored without the charge, the redelivery is skipped. Crash before \
                consumer-1/charge#1.",
         goal: Goal::Break,
         means: Means::Crash,
@@ -36,15 +35,16 @@ pub(super) const ALL: [Plan; 5] = [
         strategy: "dedup-then-effect",
         invariant: "no-missing-charge",
         knobs: &[("effect", 0)],
-        premises: "a crash between remembering and charging",
+        premises: "a crash between storing the ID and charging",
         also: &[],
     },
     Plan {
         name: "both-look-first",
-        title: "Both look first",
-        setting: "The other way round: look whether the id is known, charge, remember it. The publisher's confirmation was \
-                  lost, so it publishes the same payment again, and there are two consumers. You say who moves next.",
-        hint: "Each consumer needs a copy of the message. Let both look before either remembers.",
+        title: "Race the duplicate check",
+        setting: "The consumer now checks the ID, charges, and then stores the ID. The publisher sends the \
+                  payment twice because a confirmation was lost, and there are two consumers. Choose the \
+                  order of their steps so that both charge.",
+        hint: "Give each consumer one copy of the message. Let both check the ID before either stores it.",
         goal: Goal::Break,
         means: Means::Order,
         most: 0,
@@ -52,15 +52,16 @@ pub(super) const ALL: [Plan; 5] = [
         strategy: "effect-then-dedup",
         invariant: "no-double-charge",
         knobs: &[("effect", 0)],
-        premises: "two consumers with two copies of the message: both look before either remembers",
+        premises: "two consumers each have a copy of the message: both check the ID before either stores it",
         also: &[],
     },
     Plan {
         name: "charged-once",
-        title: "One charge, whatever happens",
-        setting: "A crash between the charge and the acknowledgement, and the message comes again. Both tables are in one \
-                  database. Choose a consumer that charges neither twice nor never.",
-        hint: "What has to happen together belongs into one transaction.",
+        title: "Prevent the double charge",
+        setting: "The consumer crashes between the charge and the ack, and the message is redelivered. All \
+                  its tables are in one database. Choose a strategy that neither repeats nor loses the \
+                  charge.",
+        hint: "Writes that must happen together belong in one transaction.",
         goal: Goal::Keep,
         means: Means::Strategy,
         most: 0,
@@ -68,16 +69,16 @@ pub(super) const ALL: [Plan; 5] = [
         strategy: "none",
         invariant: "no-double-charge",
         knobs: &[("effect", 0)],
-        premises: "a crash between the charge and the acknowledgement",
+        premises: "a crash between the charge and the ack",
         also: &[],
     },
     Plan {
         name: "somebody-elses-machine",
-        title: "On somebody else's machine",
-        setting: "Now the charge is a call over HTTP to a payment provider, which this program plays. No transaction of \
-                  yours reaches it. The consumer crashes in the middle of the call: the provider has charged, and nobody \
-                  here knows.",
-        hint: "If you cannot know whether it was done, you have to be able to ask again without doing it again.",
+        title: "Retry an external call safely",
+        setting: "The charge is now an HTTP call to the built-in payment provider, outside your \
+                  transaction. The consumer crashes during the call, after the provider has charged. Choose \
+                  a strategy that prevents a second charge.",
+        hint: "The consumer cannot know whether the call succeeded, so the call must be safe to repeat.",
         goal: Goal::Keep,
         means: Means::Strategy,
         most: 0,
@@ -85,7 +86,7 @@ pub(super) const ALL: [Plan; 5] = [
         strategy: "none",
         invariant: "no-double-charge",
         knobs: &[("effect", 1)],
-        premises: "a crash in the middle of the call: the provider has charged",
+        premises: "a crash during the call: the provider has already charged",
         also: &[],
     },
 ];

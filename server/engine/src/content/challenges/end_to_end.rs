@@ -7,12 +7,11 @@ use super::Plan;
 pub(super) const ALL: [Plan; 4] = [
     Plan {
         name: "asked-again",
-        title: "Asked again",
-        setting: "A customer orders. A service writes the order and its news into one database, in one transaction, and \
-                  answers. Everybody has heard that an outbox makes this safe. One crash is yours: let the customer's one \
-                  wish become two orders.",
-        hint: "A customer that gets no answer asks again, and this service knows nothing of requests. Crash it when the \
-               order is committed and the answer is not yet given: before service-1/respond#1.",
+        title: "Cause a duplicate order",
+        setting: "A service saves an order and its outbox event in one transaction, then responds to the \
+                  customer. Inject one crash so that one purchase becomes two orders.",
+        hint: "The customer retries when it gets no response, and this service does not deduplicate \
+               requests. Crash it after the commit: choose service-1/respond#1.",
         goal: Goal::Break,
         means: Means::Crash,
         most: 1,
@@ -20,17 +19,17 @@ pub(super) const ALL: [Plan; 4] = [
         strategy: "outbox-alone",
         invariant: "no-double-order",
         knobs: &[],
-        premises: "a service that dies between its commit and its answer",
+        premises: "a service crashes between its commit and its response",
         also: &[],
     },
     Plan {
         name: "two-on-one-queue",
-        title: "Two on one queue",
-        setting: "Two consumers of the warehouse share one queue, and nobody minds versions. The customer orders, and then \
-                  changes the order. Nobody crashes. Let the warehouse act on the change before it acts on the order. You \
-                  say who moves next.",
-        hint: "Let the way go on until both events are published. Let consumer-1 take the first and stop. Let consumer-2 \
-               take the second and ship.",
+        title: "Reorder events on a shared queue",
+        setting: "Two warehouse consumers share one queue and do not check versions. A customer places an \
+                  order and then changes it. Choose the order of steps so that the warehouse handles the \
+                  change first.",
+        hint: "Step until both events are published. Let consumer-1 receive the first and stop there. Then \
+               let consumer-2 receive the second and ship.",
         goal: Goal::Break,
         means: Means::Order,
         most: 0,
@@ -43,11 +42,11 @@ pub(super) const ALL: [Plan; 4] = [
     },
     Plan {
         name: "shipped-again",
-        title: "Sent twice, shipped twice",
-        setting: "The outbox loses nothing: its relay publishes again what it has not marked. One crash is yours: let the \
-                  warehouse ship one event twice.",
-        hint: "Whoever sends at least once needs a receiver that remembers, and this one does not: crash relay/mark#1, or \
-               the consumer before its ack.",
+        title: "Cause a double shipment",
+        setting: "The outbox loses no events, because its relay republishes every row that is not marked as \
+                  sent. Inject one crash so that the warehouse ships one event twice.",
+        hint: "This consumer does not deduplicate. Crash the relay before relay/mark#1, or the consumer \
+               before its ack.",
         goal: Goal::Break,
         means: Means::Crash,
         most: 1,
@@ -55,17 +54,17 @@ pub(super) const ALL: [Plan; 4] = [
         strategy: "outbox-alone",
         invariant: "no-double-effect",
         knobs: &[],
-        premises: "a relay that dies between the broker's acknowledgement and its own mark",
+        premises: "a relay crashes after the broker confirms and before it marks the row",
         also: &[],
     },
     Plan {
         name: "the-whole-way",
-        title: "The whole way",
-        setting: "The last one. An answer is lost, a service that publishes dies before it does, a relay before it marks, a \
-                  consumer before it acknowledges. Keep every promise, from the request to the shipment, \
-                  so that it would also hold with a second service and a second consumer.",
-        hint: "A request, an event and a delivery each need somebody who remembers them, in the transaction that acts on \
-               them. And an order's events must stay in line, also when a second consumer comes.",
+        title: "End to end",
+        setting: "A response is lost. A service crashes before it publishes, a relay before it marks a row, \
+                  and a consumer before its ack. Choose a protection for each stage so that every invariant \
+                  holds, even with a second service and a second consumer.",
+        hint: "Requests, events and deliveries must each be recorded in the transaction that acts on them. \
+               An order's events must also stay in order when there are two consumers.",
         goal: Goal::Keep,
         means: Means::Stages,
         most: 0,
@@ -73,7 +72,7 @@ pub(super) const ALL: [Plan; 4] = [
         strategy: "no-stage",
         invariant: "no-event-lost",
         knobs: &[],
-        premises: "a service that dies between its commit and its publication",
+        premises: "a service crashes between its commit and its publish",
         also: &["consumer-1/ack#1", "relay/mark#1"],
     },
 ];

@@ -7,10 +7,11 @@ use super::Plan;
 pub(super) const ALL: [Plan; 4] = [
     Plan {
         name: "overtaken",
-        title: "Overtaken",
-        setting: "An order is placed and then paid for: two events, published in that order into one queue. Two consumers \
-                  read from it, and each writes down the status that its event tells. You say who moves next.",
-        hint: "Both consumers have to hold an event at the same time. Let the one with the newer event write first.",
+        title: "Reorder two events",
+        setting: "An order is placed and then paid. Both events go to one queue, in that order. Two \
+                  consumers write each event's status to the view. Choose the order of their steps so that \
+                  the status goes backwards.",
+        hint: "Let each consumer receive one event. Then let the consumer with the newer event write first.",
         goal: Goal::Break,
         means: Means::Order,
         most: 0,
@@ -18,16 +19,15 @@ pub(super) const ALL: [Plan; 4] = [
         strategy: "arrival-order",
         invariant: "view-never-goes-back",
         knobs: &[],
-        premises: "two consumers of one queue, two events of one order",
+        premises: "two consumers on one queue, and two events of one order",
         also: &[],
     },
     Plan {
         name: "small-steps",
-        title: "Versions, and small steps",
-        setting: "Now each event carries a version, and whoever has seen a newer one ignores an older one. That is right as \
-                  long as an event tells everything. Here each tells only what has changed.",
-        hint: "An event that is ignored is lost, unless a newer one says the same again. Let the newer one be applied \
-               first.",
+        title: "Lose a delta to a version check",
+        setting: "Consumers now skip an event if the view has a newer version. But each event is a delta: \
+                  it carries only a change. Choose the order of steps so that a change is lost.",
+        hint: "No later event repeats a skipped delta. Let the newer event be applied first.",
         goal: Goal::Break,
         means: Means::Order,
         most: 0,
@@ -40,11 +40,11 @@ pub(super) const ALL: [Plan; 4] = [
     },
     Plan {
         name: "small-steps-safe",
-        title: "Every step counts",
-        setting: "The same events, each telling only what has changed, and the order that lost one of them. Choose how the \
-                  consumers keep every step.",
-        hint: "Either a consumer waits for what is missing before, or nobody can overtake anybody: one key, one partition, \
-               one consumer.",
+        title: "Apply every delta",
+        setting: "The same deltas arrive in the interleaving that lost one. Choose a strategy that applies \
+                  them all.",
+        hint: "Either make an early event wait for its predecessor, or prevent reordering: one key, one \
+               partition, one consumer.",
         goal: Goal::Keep,
         means: Means::Strategy,
         most: 0,
@@ -57,11 +57,11 @@ pub(super) const ALL: [Plan; 4] = [
     },
     Plan {
         name: "in-order-and-twice",
-        title: "In order, and twice",
-        setting: "All events of an order go through one partition, to one consumer, one after the other. Nobody can \
-                  overtake anybody. Each event tells what to add. You may let somebody crash once.",
-        hint: "The broker hands out again what was not acknowledged. Crash the consumer when the event is applied and not \
-               yet acknowledged: before consumer-1/ack#1.",
+        title: "Cause a duplicate in a partition",
+        setting: "All events of an order go through one partition to one consumer, in order. Each event is \
+                  a delta. Inject one crash so that an event is applied twice.",
+        hint: "The broker redelivers unacknowledged events. Crash the consumer after it applies the event: \
+               choose consumer-1/ack#1.",
         goal: Goal::Break,
         means: Means::Crash,
         most: 1,
@@ -69,7 +69,7 @@ pub(super) const ALL: [Plan; 4] = [
         strategy: "partitioned",
         invariant: "none-applied-twice",
         knobs: &[],
-        premises: "a crash before the acknowledgement",
+        premises: "a crash before the ack",
         also: &[],
     },
 ];

@@ -7,10 +7,10 @@ use super::Plan;
 pub(super) const ALL: [Plan; 5] = [
     Plan {
         name: "nobody-was-told",
-        title: "Nobody was told",
-        setting: "A service saves an order, commits, and then publishes that it was placed. One crash is yours: let there \
-                  be an order that nobody ever hears of.",
-        hint: "Between commit and publish the order exists and its event does not: crash before service-1/publish#1.",
+        title: "Lose an event in a dual write",
+        setting: "A service saves an order, commits, and then publishes an event. Inject one crash so that \
+                  the order exists but its event is never published.",
+        hint: "Crash the service between the commit and the publish: choose service-1/publish#1.",
         goal: Goal::Break,
         means: Means::Crash,
         most: 1,
@@ -23,11 +23,11 @@ pub(super) const ALL: [Plan; 5] = [
     },
     Plan {
         name: "the-order-that-never-was",
-        title: "The order that never was",
-        setting: "Then let the service publish first and commit afterwards. Let everybody hear of an order that does not \
-                  exist.",
-        hint: "A transaction that dies before its commit leaves nothing behind, and a message cannot be called back: \
-               crash before service-1/commit#1.",
+        title: "Cause a phantom event",
+        setting: "The service now publishes first and commits afterwards. Inject one crash so that an event \
+                  announces an order that does not exist.",
+        hint: "A crash rolls back the transaction, but not the published message. Crash before \
+               service-1/commit#1.",
         goal: Goal::Break,
         means: Means::Crash,
         most: 1,
@@ -40,12 +40,12 @@ pub(super) const ALL: [Plan; 5] = [
     },
     Plan {
         name: "slow-to-publish",
-        title: "Slow to publish",
-        setting: "Two services. Each places an order of its own, and then changes that of the other one. Each \
-                  commits and then publishes, and nobody crashes. Let everybody hear of the change before they hear of the \
-                  order. You say who moves next.",
-        hint: "Let service-1 commit order-1 and stop before it publishes. Let service-2 go on, past its own order, until its \
-               change of order-1 is published. Then let service-1 publish.",
+        title: "Reorder events with a slow publisher",
+        setting: "Two services each place an order and then change the other's order. Each commits and then \
+                  publishes. Choose the order of their steps so that a change is published before the order \
+                  that it changes.",
+        hint: "Let service-1 commit order-1, and stop it before it publishes. Step service-2 through its \
+               own order until it has published its change to order-1. Then let service-1 publish.",
         goal: Goal::Break,
         means: Means::Order,
         most: 0,
@@ -53,15 +53,15 @@ pub(super) const ALL: [Plan; 5] = [
         strategy: "publish-after-commit",
         invariant: "order-kept-per-key",
         knobs: &[],
-        premises: "two services handle the same order, and the first is slow to publish",
+        premises: "two services write the same order, and the first is slow to publish",
         also: &[],
     },
     Plan {
         name: "told-for-certain",
-        title: "One commit for both",
-        setting: "Whoever publishes dies just before it does, again. Choose a design in which the order and the news of it \
-                  are committed together or not at all.",
-        hint: "Write the event into a table beside the order, and let somebody else publish from there.",
+        title: "Fix the dual write",
+        setting: "The process that publishes crashes just before it does so. Choose a strategy that loses \
+                  no event and announces only committed orders.",
+        hint: "Write the event to a table in the order's transaction, and let a relay publish it from there.",
         goal: Goal::Keep,
         means: Means::Strategy,
         most: 0,
@@ -74,11 +74,10 @@ pub(super) const ALL: [Plan; 5] = [
     },
     Plan {
         name: "the-relay-dies",
-        title: "The relay dies",
-        setting: "A relay reads the outbox, publishes each row, and marks it as sent. The consumer keeps no record of what \
-                  it has seen. Nothing can be lost any more. Let something happen twice, with one crash.",
-        hint: "The relay publishes what is not marked. Crash it when the broker has the message and the mark is not yet \
-               there: before relay/mark#1.",
+        title: "Cause a duplicate from the relay",
+        setting: "A relay publishes each outbox row and marks it as sent. The consumer does not \
+                  deduplicate. Inject one crash so that an order is shipped twice.",
+        hint: "The relay publishes every unmarked row. Crash it after the publish: choose relay/mark#1.",
         goal: Goal::Break,
         means: Means::Crash,
         most: 1,
@@ -86,7 +85,7 @@ pub(super) const ALL: [Plan; 5] = [
         strategy: "outbox-polling",
         invariant: "no-double-effect",
         knobs: &[],
-        premises: "no inbox, and a relay that dies between the broker's acknowledgement and its own mark",
+        premises: "no inbox, and a relay crashes after the broker confirms and before it marks the row",
         also: &[],
     },
 ];

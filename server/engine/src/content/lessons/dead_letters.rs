@@ -26,14 +26,14 @@ const DELTA_BROUGHT_BACK: [&str; 7] = [
 
 pub(super) const LESSON: Plan = Plan {
     name: "dead-letters",
-    title: "Put aside, and brought back",
-    aim: "What becomes of an event that nobody can handle, and what it does when it is brought back after newer ones.",
+    title: "Dead-letter queues and redrive",
+    aim: "What happens to an event that no consumer can handle, and how a redrive reorders events.",
     challenge: "",
     parts: &[
         Scene {
             text: &[
-                "One trouble of partitions comes from the line itself. This time the first event is one that nobody can \
-                 read: its publisher writes it in a new way, which the consumers do not know yet.",
+                "A *poison message* is one that no consumer can handle. Here the first event in a partition \
+                 uses a new format that the consumers cannot parse yet.",
             ],
             scenario: "order-status",
             strategy: "partitioned",
@@ -43,39 +43,37 @@ pub(super) const LESSON: Plan = Plan {
                 "publisher/publish#2",
                 "poison publisher/publish#1",
             ],
-            question: "The consumer gives the unreadable event back, again and again. What becomes of the second one, \
-                       which can be read?",
+            question: "The consumer rejects the first event on every delivery. What happens to the second \
+                       event, which is valid?",
             answers: &[
-                ("It is handled meanwhile", Times("acked", "consumer-1", 1)),
-                ("It waits, and is never handed out", Breaks("no-event-lost")),
+                ("It is handled in the meantime", Times("acked", "consumer-1", 1)),
+                ("It is never delivered", Breaks("no-event-lost")),
             ],
             right: 1,
             after: &[
-                "The first event was handed out twelve times, and then the run gave up waiting. In line means in \
-                 line: what cannot be handled blocks everything behind it.",
+                "The first event was delivered twelve times, and then the run stopped waiting. A partition \
+                 delivers in order, so a poison message blocks everything behind it.",
             ],
             shows: &[Times("delivered", "consumer-1", 12), Times("stuck", "", 1), Times("stored", "", 0)],
         },
         Scene {
             text: &[
-                "So attempts are counted. After the last one, here after the first, an event is put aside: it goes to \
-                 the *dead letters*, and the partition goes on. There somebody can look at it, and when the consumers \
-                 have learned to read it, publish it anew. That is a *redrive*.",
+                "The usual fix is a delivery limit, here 1. After its last attempt, an event moves to a \
+                 *dead-letter queue* (DLQ), and the partition continues.",
+                "Once the consumers are fixed, an operator can publish the event again. This is a \
+                 *redrive*.",
             ],
             scenario: "order-status",
             strategy: "partitioned",
             given: &BROUGHT_BACK,
-            question: "*Placed* lies with the dead letters, and *paid* is in the view. Now an operator redrives \
-                       *placed*. What does the customer see in the end?",
-            answers: &[
-                ("*paid*: that is what happened last", AllHold),
-                ("*placed*", Breaks("final-view-correct")),
-            ],
+            question: "*Placed* is in the dead-letter queue and the view shows *paid*. The operator \
+                       redrives *placed*. What is the final status?",
+            answers: &[("*paid*", AllHold), ("*placed*", Breaks("final-view-correct"))],
             right: 1,
             after: &[
-                "The event was published anew, behind everything that was there, and the consumer took it for news. A \
-                 redrive puts events out of order by hand, and a partition keeps the order in which they come. Whoever \
-                 redrives all that an outage has left does this to every order that has gone on since.",
+                "The redriven event went to the end of the partition, and the consumer applied it as the \
+                 newest. A redrive reorders events. A bulk redrive after an outage does this to every order \
+                 that has moved on since.",
             ],
             shows: &[
                 Breaks("view-never-goes-back"),
@@ -84,63 +82,59 @@ pub(super) const LESSON: Plan = Plan {
             ],
         },
         Scene {
-            text: &[
-                "Against events that come too late there were versions. Now the consumer's statement says `where version \
-                 < $1` once more.",
-            ],
+            text: &["Add the version check to the consumer's write: `where version < $1`."],
             scenario: "order-status",
             strategy: "partitioned-versioned",
             given: &BROUGHT_BACK,
-            question: "The same dead letter, and the same redrive. What does the customer see in the end?",
+            question: "The same event is dead-lettered and redriven. What is the final status?",
             answers: &[("*paid*", AllHold), ("*placed*", Breaks("final-view-correct"))],
             right: 0,
             after: &[
-                "Version 1 met version 2, and changed nothing. The redrive came too late and did no harm. It did no good \
-                 either: these events are *documents*, and *paid* had said everything already.",
+                "The view had version 2, so version 1 changed nothing. Nothing was missing either: these \
+                 events carry the *full state*, and *paid* already contained it.",
             ],
             shows: &[Times("redriven", "operator", 1), Times("stored", "consumer-1", 2)],
         },
         Scene {
-            text: &["With *deltas* nobody says it again. Here each event counts one step of the order."],
+            text: &["Keep the version check, but make the events *deltas*. Each of the two events adds one \
+                 step."],
             scenario: "order-status",
             strategy: "partitioned-versioned",
             given: &DELTA_BROUGHT_BACK,
-            question: "The first step lies with the dead letters, the second one is counted, and then the first one is \
-                       redriven. How many steps does the view count in the end, of two?",
+            question: "The first event is dead-lettered, the second is applied, and then the first is \
+                       redriven. How many steps does the view count?",
             answers: &[
-                ("Two: the redrive brings what was missing", AllHold),
+                ("Two", AllHold),
                 ("One", Breaks("no-event-lost")),
                 ("Three", Breaks("none-applied-twice")),
             ],
             right: 1,
             after: &[
-                "The version kept the late event out, and that was the step that was missing. Before the redrive it lay \
-                 with the dead letters, where somebody could find it. Now it is acknowledged, and nowhere.",
+                "The version check skipped the redriven event, so its step is missing. Before the redrive, \
+                 an operator could still find the event in the dead-letter queue. Now it is acknowledged \
+                 and lost.",
             ],
             shows: &[Breaks("final-view-correct"), Times("redriven", "operator", 1), Times("acked", "", 2)],
         },
         Scene {
-            text: &[
-                "So what follows a delta has to wait for it, also when it lies with the dead letters. *Version, buffer* \
-                 does that: an event is applied only on the version just before it, and one that comes too early waits \
-                 in a table.",
-            ],
+            text: &["The strategy *Version check with buffer* applies an event only directly after its \
+                 predecessor. An early event waits in a table."],
             scenario: "order-status",
             strategy: "version-buffer",
             given: &DELTA_BROUGHT_BACK,
-            question: "Once more the first step lies with the dead letters, and the second one comes. What does the \
-                       view show before the redrive, and how many steps does it count afterwards?",
+            question: "The first delta is dead-lettered again, and the second arrives. What does the view \
+                       hold before and after the redrive?",
             answers: &[
-                ("The second step, and then one", Breaks("no-event-lost")),
-                ("Nothing, and then two", AllHold),
+                ("One step before, one step after", Breaks("no-event-lost")),
+                ("Nothing before, two steps after", AllHold),
             ],
             right: 1,
             after: &[
-                "The second event was stored and acknowledged, and the customer saw nothing of the order until somebody \
-                 redrove the first one. Then both were counted, in order.",
-                "That is the choice: a view that goes on and is wrong, or one that is right and stands still. Either way \
-                 somebody has to look after the dead letters. A redrive makes the view whole that waits; the one that \
-                 went on has to be repaired, or built anew.",
+                "The second event was buffered and acknowledged. The customer saw nothing until the first \
+                 event was redriven. Then both were applied in order.",
+                "You choose between a view that continues and is wrong, and one that waits and is correct. \
+                 A redrive completes the view that waited; the other must be repaired or rebuilt. In both \
+                 cases, monitor the dead-letter queue.",
             ],
             shows: &[
                 Found("consumer-1", "order_view", ""),

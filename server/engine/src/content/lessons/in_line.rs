@@ -9,15 +9,15 @@ const APPLIED_AND_DEAD: &[&str] =
 
 pub(super) const LESSON: Plan = Plan {
     name: "in-line",
-    title: "Keep them in line",
-    aim: "What partitions are good for, what ends their order, and why order alone is not enough.",
+    title: "Partitions and message ordering",
+    aim: "How partitions keep events in order, what breaks that order, and why duplicates remain.",
     challenge: "in-order-and-twice",
     parts: &[
         Scene {
             text: &[
-                "There is another way: let no event overtake another. The broker's queue is cut into *partitions*. A \
-                 key, here the order's number, decides in which one an event lies, and each partition has one \
-                 consumer.",
+                "A broker can split a queue into *partitions*. A *key*, here the order ID, decides which \
+                 partition an event goes to. Each partition is read by one consumer, as in a Kafka consumer \
+                 group.",
             ],
             scenario: "order-status",
             strategy: "partitioned",
@@ -29,25 +29,25 @@ pub(super) const LESSON: Plan = Plan {
                 "consumer-2/apply#1",
                 "consumer-1/apply#1",
             ],
-            question: "Two events of one order, two partitions, two consumers. Who is handed them?",
+            question: "There are two events for one order, two partitions and two consumers. How are the \
+                       events delivered?",
             answers: &[
-                ("Each consumer is handed one", Times("delivered", "consumer-2", 1)),
-                ("One consumer is handed both, one after the other", Times("delivered", "consumer-1", 2)),
+                ("One to each consumer", Times("delivered", "consumer-2", 1)),
+                ("Both to the same consumer", Times("delivered", "consumer-1", 2)),
             ],
             right: 1,
             after: &[
-                "Both lie in one partition, and here its consumer is handed the second one after it has acknowledged \
-                 the first. No versions are needed for that.",
-                "The other consumer had nothing to do, and that is the price: only what lies in different partitions \
-                 goes on side by side.",
+                "Both events have the same key, so they are in the same partition. This broker delivers the \
+                 second only after the first is acknowledged, so the order is preserved without versions.",
+                "The cost is parallelism: the other consumer was idle. Only events in different partitions \
+                 are handled at the same time.",
             ],
             shows: &[AllHold, Times("delivered", "consumer-2", 0)],
         },
         Scene {
             text: &[
-                "So the key also decides who has work. Here it is the customer in place of the order, which keeps \
-                 everything of a customer in line. There are six orders, and five of them are one customer's: a *hot \
-                 key*.",
+                "Now the key is the customer ID, which keeps all events of a customer in order. There are \
+                 six orders with two events each. Five of the orders belong to one customer.",
             ],
             scenario: "order-status",
             strategy: "partitioned",
@@ -60,28 +60,26 @@ pub(super) const LESSON: Plan = Plan {
                 "consumer-2/ack#2",
                 "consumer-1/ack#2",
             ],
-            question: "Twelve events lie in two partitions, and each partition has a consumer. How many does each of \
-                       the two handle?",
+            question: "There are two partitions, each with one consumer. How many events does each consumer \
+                       handle?",
             answers: &[
                 ("Six and six", Times("acked", "consumer-1", 6)),
                 ("Two and ten", Times("acked", "consumer-1", 2)),
-                ("Whoever is free takes the next one: seven and five", Times("acked", "consumer-1", 7)),
+                ("Seven and five", Times("acked", "consumer-1", 7)),
             ],
             right: 1,
             after: &[
-                "Ten lay in one partition. When consumer 1 had done its two, consumer 2 still had eight before it, and \
-                 consumer 1 could not help. Nor would a third consumer: what has one key has one partition, however \
-                 many there are.",
-                "By the order's number the same events lie six and six. The finer the key, the better it spreads, and \
-                 the less it keeps in line: it should be as coarse as the rule needs, and no coarser.",
+                "Ten events went to one partition, because that customer is a *hot key*. Consumer 1 \
+                 finished its two while consumer 2 still had eight, and could not help. More partitions or \
+                 consumers would not help either: one key has one partition.",
+                "Keyed by order ID, the same events split six and six. A finer key spreads the load better \
+                 but orders fewer events. Choose the finest key that your rule allows.",
             ],
             shows: &[AllHold, Times("acked", "consumer-2", 10)],
         },
         Scene {
-            text: &[
-                "It holds only while everybody on the way puts the events of one order under one key, and while no partition \
-                 changes hands before its old owner has stopped.",
-            ],
+            text: &["The key is the order ID again, but this publisher has a bug: it gives each event a \
+                 different key. The events carry versions, and the consumer is unchanged."],
             scenario: "order-status",
             strategy: "partitioned",
             given: &[
@@ -93,28 +91,25 @@ pub(super) const LESSON: Plan = Plan {
                 "consumer-1/apply#1",
                 "consumer-2/apply#1",
             ],
-            question: "A publisher gives each event a key of its own. The events carry versions. What happens?",
+            question: "The consumer that receives the newer event is faster. What happens to the view?",
             answers: &[
-                ("Nothing: the versions tell the order all the same", AllHold),
-                (
-                    "The second event lies elsewhere, and overtakes the first one",
-                    Breaks("view-never-goes-back"),
-                ),
+                ("It ends with the newer status", AllHold),
+                ("It goes back to the older status", Breaks("view-never-goes-back")),
             ],
             right: 1,
             after: &[
-                "The broker does not know what belongs together. It knows keys: both events are about order 1, and lie in \
-                 two partitions. And a version helps only if somebody \
-                 looks at it. The same happens when a service in between passes the events on under another key, when \
-                 a partition is added, so that some keys lie elsewhere, or when failed events are tried again \
-                 in a queue of their own. Each of them is a setting on the workbench.",
+                "The broker only knows keys, so the two events of order 1 went to different partitions. The \
+                 versions did not help, because this consumer does not check them.",
+                "Ordering also breaks when a forwarding service changes the key, when a new partition moves \
+                 keys, or when failed events go to a retry topic. It breaks in a rebalance too, if the old \
+                 owner is still working. Each case is a setting in the lab.",
             ],
             shows: &[Breaks("final-view-correct"), Times("delivered", "consumer-2", 1)],
         },
         Scene {
             text: &[
-                "The line begins at the publisher. This one does not wait until the broker has confirmed an event: it has the \
-                 next one on its way already, because that is quicker. What is not confirmed it sends again.",
+                "Ordering also depends on the publisher. For speed, this one sends the next event before \
+                 the broker has confirmed the previous one. It resends any event that is not confirmed.",
             ],
             scenario: "order-status",
             strategy: "partitioned",
@@ -125,19 +120,18 @@ pub(super) const LESSON: Plan = Plan {
                 "publisher/publish#1",
                 "publisher/publish#2",
             ],
-            question: "The broker has *placed*, but its confirmation is lost. *Paid* is on its way already. What does the \
-                       customer see in the end?",
-            answers: &[
-                ("*paid*: one partition, one consumer, nothing is overtaken", AllHold),
-                ("*placed*", Breaks("final-view-correct")),
-            ],
+            question: "The broker stores *placed*, but the confirmation is lost. *Paid* is already in \
+                       flight. What is the final status?",
+            answers: &[("*paid*", AllHold), ("*placed*", Breaks("final-view-correct"))],
             right: 1,
             after: &[
-                "A partition keeps the order in which events come to it: *placed*, *paid*, and *placed* once more. The \
-                 publisher keeps the line if it has one event on its way at a time, which is slower. Or somebody \
-                 recognises the repeated one: the broker by its id, for as long as it remembers it, or the view by its \
-                 version. The id helps only because *placed* had arrived. Had it been lost itself, the second one would be \
-                 no repetition, and would still come after *paid*: then the version alone keeps it out.",
+                "A partition keeps the order of arrival: *placed*, *paid*, and *placed* again. One fix is \
+                 to allow only one event in flight, which is slower.",
+                "Another fix is to drop the repeat. The broker can recognise its ID, for as long as it \
+                 stores IDs, or the view can check its version.",
+                "The ID works here only because the first *placed* arrived. If that send had been lost, the \
+                 retry would be no duplicate and would still follow *paid*. Only the version check handles \
+                 that case.",
             ],
             shows: &[
                 Breaks("view-never-goes-back"),
@@ -146,12 +140,15 @@ pub(super) const LESSON: Plan = Plan {
             ],
         },
         Scene {
-            text: &["And whoever is in line may still come twice. Here an event is a delta, one step more."],
+            text: &[
+                "Now each event is a delta that adds one step. There is one consumer, and the order has two \
+                 events.",
+            ],
             scenario: "order-status",
             strategy: "partitioned",
             given: APPLIED_AND_DEAD,
-            question: "The consumer counts the first event, dies before it acknowledges it, and starts again. How \
-                       many steps does the view count in the end, of two?",
+            question: "The consumer applies the first event, crashes before the ack, and restarts. How many \
+                       steps does the view count in the end?",
             answers: &[
                 ("One", Breaks("no-event-lost")),
                 ("Two", AllHold),
@@ -159,30 +156,32 @@ pub(super) const LESSON: Plan = Plan {
             ],
             right: 2,
             after: &[
-                "Three. The broker heard nothing and handed the event out again, as it must. The order was kept the \
-                 whole time: first, first, second.",
+                "The broker received no ack, so it redelivered the event. The order was preserved: first, \
+                 first, second. Ordering does not prevent duplicates.",
             ],
             shows: &[Times("delivered", "consumer-1", 3), Times("published", "", 2)],
         },
         Scene {
-            text: &["Now the consumer's statement also says `where version < $1`, as in the lesson before."],
+            text: &[
+                "Add the version check from the previous lesson to the consumer's write: `where version < \
+                 $1`.",
+            ],
             scenario: "order-status",
             strategy: "partitioned-versioned",
             given: APPLIED_AND_DEAD,
-            question: "The same crash. How many steps does the view count now?",
+            question: "The same crash happens. How many steps does the view count?",
             answers: &[("Two", AllHold), ("Three", Breaks("none-applied-twice"))],
             right: 0,
             after: &[
-                "Each makes up for what the other one lacks. The version lets no event count twice; the partition \
-                 lets no delta be overtaken, which a version alone would leave out.",
+                "The two protections work together. The version check skips the duplicate. The partition \
+                 stops a delta from arriving late, when the version check would skip it too.",
             ],
             shows: &[Times("delivered", "consumer-1", 3)],
         },
         Scene {
-            text: &[
-                "Many consumers take several messages at once, because a commit costs more than a write. This one takes \
-                 whatever there is, up to ten events, brings them into the view in one transaction, and acknowledges them together.",
-            ],
+            text: &["Consumers often work in *batches*, because a commit costs more than a write. This one \
+                 takes up to ten events, applies them in one transaction, and acknowledges them together. \
+                 It has no version check."],
             scenario: "order-status",
             strategy: "partitioned",
             given: &[
@@ -196,8 +195,8 @@ pub(super) const LESSON: Plan = Plan {
                 "publisher/publish#4",
                 "crash consumer-1/ack#1",
             ],
-            question: "Without versions again: the consumer counts four events, commits, and dies before the \
-                       acknowledgement. How many steps does the view count in the end, of four?",
+            question: "The consumer applies four events, commits, and crashes before the ack. How many \
+                       steps does the view count in the end?",
             answers: &[
                 ("Four", AllHold),
                 ("Five", Times("delivered", "consumer-1", 5)),
@@ -205,10 +204,10 @@ pub(super) const LESSON: Plan = Plan {
             ],
             right: 2,
             after: &[
-                "Eight. What was not acknowledged comes again, and that was the whole batch. A larger one saves more commits \
-                 and acknowledgements, and repeats more after a crash.",
-                "Had it died before the commit, nothing of the batch would have counted, and everything would have come \
-                 again: that does no harm.",
+                "The whole batch was unacknowledged, so the broker redelivered all four events. A larger \
+                 batch saves commits and acks, but repeats more work after a crash.",
+                "A crash before the commit would have been harmless: the batch would be rolled back and \
+                 delivered again.",
             ],
             shows: &[Times("committed", "consumer-1", 2), Times("crashed", "consumer-1", 1)],
         },

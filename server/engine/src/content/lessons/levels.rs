@@ -41,33 +41,32 @@ const TAKEN_BACK: [&str; 8] = [
 
 pub(super) const LESSON: Plan = Plan {
     name: "levels",
-    title: "The same word, another promise",
-    aim: "What isolation levels really promise: the same transactions on PostgreSQL and on SQLite, and what each engine \
-          does.",
+    title: "Isolation levels",
+    aim: "What READ COMMITTED, REPEATABLE READ and SERIALIZABLE guarantee, and how databases differ.",
     challenge: "each-within-the-limit-safe",
     parts: &[
         Scene {
             text: &[
-                "How much do transactions notice of each other? That is their *isolation*. The SQL standard has names for \
-                 four levels of it, and engines differ in what they make of the names.",
-                "PostgreSQL uses READ COMMITTED when nobody asks for another level: each statement sees what was \
-                 committed before it began.",
+                "The *isolation level* decides how concurrent transactions affect each other. The SQL \
+                 standard names four levels, and databases implement them differently.",
+                "PostgreSQL's default is READ COMMITTED: each statement sees the data that was committed \
+                 before the statement began.",
             ],
             scenario: "stock",
             strategy: "transaction-only",
             given: &on_postgres(BOTH_READ),
-            question: "On PostgreSQL two buyers each begin a transaction, and read `1`. Buyer 1 writes `0`, and has not \
-                       committed yet. Now buyer 2 writes its `0`. What comes of it?",
+            question: "On PostgreSQL, two buyers each begin a transaction and read `1`. Buyer 1 writes `0` \
+                       and has not committed yet. What happens when buyer 2 writes `0`?",
             answers: &[
-                ("It is refused, and begins again", Times("engine-refused", "buyer-2", 1)),
-                ("It waits for buyer 1, and then writes: the unit is sold twice", Breaks("no-oversell")),
-                ("It waits for buyer 1, and then finds nothing left", AllHold),
+                ("It gets an error and retries", Times("engine-refused", "buyer-2", 1)),
+                ("It waits, then sells the unit again", Breaks("no-oversell")),
+                ("It waits, then finds the product sold out", AllHold),
             ],
             right: 1,
             after: &[
-                "It waited for the row, and that was all the protection there was. When buyer 1 had committed, it wrote \
-                 what followed from its old read. Both transactions happened as a whole, no statement saw anything that \
-                 was not committed, and an update is lost. No error told anybody.",
+                "Buyer 2 waited for the row lock. After buyer 1 committed, buyer 2 wrote the value computed \
+                 from its stale read. Both transactions were atomic and saw only committed data, yet an \
+                 update was lost, without an error.",
             ],
             shows: &[
                 Breaks("no-lost-update"),
@@ -78,120 +77,120 @@ pub(super) const LESSON: Plan = Plan {
         },
         Scene {
             text: &[
-                "SQLite gives every transaction the same level, unless connections share one cache and ask for less. Here is \
-                 the same program. (SQLite keeps a log beside its file here, its *WAL mode*. Without that, a commit has to \
-                 wait until nobody is reading.)",
+                "Now run the same program on SQLite. It has one isolation level, unless connections share a \
+                 cache and ask for a weaker one.",
+                "SQLite runs in *WAL mode* here, with a write-ahead log. In its other modes, a commit must \
+                 wait for all readers to finish.",
             ],
             scenario: "stock",
             strategy: "transaction-only",
             given: &BOTH_READ,
-            question: "Both buyers have read `1`, and buyer 1 has written and not committed. What does SQLite say to \
+            question: "Both buyers have read `1`. Buyer 1 has written and not committed. What happens to \
                        buyer 2's write?",
             answers: &[
-                ("It lets it wait, as PostgreSQL does, and then write", Breaks("no-lost-update")),
-                ("It refuses it", Times("engine-refused", "buyer-2", 1)),
+                ("It waits, then succeeds", Breaks("no-lost-update")),
+                ("It fails with an error", Times("engine-refused", "buyer-2", 1)),
             ],
             right: 1,
             after: &[
-                "There can be one writer at a time, and whoever has read already is not even allowed to wait for it: \
-                 when its turn came, its read would be old. So buyer 2 is refused, begins again, and finds `0`. A program \
-                 that runs on SQLite without a fault can lose updates on the day when it moves to PostgreSQL.",
+                "SQLite allows one writer at a time. A transaction that has already read may not wait for \
+                 that writer, because its snapshot would be stale afterwards. Buyer 2 gets an error, \
+                 retries, and reads `0`.",
+                "A program that is correct on SQLite can therefore lose updates when it moves to \
+                 PostgreSQL.",
             ],
             shows: &[AllHold, Times("blocked", "", 0), Times("rolled-back", "buyer-2", 1)],
         },
         Scene {
             text: &[
-                "PostgreSQL has more to give, if one asks. At REPEATABLE READ a transaction reads one *snapshot*, the \
-                 database as it was at its first statement, and whoever writes a row that has changed since is refused. \
-                 The two buyers would be safe.",
-                "Now the rule over two rows: a person has 100 in each of two accounts, which may not fall below zero \
-                 together. Two tellers take 150, each from another one.",
+                "At REPEATABLE READ, a PostgreSQL transaction reads one *snapshot*, taken at its first \
+                 statement. If it updates a row that has changed since then, it is aborted. The two buyers \
+                 would be safe.",
+                "Now take the rule over two rows. A customer has 100 in each of two accounts, and the sum \
+                 must not fall below zero. Two tellers each transfer 150, one from each account.",
             ],
             scenario: "transfer",
             strategy: "repeatable-read",
             given: &on_postgres(PAIR_READ),
-            question: "On PostgreSQL at REPEATABLE READ both tellers have read both accounts, 200 in all. Both write and \
-                       commit. What comes of it?",
+            question: "On PostgreSQL at REPEATABLE READ, both tellers read both accounts. Then each tries \
+                       to write and commit. What happens?",
             answers: &[
-                ("The second one is refused, and begins again", Times("engine-refused", "teller-2", 1)),
-                ("Both go through, and the accounts are below zero together", Breaks("joint-limit-kept")),
+                ("The second teller is aborted and retries", Times("engine-refused", "teller-2", 1)),
+                ("Both commit, and the sum is negative", Breaks("joint-limit-kept")),
             ],
             right: 1,
             after: &[
-                "Each wrote a row that nobody else had written, so there was nothing to refuse. That what each had *read* \
-                 was no longer true, a snapshot does not notice. It is the *write skew* of the lesson before, this time \
-                 inside transactions.",
+                "The tellers updated different rows, so there was no write conflict. Snapshot isolation \
+                 does not check whether a row that was only *read* has changed. This is *write skew* again, \
+                 now inside transactions.",
+                "Warning: REPEATABLE READ is weaker in MySQL and MariaDB. There InnoDB lets both buyers \
+                 commit and *loses the update*, unless MariaDB's `innodb_snapshot_isolation` is on. This \
+                 script shows it: `/sql?example=lost-update-repeatable-read-mysql`",
             ],
             shows: &[Times("committed", "", 2), Times("engine-refused", "", 0), Times("blocked", "", 0)],
         },
         Scene {
             text: &[
-                "The strongest level is SERIALIZABLE: the outcome is one that the transactions could have had one after the \
-                 other. PostgreSQL still lets everybody read and write at the same time, and keeps track of who read what \
-                 others changed.",
+                "SERIALIZABLE is the strongest level. The result must be the same as if the transactions \
+                 had run one at a time, in some order.",
             ],
             scenario: "transfer",
             strategy: "serializable",
             given: &on_postgres(PAIR_READ),
-            question: "The same two tellers on PostgreSQL, at SERIALIZABLE. What comes of it?",
+            question: "The same two tellers run on PostgreSQL at SERIALIZABLE. What happens?",
             answers: &[
-                ("One waits until the other one has committed", Times("blocked", "", 1)),
-                ("One is refused, begins again, and moves nothing", Times("engine-refused", "", 1)),
-                ("Both go through: they write different rows", Breaks("joint-limit-kept")),
+                ("One waits until the other commits", Times("blocked", "", 1)),
+                ("One is aborted and retries", Times("engine-refused", "", 1)),
+                ("Both commit, and the sum is negative", Breaks("joint-limit-kept")),
             ],
             right: 1,
             after: &[
-                "Nobody waited. One was refused with the error 40001, tried the whole transaction again, and found that 150 \
-                 was not covered any more. The level is only half of the protection: the other half is a program that \
-                 tries again, and that everybody else uses the level, too.",
+                "Neither teller waited. PostgreSQL tracked what each had read and aborted one with error \
+                 40001. Its retry found that 150 was no longer covered.",
+                "SERIALIZABLE protects you only if the program retries and every writer uses this level.",
             ],
             shows: &[AllHold, Times("blocked", "", 0), Times("retry-planned", "", 1)],
         },
         Scene {
-            text: &["And on SQLite, in WAL mode and in its ordinary transaction?"],
+            text: &["Now run the two tellers on SQLite, in WAL mode, with ordinary transactions."],
             scenario: "transfer",
             strategy: "transaction-only",
             given: &PAIR_READ,
-            question: "Both tellers have read both accounts. Teller 1 writes and commits, and then teller 2 writes to another \
-                       row. What does SQLite do?",
+            question: "Both tellers read both accounts. Teller 1 writes and commits. What happens when \
+                       teller 2 writes a different row?",
             answers: &[
-                ("It lets it write: nobody else has touched that row", Breaks("joint-limit-kept")),
-                (
-                    "It refuses: something has changed since teller 2 read",
-                    Times("engine-refused", "teller-2", 1),
-                ),
+                ("The write succeeds", Breaks("joint-limit-kept")),
+                ("The write fails with an error", Times("engine-refused", "teller-2", 1)),
             ],
             right: 1,
-            after: &[
-                "SQLite does not ask which rows. Whoever has read may write only if nobody at all has committed since. So its \
-                 ordinary transaction is serializable, and pays with one writer at a time, also where two would never have \
-                 met.",
-            ],
+            after: &["SQLite does not track rows. A transaction that has read may write only if no other \
+                 transaction has committed since. This makes ordinary transactions serializable. The cost \
+                 is one writer at a time, even for unrelated rows."],
             shows: &[AllHold, Times("retry-planned", "teller-2", 1)],
         },
         Scene {
             text: &[
-                "The weakest name is left: READ UNCOMMITTED. It allows a *dirty read*, a look at what somebody has written and \
-                 not committed. PostgreSQL takes the name, and shows nobody anything of the kind.",
-                "SQLite can do it, where connections share one cache and ask for it. A row holds `10`. Session 1 writes `101`, and \
-                 then takes it back with a rollback.",
+                "READ UNCOMMITTED is the weakest level in the standard, and databases differ on it too. \
+                 Here two SQLite connections share a cache and ask for this level.",
+                "A row holds `10`. Session 1 writes `101` and then rolls back.",
             ],
             scenario: "anomalies",
             strategy: "read-uncommitted",
             given: &TAKEN_BACK,
-            question: "Session 2 reads the row between the write and the rollback. What does it see?",
+            question: "Session 2 reads the row between the write and the rollback. What does it get?",
             answers: &[
-                ("`10`, which is what was committed", AllHold),
-                ("Nothing yet: it waits for session 1", Times("blocked", "session-2", 1)),
-                ("`101`, which in the end never was", Breaks("no-aborted-read")),
+                ("`10`", AllHold),
+                ("Nothing until session 1 ends", Times("blocked", "session-2", 1)),
+                ("`101`", Breaks("no-aborted-read")),
             ],
             right: 2,
             after: &[
-                "Session 2 went on with a number that was never committed. What was read and then rolled back is called an *aborted read*. Some \
-                 engines give this to whoever asks for READ UNCOMMITTED, MySQL and SQL Server among them. PostgreSQL never \
-                 does, and SQLite only where connections share one cache.",
-                "These were a few of ten anomalies. *What your database really promises*, a situation of this lab, plays all of them \
-                 at every level that the two engines have.",
+                "Session 2 read a value that was not committed: a *dirty read*. Because the value was then \
+                 rolled back, it is also an *aborted read*.",
+                "MySQL and SQL Server allow this at READ UNCOMMITTED. SQLite allows it only with a shared \
+                 cache. PostgreSQL accepts the level's name but never shows uncommitted data.",
+                "The scenario *Isolation anomalies* runs ten anomalies at every level that SQLite and \
+                 PostgreSQL have.",
             ],
             shows: &[
                 Times("rolled-back", "session-1", 1),

@@ -8,34 +8,34 @@ const BOTH_READ: &[&str] = &["buyer-1/read#1", "buyer-2/read#1", "buyer-1/write#
 
 pub(super) const LESSON: Plan = Plan {
     name: "lost-update",
-    title: "Two right programs, one wrong result",
-    aim: "What a lost update is, why tests seldom meet it, and the shortest way out.",
+    title: "Lost updates",
+    aim: "How two correct programs lose an update, why tests miss it, and the simplest fix.",
     challenge: "two-buyers",
     parts: &[
         Scene {
             text: &[
-                "A shop has one unit left. To sell it, a program does three things: it reads how many there are, it \
-                 subtracts one, and it writes the result back. Alone it is right, however often you try.",
-                "Now two buyers come at the same moment, each on a connection of its own. The database carries out \
-                 each statement whole. Nothing here is broken.",
+                "A shop has one unit in stock. To sell it, the program reads the quantity, subtracts one, \
+                 and writes the result. With one buyer, this is always correct.",
+                "Now two buyers arrive at the same time, each on its own connection. The database executes \
+                 each statement atomically.",
             ],
             scenario: "stock",
             strategy: "unprotected",
             given: BOTH_READ,
-            question: "Both buyers read `1`. Then the first one writes, then the second one. How many are told that \
-                       they have bought it?",
+            question: "Both buyers read `1`. Buyer 1 writes, then buyer 2 writes. How many purchases \
+                       succeed?",
             answers: &[
-                ("One: the other one is too late", AllHold),
-                ("Both", Breaks("no-oversell")),
-                ("Neither: they get into each other's way", Breaks("every-request-answered")),
+                ("One", AllHold),
+                ("Two", Breaks("no-oversell")),
+                ("None", Breaks("every-request-answered")),
             ],
             right: 1,
             after: &[
-                "Both. Each write follows from a read that was true when it was made. The second one says `0`, as the \
-                 first one did, and replaces it without having seen it: a *lost update*.",
-                "Nothing failed and nothing was logged. The row looks healthy, `0` left. Only the sales on record \
-                 tell: two of one unit. Above the picture stand the *invariants* that the run broke: rules that \
-                 must be true of every run, judged from its record.",
+                "Both succeed. Each buyer computed `0` from its own read, and buyer 2 overwrote buyer 1's \
+                 write without seeing it. This is a *lost update*.",
+                "There was no error, and the row looks right: `0` in stock. Only the sales show the \
+                 problem: 2 sold, of 1 unit. The run violated an *invariant*, a rule that must hold in \
+                 every run.",
             ],
             shows: &[
                 Breaks("no-lost-update"),
@@ -46,48 +46,47 @@ pub(super) const LESSON: Plan = Plan {
             ],
         },
         Scene {
-            text: &[
-                "Would a test have found it? Take the very same program, and let the second buyer come a little later.",
-            ],
+            text: &["Would a test find this bug? Run the same program, but start buyer 2 a little later."],
             scenario: "stock",
             strategy: "unprotected",
             given: &["buyer-1/read#1", "buyer-1/write#1", "buyer-2/read#1", "buyer-2/write#1"],
-            question: "The first buyer reads and writes. Then the second one begins. What happens?",
+            question: "Buyer 1 reads and writes. Then buyer 2 starts. What does buyer 2 get?",
             answers: &[
-                ("The unit is sold twice again: it is the same program", Breaks("no-oversell")),
-                ("The second buyer reads `0`, and is told that it is sold out", AllHold),
+                ("The unit, which is now sold twice", Breaks("no-oversell")),
+                ("A sold-out response", AllHold),
             ],
             right: 1,
             after: &[
-                "The fault has not gone away, it had no chance to show. The four steps of two buyers can come in six \
-                 orders, and four of the six lose an update; the *workbench*, where every run can be changed, plays \
-                 each of them for you. A test that passed has tried one order.",
+                "Buyer 2 read `0`, so the result is correct. The bug is still there: it depends on the \
+                 *interleaving*, the order in which the steps run.",
+                "These four steps have six interleavings, and four of them lose an update. A passing test \
+                 has tried one. The lab can run all six.",
             ],
             shows: &[Times("wrote", "buyer-2", 0), Times("read", "buyer-2", 1)],
         },
         Scene {
             text: &[
-                "What the program needs is that nobody comes between its read and its write. The shortest way is to \
-                 have nothing in between, and to let the database do the sum:",
+                "The race needs a gap between the read and the write. An *atomic update* has no gap, \
+                 because the database checks and subtracts in one statement:",
                 "`update stock set quantity = quantity - 1 where sku = $1 and quantity >= 1`",
             ],
             scenario: "stock",
             strategy: "atomic-update",
             given: BOTH_READ,
-            question: "The same two buyers at the same time, each with this one statement. What does the second \
-                       statement do?",
+            question: "Both buyers send this statement at the same time. What does the second statement do?",
             answers: &[
-                ("It takes the stock to `-1`", Breaks("no-oversell")),
-                ("It replaces the first one's `0`", Breaks("no-lost-update")),
-                ("It changes no row, and the buyer is told that it is sold out", AllHold),
+                ("It sets the stock to `-1`", Breaks("no-oversell")),
+                ("It overwrites the first buyer's `0`", Breaks("no-lost-update")),
+                ("It updates no row", AllHold),
             ],
             right: 2,
             after: &[
-                "The statement that writes also looks, so there is no moment in between. It changed no row, and the \
-                 program learns that by counting the rows it changed. Leave the condition out, and no update is lost, \
-                 but the shop sells what it does not have: on the workbench that is *Relative update*.",
-                "This works for a rule about the one row that is written. The next lessons are about what one \
-                 statement cannot do.",
+                "The condition was false, so no row was updated. The program sees a row count of 0 and \
+                 answers that the product is sold out.",
+                "Without the condition, no update is lost, but the shop oversells. Try *Relative update* in \
+                 the lab.",
+                "An atomic update works when the rule concerns only the updated row. The next lessons cover \
+                 rules that need more than one statement.",
             ],
             shows: &[Times("insufficient", "buyer-2", 1), Times("read", "", 0)],
         },

@@ -5,21 +5,19 @@ use super::{Plan, Scene};
 
 pub(super) const LESSON: Plan = Plan {
     name: "once-more",
-    title: "Handed out once more",
-    aim: "Why messages come twice, why remembering them goes wrong in two ways, and what an inbox does.",
+    title: "At-least-once delivery and the inbox",
+    aim: "Why messages are delivered twice, two ways to get deduplication wrong, and how an inbox fixes it.",
     challenge: "charged-once",
     parts: &[
         Scene {
-            text: &[
-                "A broker that is to lose no message when a consumer dies has to be sure. If no acknowledgement \
-                 comes, it hands the message out again. It cannot know whether the consumer died before its work, or \
-                 after. This is delivery *at least once*. (In the pictures the lane *ledger* counts charges.)",
-            ],
+            text: &["A message asks a consumer to charge 1000 cents. The consumer writes the charge to a \
+                 ledger, then acknowledges the message. The *ledger* lane in the diagram counts the \
+                 charges."],
             scenario: "payments",
             strategy: "none",
             given: &["publisher/publish#1", "consumer-1/receive#1", "crash consumer-1/ack#1"],
-            question: "A consumer charges 1000 cents, and dies just before it acknowledges. It starts again. What is \
-                       in the ledger in the end?",
+            question: "The consumer charges, crashes just before the ack, and restarts. What is the final \
+                       total in the ledger?",
             answers: &[
                 ("Nothing", Breaks("no-missing-charge")),
                 ("1000 cents", AllHold),
@@ -27,14 +25,16 @@ pub(super) const LESSON: Plan = Plan {
             ],
             right: 2,
             after: &[
-                "2000. Nobody did anything wrong: the consumer did what the message asked for, each time.",
+                "The broker received no ack. It cannot know whether the consumer crashed before or after \
+                 its work, so it redelivered the message, and the consumer charged again. This is \
+                 *at-least-once delivery*.",
             ],
             shows: &[Times("published", "", 1), Times("delivered", "consumer-1", 2)],
         },
         Scene {
             text: &[
-                "Then let it acknowledge first, and work afterwards. Many clients do so unless they are told otherwise: \
-                 they acknowledge on receipt. Once the broker has heard that, it does not hand the message out again.",
+                "Now the consumer acknowledges first and charges afterwards. Many clients acknowledge on \
+                 receipt by default.",
             ],
             scenario: "payments",
             strategy: "none",
@@ -44,7 +44,8 @@ pub(super) const LESSON: Plan = Plan {
                 "consumer-1/receive#1",
                 "crash consumer-1/charge#1",
             ],
-            question: "It has acknowledged, and dies just before it charges. What is in the ledger in the end?",
+            question: "The consumer acknowledges, crashes just before the charge, and restarts. What is the \
+                       final total?",
             answers: &[
                 ("Nothing", Breaks("no-missing-charge")),
                 ("1000 cents", AllHold),
@@ -52,9 +53,11 @@ pub(super) const LESSON: Plan = Plan {
             ],
             right: 0,
             after: &[
-                "Nothing, ever: the broker was told that all is well. This is delivery *at most once*. No setting of \
-                 the broker avoids both, where the work is done outside it. What can be done is to acknowledge last, \
-                 and to make the second time have no effect.",
+                "The broker does not redeliver an acknowledged message, so the charge is lost. This is \
+                 *at-most-once delivery*.",
+                "When the work happens outside the broker, no broker setting prevents both loss and \
+                 duplicates. Acknowledge last, and make the consumer *idempotent*: a second delivery must \
+                 have no effect.",
             ],
             shows: &[
                 Times("acked", "consumer-1", 1),
@@ -64,12 +67,13 @@ pub(super) const LESSON: Plan = Plan {
         },
         Scene {
             text: &[
-                "So the consumer remembers what it has handled, in a table of ids. First it remembers, then it charges.",
+                "To *deduplicate*, the consumer stores message IDs in a table and skips those it knows. \
+                 This one stores the ID first and charges afterwards.",
             ],
             scenario: "payments",
             strategy: "dedup-then-effect",
             given: &["publisher/publish#1", "consumer-1/receive#1", "crash consumer-1/charge#1"],
-            question: "It dies between the two. What is in the ledger in the end?",
+            question: "The consumer crashes between the two writes. What is the final total?",
             answers: &[
                 ("Nothing", Breaks("no-missing-charge")),
                 ("1000 cents", AllHold),
@@ -77,17 +81,17 @@ pub(super) const LESSON: Plan = Plan {
             ],
             right: 0,
             after: &[
-                "The message came again, its id was there, and it was passed over: remembered, and never done. The \
-                 payment is never taken.",
+                "The message was redelivered, but its ID was already stored, so the consumer skipped it. \
+                 The payment is never charged.",
             ],
             shows: &[Times("delivered", "consumer-1", 2), Times("crashed", "consumer-1", 1)],
         },
         Scene {
-            text: &["Then the other way round. First it charges, then it remembers."],
+            text: &["Reverse the two writes: charge first, then store the ID."],
             scenario: "payments",
             strategy: "effect-then-dedup",
             given: &["publisher/publish#1", "consumer-1/receive#1", "crash consumer-1/remember#1"],
-            question: "It dies between the two. What is in the ledger in the end?",
+            question: "The consumer crashes between the two writes. What is the final total?",
             answers: &[
                 ("Nothing", Breaks("no-missing-charge")),
                 ("1000 cents", AllHold),
@@ -95,21 +99,21 @@ pub(super) const LESSON: Plan = Plan {
             ],
             right: 2,
             after: &[
-                "Two writes, and a crash has room between them, whichever comes first. There is no third order. One \
-                 way out is to make one write of the two.",
+                "The ID was not stored, so the redelivered message was charged again. In either order, a \
+                 crash can separate the two writes. They must commit together.",
             ],
             shows: &[Times("delivered", "consumer-1", 2), Times("looked", "consumer-1", 2)],
         },
         Scene {
             text: &[
-                "The id and the charge go into one transaction. First `insert .. on conflict do nothing`; if that \
-                 changed no row, the message was handled before. Then the charge, then the commit, and only then the \
-                 acknowledgement. That is an *inbox*.",
+                "An *inbox* stores the ID and the charge in one transaction. The consumer runs `insert .. \
+                 on conflict do nothing` for the ID, and charges only if that inserted a row. Then it \
+                 commits and acknowledges.",
             ],
             scenario: "payments",
             strategy: "inbox",
             given: &["publisher/publish#1", "consumer-1/receive#1", "crash consumer-1/ack#1"],
-            question: "The consumer dies after the commit, before the acknowledgement. What is in the ledger in the end?",
+            question: "The consumer crashes after the commit and before the ack. What is the final total?",
             answers: &[
                 ("Nothing", Breaks("no-missing-charge")),
                 ("1000 cents", AllHold),
@@ -117,9 +121,9 @@ pub(super) const LESSON: Plan = Plan {
             ],
             right: 1,
             after: &[
-                "The message was handed out twice, and charged once. Put the crash anywhere else: either both are \
-                 written, or neither is, and then the message comes again. The table of crash points on the workbench \
-                 tries each of them.",
+                "The message was delivered twice and charged once. A crash at any other point is safe too: \
+                 either both writes commit, or neither does and the message is redelivered. The lab's \
+                 crash-point table tries every point.",
             ],
             shows: &[
                 Times("delivered", "consumer-1", 2),
@@ -129,24 +133,21 @@ pub(super) const LESSON: Plan = Plan {
         },
         Scene {
             text: &[
-                "The inbox grows with every message, so old ids are thrown away. Here they are kept for 100 ms, and \
-                 the broker hands out again after 500 ms what was not acknowledged.",
+                "The inbox grows with every message, so old IDs are deleted. Here the *retention* is 100 \
+                 ms. The broker redelivers an unacknowledged message after 500 ms.",
             ],
             scenario: "payments",
             strategy: "inbox",
             given: &["kept_ms=100", "publisher/publish#1", "consumer-1/receive#1", "crash consumer-1/ack#1"],
-            question: "The same crash. What is in the ledger in the end?",
+            question: "The same crash happens. What is the final total?",
             answers: &[
                 ("Nothing", Breaks("no-missing-charge")),
                 ("1000 cents", AllHold),
                 ("2000 cents", Breaks("no-double-charge")),
             ],
             right: 2,
-            after: &[
-                "The id had been thrown away before the message came again. An inbox protects for as long as it \
-                 remembers: longer than the longest way that a message can take, dead letters and their redrive \
-                 included.",
-            ],
+            after: &["The ID was deleted before the redelivery. Retention must be longer than the longest \
+                 possible delay of a message, including time in a dead-letter queue before a redrive."],
             shows: &[Times("pruned", "consumer-1", 2), Times("delivered", "consumer-1", 2)],
         },
     ],

@@ -34,48 +34,44 @@ const PUT_ASIDE: [&str; 11] = [
 
 pub(super) const LESSON: Plan = Plan {
     name: "out-of-order",
-    title: "What comes last did not happen last",
-    aim: "Why events overtake each other, what a version is good for, and what events need that say only what changed.",
+    title: "Out-of-order events",
+    aim: "Why events arrive out of order, how a version check helps, and why deltas need more.",
     challenge: "small-steps-safe",
     parts: &[
         Scene {
             text: &[
-                "A shop publishes *events*, messages about what has become of an order: it was placed, it was paid. A \
-                 *broker* takes them and hands each to a *consumer*, who *acknowledges* it when its work is done; \
-                 what is not acknowledged comes again. The consumers keep a view of each order for its customer. \
-                 There are two of them, so that one slow event does not hold up all others, and they share a queue.",
+                "A shop publishes *events* about an order: first *placed*, then *paid*. A *broker* delivers \
+                 each event to a *consumer*, which handles it and sends an acknowledgement (*ack*). Without \
+                 an ack, the broker delivers the event again.",
+                "Two consumers share one queue, so that a slow event does not block the rest. They write \
+                 each order's status to a *view* that the customer sees.",
             ],
             scenario: "order-status",
             strategy: "arrival-order",
             given: &OVERTAKEN,
-            question: "Consumer 1 is handed *placed*, consumer 2 is handed *paid*, and consumer 2 is faster. What \
-                       does the customer see in the end?",
-            answers: &[
-                ("*paid*: that is what happened last", AllHold),
-                ("*placed*", Breaks("final-view-correct")),
-            ],
+            question: "Consumer 1 receives *placed* and consumer 2 receives *paid*. Consumer 2 is faster. \
+                       What is the final status in the view?",
+            answers: &[("*paid*", AllHold), ("*placed*", Breaks("final-view-correct"))],
             right: 1,
-            after: &[
-                "Each consumer wrote what it had been handed, and the one with the older event came last. No event \
-                 was lost and none came twice. The view now says *placed*, and it will go on saying so until the next \
-                 event comes, if there is one.",
-            ],
+            after: &["The older event was written last and overwrote the newer state. No event was lost or \
+                 duplicated. The view stays wrong until the order's next event arrives, if there is one."],
             shows: &[Breaks("view-never-goes-back"), Times("delivered", "", 2), Times("published", "", 2)],
         },
         Scene {
             text: &[
-                "When an event arrives says nothing about when it happened. Its source knows: it numbers the events \
-                 of each order. And the consumer's statement says `where version < $1`.",
+                "Arrival order does not tell you which event is newer. The source knows, so it gives each \
+                 event of an order a *version*. The consumer adds `where version < $1` to its write.",
             ],
             scenario: "order-status",
             strategy: "version-ignore-stale",
             given: &OVERTAKEN,
-            question: "The same moves. Version 2 is in the view when version 1 is to be written. What does the customer see?",
+            question: "The interleaving is the same: version 2 is written first, then version 1 arrives. \
+                       What is the final status?",
             answers: &[("*placed*", Breaks("final-view-correct")), ("*paid*", AllHold)],
             right: 1,
             after: &[
-                "The late event met a newer version and changed nothing. That is right as long as an event is a \
-                 *document*, the whole new state: whoever has version 2 can do without version 1.",
+                "The late event found a higher version and changed nothing. This is correct when each event \
+                 carries the *full state*, because version 2 then replaces version 1 completely.",
             ],
             shows: &[
                 Times("stored", "consumer-1", 1),
@@ -85,8 +81,8 @@ pub(super) const LESSON: Plan = Plan {
         },
         Scene {
             text: &[
-                "The check can be written in two ways, and they look alike. Here the consumer first reads which version the \
-                 view has, compares it in its program, and then writes.",
+                "The version check can also be done in the program. This consumer reads the view's version, \
+                 compares it with the event's, and then writes.",
             ],
             scenario: "order-status",
             strategy: "version-read-first",
@@ -100,60 +96,61 @@ pub(super) const LESSON: Plan = Plan {
                 OVERTAKEN[4],
                 OVERTAKEN[5],
             ],
-            question: "The same two events, and both consumers look before either writes. What does the customer see?",
+            question: "Both consumers read before either writes, and consumer 2 writes *paid* first. What \
+                       is the final status?",
             answers: &[("*paid*", AllHold), ("*placed*", Breaks("final-view-correct"))],
             right: 1,
             after: &[
-                "Both saw an empty view, and to both their event was newer. What is true when one looks need not be true \
-                 when one writes: it is the lost update of the first lesson again. So the comparison belongs into the \
+                "Both consumers saw an empty view, so both checks passed. This is the race from the first \
+                 lesson: the row changed between the read and the write. Put the comparison in the \
                  statement that writes.",
             ],
             shows: &[Breaks("view-never-goes-back"), Times("looked", "", 2), Times("stored", "", 2)],
         },
         Scene {
             text: &[
-                "Many events are no documents. One item more, 50 added: a *delta* says only what changed. Here each \
-                 event counts one step of the order.",
+                "Many events are *deltas*: they carry only a change, such as one more item or 50 added. \
+                 Here each event adds one to the order's step count. The consumer uses `where version < $1` \
+                 again.",
             ],
             scenario: "order-status",
             strategy: "version-ignore-stale",
             given: &DELTAS_OVERTAKEN,
-            question: "The same statement, the same arrival: the late event is left out. Is the view right?",
-            answers: &[
-                ("Yes: it has the latest version", AllHold),
-                ("No: it has counted one step of two", Breaks("no-event-lost")),
-            ],
+            question: "Version 2 is written first, then version 1 arrives. How many steps does the view \
+                       count?",
+            answers: &[("Two", AllHold), ("One", Breaks("no-event-lost"))],
             right: 1,
             after: &[
-                "It shows *paid*, version 2, and one step. What was left out was half of the truth, and it has been \
-                 acknowledged, so nobody will hand it out again.",
+                "The view shows *paid*, version 2 and one step. The version check skipped a change that no \
+                 other event contains. The skipped event was acknowledged, so the broker will not redeliver \
+                 it.",
             ],
             shows: &[Breaks("final-view-correct"), Times("acked", "consumer-1", 1)],
         },
         Scene {
             text: &[
-                "Deltas that only add could be counted in any order, if each counts once. This view remembers only its latest \
-                 version, so one that comes too early has to wait for those before it.",
+                "Deltas that only add could be applied in any order, if each were applied once. But this \
+                 view stores only its latest version, so an early event must wait for its predecessors.",
             ],
             scenario: "order-status",
             strategy: "version-buffer",
             given: &PUT_ASIDE,
-            question: "Version 2 comes before version 1, and its consumer keeps it for later. When does the broker \
-                       get its acknowledgement?",
+            question: "Version 2 arrives before version 1, and its consumer sets it aside. When is it safe \
+                       to acknowledge version 2?",
             answers: &[
-                ("At once: the consumer has it in memory", Breaks("no-event-lost")),
-                ("When it stands in a table of the consumer's", Times("acked", "consumer-2", 1)),
-                ("Never: it is given back to the broker", Times("nacked", "consumer-2", 1)),
+                ("Once it is in the consumer's memory", Breaks("no-event-lost")),
+                ("Once it is stored in a table", Times("acked", "consumer-2", 1)),
+                ("Never: it must go back to the broker", Times("nacked", "consumer-2", 1)),
             ],
             right: 1,
             after: &[
-                "When it is stored: whoever keeps it in memory, and says that it is done, loses it with the next \
-                 crash. Here consumer-2 has acknowledged version 2 while the view is still empty. Then consumer-1 \
-                 brings version 1, looks into the buffer, finds what may follow now, and counts that, too.",
-                "Two questions remain. How many may wait, and for how long, if a predecessor never comes? Both are \
-                 settings on the workbench, and with a time-out that is too short the view is wrong again.",
-                "Giving the event back to the broker until its turn has come works as well. Then the broker's attempt \
-                 limit decides how long that may take.",
+                "An acknowledged event that exists only in memory is lost in a crash. Here consumer 2 \
+                 stores version 2 in a buffer table and acknowledges it. Consumer 1 then applies version 1, \
+                 finds version 2 in the buffer, and applies it too.",
+                "A predecessor may never arrive, so the lab has settings for the buffer's size and timeout. \
+                 If the timeout is too short, the view is wrong again.",
+                "Returning the early event to the broker also works. The broker's delivery limit then \
+                 decides how long it can wait.",
             ],
             shows: &[
                 AllHold,
@@ -165,38 +162,38 @@ pub(super) const LESSON: Plan = Plan {
         },
         Scene {
             text: &[
-                "All of this rests on the source's numbers, and a source may forget them: its database is restored from an old \
-                 backup, or it kept its count in memory. Here it begins at 1 again with the order's second event.",
+                "Version checks depend on the source's counter. A source can lose it, for example after a \
+                 restore from an old backup, or because the counter was in memory. Here the source restarts \
+                 at 1 for the order's second event, *paid*.",
             ],
             scenario: "order-status",
             strategy: "version-ignore-stale",
             given: &["numbering=1", "consumers=1", OVERTAKEN[0], OVERTAKEN[1]],
-            question: "One consumer, and nothing comes late. What does the customer see in the end?",
-            answers: &[("*paid*: it came last", AllHold), ("*placed*", Breaks("final-view-correct"))],
+            question: "There is one consumer, and the events arrive in order. What is the final status?",
+            answers: &[("*paid*", AllHold), ("*placed*", Breaks("final-view-correct"))],
             right: 1,
             after: &[
-                "The view has version 1, the event has version 1, and the statement wants a lower one in the view. Nothing \
-                 came late, nothing came twice, and nobody reported an error. So it goes on with every order until its new \
-                 numbers have passed the old ones.",
+                "The view and the new event both had version 1, so the check skipped the event, without an \
+                 error. Each order loses events in this way until its new versions pass the old ones.",
             ],
             shows: &[Breaks("no-event-lost"), Times("delivered", "", 2), Times("acked", "", 2)],
         },
         Scene {
             text: &[
-                "A source that begins anew can say so. It counts its beginnings and puts that number, the *epoch*, in front of \
-                 every version: after 1 comes 1001.",
+                "A source can count its resets and put that number, the *epoch*, in front of each version. \
+                 Here version 1 is followed by 1001.",
             ],
             scenario: "order-status",
             strategy: "version-ignore-stale",
             given: &["numbering=2", "consumers=1", OVERTAKEN[0], OVERTAKEN[1]],
-            question: "The same statement, and the same two events. What does the customer see?",
+            question: "The same statement handles the same two events. What is the final status?",
             answers: &[("*placed*", Breaks("final-view-correct")), ("*paid*", AllHold)],
             right: 1,
             after: &[
-                "1001 is higher than anything from before, however late that comes. The epoch itself has to be kept where no \
-                 restore reaches it.",
-                "Consumers who wait for the version before, with a buffer or by giving events back, are not helped: they \
-                 would wait for 1000. Try it on the workbench.",
+                "1001 is higher than every version of the earlier epoch, however late one arrives. Store \
+                 the epoch where a restore cannot reset it.",
+                "An epoch does not help consumers that buffer or requeue early events. They would wait for \
+                 version 1000. Try it in the lab.",
             ],
             shows: &[Times("stored", "", 2), Times("acked", "", 2)],
         },

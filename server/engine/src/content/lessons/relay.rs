@@ -5,76 +5,77 @@ use super::{Plan, Scene};
 
 pub(super) const LESSON: Plan = Plan {
     name: "relay",
-    title: "Sent, and sent again",
-    aim: "Why a relay sends some events twice, who has to catch that, and what an outbox does while the broker is away.",
+    title: "Outbox relays",
+    aim: "Why a relay publishes some events twice, how the consumer handles that, and what happens in a \
+          broker outage.",
     challenge: "the-relay-dies",
     parts: &[
         Scene {
             text: &[
-                "The relay publishes a row, and then marks it as sent. Between the two there is room for a crash, \
-                 like everywhere between two systems. At the other end a warehouse ships what it is told, and \
-                 remembers nothing. Nor does this broker keep the ids of what it was sent.",
+                "The relay publishes a row and then marks it as sent. Here the warehouse ships for every \
+                 event that it receives, and the broker does not deduplicate.",
             ],
             scenario: "order-placed",
             strategy: "outbox-polling",
             given: &["keeps_inbox=0", "crash relay/mark#1"],
-            question: "The relay publishes, and dies before its mark. It starts again. What happens?",
+            question: "The relay publishes, crashes before it marks the row, and restarts. How often is the \
+                       order shipped?",
             answers: &[
-                ("The event is lost", Breaks("no-event-lost")),
-                ("The goods are shipped twice", Breaks("no-double-effect")),
-                ("Nothing: the row is marked when the relay is up again", AllHold),
+                ("Never", Breaks("no-event-lost")),
+                ("Twice", Breaks("no-double-effect")),
+                ("Once", AllHold),
             ],
             right: 1,
             after: &[
-                "The row still said that it waits, so it was published again. The other order, mark first and then \
-                 publish, would lose events instead. Every relay has this choice, and one that must not lose events \
-                 sends at least once. Some brokers recognise an event's id for a while; that covers what comes again \
-                 within that while.",
+                "The row was still pending, so the relay published it again. Marking before publishing \
+                 would lose events instead. A relay that must not lose events publishes *at least once*.",
+                "Some brokers deduplicate by event ID, but only within a time window.",
             ],
             shows: &[Times("published", "relay", 2), Times("delivered", "warehouse", 2)],
         },
         Scene {
             text: &[
-                "So the last word is the consumer's. Give the warehouse an inbox, in one transaction with its shipment.",
+                "Give the warehouse an *inbox*: it stores each event's ID in the same transaction as the \
+                 shipment.",
             ],
             scenario: "order-placed",
             strategy: "outbox-polling",
             given: &["crash relay/mark#1"],
-            question: "The same crash. How often does the event reach the warehouse, and how often does it ship?",
+            question: "The same crash happens. How often is the event delivered, and how often is the order \
+                       shipped?",
             answers: &[
-                ("It reaches it once, and ships once", Times("delivered", "warehouse", 1)),
-                ("It reaches it twice, and ships once", AllHold),
-                ("It reaches it twice, and ships twice", Breaks("no-double-effect")),
+                ("Delivered once, shipped once", Times("delivered", "warehouse", 1)),
+                ("Delivered twice, shipped once", AllHold),
+                ("Delivered twice, shipped twice", Breaks("no-double-effect")),
             ],
             right: 1,
             after: &[
-                "An outbox at one end and an inbox at the other: no committed event is lost when a service, a relay \
-                 or a consumer dies, and what comes twice has no effect the second time. That is what people mean who \
-                 say that something is processed once: delivered at least once, with one effect, as long as the inbox \
-                 remembers and the effect is a row beside it.",
+                "With an outbox and an inbox, no committed event is lost when a service, relay or consumer \
+                 crashes, and a duplicate has no effect.",
+                "In practice, this is what processing an event once means: at-least-once delivery with one \
+                 effect. It holds while the inbox retains the ID and the effect is in the same database.",
             ],
             shows: &[Times("published", "relay", 2), Times("delivered", "warehouse", 2)],
         },
         Scene {
-            text: &[
-                "Now the broker goes away, for 60 ms of the run's time, just as a service begins to place two orders. \
-                 The network to the broker is simulated here; the outbox is a real table.",
-            ],
+            text: &["Now the broker becomes unreachable for 60 ms of run time, just as a service starts to \
+                 place two orders. The network is simulated; the outbox is a real table."],
             scenario: "order-placed",
             strategy: "outbox-polling",
             given: &["orders=2", "outage_at_ms=1", "outage_ms=60"],
-            question: "What becomes of the two orders?",
+            question: "What happens to the two orders?",
             answers: &[
-                ("They are refused as long as the broker is away", Times("committed", "service-1", 0)),
-                ("They are placed, and their events are lost", Breaks("no-event-lost")),
-                ("They are placed at once, and their events are sent later", AllHold),
+                ("They are rejected during the outage", Times("committed", "service-1", 0)),
+                ("They are saved, and their events are lost", Breaks("no-event-lost")),
+                ("They are saved, and their events are sent later", AllHold),
             ],
             right: 2,
             after: &[
-                "The service noticed nothing: it commits into its own database. The relay found the broker \
-                 unreachable three times, waited longer before each new try, and then the outbox drained. An outbox \
-                 also separates: the shop goes on while something else is down, and its backlog stands in a table that \
-                 anybody can look into.",
+                "The service was not affected, because it writes only to its own database. The relay failed \
+                 to reach the broker three times, backing off longer each time, and then drained the \
+                 outbox.",
+                "An outbox decouples the service from the broker. The backlog waits in a table that you can \
+                 query.",
             ],
             shows: &[
                 Times("committed", "service-1", 2),

@@ -15,64 +15,61 @@ const BOTH_READ: &[&str] = &[
 
 pub(super) const LESSON: Plan = Plan {
     name: "two-rows",
-    title: "What was read counts, too",
-    aim: "Write skew: why a rule over two rows can break while each row is treated rightly, and what to make sure of instead.",
+    title: "Write skew",
+    aim: "How two valid updates to different rows break a rule that spans both, and how to prevent it.",
     challenge: "each-within-the-limit",
     parts: &[
         Scene {
             text: &[
-                "Somebody has two accounts with 100 in each. The bank allows one of them to be overdrawn, as long as \
-                 the two together do not fall below zero. Two tellers move 150 away at the same time, each from \
-                 another of the two.",
-                "Each teller reads both accounts, sees 200 in all, and finds that 150 is covered. Then it writes to \
-                 the account that it takes from, on the condition that *this* account has still the version that it \
-                 read.",
+                "A customer has two accounts with 100 in each. One account may be overdrawn, but their sum \
+                 must not fall below zero. Two tellers each transfer 150 at the same time, one from each \
+                 account.",
+                "Each teller reads both accounts and checks that their sum covers 150. It then writes with \
+                 optimistic locking, checking the version of each account that it changes.",
             ],
             scenario: "transfer",
             strategy: "versions-of-moved",
             given: BOTH_READ,
-            question: "Both tellers have read both accounts before either writes. What comes of it?",
+            question: "Both tellers read both accounts before either writes. What happens?",
             answers: &[
-                ("The second one finds a newer version, and looks again", Times("conflict", "", 1)),
-                ("Both go through, and the accounts are below zero together", Breaks("joint-limit-kept")),
-                ("The first one is undone", Breaks("money-conserved")),
+                ("The second teller gets a conflict and reads again", Times("conflict", "", 1)),
+                ("Both transfers commit, and the sum is negative", Breaks("joint-limit-kept")),
+                ("The first transfer is overwritten", Breaks("money-conserved")),
             ],
             right: 1,
             after: &[
-                "Both go through: -50 and -50. No write replaced another one, no money is missing, and still the rule \
-                 is broken. What had grown old is not what a teller wrote, it is what it had *read*: the other \
-                 account. This is called *write skew*.",
-                "A snapshot would not help. PostgreSQL at REPEATABLE READ refuses when two write the same row, and \
-                 here they write different ones.",
+                "Both commit, leaving -50 and -50. No update was lost and no money is missing. But each \
+                 teller relied on a row that it only *read*, and the other teller changed that row. This is \
+                 *write skew*.",
+                "Snapshot isolation does not prevent it. At REPEATABLE READ, PostgreSQL aborts a \
+                 transaction when two write the same row, and these two write different rows.",
             ],
             shows: &[Times("conflict", "", 0), Times("wrote", "teller-1", 2), Times("wrote", "teller-2", 2)],
         },
         Scene {
             text: &[
-                "So a teller has to make sure of every row that its decision rests on, also of the one that it leaves \
-                 as it is. With versions that means: check and raise both.",
+                "A teller must protect every row that its decision depends on, including rows that it does \
+                 not change. With optimistic locking, it checks and increments the versions of both \
+                 accounts.",
             ],
             scenario: "transfer",
             strategy: "versions-of-all-read",
             given: BOTH_READ,
-            question: "The same order of steps. Now each teller checks and raises the versions of both accounts. What \
-                       becomes of the second one?",
+            question: "The interleaving is the same. What happens to the second teller's transfer?",
             answers: &[
-                ("It goes through all the same", Breaks("joint-limit-kept")),
-                (
-                    "It finds that an account has moved on, reads again, and moves nothing",
-                    Times("conflict", "teller-2", 1),
-                ),
+                ("It commits, and the sum is negative", Breaks("joint-limit-kept")),
+                ("It hits a conflict, and the retry is declined", Times("conflict", "teller-2", 1)),
             ],
             right: 1,
             after: &[
-                "It found version 2 where it had read version 1. On the second look only 50 are left together, and \
-                 150 is not covered.",
-                "Locks do it as well, on every row that is read, and always in the same order: two tellers who lock \
-                 in different orders can come to wait for each other for ever. That is a *deadlock*, and the database ends \
-                 one of them. SERIALIZABLE does it for you, if everybody uses it and the reads stand in the same \
-                 transaction as the writes (here they do not): PostgreSQL keeps track of what was read and refuses one \
-                 of the two, who has to try again.",
+                "The teller expected version 1 and found version 2. On the retry it read a sum of 50, which \
+                 does not cover 150.",
+                "Locks also work, if you lock every row that you read, always in the same order. Two \
+                 tellers that lock in different orders can wait for each other. That is a *deadlock*, and \
+                 the database aborts one of them.",
+                "SERIALIZABLE works too, if every writer uses it and the reads are in the same transaction \
+                 as the writes (here they are not). PostgreSQL tracks the reads and aborts one transaction, \
+                 which must retry.",
             ],
             shows: &[AllHold, Times("read", "teller-2", 6), Times("wrote", "teller-2", 0)],
         },

@@ -5,89 +5,91 @@ use super::{Plan, Scene};
 
 pub(super) const LESSON: Plan = Plan {
     name: "two-systems",
-    title: "Two systems, no common transaction",
-    aim: "Why writing to a database and to a broker loses events or invents them, and how an outbox makes one write \
-          of two.",
+    title: "Dual writes and the outbox",
+    aim: "Why writing to a database and a broker causes lost or phantom events, and how an outbox prevents \
+          both.",
     challenge: "told-for-certain",
     parts: &[
         Scene {
             text: &[
-                "A service writes an order into its database and tells the others, here a warehouse, by an event. \
-                 Two systems, two writes. The obvious order: commit first, then publish what is certain.",
+                "A service saves an order in its database and publishes an event for the warehouse. This is \
+                 a *dual write*: two systems with no shared transaction. This service commits first and \
+                 publishes afterwards.",
             ],
             scenario: "order-placed",
             strategy: "publish-after-commit",
             given: &["service-1/begin#1", "crash service-1/publish#1"],
-            question: "The service commits, and dies before it publishes. It starts again. What do the others know?",
+            question: "The service commits, crashes before it publishes, and restarts. What does the \
+                       warehouse receive?",
             answers: &[
-                ("They hear of the order when the service is up again", AllHold),
-                ("They never hear of it", Breaks("no-event-lost")),
-                ("They hear of an order that does not exist", Breaks("no-phantom")),
+                ("The event, after the restart", AllHold),
+                ("Nothing", Breaks("no-event-lost")),
+                ("An event for an order that does not exist", Breaks("no-phantom")),
             ],
             right: 1,
             after: &[
-                "The order is in the table, and nothing is left that would tell of it. The service starts with empty \
-                 hands: that an event was owed stood nowhere but in its memory.",
+                "The order is committed, but its event is *lost*. The unpublished event existed only in the \
+                 service's memory, so the restarted service does not know about it.",
             ],
             shows: &[Times("published", "", 0), Times("committed", "service-1", 1)],
         },
         Scene {
-            text: &[
-                "Then the other way round: publish first, so that nobody misses it, and commit afterwards.",
-            ],
+            text: &["Reverse the two writes: publish first, then commit."],
             scenario: "order-placed",
             strategy: "publish-before-commit",
             given: &["service-1/begin#1", "crash service-1/commit#1"],
-            question: "The service publishes, and dies before it commits. What happens?",
+            question: "The service publishes and crashes before it commits. What happens?",
             answers: &[
-                ("The event is taken back together with the order", AllHold),
-                ("The warehouse never hears of it", Breaks("no-event-lost")),
-                ("The warehouse ships an order that does not exist", Breaks("no-phantom")),
+                ("The event is rolled back with the order", AllHold),
+                ("The order is saved, but the event is lost", Breaks("no-event-lost")),
+                ("The event is delivered, but there is no order", Breaks("no-phantom")),
             ],
             right: 2,
             after: &[
-                "The database rolled back, the broker did not. The warehouse was told of something that never \
-                 happened, and acted upon it.",
+                "The database rolled back the order, but the broker kept the event. The warehouse shipped \
+                 an order that does not exist. This is a *phantom event*.",
             ],
             shows: &[Times("delivered", "warehouse", 1), Times("committed", "service-1", 0)],
         },
         Scene {
             text: &[
-                "Some systems can commit together (*two-phase commit*), and then wait for each other. The usual way is \
-                 to write to one system alone. The event becomes a row, in a table beside the order, written in \
-                 the same transaction: the *outbox*. A *relay* reads the table, publishes what waits there, and marks \
+                "Some systems can commit together with *two-phase commit*, at the cost of waiting for each \
+                 other. The more common fix is a *transactional outbox*: the service writes the event to a \
+                 table, in the same transaction as the order.",
+                "A separate process, the *relay*, reads that table, publishes each pending row, and marks \
                  it as sent.",
             ],
             scenario: "order-placed",
             strategy: "outbox-polling",
             given: &["service-1/begin#1", "crash service-1/commit#1"],
-            question: "The service dies before it commits, as before. What do the others hear?",
+            question: "The service crashes before it commits, as before. What does the warehouse receive?",
             answers: &[
-                ("Of an order that does not exist", Breaks("no-phantom")),
-                ("Nothing: there is no order, and no row that tells of one", Times("published", "", 0)),
+                ("An event for an order that does not exist", Breaks("no-phantom")),
+                ("Nothing", Times("published", "", 0)),
             ],
             right: 1,
             after: &[
-                "The order and its event were rolled back together. The relay looked into the outbox and found \
-                 nothing there. Both are written or neither is: there is one commit to crash at, and not two.",
+                "The order and its event were rolled back together, so the relay found an empty outbox. \
+                 There is now one commit, which saves both or neither.",
             ],
             shows: &[AllHold, Times("crashed", "service-1", 1)],
         },
         Scene {
-            text: &["And once it has committed, the event is on record. Now it is the relay's turn."],
+            text: &["This time the service commits, and the relay crashes."],
             scenario: "order-placed",
             strategy: "outbox-polling",
             given: &["crash relay/publish#1"],
-            question: "The relay has read the row, and dies before it publishes. What becomes of the event?",
+            question: "The relay reads the row, crashes before it publishes, and restarts. What happens to \
+                       the event?",
             answers: &[
                 ("It is lost", Breaks("no-event-lost")),
-                ("It is published when the relay is up again", Times("published", "relay", 1)),
+                ("It is published", Times("published", "relay", 1)),
             ],
             right: 1,
             after: &[
-                "The row was still waiting. What is owed stands in a table now, and a committed row survives the \
-                 death of a process. (Whether it survives a power cut is a setting of the database.) There is one \
-                 more place for the relay to die, and the next lesson is about it.",
+                "The row was still pending, so the restarted relay published it. A committed row survives a \
+                 process crash. Whether it survives a power failure depends on the database's settings.",
+                "The relay can also crash after it publishes. The next lesson covers that case.",
             ],
             shows: &[AllHold, Times("claimed", "relay", 2), Times("restarted", "relay", 1)],
         },

@@ -8,150 +8,134 @@ const DECLINED_AND_DEAD: &[&str] = &["declined=100", "crash coordinator-1/releas
 
 pub(super) const LESSON: Plan = Plan {
     name: "undo",
-    title: "Undo what cannot be rolled back",
-    aim: "Several services without a common transaction: compensation, why memory is not enough for it, the saga log, and \
-          what it does not give.",
+    title: "Sagas and compensation",
+    aim: "How to undo work across services that share no transaction, and why the coordinator needs a log.",
     challenge: "finish-what-you-began",
     parts: &[
         Scene {
             text: &[
-                "To take an order, a *coordinator* asks three services: the warehouse keeps the goods, the bank takes \
-                 the money, the carrier takes the parcel. A transaction ends where a service ends. When the second \
-                 one says no, the first one has long committed.",
-                "(Here the services are three tables of one database, and no transaction touches two of them.)",
+                "To process an order, a *coordinator* calls three services. The warehouse reserves the \
+                 goods, the payment service charges the customer, and the carrier ships the parcel. Each \
+                 service commits its own transaction.",
+                "Here the services are three tables in one database, and no transaction touches more than \
+                 one of them.",
             ],
             scenario: "checkout",
             strategy: "no-compensation",
             given: &["declined=100"],
-            question: "The goods are kept. Then the payment is declined, and the coordinator writes the order down as \
-                       cancelled. What is left?",
+            question: "The goods are reserved. Then the payment is declined, and the coordinator marks the \
+                       order as cancelled. What is left over?",
             answers: &[
-                ("Nothing: the order is cancelled", AllHold),
-                ("Goods that nobody pays for, and nobody can buy", Breaks("nothing-kept-unpaid")),
-                ("Money that was taken for nothing", Breaks("nobody-charged-for-nothing")),
+                ("Nothing", AllHold),
+                ("Reserved goods", Breaks("nothing-kept-unpaid")),
+                ("A charge", Breaks("nobody-charged-for-nothing")),
             ],
             right: 1,
             after: &[
-                "*Cancelled* is a word in one table; the goods are kept in another. Somebody has to undo each step \
-                 that was done, which is called *compensation*. It is no rollback: others may have seen the goods \
-                 kept meanwhile. And it is a step like all others, which can fail.",
+                "The reservation was already committed, and cancelling the order did not change it. Each \
+                 completed step must be undone by another step, its *compensation*. A sequence of such \
+                 steps is a *saga*.",
+                "A compensation is not a rollback. Other transactions may have seen the reservation, and \
+                 the compensation itself can fail.",
             ],
             shows: &[Breaks("no-order-half-way"), Times("stored", "coordinator-1", 3)],
         },
         Scene {
-            text: &[
-                "So the coordinator gives back what was kept. It knows what that is: it stands in a variable of its own.",
-            ],
+            text: &["Now the coordinator compensates. It keeps a list of the completed steps in memory."],
             scenario: "checkout",
             strategy: "compensation-in-memory",
             given: DECLINED_AND_DEAD,
-            question: "The payment is declined. Just before it releases the goods the coordinator dies, and starts \
-                       again. What becomes of the goods?",
-            answers: &[
-                ("They are released when it is up again", AllHold),
-                ("They stay kept", Breaks("nothing-kept-unpaid")),
-            ],
+            question: "The payment is declined. The coordinator crashes just before it releases the goods, \
+                       and restarts. What happens to the goods?",
+            answers: &[("They are released", AllHold), ("They stay reserved", Breaks("nothing-kept-unpaid"))],
             right: 1,
             after: &[
-                "The variable died with the process. Whoever starts again knows of no order, and nobody will ever \
-                 come for these goods.",
+                "The list was lost in the crash. The restarted coordinator does not know about the order, \
+                 so the goods stay reserved forever.",
             ],
             shows: &[Times("crashed", "coordinator-1", 1), Times("restarted", "coordinator-1", 1)],
         },
         Scene {
-            text: &[
-                "Nobody even has to die for that. The coordinator remembers again what was done. The payment service takes \
-                 the money, and its answer is lost on the way back. The coordinator hears nothing, and gives up.",
-            ],
+            text: &["The same coordinator runs again, without a crash. The payment service charges the \
+                 customer, but its response is lost. The coordinator gives up."],
             scenario: "checkout",
             strategy: "compensation-in-memory",
             given: &["retry.attempts_max=1", "lost-answer coordinator-1/pay#1"],
-            question: "It takes back what it knows of, which are the goods. What becomes of the money?",
+            question: "The coordinator compensates the steps on its list. What happens to the charge?",
             answers: &[
-                ("It is given back with the goods", AllHold),
-                ("It is gone: the coordinator knows of no payment", Breaks("nobody-charged-for-nothing")),
+                ("It is refunded", AllHold),
+                ("It is not refunded", Breaks("nobody-charged-for-nothing")),
             ],
             right: 1,
             after: &[
-                "No answer is not a *no*. Whoever hears nothing has to take back what may have been done, too, and must still \
-                 know that it was asked for.",
+                "The payment was not on the list, because no response arrived. A missing response does not \
+                 mean that the call failed. The coordinator must compensate every step that it *attempted*.",
             ],
             shows: &[Times("no-answer", "coordinator-1", 1), Times("crashed", "", 0)],
         },
         Scene {
             text: &[
-                "So it is written down beforehand. A *saga log* names each step before its call, and that an order is \
-                 being cancelled before the first thing is taken back, in a database that outlives the process. \
-                 Whoever starts up reads it.",
-                "It cannot know whether its last call got through, so it calls again. A step and its compensation \
-                 carry the order's number: to ask for either once more changes nothing more.",
+                "A *saga log* is a table that records each step before the call is made. It also records \
+                 the decision to cancel, before the first compensation. The coordinator reads the log when \
+                 it starts.",
+                "It cannot know whether its last call succeeded, so it repeats the call. Steps and \
+                 compensations carry the order ID and are *idempotent*: repeating one changes nothing.",
             ],
             scenario: "checkout",
             strategy: "saga-log",
             given: DECLINED_AND_DEAD,
-            question: "The same decline, the same death before the release. This time there is a log. What becomes of \
-                       the goods?",
-            answers: &[
-                ("They stay kept", Breaks("nothing-kept-unpaid")),
-                ("They are released after the restart", AllHold),
-            ],
+            question: "The payment is declined, and the coordinator again crashes before the release. What \
+                       happens to the goods?",
+            answers: &[("They stay reserved", Breaks("nothing-kept-unpaid")), ("They are released", AllHold)],
             right: 1,
             after: &[
-                "After the restart the log said that this order was being cancelled, and the coordinator took \
-                 everything back once more, what it had already taken back as well. A compensation that keeps failing ends \
-                 in the log as *needs a person*.",
+                "After the restart, the log showed that the order was being cancelled. The coordinator ran \
+                 all the compensations again, including those that had already succeeded.",
+                "If a compensation keeps failing, the log marks the order as *needs a person*.",
             ],
             shows: &[Times("crashed", "coordinator-1", 1), Times("claimed", "coordinator-1", 1)],
         },
         Scene {
             text: &[
-                "A coordinator may also be only slow. This one has had the goods kept, and stands still for a second before \
-                 it asks for the money. A *supervisor* finds nothing new in the log, takes it for dead, and cancels the \
-                 order: the payment, too, which there is not yet. The services here write down every cancellation that they \
-                 get.",
+                "A coordinator can also be slow. This one reserves the goods and then pauses for a second. \
+                 A *supervisor* sees no progress in the log, assumes a crash, and cancels the order.",
+                "It also cancels the payment, which does not exist yet. The services record every \
+                 cancellation that they receive.",
             ],
             scenario: "checkout",
             strategy: "saga-log",
             given: &["supervisor=1", "pause coordinator-1/pay#1"],
-            question: "The coordinator wakes up, knows nothing of all this, and asks for the money. What does the payment \
-                       service do?",
+            question: "The coordinator resumes and requests the payment. What does the payment service do?",
             answers: &[
-                (
-                    "It takes it: there was no payment that could be cancelled",
-                    Breaks("nobody-charged-for-nothing"),
-                ),
-                (
-                    "It refuses: the cancellation has come before",
-                    Found("coordinator-1", "payments", "cancelled"),
-                ),
+                ("It charges the customer", Breaks("nobody-charged-for-nothing")),
+                ("It rejects the request", Found("coordinator-1", "payments", "cancelled")),
             ],
             right: 1,
-            after: &[
-                "The cancellation found nothing to take back, and left a row all the same, a *tombstone*, that says \
-                 *cancelled*. The request for the money found it there. Without it the money would have been taken for an \
-                 order that nobody works on any more.",
-            ],
+            after: &["The cancellation had nothing to refund, but it left a row marked *cancelled*: a \
+                 *tombstone*. The late request found that row and was rejected. Without it, the customer \
+                 would have paid for a cancelled order."],
             shows: &[AllHold, Times("paused", "coordinator-1", 1), Times("crashed", "", 0)],
         },
         Scene {
             text: &[
-                "What was taken back was there for a while. Once more a payment will be declined, and between the steps \
-                 somebody looks into the tables of the services: an *auditor*.",
+                "One more payment will be declined. This time an *auditor* reads the services' tables while \
+                 the saga runs.",
             ],
             scenario: "checkout",
             strategy: "saga-log",
             given: &["declined=100", "auditor=1", "coordinator-1/reserve#1", "auditor/look#3"],
-            question: "The order will come to nothing. What does the auditor find at the warehouse?",
+            question: "The auditor reads after the first step of an order that will be cancelled. What does \
+                       it find in the warehouse table?",
             answers: &[
-                ("Nothing: an order is seen when it is whole", Found("auditor", "reservations", "")),
-                ("Goods that are kept for it", Found("auditor", "reservations", "taken")),
+                ("No reservation", Found("auditor", "reservations", "")),
+                ("A reservation", Found("auditor", "reservations", "taken")),
             ],
             right: 1,
             after: &[
-                "The goods were kept, and there was neither a payment nor a parcel: half an order. A moment later they were \
-                 released. Whoever had counted them, or ordered new ones, did it for an order that never came about.",
-                "A transaction would have shown this to nobody. A saga has no such isolation. What helps is to say in the \
-                 data what is not certain yet, and to let nobody rely on it before the end.",
+                "The auditor saw a reservation with no payment and no parcel. A moment later, the goods \
+                 were released. A report or a restock based on that read would have been wrong.",
+                "A saga has no *isolation*: its intermediate states are visible. Mark such data as pending, \
+                 and do not rely on it until the saga ends.",
             ],
             shows: &[AllHold, Found("auditor", "payments", ""), Found("auditor", "parcels", "")],
         },

@@ -5,39 +5,40 @@ use super::{Plan, Scene};
 
 pub(super) const LESSON: Plan = Plan {
     name: "versions",
-    title: "Notice that somebody was there",
-    aim: "How to hold no lock while you think: a version, a write with a condition, somebody who looks whether it wrote, and another attempt; and what that costs.",
+    title: "Optimistic locking",
+    aim: "How a version column detects conflicts without a long lock, and what the retries cost.",
     challenge: "",
     parts: &[
         Scene {
             text: &[
-                "Mostly nobody is in the way. Why wait, then? Give each row a *version* that every write raises, and \
-                 let whoever writes say which version it has read:",
+                "Conflicts are often rare, so locking before every read can be wasteful. With *optimistic \
+                 locking*, each row has a *version*. Every update increments it, and names the version that \
+                 was read:",
                 "`update stock set quantity = $1, version = version + 1 where sku = $2 and version = $3`",
             ],
             scenario: "stock",
             strategy: "optimistic",
             given: &["buyer-1/read#1", "buyer-2/read#1", "buyer-1/write#1", "buyer-2/write#1"],
-            question: "Both buyers read version 1. Buyer 1 writes first. What becomes of buyer 2's write?",
+            question: "Both buyers read version 1. Buyer 1 writes first. What happens to buyer 2's update?",
             answers: &[
-                ("It replaces buyer 1's write", Breaks("no-lost-update")),
-                ("It waits until buyer 1 is done", Times("blocked", "buyer-2", 1)),
-                ("It changes nothing, and buyer 2 looks again", Times("conflict", "buyer-2", 1)),
+                ("It overwrites buyer 1's write", Breaks("no-lost-update")),
+                ("It waits for a lock", Times("blocked", "buyer-2", 1)),
+                ("It matches no row", Times("conflict", "buyer-2", 1)),
             ],
             right: 2,
             after: &[
-                "It asked for version 1 and there was version 2, so it changed no row. That is a *conflict*: a \
-                 finding, not a failure. Buyer 2 reads once more, sees `0`, and gives the right answer.",
-                "Nobody held a lock while thinking; the write takes one, for a moment. What was lost is work: the first \
-                 read, and the thought that came after it.",
+                "The update asked for version 1, but the row had version 2. This is a *conflict*. Buyer 2 \
+                 reads again, sees `0`, and answers that the product is sold out.",
+                "No lock was held between the read and the write; the update itself locks only briefly. The \
+                 cost is wasted work: buyer 2's first attempt.",
             ],
             shows: &[AllHold, Times("read", "buyer-2", 2), Times("retry-planned", "buyer-2", 1)],
         },
         Scene {
             text: &[
-                "How much work is lost depends on how many want the same row. Let eight buyers read one row, and then \
-                 write one after the other. There are eight units, one for each of them. Whoever is too late reads \
-                 again and tries again, until it has its unit.",
+                "The wasted work depends on *contention*: how many writers want the same row. Here eight \
+                 buyers read one row and then write one after another. There are eight units. After a \
+                 conflict, a buyer reads again and retries until it succeeds.",
             ],
             scenario: "stock",
             strategy: "optimistic",
@@ -61,47 +62,48 @@ pub(super) const LESSON: Plan = Plan {
                 "buyer-7/write#1",
                 "buyer-8/write#1",
             ],
-            question: "How many attempts to write fail in all?",
+            question: "How many conflicts are there in total?",
             answers: &[
-                ("None: there is a unit for everybody", Times("conflict", "", 0)),
-                ("Seven: one each for all but the first", Times("conflict", "", 7)),
+                ("None", Times("conflict", "", 0)),
+                ("Seven", Times("conflict", "", 7)),
                 ("More than seven", Times("conflict", "", 22)),
             ],
             right: 2,
             after: &[
-                "The first write beats seven others. They read again, and the next write beats those who had read \
-                 before it, and so on: 22 conflicts for eight sales. Before each new attempt a buyer waits. How long \
-                 is drawn by chance, and the limit of the draw doubles each time, so that the losers do not all come \
-                 back together.",
-                "Every invariant holds, and everybody has a unit. Optimism is as safe as a lock here, and cheap where \
-                 people seldom meet. The page of *strategies side by side* measures both with 1 to 16 buyers.",
+                "There were 22 conflicts for eight sales. The first write made seven reads stale. Those \
+                 buyers read again, the next write made some of the new reads stale, and so on.",
+                "Before each retry, a buyer waits for a random time whose upper limit doubles with each \
+                 attempt. This *exponential backoff with jitter* spreads the retries out.",
+                "Every invariant holds. Optimistic locking is as safe as a lock here, and cheap when \
+                 contention is low. The lab's strategy comparison measures both with 1 to 16 buyers.",
             ],
             shows: &[AllHold, Times("wrote", "", 8), Times("retry-planned", "", 22)],
         },
         Scene {
             text: &[
-                "How does a program learn of a conflict? To the database a write that changed no row is a success like \
-                 any other. Only the *count* of changed rows tells, and somebody has to look at it.",
-                "(Here a sale is written down only together with a row that was changed.)",
+                "To the database, an update that matches no row is a success. The only sign of a conflict \
+                 is the *row count*. This program does not check it.",
+                "Here a sale is recorded only if its update changed a row.",
             ],
             scenario: "stock",
             strategy: "your-own",
             given: &["writing=1", "buyer-1/read#1", "buyer-2/read#1", "buyer-1/write#1", "buyer-2/write#1"],
-            question: "The same condition, the same order of steps, and a program that does not look at the count. What \
-                       does buyer 2 hear?",
+            question: "The same update runs in the same interleaving as in the first run. What is the \
+                       result for buyer 2?",
             answers: &[
-                ("That it is sold out", AllHold),
-                ("That it has the unit, and there is no sale", Breaks("every-request-answered")),
-                ("That it has the unit, which is sold twice", Breaks("no-oversell")),
+                ("A sold-out response", AllHold),
+                ("A success response, but no recorded sale", Breaks("every-request-answered")),
+                ("A success response and a second recorded sale", Breaks("no-oversell")),
             ],
             right: 1,
             after: &[
-                "No update is lost, and there is no second sale. But buyer 2 was told what is not true, and nobody will \
-                 notice before it asks for its goods. A program that writes the sale down in a statement of its own would \
-                 have sold the unit twice. Some frameworks look at the count by themselves; a plain driver hands it over, \
-                 and lets you forget it.",
-                "On the workbench the strategy *Your own* is made of such pieces: a transaction or none, a read that \
-                 locks or not, four ways to write, and whether anybody looks. Take one away, and see what it was for.",
+                "No update was lost and no second sale was recorded, but buyer 2 was told that it had \
+                 bought the unit. A program that records the sale in a separate statement would have sold \
+                 the unit twice.",
+                "Some frameworks check the row count for you. With a plain driver, you must check it \
+                 yourself.",
+                "The lab's *Custom* strategy lets you choose each part: the transaction, the read, the \
+                 write and the row count check. Remove one to see what it protects.",
             ],
             shows: &[Times("conflict", "buyer-2", 1), Times("wrote", "", 1), Times("retry-planned", "", 0)],
         },

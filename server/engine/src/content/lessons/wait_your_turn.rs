@@ -5,14 +5,15 @@ use super::{Plan, Scene};
 
 pub(super) const LESSON: Plan = Plan {
     name: "wait-your-turn",
-    title: "Wait your turn",
-    aim: "What a transaction does not do by itself, what a lock does, and why everybody has to take it.",
+    title: "Pessimistic locking",
+    aim: "What a transaction alone protects, what a lock adds, and why every writer must take the lock.",
     challenge: "two-buyers-safe",
     parts: &[
         Scene {
             text: &[
-                "Some rules need a read, a thought and a write. The usual advice is to put them into a transaction. A \
-                 transaction happens as a whole or not at all. Does that mean that it is alone?",
+                "Some rules need a read, a decision in the program, and a write. The usual advice is to \
+                 wrap them in a transaction. A transaction is atomic: all its writes commit, or none do. \
+                 But other transactions still run at the same time.",
             ],
             scenario: "stock",
             strategy: "transaction-only",
@@ -23,21 +24,20 @@ pub(super) const LESSON: Plan = Plan {
                 "buyer-1/commit#1",
                 "buyer-2/write#1",
             ],
-            question: "Two buyers each begin a transaction and read `1`. One of them writes and commits. Then the \
-                       other one wants to write. What does this database, SQLite, do?",
+            question: "On SQLite, two buyers each begin a transaction and read `1`. One writes and commits. \
+                       What happens to the other buyer's write?",
             answers: &[
-                ("It lets it write: the update is lost", Breaks("no-lost-update")),
-                ("It refuses: the database has moved on since", Times("engine-refused", "", 1)),
-                ("It makes it wait for a lock", Times("blocked", "", 1)),
+                ("It succeeds", Breaks("no-lost-update")),
+                ("It fails with an error", Times("engine-refused", "", 1)),
+                ("It waits for a lock", Times("blocked", "", 1)),
             ],
             right: 1,
             after: &[
-                "SQLite refuses (in its WAL mode, with the error 517): a transaction that \
-                 has read an older state of the database may not write on top of a newer one. The whole transaction \
-                 is tried again, and the second time it reads `0`.",
-                "PostgreSQL, at the level that it uses when nobody asks for another, lets the second one write: there \
-                 the very same program loses the update. The words are the same and the promise is not. *What your \
-                 database really promises*, in this lab, plays ten such anomalies on each engine, level by level.",
+                "In WAL mode, SQLite rejects a write from a transaction that has read an outdated snapshot \
+                 (error 517). The buyer retries the whole transaction and reads `0`.",
+                "PostgreSQL accepts the second write at its default isolation level, so the same program \
+                 loses the update there. The scenario *Isolation anomalies* runs ten such anomalies on both \
+                 engines, at each level.",
             ],
             shows: &[
                 AllHold,
@@ -48,26 +48,26 @@ pub(super) const LESSON: Plan = Plan {
         },
         Scene {
             text: &[
-                "A lock says it beforehand: take it, read, think, write, let go. PostgreSQL has one for each row, \
-                 `select .. for update`. SQLite has one for the whole database, and a transaction takes it by `begin \
-                 immediate`. Both buyers' connections are set to wait for a lock: without a *busy time-out* SQLite refuses at \
-                 once.",
+                "With *pessimistic locking*, a transaction takes a lock and holds it until it commits. \
+                 PostgreSQL locks one row with `select .. for update`. SQLite locks the whole database with \
+                 `begin immediate`.",
+                "Both connections here have a *busy timeout*. Without one, SQLite returns an error as soon \
+                 as it finds the database locked.",
             ],
             scenario: "stock",
             strategy: "row-lock",
             given: &["buyer-1/read#1", "buyer-2/read#1", "buyer-1/write#1", "buyer-2/write#1"],
-            question: "Buyer 2 comes while buyer 1 thinks, with the lock in its hand. What does buyer 2 do?",
+            question: "Buyer 1 holds the lock and has not written yet. What does buyer 2 do?",
             answers: &[
-                ("It reads `1`, and waits only when it wants to write", Breaks("no-oversell")),
-                ("It waits before it reads anything", Times("blocked", "buyer-2", 1)),
-                ("It is refused, and tries again", Times("engine-refused", "buyer-2", 1)),
+                ("It reads `1`, then waits before its write", Breaks("no-oversell")),
+                ("It waits before its read", Times("blocked", "buyer-2", 1)),
+                ("It gets an error and retries", Times("engine-refused", "buyer-2", 1)),
             ],
             right: 1,
             after: &[
-                "It waits first, so what it reads afterwards is what buyer 1 left: `0`. That is all there is to it: \
-                 the read that decides happens under the lock. A lock that is taken after the read protects nothing, \
-                 unless one reads again under it.",
-                "The price is in the picture as well. While one buyer thinks, the other one does nothing.",
+                "Buyer 2 waited for the lock and then read what buyer 1 had committed: `0`. The read that \
+                 decides must happen under the lock. If you lock after reading, read again.",
+                "The cost is visible in the diagram: buyer 2 is idle for as long as buyer 1 holds the lock.",
             ],
             shows: &[
                 AllHold,
@@ -78,8 +78,8 @@ pub(super) const LESSON: Plan = Plan {
         },
         Scene {
             text: &[
-                "A lock is an agreement. Let somebody come along who has not heard of it: an outsider, who reads and \
-                 writes without asking.",
+                "Two buyers still use the lock. Now add a third program, an *unprotected writer*, which \
+                 reads and writes without taking it. Its lane is called *outsider*.",
             ],
             scenario: "stock",
             strategy: "row-lock",
@@ -91,18 +91,19 @@ pub(super) const LESSON: Plan = Plan {
                 "buyer-1/write#1",
                 "outsider/write#1",
             ],
-            question: "The outsider reads `1` before the others begin, and writes when it can. Two buyers take turns \
-                       by the lock. Does the lock protect them?",
+            question: "The unprotected writer reads `1` before the buyers start, and writes as soon as it \
+                       can. Is every update preserved?",
             answers: &[
-                ("Yes: the outsider has to wait, like everybody", AllHold),
-                ("No: the outsider replaces what a buyer wrote", Breaks("no-lost-update")),
+                ("Yes: every write waits for the lock", AllHold),
+                ("No: a buyer's write is overwritten", Breaks("no-lost-update")),
             ],
             right: 1,
             after: &[
-                "The outsider did wait, because SQLite lets one writer in at a time. But it waited with an old read \
-                 in its pocket, and then wrote what followed from it.",
-                "Every protection by agreement ends with the first program that has not signed: a migration, a \
-                 script, another team's service. On the workbench a setting is called *One outsider*.",
+                "The unprotected writer did wait, because SQLite allows one writer at a time. But it had \
+                 already read `1`, and it wrote a value computed from that stale read.",
+                "A lock protects the data only if every writer takes it, including migrations, scripts and \
+                 other teams' services. To try this with other strategies, turn on *Unprotected writer* in \
+                 the lab.",
             ],
             shows: &[Breaks("no-oversell"), Times("blocked", "outsider", 1), Times("wrote", "outsider", 1)],
         },

@@ -5,30 +5,30 @@ use super::{Plan, Scene};
 
 pub(super) const LESSON: Plan = Plan {
     name: "whole-way",
-    title: "The whole way",
-    aim: "A request, an order, an outbox, a broker, a warehouse: which protection belongs to which stage.",
+    title: "End-to-end integrity",
+    aim: "Which protection each stage needs, from the customer's request to the shipment.",
     challenge: "the-whole-way",
     parts: &[
         Scene {
             text: &[
-                "A customer orders, a service writes the order, an event tells the warehouse, the warehouse ships. At \
-                 first nothing is protected, and one small thing goes wrong: the service dies between its commit and \
-                 its publication. So the customer gets no answer either.",
+                "A customer sends a request, a service saves the order and publishes an event, and the \
+                 warehouse ships. At first, no stage is protected.",
+                "The service crashes between its commit and its publish, so the customer gets no response.",
             ],
             scenario: "shop",
             strategy: "no-stage",
             given: &["crash service-1/publish#1"],
-            question: "The customer asks again, as people do. What stands in the books in the end?",
+            question: "The customer retries the request. What is the final state?",
             answers: &[
-                ("One order, which is shipped", AllHold),
-                ("Two orders, both shipped", Times("delivered", "consumer-1", 2)),
-                ("Two orders, and the warehouse hears of one", Breaks("no-event-lost")),
+                ("One order, one shipment", AllHold),
+                ("Two orders, two shipments", Times("delivered", "consumer-1", 2)),
+                ("Two orders, one shipment", Breaks("no-event-lost")),
             ],
             right: 2,
             after: &[
-                "Both requests brought the same key, but this service keeps no keys: it took the second one for a new \
-                 purchase. And the first order was committed before anybody could be told of it. One crash broke two \
-                 stages, and each breach hides the other: one parcel arrives, and it looks as if all were well.",
+                "Both requests had the same idempotency key, but this service ignores keys, so it created a \
+                 second order. The first order's event was lost in the crash.",
+                "The two failures hide each other: one parcel arrives, and everything looks correct.",
             ],
             shows: &[
                 Breaks("no-double-order"),
@@ -37,30 +37,30 @@ pub(super) const LESSON: Plan = Plan {
             ],
         },
         Scene {
-            text: &[
-                "Put an outbox into the middle. Then let the relay die before its mark, and the customer's answer be \
-                 lost.",
-            ],
+            text: &["Add an outbox. This time the response to the customer is lost, and the relay crashes \
+                 before it marks a row as sent."],
             scenario: "shop",
             strategy: "outbox-alone",
             given: &["lost-answer customer-1/request#1", "crash relay/mark#1"],
-            question: "How many orders stand in the books, and how many parcels are sent?",
+            question: "How many orders and shipments are there in the end?",
             answers: &[
-                ("One order, one parcel", AllHold),
-                ("Two orders, two parcels", Times("delivered", "consumer-1", 2)),
-                ("Two orders, three parcels", Times("delivered", "consumer-1", 3)),
+                ("One order, one shipment", AllHold),
+                ("Two orders, two shipments", Times("delivered", "consumer-1", 2)),
+                ("Two orders, three shipments", Times("delivered", "consumer-1", 3)),
             ],
             right: 2,
             after: &[
-                "Every event now arrives, and that is all an outbox promises. It carries faithfully what comes in at \
-                 its front: one purchase as two orders. And it hands on twice what its relay sent twice.",
+                "An outbox guarantees that every event is published. It did not stop the retried request \
+                 from creating a second order, and its relay published one event twice.",
             ],
             shows: &[Breaks("no-double-order"), Breaks("no-double-effect"), Times("published", "relay", 3)],
         },
         Scene {
-            text: &["At the front the request's key is now written down with the order. At the end the \
-                 warehouse keeps an inbox. (It also minds versions, and the events lie in partitions by order; a single \
-                 event has no order to lose.)"],
+            text: &[
+                "Now the service stores the request's idempotency key with the order, and the warehouse has \
+                 an inbox. Events are also partitioned by order ID and checked by version, which matters \
+                 once an order has several events.",
+            ],
             scenario: "shop",
             strategy: "stage-by-stage",
             given: &[
@@ -73,21 +73,21 @@ pub(super) const LESSON: Plan = Plan {
                 "crash relay/mark#1",
                 "crash consumer-1/ack#1",
             ],
-            question: "A lost answer, a relay that dies before its mark, and a consumer that dies before its \
-                       acknowledgement. How many orders and parcels now?",
+            question: "The response is lost, the relay crashes before its mark, and a consumer crashes \
+                       before its ack. How many orders and shipments are there?",
             answers: &[
-                ("One order, one parcel", AllHold),
-                ("One order, two parcels", Breaks("no-double-effect")),
-                ("Two orders, two parcels", Breaks("no-double-order")),
+                ("One order, one shipment", AllHold),
+                ("One order, two shipments", Breaks("no-double-effect")),
+                ("Two orders, two shipments", Breaks("no-double-order")),
             ],
             right: 0,
             after: &[
-                "The event was published twice and handed out three times, the request came twice, two processes \
-                 died; one order, one parcel. No single mechanism did that. Whoever receives \
-                 recognises what it has seen, in the same transaction in which it acts; the relay in between may send \
-                 twice. And no id is thrown away while its message can still come.",
-                "On the workbench every stage of this run can be chosen for itself. Leave one out, and see whether a \
-                 run breaks it. Some stand in for each other: a version also turns away what comes twice.",
+                "The request arrived twice, the event was published twice and delivered three times, and \
+                 two processes crashed. The result is still one order and one shipment.",
+                "Each receiver deduplicates in the transaction that does its work, so the relay is free to \
+                 send twice. Each ID must be retained for as long as a duplicate can arrive.",
+                "The lab lets you choose the protection for each stage. Remove one and see what breaks. \
+                 Some overlap: a version check also skips duplicates.",
             ],
             shows: &[
                 Times("published", "relay", 2),

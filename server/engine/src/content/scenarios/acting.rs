@@ -24,12 +24,12 @@ pub(super) const OUTSIDER_KNOB: &str = lab::knobs::OUTSIDER;
 pub(super) fn acknowledged() -> Knob {
     named(
         ACKNOWLEDGED_KNOB,
-        "Acknowledged",
-        "When a consumer acknowledges what it was handed: once it has handled it; or before that, as clients do that \
-         acknowledge on receipt. Once the broker has heard it, nobody hands the message out again, whatever becomes of the \
-         consumer. If the acknowledgement is lost, it comes again. What fails or cannot be read is given back before that \
-         here; such a client would lose it.",
-        &[("after", "after it is handled"), ("before", "before it is handled")],
+        "Ack timing",
+        "Whether a consumer acknowledges a message after handling it, or on receipt. Once the broker has \
+         the ack, it does not redeliver, even if the consumer crashes. A lost ack causes a redelivery. Here \
+         a failed or unreadable message is rejected before the early ack; a real auto-ack client would lose \
+         it.",
+        &[("after", "After handling"), ("before", "Before handling")],
     )
 }
 

@@ -67,11 +67,11 @@ pub static SCENARIO: Scenario =
 fn about() -> About {
     About {
         lab: "concurrency",
-        title: "What your database really promises",
-        story: "Two or three transactions on a table of two rows. In the order of steps that the table plays, a known anomaly \
-                happens wherever the engine lets it happen; in a live run, or one whose order a seed draws, it comes now \
-                and then. The strategy is the level of isolation. The names are those of the literature: \
-                G0 to G2 by Adya, P4 by Berenson, OTV and PMP as in Kleppmann's Hermitage.",
+        title: "Isolation anomalies",
+        story: "Two or three transactions run on a table with two rows, at the isolation level that you \
+                choose. The anomaly table uses an interleaving that produces each anomaly wherever the \
+                engine allows it. In live and seeded runs, the anomaly appears only sometimes. The names \
+                come from Adya (G0 to G2), Berenson (P4) and Kleppmann's Hermitage (OTV, PMP).",
         knobs: knobs(),
         invariants: vec![
             "no-dirty-write",
@@ -92,13 +92,13 @@ fn about() -> About {
 
 /// The values of the knob `anomaly`: the seed's draw, then the scripts in their order.
 const ANOMALIES: [(&str, &str); 11] = [
-    ("drawn", "Drawn by the seed"),
+    ("drawn", "Random (from the seed)"),
     ("g0", "G0: dirty write"),
     ("g1a", "G1a: aborted read"),
     ("g1b", "G1b: intermediate read"),
     ("g1c", "G1c: circular information flow"),
-    ("otv", "OTV: a transaction vanishes"),
-    ("pmp", "PMP: phantom"),
+    ("otv", "OTV: observed transaction vanishes"),
+    ("pmp", "PMP: phantom read"),
     ("p4", "P4: lost update"),
     ("g-single", "G-single: read skew"),
     ("g2-item", "G2-item: write skew"),
@@ -108,7 +108,7 @@ const ANOMALIES: [(&str, &str); 11] = [
 const DEFAULT: u64 = 7;
 
 fn knobs() -> Vec<Knob> {
-    let help = "Which anomaly the transactions are interleaved for.";
+    let help = "The anomaly that the transactions try to produce.";
     vec![Knob { default: DEFAULT, ..named("anomaly", "Anomaly", help, &ANOMALIES) }]
 }
 
@@ -141,7 +141,10 @@ fn live(bench: Bench, strategy: &'static Strategy, actor: Actor) -> Life {
 /// A session's life: one transaction. Whoever is refused rolls back, and does not try again.
 async fn play(mut bench: Bench, strategy: &'static Strategy, actor: Actor) -> Result<(), Error> {
     let (Role::Session(number), Play::Open(open)) = (actor.role, &strategy.play) else {
-        return Err(Error::new(format!("{} plays no script by {}", actor.name, strategy.about.name)));
+        return Err(Error::new(format!(
+            "{} cannot run a script with strategy {}",
+            actor.name, strategy.about.name
+        )));
     };
     let deeds = script(bench.spec())[number];
     bench.start().await?;

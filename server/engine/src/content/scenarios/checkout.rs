@@ -51,11 +51,11 @@ pub static SCENARIO: Scenario = Scenario {
 fn about() -> About {
     About {
         lab: "concurrency",
-        title: "Three services, no shared transaction",
-        story: "A coordinator has goods kept, money taken and a parcel sent, each by a service with transactions of its \
-                own. Here the three services are three tables of one database, and no transaction touches two of \
-                them. Any of them may decline, or do its part and not be heard, and the coordinator may die between two \
-                calls. What was done for an order that comes to nothing must be taken back; a parcel that was sent cannot be.",
+        title: "Saga across three services",
+        story: "A coordinator reserves goods, takes a payment and ships a parcel, each through a different \
+                service. Here the services are three tables in one database, and no transaction touches \
+                more than one. A service may decline, its response may be lost, and the coordinator may \
+                crash. A failed order must be compensated, but a shipped parcel cannot be recalled.",
         knobs: knobs(),
         invariants: vec!["no-order-half-way", "nothing-kept-unpaid", "nobody-charged-for-nothing"],
         hardships: &[
@@ -70,46 +70,58 @@ fn about() -> About {
 fn knobs() -> Vec<Knob> {
     let percent = |name, label, help, default| knob(name, label, help, "%", [0, 100, default]);
     vec![
-        knob("coordinators", "Coordinators", "How many work at the same time.", "coordinators", [1, 8, 1]),
-        knob("orders", "Orders each", "How many orders each coordinator carries out.", "orders", [1, 100, 1]),
-        percent("sold_out", "Sold out", "Orders for which the warehouse keeps nothing.", 0),
-        percent("declined", "Declined payments", "Orders whose payment is declined.", 0),
-        percent("unshippable", "Unshippable", "Orders that no carrier takes.", 0),
+        knob("coordinators", "Coordinators", "Number of concurrent coordinators.", "coordinators", [1, 8, 1]),
+        knob("orders", "Orders each", "Orders that each coordinator processes.", "orders", [1, 100, 1]),
+        percent("sold_out", "Sold-out orders", "Share of orders that the warehouse cannot reserve.", 0),
+        percent("declined", "Declined payments", "Share of orders whose payment is declined.", 0),
+        percent("unshippable", "Unshippable orders", "Share of orders that the carrier rejects.", 0),
         percent(
             "unanswered",
-            "Unanswered calls",
-            "Calls that never reach their service, which does nothing. Each is tried again as the retry policy says; when the \
-             attempts run out, the order is given up. Cancellations are spared: they have a knob of their own.",
+            "Lost requests",
+            "Share of calls that never reach their service. The coordinator follows the retry policy and \
+             gives the order up when no attempts are left. Cancellations are not affected; see Stuck \
+             reservations.",
             0,
         ),
         percent(
             "lost_answers",
-            "Lost answers",
-            "Calls that a service carries out and whose answer is lost. To the coordinator they look like unanswered ones. \
-             Cancellations are spared.",
+            "Lost responses",
+            "Share of calls that succeed but whose response is lost. The coordinator cannot tell them from \
+             lost requests. Cancellations are not affected.",
             0,
         ),
-        percent("stuck", "Stuck reservations", "Orders whose reservation the warehouse cannot release.", 0),
-        knob("auditor", "Auditor", "Somebody who looks at the services meanwhile.", "auditors", [0, 1, 0]),
-        knob("crashes", "Crashes", "Chance that a process dies before a step.", "%", [0, 50, 0]),
+        percent(
+            "stuck",
+            "Stuck reservations",
+            "Share of orders whose reservation the warehouse cannot release.",
+            0,
+        ),
+        knob(
+            "auditor",
+            "Auditor",
+            "Adds a reader that queries the services while the saga runs.",
+            "auditors",
+            [0, 1, 0],
+        ),
+        knob("crashes", "Crash rate", "Chance that a process crashes before a step.", "%", [0, 50, 0]),
         knob(
             "pauses",
-            "Standstills",
-            "Chance that a process stands still before a step for a second, and knows nothing of it.",
+            "Process pause rate",
+            "Chance that a process pauses for a second before a step, without noticing.",
             "%",
             [0, 50, 0],
         ),
         knob(
             OUTSIDER_KNOB,
-            "One outsider",
-            "One coordinator more, who keeps no log and takes nothing back.",
-            "outsiders",
+            "Unprotected writer",
+            "Adds a coordinator that keeps no log and never compensates.",
+            "unprotected writers",
             [0, 1, 0],
         ),
         knob(
             "supervisor",
             "Supervisor",
-            "Somebody who cancels orders whose coordinator is silent, where the strategy keeps a log.",
+            "Adds a process that cancels orders whose coordinator makes no progress. Needs a saga log.",
             "supervisors",
             [0, 1, 0],
         ),
@@ -142,7 +154,10 @@ fn live(bench: Bench, strategy: &'static Strategy, actor: Actor) -> Life {
 /// afterwards what its strategy has to recover by.
 async fn carry_out_all(mut bench: Bench, strategy: &'static Strategy, actor: Actor) -> Result<(), Error> {
     let Play::CheckOut { check_out, recover } = &strategy.play else {
-        return Err(Error::new(format!("{} checks nothing out by {}", actor.name, strategy.about.name)));
+        return Err(Error::new(format!(
+            "{} cannot check out with strategy {}",
+            actor.name, strategy.about.name
+        )));
     };
     bench.start().await?;
     for number in orders_of(bench.spec(), actor.role) {

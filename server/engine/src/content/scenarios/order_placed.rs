@@ -77,11 +77,11 @@ pub static SCENARIO: Scenario = Scenario {
 fn about() -> About {
     About {
         lab: "outbox",
-        title: "Order placed",
-        story: "A service writes an order into its database, and tells the warehouse of it through a broker. The two have no \
-                transaction in common: if the service dies in between, the order is there and nobody hears of it. An \
-                outbox keeps the message in the order's own transaction, and a second process, the relay, sends it. In \
-                the run that opens this lab whoever is about to publish dies.",
+        title: "Dual write: database and broker",
+        story: "A service saves an order in its database and notifies the warehouse through a broker. The \
+                two share no transaction, so a crash between the writes loses the event. An outbox saves \
+                the event in the order's transaction, and a relay publishes it later. In this lab's first \
+                run, the publishing process crashes.",
         knobs: knobs::all(),
         invariants: vec![
             "no-event-lost",

@@ -55,9 +55,9 @@ fn about() -> About {
     About {
         lab: "messages",
         title: "Order status",
-        story: "A shop publishes an event for each step of an order: placed, paid, packed, shipped, delivered. \
-                Consumers bring the events into the view that customers see. The events of one order are numbered \
-                by the shop.",
+        story: "A shop publishes an event for each step of an order: placed, paid, packed, shipped, \
+                delivered. Each event has a version. Consumers apply the events to the view that customers \
+                see.",
         knobs: knobs::all(),
         invariants: vec!["final-view-correct", "view-never-goes-back", "no-event-lost", "none-applied-twice"],
         hardships: &[

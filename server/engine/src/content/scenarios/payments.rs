@@ -62,10 +62,10 @@ pub static SCENARIO: Scenario = Scenario {
 fn about() -> About {
     About {
         lab: "duplicates",
-        title: "Charge once",
-        story: "A shop asks for payments by message. The broker delivers each at least once: whatever is not \
-                acknowledged comes again. A charge is a row in the ledger, or a call to a payment provider, and money \
-                that is gone.",
+        title: "Duplicate payments",
+        story: "A shop requests payments by message. The broker delivers at least once: it redelivers every \
+                unacknowledged message. A charge is either a row in the ledger or a call to a payment \
+                provider.",
         knobs: knobs(),
         invariants: vec!["no-double-charge", "no-missing-charge"],
         hardships: &[
@@ -94,65 +94,83 @@ fn knobs() -> Vec<Knob> {
     let mut knobs = vec![
         named(
             EFFECT,
-            "What a charge is",
-            "A row in the consumer's own database, or a call to a payment provider of ours, over HTTP.",
-            &[("ledger-row", "A ledger row"), ("provider-call", "A call to the provider")],
+            "Charge type",
+            "A row in the consumer's own database, or an HTTP call to the built-in payment provider.",
+            &[("ledger-row", "Ledger row"), ("provider-call", "Provider call")],
         ),
-        knob("payments", "Payments", "How many payments are asked for.", "payments", [1, 200, 1]),
-        knob("consumers", "Consumers", "How many take payments from the broker.", "consumers", [1, 8, 1]),
-        percent("corrections", "Corrections", "Payments whose amount a second message raises.", 100),
+        knob("payments", "Payments", "Number of payments requested.", "payments", [1, 200, 1]),
+        knob("consumers", "Consumers", "Number of consumers that receive payments.", "consumers", [1, 8, 1]),
+        percent(
+            "corrections",
+            "Corrections",
+            "Share of payments whose amount is raised by a second message.",
+            100,
+        ),
         or_at_zero(
-            "ever",
+            "forever",
             knob(
                 KEPT,
-                "Ids are kept for",
-                "How long whoever remembers an id keeps it: memory, broker, inbox or provider; 0 is for ever.",
+                "ID retention",
+                "How long the cache, broker, inbox or provider retains an ID. 0 means forever.",
                 "ms",
                 [0, 600_000, 0],
             ),
         ),
         one_snapshot(),
         acting::acknowledged(),
-        percent(
-            "lost_acks",
-            "Lost acknowledgements",
-            "Acknowledgements that the simulated network loses.",
-            100,
-        ),
+        percent("lost_acks", "Lost acks", "Share of acks that the simulated network drops.", 100),
         percent(
             "lost_confirms",
-            "Lost confirmations",
-            "Publications of which the publisher does not learn.",
+            "Lost publish confirmations",
+            "Share of publishes that reach the broker but are not confirmed to the publisher.",
             100,
         ),
-        percent("held_back", "Held back", "Messages that the simulated network delays by 60 ms.", 100),
-        percent("doubled", "Doubled", "Messages that the simulated network delivers twice.", 100),
+        percent(
+            "held_back",
+            "Delayed messages",
+            "Share of messages that the simulated network delays by 60 ms.",
+            100,
+        ),
+        percent(
+            "doubled",
+            "Duplicated messages",
+            "Share of messages that the simulated network delivers twice.",
+            100,
+        ),
         percent(
             "lost_messages",
-            "Lost on the way",
-            "Messages whose first delivery the simulated network loses. The broker hands them out again after 500 ms.",
+            "Lost messages",
+            "Share of messages whose first delivery the simulated network drops. The broker redelivers \
+             after 500 ms.",
             100,
         ),
         percent(
             "lost_answers",
-            "Lost answers",
-            "Calls that the provider serves and whose answer is lost.",
+            "Lost responses",
+            "Share of calls that the provider executes but whose response is lost.",
             100,
         ),
         percent(
             "late_answers",
-            "Late answers",
-            "Calls whose answer comes later than the broker waits: a second consumer, if there is one, is handed the message meanwhile.",
+            "Late responses",
+            "Share of calls whose response arrives after the broker's ack timeout. A second consumer, if \
+             there is one, receives the message in the meantime.",
             100,
         ),
         knob(
             OUTSIDER_KNOB,
-            "Old consumer",
-            "The last consumer is of an old release: it charges whatever comes, whatever the strategy. Take two at least: a single one would be the old one.",
+            "Unprotected consumer",
+            "The last consumer runs an old release that ignores the strategy and charges for every \
+             delivery. Use at least two consumers.",
             "",
             [0, 1, 0],
         ),
-        percent("crashes", "Crashes", "Chance that a process, the publisher's too, dies before a step.", 50),
+        percent(
+            "crashes",
+            "Crash rate",
+            "Chance that a process, including the publisher, crashes before a step.",
+            50,
+        ),
     ];
     knobs.extend(database_outage());
     knobs
@@ -161,10 +179,10 @@ fn knobs() -> Vec<Knob> {
 fn one_snapshot() -> Knob {
     knob(
         ONE_SNAPSHOT_KNOB,
-        "One snapshot",
-        "The inbox's transactions run at REPEATABLE READ. PostgreSQL then refuses the second of two consumers who at the same time have the \
-         same message, instead of letting it find the id, and the message comes again. On SQLite every transaction sees \
-         one snapshot.",
+        "Snapshot isolation",
+        "Run the inbox transaction at REPEATABLE READ. If two consumers handle the same message at once, \
+         PostgreSQL aborts the second instead of letting it find the ID, and the message is redelivered. \
+         SQLite transactions always read one snapshot.",
         "",
         [0, 1, 0],
     )

@@ -45,10 +45,10 @@ fn about() -> About {
     About {
         lab: "whole",
         title: "Shop",
-        story: "A customer orders; when no answer comes, it asks again. A service writes the order into its database, \
-                and the warehouse must hear of it through the broker. The warehouse's consumers act on each event they \
-                are handed. Later the customer may change its order. Requests and answers travel through the simulated \
-                network. Every promise on the way is judged at once.",
+        story: "A customer places an order over a simulated network, retries if there is no response, and \
+                may change the order later. A service saves the order and notifies the warehouse through a \
+                broker. The warehouse's consumers handle each event. The run checks the invariants of every \
+                stage.",
         knobs: knobs::all(),
         invariants: vec![
             "no-double-order",
@@ -189,7 +189,7 @@ async fn serve_all(mut bench: Bench, strategy: &'static Strategy) -> Result<(), 
 /// One request. Whoever dies, or loses its connection, gives no answer.
 async fn serve(bench: &mut Bench, strategy: &'static Strategy, asked: &Asked) -> Result<(), Error> {
     let Play::Serve { place, .. } = &strategy.play else {
-        return Err(Error::new(format!("{} serves nobody", strategy.about.name)));
+        return Err(Error::new(format!("strategy {} cannot serve requests", strategy.about.name)));
     };
     let event = asked.event();
     let placed: BoxFuture<'_, Result<Outcome, Halt>> = place(bench, &event);

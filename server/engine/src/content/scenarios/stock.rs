@@ -38,10 +38,10 @@ pub static SCENARIO: Scenario = Scenario {
 fn about() -> About {
     About {
         lab: "concurrency",
-        title: "Many buyers, few items",
-        story: "A shop keeps one row for each product: how many are left. Several buyers want the same product at the \
-                same moment. Each sale is recorded in the transaction of its write, so in the end the sales on record \
-                and the amount left must agree.",
+        title: "Lost update: many buyers, few items",
+        story: "A shop stores the stock of each product in one row. Several buyers want the same product at \
+                once. Each sale is recorded in the same transaction as its stock update, so sales and \
+                remaining stock must add up.",
         knobs: [of_your_own(), knobs(), troubles(), of_single_writers()].concat(),
         invariants: vec!["no-lost-update", "no-oversell", "no-wrong-refusal", "every-request-answered"],
         hardships: &[("pause", "buyer-1/read#1"), ("crash", "buyer-1/read#1"), (CUT_NODE, "buyer-1/read#1")],
@@ -61,36 +61,35 @@ fn of_your_own() -> Vec<Knob> {
     vec![
         named(
             TRANSACTION_KNOB,
-            "Around read and write",
-            "Whether both are one transaction, at the engine's default level.",
-            &[("nothing", "nothing"), ("transaction", "a transaction")],
+            "Transaction",
+            "Whether the read and the write share one transaction, at the engine's default isolation level.",
+            &[("nothing", "None"), ("transaction", "One transaction")],
         ),
         named(
             READING_KNOB,
-            "The read",
-            "Whether it locks the row (select … for update). SQLite has no row locks; there the transaction takes the database's write lock \
-             when it begins.",
-            &[("plain", "locks nothing"), ("locking", "locks the row")],
+            "Read type",
+            "Whether the read locks the row (select … for update). SQLite has no row locks; it takes the \
+             database's write lock when the transaction begins.",
+            &[("plain", "Plain read"), ("locking", "Locking read")],
         ),
         named(
             WRITING_KNOB,
-            "The write",
-            "What the statement sets, and under which condition.",
+            "Write type",
+            "What the UPDATE sets, and under which condition. The computed value comes from the earlier \
+             read.",
             &[
-                ("worked-out", "the amount worked out from the read"),
-                ("if-unchanged", "the same, if the version is still the one read"),
-                ("subtract", "one less than there is"),
-                ("subtract-if-enough", "one less than there is, if enough is left"),
+                ("worked-out", "Set computed value"),
+                ("if-unchanged", "Set computed value if version matches"),
+                ("subtract", "Decrement"),
+                ("subtract-if-enough", "Decrement if enough stock"),
             ],
         ),
         named(
             NO_ROW_KNOB,
-            "If the condition fails",
-            "No row is written then. The database calls that a success; only the count of rows tells.",
-            &[
-                ("unnoticed", "nobody looks"),
-                ("noticed", "the buyer looks: reads again, or hears that it is sold out"),
-            ],
+            "Row count",
+            "An UPDATE whose condition is false succeeds with a row count of 0. A buyer that checks the \
+             count reads again, or reports that the product is sold out.",
+            &[("unnoticed", "Ignored"), ("noticed", "Checked")],
         ),
     ]
 }
@@ -100,52 +99,46 @@ fn knobs() -> Vec<Knob> {
         knob(
             "buyers",
             "Buyers",
-            "How many buy at the same time, each on a connection of its own.",
+            "Number of concurrent buyers, each with its own connection.",
             "buyers",
             [1, 64, 2],
         ),
         knob(
             "purchases",
             "Purchases each",
-            "How many purchases each buyer makes, one after the other.",
+            "Purchases that each buyer makes, one after another.",
             "purchases",
             [1, 1_000, 1],
         ),
         knob(
             "products",
             "Products",
-            "How many products they spread over: fewer means more contention.",
+            "Number of products. Fewer products mean more contention.",
             "products",
             [1, 100, 1],
         ),
-        knob(
-            "quantity",
-            "Units in stock",
-            "How many units of each product are there at the start.",
-            "units",
-            [1, 1_000_000, 1],
-        ),
+        knob("quantity", "Units in stock", "Initial stock of each product.", "units", [1, 1_000_000, 1]),
         knob(
             "think_ms",
             "Think time",
-            "How long a buyer thinks between reading and writing, on average.",
+            "Average delay between a buyer's read and its write.",
             "ms",
             [0, 1_000, 20],
         ),
         knob(
             LOCK_TIMEOUT_KNOB,
-            "Lock time-out",
-            "How long a buyer waits behind one holder before PostgreSQL refuses it; in a line that moves, it may wait longer in all. \
-             A pause of a live run does not stop this clock.",
+            "Lock timeout",
+            "How long a buyer waits for one lock holder before PostgreSQL returns an error. Behind several \
+             holders, the total wait can be longer. Pausing a live run does not stop this timer.",
             "ms",
             [1, 1_000, 10],
         ),
         named(
             OPENED_KNOB,
-            "A write of its own",
-            "How a write that is a transaction of its own is carried out: in one step, as the engine does it; or opened into \
-             begin, write and commit, so that what lies between them can be seen and steered: its lock is held until the commit.",
-            &[("one-step", "in one step"), ("opened", "opened")],
+            "Single-write transactions",
+            "How a write outside a larger transaction runs. Autocommit is one step. Explicit BEGIN and \
+             COMMIT are separate steps that you can interleave, and the lock is held until the commit.",
+            &[("one-step", "Autocommit"), ("opened", "Explicit BEGIN and COMMIT")],
         ),
     ]
 }
@@ -155,29 +148,32 @@ fn troubles() -> Vec<Knob> {
     vec![
         knob(
             "outsider",
-            "One outsider",
-            "One buyer more who reads and writes without the strategy's protection.",
-            "outsiders",
+            "Unprotected writer",
+            "Adds a buyer that reads and writes without the strategy's protection.",
+            "unprotected writers",
             [0, 1, 0],
         ),
         knob(
             "lease_ms",
-            "Lease",
-            "Distributed locks use it, and a standstill lasts two. In the lease table: how long a holder may keep it, for nobody renews it. With ZooKeeper and Raft the client renews it, and loses it by a silence of this length; in a live run, of a second at least.",
+            "Lease duration",
+            "The lifetime of a distributed lock. A process pause lasts twice as long. The lease table never \
+             renews a lease. With ZooKeeper and Raft, the client renews it and loses it after this much \
+             silence (at least a second in a live run).",
             "ms",
             [20, 10_000, 200],
         ),
         knob(
             "pauses",
-            "Standstills",
-            "At how many steps in a hundred a process stands still for two leases, without knowing it. The seed picks them, at most three for each process.",
+            "Process pause rate",
+            "Chance that a process pauses before a step for two lease durations, without noticing. The seed \
+             picks the steps, at most three per process.",
             "%",
             [0, 100, 0],
         ),
         knob(
             "crashes",
-            "Crashes",
-            "Chance that a process dies before a step, and starts again.",
+            "Crash rate",
+            "Chance that a process crashes before a step and restarts.",
             "%",
             [0, 50, 0],
         ),
@@ -189,22 +185,23 @@ fn of_single_writers() -> Vec<Knob> {
     vec![
         knob(
             "consumers",
-            "Writers",
-            "How many take commands and write for the buyers. Only single writers use it.",
-            "writers",
+            "Command consumers",
+            "Number of consumers that execute the buyers' commands. Single-writer strategies only.",
+            "consumers",
             [1, 8, 2],
         ),
         knob(
             "partitions",
             "Partitions",
-            "Over how many partitions the products' commands are spread. Only single writers use it.",
+            "Number of partitions for the commands. Single-writer strategies only.",
             "partitions",
             [1, 16, 2],
         ),
         knob(
             "rebalance",
             "Rebalance",
-            "A partition whose writer was silent for a lease (500 ms) goes to the next one. Only single writers use it.",
+            "Reassign a partition to the next consumer when its owner is silent for one lease duration (500 \
+             ms). Single-writer strategies only.",
             "",
             [0, 1, 0],
         ),
@@ -280,7 +277,7 @@ async fn buy_all(mut bench: Bench, strategy: &'static Strategy, actor: Actor) ->
     let (Role::Buyer(number) | Role::Outsider(number), Play::Buy(buy) | Play::BuyUnits(buy)) =
         (actor.role, &strategy.play)
     else {
-        return Err(Error::new(format!("{} cannot buy by {}", actor.name, strategy.about.name)));
+        return Err(Error::new(format!("{} cannot buy with strategy {}", actor.name, strategy.about.name)));
     };
     bench.start().await?;
     for (place, purchase) in purchases(bench.spec(), number).iter().enumerate() {

@@ -41,12 +41,12 @@ pub static SCENARIO: Scenario = Scenario {
 fn about() -> About {
     About {
         lab: "concurrency",
-        title: "Two rows at once",
-        story: "A bank moves money between accounts. Some people have two accounts, a and b: one of them may be below \
-                zero as long as the other one covers it. That two changes, each right by what it had read, break such a \
-                rule together is called write skew. Each change of an account is a posting, written in the \
-                transaction of its write, so in the end balances and postings must agree. A teller takes one and a half times \
-                the first balance from an account that another one covers.",
+        title: "Write skew: bank transfers",
+        story: "A bank transfers money between accounts. A customer with two accounts, a and b, may \
+                overdraw one if the other covers it. A teller takes 1.5 times the initial balance from such \
+                an account, so two concurrent transfers can break the rule together: write skew. Each \
+                balance change is recorded as a posting in the same transaction, so balances and postings \
+                must agree.",
         knobs: knobs(),
         invariants: vec![
             "money-conserved",
@@ -64,55 +64,68 @@ fn knobs() -> Vec<Knob> {
         knob(
             "tellers",
             "Tellers",
-            "How many move money at the same time, each on a connection of its own.",
+            "Number of concurrent tellers, each with its own connection.",
             "tellers",
             [1, 64, 2],
         ),
         knob(
             "transfers",
             "Transfers each",
-            "How many transfers each teller makes, one after the other.",
+            "Transfers that each teller makes, one after another.",
             "transfers",
             [1, 1_000, 1],
         ),
         pattern(),
-        knob("pairs", "People with two accounts", "How many have accounts a and b.", "persons", [1, 20, 1]),
-        knob("singles", "People with one account", "How many have a single account.", "persons", [2, 100, 2]),
+        knob(
+            "pairs",
+            "Two-account customers",
+            "Number of customers with accounts a and b.",
+            "customers",
+            [1, 20, 1],
+        ),
+        knob(
+            "singles",
+            "One-account customers",
+            "Number of customers with a single account.",
+            "customers",
+            [2, 100, 2],
+        ),
         knob(
             "balance",
-            "Money in each account",
-            "What each account holds at the start.",
+            "Initial balance",
+            "The balance of each account at the start.",
             "units",
             [2, 1_000_000, 100],
         ),
         knob(
             "think_ms",
             "Think time",
-            "How long a teller thinks between reading and writing, on average.",
+            "Average delay between a teller's reads and its writes.",
             "ms",
             [0, 1_000, 0],
         ),
         knob(
             "outsider",
-            "One outsider",
-            "One teller more who reads and writes without the strategy's protection.",
-            "outsiders",
+            "Unprotected writer",
+            "Adds a teller that reads and writes without the strategy's protection.",
+            "unprotected writers",
             [0, 1, 0],
         ),
-        knob("crashes", "Crashes", "Chance that a teller's process dies before a step.", "%", [0, 50, 0]),
+        knob("crashes", "Crash rate", "Chance that a teller crashes before a step.", "%", [0, 50, 0]),
     ]
 }
 
 /// Between which accounts the money goes.
 fn pattern() -> Knob {
-    let help = "Two accounts of one person can show write skew, one account a lost update, and crossing transfers a deadlock.";
+    let help = "Transfers from both accounts of a customer can cause write skew. Transfers from one account \
+        can lose an update. Opposite transfers can deadlock.";
     let patterns = [
-        ("drawn", "Drawn by the seed"),
-        ("joint", "From both accounts of one person"),
+        ("drawn", "Random (from the seed)"),
+        ("joint", "From both accounts of a customer"),
         ("single", "All from one account"),
-        ("crossing", "Two people to each other"),
+        ("crossing", "In opposite directions"),
     ];
-    Knob { default: JOINT, ..named(ORDERS, "Which transfers", help, &patterns) }
+    Knob { default: JOINT, ..named(ORDERS, "Transfer pattern", help, &patterns) }
 }
 
 fn rows(spec: &Spec) -> Vec<CounterRow> {
@@ -151,7 +164,10 @@ fn live(bench: Bench, strategy: &'static Strategy, actor: Actor) -> Life {
 async fn move_all(mut bench: Bench, strategy: &'static Strategy, actor: Actor) -> Result<(), Error> {
     let (Role::Teller(number) | Role::Outsider(number), Play::Move(carry_out)) = (actor.role, &strategy.play)
     else {
-        return Err(Error::new(format!("{} cannot move money by {}", actor.name, strategy.about.name)));
+        return Err(Error::new(format!(
+            "{} cannot transfer with strategy {}",
+            actor.name, strategy.about.name
+        )));
     };
     bench.start().await?;
     for (place, order) in orders(bench.spec(), number).iter().enumerate() {

@@ -14,15 +14,17 @@ use super::{
 };
 use crate::bench::{Bench, Halt, Isolation};
 
-const NOT_HERE: &str = "no such level: in WAL mode every transaction on a connection of its own reads one snapshot and is serializable";
+const NOT_HERE: &str = "no such level: in WAL mode, every transaction on its own connection reads one \
+    snapshot and is serializable";
 
 /// What it says of itself.
 pub const ABOUT: About = About {
     name: "read-committed",
     title: "Read committed",
-    idea: "Each statement reads what was committed when it began; one that had to wait for a row goes on from its newest state.",
-    costs: "Writers of one row wait for each other.",
-    fails: "Whatever was read may have changed by the next statement.",
+    idea: "Each statement sees the data committed before it began. A write that waited for a row continues \
+           from the row's newest version.",
+    costs: "Writers of the same row wait for each other.",
+    fails: "Data that was read can change before the next statement.",
     promises: &[
         cell(POSTGRES, "no-dirty-write", Holds, WAITS, G0),
         cell(POSTGRES, "no-aborted-read", Holds, SNAPSHOT, G1A),

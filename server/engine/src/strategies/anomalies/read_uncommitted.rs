@@ -18,9 +18,12 @@ use crate::bench::{Bench, Halt, Isolation};
 pub const ABOUT: About = About {
     name: "read-uncommitted",
     title: "Read uncommitted",
-    idea: "PostgreSQL takes the name and gives READ COMMITTED. SQLite shows what others have not committed, to connections that share one cache.",
-    costs: "On PostgreSQL the same as read committed. On SQLite nobody can rely on what was read, and whoever meets a lock in the shared cache is refused at once (262): the lab waits until it is free, and asks again.",
-    fails: "As read committed does; on SQLite also by dirty reads: what was read may be rolled back.",
+    idea: "PostgreSQL treats this level as READ COMMITTED. SQLite shows uncommitted data to connections \
+           that share a cache.",
+    costs: "On PostgreSQL, the same as READ COMMITTED. On SQLite, reads are unreliable, and a lock in the \
+            shared cache causes an immediate error (262); the lab waits for the lock and retries.",
+    fails: "In the same ways as READ COMMITTED. SQLite also allows dirty reads of data that may be rolled \
+            back.",
     shares_cache: true,
     promises: &[
         cell(POSTGRES, "no-dirty-write", Holds, WAITS, G0),

@@ -14,15 +14,19 @@ use super::{
 };
 use crate::bench::{Bench, Halt, Isolation};
 
-const NOT_HERE: &str = "no such level: in WAL mode every transaction on a connection of its own reads one snapshot and is serializable";
+const NOT_HERE: &str = "no such level: in WAL mode, every transaction on its own connection reads one \
+    snapshot and is serializable";
 
 /// What it says of itself.
 pub const ABOUT: About = About {
     name: "repeatable-read",
     title: "Repeatable read",
-    idea: "The transaction reads one snapshot; a write over what changed since is refused.",
-    costs: "Refused transactions must begin again.",
-    fails: "Write skew: what was read and not written is not compared.",
+    idea: "The transaction reads one snapshot. PostgreSQL aborts it if it writes a row that has changed \
+           since.",
+    costs: "Aborted transactions must be retried.",
+    fails: "Write skew: rows that are only read are not checked. InnoDB also loses updates at this level, \
+            in MySQL and in MariaDB with innodb_snapshot_isolation off: see \
+            /sql?example=lost-update-repeatable-read-mysql",
     promises: &[
         cell(POSTGRES, "no-dirty-write", Refused, ERROR, G0),
         cell(POSTGRES, "no-aborted-read", Holds, SNAPSHOT, G1A),

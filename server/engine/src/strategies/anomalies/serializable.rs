@@ -19,9 +19,10 @@ use crate::bench::{Bench, Halt, Isolation};
 pub const ABOUT: About = About {
     name: "serializable",
     title: "Serializable",
-    idea: "The engine refuses whatever it cannot vouch for. SQLite's ordinary transaction does that already.",
-    costs: "Refused transactions must begin again, some of them needlessly.",
-    fails: "When one of the transactions uses a lower level. Whoever is refused must begin again.",
+    idea: "The engine aborts a transaction if it cannot guarantee a serial order. SQLite's ordinary \
+           transactions already work this way.",
+    costs: "Aborted transactions must be retried, and some aborts are false positives.",
+    fails: "When one transaction uses a lower level. The application must also retry aborted transactions.",
     promises: &[
         cell(POSTGRES, "no-dirty-write", Refused, ERROR, G0),
         cell(POSTGRES, "no-aborted-read", Holds, SNAPSHOT, G1A),

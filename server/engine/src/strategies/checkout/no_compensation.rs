@@ -18,9 +18,10 @@ pub const RECOVER: Option<Recovery> = None;
 pub const ABOUT: About = About {
     name: "no-compensation",
     title: "No compensation",
-    idea: "Call one service after the other; if one declines, the order is cancelled and the rest stays as it is.",
-    costs: "Nothing.",
-    fails: "As soon as a service declines, or is not heard, after another one has done its part, or the coordinator dies.",
+    idea: "Call the services in turn. If one declines, cancel the order and leave the completed steps as \
+           they are.",
+    costs: "None.",
+    fails: "When a later service declines or its response is lost, or when the coordinator crashes.",
     ignores: &["stuck"],
     retries: true,
     trial: &["crashes=4"],
@@ -29,13 +30,13 @@ pub const ABOUT: About = About {
         Cell::breaks(
             "nobody-charged-for-nothing",
             EVERY_STORE,
-            "no carrier takes the parcel",
+            "the carrier rejects the parcel",
             &["unshippable=100"],
         ),
         Cell::breaks(
             "no-order-half-way",
             EVERY_STORE,
-            "the coordinator dies between two calls",
+            "the coordinator crashes between two calls",
             &["crash coordinator-1/pay#1"],
         ),
     ],

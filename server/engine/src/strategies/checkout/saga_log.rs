@@ -23,7 +23,9 @@ pub const RECOVER: Option<Recovery> = Some(Recovery {
     take_over: |bench, order| Box::pin(take_over(bench, order)),
 });
 
-const PREMISES: &str = "every coordinator keeps the log; step and cancellation share the order's key, a step that comes after its cancellation is refused, the log outlives the coordinator, and it comes back";
+const PREMISES: &str = "every coordinator writes the log; a step and its cancellation share the order's \
+    key; a step that arrives after its cancellation is rejected; the log survives a crash, and the \
+    coordinator restarts";
 /// The services in the order of their calls, with the words of the log. What cannot be undone comes last.
 const STEPS: [(&str, Service); 3] =
     [("reserve", Service::Warehouse), ("pay", Service::Payment), ("ship", Service::Shipping)];
@@ -36,9 +38,12 @@ const CANCELLATIONS_MAX: u64 = 3;
 pub const ABOUT: About = About {
     name: "saga-log",
     title: "Saga log",
-    idea: "Log the intent before each call, and go on from the log after a crash; cancel in reverse order, and send the parcel last.",
-    costs: "A write before each call, and one more to cancel. Nobody is isolated: others see what will be taken back.",
-    fails: "A compensation that keeps failing needs a person. Nothing is isolated meanwhile. Whoever keeps no log leaves what nobody takes back.",
+    idea: "Log each step before its call, and resume from the log after a crash. Compensate in reverse \
+           order, and ship last.",
+    costs: "One write before each call, and one more to cancel. There is no isolation: readers see steps \
+            that are later compensated.",
+    fails: "A compensation that keeps failing needs an operator. Intermediate states are visible. Orders \
+            from a coordinator that keeps no log are not recovered.",
     retries: true,
     trial: &["retry.attempts_max=4", "crashes=8", "stuck=10", "pauses=6", "supervisor=1", "sold_out=20"],
     promises: &[

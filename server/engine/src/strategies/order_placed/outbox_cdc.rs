@@ -29,17 +29,21 @@ const IDLE_POLL_US: u64 = 40_000;
 /// How many looks in a row that find nothing count as long.
 const IDLE_AFTER: u32 = 8;
 
-const PREMISES: &str = "the slot is made before the first order, and neither a person, a limit on its size nor a failover takes it away; a relay that starts again after a crash";
+const PREMISES: &str = "the slot is created before the first order, and no operator, size limit or failover \
+    removes it; the relay restarts after a crash";
 /// The same, for events: the log tells of the rows of the outbox, and of no others.
-const HEARD: &str = "every writer puts its event beside its change, in one transaction; the slot is made before the first order, and neither a person, a limit on its size nor a failover takes it away; a relay that starts again after a crash";
-const NOT_IN_THIS_TABLE: &str = "one writer takes no part: the log has its change of the order, and this relay reads only what the log says of the outbox";
+const HEARD: &str = "every writer saves its event in the same transaction as its change; the slot is \
+    created before the first order, and no operator, size limit or failover removes it; the relay restarts \
+    after a crash";
+const NOT_IN_THIS_TABLE: &str = "one writer bypasses the strategy: its change to the order is in the WAL, \
+    but this relay reads only outbox changes";
 const NOT_HERE: &str =
-    "SQLite keeps no log that others can read in the order of its commits. See outbox-polling.";
+    "SQLite has no log that other processes can read in commit order. See outbox-polling.";
 
 /// The order is placed before the relay looks for the first time, finds no slot, and makes one.
 const MADE_LATE: &[&str] =
     &["slot_late=1", "service-1/begin#1", "service-1/order#1", "service-1/outbox#1", "service-1/commit#1"];
-const LATE: &str = "the slot is made after the first order: the log is kept from there on";
+const LATE: &str = "the slot is created after the first order: it covers only later commits";
 
 /// Somebody tidies up between the commit and the relay's look.
 const DROPPED: &[&str] = &[
@@ -58,9 +62,10 @@ const SENT_TWICE: &[&str] = &["keeps_inbox=0", "crash relay/advance#1"];
 pub const ABOUT: About = About {
     name: "outbox-cdc",
     title: "Outbox, change data capture",
-    idea: "The relay reads the outbox's new rows from the database's log, in the order of the commits.",
-    costs: "A slot: the relay's place in the log. The database keeps all that comes after it.",
-    fails: "What was committed before the slot was made, or lay behind one that was dropped, is never sent. A row that cannot be read holds up every order. Delivery is at least once.",
+    idea: "The relay reads new outbox rows from the write-ahead log (WAL), in commit order.",
+    costs: "A replication slot. The database retains all WAL after the slot's position.",
+    fails: "Events committed before the slot exists, or unread when it is dropped, are never published. An \
+            unreadable row blocks all orders. Delivery is at least once.",
     by_key: true,
     trial: &[
         "services=2",
@@ -79,23 +84,24 @@ pub const ABOUT: About = About {
         Cell::breaks(
             "no-event-lost",
             POSTGRES,
-            "the slot is dropped while an order comes after it in the log",
+            "the slot is dropped while an order is still unread in the WAL",
             DROPPED,
         ),
         Cell::breaks("no-event-lost", POSTGRES, NOT_IN_THIS_TABLE, WRITES_ALONE),
-        Cell::holds("no-phantom", POSTGRES, "only what is committed can be read from the log"),
+        Cell::holds("no-phantom", POSTGRES, "logical decoding returns only committed changes"),
         Cell::holds("outbox-drained", POSTGRES, PREMISES),
         Cell::breaks("outbox-drained", POSTGRES, LATE, MADE_LATE),
         Cell::holds(
             "order-kept-per-key",
             POSTGRES,
-            "one relay; the order is that of the commits, whatever number a row has and whenever it was locked; the consumer has an inbox, or minds versions",
+            "one relay; events follow commit order, regardless of row IDs and lock order; the consumer has \
+             an inbox or checks versions",
         ),
         Cell::holds("no-double-effect", POSTGRES, INBOX),
         Cell::breaks(
             "no-double-effect",
             POSTGRES,
-            "no inbox, and a relay that dies between the broker's acknowledgement and moving the slot",
+            "no inbox, and a relay crashes after the broker confirms and before it advances the slot",
             SENT_TWICE,
         ),
         Cell::not_on("no-event-lost", SQLITE, NOT_HERE),

@@ -23,9 +23,9 @@ pub const RELAY: Option<Relay> = Some(|bench| Box::pin(relay(bench)));
 /// How long a relay waits before it looks again, in microseconds of run time.
 const POLL_US: u64 = 10_000;
 
-const PREMISES: &str = "order and outbox in one database; relays that start again after a crash";
+const PREMISES: &str = "the orders and the outbox are in one database; relays restart after a crash";
 const NOT_HERE: &str =
-    "SQLite has no row locks to skip. See outbox-competing-leases, where claims are columns.";
+    "SQLite has no row locks to skip. See outbox-competing-leases, which stores claims in columns.";
 
 /// The first relay has the first event in hand when the second takes the second one, and is faster.
 const OVERTAKEN: &[&str] = &[
@@ -51,10 +51,10 @@ const OVERTAKEN: &[&str] = &[
 /// What it says of itself.
 pub const ABOUT: About = About {
     name: "outbox-competing",
-    title: "Outbox, skip locked",
-    idea: "Several relays; each locks the oldest waiting rows that nobody else has locked, sends them, and commits.",
-    costs: "A transaction that stays open for as long as the broker takes.",
-    fails: "Two events of one order may be in two hands at once, and be sent in the wrong order.",
+    title: "Outbox, SKIP LOCKED",
+    idea: "Several relays each lock the oldest unlocked pending rows, publish them, and commit.",
+    costs: "A transaction stays open while the relay waits for the broker.",
+    fails: "Two relays can hold events of the same order and publish them out of order.",
     by_key: true,
     batches: true,
     trial: &[
@@ -73,7 +73,7 @@ pub const ABOUT: About = About {
         Cell::holds("no-event-lost", POSTGRES, EVENT_BESIDE_CHANGE),
         Cell::breaks("no-event-lost", POSTGRES, NOTHING_BESIDE, WRITES_ALONE),
         Cell::holds("no-phantom", POSTGRES, PREMISES),
-        Cell::holds("outbox-drained", POSTGRES, "the broker and a relay come back"),
+        Cell::holds("outbox-drained", POSTGRES, "the broker and a relay recover"),
         Cell::holds("no-double-effect", POSTGRES, INBOX),
         Cell::not_on("order-kept-per-key", SQLITE, NOT_HERE),
         Cell::not_on("no-event-lost", SQLITE, NOT_HERE),

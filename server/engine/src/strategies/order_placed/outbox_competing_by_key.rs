@@ -24,7 +24,7 @@ const BATCH: u64 = 10;
 /// How long a relay waits before it looks again, in microseconds of run time.
 const POLL_US: u64 = 10_000;
 
-const PREMISES: &str = "order and outbox in one database; relays that start again after a crash";
+const PREMISES: &str = "the orders and the outbox are in one database; relays restart after a crash";
 
 /// The first relay has the order's first event in hand and stands still. Another sends both events meanwhile.
 const OUTLIVES_ITS_LEASE: &[&str] = &[
@@ -44,10 +44,12 @@ const OUTLIVES_ITS_LEASE: &[&str] = &[
 /// What it says of itself.
 pub const ABOUT: About = About {
     name: "outbox-competing-by-key",
-    title: "Outbox, claims by key",
-    idea: "Several relays; each takes a lease on an order before it sends that order's events.",
-    costs: "Two writes and a read more for each order. After a crash its order waits until the lease has run out.",
-    fails: "A relay that outlives its lease sends old events again, after newer ones.",
+    title: "Outbox, leases by key",
+    idea: "Several relays share the outbox. Each takes a lease on an order before it publishes that order's \
+           events.",
+    costs: "Two extra writes and one extra read per order. After a crash, the order waits until the lease \
+            expires.",
+    fails: "A relay that outlives its lease republishes old events after newer ones.",
     by_key: true,
     leases: true,
     trial: &[
@@ -67,20 +69,21 @@ pub const ABOUT: About = About {
         Cell::breaks(
             "order-kept-per-key",
             EVERY_STORE,
-            "no inbox and no version check at the consumer, and a relay that stands still past its lease",
+            "the consumer has no inbox and no version check, and a relay pauses past its lease",
             OUTLIVES_ITS_LEASE,
         ),
         Cell::holds(
             "order-kept-per-key",
             EVERY_STORE,
-            "the order's row is written, and so locked, before the outbox; a row that cannot be read holds up its order; the consumer has an inbox, or minds versions; relays may outlive their leases",
+            "the order's row is written, and so locked, before the outbox row; an unreadable row blocks its \
+             order; the consumer has an inbox or checks versions; relays may outlive their leases",
         ),
         Cell::breaks("order-kept-per-key", POSTGRES, LOCKED_LATE, NUMBERED_BEFORE_LOCKED),
         Cell::breaks("order-kept-per-key", EVERY_STORE, PARKED_ALONE, OVERTAKES_A_PARKED_ROW),
         Cell::holds("no-event-lost", EVERY_STORE, EVENT_BESIDE_CHANGE),
         Cell::breaks("no-event-lost", EVERY_STORE, NOTHING_BESIDE, WRITES_ALONE),
         Cell::holds("no-phantom", EVERY_STORE, PREMISES),
-        Cell::holds("outbox-drained", EVERY_STORE, "the broker and the relay come back"),
+        Cell::holds("outbox-drained", EVERY_STORE, "the broker and the relay recover"),
         Cell::holds("no-double-effect", EVERY_STORE, INBOX),
         Cell::holds("every-event-acted-upon", EVERY_STORE, ACTED_UPON),
     ],

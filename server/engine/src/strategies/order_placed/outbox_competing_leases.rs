@@ -25,7 +25,7 @@ const BATCH: u64 = 10;
 /// How long a relay waits before it looks again, in microseconds of run time.
 const POLL_US: u64 = 10_000;
 
-const PREMISES: &str = "order and outbox in one database; relays that start again after a crash";
+const PREMISES: &str = "the orders and the outbox are in one database; relays restart after a crash";
 
 /// The first relay has the first event in hand when the second takes the second one, and is faster.
 const OVERTAKEN: &[&str] = &[
@@ -59,10 +59,12 @@ const LEFT_CLAIMED: &[&str] = &[
 /// What it says of itself.
 pub const ABOUT: About = About {
     name: "outbox-competing-leases",
-    title: "Outbox, claims with leases",
-    idea: "Several relays; each writes its name and a time into the oldest waiting rows, and sends them meanwhile.",
-    costs: "A write more for each row. After a crash its rows wait until the lease has run out.",
-    fails: "Two events of one order may be in two hands at once, and be sent in the wrong order. Even one relay passes over what it has claimed and not sent.",
+    title: "Outbox, leased rows",
+    idea: "Several relays each claim the oldest pending rows by writing their name and an expiry time, then \
+           publish them.",
+    costs: "One extra write per row. After a crash, the claimed rows wait until the lease expires.",
+    fails: "Two relays can publish events of the same order out of order. Even a single relay skips rows \
+            that it has claimed but not published.",
     by_key: true,
     claims: true,
     trial: &[
@@ -83,13 +85,13 @@ pub const ABOUT: About = About {
         Cell::breaks(
             "order-kept-per-key",
             EVERY_STORE,
-            "one relay, which dies with a row claimed",
+            "a single relay crashes with a row claimed",
             LEFT_CLAIMED,
         ),
         Cell::holds("no-event-lost", EVERY_STORE, EVENT_BESIDE_CHANGE),
         Cell::breaks("no-event-lost", EVERY_STORE, NOTHING_BESIDE, WRITES_ALONE),
         Cell::holds("no-phantom", EVERY_STORE, PREMISES),
-        Cell::holds("outbox-drained", EVERY_STORE, "the broker and the relay come back"),
+        Cell::holds("outbox-drained", EVERY_STORE, "the broker and the relay recover"),
         Cell::holds("no-double-effect", EVERY_STORE, INBOX),
         Cell::holds("every-event-acted-upon", EVERY_STORE, ACTED_UPON),
         Cell::breaks("every-event-acted-upon", EVERY_STORE, LEFT_ASIDE, OVERTAKEN).besides(MINDS_VERSIONS),

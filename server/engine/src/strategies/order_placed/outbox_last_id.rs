@@ -54,21 +54,24 @@ const GIVEN_AGAIN: &[&str] = &[
     "relay/remove#1",
 ];
 
-const SECOND_HAND: &str = "the table is made without AUTOINCREMENT, and a row is removed before the next one is written, which gets its number";
+const SECOND_HAND: &str = "the table has no AUTOINCREMENT, and a new row reuses the ID of a deleted one";
 
-const ONE_WRITER: &str = "one writer at a time, so numbers are handed out in the order of the commits; none is used twice (AUTOINCREMENT); every row can be read";
+const ONE_WRITER: &str = "one writer at a time, so IDs follow commit order; no ID is reused \
+    (AUTOINCREMENT); every row is readable";
 
-const IN_ORDER: &str = "one writer at a time, so numbers are handed out in the order of the commits; none is used twice (AUTOINCREMENT); every row can be read; one relay; the consumer has an inbox, or minds versions";
+const IN_ORDER: &str = "one writer at a time, so IDs follow commit order; no ID is reused (AUTOINCREMENT); \
+    every row is readable; one relay; the consumer has an inbox or checks versions";
 
-const LATE: &str = "two services; the one with the lower number commits later";
+const LATE: &str = "two services, and the one with the lower ID commits later";
 
 /// What it says of itself.
 pub const ABOUT: About = About {
     name: "outbox-last-id",
-    title: "Outbox, last id",
-    idea: "The relay sends the rows whose number is higher than the last one it sent, and marks nothing.",
-    costs: "A poll every few milliseconds; and a relay that starts again sends every row that is still there once more.",
-    fails: "On PostgreSQL a row whose transaction commits late is skipped for good, without an error; on every engine a row that cannot be read is; on SQLite without AUTOINCREMENT also one that gets a removed row's number.",
+    title: "Outbox, last-ID cursor",
+    idea: "The relay publishes rows with a higher ID than the last one it sent. It marks nothing.",
+    costs: "A poll every few milliseconds. A restarted relay republishes every row still in the table.",
+    fails: "On PostgreSQL, a row that commits late is silently skipped forever. Unreadable rows are skipped \
+            on every engine. On SQLite without AUTOINCREMENT, so are rows that reuse a deleted row's ID.",
     by_key: true,
     by_number: true,
     mistake: true,
@@ -86,14 +89,15 @@ pub const ABOUT: About = About {
         Cell::holds(
             "no-event-lost",
             SQLITE,
-            "every writer puts its event beside its change; one writes at a time, so numbers are handed out in the order of the commits; none is used twice (AUTOINCREMENT); every row can be read",
+            "every writer saves its event with its change; one writer at a time, so IDs follow commit \
+             order; no ID is reused (AUTOINCREMENT); every row is readable",
         ),
         Cell::breaks("no-event-lost", SQLITE, SECOND_HAND, GIVEN_AGAIN),
         Cell::breaks("no-event-lost", EVERY_STORE, NOTHING_BESIDE, WRITES_ALONE),
         Cell::breaks("outbox-drained", POSTGRES, LATE, COMMITS_LATE),
         Cell::holds("outbox-drained", SQLITE, ONE_WRITER),
         Cell::breaks("outbox-drained", SQLITE, SECOND_HAND, GIVEN_AGAIN),
-        Cell::holds("no-phantom", EVERY_STORE, "order and outbox in one database"),
+        Cell::holds("no-phantom", EVERY_STORE, "the orders and the outbox are in one database"),
         Cell::breaks("order-kept-per-key", POSTGRES, LOCKED_LATE, NUMBERED_BEFORE_LOCKED),
         Cell::holds("order-kept-per-key", SQLITE, IN_ORDER),
         Cell::holds("no-double-effect", EVERY_STORE, INBOX),

@@ -22,8 +22,9 @@ pub const RELAY: Option<Relay> = Some(|bench| Box::pin(relay(bench)));
 const SAFETY_NET_US: u64 = 100_000;
 
 const PREMISES: &str =
-    "order and outbox in one database; the relay listens before it looks, and looks now and then unasked";
-const ONLY_WOKEN: &str = "the relay looks only when it is notified, and a commit comes before it listens";
+    "the orders and the outbox are in one database; the relay listens before its first read, and also polls \
+     periodically";
+const ONLY_WOKEN: &str = "the relay reads only when notified, and a commit happens before it listens";
 /// The order is committed before the relay listens, and no other commit wakes it.
 const COMMITTED_UNHEARD: &[&str] = &["looks_unasked=0", "service-1/commit#1", "relay/listen#1"];
 const NOT_HERE: &str = "SQLite has no notifications between connections. See outbox-polling.";
@@ -31,10 +32,11 @@ const NOT_HERE: &str = "SQLite has no notifications between connections. See out
 /// What it says of itself.
 pub const ABOUT: About = About {
     name: "outbox-notify",
-    title: "Outbox, notified relay",
-    idea: "The commit notifies the relay, which otherwise looks only now and then.",
-    costs: "A connection that only listens. Commits that notify queue for one lock of the whole server.",
-    fails: "A notification that is sent while nobody listens is never heard: the look after listening must find the row.",
+    title: "Outbox, LISTEN/NOTIFY",
+    idea: "The commit notifies the relay. A slow poll serves as a fallback.",
+    costs: "One extra connection for LISTEN. Commits that notify queue on one server-wide lock.",
+    fails: "A notification is lost if the relay is not listening. The relay must poll after LISTEN to find \
+            such rows.",
     by_key: true,
     batches: true,
     trial: &[
@@ -51,7 +53,8 @@ pub const ABOUT: About = About {
         Cell::holds(
             "no-event-lost",
             POSTGRES,
-            "every writer puts its event beside its change, in one transaction; the relay listens before it looks, and looks now and then unasked",
+            "every writer saves its event in the same transaction as its change; the relay listens before \
+             its first read, and also polls periodically",
         ),
         Cell::breaks("no-event-lost", POSTGRES, NOTHING_BESIDE, WRITES_ALONE),
         Cell::breaks("no-event-lost", POSTGRES, ONLY_WOKEN, COMMITTED_UNHEARD),
@@ -59,13 +62,15 @@ pub const ABOUT: About = About {
         Cell::holds(
             "outbox-drained",
             POSTGRES,
-            "the broker and the relay come back; the relay looks now and then unasked",
+            "the broker and the relay recover; the relay also polls periodically",
         ),
         Cell::breaks("outbox-drained", POSTGRES, ONLY_WOKEN, COMMITTED_UNHEARD),
         Cell::holds(
             "order-kept-per-key",
             POSTGRES,
-            "one relay; the order's row is written, and so locked, before the outbox, whose numbers no connection takes ahead (cache 1); a row that cannot be read holds up its order; the consumer has an inbox, or minds versions",
+            "one relay; the order's row is written, and so locked, before the outbox row; no connection \
+             preallocates outbox IDs (cache 1); an unreadable row blocks its order; the consumer has an \
+             inbox or checks versions",
         ),
         Cell::breaks("order-kept-per-key", POSTGRES, LOCKED_LATE, NUMBERED_BEFORE_LOCKED),
         Cell::breaks("order-kept-per-key", POSTGRES, PARKED_ALONE, OVERTAKES_A_PARKED_ROW),

@@ -23,7 +23,8 @@ pub const RELAY: Option<Relay> = Some(|bench| Box::pin(relay(bench)));
 /// How long the relay waits before it looks again, in microseconds of run time.
 const POLL_US: u64 = 10_000;
 
-const PREMISES: &str = "order and outbox in one database; a relay that starts again after a crash; a broker that keeps what it took";
+const PREMISES: &str = "the orders and the outbox are in one database; the relay restarts after a crash; \
+    the broker retains what it accepted";
 
 /// The broker has the message, and nobody has written that down.
 const SENT_TWICE: &[&str] = &["keeps_inbox=0", "crash relay/mark#1"];
@@ -35,9 +36,11 @@ const NOT_CONFIRMED: &[&str] = &["keeps_inbox=0", "lost-confirm relay/publish#1"
 pub const ABOUT: About = About {
     name: "outbox-polling",
     title: "Outbox, polling relay",
-    idea: "Write the message as a row beside the order, in one transaction; a relay sends it and marks it.",
-    costs: "A write for each message, and a poll every few milliseconds.",
-    fails: "Messages are sent at least once: without an inbox at the consumer there are duplicates. And whoever changes an order without the outbox tells nobody.",
+    idea: "Write the event to an outbox table in the order's transaction. A relay publishes it and marks it \
+           as sent.",
+    costs: "One extra write per event, and a poll every few milliseconds.",
+    fails: "Delivery is at least once, so the consumer needs an inbox. A writer that bypasses the outbox \
+            publishes no event.",
     by_key: true,
     batches: true,
     trial: &[
@@ -54,11 +57,13 @@ pub const ABOUT: About = About {
         Cell::holds("no-event-lost", EVERY_STORE, EVENT_BESIDE_CHANGE),
         Cell::breaks("no-event-lost", EVERY_STORE, NOTHING_BESIDE, WRITES_ALONE),
         Cell::holds("no-phantom", EVERY_STORE, PREMISES),
-        Cell::holds("outbox-drained", EVERY_STORE, "the broker and the relay come back"),
+        Cell::holds("outbox-drained", EVERY_STORE, "the broker and the relay recover"),
         Cell::holds(
             "order-kept-per-key",
             EVERY_STORE,
-            "one relay; the order's row is written, and so locked, before the outbox, whose numbers no connection takes ahead (cache 1); a row that cannot be read holds up its order; the consumer has an inbox, or minds versions",
+            "one relay; the order's row is written, and so locked, before the outbox row; no connection \
+             preallocates outbox IDs (cache 1); an unreadable row blocks its order; the consumer has an \
+             inbox or checks versions",
         ),
         Cell::breaks("order-kept-per-key", POSTGRES, LOCKED_LATE, NUMBERED_BEFORE_LOCKED),
         Cell::breaks("order-kept-per-key", EVERY_STORE, PARKED_ALONE, OVERTAKES_A_PARKED_ROW),
@@ -66,13 +71,13 @@ pub const ABOUT: About = About {
         Cell::breaks(
             "no-double-effect",
             EVERY_STORE,
-            "no inbox, and a relay that dies between the broker's acknowledgement and its own mark",
+            "no inbox, and a relay crashes after the broker confirms and before it marks the row",
             SENT_TWICE,
         ),
         Cell::breaks(
             "no-double-effect",
             EVERY_STORE,
-            "no inbox, and the relay never learns that the broker has the message",
+            "no inbox, and the broker's confirmation never reaches the relay",
             NOT_CONFIRMED,
         ),
         Cell::holds("every-event-acted-upon", EVERY_STORE, ACTED_UPON),

@@ -57,9 +57,10 @@ const UNLOCKED: &[&str] = &[
 pub const ABOUT: About = About {
     name: "publish-before-commit",
     title: "Publish before commit",
-    idea: "Publish inside the transaction, and commit when the broker has the message.",
-    costs: "The transaction stays open for as long as the broker takes.",
-    fails: "A crash before the commit, or a confirmation that never comes: others act on an order that does not exist.",
+    idea: "Publish inside the transaction, and commit once the broker confirms.",
+    costs: "The transaction stays open while the service waits for the broker.",
+    fails: "A crash before the commit, or a lost confirmation, leaves an event for an order that does not \
+            exist.",
     retries: true,
     by_key: true,
     trial: &[
@@ -76,18 +77,19 @@ pub const ABOUT: About = About {
         Cell::breaks(
             "no-phantom",
             EVERY_STORE,
-            "nobody dies: the broker has the message, its confirmation is lost, and the service gives up",
+            "the broker stores the event, its confirmation is lost, and the service gives up; no crash is \
+             needed",
             GIVES_UP,
         ),
         Cell::holds(
             "no-event-lost",
             EVERY_STORE,
-            "every writer publishes what it changes; a broker that keeps what it took",
+            "every writer publishes its changes; the broker retains what it accepted",
         ),
         Cell::breaks(
             "no-event-lost",
             EVERY_STORE,
-            "one writer takes no part: it changes an order and publishes nothing",
+            "one writer bypasses the strategy: it changes an order and publishes nothing",
             WRITES_ALONE,
         ),
         Cell::holds("outbox-drained", EVERY_STORE, "there is no outbox"),
@@ -99,14 +101,14 @@ pub const ABOUT: About = About {
         Cell::breaks(
             "order-kept-per-key",
             POSTGRES,
-            "the row is written after the publish: nothing orders the two services when they publish",
+            "the row is written after the publish: no lock orders the two services' publishes",
             UNLOCKED,
         ),
         Cell::holds("no-double-effect", EVERY_STORE, INBOX),
         Cell::breaks(
             "no-double-effect",
             EVERY_STORE,
-            "no inbox, and the service never learns that the broker has the message",
+            "no inbox, and the broker's confirmation never reaches the service",
             NOT_CONFIRMED,
         ),
         Cell::holds("every-event-acted-upon", EVERY_STORE, ACTED_UPON),

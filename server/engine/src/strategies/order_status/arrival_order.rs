@@ -24,10 +24,10 @@ const HANDED_OUT_AGAIN: &[&str] =
 /// What it says of itself.
 pub const ABOUT: About = About {
     name: "arrival-order",
-    title: "Arrival order",
-    idea: "Write every event into the view as it comes.",
-    costs: "Nothing.",
-    fails: "As soon as an older event arrives after a newer one, the view goes back, until the next event comes.",
+    title: "Arrival order (last write wins)",
+    idea: "Apply each event to the view as it arrives.",
+    costs: "None.",
+    fails: "A late event overwrites newer state. The view is wrong until the next event arrives.",
     trial: &[
         "consumers=3",
         "orders=2",
@@ -42,21 +42,21 @@ pub const ABOUT: About = About {
         Cell::breaks(
             "final-view-correct",
             EVERY_STORE,
-            "two consumers of one queue, two events of one order",
+            "two consumers on one queue, and two events of one order",
             OVERTAKEN,
         ),
         Cell::breaks(
             "view-never-goes-back",
             EVERY_STORE,
-            "two consumers of one queue, two events of one order",
+            "two consumers on one queue, and two events of one order",
             OVERTAKEN,
         ),
         Cell::holds(
             "no-event-lost",
             EVERY_STORE,
-            "whole documents that can be read; the broker hands out again what was not acknowledged",
+            "events carry the full state and are readable; the broker redelivers unacknowledged events",
         ),
-        Cell::breaks("none-applied-twice", EVERY_STORE, "an acknowledgement is lost", HANDED_OUT_AGAIN),
+        Cell::breaks("none-applied-twice", EVERY_STORE, "an ack is lost", HANDED_OUT_AGAIN),
     ],
     ..About::PLAIN
 };

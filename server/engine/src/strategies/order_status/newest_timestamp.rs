@@ -32,9 +32,10 @@ const OLDER_COMES_LAST: &[&str] = &[
 pub const ABOUT: About = About {
     name: "newest-timestamp",
     title: "Newest timestamp",
-    idea: "One statement writes an event only if it was stamped later than what the view shows.",
-    costs: "Nothing but clocks that agree, which is a great deal.",
-    fails: "When two clocks differ, one is set back, or two stamps are equal, the wrong event is thrown away or comes back.",
+    idea: "One statement applies an event only if its timestamp is later than the view's.",
+    costs: "Requires synchronised clocks, which is hard to guarantee.",
+    fails: "With clock skew, a clock reset or equal timestamps, a newer event is skipped or an older one \
+            wins.",
     by_clock: true,
     trial: &[
         "consumers=3",
@@ -48,7 +49,7 @@ pub const ABOUT: About = About {
     ],
     promises: &[
         // Before the others: of a run whose clocks differ by more, a story names the last cell that fits.
-        Cell::breaks("final-view-correct", EVERY_STORE, "two events have equal stamps", ALIKE),
+        Cell::breaks("final-view-correct", EVERY_STORE, "two events have equal timestamps", ALIKE),
         Cell::breaks(
             "final-view-correct",
             EVERY_STORE,
@@ -61,9 +62,9 @@ pub const ABOUT: About = About {
             "the clocks of two senders differ",
             OLDER_COMES_LAST,
         ),
-        Cell::breaks("no-event-lost", EVERY_STORE, "two events have equal stamps", ALIKE),
+        Cell::breaks("no-event-lost", EVERY_STORE, "two events have equal timestamps", ALIKE),
         Cell::breaks("no-event-lost", EVERY_STORE, "the clocks of two senders differ", LATER_LOOKS_OLDER),
-        Cell::holds("none-applied-twice", EVERY_STORE, "every event keeps the stamp that it was sent with"),
+        Cell::holds("none-applied-twice", EVERY_STORE, "every event keeps its original timestamp"),
     ],
     ..About::PLAIN
 };

@@ -113,68 +113,73 @@ const ANOTHER_KEY: &[&str] = &[
 pub const ABOUT: About = About {
     name: "partitioned",
     title: "Partitioned by key",
-    idea: "The key decides the partition; a partition has one consumer, who handles its events one after the other.",
-    costs: "One slow order holds up its whole partition, and consumers beyond the partitions are idle.",
-    fails: "A crash before the acknowledgement brings the event again, and a delta is applied twice. Order ends with a wrong key, a repeated publication or a redrive.",
+    idea: "The key selects a partition. Each partition has one consumer in the group, which handles its \
+           events in order.",
+    costs: "One slow order blocks its whole partition. Consumers beyond the number of partitions are idle.",
+    fails: "A crash before the ack causes a redelivery, and a delta is applied twice. A wrong key, a \
+            publish retry or a redrive breaks the order.",
     by_key: true,
     trial: &["consumers=3", "partitions=3", "orders=3", "steps=4", "held_back=30", "numbering=1"],
     promises: &[
         Cell::holds(
             "final-view-correct",
             EVERY_STORE,
-            "for each order one publisher, and on every hop one partition and one consumer; nothing is delivered twice, every event can be read, and none goes to a retry topic or the dead letters",
+            "each order has one publisher, and one partition and one consumer on every hop; no event is \
+             delivered twice; every event is readable; none goes to a retry topic or the dead-letter queue",
         ),
         Cell::breaks(
             "final-view-correct",
             EVERY_STORE,
-            "deltas, and a crash before the acknowledgement",
+            "deltas, and a crash before the ack",
             DIES_BEFORE_ACK,
         ),
         Cell::breaks(
             "final-view-correct",
             EVERY_STORE,
-            "a hop in between publishes the events on by another key",
+            "a hop in between republishes the events under another key",
             ANOTHER_KEY,
         ),
         Cell::breaks(
             "final-view-correct",
             EVERY_STORE,
-            "an event that failed is tried again on a retry topic, and later ones overtake it",
+            "a failed event goes to a retry topic, and later events overtake it",
             RETRIED_BESIDE,
         ),
         Cell::holds(
             "view-never-goes-back",
             EVERY_STORE,
-            "for each order one publisher with one event in flight, and on every hop one partition and one consumer; no event comes again behind a newer one, as a copy, by a redrive or from a retry topic",
+            "each order has one publisher with one event in flight, and one partition and one consumer on \
+             every hop; no event returns after a newer one as a duplicate, by a redrive or from a retry \
+             topic",
         ),
         Cell::breaks(
             "view-never-goes-back",
             EVERY_STORE,
-            "a confirmation is lost while the publisher has two events in flight: the first is sent again behind the second",
+            "a confirmation is lost with two events in flight: the first is resent after the second",
             SENT_AGAIN_BEHIND,
         ),
         Cell::breaks(
             "view-never-goes-back",
             EVERY_STORE,
-            "a hop in between publishes the events on by another key",
+            "a hop in between republishes the events under another key",
             ANOTHER_KEY,
         ),
         Cell::breaks(
             "view-never-goes-back",
             EVERY_STORE,
-            "an event is published under a wrong key",
+            "an event is published under the wrong key",
             WRONG_KEYS,
         ),
         Cell::breaks(
             "view-never-goes-back",
             EVERY_STORE,
-            "a partition is added in the middle of the run",
+            "a partition is added during the run",
             PARTITION_ADDED,
         ),
         Cell::breaks(
             "view-never-goes-back",
             EVERY_STORE,
-            "a rebalance, and the old owner only stood still",
+            "a rebalance while the old owner is only paused",
             OLD_OWNER,
         ),
         Cell::breaks(
@@ -186,36 +191,36 @@ pub const ABOUT: About = About {
         Cell::breaks(
             "view-never-goes-back",
             EVERY_STORE,
-            "an event that failed is tried again on a retry topic, and later ones overtake it",
+            "a failed event goes to a retry topic, and later events overtake it",
             RETRIED_BESIDE,
         ),
         Cell::holds(
             "no-event-lost",
             EVERY_STORE,
-            "the broker hands out again what was not acknowledged, and every event can be read",
+            "the broker redelivers unacknowledged events, and every event is readable",
         ),
         Cell::breaks(
             "no-event-lost",
             EVERY_STORE,
-            "a poison event, and no attempt limit: it blocks its partition",
+            "a poison message and no delivery limit: it blocks its partition",
             BLOCKED,
         ),
         Cell::breaks(
             "no-event-lost",
             EVERY_STORE,
-            "an event is acknowledged before it is handled, and the consumer dies between the two",
+            "an event is acknowledged before it is handled, and the consumer crashes in between",
             ACKNOWLEDGED_UNSEEN,
         ),
         Cell::breaks(
             "none-applied-twice",
             EVERY_STORE,
-            "a crash before the acknowledgement",
+            "a crash before the ack",
             DIES_BEFORE_ACK,
         ),
         Cell::breaks(
             "none-applied-twice",
             EVERY_STORE,
-            "a rebalance, and the old owner only stood still",
+            "a rebalance while the old owner is only paused",
             OLD_OWNER,
         ),
     ],

@@ -66,18 +66,22 @@ const ANOTHER_KEY: &[&str] = &[
     "consumer-2/apply#1",
 ];
 
-const PREMISES: &str = "one publisher for each order, in order, with versions that only rise; one consumer for each partition; every hop by the order";
-const READABLE: &str = "one publisher for each order, in order, with versions that only rise; on every hop one partition for each order, and one consumer for it; every event can be read, and none goes to a retry topic or the dead letters";
+const PREMISES: &str = "each order has one publisher, which publishes in order with increasing versions; \
+    one consumer per partition; every hop is keyed by order";
+const READABLE: &str = "each order has one publisher, which publishes in order with increasing versions; \
+    each order has one partition and one consumer on every hop; every event is readable; none goes to a \
+    retry topic or the dead-letter queue";
 
 const BROUGHT_BACK: &str = "deltas, and a dead letter is redriven after a newer event was applied";
 
 /// What it says of itself.
 pub const ABOUT: About = About {
     name: "partitioned-versioned",
-    title: "Partitioned and versioned",
-    idea: "The partition keeps the order; the version keeps a second delivery from counting.",
-    costs: "A version in every event, and the limits of partitions.",
-    fails: "When an order's events lie in two partitions, or one comes back from the dead letters, and one that carries a delta is overtaken; or when the source begins to number anew.",
+    title: "Partitioned with version check",
+    idea: "The partition keeps events in order, and the version check skips duplicates.",
+    costs: "A version in every event, plus the costs of partitions.",
+    fails: "A delta is lost if it is overtaken, because its order spans two partitions or it is redriven. \
+            Events are also lost when the source resets its versions.",
     by_key: true,
     trial: &[
         "consumers=3",
@@ -103,7 +107,7 @@ pub const ABOUT: About = About {
         Cell::breaks(
             "final-view-correct",
             EVERY_STORE,
-            "deltas, and an event that failed is tried again on a retry topic",
+            "deltas, and a failed event goes to a retry topic",
             RETRIED_BESIDE,
         ),
         Cell::breaks("final-view-correct", EVERY_STORE, BROUGHT_BACK, REDRIVEN_LATE),
@@ -113,20 +117,20 @@ pub const ABOUT: About = About {
         Cell::breaks(
             "no-event-lost",
             EVERY_STORE,
-            "deltas, and an event that failed is tried again on a retry topic",
+            "deltas, and a failed event goes to a retry topic",
             RETRIED_BESIDE,
         ),
         Cell::breaks("no-event-lost", EVERY_STORE, BROUGHT_BACK, REDRIVEN_LATE),
         Cell::breaks(
             "no-event-lost",
             EVERY_STORE,
-            "deltas, and an event is published under a wrong key",
+            "deltas, and an event is published under the wrong key",
             WRONG_KEYS,
         ),
         Cell::breaks(
             "no-event-lost",
             EVERY_STORE,
-            "deltas, and a hop in between publishes the events on by another key",
+            "deltas, and a hop in between republishes the events under another key",
             ANOTHER_KEY,
         ),
         Cell::breaks("no-event-lost", EVERY_STORE, ANEW, NUMBERED_ANEW),

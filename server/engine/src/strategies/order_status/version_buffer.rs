@@ -59,17 +59,20 @@ const BEYOND_THE_BOUND: &[&str] = &[
     "consumer-1/apply#1",
 ];
 
-const PREMISES: &str = "versions that rise by one and never begin anew; every event comes and can be read, dead letters by a redrive; no time-out";
+const PREMISES: &str = "versions increase by one and never reset; every event arrives and is readable, \
+    after a redrive if it was dead-lettered; no buffer timeout";
 const PAST_THE_BOUND: &str =
-    "an event is further ahead than the buffer takes, its attempts end before its turn, and nobody redrives";
+    "an event is further ahead than the buffer allows, reaches the delivery limit before its turn, and is \
+     not redriven";
 
 /// What it says of itself.
 pub const ABOUT: About = About {
     name: "version-buffer",
-    title: "Version, buffer",
-    idea: "An event is applied only on the version before it; one that comes too early waits in a table.",
-    costs: "Two writes and a look for each early event, and orders that stand still while a predecessor is missing.",
-    fails: "When the buffer gives up on a gap, the event that comes after all is too old. What is too far ahead for the buffer is given back, and is a dead letter when its attempts run out.",
+    title: "Version check with buffer",
+    idea: "Apply an event only directly after its predecessor. Early events wait in a table.",
+    costs: "Two writes and a read per early event. An order stalls while a predecessor is missing.",
+    fails: "If the buffer times out on a gap, the missing event is skipped when it arrives. Events too far \
+            ahead are requeued, and dead-lettered at the delivery limit.",
     buffers: true,
     trial: &[
         "consumers=3",
@@ -94,7 +97,7 @@ pub const ABOUT: About = About {
         Cell::breaks(
             "final-view-correct",
             EVERY_STORE,
-            "deltas, and a time-out shorter than an event is late",
+            "deltas, and an event is delayed beyond the buffer timeout",
             GIVEN_UP,
         ),
         Cell::breaks("final-view-correct", EVERY_STORE, PAST_THE_BOUND, BEYOND_THE_BOUND),
@@ -103,13 +106,13 @@ pub const ABOUT: About = About {
         Cell::holds(
             "view-never-goes-back",
             EVERY_STORE,
-            "versions from the source that only rise; every consumer goes by them",
+            "the source's versions only increase; every consumer checks them",
         ),
         Cell::holds("no-event-lost", EVERY_STORE, PREMISES),
         Cell::breaks(
             "no-event-lost",
             EVERY_STORE,
-            "deltas, and a time-out shorter than an event is late",
+            "deltas, and an event is delayed beyond the buffer timeout",
             GIVEN_UP,
         ),
         Cell::breaks("no-event-lost", EVERY_STORE, ANEW, NUMBERED_ANEW),
@@ -118,7 +121,7 @@ pub const ABOUT: About = About {
         Cell::holds(
             "none-applied-twice",
             EVERY_STORE,
-            "versions from the source that only rise; every consumer goes by them",
+            "the source's versions only increase; every consumer checks them",
         ),
     ],
     ..About::PLAIN

@@ -21,17 +21,19 @@ const OVERTAKEN: &[&str] = &[
     "consumer-1/apply#1",
 ];
 
-const WHOLE: &str = "every event is a whole document with a version that only rises, can be read, and is acknowledged once it is handled";
-const NONE_LEFT: &str = "every event is a whole document with a version that only rises, and can be read; none is left with the dead letters";
+const WHOLE: &str = "every event carries the full state and an increasing version, is readable, and is \
+    acknowledged after it is handled";
+const NONE_LEFT: &str = "every event carries the full state and an increasing version, and is readable; \
+    none stays in the dead-letter queue";
 const DELTA_OVERTAKEN: &str = "events are deltas, and one is overtaken by a newer one";
 
 /// What it says of itself.
 pub const ABOUT: About = About {
     name: "version-ignore-stale",
-    title: "Version, ignore stale",
-    idea: "One statement writes an event only if its version is higher than the view's.",
-    costs: "A version from the source in every event and in every row.",
-    fails: "With deltas instead of whole documents, what is skipped is lost. So is what comes from a source that has forgotten its count.",
+    title: "Version check, skip stale events",
+    idea: "One statement applies an event only if its version is higher than the view's.",
+    costs: "A version from the source in every event and every row.",
+    fails: "A skipped delta is lost. So are events from a source that has reset its versions.",
     trial: &[
         "consumers=3",
         "orders=2",
@@ -54,7 +56,7 @@ pub const ABOUT: About = About {
         Cell::holds(
             "view-never-goes-back",
             EVERY_STORE,
-            "versions from the source that only rise; every consumer goes by them",
+            "the source's versions only increase; every consumer checks them",
         ),
         Cell::holds("no-event-lost", EVERY_STORE, WHOLE),
         Cell::breaks("no-event-lost", EVERY_STORE, DELTA_OVERTAKEN, OVERTAKEN),
@@ -63,7 +65,7 @@ pub const ABOUT: About = About {
         Cell::holds(
             "none-applied-twice",
             EVERY_STORE,
-            "versions from the source that only rise; every consumer goes by them",
+            "the source's versions only increase; every consumer checks them",
         ),
     ],
     ..About::PLAIN

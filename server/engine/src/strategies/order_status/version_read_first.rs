@@ -41,15 +41,15 @@ const SKIPPED: &[&str] = &[
     "consumer-1/look#1",
 ];
 
-const BETWEEN: &str = "somebody else writes between the look and the write: two consumers of one queue";
+const BETWEEN: &str = "another consumer writes between the read and the write: two consumers share one queue";
 
 /// What it says of itself.
 pub const ABOUT: About = About {
     name: "version-read-first",
-    title: "Version, read first",
-    idea: "Read the view's version, compare it in the program, and write if the event is newer.",
-    costs: "One statement more for each event.",
-    fails: "Two consumers read the same old version, and the one with the older event writes last.",
+    title: "Version check in the application",
+    idea: "Read the view's version, compare it in the application, and write if the event is newer.",
+    costs: "One extra statement per event.",
+    fails: "Two consumers read the same version, and the one with the older event writes last.",
     mistake: true,
     trial: &[
         "consumers=3",
@@ -68,7 +68,8 @@ pub const ABOUT: About = About {
         Cell::holds(
             "no-event-lost",
             EVERY_STORE,
-            "whole documents that can be read, with versions that only rise; the broker hands out again what was not acknowledged",
+            "events carry the full state and increasing versions, and are readable; the broker redelivers \
+             unacknowledged events",
         ),
         Cell::breaks(
             "no-event-lost",
@@ -79,7 +80,8 @@ pub const ABOUT: About = About {
         Cell::breaks(
             "none-applied-twice",
             EVERY_STORE,
-            "a consumer stands still between the look and the write, and its event is handed to another one",
+            "a consumer pauses between its read and its write, and its event is redelivered to another \
+             consumer",
             STANDS_STILL,
         ),
     ],

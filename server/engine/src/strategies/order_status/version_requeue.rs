@@ -27,15 +27,17 @@ const OUT_OF_ATTEMPTS: &[&str] = &[
     "consumer-1/apply#1",
 ];
 
-const PREMISES: &str = "versions that rise by one and never begin anew; attempts outlast the delays and every event can be read, or dead letters are redriven in order";
+const PREMISES: &str = "versions increase by one and never reset; either the attempts outlast the delays \
+    and every event is readable, or dead letters are redriven in order";
 
 /// What it says of itself.
 pub const ABOUT: About = About {
     name: "version-requeue",
-    title: "Version, requeue",
-    idea: "An event is applied only on the version before it; one that comes too early goes back to the broker.",
-    costs: "Deliveries that do nothing: the more the later the predecessor is.",
-    fails: "Past the attempt limit an event is a dead letter, and the view is incomplete until it is redriven in order.",
+    title: "Version check with requeue",
+    idea: "Apply an event only directly after its predecessor. Early events go back to the broker.",
+    costs: "Wasted deliveries until the predecessor arrives.",
+    fails: "At the delivery limit, an event is dead-lettered. The view is incomplete until the event is \
+            redriven in order.",
     gives_back: true,
     trial: &[
         "consumers=3",
@@ -60,7 +62,8 @@ pub const ABOUT: About = About {
         Cell::breaks(
             "final-view-correct",
             EVERY_STORE,
-            "fewer attempts than the predecessor is late, and nobody redrives",
+            "an event has fewer attempts than it needs to outlast its predecessor's delay, and is not \
+             redriven",
             OUT_OF_ATTEMPTS,
         ),
         Cell::breaks("final-view-correct", EVERY_STORE, ANEW, NUMBERED_ANEW),
@@ -68,12 +71,13 @@ pub const ABOUT: About = About {
         Cell::holds(
             "view-never-goes-back",
             EVERY_STORE,
-            "versions from the source that only rise; every consumer goes by them",
+            "the source's versions only increase; every consumer checks them",
         ),
         Cell::holds(
             "no-event-lost",
             EVERY_STORE,
-            "versions that rise by one and never begin anew; what is not applied lies with the dead letters: where no attempt limit puts it there, every event can be read",
+            "versions increase by one and never reset; an unapplied event is in the dead-letter queue; \
+             without a delivery limit to move it there, every event is readable",
         ),
         Cell::breaks("no-event-lost", EVERY_STORE, ANEW, NUMBERED_ANEW),
         Cell::breaks("no-event-lost", EVERY_STORE, EPOCH, NO_PREDECESSOR),
@@ -81,7 +85,7 @@ pub const ABOUT: About = About {
         Cell::holds(
             "none-applied-twice",
             EVERY_STORE,
-            "versions from the source that only rise; every consumer goes by them",
+            "the source's versions only increase; every consumer checks them",
         ),
     ],
     ..About::PLAIN

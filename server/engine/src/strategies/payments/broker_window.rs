@@ -20,27 +20,28 @@ const REPETITIONS: &[&str] =
 /// What it says of itself.
 pub const ABOUT: About = About {
     name: "broker-window",
-    title: "Broker window",
-    idea: "The broker drops a second publication of an id within a window; consumers charge for every delivery.",
-    costs: "The broker keeps the ids of a window.",
-    fails: "Past the window, and whenever the broker hands something out again.",
+    title: "Broker deduplication window",
+    idea: "The broker drops a publish whose ID it has seen within a time window. Consumers charge for every \
+           delivery.",
+    costs: "The broker stores IDs for the length of the window.",
+    fails: "When a retry arrives after the window, and whenever the broker redelivers.",
     trial: REPETITIONS,
     promises: &[
         Cell::holds(
             "no-double-charge",
             EVERY_STORE,
-            "duplicates are the publisher's own, and within the window",
+            "duplicates come only from the publisher, within the window",
         ),
         Cell::breaks(
             "no-double-charge",
             EVERY_STORE,
-            "a consumer's crash before the acknowledgement",
+            "a consumer crashes before the ack",
             DIES_BEFORE_ACK,
         ),
         Cell::breaks(
             "no-double-charge",
             EVERY_STORE,
-            "the publisher repeats itself after the window",
+            "the publisher retries after the window",
             PAST_THE_WINDOW,
         ),
         Cell::holds("no-missing-charge", EVERY_STORE, COMES_AGAIN),
@@ -56,18 +57,18 @@ pub const AT_PROVIDER: Setting = Setting {
         Cell::holds(
             "no-double-charge",
             EVERY_STORE,
-            "duplicates are the publisher's own, and within the window",
+            "duplicates come only from the publisher, within the window",
         ),
         Cell::breaks(
             "no-double-charge",
             EVERY_STORE,
-            "a consumer's crash before the acknowledgement",
+            "a consumer crashes before the ack",
             DIES_BEFORE_ACK,
         ),
         Cell::breaks(
             "no-double-charge",
             EVERY_STORE,
-            "the publisher repeats itself after the window",
+            "the publisher retries after the window",
             PAST_THE_WINDOW,
         ),
         Cell::holds("no-missing-charge", EVERY_STORE, COMES_AGAIN),

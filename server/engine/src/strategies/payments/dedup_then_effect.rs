@@ -17,22 +17,22 @@ const DIES_BEFORE_CALL: &[&str] = &["crash consumer-1/call#1", "publisher/publis
 /// What it says of itself.
 pub const ABOUT: About = About {
     name: "dedup-then-effect",
-    title: "Remember, then charge",
-    idea: "Remember the message's id first, in a statement of its own; charge only if it was new.",
-    costs: "A row for each payment, for as long as duplicates may come.",
-    fails: "A crash between the two leaves a payment that is remembered and never charged.",
+    title: "Store ID, then charge",
+    idea: "Store the message ID in its own statement, then charge only if the ID was new.",
+    costs: "One row per payment, retained while duplicates can arrive.",
+    fails: "After a crash between the two writes, the ID is stored but the payment is never charged.",
     mistake: true,
     trial: TROUBLE,
     promises: &[
         Cell::holds(
             "no-double-charge",
             EVERY_STORE,
-            "the remembered ids are kept for as long as duplicates come",
+            "stored IDs are retained for as long as duplicates arrive",
         ),
         Cell::breaks(
             "no-missing-charge",
             EVERY_STORE,
-            "a crash between remembering and charging",
+            "a crash between storing the ID and charging",
             DIES_BEFORE_CHARGE,
         ),
     ],
@@ -47,12 +47,12 @@ pub const AT_PROVIDER: Setting = Setting {
         Cell::holds(
             "no-double-charge",
             EVERY_STORE,
-            "the remembered ids are kept for as long as duplicates come",
+            "stored IDs are retained for as long as duplicates arrive",
         ),
         Cell::breaks(
             "no-missing-charge",
             EVERY_STORE,
-            "a crash between remembering and calling",
+            "a crash between storing the ID and calling the provider",
             DIES_BEFORE_CALL,
         ),
     ],

@@ -31,23 +31,24 @@ const HEARS_NO_ANSWER: &[&str] =
 /// What it says of itself.
 pub const ABOUT: About = About {
     name: "effect-then-dedup",
-    title: "Charge, then remember",
-    idea: "Look whether the payment is remembered; if not, charge, and remember it afterwards.",
-    costs: "A row for each payment, for as long as duplicates may come.",
-    fails: "A crash or a lost answer between the two leaves a charge that nobody remembers; and of two consumers side by side both look, see nothing, and both charge.",
+    title: "Charge, then store ID",
+    idea: "Check whether the message ID is stored. If not, charge and then store it.",
+    costs: "One row per payment, retained while duplicates can arrive.",
+    fails: "A crash or a lost response before the ID is stored causes a second charge. Two concurrent \
+            consumers can also both pass the check.",
     mistake: true,
     trial: TROUBLE,
     promises: &[
         Cell::breaks(
             "no-double-charge",
             EVERY_STORE,
-            "a crash between charging and remembering",
+            "a crash between charging and storing the ID",
             DIES_BEFORE_REMEMBER,
         ),
         Cell::breaks(
             "no-double-charge",
             EVERY_STORE,
-            "two consumers with two copies of the message: both look before either remembers",
+            "two consumers each have a copy of the message: both check the ID before either stores it",
             BOTH_LOOK,
         ),
         Cell::holds("no-missing-charge", EVERY_STORE, COMES_AGAIN),
@@ -63,13 +64,13 @@ pub const AT_PROVIDER: Setting = Setting {
         Cell::breaks(
             "no-double-charge",
             EVERY_STORE,
-            "an answer that is lost: charged, and not remembered",
+            "a lost response: the payment is charged, but its ID is not stored",
             HEARS_NO_ANSWER,
         ),
         Cell::breaks(
             "no-double-charge",
             EVERY_STORE,
-            "two consumers with two copies of the message: both look before either remembers",
+            "two consumers each have a copy of the message: both check the ID before either stores it",
             BOTH_LOOK,
         ),
         Cell::holds("no-missing-charge", EVERY_STORE, COMES_AGAIN),

@@ -9,10 +9,10 @@
 use super::{About, Cell, EVERY_STORE, PROVIDER_CALL, Setting, TROUBLE_AT_PROVIDER, senseless};
 use crate::bench::{Bench, Delivery, Halt};
 
-const NOT_IN_LEDGER: &str = "a row in our own database needs no key at a provider; that is the inbox";
+const NOT_IN_LEDGER: &str = "a ledger row in the consumer's own database needs an inbox, not a key at a provider";
 
 const PREMISES: &str =
-    "the key is the request's own, and the provider keeps it for as long as duplicates come";
+    "the key identifies the request, and the provider retains it for as long as duplicates arrive";
 /// The answer is lost, and the call is repeated after the provider forgot the key.
 const COMES_AFTER_ITS_KEY: &[&str] =
     &["kept_ms=100", "lost-answer consumer-1/call#1", "publisher/publish#1", "consumer-1/receive#1"];
@@ -21,9 +21,10 @@ const COMES_AFTER_ITS_KEY: &[&str] =
 pub const ABOUT: About = About {
     name: "idempotency-key",
     title: "Idempotency key",
-    idea: "Call with a key that belongs to the request; the provider charges once for a key and repeats its answer.",
-    costs: "The provider keeps keys and answers.",
-    fails: "When a repetition comes after the provider has forgotten the key.",
+    idea: "Send a key that identifies the request. The provider charges once per key and returns the stored \
+           response to retries.",
+    costs: "The provider stores keys and responses.",
+    fails: "When a retry arrives after the key has expired at the provider.",
     promises: &[senseless("no-double-charge", NOT_IN_LEDGER), senseless("no-missing-charge", NOT_IN_LEDGER)],
     ..About::PLAIN
 };
@@ -37,7 +38,7 @@ pub const AT_PROVIDER: Setting = Setting {
         Cell::breaks(
             "no-double-charge",
             EVERY_STORE,
-            "the provider forgets the key before the call is repeated",
+            "the key expires at the provider before the retry",
             COMES_AFTER_ITS_KEY,
         ),
         Cell::holds("no-missing-charge", EVERY_STORE, PREMISES),

@@ -8,7 +8,7 @@
 use super::{About, COMES_AGAIN, Cell, EVERY_STORE, PROVIDER_CALL, Setting, TROUBLE_AT_PROVIDER, senseless};
 use crate::bench::{Bench, Delivery, Halt, attempt_of};
 
-const NOT_IN_LEDGER: &str = "a row in our own database needs no key at a provider; that is the inbox";
+const NOT_IN_LEDGER: &str = "a ledger row in the consumer's own database needs an inbox, not a key at a provider";
 
 /// The answer is lost, and the call is repeated under another key.
 const ASKS_AGAIN_UNDER_ANOTHER_KEY: &[&str] =
@@ -17,10 +17,10 @@ const ASKS_AGAIN_UNDER_ANOTHER_KEY: &[&str] =
 /// What it says of itself.
 pub const ABOUT: About = About {
     name: "idempotency-key-attempt",
-    title: "Idempotency key, from the attempt",
-    idea: "Call with a key that is new for each delivery.",
-    costs: "The provider keeps keys that never come again.",
-    fails: "A repetition has another key and is another charge.",
+    title: "Idempotency key per attempt",
+    idea: "Generate a new key for each delivery.",
+    costs: "The provider stores keys that are never reused.",
+    fails: "A retry has a different key, so it is charged again.",
     mistake: true,
     promises: &[senseless("no-double-charge", NOT_IN_LEDGER), senseless("no-missing-charge", NOT_IN_LEDGER)],
     ..About::PLAIN
@@ -34,7 +34,7 @@ pub const AT_PROVIDER: Setting = Setting {
         Cell::breaks(
             "no-double-charge",
             EVERY_STORE,
-            "an answer that is lost: the call is repeated under another key",
+            "a lost response: the call is retried with a different key",
             ASKS_AGAIN_UNDER_ANOTHER_KEY,
         ),
         Cell::holds("no-missing-charge", EVERY_STORE, COMES_AGAIN),

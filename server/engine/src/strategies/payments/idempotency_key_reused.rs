@@ -9,7 +9,7 @@
 use super::{About, Cell, EVERY_STORE, PROVIDER_CALL, Setting, TROUBLE_AT_PROVIDER, senseless};
 use crate::bench::{Bench, Delivery, Halt};
 
-const NOT_IN_LEDGER: &str = "a row in our own database needs no key at a provider; that is the inbox";
+const NOT_IN_LEDGER: &str = "a ledger row in the consumer's own database needs an inbox, not a key at a provider";
 
 /// The payment is raised, under the key of the first request.
 const RAISED_UNDER_THE_SAME_KEY: &[&str] =
@@ -18,10 +18,10 @@ const RAISED_UNDER_THE_SAME_KEY: &[&str] =
 /// What it says of itself.
 pub const ABOUT: About = About {
     name: "idempotency-key-reused",
-    title: "Idempotency key, reused",
-    idea: "Call with the payment's name as the key, for its correction too.",
-    costs: "The provider keeps keys and answers.",
-    fails: "Another request under the same key is refused, and never charged.",
+    title: "Idempotency key per payment",
+    idea: "Use the payment's ID as the key, including for its correction.",
+    costs: "The provider stores keys and responses.",
+    fails: "A different request with the same key is rejected and never charged.",
     mistake: true,
     promises: &[senseless("no-double-charge", NOT_IN_LEDGER), senseless("no-missing-charge", NOT_IN_LEDGER)],
     ..About::PLAIN
@@ -35,12 +35,12 @@ pub const AT_PROVIDER: Setting = Setting {
         Cell::holds(
             "no-double-charge",
             EVERY_STORE,
-            "the provider keeps the key for as long as duplicates come",
+            "the provider retains the key for as long as duplicates arrive",
         ),
         Cell::breaks(
             "no-missing-charge",
             EVERY_STORE,
-            "a payment that is raised: the same key with another body is refused",
+            "a payment is raised: the same key with a different body is rejected",
             RAISED_UNDER_THE_SAME_KEY,
         ),
     ],

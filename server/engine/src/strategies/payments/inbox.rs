@@ -13,7 +13,8 @@ use super::{
 };
 use crate::bench::{Bench, Delivery, Halt};
 
-const PREMISES: &str = "ledger and inbox in one database; ids kept for as long as duplicates come";
+const PREMISES: &str = "the ledger and the inbox are in one database; IDs are retained for as long as \
+    duplicates arrive";
 /// The process dies before it acknowledges, and the message comes again after its id was removed.
 const COMES_AFTER_ITS_ID: &[&str] =
     &["kept_ms=100", "crash consumer-1/ack#1", "publisher/publish#1", "consumer-1/receive#1"];
@@ -25,14 +26,15 @@ const DIES_BEFORE_COMMIT: &[&str] =
 pub const ABOUT: About = About {
     name: "inbox",
     title: "Inbox",
-    idea: "In one transaction: remember the message's id, charge only if it was new; acknowledge after the commit.",
-    costs: "A transaction and a row for each payment.",
-    fails: "Where the effect is in another system, and when ids are removed too early.",
+    idea: "In one transaction, insert the message ID and charge only if it was new. Acknowledge after the \
+           commit.",
+    costs: "One transaction and one row per payment.",
+    fails: "When the effect is in another system, or when IDs are deleted too early.",
     has_inbox: true,
     trial: TROUBLE,
     promises: &[
         Cell::holds("no-double-charge", EVERY_STORE, PREMISES),
-        Cell::breaks("no-double-charge", EVERY_STORE, "ids are forgotten too early", COMES_AFTER_ITS_ID),
+        Cell::breaks("no-double-charge", EVERY_STORE, "IDs are deleted too early", COMES_AFTER_ITS_ID),
         Cell::holds("no-missing-charge", EVERY_STORE, PREMISES),
         Cell::breaks("no-missing-charge", EVERY_STORE, ACKNOWLEDGED_FIRST, DIES_ACKNOWLEDGED),
     ],
@@ -47,7 +49,7 @@ pub const AT_PROVIDER: Setting = Setting {
         Cell::breaks(
             "no-double-charge",
             EVERY_STORE,
-            "a crash after the call and before the commit: the call is not in the transaction",
+            "a crash between the call and the commit: the call is outside the transaction",
             DIES_BEFORE_COMMIT,
         ),
         Cell::holds("no-missing-charge", EVERY_STORE, COMES_AGAIN),

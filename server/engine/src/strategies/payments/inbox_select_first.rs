@@ -33,10 +33,11 @@ const DIES_BEFORE_COMMIT: &[&str] =
 /// What it says of itself.
 pub const ABOUT: About = About {
     name: "inbox-select-first",
-    title: "Inbox, select first",
-    idea: "In one transaction: look for the id, charge if it is not there, insert the id and ignore whether a row was written.",
-    costs: "A transaction, a row and a read for each payment.",
-    fails: "On PostgreSQL two consumers side by side can both see nothing and both charge.",
+    title: "Inbox, check then insert",
+    idea: "In one transaction, select the ID, charge if it is missing, and insert it without checking the \
+           row count.",
+    costs: "One transaction, one row and one read per payment.",
+    fails: "On PostgreSQL, two concurrent consumers can both miss the ID and both charge.",
     mistake: true,
     has_inbox: true,
     trial: TROUBLE,
@@ -44,13 +45,13 @@ pub const ABOUT: About = About {
         Cell::breaks(
             "no-double-charge",
             POSTGRES,
-            "two consumers with two copies of the message; at read committed",
+            "two consumers each have a copy of the message, at READ COMMITTED",
             BOTH_LOOK_FIRST,
         ),
         Cell::refused(
             "no-double-charge",
             SQLITE,
-            "the later writer is refused: its snapshot is too old. The message comes again",
+            "the later writer is aborted because its snapshot is stale, and the message is redelivered",
         ),
         Cell::holds("no-missing-charge", EVERY_STORE, COMES_AGAIN),
     ],
@@ -65,7 +66,7 @@ pub const AT_PROVIDER: Setting = Setting {
         Cell::breaks(
             "no-double-charge",
             EVERY_STORE,
-            "a crash after the call and before the commit: the call is not in the transaction",
+            "a crash between the call and the commit: the call is outside the transaction",
             DIES_BEFORE_COMMIT,
         ),
         Cell::holds("no-missing-charge", EVERY_STORE, COMES_AGAIN),

@@ -25,22 +25,22 @@ const TWO_MEMORIES: &[&str] = &[
 /// What it says of itself.
 pub const ABOUT: About = About {
     name: "memory-cache",
-    title: "Memory cache",
-    idea: "Keep handled ids in the process's own memory, and pass over what is known there.",
-    costs: "Memory, for as long as ids are kept.",
-    fails: "The memory dies with the process, forgets, and is nobody else's.",
+    title: "In-memory deduplication",
+    idea: "Cache handled IDs in the consumer's memory, and skip messages found there.",
+    costs: "Memory for the retained IDs.",
+    fails: "The cache is lost in a crash, its entries expire, and other consumers cannot see it.",
     trial: TROUBLE,
     promises: &[
         Cell::breaks(
             "no-double-charge",
             EVERY_STORE,
-            "a crash before the acknowledgement: the memory is gone",
+            "a crash before the ack: the cache is lost",
             DIES_WITH_MEMORY,
         ),
         Cell::breaks(
             "no-double-charge",
             EVERY_STORE,
-            "the message comes again after the id was forgotten",
+            "the message is redelivered after its ID has expired",
             FORGETS,
         ),
         Cell::breaks(
@@ -62,13 +62,13 @@ pub const AT_PROVIDER: Setting = Setting {
         Cell::breaks(
             "no-double-charge",
             EVERY_STORE,
-            "a crash before the acknowledgement: the memory is gone",
+            "a crash before the ack: the cache is lost",
             DIES_WITH_MEMORY,
         ),
         Cell::breaks(
             "no-double-charge",
             EVERY_STORE,
-            "the message comes again after the id was forgotten",
+            "the message is redelivered after its ID has expired",
             FORGETS,
         ),
         Cell::breaks(

@@ -9,7 +9,7 @@
 use super::{About, Cell, EVERY_STORE, PROVIDER_CALL, Setting};
 use crate::bench::{Bench, Delivery, Halt};
 
-const NEWEST_LAST: &str = "no older amount is set after a newer one, be it a duplicate or only late";
+const NEWEST_LAST: &str = "no older amount, duplicate or late, is set after a newer one";
 /// An older amount is set again after a newer one: the process dies before it acknowledges the first message.
 const OLDER_SET_AGAIN: &[&str] = &[
     "corrections=100",
@@ -35,23 +35,23 @@ const NO_OTHER_WRITE_AT_PROVIDER: &[&str] = &[
 /// What it says of itself.
 pub const ABOUT: About = About {
     name: "natural",
-    title: "Natural: set, do not add",
-    idea: "Set what was charged for the payment, in one statement or one call that may be repeated.",
-    costs: "Nothing; the effect must be one that can be set.",
-    fails: "An older amount that comes late, or again, overwrites a newer one.",
+    title: "Naturally idempotent write",
+    idea: "Set the payment's total instead of adding to it, in one statement or call that is safe to repeat.",
+    costs: "None, but the effect must be a value that can be set.",
+    fails: "A late or redelivered older amount overwrites a newer one.",
     ignores: &["kept_ms"],
     trial: NO_OTHER_WRITE,
     promises: &[
         Cell::holds(
             "no-double-charge",
             EVERY_STORE,
-            "the amount is said, never added, and corrections only raise it",
+            "the amount is set, never added, and corrections only raise it",
         ),
         Cell::holds("no-missing-charge", EVERY_STORE, NEWEST_LAST),
         Cell::breaks(
             "no-missing-charge",
             EVERY_STORE,
-            "a late duplicate of an older amount, after a newer one",
+            "a duplicate of an older amount arrives after a newer one",
             OLDER_SET_AGAIN,
         ),
     ],
@@ -66,13 +66,13 @@ pub const AT_PROVIDER: Setting = Setting {
         Cell::holds(
             "no-double-charge",
             EVERY_STORE,
-            "the provider's call is itself a set: the charge for a payment is this amount",
+            "the provider's call also sets the payment's total instead of adding to it",
         ),
         Cell::holds("no-missing-charge", EVERY_STORE, NEWEST_LAST),
         Cell::breaks(
             "no-missing-charge",
             EVERY_STORE,
-            "a late duplicate of an older amount, after a newer one",
+            "a duplicate of an older amount arrives after a newer one",
             OLDER_SET_AGAIN,
         ),
     ],

@@ -22,15 +22,15 @@ pub const ABOUT: About = About {
     name: "none",
     title: "Unprotected",
     idea: "Charge for every delivery.",
-    costs: "Nothing.",
-    fails: "A second delivery is a second charge.",
+    costs: "None.",
+    fails: "Every redelivery is charged again.",
     ignores: &["kept_ms"],
     trial: TROUBLE,
     promises: &[
         Cell::breaks(
             "no-double-charge",
             EVERY_STORE,
-            "a crash between the charge and the acknowledgement",
+            "a crash between the charge and the ack",
             DIES_BEFORE_ACK,
         ),
         Cell::holds("no-missing-charge", EVERY_STORE, COMES_AGAIN),
@@ -47,7 +47,7 @@ pub const AT_PROVIDER: Setting = Setting {
         Cell::breaks(
             "no-double-charge",
             EVERY_STORE,
-            "a crash in the middle of the call: the provider has charged",
+            "a crash during the call: the provider has already charged",
             DIES_IN_THE_CALL,
         ),
         Cell::holds("no-missing-charge", EVERY_STORE, COMES_AGAIN),

@@ -15,22 +15,24 @@ use super::{
 use crate::bench::{Bench, Delivery, Halt};
 
 const NOT_AT_PROVIDER: &str =
-    "a payment's version stands in our own database; the provider's charges have none";
+    "a payment's version is stored in the consumer's database; the provider's charges have no version";
 
 /// What it says of itself.
 pub const ABOUT: About = About {
     name: "version-gate",
-    title: "Version gate",
-    idea: "Messages are numbered. One is written only over the one before it; one that comes too early is handed out again later.",
-    costs: "Messages that come too early wait for their next delivery.",
-    fails: "When one consumer does not look at versions, or acknowledges before it charges and dies in between. A message whose predecessor never comes is handed out again for ever.",
+    title: "Version check from the message",
+    idea: "Each message has a version and is applied only directly after its predecessor. An early message \
+           is redelivered later.",
+    costs: "Early messages wait for their next delivery.",
+    fails: "When a consumer ignores versions, or acknowledges first and crashes before the charge. A \
+            message whose predecessor never arrives is redelivered forever.",
     ignores: &["kept_ms", "lost_answers", "late_answers"],
     trial: TROUBLE,
     promises: &[
         Cell::holds(
             "no-double-charge",
             EVERY_STORE,
-            "the expected version travels in the message, and every consumer looks at it",
+            "the message carries the expected version, and every consumer checks it",
         ),
         Cell::holds("no-missing-charge", EVERY_STORE, COMES_AGAIN),
         Cell::breaks("no-missing-charge", EVERY_STORE, ACKNOWLEDGED_FIRST, DIES_ACKNOWLEDGED),

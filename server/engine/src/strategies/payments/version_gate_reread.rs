@@ -10,7 +10,7 @@ use super::{About, COMES_AGAIN, Cell, EVERY_STORE, PROVIDER_CALL, Setting, TROUB
 use crate::bench::{Bench, Delivery, Halt};
 
 const NOT_AT_PROVIDER: &str =
-    "a payment's version stands in our own database; the provider's charges have none";
+    "a payment's version is stored in the consumer's database; the provider's charges have no version";
 
 /// The charge is added, and the process dies before it acknowledges.
 const DIES_BEFORE_ACK: &[&str] = &["crash consumer-1/ack#1", "publisher/publish#1", "consumer-1/receive#1"];
@@ -18,10 +18,10 @@ const DIES_BEFORE_ACK: &[&str] = &["crash consumer-1/ack#1", "publisher/publish#
 /// What it says of itself.
 pub const ABOUT: About = About {
     name: "version-gate-reread",
-    title: "Version gate, re-read",
-    idea: "Read the row's version, add to the amount, write if the version is unchanged.",
-    costs: "A read for each delivery, and repetitions under contention.",
-    fails: "A duplicate reads the newest version and passes the gate.",
+    title: "Version check from the row",
+    idea: "Read the row's version, add to the amount, and write if the version is unchanged.",
+    costs: "One read per delivery, and retries under contention.",
+    fails: "A duplicate reads the current version, so it passes the check.",
     ignores: &["kept_ms", "lost_answers", "late_answers"],
     mistake: true,
     trial: TROUBLE,
@@ -29,7 +29,7 @@ pub const ABOUT: About = About {
         Cell::breaks(
             "no-double-charge",
             EVERY_STORE,
-            "a crash between the charge and the acknowledgement",
+            "a crash between the charge and the ack",
             DIES_BEFORE_ACK,
         ),
         Cell::holds("no-missing-charge", EVERY_STORE, COMES_AGAIN),

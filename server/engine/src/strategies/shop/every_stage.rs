@@ -19,10 +19,12 @@ use crate::strategies::Relay;
 pub const RELAY: Option<Relay> = Some(|bench| Box::pin(relay(bench)));
 
 const CLAIMED: &str =
-    "one key for each request, however often it is sent, kept for ever and beside the orders";
-const SENT: &str = "order and outbox in one database; a relay that starts again after a crash; a broker that keeps what it took";
-const IN_LINE: &str = "one relay; the order's row is locked before its message is numbered, and no connection takes numbers ahead (cache 1); every event can be read, and none is redriven";
-const CAUGHT: &str = "the inbox is in the database that holds the shipments, and its ids are kept for ever";
+    "each request has one key across all retries, stored forever in the same database as the orders";
+const SENT: &str = "the orders and the outbox are in one database; the relay restarts after a crash; the \
+    broker retains what it accepted";
+const IN_LINE: &str = "one relay; the order's row is locked before its event gets an ID; no connection \
+    preallocates IDs (cache 1); every event is readable, and none is redriven";
+const CAUGHT: &str = "the inbox is in the same database as the shipments, and its IDs are never deleted";
 
 /// Nobody can read the order's first event, so it is put aside; when it is redriven, the second one was acted upon.
 const REDRIVEN_LATE: &[&str] = &["changes=1", "deliveries_max=1", "redrive=1", "poison order-1/event#1"];
@@ -30,10 +32,12 @@ const REDRIVEN_LATE: &[&str] = &["changes=1", "deliveries_max=1", "redrive=1", "
 /// What it says of itself.
 pub const ABOUT: About = About {
     name: "every-stage",
-    title: "Every stage protected",
-    idea: "Claimed keys, an outbox, partitions by order, an inbox and versions: each in the transaction of its stage.",
-    costs: "A row more for each request, each message and each delivery, and the time until the relay looks.",
-    fails: "Where a key or an id is forgotten too early, where an effect is outside the database, and where one writer puts no event beside its change.",
+    title: "All stages protected",
+    idea: "Use idempotency keys, an outbox, partitions by order, an inbox and a version check. Each record \
+           is written in its stage's transaction.",
+    costs: "One extra row per request, event and delivery, plus the relay's polling delay.",
+    fails: "When a key or ID is deleted too early, an effect is outside the database, or a writer bypasses \
+            the outbox.",
     by_key: true,
     trial: &[
         "customers=2",
@@ -65,7 +69,7 @@ pub const ABOUT: About = About {
         Cell::breaks(
             "every-event-acted-upon",
             EVERY_STORE,
-            "a dead letter is redriven after a later event of its order was acted upon",
+            "a dead letter is redriven after a later event of its order was handled",
             REDRIVEN_LATE,
         ),
         Cell::holds("order-kept-per-key", EVERY_STORE, IN_LINE),

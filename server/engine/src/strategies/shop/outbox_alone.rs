@@ -17,7 +17,8 @@ use crate::strategies::Relay;
 /// The relay that polls.
 pub const RELAY: Option<Relay> = Some(|bench| Box::pin(relay(bench)));
 
-const PREMISES: &str = "order and outbox in one database; a relay that starts again after a crash; a broker that keeps what it took";
+const PREMISES: &str = "the orders and the outbox are in one database; the relay restarts after a crash; \
+    the broker retains what it accepted";
 
 /// The order is there, and the customer has not heard of it.
 const DIES_BEFORE_ANSWER: &[&str] = &["crash service-1/respond#1"];
@@ -56,17 +57,18 @@ const OVERTAKEN: &[&str] = &[
 /// What it says of itself.
 pub const ABOUT: About = About {
     name: "outbox-alone",
-    title: "The outbox alone",
-    idea: "Order and message in one transaction, a relay that sends; nothing else.",
-    costs: "A table, a relay, and the time until it looks.",
-    fails: "Before the outbox, where a request comes twice, and behind it, where a delivery does. And when a writer puts nothing into it.",
+    title: "Outbox only",
+    idea: "Write the order and its event in one transaction, and publish through a relay. No other stage is \
+           protected.",
+    costs: "A table, a relay and its polling delay.",
+    fails: "When a request is retried, an event is redelivered, or a writer bypasses the outbox.",
     trial: TROUBLE,
     promises: &[
-        Cell::breaks("no-double-order", EVERY_STORE, "an answer that never comes", ANSWER_LOST),
+        Cell::breaks("no-double-order", EVERY_STORE, "a response is lost", ANSWER_LOST),
         Cell::breaks(
             "no-double-order",
             EVERY_STORE,
-            "a service that dies between its commit and its answer",
+            "a service crashes between its commit and its response",
             DIES_BEFORE_ANSWER,
         ),
         Cell::holds("no-event-lost", EVERY_STORE, EVENT_BESIDE_CHANGE),
@@ -76,14 +78,14 @@ pub const ABOUT: About = About {
         Cell::holds(
             "every-event-acted-upon",
             EVERY_STORE,
-            "no version check; what cannot be read goes to the dead letters",
+            "no version check; unreadable events go to the dead-letter queue",
         ),
         Cell::breaks("order-kept-per-key", EVERY_STORE, "two consumers share one queue", OVERTAKEN),
         Cell::breaks("no-double-effect", EVERY_STORE, "the network delivers an event twice", DELIVERED_TWICE),
         Cell::breaks(
             "no-double-effect",
             EVERY_STORE,
-            "a relay that dies between the broker's acknowledgement and its own mark",
+            "a relay crashes after the broker confirms and before it marks the row",
             SENT_TWICE,
         ),
     ],

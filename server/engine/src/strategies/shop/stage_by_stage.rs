@@ -107,9 +107,9 @@ const THROUGH_AN_OUTBOX: &[&str] = &[
 /// What it says of itself.
 pub const ABOUT: About = About {
     name: "stage-by-stage",
-    title: "Stage by stage",
-    idea: "Each of the five stages is protected as you choose.",
-    costs: "What the chosen protections cost.",
+    title: "Custom, stage by stage",
+    idea: "Choose a protection for each of the five stages.",
+    costs: "Depends on your choices.",
     fails: "At the weakest stage.",
     retries: true,
     by_key: true,
@@ -119,40 +119,40 @@ pub const ABOUT: About = About {
 
 /// What it promises with each choice.
 pub const SETTINGS: &[Setting] = &[
-    about(&["request=0"], &[breaks("no-double-order", "an answer that never comes", ANSWER_LOST)]),
+    about(&["request=0"], &[breaks("no-double-order", "a response is lost", ANSWER_LOST)]),
     about(
         &["request=1"],
         &[
             Cell::breaks(
                 "no-double-order",
                 POSTGRES,
-                "two services have one request in hand, and whoever finds its key written goes on",
+                "two services handle the same request, and ignore a conflict when they insert its key",
                 LOOKED_UP,
             ),
             Cell::holds(
                 "no-double-order",
                 SQLITE,
-                "SQLite refuses an order that rests on an old look at the keys",
+                "SQLite rejects an order that is based on a stale read of the keys",
             ),
         ],
     ),
-    about(&["request=2"], &[breaks("no-double-order", "an answer that never comes", ANSWER_LOST)]),
+    about(&["request=2"], &[breaks("no-double-order", "a response is lost", ANSWER_LOST)]),
     about(
         &["request=3"],
-        &[holds("no-double-order", "the keys stand beside the orders, and are kept for ever")],
+        &[holds("no-double-order", "the keys are stored forever in the same database as the orders")],
     ),
     about(
         &["handed_on=0"],
         &[
-            breaks("no-event-lost", "a service that dies between commit and publication", DIES_AFTER_COMMIT),
-            holds("no-phantom", "the message is sent only after the commit"),
+            breaks("no-event-lost", "a service crashes between commit and publish", DIES_AFTER_COMMIT),
+            holds("no-phantom", "the event is published only after the commit"),
         ],
     ),
     about(
         &["handed_on=1"],
         &[
-            holds("no-event-lost", "the message is sent before the commit"),
-            breaks("no-phantom", "a service that dies between publication and commit", DIES_BEFORE_COMMIT),
+            holds("no-event-lost", "the event is published before the commit"),
+            breaks("no-phantom", "a service crashes between publish and commit", DIES_BEFORE_COMMIT),
         ],
     ),
     about(
@@ -160,22 +160,22 @@ pub const SETTINGS: &[Setting] = &[
         &[
             holds("no-event-lost", EVENT_BESIDE_CHANGE),
             breaks("no-event-lost", NOTHING_BESIDE, &["handed_on=2", "outsider=1"]),
-            holds("no-phantom", "order and outbox in one database"),
+            holds("no-phantom", "the orders and the outbox are in one database"),
         ],
     ),
-    about(&[], &[holds("outbox-drained", "a relay that starts again after a crash, if there is an outbox")]),
+    about(&[], &[holds("outbox-drained", "if there is an outbox, its relay restarts after a crash")]),
     about(
         &["queue=0", "sequence=0"],
         &[
             breaks("order-kept-per-key", "two consumers", OVERTAKEN),
-            holds("every-event-acted-upon", "no version check; what cannot be read goes to the dead letters"),
+            holds("every-event-acted-upon", "no version check; unreadable events go to the dead-letter queue"),
         ],
     ),
     about(
         &["queue=0", "sequence=1"],
         &[
-            holds("order-kept-per-key", "whatever is late is left aside"),
-            breaks("every-event-acted-upon", "two consumers: what is late is dropped", OVERTAKEN),
+            holds("order-kept-per-key", "late events are skipped"),
+            breaks("every-event-acted-upon", "two consumers: the late event is skipped", OVERTAKEN),
         ],
     ),
     about(
@@ -183,19 +183,19 @@ pub const SETTINGS: &[Setting] = &[
         &[
             breaks(
                 "order-kept-per-key",
-                "two services, each of which publishes after its own commit",
+                "two services each publish after their own commit",
                 PUBLISHED_LATE,
             ),
-            holds("every-event-acted-upon", "no version check; what cannot be read goes to the dead letters"),
+            holds("every-event-acted-upon", "no version check; unreadable events go to the dead-letter queue"),
         ],
     ),
     about(
         &["queue=1", "handed_on=0", "sequence=1"],
         &[
-            holds("order-kept-per-key", "whatever is late is left aside"),
+            holds("order-kept-per-key", "late events are skipped"),
             breaks(
                 "every-event-acted-upon",
-                "two services: what is published late is dropped",
+                "two services: the event that is published late is skipped",
                 PUBLISHED_LATE,
             ),
         ],
@@ -205,18 +205,19 @@ pub const SETTINGS: &[Setting] = &[
         &[
             holds(
                 "order-kept-per-key",
-                "the order's row is locked while its event is published; one consumer for a partition at a time; every event can be read, and none is redriven",
+                "the order's row is locked while its event is published; one consumer per partition at a \
+                 time; every event is readable, and none is redriven",
             ),
-            holds("every-event-acted-upon", "no version check; what cannot be read goes to the dead letters"),
+            holds("every-event-acted-upon", "no version check; unreadable events go to the dead-letter queue"),
         ],
     ),
     about(
         &["queue=1", "handed_on=1", "sequence=1"],
         &[
-            holds("order-kept-per-key", "whatever is late is left aside"),
+            holds("order-kept-per-key", "late events are skipped"),
             breaks(
                 "every-event-acted-upon",
-                "a phantom has taken the version of the real event",
+                "a phantom event has used the real event's version",
                 VERSION_TAKEN,
             ),
         ],
@@ -225,15 +226,16 @@ pub const SETTINGS: &[Setting] = &[
     in_line(&["queue=1", "handed_on=2", "sequence=1"]),
     about(
         &["receipt=0", "sequence=0"],
-        &[breaks("no-double-effect", "a relay that dies before its mark", SENT_TWICE)],
+        &[breaks("no-double-effect", "a relay crashes before it marks the row", SENT_TWICE)],
     ),
-    about(&["receipt=0", "sequence=1"], &[holds("no-double-effect", "the same event again is no newer one")]),
+    about(&["receipt=0", "sequence=1"], &[holds("no-double-effect", "a duplicate event has no newer version")]),
     about(&["receipt=1", "sequence=0"], &[holds("no-double-effect", CAUGHT)]),
     about(&["receipt=1", "sequence=1"], &[holds("no-double-effect", CAUGHT)]),
 ];
 
-const CAUGHT: &str = "the inbox is in the shipments' database, and its ids are kept for ever";
-const IN_LINE: &str = "an outbox: one relay, which sends in the order of the outbox; one consumer for a partition at a time; every event can be read, and none is redriven";
+const CAUGHT: &str = "the inbox is in the shipments' database, and its IDs are never deleted";
+const IN_LINE: &str = "an outbox with one relay, which publishes in outbox order; one consumer per \
+    partition at a time; every event is readable, and none is redriven";
 
 const fn about(knobs: &'static [&'static str], promises: &'static [Cell]) -> Setting {
     Setting { knobs, trial: TROUBLE, promises }

@@ -11,21 +11,23 @@ use lab::event::{Outcome, Reason};
 use super::{About, Cell, POSTGRES, SQLITE};
 use crate::bench::{Bench, Halt, Isolation, Purchase};
 
-const PREMISES: &str = "every writer takes the lock, in a statement of its own, before it reads, at READ COMMITTED, and keeps it until the commit";
-const NOT_HERE: &str = "SQLite has no locks by name. See row-lock for its one write lock.";
+const PREMISES: &str = "every writer takes the lock in a separate statement before it reads, at READ \
+    COMMITTED, and holds it until the commit";
+const NOT_HERE: &str = "SQLite has no advisory locks. See row-lock for its database-wide write lock.";
 
 /// What it says of itself.
 pub const ABOUT: About = About {
     name: "advisory-lock",
     title: "Advisory lock",
-    idea: "Take a lock by an agreed name before reading; the engine keeps it, and knows nothing of the row.",
-    costs: "Everybody waits for the slowest holder. One statement more for each purchase.",
-    fails: "When one writer does not take the lock, or takes it in the statement that reads.",
+    idea: "Take an application-defined lock before reading. The engine manages the lock but does not tie it \
+           to the row.",
+    costs: "All buyers wait for the slowest holder. One extra statement per purchase.",
+    fails: "When a writer skips the lock, or takes it in the same statement as the read.",
     promises: &[
         Cell::holds("no-lost-update", POSTGRES, PREMISES),
         Cell::holds("no-oversell", POSTGRES, PREMISES),
         Cell::holds("no-wrong-refusal", POSTGRES, PREMISES),
-        Cell::holds("every-request-answered", POSTGRES, "the database answers, and every holder lets go"),
+        Cell::holds("every-request-answered", POSTGRES, "the database responds, and every holder releases its lock"),
         Cell::not_on("no-lost-update", SQLITE, NOT_HERE),
         Cell::not_on("no-oversell", SQLITE, NOT_HERE),
         Cell::not_on("no-wrong-refusal", SQLITE, NOT_HERE),

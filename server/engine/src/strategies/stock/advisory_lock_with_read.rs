@@ -11,7 +11,7 @@ use lab::event::{Outcome, Reason};
 use super::{About, Cell, POSTGRES, SQLITE};
 use crate::bench::{Bench, Halt, Isolation, Purchase};
 
-const NOT_HERE: &str = "SQLite has no locks by name. See row-lock for its one write lock.";
+const NOT_HERE: &str = "SQLite has no advisory locks. See row-lock for its database-wide write lock.";
 
 /// The order that breaks it: the second buyer's statement begins before the first one commits.
 const WAITS_INSIDE: &[&str] = &[
@@ -26,20 +26,20 @@ const WAITS_INSIDE: &[&str] = &[
 /// What it says of itself.
 pub const ABOUT: About = About {
     name: "advisory-lock-with-read",
-    title: "Advisory lock in the reading statement",
-    idea: "Take the lock by its agreed name and read the row, both in one statement.",
-    costs: "As much waiting as with the lock in a statement of its own.",
-    fails: "Whenever somebody had to wait: what the statement returns is older than the lock.",
+    title: "Advisory lock in the SELECT",
+    idea: "Take the advisory lock and read the row in one statement.",
+    costs: "The same waiting as with a separate lock statement.",
+    fails: "Whenever the statement waits for the lock: it returns the row as it was before the wait.",
     mistake: true,
     promises: &[
-        Cell::breaks("no-lost-update", POSTGRES, "two buyers of one product at the same time", WAITS_INSIDE),
-        Cell::breaks("no-oversell", POSTGRES, "two buyers of the last unit at the same time", WAITS_INSIDE),
+        Cell::breaks("no-lost-update", POSTGRES, "two concurrent buyers of one product", WAITS_INSIDE),
+        Cell::breaks("no-oversell", POSTGRES, "two concurrent buyers of the last unit", WAITS_INSIDE),
         Cell::holds(
             "no-wrong-refusal",
             POSTGRES,
-            "units only ever leave the stock, so an old read shows too many, never too few",
+            "stock only decreases, so a stale read is never too low",
         ),
-        Cell::holds("every-request-answered", POSTGRES, "the database answers, and every holder lets go"),
+        Cell::holds("every-request-answered", POSTGRES, "the database responds, and every holder releases its lock"),
         Cell::not_on("no-lost-update", SQLITE, NOT_HERE),
         Cell::not_on("no-oversell", SQLITE, NOT_HERE),
         Cell::not_on("no-wrong-refusal", SQLITE, NOT_HERE),

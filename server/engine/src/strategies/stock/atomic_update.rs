@@ -11,20 +11,21 @@ use lab::event::{Outcome, Reason};
 use super::{About, Cell, EVERY_STORE};
 use crate::bench::{Bench, Halt, Purchase, Written};
 
-const PREMISES: &str = "every writer takes units by this statement";
+const PREMISES: &str = "every writer uses this statement to take units";
 
 /// What it says of itself.
 pub const ABOUT: About = About {
     name: "atomic-update",
     title: "Atomic update",
-    idea: "The database computes the new amount itself, in the statement that writes it, and only if enough is left.",
-    costs: "Writers of one row run one after the other. At READ COMMITTED there is nothing to retry; at higher levels PostgreSQL may refuse the statement (40001).",
-    fails: "Where the rule needs more than this row, or where somebody writes the row in another way.",
+    idea: "One statement checks that enough stock is left and subtracts from it.",
+    costs: "Writers of one row run one at a time. READ COMMITTED needs no retries; at higher levels, \
+            PostgreSQL may abort the statement (40001).",
+    fails: "When the rule involves more than this row, or another writer updates the row differently.",
     promises: &[
         Cell::holds("no-lost-update", EVERY_STORE, PREMISES),
         Cell::holds("no-oversell", EVERY_STORE, PREMISES),
         Cell::holds("no-wrong-refusal", EVERY_STORE, PREMISES),
-        Cell::holds("every-request-answered", EVERY_STORE, "the database answers"),
+        Cell::holds("every-request-answered", EVERY_STORE, "the database responds"),
     ],
     ..About::PLAIN
 };

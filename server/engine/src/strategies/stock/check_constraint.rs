@@ -16,19 +16,21 @@ use crate::bench::{Bench, Halt, Purchase};
 pub const ABOUT: About = About {
     name: "check-constraint",
     title: "Check constraint",
-    idea: "A rule of the table forbids amounts below zero, so the engine refuses the sale that would break it.",
-    costs: "One error to expect. At READ COMMITTED there is nothing to retry; at higher levels PostgreSQL may refuse the statement (40001).",
-    fails: "Where the rule is about more than one row. A lost update that stays above zero is not its business.",
+    idea: "A CHECK constraint forbids negative stock, so the engine rejects a sale that would oversell.",
+    costs: "One error to handle. READ COMMITTED needs no retries; at higher levels, PostgreSQL may abort \
+            the statement (40001).",
+    fails: "When the rule spans several rows. It also misses a lost update that leaves the stock at zero or \
+            above.",
     never_below_zero: true,
     promises: &[
-        Cell::holds("no-lost-update", EVERY_STORE, "every writer subtracts in the statement"),
+        Cell::holds("no-lost-update", EVERY_STORE, "every writer subtracts in the UPDATE"),
         Cell::holds(
             "no-oversell",
             EVERY_STORE,
-            "the table carries the rule, and every writer subtracts in the statement",
+            "the table has the constraint, and every writer subtracts in the UPDATE",
         ),
-        Cell::holds("no-wrong-refusal", EVERY_STORE, "every writer subtracts in the statement"),
-        Cell::holds("every-request-answered", EVERY_STORE, "the database answers"),
+        Cell::holds("no-wrong-refusal", EVERY_STORE, "every writer subtracts in the UPDATE"),
+        Cell::holds("every-request-answered", EVERY_STORE, "the database responds"),
     ],
     ..About::PLAIN
 };

@@ -13,7 +13,7 @@ use crate::bench::{Bench, Halt, Isolation, Purchase};
 
 const PREMISES: &str = "every buyer locks the row before it sells";
 const NOT_HERE: &str =
-    "SQLite has no row locks, so there is nothing to skip. See row-lock for its one write lock.";
+    "SQLite has no row locks to skip. See row-lock for its database-wide write lock.";
 
 /// The order that breaks it: the second buyer looks while the first one holds the row.
 const ONE_HOLDS_THE_ROW: &[&str] =
@@ -22,10 +22,10 @@ const ONE_HOLDS_THE_ROW: &[&str] =
 /// What it says of itself.
 pub const ABOUT: About = About {
     name: "counter-skip-locked",
-    title: "Skip locked on a counter",
-    idea: "Lock the product's row unless somebody else has it, and take a missing row for \"sold out\".",
-    costs: "Nobody ever waits, and most go away with nothing.",
-    fails: "Always when two come at once: the second is told \"sold out\", however many units are left.",
+    title: "SKIP LOCKED on a counter",
+    idea: "Lock the product's row with SKIP LOCKED, and treat an empty result as sold out.",
+    costs: "No waiting, but most concurrent buyers get nothing.",
+    fails: "Whenever two buyers overlap: the second is told \"sold out\", however much stock is left.",
     mistake: true,
     promises: &[
         Cell::holds("no-lost-update", POSTGRES, PREMISES),
@@ -33,10 +33,10 @@ pub const ABOUT: About = About {
         Cell::breaks(
             "no-wrong-refusal",
             POSTGRES,
-            "two buyers of one product at the same time",
+            "two concurrent buyers of one product",
             ONE_HOLDS_THE_ROW,
         ),
-        Cell::holds("every-request-answered", POSTGRES, "the database answers"),
+        Cell::holds("every-request-answered", POSTGRES, "the database responds"),
         Cell::not_on("no-lost-update", SQLITE, NOT_HERE),
         Cell::not_on("no-oversell", SQLITE, NOT_HERE),
         Cell::not_on("no-wrong-refusal", SQLITE, NOT_HERE),

@@ -15,15 +15,16 @@ use crate::bench::{Bench, Halt, Purchase};
 
 /// The first holder stands still between its read and its write.
 const STANDSTILL: &[&str] = &["pause buyer-1/write#1"];
-const PAST_LEASE: &str = "a holder stands still or is cut off past its lease, and does not notice";
+const PAST_LEASE: &str = "a holder is paused or disconnected past its lease, and does not notice";
 
 /// What it says of itself.
 pub const ABOUT: About = About {
     name: "distributed-lock",
     title: "Distributed lock (lease)",
-    idea: "A lock service grants the product to one buyer for a while; only its holder reads and writes.",
-    costs: "Two round trips more for each purchase, and a freed lease stays unused until somebody asks again.",
-    fails: "When a holder stands still past its lease: somebody else is granted it, and the first one writes all the same. And when one writer does not ask for it.",
+    idea: "A lock service grants one buyer a lease on the product. Only the holder reads and writes.",
+    costs: "Two extra round trips per purchase. A released lease stays unused until a waiting buyer polls \
+            again.",
+    fails: "When a holder pauses past its lease and then writes anyway, or when a writer skips the lock.",
     leases: true,
     promises: &[
         Cell::breaks("no-lost-update", EVERY_STORE, PAST_LEASE, STANDSTILL),
@@ -33,12 +34,12 @@ pub const ABOUT: About = About {
         Cell::holds(
             "no-wrong-refusal",
             EVERY_STORE,
-            "units only ever leave the stock, so an old read shows too many, never too few",
+            "stock only decreases, so a stale read is never too low",
         ),
         Cell::holds(
             "every-request-answered",
             EVERY_STORE,
-            "the database and the lock service answer; giving up is an answer",
+            "the database and the lock service respond; giving up counts as a response",
         ),
     ],
     ..About::PLAIN

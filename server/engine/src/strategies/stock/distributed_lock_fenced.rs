@@ -12,15 +12,18 @@ use lab::event::{Outcome, Reason};
 use super::{About, Cell, EVERY_STORE};
 use crate::bench::{Bench, Halt, Purchase, Written};
 
-const PREMISES: &str = "every writer raises and checks the fence, and all tokens come from one lock service";
+const PREMISES: &str = "every writer stores and checks its fencing token, and all tokens come from one lock \
+    service";
 
 /// What it says of itself.
 pub const ABOUT: About = About {
     name: "distributed-lock-fenced",
-    title: "Distributed lock, fenced",
-    idea: "Leases are numbered. The holder puts its number, the token, into the row before it reads, and writes only while it is still there.",
-    costs: "As the lease, and one write more for each purchase: the fence is raised before the read.",
-    fails: "It loses and oversells nothing: whoever was overtaken is turned away and asks for a new lease, or gives up when its attempts run out. One writer without the fence breaks it.",
+    title: "Distributed lock with fencing token",
+    idea: "Each lease has an increasing token. The holder stores it in the row before reading, and writes \
+           only if it is still there.",
+    costs: "The costs of the lease, plus one write per purchase to store the token.",
+    fails: "When a writer ignores the token. A stale holder is rejected safely: it takes a new lease, or \
+            gives up when no attempts are left.",
     retries: true,
     leases: true,
     trial: &["pauses=15"],
@@ -31,7 +34,7 @@ pub const ABOUT: About = About {
         Cell::holds(
             "every-request-answered",
             EVERY_STORE,
-            "the database and the lock service answer; giving up is an answer",
+            "the database and the lock service respond; giving up counts as a response",
         ),
     ],
     ..About::PLAIN

@@ -13,15 +13,17 @@ use crate::bench::{Bench, Halt, Purchase, Written};
 
 /// The first holder stands still before its write, and the next one too, so that the first one wakes in between.
 const BOTH_STAND_STILL: &[&str] = &["pause buyer-1/write#1", "pause buyer-2/write#1"];
-const READ_NOT_WRITTEN: &str = "a holder comes back late, when the next one has read and not yet written";
+const READ_NOT_WRITTEN: &str = "an old holder resumes after the next holder has read and before it writes";
 
 /// What it says of itself.
 pub const ABOUT: About = About {
     name: "distributed-lock-fenced-late",
-    title: "Distributed lock, fenced late",
-    idea: "Each lease carries a rising token; a write with a lower token than the latest write's is refused.",
-    costs: "As the lease; and the row must remember the highest token.",
-    fails: "When the next holder has read and not yet written: the row has not met the new token, so the old holder's write passes. And when one writer does not ask for a lease.",
+    title: "Distributed lock, token on write only",
+    idea: "Each lease has an increasing token. The row rejects a write whose token is lower than that of \
+           the last write.",
+    costs: "The costs of the lease, plus a column for the highest token.",
+    fails: "When the next holder has read but not yet written, the row still accepts the old token. It also \
+            fails when a writer skips the lock.",
     retries: true,
     leases: true,
     mistake: true,
@@ -33,12 +35,12 @@ pub const ABOUT: About = About {
         Cell::holds(
             "no-wrong-refusal",
             EVERY_STORE,
-            "units only ever leave the stock, so an old read shows too many, never too few",
+            "stock only decreases, so a stale read is never too low",
         ),
         Cell::holds(
             "every-request-answered",
             EVERY_STORE,
-            "the database and the lock service answer; giving up is an answer",
+            "the database and the lock service respond; giving up counts as a response",
         ),
     ],
     ..About::PLAIN

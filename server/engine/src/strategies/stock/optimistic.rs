@@ -12,21 +12,21 @@ use lab::event::{Outcome, Reason};
 use super::{About, Cell, EVERY_STORE};
 use crate::bench::{Bench, Halt, Purchase, Written};
 
-const PREMISES: &str = "every writer checks and raises the version";
+const PREMISES: &str = "every writer checks and increments the version";
 
 /// What it says of itself.
 pub const ABOUT: About = About {
     name: "optimistic",
-    title: "Optimistic (version)",
-    idea: "Write only if the row still has the version that was read; otherwise read again and retry.",
-    costs: "Every conflict wastes an attempt, and conflicts grow with contention.",
-    fails: "When one writer does not mind the version. When the attempts run out, the buyer gives up and nothing is sold.",
+    title: "Optimistic locking",
+    idea: "Write only if the row still has the version that was read. Otherwise read again and retry.",
+    costs: "Each conflict wastes an attempt, and conflicts grow with contention.",
+    fails: "When a writer ignores the version. A buyer with no attempts left gives up without buying.",
     retries: true,
     promises: &[
         Cell::holds("no-lost-update", EVERY_STORE, PREMISES),
         Cell::holds("no-oversell", EVERY_STORE, PREMISES),
         Cell::holds("no-wrong-refusal", EVERY_STORE, PREMISES),
-        Cell::holds("every-request-answered", EVERY_STORE, "the database answers; giving up is an answer"),
+        Cell::holds("every-request-answered", EVERY_STORE, "the database responds; giving up counts as a response"),
     ],
     ..About::PLAIN
 };

@@ -14,19 +14,20 @@ use crate::bench::{Bench, Halt, Purchase};
 pub const ABOUT: About = About {
     name: "relative-update",
     title: "Relative update",
-    idea: "The database subtracts in the statement that writes, and nobody asks whether enough is left.",
-    costs: "Writers of one row run one after the other. At READ COMMITTED there is nothing to retry; at higher levels PostgreSQL may refuse the statement (40001).",
-    fails: "Oversells: without a condition the last unit can be sold any number of times.",
+    idea: "The UPDATE subtracts from the stock without checking that enough is left.",
+    costs: "Writers of one row run one at a time. READ COMMITTED needs no retries; at higher levels, \
+            PostgreSQL may abort the statement (40001).",
+    fails: "It oversells: without a condition, the last unit can be sold any number of times.",
     promises: &[
-        Cell::holds("no-lost-update", EVERY_STORE, "every writer subtracts in the statement"),
+        Cell::holds("no-lost-update", EVERY_STORE, "every writer subtracts in the UPDATE"),
         Cell::breaks(
             "no-oversell",
             EVERY_STORE,
-            "more is asked for than there is",
+            "demand exceeds the stock",
             &["buyer-1/write#1", "buyer-2/write#1"],
         ),
-        Cell::holds("no-wrong-refusal", EVERY_STORE, "nobody is ever refused"),
-        Cell::holds("every-request-answered", EVERY_STORE, "the database answers"),
+        Cell::holds("no-wrong-refusal", EVERY_STORE, "no buyer is ever refused"),
+        Cell::holds("every-request-answered", EVERY_STORE, "the database responds"),
     ],
     ..About::PLAIN
 };

@@ -13,22 +13,27 @@ use lab::event::{Outcome, Reason};
 use super::{About, Cell, POSTGRES, SQLITE};
 use crate::bench::{Bench, Halt, Isolation, Purchase};
 
-const REFUSED: &str = "every writer uses this level or a higher one; the later writer of a row is refused with 40001 and tries the whole transaction again";
-const NOT_HERE: &str = "SQLite has no such level: every transaction on a connection of its own is serializable. See serializable.";
+const REFUSED: &str = "every writer uses this level or a higher one; the later writer of a row is aborted \
+    with 40001 and retries the whole transaction";
+const NOT_HERE: &str = "SQLite has no such level: every transaction on its own connection is serializable. \
+    See serializable.";
 
 /// What it says of itself.
 pub const ABOUT: About = About {
     name: "repeatable-read",
     title: "Repeatable read",
-    idea: "The transaction reads one snapshot, and the engine refuses to write over what changed since.",
-    costs: "Whole transactions are wasted and tried again under contention.",
-    fails: "Where a rule spans rows that are read and not written: write skew. On one row, when one writer uses a lower level.",
+    idea: "The transaction reads one snapshot. PostgreSQL aborts it if it writes a row that has changed \
+           since.",
+    costs: "Under contention, whole transactions are aborted and retried.",
+    fails: "Write skew, when a rule reads rows that it does not write; or when a writer uses a lower level. \
+            InnoDB loses the update at this level, in MySQL and in MariaDB with innodb_snapshot_isolation \
+            off: see /sql?example=lost-update-repeatable-read-mysql",
     retries: true,
     promises: &[
         Cell::refused("no-lost-update", POSTGRES, REFUSED),
         Cell::refused("no-oversell", POSTGRES, REFUSED),
-        Cell::holds("no-wrong-refusal", POSTGRES, "units only ever leave the stock"),
-        Cell::holds("every-request-answered", POSTGRES, "the database answers; giving up is an answer"),
+        Cell::holds("no-wrong-refusal", POSTGRES, "stock only decreases"),
+        Cell::holds("every-request-answered", POSTGRES, "the database responds; giving up counts as a response"),
         Cell::not_on("no-lost-update", SQLITE, NOT_HERE),
         Cell::not_on("no-oversell", SQLITE, NOT_HERE),
         Cell::not_on("no-wrong-refusal", SQLITE, NOT_HERE),

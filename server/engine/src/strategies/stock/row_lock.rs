@@ -14,20 +14,21 @@ use super::{About, Cell, EVERY_STORE};
 use crate::bench::{Bench, Halt, Isolation, Purchase};
 
 const PREMISES: &str =
-    "every writer locks before it reads, and uses the value that the locking read returned";
+    "every writer locks before it reads, and uses the value from the locking read";
 
 /// What it says of itself.
 pub const ABOUT: About = About {
     name: "row-lock",
-    title: "Row lock (pessimistic)",
-    idea: "Lock the row with the read; whoever wants to lock or write it waits until the transaction ends.",
-    costs: "Everybody waits for the slowest holder, think time included.",
-    fails: "When the value used was read before the lock was held, or one writer does not lock. SQLite refuses a wait after the busy time-out; PostgreSQL lets it last for ever, unless lock_timeout is set.",
+    title: "Pessimistic locking (row lock)",
+    idea: "Lock the row when reading it. Other transactions that lock or write it wait until this one ends.",
+    costs: "All buyers wait for the slowest holder, including its think time.",
+    fails: "When the value was read before the lock was taken, or a writer skips the lock. SQLite ends a \
+            wait at the busy timeout; PostgreSQL waits forever unless lock_timeout is set.",
     promises: &[
         Cell::holds("no-lost-update", EVERY_STORE, PREMISES),
         Cell::holds("no-oversell", EVERY_STORE, PREMISES),
         Cell::holds("no-wrong-refusal", EVERY_STORE, PREMISES),
-        Cell::holds("every-request-answered", EVERY_STORE, "the database answers, and every holder lets go"),
+        Cell::holds("every-request-answered", EVERY_STORE, "the database responds, and every holder releases its lock"),
     ],
     ..About::PLAIN
 };

@@ -12,23 +12,23 @@ use super::{About, Cell, POSTGRES, SQLITE};
 use crate::bench::{Bench, Halt, Isolation, Purchase};
 
 const PREMISES: &str =
-    "every writer locks before it reads, and uses the value that the locking read returned";
+    "every writer locks before it reads, and uses the value from the locking read";
 const NOT_HERE: &str =
-    "SQLite has no row locks. Who is turned away by its one write lock is shown by transaction-only.";
+    "SQLite has no row locks. See transaction-only for errors from its database-wide write lock.";
 
 /// What it says of itself.
 pub const ABOUT: About = About {
     name: "row-lock-nowait",
-    title: "Row lock, no waiting",
-    idea: "Lock the row with the read, or be refused at once if somebody else has it, and try again.",
-    costs: "Attempts that come to nothing, more of them the longer the others hold the row.",
-    fails: "When one writer does not lock. When the attempts run out, the buyer gives up.",
+    title: "Row lock with NOWAIT",
+    idea: "Lock the row when reading it. If it is already locked, fail at once and retry.",
+    costs: "Wasted attempts, which grow with the time that others hold the lock.",
+    fails: "When a writer skips the lock. A buyer with no attempts left gives up.",
     retries: true,
     promises: &[
         Cell::holds("no-lost-update", POSTGRES, PREMISES),
         Cell::holds("no-oversell", POSTGRES, PREMISES),
         Cell::holds("no-wrong-refusal", POSTGRES, PREMISES),
-        Cell::holds("every-request-answered", POSTGRES, "the database answers; giving up is an answer"),
+        Cell::holds("every-request-answered", POSTGRES, "the database responds; giving up counts as a response"),
         Cell::not_on("no-lost-update", SQLITE, NOT_HERE),
         Cell::not_on("no-oversell", SQLITE, NOT_HERE),
         Cell::not_on("no-wrong-refusal", SQLITE, NOT_HERE),

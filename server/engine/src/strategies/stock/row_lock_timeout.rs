@@ -13,16 +13,18 @@ use super::{About, Cell, POSTGRES, SQLITE};
 use crate::bench::{Bench, Halt, Isolation, Purchase};
 
 const PREMISES: &str =
-    "every writer locks before it reads, and uses the value that the locking read returned";
-const NOT_HERE: &str = "SQLite has no row locks. Its one write lock is waited for up to the busy time-out, as row-lock does there.";
+    "every writer locks before it reads, and uses the value from the locking read";
+const NOT_HERE: &str = "SQLite has no row locks. See row-lock, which waits for its database-wide write lock \
+    up to the busy timeout.";
 
 /// What it says of itself.
 pub const ABOUT: About = About {
     name: "row-lock-timeout",
-    title: "Row lock with a time-out",
-    idea: "Lock the row with the read; whoever has waited too long for it is refused, and tries again.",
-    costs: "Waits that come to nothing: whoever is refused goes to the end of the line.",
-    fails: "When one writer does not lock. The time-out takes the row from nobody: behind a holder that stands still the attempts run out, and the buyer gives up.",
+    title: "Row lock with timeout",
+    idea: "Lock the row when reading it. If the wait takes too long, fail and retry.",
+    costs: "Wasted waits: a buyer that times out goes to the back of the queue.",
+    fails: "When a writer skips the lock. The timeout does not free the row, so buyers behind a paused \
+            holder use up their attempts and give up.",
     retries: true,
     times_out: true,
     // Short enough that some waits of a trial end by it, and others do not.
@@ -31,7 +33,7 @@ pub const ABOUT: About = About {
         Cell::holds("no-lost-update", POSTGRES, PREMISES),
         Cell::holds("no-oversell", POSTGRES, PREMISES),
         Cell::holds("no-wrong-refusal", POSTGRES, PREMISES),
-        Cell::holds("every-request-answered", POSTGRES, "the database answers; giving up is an answer"),
+        Cell::holds("every-request-answered", POSTGRES, "the database responds; giving up counts as a response"),
         Cell::not_on("no-lost-update", SQLITE, NOT_HERE),
         Cell::not_on("no-oversell", SQLITE, NOT_HERE),
         Cell::not_on("no-wrong-refusal", SQLITE, NOT_HERE),

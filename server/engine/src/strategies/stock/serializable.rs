@@ -12,24 +12,29 @@ use lab::event::{Outcome, Reason};
 use super::{About, Cell, EVERY_STORE, POSTGRES, SQLITE};
 use crate::bench::{Bench, Halt, Isolation, Purchase};
 
-const REFUSED: &str = "every writer reads and writes in one such transaction; where PostgreSQL cannot vouch for a serial order it refuses one with 40001, which tries the whole of it again";
-const ORDINARY: &str = "this is SQLite's ordinary transaction, that of transaction-only word for word: in WAL mode a write is refused while another writer is open (5), and from an old snapshot once that one has committed (517); retried";
+const REFUSED: &str = "every writer reads and writes in one serializable transaction; if PostgreSQL cannot \
+    guarantee a serial order, it aborts one with 40001, which is retried in full";
+const ORDINARY: &str = "SQLite's ordinary transaction, identical to transaction-only: in WAL mode, a write \
+    fails while another writer is active (5), or from a stale snapshot after that writer commits (517); the \
+    transaction is retried";
 
 /// What it says of itself.
 pub const ABOUT: About = About {
     name: "serializable",
     title: "Serializable",
-    idea: "The engine makes the transactions behave as if they had run one after the other, or refuses one of them. On SQLite that is what every transaction does.",
-    costs: "Whole transactions are wasted and tried again under contention.",
-    fails: "When one writer reads or writes outside such a transaction. When the attempts run out, the buyer gives up.",
+    idea: "The engine makes transactions behave as if they ran one at a time, or aborts one. On SQLite, \
+           every transaction works this way.",
+    costs: "Under contention, whole transactions are aborted and retried.",
+    fails: "When a writer reads or writes outside a serializable transaction. A buyer with no attempts left \
+            gives up.",
     retries: true,
     promises: &[
         Cell::refused("no-lost-update", POSTGRES, REFUSED),
         Cell::refused("no-lost-update", SQLITE, ORDINARY),
         Cell::refused("no-oversell", POSTGRES, REFUSED),
         Cell::refused("no-oversell", SQLITE, ORDINARY),
-        Cell::holds("no-wrong-refusal", EVERY_STORE, "units only ever leave the stock"),
-        Cell::holds("every-request-answered", EVERY_STORE, "the database answers; giving up is an answer"),
+        Cell::holds("no-wrong-refusal", EVERY_STORE, "stock only decreases"),
+        Cell::holds("every-request-answered", EVERY_STORE, "the database responds; giving up counts as a response"),
     ],
     ..About::PLAIN
 };

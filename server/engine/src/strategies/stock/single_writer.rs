@@ -43,15 +43,17 @@ const WRITES_PAST_THE_OWNER: &[&str] = &[
     "consumer-1/read#1",
     "consumer-1/write#1",
 ];
-const REBALANCED: &str = "a rebalance, and the old owner only stood still";
+const REBALANCED: &str = "a rebalance while the old owner is only paused";
 
 /// What it says of itself.
 pub const ABOUT: About = About {
     name: "single-writer",
     title: "Single writer",
-    idea: "Buyers send commands; the product decides the partition, and a partition has one consumer, who alone reads and writes the row.",
-    costs: "A message and its answer for each purchase, and one slow command holds up its whole partition.",
-    fails: "When a partition changes hands and the old owner only stood still: then there are two writers. And a command that is delivered again is carried out again. And when somebody writes who sends no command.",
+    idea: "Buyers send commands, partitioned by product. Each partition has one consumer, the only writer \
+           of its rows.",
+    costs: "A message and a reply per purchase. One slow command blocks its whole partition.",
+    fails: "After a rebalance, a paused old owner becomes a second writer. A redelivered command runs \
+            again. It also fails when a writer bypasses the queue.",
     by_key: true,
     trial: &["pauses=10", "rebalance=1"],
     promises: &[
@@ -62,12 +64,12 @@ pub const ABOUT: About = About {
         Cell::holds(
             "no-wrong-refusal",
             EVERY_STORE,
-            "units only ever leave the stock, so an old read shows too many, never too few",
+            "stock only decreases, so a stale read is never too low",
         ),
         Cell::breaks(
             "every-request-answered",
             EVERY_STORE,
-            "a crash before the acknowledgement: one request is on record twice",
+            "a crash before the ack: one request is recorded twice",
             DIES_BEFORE_ACK,
         ),
         Cell::breaks("every-request-answered", EVERY_STORE, REBALANCED, OLD_OWNER),

@@ -14,15 +14,19 @@ use lab::event::{Outcome, Reason};
 use super::{About, Cell, EVERY_STORE};
 use crate::bench::{Bench, Command, Halt, Isolation, Written};
 
-const PREMISES: &str = "every writer raises and checks the fence, generations come from one broker, and the inbox keeps every id";
+const PREMISES: &str = "every writer stores and checks its fencing token, generations come from one broker, \
+    and the inbox retains every ID";
 
 /// What it says of itself.
 pub const ABOUT: About = About {
     name: "single-writer-fenced",
-    title: "Single writer, fenced",
-    idea: "Each new owner of a partition has a higher number. It puts it into the row before it reads, writes only while it is there, and keeps the command's id in the transaction of the write.",
-    costs: "As the single writer, and for each command one write more for the fence and one for the inbox, in a transaction.",
-    fails: "It loses and oversells nothing: an old owner is turned away, and the new one carries the command out. One writer without the fence breaks it.",
+    title: "Single writer with fencing token",
+    idea: "Each new partition owner has a higher generation. It stores that in the row before reading, \
+           writes only if it is still there, and stores the command's ID in the same transaction.",
+    costs: "The costs of the single writer, plus two writes per command: the fencing token and the inbox \
+            row.",
+    fails: "When a writer ignores the token. An old owner is rejected safely, and the new owner executes \
+            the command.",
     by_key: true,
     trial: &["pauses=8", "crashes=8", "rebalance=1"],
     promises: &[
@@ -32,7 +36,7 @@ pub const ABOUT: About = About {
         Cell::holds(
             "every-request-answered",
             EVERY_STORE,
-            "the broker delivers again what was not acknowledged, and whoever dies starts again",
+            "the broker redelivers unacknowledged commands, and crashed processes restart",
         ),
     ],
     ..About::PLAIN

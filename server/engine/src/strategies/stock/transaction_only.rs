@@ -24,15 +24,16 @@ const BOTH_READ_FIRST: &[&str] = &[
     "buyer-2/commit#1",
 ];
 
-const REFUSED: &str = "in WAL mode a write is refused while another writer is open (5), and from an old snapshot once that one has committed (517); retried";
+const REFUSED: &str = "in WAL mode, a write fails while another writer is active (5), or from a stale \
+    snapshot after that writer commits (517); the transaction is retried";
 
 /// What it says of itself.
 pub const ABOUT: About = About {
     name: "transaction-only",
     title: "Transaction only",
-    idea: "The unprotected read and write inside a transaction, at the engine's default isolation.",
-    costs: "Locks are held until the commit; on SQLite, retries of whole transactions.",
-    fails: "At READ COMMITTED a transaction does not protect what was read: updates are lost without an error.",
+    idea: "Wrap the unprotected read and write in a transaction, at the engine's default isolation level.",
+    costs: "Locks are held until the commit. On SQLite, whole transactions are retried.",
+    fails: "At READ COMMITTED, a row can change after it is read, so updates are lost without an error.",
     retries: true,
     promises: &[
         Cell::breaks(
@@ -44,8 +45,8 @@ pub const ABOUT: About = About {
         Cell::refused("no-lost-update", SQLITE, REFUSED),
         Cell::breaks("no-oversell", POSTGRES, "READ COMMITTED, two buyers of the last unit", BOTH_READ_FIRST),
         Cell::refused("no-oversell", SQLITE, REFUSED),
-        Cell::holds("no-wrong-refusal", EVERY_STORE, "an old read shows too many, never too few"),
-        Cell::holds("every-request-answered", EVERY_STORE, "the database answers; giving up is an answer"),
+        Cell::holds("no-wrong-refusal", EVERY_STORE, "a stale read is never too low"),
+        Cell::holds("every-request-answered", EVERY_STORE, "the database responds; giving up counts as a response"),
     ],
     ..About::PLAIN
 };

@@ -13,22 +13,23 @@ use super::{About, Cell, POSTGRES, SQLITE};
 use crate::bench::{Bench, Halt, Isolation, Locking, Purchase};
 
 const PREMISES: &str = "every buyer locks a unit before it sells it";
-const CONFIRMED: &str = "an empty answer is confirmed by a read that waits for whoever holds a unit";
+const CONFIRMED: &str = "an empty result is confirmed by a read that waits for locked units";
 const NOT_HERE: &str =
-    "SQLite has no row locks, so there is nothing to skip. See row-lock for its one write lock.";
+    "SQLite has no row locks to skip. See row-lock for its database-wide write lock.";
 
 /// What it says of itself.
 pub const ABOUT: About = About {
     name: "units-skip-locked",
-    title: "Units, skip locked",
-    idea: "One row for each unit; lock the first one that nobody holds, and wait only before saying \"sold out\".",
-    costs: "A row for each unit. Who comes too late waits for everybody who is still thinking.",
-    fails: "When one buyer sells a unit that it has not locked.",
+    title: "Row per unit, SKIP LOCKED",
+    idea: "Store one row per unit and lock the first free one. Wait for locked units only before reporting \
+           \"sold out\".",
+    costs: "One row per unit. A buyer that finds no free unit waits for the current holders.",
+    fails: "When a buyer sells a unit without locking it.",
     promises: &[
         Cell::holds("no-lost-update", POSTGRES, PREMISES),
         Cell::holds("no-oversell", POSTGRES, PREMISES),
         Cell::holds("no-wrong-refusal", POSTGRES, CONFIRMED),
-        Cell::holds("every-request-answered", POSTGRES, "the database answers, and every holder lets go"),
+        Cell::holds("every-request-answered", POSTGRES, "the database responds, and every holder releases its lock"),
         Cell::not_on("no-lost-update", SQLITE, NOT_HERE),
         Cell::not_on("no-oversell", SQLITE, NOT_HERE),
         Cell::not_on("no-wrong-refusal", SQLITE, NOT_HERE),

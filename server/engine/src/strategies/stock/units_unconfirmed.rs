@@ -14,7 +14,7 @@ use crate::bench::{Bench, Halt, Isolation, Locking, Purchase};
 
 const PREMISES: &str = "every buyer locks a unit before it sells it";
 const NOT_HERE: &str =
-    "SQLite has no row locks, so there is nothing to skip. See row-lock for its one write lock.";
+    "SQLite has no row locks to skip. See row-lock for its database-wide write lock.";
 
 /// The order that breaks it: the second buyer looks while the first one holds the last unit.
 const ONE_HOLDS_THE_LAST: &[&str] =
@@ -23,10 +23,10 @@ const ONE_HOLDS_THE_LAST: &[&str] =
 /// What it says of itself.
 pub const ABOUT: About = About {
     name: "units-unconfirmed",
-    title: "Units, skip locked, unconfirmed",
-    idea: "One row for each unit; lock the first one that nobody holds, and take an empty answer for \"sold out\".",
-    costs: "A row for each unit. Nobody ever waits.",
-    fails: "A unit that is only locked is taken for sold: buyers are sent away while its holder has not bought it.",
+    title: "Row per unit, SKIP LOCKED, no recheck",
+    idea: "Store one row per unit and lock the first free one. Treat an empty result as sold out.",
+    costs: "One row per unit. No waiting.",
+    fails: "A locked unit counts as sold, so buyers are refused although its holder may not buy it.",
     mistake: true,
     promises: &[
         Cell::holds("no-lost-update", POSTGRES, PREMISES),
@@ -34,10 +34,10 @@ pub const ABOUT: About = About {
         Cell::breaks(
             "no-wrong-refusal",
             POSTGRES,
-            "two buyers of the last unit at the same time",
+            "two concurrent buyers of the last unit",
             ONE_HOLDS_THE_LAST,
         ),
-        Cell::holds("every-request-answered", POSTGRES, "the database answers"),
+        Cell::holds("every-request-answered", POSTGRES, "the database responds"),
         Cell::not_on("no-lost-update", SQLITE, NOT_HERE),
         Cell::not_on("no-oversell", SQLITE, NOT_HERE),
         Cell::not_on("no-wrong-refusal", SQLITE, NOT_HERE),

@@ -17,29 +17,29 @@ const BOTH_READ_FIRST: &[&str] = &["buyer-1/read#1", "buyer-2/read#1", "buyer-1/
 /// What it says of itself.
 pub const ABOUT: About = About {
     name: "units-unprotected",
-    title: "Units, unprotected",
-    idea: "One row for each unit; read the first one that is not sold, and mark it as sold.",
-    costs: "A row for each unit.",
-    fails: "As soon as two buyers find the same unit before either has marked it. No error is reported.",
+    title: "Row per unit, unprotected",
+    idea: "Store one row per unit. Read the first unsold one and mark it as sold.",
+    costs: "One row per unit.",
+    fails: "When two buyers read the same unit before either marks it. No error is reported.",
     promises: &[
         Cell::breaks(
             "no-lost-update",
             EVERY_STORE,
-            "two buyers of one product at the same time",
+            "two concurrent buyers of one product",
             BOTH_READ_FIRST,
         ),
         Cell::breaks(
             "no-oversell",
             EVERY_STORE,
-            "two buyers of one product at the same time, however many units are left",
+            "two concurrent buyers of one product, however many units are left",
             BOTH_READ_FIRST,
         ),
         Cell::holds(
             "no-wrong-refusal",
             EVERY_STORE,
-            "units only ever leave the stock, so an old read shows too many, never too few",
+            "stock only decreases, so a stale read is never too low",
         ),
-        Cell::holds("every-request-answered", EVERY_STORE, "the database answers"),
+        Cell::holds("every-request-answered", EVERY_STORE, "the database responds"),
     ],
     ..About::PLAIN
 };

@@ -17,28 +17,28 @@ const BOTH_READ_FIRST: &[&str] = &["buyer-1/read#1", "buyer-2/read#1", "buyer-1/
 pub const ABOUT: About = About {
     name: "unprotected",
     title: "Unprotected",
-    idea: "Read the amount, compute the new one, write it back: three things, and nothing holds them together.",
-    costs: "Nothing: it is the fastest way to be wrong.",
-    fails: "As soon as two buyers read before either has written. No error is reported.",
+    idea: "Read the stock, compute the new value, and write it back, with no lock or check.",
+    costs: "None.",
+    fails: "When two buyers read before either writes. No error is reported.",
     promises: &[
         Cell::breaks(
             "no-lost-update",
             EVERY_STORE,
-            "two buyers of one product at the same time",
+            "two concurrent buyers of one product",
             BOTH_READ_FIRST,
         ),
         Cell::breaks(
             "no-oversell",
             EVERY_STORE,
-            "two buyers of the last unit at the same time",
+            "two concurrent buyers of the last unit",
             BOTH_READ_FIRST,
         ),
         Cell::holds(
             "no-wrong-refusal",
             EVERY_STORE,
-            "units only ever leave the stock, so an old read shows too many, never too few",
+            "stock only decreases, so a stale read is never too low",
         ),
-        Cell::holds("every-request-answered", EVERY_STORE, "the database answers"),
+        Cell::holds("every-request-answered", EVERY_STORE, "the database responds"),
     ],
     ..About::PLAIN
 };

@@ -26,23 +26,24 @@ const BOTH_READ_AND_COMMIT: &[&str] = &[
 
 const BOTH_READ: &str = "two buyers read before either writes";
 const LOCK_IS_GONE: &str =
-    "two buyers read before either writes: a lock that a read takes on its own is gone with the read";
+    "two buyers read before either writes: outside a transaction, the lock ends with the read";
 const ASKS_NOBODY: &str =
-    "two buyers read before either writes, and the write does not ask whether enough is left";
+    "two buyers read before either writes, and the write does not check the stock";
 const READ_COMMITTED: &str =
-    "two buyers read before either writes: READ COMMITTED does not keep what was read";
-const REFUSED: &str = "in WAL mode SQLite refuses a write from an old snapshot (517), or while another writer is open (5); retried";
-const LOCKED: &str = "every writer locks with the read, and holds the lock until the commit";
-const SUBTRACTS: &str = "every writer subtracts in the statement";
-const GUARDED: &str = "every writer writes with this condition";
+    "two buyers read before either writes: READ COMMITTED lets a row change after it is read";
+const REFUSED: &str = "in WAL mode, SQLite rejects a write from a stale snapshot (517) or while another \
+    writer is active (5); the transaction is retried";
+const LOCKED: &str = "every writer uses a locking read and holds the lock until the commit";
+const SUBTRACTS: &str = "every writer subtracts in the UPDATE";
+const GUARDED: &str = "every writer uses this condition";
 
 /// What it says of itself.
 pub const ABOUT: About = About {
     name: "your-own",
-    title: "Your own",
-    idea: "Put it together: a transaction or none, a read that locks or not, what the write says, and who looks whether it wrote.",
-    costs: "What your choices cost.",
-    fails: "By the one thing that is missing.",
+    title: "Custom",
+    idea: "Choose each part: the transaction, the read, the write and the row count check.",
+    costs: "Depends on your choices.",
+    fails: "Wherever your choices leave a protection out.",
     retries: true,
     promises: &[],
     ..About::PLAIN
@@ -50,7 +51,7 @@ pub const ABOUT: About = About {
 
 /// What it promises with each choice.
 pub const SETTINGS: &[Setting] = &[
-    about(&[], &[holds("no-wrong-refusal", "units only ever leave the stock")]),
+    about(&[], &[holds("no-wrong-refusal", "stock only decreases")]),
     // The amount that was worked out before.
     about(
         &["writing=0", "transaction=0", "reading=0"],
@@ -95,7 +96,7 @@ pub const SETTINGS: &[Setting] = &[
     // The same, if enough are left.
     about(&["writing=3"], &[holds("no-lost-update", SUBTRACTS), holds("no-oversell", GUARDED)]),
     // Whether anybody looks if it wrote.
-    about(&["no_row=1"], &[holds(ANSWERED, "the database answers; giving up is an answer")]),
+    about(&["no_row=1"], &[holds(ANSWERED, "the database responds; giving up counts as a response")]),
     about(&["no_row=0", "writing=0"], &[holds(ANSWERED, WRITES_ALWAYS)]),
     about(&["no_row=0", "writing=2"], &[holds(ANSWERED, WRITES_ALWAYS)]),
     about(&["no_row=0", "writing=1", "transaction=0"], UNNOTICED),
@@ -107,9 +108,9 @@ pub const SETTINGS: &[Setting] = &[
 ];
 
 const ANSWERED: &str = "every-request-answered";
-const WRITES_ALWAYS: &str = "the database answers, and this write has no condition that could fail";
+const WRITES_ALWAYS: &str = "the database responds, and this write has no condition that could fail";
 const NOBODY_LOOKS: &str =
-    "the condition fails for the second buyer, who is told \u{201c}sold\u{201d} all the same";
+    "the second buyer's condition fails, but it is still told \u{201c}sold\u{201d}";
 
 const UNNOTICED: &[Cell] = &[breaks(ANSWERED, NOBODY_LOOKS, BOTH_READ_FIRST)];
 const UNNOTICED_IN_TRANSACTION: &[Cell] = &[

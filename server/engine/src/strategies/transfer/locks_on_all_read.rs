@@ -11,21 +11,22 @@ use lab::event::{Outcome, Reason};
 use super::{About, Cell, EVERY_STORE};
 use crate::bench::{Bench, Halt, Isolation, Transfer, in_key_order};
 
-const PREMISES: &str = "every writer locks all that its rule reads, in key order, before it reads";
+const PREMISES: &str = "every writer locks all rows that its rule reads, in key order, before it reads them";
 
 /// What it says of itself.
 pub const ABOUT: About = About {
     name: "locks-on-all-read",
-    title: "Row locks on all read, key order",
-    idea: "Lock every row that the rule reads or the transfer changes, in the order of the keys.",
-    costs: "Everybody waits for whoever holds a row, even of rows that do not change.",
-    fails: "When one writer does not lock all that its rule reads. Rows that do not exist yet cannot be locked.",
+    title: "Lock all rows read, in key order",
+    idea: "Lock every row that the rule reads or the transfer changes, in key order.",
+    costs: "Tellers wait for each other, even on rows that do not change.",
+    fails: "When a writer does not lock every row that its rule reads. Rows that do not exist yet cannot be \
+            locked.",
     retries: true,
     promises: &[
         Cell::holds("money-conserved", EVERY_STORE, PREMISES),
         Cell::holds("no-account-below-zero", EVERY_STORE, PREMISES),
         Cell::holds("joint-limit-kept", EVERY_STORE, PREMISES),
-        Cell::holds("every-request-answered", EVERY_STORE, "the database answers; giving up is an answer"),
+        Cell::holds("every-request-answered", EVERY_STORE, "the database responds; giving up counts as a response"),
     ],
     ..About::PLAIN
 };

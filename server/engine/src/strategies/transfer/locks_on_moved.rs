@@ -29,10 +29,11 @@ const BOTH_LOOK_FIRST: &[&str] = &[
 /// What it says of itself.
 pub const ABOUT: About = About {
     name: "locks-on-moved",
-    title: "Row locks on what moves",
-    idea: "Lock the two accounts that change, in key order; read the partner's account without a lock.",
-    costs: "Everybody waits for whoever holds a row.",
-    fails: "The rule reads a row that is not locked: two transfers from the two accounts of one person are each covered, and not together (write skew).",
+    title: "Lock changed rows only",
+    idea: "Lock the two accounts that change, in key order. Read the payer's other account without a lock.",
+    costs: "Tellers wait for each other's row locks.",
+    fails: "The rule reads an unlocked row. Two transfers from a customer's two accounts each pass the \
+            check, but together overdraw (write skew).",
     retries: true,
     mistake: true,
     promises: &[
@@ -41,15 +42,16 @@ pub const ABOUT: About = About {
         Cell::breaks(
             "joint-limit-kept",
             POSTGRES,
-            "one transfer from each account of a person, who can cover one of them",
+            "one transfer from each of a customer's two accounts, with funds for only one",
             BOTH_LOOK_FIRST,
         ),
         Cell::holds(
             "joint-limit-kept",
             SQLITE,
-            "begin immediate takes the write lock of the whole database: what is read without a lock cannot change either",
+            "begin immediate takes the database-wide write lock: rows read without a lock cannot change \
+             either",
         ),
-        Cell::holds("every-request-answered", EVERY_STORE, "the database answers; giving up is an answer"),
+        Cell::holds("every-request-answered", EVERY_STORE, "the database responds; giving up counts as a response"),
     ],
     ..About::PLAIN
 };

@@ -27,15 +27,19 @@ const CROSSING: &[&str] = &[
 /// The same two transfers: the second one waits before it has locked anything.
 const CROSSING_ON_SQLITE: &[&str] = &["orders=3", "teller-1/begin#1", "teller-2/begin#1", "teller-1/read#1"];
 
-const PREMISES: &str = "every writer locks before it reads; whoever is refused in a deadlock (40P01, PostgreSQL alone) starts again";
+const PREMISES: &str = "every writer locks before it reads; a deadlock victim (40P01, PostgreSQL only) \
+    retries";
 
 /// What it says of itself.
 pub const ABOUT: About = About {
     name: "locks-request-order",
-    title: "Row locks, request order",
-    idea: "Lock each row as the request names it: the account it leaves, its partner, the account it comes to.",
-    costs: "Everybody waits for whoever holds a row; deadlocks, a time-out long, and the wasted work of their victims.",
-    fails: "Two transfers in opposite directions lock one row each and wait for each other: a deadlock, which the engine breaks by refusing one. On SQLite there are none.",
+    title: "Lock rows in request order",
+    idea: "Lock the rows as the request lists them: the source, the payer's other account, then the \
+           destination.",
+    costs: "Tellers wait for each other's row locks. Each deadlock costs a timeout and the aborted \
+            transaction's work.",
+    fails: "Two opposite transfers each lock one row and wait for the other. The engine ends this deadlock \
+            by aborting one. It cannot happen on SQLite.",
     retries: true,
     promises: &[
         Cell::holds("money-conserved", EVERY_STORE, PREMISES),
@@ -44,13 +48,13 @@ pub const ABOUT: About = About {
         Cell::holds(
             "every-request-answered",
             POSTGRES,
-            "the victim of a deadlock tries again; giving up is an answer",
+            "a deadlock victim retries; giving up counts as a response",
         )
         .shown_by(CROSSING),
         Cell::holds(
             "every-request-answered",
             SQLITE,
-            "one writer at a time: whoever comes second waits, and nobody can close a circle",
+            "one writer at a time: the second waits, so no deadlock can form",
         )
         .shown_by(CROSSING_ON_SQLITE),
     ],

@@ -12,8 +12,10 @@ use lab::event::{Outcome, Reason};
 use super::{About, Cell, POSTGRES, SQLITE};
 use crate::bench::{Bench, Halt, Isolation, Transfer, in_key_order};
 
-const REFUSED: &str = "every writer uses this level or a higher one; the later writer of a row is refused with 40001 and tries the whole transaction again";
-const NOT_HERE: &str = "SQLite has no such level: every transaction on a connection of its own is serializable, and write skew cannot occur between two of them. See serializable.";
+const REFUSED: &str = "every writer uses this level or a higher one; the later writer of a row is aborted \
+    with 40001 and retries the whole transaction";
+const NOT_HERE: &str = "SQLite has no such level: every transaction on its own connection is serializable, \
+    so write skew cannot occur between two of them. See serializable.";
 
 /// Both read before either writes, and they write different rows.
 const BOTH_READ_THE_PAIR: &[&str] = &[
@@ -31,20 +33,23 @@ const BOTH_READ_THE_PAIR: &[&str] = &[
 pub const ABOUT: About = About {
     name: "repeatable-read",
     title: "Repeatable read",
-    idea: "The transaction reads one snapshot, and the engine refuses to write over what changed since.",
-    costs: "Whole transactions are wasted and tried again under contention.",
-    fails: "Where a rule spans rows that are read and not written: write skew.",
+    idea: "The transaction reads one snapshot. PostgreSQL aborts it if it writes a row that has changed \
+           since.",
+    costs: "Under contention, whole transactions are aborted and retried.",
+    fails: "Write skew, when a rule reads rows that it does not write. InnoDB also loses updates at this \
+            level, in MySQL and in MariaDB with innodb_snapshot_isolation off: see \
+            /sql?example=lost-update-repeatable-read-mysql",
     retries: true,
     promises: &[
         Cell::breaks(
             "joint-limit-kept",
             POSTGRES,
-            "one transfer from each account of a person, who can cover one of them",
+            "one transfer from each of a customer's two accounts, with funds for only one",
             BOTH_READ_THE_PAIR,
         ),
         Cell::refused("money-conserved", POSTGRES, REFUSED),
         Cell::refused("no-account-below-zero", POSTGRES, REFUSED),
-        Cell::holds("every-request-answered", POSTGRES, "the database answers; giving up is an answer"),
+        Cell::holds("every-request-answered", POSTGRES, "the database responds; giving up counts as a response"),
         Cell::not_on("money-conserved", SQLITE, NOT_HERE),
         Cell::not_on("no-account-below-zero", SQLITE, NOT_HERE),
         Cell::not_on("joint-limit-kept", SQLITE, NOT_HERE),

@@ -11,7 +11,8 @@ use lab::event::{Outcome, Reason};
 use super::{About, Cell, EVERY_STORE, POSTGRES, SQLITE};
 use crate::bench::{Bench, Halt, Isolation, Transfer, in_key_order};
 
-const REFUSED: &str = "in WAL mode a write is refused while another writer is open (5), and from an old snapshot once that one has committed (517); retried";
+const REFUSED: &str = "in WAL mode, a write fails while another writer is active (5), or from a stale \
+    snapshot after that writer commits (517); the transaction is retried";
 
 /// From one account: both read before either writes.
 const BOTH_READ_FIRST: &[&str] = &[
@@ -39,33 +40,34 @@ const BOTH_READ_THE_PAIR: &[&str] = &[
 pub const ABOUT: About = About {
     name: "transaction-only",
     title: "Transaction only",
-    idea: "The unprotected reads and writes inside a transaction, at the engine's default isolation.",
-    costs: "Locks are held until the commit; on SQLite, retries of whole transactions.",
-    fails: "At READ COMMITTED a transaction does not protect what was read: updates are lost and rules over several rows break.",
+    idea: "Wrap the unprotected reads and writes in a transaction, at the engine's default isolation level.",
+    costs: "Locks are held until the commit. On SQLite, whole transactions are retried.",
+    fails: "At READ COMMITTED, rows can change after they are read. Updates are lost, and rules over \
+            several rows break.",
     retries: true,
     promises: &[
         Cell::breaks(
             "money-conserved",
             POSTGRES,
-            "READ COMMITTED, two transfers that change one account at the same time",
+            "READ COMMITTED, two concurrent transfers that change one account",
             BOTH_READ_FIRST,
         ),
         Cell::breaks(
             "no-account-below-zero",
             POSTGRES,
-            "READ COMMITTED, two transfers from one account, which covers one of them",
+            "READ COMMITTED, two transfers from one account, with funds for only one",
             BOTH_READ_FIRST,
         ),
         Cell::breaks(
             "joint-limit-kept",
             POSTGRES,
-            "READ COMMITTED, one transfer from each account of a person, who can cover one of them",
+            "READ COMMITTED, one transfer from each of a customer's two accounts, with funds for only one",
             BOTH_READ_THE_PAIR,
         ),
         Cell::refused("money-conserved", SQLITE, REFUSED),
         Cell::refused("no-account-below-zero", SQLITE, REFUSED),
         Cell::refused("joint-limit-kept", SQLITE, REFUSED),
-        Cell::holds("every-request-answered", EVERY_STORE, "the database answers; giving up is an answer"),
+        Cell::holds("every-request-answered", EVERY_STORE, "the database responds; giving up counts as a response"),
     ],
     ..About::PLAIN
 };

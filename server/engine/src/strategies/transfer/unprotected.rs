@@ -29,33 +29,34 @@ const DIES_HALF_WAY: &[&str] = &["orders=2", "tellers=1", "crash teller-1/write#
 pub const ABOUT: About = About {
     name: "unprotected",
     title: "Unprotected",
-    idea: "Read the accounts, apply the rule, write each account back: nothing holds these things together.",
-    costs: "Nothing: it is the fastest way to be wrong.",
-    fails: "As soon as two tellers read before either has written, or one dies between its two writes. No error is reported.",
+    idea: "Read the accounts, check the rule, and write each account back, with no transaction or lock.",
+    costs: "None.",
+    fails: "When two tellers read before either writes, or one crashes between its two writes. No error is \
+            reported.",
     promises: &[
         Cell::breaks(
             "money-conserved",
             EVERY_STORE,
-            "two transfers that change one account at the same time",
+            "two concurrent transfers that change one account",
             BOTH_READ_FIRST,
         ),
         Cell::breaks("money-conserved", EVERY_STORE, "a crash between the two writes", DIES_HALF_WAY),
         Cell::breaks(
             "no-account-below-zero",
             EVERY_STORE,
-            "two transfers from one account, which covers one of them",
+            "two transfers from one account, with funds for only one",
             BOTH_READ_FIRST,
         ),
         Cell::breaks(
             "joint-limit-kept",
             EVERY_STORE,
-            "one transfer from each account of a person, who can cover one of them",
+            "one transfer from each of a customer's two accounts, with funds for only one",
             BOTH_READ_THE_PAIR,
         ),
         Cell::holds(
             "every-request-answered",
             EVERY_STORE,
-            "the database answers; after a crash the answer is unknown",
+            "the database responds; after a crash, the outcome is unknown",
         ),
     ],
     ..About::PLAIN

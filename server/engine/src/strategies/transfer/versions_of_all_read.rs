@@ -12,21 +12,23 @@ use lab::event::{Outcome, Reason};
 use super::{About, Cell, EVERY_STORE};
 use crate::bench::{Accounts, Bench, Halt, Isolation, Transfer, in_key_order};
 
-const PREMISES: &str = "every writer checks and raises the version of each row that its rule reads";
+const PREMISES: &str = "every writer checks and increments the version of each row that its rule reads";
 
 /// What it says of itself.
 pub const ABOUT: About = About {
     name: "versions-of-all-read",
-    title: "Versions of all read",
-    idea: "Check and raise the version of every row that the rule reads, the ones that do not change too.",
-    costs: "Every conflict wastes an attempt, and rows that are only read conflict too.",
-    fails: "Rows are read one by one and may come from different moments; a refusal checks no version, so a transfer can be refused though the money was there all the time. Rows that do not exist yet have no version.",
+    title: "Optimistic locking on all rows read",
+    idea: "Check and increment the version of every row that the rule reads, including rows that do not \
+           change.",
+    costs: "Each conflict wastes an attempt, and rows that are only read also conflict.",
+    fails: "The reads share no snapshot, and declining checks no version, so a transfer can be declined \
+            although it was always covered. Rows that do not exist yet have no version.",
     retries: true,
     promises: &[
         Cell::holds("money-conserved", EVERY_STORE, PREMISES),
         Cell::holds("no-account-below-zero", EVERY_STORE, PREMISES),
         Cell::holds("joint-limit-kept", EVERY_STORE, PREMISES),
-        Cell::holds("every-request-answered", EVERY_STORE, "the database answers; giving up is an answer"),
+        Cell::holds("every-request-answered", EVERY_STORE, "the database responds; giving up counts as a response"),
     ],
     ..About::PLAIN
 };

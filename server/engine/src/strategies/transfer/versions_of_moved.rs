@@ -12,7 +12,7 @@ use lab::event::{Outcome, Reason};
 use super::{About, Cell, EVERY_STORE};
 use crate::bench::{Accounts, Bench, Halt, Isolation, Transfer, in_key_order};
 
-const PREMISES: &str = "every writer checks and raises the version of each row that it changes";
+const PREMISES: &str = "every writer checks and increments the version of each row that it changes";
 
 /// Both read before either writes.
 const BOTH_READ_FIRST: &[&str] = &[
@@ -27,22 +27,24 @@ const BOTH_READ_FIRST: &[&str] = &[
 /// What it says of itself.
 pub const ABOUT: About = About {
     name: "versions-of-moved",
-    title: "Versions of what moves",
-    idea: "Write the account that pays and the one that receives only if they still have the versions that were read. The payer's second account is read for the rule, and nobody checks its version.",
-    costs: "Every conflict wastes an attempt.",
-    fails: "The rule reads a row whose version is not checked: two transfers from the two accounts of one person are each covered, and not together (write skew).",
+    title: "Optimistic locking on changed rows only",
+    idea: "Write the source and destination only if their versions are unchanged. The payer's other account \
+           is read without a version check.",
+    costs: "Each conflict wastes an attempt.",
+    fails: "The rule reads a row whose version is not checked. Two transfers from a customer's two accounts \
+            each pass the check, but together overdraw (write skew).",
     retries: true,
     mistake: true,
     promises: &[
         Cell::breaks(
             "joint-limit-kept",
             EVERY_STORE,
-            "one transfer from each account of a person, who can cover one of them",
+            "one transfer from each of a customer's two accounts, with funds for only one",
             BOTH_READ_FIRST,
         ),
         Cell::holds("money-conserved", EVERY_STORE, PREMISES),
         Cell::holds("no-account-below-zero", EVERY_STORE, PREMISES),
-        Cell::holds("every-request-answered", EVERY_STORE, "the database answers; giving up is an answer"),
+        Cell::holds("every-request-answered", EVERY_STORE, "the database responds; giving up counts as a response"),
     ],
     ..About::PLAIN
 };

@@ -21,19 +21,25 @@ pub(super) fn all() -> Vec<Knob> {
 
 fn work() -> Vec<Knob> {
     vec![
-        knob("services", "Services", "How many place orders at the same time.", "services", [1, 8, 1]),
-        knob("orders", "Orders each", "How many orders each service places.", "orders", [1, 200, 1]),
+        knob(
+            "services",
+            "Services",
+            "Number of services that place orders concurrently.",
+            "services",
+            [1, 8, 1],
+        ),
+        knob("orders", "Orders each", "Orders that each service places.", "orders", [1, 200, 1]),
         knob(
             "changes",
-            "Changes",
-            "How often each order is changed later: first by the next service, then by the one after it.",
+            "Changes per order",
+            "How often each order is changed later, each time by the next service in turn.",
             "changes",
             [0, 4, 0],
         ),
         knob(
             "row_last",
-            "Row last",
-            "The order's row is written, and so locked, after its message, not before it.",
+            "Write order row last",
+            "Write, and so lock, the order's row after its event instead of before it.",
             "",
             [0, 1, 0],
         ),
@@ -45,44 +51,44 @@ fn work() -> Vec<Knob> {
 pub(in crate::content::scenarios) fn outsider() -> Knob {
     knob(
         OUTSIDER_KNOB,
-        "One outsider",
-        "An old script that takes no part in the strategy: it changes the first order, and neither publishes anything nor \
-         puts anything into an outbox.",
-        "outsiders",
+        "Unprotected writer",
+        "Adds a script that bypasses the strategy. It changes the first order without publishing an event \
+         or writing to the outbox.",
+        "unprotected writers",
         [0, 1, 0],
     )
 }
 
 fn relays() -> Vec<Knob> {
     vec![
-        knob("relays", "Relays", "How many relays empty the outbox.", "relays", [1, 4, 1]),
+        knob("relays", "Relays", "Number of relays that drain the outbox.", "relays", [1, 4, 1]),
         knob(
             "relay_batch",
-            "Rows at once",
-            "How many rows a relay takes at once that polls, is notified, skips locked rows, or reads the log.",
+            "Relay batch size",
+            "Rows that a relay fetches at once. Applies to the polling, NOTIFY, SKIP LOCKED and CDC relays.",
             "rows",
             [1, 1_000, 10],
         ),
         knob(
             "mark_together",
-            "Mark together",
-            "A relay that polls, is notified, or skips locked rows marks all rows that it took in one statement when they \
-             are sent, not each for itself. Whoever dies before sends them all again.",
+            "Mark rows per batch",
+            "Mark a whole batch as sent in one statement, instead of row by row. A crash before that \
+             republishes the batch. Applies to the polling, NOTIFY and SKIP LOCKED relays.",
             "",
             [0, 1, 0],
         ),
         knob(
             UNASKED_KNOB,
-            "Looks unasked",
-            "A relay that is notified also looks when it begins to listen, and now and then without a notification; else \
-             only when it hears one.",
+            "Fallback polling",
+            "The NOTIFY relay also polls after it starts listening, and periodically. When off, it reads \
+             the outbox only when notified.",
             "",
             [0, 1, 1],
         ),
         knob(
             "lease_ms",
-            "Lease",
-            "How long a relay that claims rows or keys for a time has them for itself.",
+            "Lease duration",
+            "How long a relay's claim on rows or keys lasts.",
             "ms",
             [20, 10_000, 200],
         ),
@@ -94,29 +100,29 @@ fn outbox() -> Vec<Knob> {
         knob(
             "poison",
             "Unreadable rows",
-            "So many orders have a first row in the outbox that cannot be read, until a person mends it.",
+            "Number of orders whose first outbox row is unreadable until an operator repairs it.",
             "orders",
             [0, 10, 0],
         ),
         knob(
             "park_row_only",
-            "Park the row only",
-            "An unreadable row holds up nobody; else it holds up the later rows of its order.",
+            "Park only the bad row",
+            "An unreadable row blocks no other row. When off, it blocks the later rows of its order.",
             "",
             [0, 1, 0],
         ),
         knob(
             REMOVES_SENT_KNOB,
-            "Remove what is sent",
-            "A relay that goes by the last number removes each row from the outbox once it is sent; else it leaves them there.",
+            "Delete sent rows",
+            "The last-ID relay deletes each outbox row after sending it.",
             "",
             [0, 1, 0],
         ),
         knob(
             super::NUMBERS_AGAIN,
-            "Numbers given again",
-            "The outbox is made without AUTOINCREMENT: then SQLite may give a removed row's number to a new one. PostgreSQL never \
-             does that.",
+            "Reuse row IDs",
+            "Create the outbox without AUTOINCREMENT, so that SQLite may reuse the ID of a deleted row. \
+             PostgreSQL never reuses IDs.",
             "",
             [0, 1, 0],
         ),
@@ -125,11 +131,17 @@ fn outbox() -> Vec<Knob> {
 
 fn consumer() -> Vec<Knob> {
     vec![
-        knob("keeps_inbox", "Inbox", "The warehouse remembers what it has handled.", "", [0, 1, 1]),
+        knob(
+            "keeps_inbox",
+            "Inbox",
+            "The warehouse stores the ID of each event that it handles, and skips duplicates.",
+            "",
+            [0, 1, 1],
+        ),
         knob(
             "version_check",
             "Version check",
-            "The warehouse leaves an event aside when it knows of a later one of its order.",
+            "The warehouse skips an event if it has seen a later one for the same order.",
             "",
             [0, 1, 0],
         ),
@@ -140,30 +152,32 @@ fn trouble() -> Vec<Knob> {
     vec![
         knob(
             "lost_acks",
-            "Lost acknowledgements",
-            "Acknowledgements of the warehouse that the simulated network loses.",
+            "Lost acks",
+            "Share of the warehouse's acks that the simulated network drops.",
             "%",
             [0, 100, 0],
         ),
         knob(
             "lost_confirms",
-            "Lost confirmations",
-            "Publications of which the sender does not learn that the broker has them.",
+            "Lost publish confirmations",
+            "Share of publishes that reach the broker but are not confirmed to the sender.",
             "%",
             [0, 100, 0],
         ),
-        knob("crashes", "Crashes", "Chance that a process dies before a step.", "%", [0, 50, 0]),
+        knob("crashes", "Crash rate", "Chance that a process crashes before a step.", "%", [0, 50, 0]),
         knob(
             "relay_killed_ms",
-            "Relay killed after",
-            "A relay's process dies at its next step whenever it has lived so long, until it has nothing to send and all others are done, or has had to start over ten times in a row (a crash loop); in a live run after eight steps at the earliest. 0 for never. It takes several orders to show.",
+            "Kill relay after",
+            "Kill each relay at its next step whenever it has run this long (in a live run, after at least \
+             eight steps). 0 means never. The kills stop when all work is done, or after ten restarts in a \
+             row (a crash loop). Use several orders to see the effect.",
             "ms",
             [0, 10_000, 0],
         ),
         knob(
             "pauses",
-            "Standstills",
-            "Chance that a process stands still before a step, for two leases, and for a second at least.",
+            "Process pause rate",
+            "Chance that a process pauses before a step, for two lease durations and at least a second.",
             "%",
             [0, 20, 0],
         ),
@@ -174,16 +188,16 @@ fn slots() -> Vec<Knob> {
     vec![
         knob(
             super::SLOT_LATE,
-            "Slot made late",
-            "A relay that reads the database's log makes its slot when it first looks; else it is there before the first \
-             order.",
+            "Create slot late",
+            "The CDC relay creates its replication slot on its first read. When off, the slot exists before \
+             the first order.",
             "",
             [0, 1, 0],
         ),
         knob(
             super::SLOT_DROPPED,
-            "Slot dropped",
-            "When somebody drops the slot of a relay that reads the database's log, in run time; 0 for never.",
+            "Drop slot at",
+            "When an administrator drops the CDC relay's replication slot, in run time. 0 means never.",
             "ms",
             [0, 10_000, 0],
         ),

@@ -20,22 +20,28 @@ pub(super) fn all() -> Vec<Knob> {
 
 fn work() -> Vec<Knob> {
     vec![
-        knob("customers", "Customers", "How many order at the same time.", "customers", [1, 8, 1]),
-        knob("orders", "Orders each", "How many orders each customer places.", "orders", [1, 100, 1]),
-        knob("changes", "Changes", "How often a customer changes each order.", "changes", [0, 3, 0]),
-        knob("services", "Services", "How many carry out requests.", "services", [1, 4, 1]),
-        knob("consumers", "Consumers", "How many of the warehouse take events.", "consumers", [1, 4, 1]),
+        knob("customers", "Customers", "Number of concurrent customers.", "customers", [1, 8, 1]),
+        knob("orders", "Orders each", "Orders that each customer places.", "orders", [1, 100, 1]),
+        knob(
+            "changes",
+            "Changes per order",
+            "How often a customer changes each order.",
+            "changes",
+            [0, 3, 0],
+        ),
+        knob("services", "Services", "Number of services that handle requests.", "services", [1, 4, 1]),
+        knob("consumers", "Consumers", "Number of warehouse consumers.", "consumers", [1, 4, 1]),
         knob(
             "partitions",
             "Partitions",
-            "How many partitions there are where events are spread by order.",
+            "Number of partitions, when events are partitioned by order.",
             "partitions",
             [1, 8, 2],
         ),
         knob(
             "relay_batch",
-            "Rows at once",
-            "How many rows of the outbox the relay takes at once.",
+            "Relay batch size",
+            "Outbox rows that the relay fetches at once.",
             "rows",
             [1, 1_000, 10],
         ),
@@ -48,51 +54,42 @@ fn stages() -> Vec<Knob> {
     vec![
         named(
             REQUEST_KNOB,
-            "Stage 1, the request",
-            "How the service tells a request that comes again.",
+            "Stage 1: repeated requests",
+            "How the service detects a retried request. Check, then insert looks the key up first and \
+             ignores a conflict on the insert. With a new key per attempt, the customer never reuses a key. \
+             A claimed key is inserted in the order's transaction.",
             &[
-                ("nothing", "not at all"),
-                (
-                    "looked-up",
-                    "by its key, looked up first; that somebody else wrote it meanwhile is ignored",
-                ),
-                ("new-keys", "by its key, and the customer makes a new one for each try"),
-                ("claimed", "by its key, claimed in the order's transaction"),
+                ("nothing", "No deduplication"),
+                ("looked-up", "Key: check, then insert"),
+                ("new-keys", "Key: new for each attempt"),
+                ("claimed", "Key: claimed in the transaction"),
             ],
         ),
         named(
             HANDED_ON_KNOB,
-            "Stage 2, handing on",
-            "How the order's event gets to the broker.",
-            &[
-                ("after-commit", "published after the commit"),
-                ("before-commit", "published before the commit"),
-                ("outbox", "through an outbox"),
-            ],
+            "Stage 2: publishing",
+            "How the order's event reaches the broker.",
+            &[("after-commit", "After commit"), ("before-commit", "Before commit"), ("outbox", "Outbox")],
         ),
         named(
             QUEUE_KNOB,
-            "Stage 3, the queue",
-            "How events wait for the consumers.",
-            &[
-                ("shared", "in one queue for all"),
-                ("by-order", "in a partition for the events of each order"),
-            ],
+            "Stage 3: queue",
+            "How events are distributed to the consumers.",
+            &[("shared", "One shared queue"), ("by-order", "Partitioned by order")],
         ),
         named(
             RECEIPT_KNOB,
-            "Stage 4, a second delivery",
-            "How a consumer tells an event that comes again.",
-            &[("nothing", "not at all"), ("by-inbox", "by an inbox, in the shipment's transaction")],
+            "Stage 4: duplicate events",
+            "How a consumer detects a redelivered event. An inbox stores the event's ID in the shipment's \
+             transaction.",
+            &[("nothing", "No deduplication"), ("by-inbox", "Inbox")],
         ),
         named(
             SEQUENCE_KNOB,
-            "Stage 5, a late event",
-            "What a consumer does about an event that a later one of its order has overtaken.",
-            &[
-                ("as-they-come", "acts on it"),
-                ("by-version", "leaves it aside, by its version: then nobody acts on it"),
-            ],
+            "Stage 5: late events",
+            "What a consumer does with an event that arrives after a later one for the same order. A \
+             skipped event is never handled.",
+            &[("as-they-come", "Handle anyway"), ("by-version", "Skip by version")],
         ),
     ]
 }
@@ -102,8 +99,8 @@ fn dead_letters() -> Vec<Knob> {
     vec![
         knob(
             "poisoned",
-            "Poison",
-            "Messages that no consumer can read. Before they are redriven, the consumers are mended.",
+            "Poison messages",
+            "Share of messages that no consumer can read. The consumers are fixed before a redrive.",
             "%",
             [0, 100, 0],
         ),
@@ -111,8 +108,8 @@ fn dead_letters() -> Vec<Knob> {
             "off",
             knob(
                 "deliveries_max",
-                "Attempt limit",
-                "After so many deliveries a message goes to the dead letters; 0 for never.",
+                "Delivery limit",
+                "A message moves to the dead-letter queue after this many deliveries. 0 means never.",
                 "deliveries",
                 [0, 20, 0],
             ),
@@ -120,7 +117,7 @@ fn dead_letters() -> Vec<Knob> {
         knob(
             "redrive",
             "Redrive",
-            "When everything is quiet, an operator redrives the dead letters, one by one, in order.",
+            "When all actors are idle, an operator republishes the dead letters one by one, in order.",
             "",
             [0, 1, 0],
         ),
@@ -132,48 +129,61 @@ fn trouble() -> Vec<Knob> {
     vec![
         percent(
             "lost_answers",
-            "Lost answers",
-            "Answers to customers that the simulated network loses: the request was served.",
+            "Lost responses",
+            "Share of responses to customers that the simulated network drops after the request was handled.",
             100,
         ),
         percent(
             "lost_confirms",
-            "Lost confirmations",
-            "Publications of which the publisher does not learn.",
+            "Lost publish confirmations",
+            "Share of publishes that reach the broker but are not confirmed to the publisher.",
             100,
         ),
-        percent("held_back", "Held back", "Messages that the simulated network delays by 60 ms.", 100),
-        percent("doubled", "Doubled", "Messages that the simulated network delivers twice.", 100),
+        percent(
+            "held_back",
+            "Delayed messages",
+            "Share of messages that the simulated network delays by 60 ms.",
+            100,
+        ),
+        percent(
+            "doubled",
+            "Duplicated messages",
+            "Share of messages that the simulated network delivers twice.",
+            100,
+        ),
         percent(
             "lost_messages",
-            "Lost on the way",
-            "Messages whose first delivery the simulated network loses. The broker hands them out again after 500 ms.",
+            "Lost messages",
+            "Share of messages whose first delivery the simulated network drops. The broker redelivers \
+             after 500 ms.",
             100,
         ),
+        percent("lost_acks", "Lost acks", "Share of acks that the simulated network drops.", 100),
         percent(
-            "lost_acks",
-            "Lost acknowledgements",
-            "Acknowledgements that the simulated network loses.",
-            100,
+            "crashes",
+            "Crash rate",
+            "Chance that a process, including a customer, crashes before a step.",
+            50,
         ),
-        percent("crashes", "Crashes", "Chance that a process, the customer's too, dies before a step.", 50),
         percent(
             "pauses",
-            "Standstills",
-            "Chance that a process stands still before a step for two leases, and knows nothing of it.",
+            "Process pause rate",
+            "Chance that a process pauses before a step for two lease durations, without noticing.",
             20,
         ),
         knob(
             "rebalance",
             "Rebalance",
-            "A partition whose consumer was silent for a lease goes to the next one.",
+            "Reassign a partition to the next consumer when its owner is silent for one lease duration.",
             "",
             [0, 1, 0],
         ),
         knob(
             "relay_killed_ms",
-            "Relay killed after",
-            "The relay's process dies at its next step whenever it has lived so long, until it has nothing to send and all others are done, or has had to start over ten times in a row (a crash loop); in a live run after eight steps at the earliest. 0 for never. It takes several orders to show.",
+            "Kill relay after",
+            "Kill the relay at its next step whenever it has run this long (in a live run, after at least \
+             eight steps). 0 means never. The kills stop when all work is done, or after ten restarts in a \
+             row (a crash loop). Use several orders to see the effect.",
             "ms",
             [0, 10_000, 0],
         ),
