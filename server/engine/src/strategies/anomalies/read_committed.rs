@@ -1,10 +1,10 @@
-//! Read committed: PostgreSQL's default.
+//! Read committed: PostgreSQL's default level.
 //!
-//! Idea: each statement reads what was committed when it began. A writer waits for the row's other writer, and then goes
-//! on from what that one left.
-//! What it promises: nobody reads what was not committed, and writes of two transactions do not mix.
-//! How it still fails: two statements of one transaction read two different moments. Whatever was read may be gone by the
-//! time of the write: phantoms, lost updates, read skew and write skew all happen without an error.
+//! Idea: each statement sees the data committed before it began. A writer waits for the row's current writer,
+//! then continues from the committed row.
+//! Guarantee: no dirty reads and no dirty writes.
+//! Limits: two statements in one transaction can see different data. Phantoms, lost updates, read skew and
+//! write skew all happen without an error.
 
 use lab::catalog::PromiseValue::{Breaks, Holds};
 
@@ -17,7 +17,7 @@ use crate::bench::{Bench, Halt, Isolation};
 const NOT_HERE: &str = "no such level: in WAL mode, every transaction on its own connection reads one \
     snapshot and is serializable";
 
-/// What it says of itself.
+/// The strategy's description and guarantees.
 pub const ABOUT: About = About {
     name: "read-committed",
     title: "Read committed",
@@ -50,7 +50,7 @@ pub const ABOUT: About = About {
     ..About::PLAIN
 };
 
-/// Opens a transaction.
+/// Begins a transaction.
 pub async fn open(bench: &mut Bench) -> Result<(), Halt> {
     bench.begin(Isolation::Standard).await
 }

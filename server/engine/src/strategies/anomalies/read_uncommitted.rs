@@ -1,10 +1,10 @@
-//! Read uncommitted: the weakest level of the standard.
+//! Read uncommitted: the weakest level in the SQL standard.
 //!
-//! Idea: the standard allows reads of what nobody has committed. PostgreSQL accepts the name and gives READ COMMITTED:
-//! no query is shown what others have not committed (<https://www.postgresql.org/docs/15/transaction-iso.html>). SQLite
-//! does show it, to connections that share one cache and ask for it (<https://sqlite.org/sharedcache.html>).
-//! What it promises: on PostgreSQL the same as read committed, cell by cell. On SQLite there is still one writer at a time.
-//! How it still fails: as read committed does, and on SQLite by dirty reads: what was read may be rolled back.
+//! Idea: the standard allows dirty reads at this level. PostgreSQL accepts the name but runs READ COMMITTED
+//! (<https://www.postgresql.org/docs/15/transaction-iso.html>). SQLite allows dirty reads on connections that
+//! share a cache and ask for them (<https://sqlite.org/sharedcache.html>).
+//! Guarantee: on PostgreSQL, the same as read committed. SQLite still allows only one writer at a time.
+//! Limits: those of read committed. On SQLite, a transaction can also read data that is later rolled back.
 
 use lab::catalog::PromiseValue::{Breaks, Holds};
 
@@ -14,7 +14,7 @@ use super::{
 };
 use crate::bench::{Bench, Halt, Isolation};
 
-/// What it says of itself.
+/// The strategy's description and guarantees.
 pub const ABOUT: About = About {
     name: "read-uncommitted",
     title: "Read uncommitted",
@@ -50,7 +50,7 @@ pub const ABOUT: About = About {
     ..About::PLAIN
 };
 
-/// Opens a transaction.
+/// Begins a transaction.
 pub async fn open(bench: &mut Bench) -> Result<(), Halt> {
     bench.begin(Isolation::ReadUncommitted).await
 }

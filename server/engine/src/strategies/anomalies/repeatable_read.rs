@@ -1,10 +1,10 @@
-//! Repeatable read: in PostgreSQL, snapshot isolation.
+//! Repeatable read: snapshot isolation in PostgreSQL.
 //!
-//! Idea: the whole transaction reads what was committed at its first statement, and a write of a row that has changed
-//! since is refused with 40001.
-//! What it promises: more than the standard asks of this name: no phantoms, no lost updates, no read skew.
-//! How it still fails: what is only read is not compared. Two transactions may both commit though neither order of them
-//! would have come to this: write skew, on rows (G2-item) and on conditions (G2).
+//! Idea: the transaction reads one snapshot, taken at its first statement. Writing a row that has changed
+//! since fails with 40001.
+//! Guarantee: no phantoms, lost updates or read skew, which is more than the standard requires.
+//! Limits: reads are not checked, so write skew is possible on rows (G2-item) and on predicates (G2). InnoDB
+//! loses updates at this level, unless MariaDB's `innodb_snapshot_isolation` is on.
 
 use lab::catalog::PromiseValue::{Breaks, Holds, Refused};
 
@@ -17,7 +17,7 @@ use crate::bench::{Bench, Halt, Isolation};
 const NOT_HERE: &str = "no such level: in WAL mode, every transaction on its own connection reads one \
     snapshot and is serializable";
 
-/// What it says of itself.
+/// The strategy's description and guarantees.
 pub const ABOUT: About = About {
     name: "repeatable-read",
     title: "Repeatable read",
@@ -52,7 +52,7 @@ pub const ABOUT: About = About {
     ..About::PLAIN
 };
 
-/// Opens a transaction.
+/// Begins a transaction.
 pub async fn open(bench: &mut Bench) -> Result<(), Halt> {
     bench.begin(Isolation::RepeatableRead).await
 }

@@ -1,11 +1,10 @@
-//! Serializable: as if the transactions had run one after the other.
+//! Serializable: transactions behave as if they ran one at a time.
 //!
-//! Idea: PostgreSQL adds to the snapshot that it watches who read what others changed at the same time (serializable
-//! snapshot isolation), and refuses one where a cycle threatens. SQLite's ordinary transaction reads one snapshot,
-//! there is one writer, and a snapshot that is out of date is never written from.
-//! What it promises: none of these anomalies.
-//! How it still fails: it does not, if everybody uses it and whoever is refused begins again. It refuses more than it
-//! must.
+//! Idea: PostgreSQL tracks read/write dependencies between snapshots (serializable snapshot isolation) and
+//! aborts a transaction that could complete a cycle. SQLite's ordinary transaction reads one snapshot, allows
+//! one writer, and never writes from a stale snapshot.
+//! Guarantee: none of the ten anomalies.
+//! Limits: every transaction must use this level and retry when aborted. Some aborts are false positives.
 
 use lab::catalog::PromiseValue::{Holds, Refused};
 
@@ -15,7 +14,7 @@ use super::{
 };
 use crate::bench::{Bench, Halt, Isolation};
 
-/// What it says of itself.
+/// The strategy's description and guarantees.
 pub const ABOUT: About = About {
     name: "serializable",
     title: "Serializable",
@@ -48,7 +47,7 @@ pub const ABOUT: About = About {
     ..About::PLAIN
 };
 
-/// Opens a transaction.
+/// Begins a transaction.
 pub async fn open(bench: &mut Bench) -> Result<(), Halt> {
     bench.begin(Isolation::Serializable).await
 }

@@ -1,10 +1,9 @@
-//! Compensation in memory: take back what was done, as long as one remembers it.
+//! Compensation in memory: undo the completed steps, tracked in a local list.
 //!
-//! Idea: remember which services have done their part; if one declines, cancel those in reverse order.
-//! What it promises: a service that declines leaves nothing behind, if the coordinator lives to see it.
-//! How it still fails: it takes back what it knows of. A service that did its part and was not heard is not among them: one
-//! answer that is lost for good is enough, and nobody need die. And what was done is known to the coordinator's memory
-//! alone: if it dies between two calls, nobody knows that there is anything to take back, or to finish.
+//! Idea: track which services have succeeded. If one declines, compensate them in reverse order.
+//! Guarantee: a declined order leaves nothing behind, if the coordinator stays up and gets every response.
+//! Limits: a step whose response is lost is not on the list, so it is never compensated. A crash between two
+//! calls loses the list, and the order is neither finished nor undone.
 
 use lab::event::{Outcome, Reason};
 
@@ -12,15 +11,15 @@ use super::{About, Cell, EVERY_STORE, ONE_ASIDE};
 use crate::bench::{Bench, End, Halt, Service};
 use crate::strategies::Recovery;
 
-/// After a crash it knows of nothing.
+/// There is no state to recover after a crash.
 pub const RECOVER: Option<Recovery> = None;
 
-/// The money is taken, nobody hears of that, and no attempt is left.
+/// The payment succeeds, its response is lost, and no attempts are left.
 const PAID_UNHEARD: &[&str] = &["retry.attempts_max=1", "lost-answer coordinator-1/pay#1"];
-/// The same of the goods.
+/// The same fault hits the reservation.
 const KEPT_UNHEARD: &[&str] = &["retry.attempts_max=1", "lost-answer coordinator-1/reserve#1"];
 
-/// What it says of itself.
+/// The strategy's description and guarantees.
 pub const ABOUT: About = About {
     name: "compensation-in-memory",
     title: "Compensation in memory",
@@ -71,12 +70,12 @@ pub const ABOUT: About = About {
     ..About::PLAIN
 };
 
-/// Carries out one order.
+/// Processes one order.
 pub async fn check_out(bench: &mut Bench, order: &str) -> Result<Outcome, Halt> {
     let mut taken = Vec::new();
     for service in [Service::Warehouse, Service::Payment, Service::Shipping] {
         if !bench.call(service, order).await? {
-            // Whoever did not answer is not among them, though it may have done its part.
+            // A service that did not respond is not compensated, although its step may have succeeded.
             let mut end = End::Cancelled;
             for done in taken.into_iter().rev() {
                 if !bench.cancel(done, order).await? {

@@ -1,9 +1,9 @@
-//! No compensation: call one service after the other, and tell the customer if one declines.
+//! No compensation: call the services in turn, and stop if one declines.
 //!
-//! Idea: keep the goods, take the money, send the parcel. If a service declines, the order is cancelled.
-//! What it promises: nothing. What was done for a cancelled order stays done.
-//! How it fails: a declined payment leaves goods that are kept for nobody; a parcel that no carrier takes leaves money
-//! that was taken for nothing. Nobody reports an error.
+//! Idea: reserve the goods, take the payment, ship the parcel. If a service declines, cancel the order.
+//! Guarantee: none. The completed steps of a cancelled order stay in place.
+//! Limits: a declined payment leaves goods reserved. A rejected parcel leaves the customer charged. Neither
+//! reports an error.
 
 use lab::event::{Outcome, Reason};
 
@@ -11,10 +11,10 @@ use super::{About, Cell, EVERY_STORE};
 use crate::bench::{Bench, End, Halt, Service};
 use crate::strategies::Recovery;
 
-/// After a crash it knows of nothing.
+/// There is no state to recover after a crash.
 pub const RECOVER: Option<Recovery> = None;
 
-/// What it says of itself.
+/// The strategy's description and guarantees.
 pub const ABOUT: About = About {
     name: "no-compensation",
     title: "No compensation",
@@ -43,7 +43,7 @@ pub const ABOUT: About = About {
     ..About::PLAIN
 };
 
-/// Carries out one order.
+/// Processes one order.
 pub async fn check_out(bench: &mut Bench, order: &str) -> Result<Outcome, Halt> {
     for service in [Service::Warehouse, Service::Payment, Service::Shipping] {
         if !bench.call(service, order).await? {

@@ -1,15 +1,12 @@
-//! Saga log: write down what is about to be done, before it is done.
+//! Saga log: persist each step before running it.
 //!
-//! Idea: before each call the coordinator logs its intent. Whoever comes back after a crash reads the log and goes on from
-//! there: step and compensation carry the order's id as their key, so asking again is the same as having asked, and a step
-//! whose answer was lost can be cancelled by whoever does not know whether it was done. A cancel leaves a tombstone, even
-//! where nothing was done yet, that refuses a step which comes too late. The step that cannot be undone, the parcel, comes
-//! last.
-//! What it promises: in the end every order is whole, or everything was taken back, through crashes at every step and
-//! through answers that never come.
-//! How it still fails: a compensation that keeps failing ends as "needs a person", and is reported as that. Nobody is
-//! isolated: until the end, everybody can see goods kept and money taken for an order that will be cancelled. And it covers
-//! the orders of those who keep the log; nobody knows of any others.
+//! Idea: the coordinator logs its intent before each call, and resumes from the log after a crash. Steps and
+//! compensations use the order ID as their key, so they are safe to repeat, and a step can be cancelled
+//! without knowing whether it ran. A cancellation leaves a tombstone that rejects a late step. Shipping
+//! cannot be undone, so it comes last.
+//! Guarantee: every order ends complete or fully compensated, despite crashes and lost responses.
+//! Limits: a compensation that keeps failing is reported as "needs a person". There is no isolation: readers
+//! see reservations and payments that are later undone. Orders that are not logged are not recovered.
 
 use lab::event::{Outcome, Reason};
 
@@ -17,7 +14,7 @@ use super::{About, Cell, EVERY_STORE, ONE_ASIDE};
 use crate::bench::{Bench, End, Halt, Service};
 use crate::strategies::Recovery;
 
-/// Goes on with what the log says; ends what a silent coordinator left.
+/// Resumes from the log after a crash, and takes over from an unresponsive coordinator.
 pub const RECOVER: Option<Recovery> = Some(Recovery {
     recover: |bench| Box::pin(recover(bench)),
     take_over: |bench, order| Box::pin(take_over(bench, order)),
@@ -26,15 +23,15 @@ pub const RECOVER: Option<Recovery> = Some(Recovery {
 const PREMISES: &str = "every coordinator writes the log; a step and its cancellation share the order's \
     key; a step that arrives after its cancellation is rejected; the log survives a crash, and the \
     coordinator restarts";
-/// The services in the order of their calls, with the words of the log. What cannot be undone comes last.
+/// The services in call order, with their names in the log. The irreversible step comes last.
 const STEPS: [(&str, Service); 3] =
     [("reserve", Service::Warehouse), ("pay", Service::Payment), ("ship", Service::Shipping)];
-/// What the log says when everything is to be taken back.
+/// The log entry for an order that is being cancelled.
 const CANCEL: &str = "cancel";
-/// How often a cancellation is tried before it needs a person.
+/// Attempts at a cancellation before it is left to an operator.
 const CANCELLATIONS_MAX: u64 = 3;
 
-/// What it says of itself.
+/// The strategy's description and guarantees.
 pub const ABOUT: About = About {
     name: "saga-log",
     title: "Saga log",
@@ -62,12 +59,12 @@ pub const ABOUT: About = About {
     ..About::PLAIN
 };
 
-/// Carries out one order.
+/// Processes one order.
 pub async fn check_out(bench: &mut Bench, order: &str) -> Result<Outcome, Halt> {
     go_on(bench, order, "reserve").await
 }
 
-/// Goes on with every order that the log says is open.
+/// Resumes every order that is open in the log.
 async fn recover(bench: &mut Bench) -> Result<(), Halt> {
     for (order, next) in bench.open_sagas().await? {
         bench.take_up(&order);
@@ -92,15 +89,15 @@ async fn go_on(bench: &mut Bench, order: &str, next: &str) -> Result<Outcome, Ha
     Ok(Outcome::Done)
 }
 
-/// Ends an order of a coordinator that is silent. It may go on at any moment, so nothing is cancelled before it is sure
-/// that the one step that cannot be undone was not done and never will be.
+/// Ends the order of an unresponsive coordinator. That coordinator may resume at any time, so nothing is
+/// compensated until it is certain that the parcel has not shipped and cannot ship.
 async fn take_over(bench: &mut Bench, order: &str) -> Result<(), Halt> {
     bench.intend(order, CANCEL).await?;
     take_back(bench, order).await.map(drop)
 }
 
-/// Cancels what may have been done, whether it was or not: the tombstone refuses what comes too late. The parcel's comes
-/// first; where the parcel was sent already, there is nothing to cancel.
+/// Cancels every step, whether or not it ran; the tombstones reject late steps. The parcel is cancelled
+/// first. If it has already shipped, nothing is cancelled.
 async fn take_back(bench: &mut Bench, order: &str) -> Result<Outcome, Halt> {
     if !bench.forbid_parcel(order).await? {
         bench.conclude(order, End::Confirmed).await?;

@@ -1,14 +1,13 @@
-//! Outbox, change data capture: the relay asks no table; it reads the database's own log.
+//! Outbox with change data capture (CDC): the relay reads the write-ahead log (WAL).
 //!
-//! Idea: every commit is in the log that the database keeps for its own recovery, in the order of the commits. A slot
-//! is a place in that log: what comes after it is kept. The relay reads on from the slot, publishes the new rows of the
-//! outbox, and then moves the slot. No row is claimed, marked, or asked for by its number.
-//! What it promises: what outbox-polling promises, in the order of the commits, whoever took the lower number.
-//! How it still fails: what was committed before the slot was made is not in it, and a slot that is dropped takes along
-//! what nobody has read. Whoever dies between publishing and moving the slot publishes again. The log has one order: a
-//! row that cannot be read holds up every order. And a slot that nobody reads keeps the log until the disk is full.
-//! The log has every change of an order, too, whoever made it; but this relay reads the outbox out of it and nothing else,
-//! so that a writer who puts nothing there is not heard here either.
+//! Idea: the WAL records every commit, in commit order. A replication slot is a position in it, and the
+//! database retains everything after that position. The relay reads from the slot, publishes new outbox rows,
+//! and advances the slot. It claims and marks no rows.
+//! Guarantee: the same as outbox-polling, in commit order, regardless of row IDs.
+//! Limits: commits before the slot exists are missed, and dropping the slot loses unread events. A crash
+//! before the slot advances causes duplicates. An unreadable row blocks all orders. An unread slot retains
+//! WAL until the disk is full. The relay reads only outbox changes, so it misses writers that bypass the
+//! outbox.
 
 use lab::event::{Message, Outcome, Reason, Record, Refusal};
 
@@ -16,22 +15,22 @@ use super::{ACTED_UPON, About, Cell, INBOX, POSTGRES, SQLITE, WRITES_ALONE};
 use crate::bench::{Bench, Halt, Isolation, Sent, event_of, is_parked, is_readable};
 use crate::strategies::Relay;
 
-/// The relay of this strategy.
+/// This strategy's relay.
 pub const RELAY: Option<Relay> = Some(|bench| Box::pin(relay(bench)));
 
-/// How many lines of the log an order has: its transaction begins, inserts, commits.
+/// WAL records per order: begin, insert and commit.
 const LINES_OF_ORDER: u64 = 3;
-/// How long the relay waits before it reads on, in microseconds of run time.
+/// The polling interval, in microseconds of run time.
 const POLL_US: u64 = 10_000;
-/// How long it waits once it has long found nothing: a look is dear, since the server reads the log of the whole cluster
-/// for it, from some place before the slot on.
+/// The polling interval when idle. Polls are expensive: the server decodes the whole cluster's WAL, starting
+/// from a point before the slot.
 const IDLE_POLL_US: u64 = 40_000;
-/// How many looks in a row that find nothing count as long.
+/// Consecutive empty polls after which the relay is idle.
 const IDLE_AFTER: u32 = 8;
 
 const PREMISES: &str = "the slot is created before the first order, and no operator, size limit or failover \
     removes it; the relay restarts after a crash";
-/// The same, for events: the log tells of the rows of the outbox, and of no others.
+/// The assumptions for events, which the relay finds only in outbox rows.
 const HEARD: &str = "every writer saves its event in the same transaction as its change; the slot is \
     created before the first order, and no operator, size limit or failover removes it; the relay restarts \
     after a crash";
@@ -40,12 +39,12 @@ const NOT_IN_THIS_TABLE: &str = "one writer bypasses the strategy: its change to
 const NOT_HERE: &str =
     "SQLite has no log that other processes can read in commit order. See outbox-polling.";
 
-/// The order is placed before the relay looks for the first time, finds no slot, and makes one.
+/// The order commits before the relay's first poll creates the slot.
 const MADE_LATE: &[&str] =
     &["slot_late=1", "service-1/begin#1", "service-1/order#1", "service-1/outbox#1", "service-1/commit#1"];
 const LATE: &str = "the slot is created after the first order: it covers only later commits";
 
-/// Somebody tidies up between the commit and the relay's look.
+/// An administrator drops the slot between the commit and the relay's poll.
 const DROPPED: &[&str] = &[
     "slot_dropped_at_ms=1",
     "service-1/begin#1",
@@ -55,10 +54,10 @@ const DROPPED: &[&str] = &[
     "administrator/drop#1",
 ];
 
-/// The broker has the message, and the slot still stands before it.
+/// The broker has the event, but the slot has not advanced.
 const SENT_TWICE: &[&str] = &["keeps_inbox=0", "crash relay/advance#1"];
 
-/// What it says of itself.
+/// The strategy's description and guarantees.
 pub const ABOUT: About = About {
     name: "outbox-cdc",
     title: "Outbox, change data capture",
@@ -125,7 +124,7 @@ pub async fn place(bench: &mut Bench, event: &Message) -> Result<Outcome, Halt> 
     Ok(Outcome::Done)
 }
 
-/// Reads on from the slot and sends what it finds, until nobody is left who could add to the log.
+/// Publishes events from the slot until all writers have finished.
 async fn relay(bench: &mut Bench) -> Result<(), Halt> {
     let batch = bench.relay_batch();
     let (mut is_last_look, mut looks_in_vain) = (false, 0_u32);
@@ -133,7 +132,7 @@ async fn relay(bench: &mut Bench) -> Result<(), Halt> {
         let rows = match bench.peek_log(batch * LINES_OF_ORDER).await {
             Ok(rows) => rows,
             Err(Halt::Refused(Refusal::SlotGone)) => make_slot(bench).await?,
-            // Another relay reads at this moment.
+            // Another relay is reading the slot.
             Err(Halt::Refused(Refusal::Busy)) => Vec::new(),
             Err(halt) => return Err(halt),
         };
@@ -150,17 +149,17 @@ async fn relay(bench: &mut Bench) -> Result<(), Halt> {
     }
 }
 
-/// Without a slot the log is kept for nobody; with a new one, from now on.
+/// Creates the slot. It covers only commits from now on.
 async fn make_slot(bench: &mut Bench) -> Result<Vec<Record>, Halt> {
     match bench.make_slot().await {
-        // Another relay was faster, or transactions stay open: the next look tells.
+        // Another relay created it first, or open transactions delay it. The next poll checks again.
         Ok(()) | Err(Halt::Refused(Refusal::SlotThere | Refusal::TimedOut)) => Ok(Vec::new()),
         Err(halt) => Err(halt),
     }
 }
 
-/// Sends row after row, as far as it comes: the last one that was sent, and whether the next cannot be read. The log says
-/// what a row was; whether somebody has mended it since, only the row itself can tell.
+/// Publishes rows in order until one fails. Returns the last event sent, and whether the next row is
+/// unreadable. The WAL holds a row as it was inserted; a later repair is visible only in the table.
 async fn send(bench: &mut Bench, rows: &[Record]) -> Result<(Option<Message>, bool), Halt> {
     let mut last = None;
     for row in rows {

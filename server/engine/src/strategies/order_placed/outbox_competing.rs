@@ -1,12 +1,10 @@
-//! Outbox, competing relays: several relays, and each passes over the rows that another has locked.
+//! Outbox with SKIP LOCKED: several relays, each skipping the rows that another has locked.
 //!
-//! Idea: a relay opens a transaction, reads the oldest rows that wait and locks them, `for update skip locked`. It
-//! publishes them, marks them and commits. Another relay takes what comes next, at the same time.
-//! What it promises: no event is lost and none is announced in vain; a relay whose process dies lets go of its
-//! rows as soon as the database notices.
-//! How it still fails: two events of one order may be in the hands of two relays, and the second may be the faster one.
-//! Delivery is at least once: a relay that dies before its commit may have published, and has marked
-//! nothing.
+//! Idea: a relay begins a transaction and locks the oldest pending rows with `for update skip locked`. It
+//! publishes them, marks them and commits. Meanwhile, another relay takes the next rows.
+//! Guarantee: no lost or phantom events. A crashed relay's locks are released once the database notices.
+//! Limits: two relays can hold events of the same order and publish them out of order. Delivery is at least
+//! once: a relay that crashes before its commit may have published rows without marking them.
 
 use lab::event::{Message, Outcome, Reason};
 
@@ -17,17 +15,17 @@ use super::{
 use crate::bench::{Bench, Halt, Isolation, Sent, event_of};
 use crate::strategies::Relay;
 
-/// The relay of this strategy.
+/// This strategy's relay.
 pub const RELAY: Option<Relay> = Some(|bench| Box::pin(relay(bench)));
 
-/// How long a relay waits before it looks again, in microseconds of run time.
+/// The polling interval, in microseconds of run time.
 const POLL_US: u64 = 10_000;
 
 const PREMISES: &str = "the orders and the outbox are in one database; relays restart after a crash";
 const NOT_HERE: &str =
     "SQLite has no row locks to skip. See outbox-competing-leases, which stores claims in columns.";
 
-/// The first relay has the first event in hand when the second takes the second one, and is faster.
+/// Two relays each take one event of the order, and the second relay is faster.
 const OVERTAKEN: &[&str] = &[
     "changes=1",
     "relays=2",
@@ -48,7 +46,7 @@ const OVERTAKEN: &[&str] = &[
     "relay-2/commit#1",
 ];
 
-/// What it says of itself.
+/// The strategy's description and guarantees.
 pub const ABOUT: About = About {
     name: "outbox-competing",
     title: "Outbox, SKIP LOCKED",
@@ -97,7 +95,7 @@ pub async fn place(bench: &mut Bench, event: &Message) -> Result<Outcome, Halt> 
     Ok(Outcome::Done)
 }
 
-/// Sends what waits and nobody has locked, oldest first, until nobody is left who could add to it.
+/// Publishes pending, unlocked rows, oldest first, until all writers have finished.
 async fn relay(bench: &mut Bench) -> Result<(), Halt> {
     let batch = bench.relay_batch();
     let mut is_last_look = false;
@@ -119,9 +117,9 @@ async fn relay(bench: &mut Bench) -> Result<(), Halt> {
             }
         }
         bench.mark_together().await?;
-        // Only now do others see the marks, and only now do they get what was not sent.
+        // The commit makes the marks visible and releases the unsent rows.
         bench.commit().await?;
-        // As many as were asked for: more may lie behind them.
+        // The batch was full, so more rows may be pending.
         if has_more {
             continue;
         }

@@ -1,11 +1,11 @@
-//! Outbox, competing relays by key: several relays, and each claims a whole order before it sends its events.
+//! Outbox with leases by key: a relay claims a whole order before publishing its events.
 //!
-//! Idea: a relay takes a lease on an order, reads the rows of that order that wait, and sends them one after the other.
-//! Other orders are free for other relays.
-//! What it promises: the events of one order are sent in their order, by one relay at a time. Even a relay that stands
-//! still past its lease is late only with what another has sent meanwhile; the consumer's inbox catches that.
-//! How it still fails: without an inbox the late message arrives after newer ones, and an old state replaces a new one.
-//! Then the consumer must mind versions.
+//! Idea: a relay takes a lease on an order, reads that order's pending rows, and publishes them in sequence.
+//! Other relays take other orders.
+//! Guarantee: an order's events are published in order. A relay that pauses past its lease only repeats
+//! events that another relay has published, and the consumer's inbox skips those.
+//! Limits: without an inbox, a repeated event arrives after newer ones and overwrites them. The consumer then
+//! needs a version check.
 
 use lab::event::{Message, Outcome, Reason};
 
@@ -16,17 +16,17 @@ use super::{
 use crate::bench::{Bench, Halt, Isolation, Sent, event_of, order_of};
 use crate::strategies::Relay;
 
-/// The relay of this strategy.
+/// This strategy's relay.
 pub const RELAY: Option<Relay> = Some(|bench| Box::pin(relay(bench)));
 
-/// How many rows a relay takes at once.
+/// Rows that a relay fetches at once.
 const BATCH: u64 = 10;
-/// How long a relay waits before it looks again, in microseconds of run time.
+/// The polling interval, in microseconds of run time.
 const POLL_US: u64 = 10_000;
 
 const PREMISES: &str = "the orders and the outbox are in one database; relays restart after a crash";
 
-/// The first relay has the order's first event in hand and stands still. Another sends both events meanwhile.
+/// The first relay pauses while it holds the first event. Another relay publishes both events meanwhile.
 const OUTLIVES_ITS_LEASE: &[&str] = &[
     "changes=1",
     "relays=2",
@@ -41,7 +41,7 @@ const OUTLIVES_ITS_LEASE: &[&str] = &[
     "relay-1/claim#2",
 ];
 
-/// What it says of itself.
+/// The strategy's description and guarantees.
 pub const ABOUT: About = About {
     name: "outbox-competing-by-key",
     title: "Outbox, leases by key",
@@ -100,7 +100,7 @@ pub async fn place(bench: &mut Bench, event: &Message) -> Result<Outcome, Halt> 
     Ok(Outcome::Done)
 }
 
-/// Sends the events of one order after the other, until nobody is left who could add to them.
+/// Publishes pending events, one order at a time, until all writers have finished.
 async fn relay(bench: &mut Bench) -> Result<(), Halt> {
     let mut is_last_look = false;
     loop {
@@ -122,7 +122,8 @@ async fn relay(bench: &mut Bench) -> Result<(), Halt> {
     }
 }
 
-/// Sends what waits of one order. It is read again, under the lease: what was read before may have been sent.
+/// Publishes one order's pending rows. They are read again under the lease, because another relay may have
+/// sent them.
 async fn send_all_of(bench: &mut Bench, key: &str) -> Result<(), Halt> {
     for event in bench.unsent_of(key, BATCH).await?.iter().map(event_of) {
         match bench.send(&event).await? {

@@ -1,12 +1,11 @@
-//! Outbox, competing relays with leases: several relays, and each writes its name and a time into the rows it takes.
+//! Outbox with leased rows: several relays, each claiming rows until an expiry time.
 //!
-//! Idea: one statement marks the oldest rows that wait as taken by this relay until a time, and returns them. The relay
-//! publishes each and marks it as sent. If it dies, its claims run out, and another relay takes the rows.
-//! What it promises: no event is lost and none is announced in vain, without row locks and without a transaction that
-//! stays open.
-//! How it still fails: two events of one order may be in the hands of two relays, and the second may be the faster one.
-//! Even one relay passes over what it has claimed and not sent, and sends what lies behind it. A relay that stands still
-//! past its lease sends what another has sent meanwhile.
+//! Idea: one statement claims the oldest pending rows for this relay and returns them. The relay publishes
+//! each row and marks it as sent. If it crashes, its claims expire and another relay takes the rows.
+//! Guarantee: no lost or phantom events. Locks are held only while a statement claims or marks rows, and no
+//! transaction stays open during a publish.
+//! Limits: two relays can publish events of the same order out of order. Even a single relay skips rows that
+//! it has claimed but not sent. A relay that pauses past its lease publishes duplicates.
 
 use lab::event::{Message, Outcome, Reason};
 
@@ -17,17 +16,17 @@ use super::{
 use crate::bench::{Bench, Halt, Isolation, Sent, event_of};
 use crate::strategies::Relay;
 
-/// The relay of this strategy.
+/// This strategy's relay.
 pub const RELAY: Option<Relay> = Some(|bench| Box::pin(relay(bench)));
 
-/// How many rows a relay takes at once.
+/// Rows that a relay fetches at once.
 const BATCH: u64 = 10;
-/// How long a relay waits before it looks again, in microseconds of run time.
+/// The polling interval, in microseconds of run time.
 const POLL_US: u64 = 10_000;
 
 const PREMISES: &str = "the orders and the outbox are in one database; relays restart after a crash";
 
-/// The first relay has the first event in hand when the second takes the second one, and is faster.
+/// Two relays each take one event of the order, and the second relay is faster.
 const OVERTAKEN: &[&str] = &[
     "changes=1",
     "relays=2",
@@ -44,7 +43,7 @@ const OVERTAKEN: &[&str] = &[
     "relay-2/publish#1",
 ];
 
-/// The only relay dies with the first event claimed, and comes back before its claim has run out.
+/// The only relay crashes with the first event claimed, and restarts before the claim expires.
 const LEFT_CLAIMED: &[&str] = &[
     "changes=1",
     "crash relay/publish#1",
@@ -56,7 +55,7 @@ const LEFT_CLAIMED: &[&str] = &[
     "relay/publish#1",
 ];
 
-/// What it says of itself.
+/// The strategy's description and guarantees.
 pub const ABOUT: About = About {
     name: "outbox-competing-leases",
     title: "Outbox, leased rows",
@@ -109,8 +108,8 @@ pub async fn place(bench: &mut Bench, event: &Message) -> Result<Outcome, Halt> 
     Ok(Outcome::Done)
 }
 
-/// Sends what it could claim, oldest first, until nobody is left who could add to it. What it could not send stays
-/// claimed, and is free again when the lease has run out.
+/// Claims and publishes rows, oldest first, until all writers have finished. An unsent row stays claimed
+/// until its lease expires.
 async fn relay(bench: &mut Bench) -> Result<(), Halt> {
     let mut is_last_look = false;
     loop {

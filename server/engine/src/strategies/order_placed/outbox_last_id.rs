@@ -1,12 +1,11 @@
-//! Outbox, last id: the relay asks for rows with a higher number than the last one it sent.
+//! Outbox with a last-ID cursor: the relay fetches rows after the last ID that it sent.
 //!
-//! Idea: order and message are written in one transaction, as with every outbox. The relay remembers the number of the
-//! last row that it sent and asks for what comes after it. Nothing needs to be marked.
-//! What it promises: on SQLite, which has one writer at a time, numbers are handed out in the order of the commits, and
-//! nothing is skipped.
-//! How it still fails: PostgreSQL hands numbers out before the commit. A transaction that took a lower number may
-//! commit after one with a higher number was sent; then its row lies behind the relay, who never looks back. SQLite gives
-//! numbers in the order of the commits, but a table without AUTOINCREMENT gives the number of a removed row again.
+//! Idea: the order and its event are written in one transaction. The relay keeps the ID of the last row that
+//! it published and selects higher IDs. It marks nothing.
+//! Guarantee: SQLite has one writer at a time, so IDs follow commit order and no row is skipped.
+//! Limits: PostgreSQL assigns IDs before the commit. A row with a lower ID can commit after the cursor has
+//! passed it, and is then never published. On SQLite, a table without AUTOINCREMENT reuses deleted IDs, with
+//! the same result.
 
 use lab::event::{Message, Outcome, Reason};
 
@@ -17,15 +16,15 @@ use super::{
 use crate::bench::{Bench, Halt, Isolation, Sent, event_of, place_of};
 use crate::strategies::Relay;
 
-/// The relay of this strategy.
+/// This strategy's relay.
 pub const RELAY: Option<Relay> = Some(|bench| Box::pin(relay(bench)));
 
-/// How many rows the relay takes at once.
+/// Rows that the relay fetches at once.
 const BATCH: u64 = 10;
-/// How long the relay waits before it looks again, in microseconds of run time.
+/// The polling interval, in microseconds of run time.
 const POLL_US: u64 = 10_000;
 
-/// The first service takes number 1 and commits late; number 2 is committed and sent before.
+/// The first service takes ID 1 and commits after ID 2 has been published.
 const COMMITS_LATE: &[&str] = &[
     "services=2",
     "service-1/begin#1",
@@ -40,7 +39,7 @@ const COMMITS_LATE: &[&str] = &[
     "service-1/commit#1",
 ];
 
-/// The first row is sent and removed before the second one is written, which gets its number.
+/// The first row is published and deleted, and the second row reuses its ID.
 const GIVEN_AGAIN: &[&str] = &[
     "orders=2",
     "removes_sent=1",
@@ -64,7 +63,7 @@ const IN_ORDER: &str = "one writer at a time, so IDs follow commit order; no ID 
 
 const LATE: &str = "two services, and the one with the lower ID commits later";
 
-/// What it says of itself.
+/// The strategy's description and guarantees.
 pub const ABOUT: About = About {
     name: "outbox-last-id",
     title: "Outbox, last-ID cursor",
@@ -116,9 +115,9 @@ pub async fn place(bench: &mut Bench, event: &Message) -> Result<Outcome, Halt> 
     Ok(Outcome::Done)
 }
 
-/// Sends what comes after the last number, until nobody is left who could add to it. The number is kept in memory: a
-/// relay that starts again begins at the first row, and the consumer's inbox catches what it sends twice. What cannot be
-/// read is parked, and never looked at again.
+/// Publishes rows after the cursor until all writers have finished. The cursor is in memory, so a restarted
+/// relay begins at the first row, and the consumer's inbox skips the duplicates. An unreadable row is parked
+/// and never read again.
 async fn relay(bench: &mut Bench) -> Result<(), Halt> {
     let (mut last, mut is_last_look) = (0, false);
     loop {

@@ -1,10 +1,10 @@
-//! Outbox, notified relay: the commit itself wakes the relay, and polling stays as the safety net.
+//! Outbox with LISTEN/NOTIFY: the commit wakes the relay, and polling is the fallback.
 //!
-//! Idea: `notify` in the transaction of the order; PostgreSQL passes it on when that commits. The relay listens, looks
-//! once, and then sleeps until it is woken or a longer while has passed.
-//! What it promises: what outbox-polling promises, sooner and with fewer looks at an empty table.
-//! How it still fails: a notification is not kept. A relay that is down when it is sent never hears it; without the look
-//! after listening and the slow poll, the row would lie there for good.
+//! Idea: the order's transaction calls `notify`, which PostgreSQL delivers on commit. The relay listens,
+//! polls once, and then sleeps until it is notified or a longer interval has passed.
+//! Guarantee: the same as outbox-polling, with lower latency and fewer empty polls.
+//! Limits: notifications are not stored, so a relay that is down misses them. Without the poll after LISTEN
+//! and the fallback poll, such a row would never be published.
 
 use lab::event::{Message, Outcome, Reason};
 
@@ -15,21 +15,21 @@ use super::{
 use crate::bench::{Bench, Halt, Isolation, Sent, UNASKED_KNOB, event_of};
 use crate::strategies::Relay;
 
-/// The relay of this strategy.
+/// This strategy's relay.
 pub const RELAY: Option<Relay> = Some(|bench| Box::pin(relay(bench)));
 
-/// How long the relay waits for a notification before it looks by itself, in microseconds of run time.
+/// The fallback polling interval, in microseconds of run time.
 const SAFETY_NET_US: u64 = 100_000;
 
 const PREMISES: &str =
     "the orders and the outbox are in one database; the relay listens before its first read, and also polls \
      periodically";
 const ONLY_WOKEN: &str = "the relay reads only when notified, and a commit happens before it listens";
-/// The order is committed before the relay listens, and no other commit wakes it.
+/// The order commits before the relay listens, and no later commit wakes it.
 const COMMITTED_UNHEARD: &[&str] = &["looks_unasked=0", "service-1/commit#1", "relay/listen#1"];
 const NOT_HERE: &str = "SQLite has no notifications between connections. See outbox-polling.";
 
-/// What it says of itself.
+/// The strategy's description and guarantees.
 pub const ABOUT: About = About {
     name: "outbox-notify",
     title: "Outbox, LISTEN/NOTIFY",
@@ -97,9 +97,9 @@ pub async fn place(bench: &mut Bench, event: &Message) -> Result<Outcome, Halt> 
     Ok(Outcome::Done)
 }
 
-/// Sends what waits, oldest first, whenever it is woken, until nobody is left who could add to it.
+/// Publishes pending rows, oldest first, on each wake-up until all writers have finished.
 async fn relay(bench: &mut Bench) -> Result<(), Halt> {
-    // Listening comes before the first look: a row that is committed in between is found by the one or the other.
+    // Listen before the first poll, so that every commit is caught by one or the other.
     bench.listen().await?;
     let looks_unasked = bench.spec().knob(UNASKED_KNOB) == 1;
     if !looks_unasked && !bench.hear().await? {
@@ -124,7 +124,7 @@ async fn relay(bench: &mut Bench) -> Result<(), Halt> {
             }
         }
         bench.mark_together().await?;
-        // As many as were asked for: more may lie behind them.
+        // The batch was full, so more rows may be pending.
         if has_more {
             continue;
         }

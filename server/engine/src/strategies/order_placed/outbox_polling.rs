@@ -1,12 +1,12 @@
-//! Outbox, polling: the message is a row, written with the order; a relay sends it later.
+//! Outbox with a polling relay: save the event with the order, and publish it later.
 //!
-//! Idea: in one transaction, write the order and a row in the outbox. A relay reads the oldest rows that wait,
-//! publishes them and marks them as sent. Either the order and its message are both there or neither is.
-//! What it promises: no event is lost and none is announced in vain, through crashes of service and relay and while the
-//! broker is down; then the outbox grows, and drains afterwards.
-//! How it still fails: whoever dies between publishing and marking publishes again. Delivery is at least once, and the
-//! consumer needs an inbox. Numbers are handed out before the commit: only a lock that is taken before the number keeps the
-//! events of one order in their order. And nothing makes a writer use the outbox: one old script is enough.
+//! Idea: write the order and an outbox row in one transaction. A relay reads the oldest pending rows,
+//! publishes them and marks them as sent.
+//! Guarantee: no lost or phantom events, despite service and relay crashes. In a broker outage, the outbox
+//! grows and then drains.
+//! Limits: a crash between publishing and marking causes a duplicate, so the consumer needs an inbox. IDs are
+//! assigned before the commit, so an order's events stay in order only if its row is locked first. Nothing
+//! stops a writer from bypassing the outbox.
 
 use lab::event::{Message, Outcome, Reason};
 
@@ -17,22 +17,22 @@ use super::{
 use crate::bench::{Bench, Halt, Isolation, Sent, event_of};
 use crate::strategies::Relay;
 
-/// The relay of this strategy.
+/// This strategy's relay.
 pub const RELAY: Option<Relay> = Some(|bench| Box::pin(relay(bench)));
 
-/// How long the relay waits before it looks again, in microseconds of run time.
+/// The polling interval, in microseconds of run time.
 const POLL_US: u64 = 10_000;
 
 const PREMISES: &str = "the orders and the outbox are in one database; the relay restarts after a crash; \
     the broker retains what it accepted";
 
-/// The broker has the message, and nobody has written that down.
+/// The broker has the event, but the row is not marked yet.
 const SENT_TWICE: &[&str] = &["keeps_inbox=0", "crash relay/mark#1"];
 
-/// The broker has the message, and its word of that is lost on its way to the relay.
+/// The broker has the event, but its confirmation is lost.
 const NOT_CONFIRMED: &[&str] = &["keeps_inbox=0", "lost-confirm relay/publish#1"];
 
-/// What it says of itself.
+/// The strategy's description and guarantees.
 pub const ABOUT: About = About {
     name: "outbox-polling",
     title: "Outbox, polling relay",
@@ -95,7 +95,7 @@ pub async fn place(bench: &mut Bench, event: &Message) -> Result<Outcome, Halt> 
     Ok(Outcome::Done)
 }
 
-/// Sends what waits, oldest first, until nobody is left who could add to it.
+/// Publishes pending rows, oldest first, until all writers have finished.
 async fn relay(bench: &mut Bench) -> Result<(), Halt> {
     let batch = bench.relay_batch();
     let mut is_last_look = false;
@@ -116,7 +116,7 @@ async fn relay(bench: &mut Bench) -> Result<(), Halt> {
             }
         }
         bench.mark_together().await?;
-        // As many as were asked for: more may lie behind them.
+        // The batch was full, so more rows may be pending.
         if has_more {
             continue;
         }

@@ -1,10 +1,9 @@
-//! Publish after commit: first the order, then the message.
+//! Publish after commit: a dual write that saves the order first.
 //!
-//! Idea: commit the order, then tell the broker; if it does not answer, try again as the retry policy says.
-//! What it promises: nobody hears of an order that does not exist.
-//! How it still fails: between the commit and the publish lies a gap. Whoever dies there, or gives up on a broker that
-//! is down, has placed an order that nobody ever hears of. And in the gap the order is not locked: somebody else may
-//! change it and publish first.
+//! Idea: commit the order, then publish the event. If the broker does not confirm, follow the retry policy.
+//! Guarantee: no phantom events.
+//! Limits: a crash after the commit loses the event, and so does giving up in a broker outage. The order is
+//! unlocked between the two writes, so another service can change it and publish first.
 
 use lab::event::{Message, Outcome, Reason};
 
@@ -12,16 +11,16 @@ use super::{ACTED_UPON, About, Cell, EVERY_STORE, INBOX, LEFT_ASIDE, MINDS_VERSI
 use crate::bench::{Bench, Halt, Isolation};
 use crate::strategies::Relay;
 
-/// No relay: what is not published at once is never published.
+/// There is no relay: the service is the only publisher.
 pub const RELAY: Option<Relay> = None;
 
-/// The order is committed, and the process dies before it can publish.
+/// The process crashes between the commit and the publish.
 const DIES_BEFORE_PUBLISH: &[&str] = &["crash service-1/publish#1", "service-1/begin#1"];
 
-/// The order is committed, and the broker is away through every attempt to publish.
+/// The order commits, and the broker is down for every publish attempt.
 const OUTLASTED: &[&str] = &["outage_ms=2000", "service-1/begin#1"];
 
-/// The first service has committed and not published; the second changes the order and publishes.
+/// The first service has committed but not published. The second changes the order and publishes.
 const IS_OVERTAKEN: &[&str] = &[
     "services=2",
     "changes=1",
@@ -38,10 +37,10 @@ const IS_OVERTAKEN: &[&str] = &[
     "service-2/publish#2",
 ];
 
-/// The broker has the message, and the service does not learn that: it publishes once more.
+/// The confirmation is lost, so the service publishes again.
 const NOT_CONFIRMED: &[&str] = &["keeps_inbox=0", "lost-confirm service-1/publish#1"];
 
-/// What it says of itself.
+/// The strategy's description and guarantees.
 pub const ABOUT: About = About {
     name: "publish-after-commit",
     title: "Publish after commit",
@@ -94,7 +93,7 @@ pub async fn place(bench: &mut Bench, event: &Message) -> Result<Outcome, Halt> 
         return Ok(Outcome::Refused(Reason::NotThere));
     };
     bench.commit().await?;
-    // From here on the order is there, unlocked, and nobody has been told.
+    // The order is now committed and unlocked, but its event is not published yet.
     while !bench.publish(&event).await? {
         if !bench.retry().await? {
             return Ok(Outcome::Refused(Reason::GaveUp));

@@ -1,11 +1,10 @@
-//! Publish before commit: the message goes out inside the transaction.
+//! Publish before commit: a dual write that publishes inside the transaction.
 //!
-//! Idea: write the order, tell the broker, and commit only when it has taken the message.
-//! What it promises: no committed order without its message.
-//! How it still fails: the message cannot be taken back. Whoever dies before the commit has announced an order that
-//! does not exist, and somebody ships it. Nobody need die for that: whoever never learns that the broker has the message
-//! gives up, and rolls the order back. And the messages of one order keep their order only because the order's row is
-//! locked before the publish.
+//! Idea: write the order, publish the event, and commit once the broker confirms.
+//! Guarantee: every committed order has its event.
+//! Limits: a published event cannot be rolled back. A crash before the commit leaves a phantom event, and so
+//! does giving up after a lost confirmation. An order's events stay in order only if its row is locked before
+//! the publish.
 
 use lab::event::{Message, Outcome, Reason};
 
@@ -13,19 +12,19 @@ use super::{ACTED_UPON, About, Cell, EVERY_STORE, INBOX, POSTGRES, WRITES_ALONE}
 use crate::bench::{Bench, Halt, Isolation};
 use crate::strategies::Relay;
 
-/// No relay: what is not published at once is never published.
+/// There is no relay: the service is the only publisher.
 pub const RELAY: Option<Relay> = None;
 
-/// The message is out, and the process dies before the commit.
+/// The process crashes between the publish and the commit.
 const DIES_BEFORE_COMMIT: &[&str] = &["crash service-1/commit#1", "service-1/begin#1"];
 
-/// The broker has the message, and the service does not learn that. It has no attempt left, and rolls the order back.
+/// The confirmation is lost and no attempts are left, so the service rolls the order back.
 const GIVES_UP: &[&str] = &["retry.attempts_max=1", "lost-confirm service-1/publish#1"];
 
-/// It has attempts left, and publishes once more.
+/// The confirmation is lost, so the service publishes again.
 const NOT_CONFIRMED: &[&str] = &["keeps_inbox=0", "lost-confirm service-1/publish#1"];
 
-/// Two services change the first order. The second to publish is the first to write its row.
+/// Two services change the first order. The second to publish is the first to write the row.
 const UNLOCKED: &[&str] = &[
     "services=2",
     "changes=2",
@@ -53,7 +52,7 @@ const UNLOCKED: &[&str] = &[
     "service-1/commit#3",
 ];
 
-/// What it says of itself.
+/// The strategy's description and guarantees.
 pub const ABOUT: About = About {
     name: "publish-before-commit",
     title: "Publish before commit",

@@ -1,14 +1,15 @@
-//! Arrival order: the view says whatever came last.
+//! Arrival order: the last write wins.
 //!
-//! Idea: take an event, write it into the view, acknowledge it. Nobody asks whether it is the newest.
-//! What it promises: nothing is lost, because the broker hands out again what was not acknowledged.
-//! How it still fails: two consumers hold two events of one order at the same time, the slower one has the older
-//! event, and the view goes back. An event that is handed out twice is applied twice.
+//! Idea: receive an event, write it to the view, and acknowledge it, without checking whether it is the
+//! newest.
+//! Guarantee: no event is lost, because the broker redelivers unacknowledged events.
+//! Limits: if two consumers hold events of the same order, the older event can be written last. A redelivered
+//! event is applied twice.
 
 use super::{About, Cell, EVERY_STORE};
 use crate::bench::{Bench, Delivery, Halt};
 
-/// Both consumers hold a message of the same order; the one with the older event is slower.
+/// Each consumer holds one event of the order, and the one with the older event is slower.
 const OVERTAKEN: &[&str] = &[
     "publisher/publish#1",
     "publisher/publish#2",
@@ -17,11 +18,11 @@ const OVERTAKEN: &[&str] = &[
     "consumer-2/apply#1",
     "consumer-1/apply#1",
 ];
-/// The acknowledgement is lost, so the broker hands the event out again.
+/// The ack is lost, so the broker redelivers the event.
 const HANDED_OUT_AGAIN: &[&str] =
     &["consumers=1", "lost_acks=100", "publisher/publish#1", "consumer-1/receive#1"];
 
-/// What it says of itself.
+/// The strategy's description and guarantees.
 pub const ABOUT: About = About {
     name: "arrival-order",
     title: "Arrival order (last write wins)",

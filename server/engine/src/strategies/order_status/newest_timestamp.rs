@@ -1,23 +1,23 @@
-//! Newest timestamp: the event with the latest stamp wins.
+//! Newest timestamp: the event with the latest timestamp wins.
 //!
-//! Idea: every event carries the time at which it was sent. One statement writes an event only if its stamp is later
-//! than the view's. No counter is needed: everybody has a clock.
-//! What it promises: nothing that would survive two clocks. While one clock that is never set back stamps
-//! all events of an order, no two alike, it is as good as a version.
-//! How it still fails: two machines' clocks differ. An earlier event from a clock that is ahead beats a later one: the
-//! later one is thrown away, or the view goes back, and no error is reported.
+//! Idea: each event carries the time when it was sent. One statement applies it only if that time is later
+//! than the view's. No version counter is needed.
+//! Guarantee: as good as a version, but only if one monotonic clock gives all of an order's events distinct
+//! timestamps.
+//! Limits: clocks on different machines disagree. An earlier event from a fast clock beats a later event,
+//! which is skipped or overwritten without an error.
 
 use super::{About, Cell, EVERY_STORE};
 use crate::bench::{Bench, Delivery, Halt};
 
-/// The first event was stamped by a clock that is ahead; the second one, which is later, looks older.
+/// The first event comes from a fast clock, so the second event looks older.
 const LATER_LOOKS_OLDER: &[&str] =
     &["consumers=1", "clock_skew_ms=50", "publisher/publish#1", "publisher/publish#2"];
 
-/// Two events with one stamp: the first one's clock is ahead by as much as the second one is later.
+/// The clock skew equals the time between the events, so their timestamps are equal.
 const ALIKE: &[&str] = &["consumers=1", "clock_skew_ms=1", "publisher/publish#1", "publisher/publish#2"];
 
-/// The same, and the first event is written last.
+/// The first event comes from a fast clock and is written last.
 const OLDER_COMES_LAST: &[&str] = &[
     "clock_skew_ms=50",
     "publisher/publish#1",
@@ -28,7 +28,7 @@ const OLDER_COMES_LAST: &[&str] = &[
     "consumer-1/apply#1",
 ];
 
-/// What it says of itself.
+/// The strategy's description and guarantees.
 pub const ABOUT: About = About {
     name: "newest-timestamp",
     title: "Newest timestamp",
@@ -48,7 +48,7 @@ pub const ABOUT: About = About {
         "crashes=5",
     ],
     promises: &[
-        // Before the others: of a run whose clocks differ by more, a story names the last cell that fits.
+        // Listed first, because an explanation cites the last matching guarantee, which suits a larger skew.
         Cell::breaks("final-view-correct", EVERY_STORE, "two events have equal timestamps", ALIKE),
         Cell::breaks(
             "final-view-correct",

@@ -1,27 +1,25 @@
-//! Partitioned: all events of one order go through one consumer, one at a time.
+//! Partitioned by key: one consumer handles all events of an order, one at a time.
 //!
-//! Idea: the order's id decides the partition, a partition has one consumer, and the next event of it is handed out
-//! only when the one before is acknowledged. Then arrival order is the source's order.
-//! What it promises: the view never goes back, as long as one publisher sends an order's events in order and no
-//! partition changes hands.
-//! How it still fails: order is not the same as once. A consumer that dies between writing and acknowledging gets the
-//! event again, and a delta is counted twice. An event that nobody can read holds up all behind it; put aside as a dead
-//! letter and redriven later, it comes after what was published after it. A partition that changes hands has two owners
-//! for as long as the old one only stood still. A publisher that sends on before it knows that the broker has its last event
-//! sends it again behind the next. And an order has two partitions under a wrong key, when one is added,
-//! behind a hop that goes by another key, or when a failed event goes to a retry topic.
+//! Idea: the order ID selects the partition, and each partition has one consumer, as in a Kafka consumer
+//! group. This broker delivers the next event only after the previous one is acknowledged.
+//! Guarantee: the view never goes back, if one publisher sends an order's events in order and no partition is
+//! reassigned.
+//! Limits: a crash before the ack causes a redelivery, and a delta is applied twice. A poison message blocks
+//! its partition, and its redrive arrives after newer events. After a rebalance, a paused old owner can still
+//! write. With several events in flight, a resent event lands behind newer ones. An order spans two
+//! partitions after a wrong key, a new partition, a hop with another key, or a move to a retry topic.
 
 use super::{About, Cell, EVERY_STORE};
 use crate::bench::{Bench, Delivery, Halt};
 
-/// The consumer has applied the event and dies before it can say so.
+/// The consumer applies the event and crashes before the ack.
 const DIES_BEFORE_ACK: &[&str] =
     &["deltas=1", "consumers=1", "crash consumer-1/ack#1", "publisher/publish#1", "consumer-1/receive#1"];
 
-/// Nobody can read the first event, and nothing limits the attempts: what is behind it never gets its turn.
+/// The first event is unreadable and there is no delivery limit, so it blocks the partition.
 const BLOCKED: &[&str] =
     &["consumers=1", "poison publisher/publish#1", "publisher/publish#1", "publisher/publish#2"];
-/// Nobody can read the first event, so it is put aside; when it is redriven the second one has been applied.
+/// The unreadable first event is dead-lettered, and redriven after the second is applied.
 const REDRIVEN_LATE: &[&str] = &[
     "consumers=1",
     "deliveries_max=1",
@@ -31,8 +29,8 @@ const REDRIVEN_LATE: &[&str] = &[
     "publisher/publish#2",
 ];
 
-/// The owner of the partition stands still with the first event in its hand. Its group gives the partition to the other
-/// consumer, who applies both events; then the old owner goes on, and writes.
+/// The partition's owner pauses while it holds the first event. The group reassigns the partition, and the
+/// new owner applies both events. Then the old owner resumes and writes.
 const OLD_OWNER: &[&str] = &[
     "partitions=1",
     "rebalance=1",
@@ -41,7 +39,7 @@ const OLD_OWNER: &[&str] = &[
     "publisher/publish#2",
     "consumer-1/receive#1",
 ];
-/// The publisher does not learn that the broker has the first event, and has sent the second one when it sends it again.
+/// The first event's confirmation is lost, and it is resent after the second event.
 const SENT_AGAIN_BEHIND: &[&str] = &[
     "in_flight=2",
     "consumers=1",
@@ -50,7 +48,7 @@ const SENT_AGAIN_BEHIND: &[&str] = &[
     "publisher/publish#2",
     "publisher/publish#3",
 ];
-/// A partition is added between the two events, and the order's key lies in another one from then on.
+/// A partition is added between the two events, and the order's key moves to another partition.
 const PARTITION_ADDED: &[&str] = &[
     "partitions=10",
     "grows_at_ms=1",
@@ -61,7 +59,7 @@ const PARTITION_ADDED: &[&str] = &[
     "consumer-2/apply#1",
     "consumer-1/apply#1",
 ];
-/// Each event has a key of its own, and the second one lies where nobody waits for the first.
+/// Each event has its own key, so the second goes to another partition.
 const WRONG_KEYS: &[&str] = &[
     "wrong_key=100",
     "publisher/publish#1",
@@ -72,7 +70,7 @@ const WRONG_KEYS: &[&str] = &[
     "consumer-2/apply#1",
 ];
 
-/// The second event fails and goes to the retry topic; the third one does not wait for it.
+/// The second event fails and moves to the retry topic, and the third overtakes it.
 const RETRIED_BESIDE: &[&str] = &[
     "steps=3",
     "consumers=1",
@@ -83,7 +81,7 @@ const RETRIED_BESIDE: &[&str] = &[
     "publisher/publish#3",
 ];
 
-/// The consumer acknowledges the second event on receipt, and dies before it has brought it into the view.
+/// The consumer acknowledges the second event on receipt and crashes before applying it.
 const ACKNOWLEDGED_UNSEEN: &[&str] = &[
     "consumers=1",
     "acknowledged=1",
@@ -92,7 +90,8 @@ const ACKNOWLEDGED_UNSEEN: &[&str] = &[
     "publisher/publish#2",
 ];
 
-/// A forwarder publishes the events on by their step. The second one lies elsewhere than the first, and is applied first.
+/// A forwarder republishes the events keyed by step. The second goes to another partition and is applied
+/// first.
 const ANOTHER_KEY: &[&str] = &[
     "second_hop=2",
     "publisher/publish#1",
@@ -109,7 +108,7 @@ const ANOTHER_KEY: &[&str] = &[
     "consumer-2/apply#1",
 ];
 
-/// What it says of itself.
+/// The strategy's description and guarantees.
 pub const ABOUT: About = About {
     name: "partitioned",
     title: "Partitioned by key",

@@ -1,17 +1,16 @@
-//! Partitioned and versioned: order from the partition, once from the version.
+//! Partitioned with a version check: the partition keeps the order, and the version skips duplicates.
 //!
-//! Idea: the partition keeps an order's events in line, and one statement writes `where version < the event's`, so
-//! that an event which is handed out again changes nothing.
-//! What it promises: the view ends right, never goes back and counts every event once, for documents and for deltas,
-//! through crashes, lost acknowledgements and rebalances with an old owner who only stood still.
-//! How it still fails: if one order's events lie in two partitions, by a wrong key, because one was added, because a
-//! hop in between goes by another key, or because a failed event goes to a retry topic, a later event may come first,
-//! and a delta that it has overtaken is lost. So is one that comes back from the dead letters after a newer event.
+//! Idea: the partition delivers an order's events in sequence. The write says `where version < $1`, so a
+//! redelivered event changes nothing.
+//! Guarantee: the view ends correct, never goes back, and applies each event once, for full state and for
+//! deltas. This holds through crashes, lost acks and rebalances with a paused old owner.
+//! Limits: an overtaken delta is lost. That happens after a wrong key, a new partition, a hop with another
+//! key, a move to a retry topic, or a late redrive.
 
 use super::{ANEW, About, Cell, EVERY_STORE, NUMBERED_ANEW};
 use crate::bench::{Bench, Delivery, Halt};
 
-/// Each event has a key of its own, so the second one lies where nobody waits for the first, and overtakes it.
+/// Each event has its own key, so the second goes to another partition and overtakes the first.
 const WRONG_KEYS: &[&str] = &[
     "deltas=1",
     "wrong_key=100",
@@ -23,7 +22,7 @@ const WRONG_KEYS: &[&str] = &[
     "consumer-2/apply#1",
 ];
 
-/// The second event fails and goes to the retry topic; the third one overtakes it, and it is a delta.
+/// The second delta fails and moves to the retry topic, and the third overtakes it.
 const RETRIED_BESIDE: &[&str] = &[
     "steps=3",
     "deltas=1",
@@ -35,8 +34,8 @@ const RETRIED_BESIDE: &[&str] = &[
     "publisher/publish#3",
 ];
 
-/// Nobody can read the first event, so it is put aside. When it is redriven the second one has been applied, and it is a
-/// delta, and stale.
+/// The unreadable first delta is dead-lettered. When it is redriven, the second is applied and the first is
+/// stale.
 const REDRIVEN_LATE: &[&str] = &[
     "deltas=1",
     "consumers=1",
@@ -47,8 +46,8 @@ const REDRIVEN_LATE: &[&str] = &[
     "publisher/publish#2",
 ];
 
-/// A forwarder publishes the events on by their step. The second one lies elsewhere than the first, and is applied first:
-/// the first one is a delta, and stale.
+/// A forwarder republishes the deltas keyed by step. The second is applied first, which makes the first
+/// stale.
 const ANOTHER_KEY: &[&str] = &[
     "deltas=1",
     "second_hop=2",
@@ -74,7 +73,7 @@ const READABLE: &str = "each order has one publisher, which publishes in order w
 
 const BROUGHT_BACK: &str = "deltas, and a dead letter is redriven after a newer event was applied";
 
-/// What it says of itself.
+/// The strategy's description and guarantees.
 pub const ABOUT: About = About {
     name: "partitioned-versioned",
     title: "Partitioned with version check",

@@ -1,12 +1,12 @@
-//! Version, buffer: an event that comes too early waits in a table until its predecessor has been applied.
+//! Version check with a buffer: an early event waits in a table for its predecessor.
 //!
-//! Idea: one statement advances the view by one version, or does nothing. An event that is further ahead is stored in
-//! the buffer, and only then acknowledged. Whoever has brought an event into the view, or into the buffer, looks what
-//! in the buffer is next, until nothing is.
-//! What it promises: every event is applied, in the order of the source, each once, for documents and for deltas. The
-//! order of arrival does not matter, nor a crash: what was acknowledged is stored.
-//! How it still fails: a predecessor that never comes holds up its order. With a time-out the gap is given up, and what
-//! comes later than that is too old: a delta is lost. Beyond the bound nothing is stored, and events are given back.
+//! Idea: one statement advances the view by one version, or does nothing. An event that is further ahead is
+//! stored in the buffer and then acknowledged. After either write, the consumer applies any buffered events
+//! that are now due.
+//! Guarantee: each event is applied once, in source order, for full state and for deltas. This holds through
+//! reordering and crashes, because every acknowledged event is stored.
+//! Limits: a missing predecessor stalls its order. A timeout skips the gap, and a delta that arrives later is
+//! lost. Events beyond the buffer's size are returned to the broker.
 
 use lab::event::{Effect, Message, TOO_FAR_AHEAD};
 
@@ -15,7 +15,7 @@ use super::{
 };
 use crate::bench::{Bench, Delivery, Halt};
 
-/// The first event is in slow hands; the second one waits, until the third one finds that it has waited too long.
+/// The first event is slow. The second waits in the buffer until the third finds that it has timed out.
 const GIVEN_UP: &[&str] = &[
     "deltas=1",
     "steps=3",
@@ -41,8 +41,7 @@ const GIVEN_UP: &[&str] = &[
     "consumer-1/apply#1",
 ];
 
-/// The first event is in slow hands. The second one waits in the buffer; the third one is too far ahead for it, and has no
-/// other attempt.
+/// The first event is slow and the second is buffered. The third is too far ahead and has no attempts left.
 const BEYOND_THE_BOUND: &[&str] = &[
     "steps=3",
     "buffer_span=2",
@@ -65,7 +64,7 @@ const PAST_THE_BOUND: &str =
     "an event is further ahead than the buffer allows, reaches the delivery limit before its turn, and is \
      not redriven";
 
-/// What it says of itself.
+/// The strategy's description and guarantees.
 pub const ABOUT: About = About {
     name: "version-buffer",
     title: "Version check with buffer",
@@ -143,8 +142,8 @@ pub async fn handle(bench: &mut Bench, delivery: &Delivery) -> Result<(), Halt> 
     bench.ack(delivery).await
 }
 
-/// Applies what waits and is next. It looks again after each: somebody may have put more there, believing that it
-/// comes too early, just before this one was applied.
+/// Applies buffered events that are due. It checks again after each one, because another consumer may have
+/// just buffered the next.
 async fn drain(bench: &mut Bench, event: &Message) -> Result<(), Halt> {
     while let Some(waiting) = bench.first_in_buffer(event).await? {
         let shown = bench.shown_version(event).await?;

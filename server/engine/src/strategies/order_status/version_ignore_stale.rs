@@ -1,16 +1,16 @@
-//! Version, ignore stale: write only what is newer than what is there.
+//! Version check that skips stale events: write only what is newer than the view.
 //!
-//! Idea: the source numbers the events of an order. The view keeps the number that it has seen, and one statement
-//! writes `where version < the event's`. An older event changes nothing and is acknowledged.
-//! What it promises: with whole documents the view ends right and never goes back, in whatever order events arrive and
-//! however often: what is skipped is contained in what is newer.
-//! How it still fails: with deltas every skipped event is a lost one. An ignored step is never counted. And a source that
-//! forgets its count gives old versions to new events, unless it puts an epoch in front.
+//! Idea: the source gives each event of an order a version. The write says `where version < $1`, so an older
+//! event changes nothing and is acknowledged.
+//! Guarantee: with full-state events, the view ends correct and never goes back, despite reordering and
+//! duplicates.
+//! Limits: a skipped delta is lost. A source that resets its counter gives old versions to new events, unless
+//! it adds an epoch.
 
 use super::{ANEW, ANEW_AND_LATE, About, Cell, EVERY_STORE, NUMBERED_ANEW, OLDER_LOOKS_NEWER};
 use crate::bench::{Bench, Delivery, Halt};
 
-/// Both consumers hold a message of the same order; the one with the older delta is slower: it is skipped.
+/// Each consumer holds one delta of the order. The older delta is written last, so it is skipped.
 const OVERTAKEN: &[&str] = &[
     "deltas=1",
     "publisher/publish#1",
@@ -27,7 +27,7 @@ const NONE_LEFT: &str = "every event carries the full state and an increasing ve
     none stays in the dead-letter queue";
 const DELTA_OVERTAKEN: &str = "events are deltas, and one is overtaken by a newer one";
 
-/// What it says of itself.
+/// The strategy's description and guarantees.
 pub const ABOUT: About = About {
     name: "version-ignore-stale",
     title: "Version check, skip stale events",

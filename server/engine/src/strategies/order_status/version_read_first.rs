@@ -1,16 +1,14 @@
-//! Version, read first: look which version the view has, compare, then write.
+//! Version check in the application: read the view's version, compare, then write.
 //!
-//! Idea: the source numbers the events of an order. A consumer reads the view's number, and writes its event if that is
-//! higher. It looks like a version check, and reads like one in a review.
-//! What it promises: nothing that would survive a second consumer; no event is lost for good as long as each is a whole
-//! document.
-//! How it still fails: between the look and the write somebody else writes. Two consumers see the same old version, both
-//! find their event newer, and the one with the older event writes last. The check belongs into the statement that writes.
+//! Idea: the consumer reads the view's version and writes the event if its version is higher.
+//! Guarantee: none about order with two consumers. Full-state events are not lost.
+//! Limits: another consumer can write between the read and the write. Both see the same version, both pass
+//! the check, and the older event can be written last. The check belongs in the statement that writes.
 
 use super::{About, Cell, EVERY_STORE};
 use crate::bench::{Bench, Delivery, Halt};
 
-/// Both consumers look before either writes; the one with the older event is slower.
+/// Both consumers read before either writes, and the one with the older event is slower.
 const BOTH_LOOK_FIRST: &[&str] = &[
     "publisher/publish#1",
     "publisher/publish#2",
@@ -21,7 +19,7 @@ const BOTH_LOOK_FIRST: &[&str] = &[
     "consumer-2/apply#1",
     "consumer-1/apply#1",
 ];
-/// A consumer stands still between its look and its write, so long that its event is handed to the other one.
+/// A consumer pauses between its read and its write until its event is redelivered to the other consumer.
 const STANDS_STILL: &[&str] = &[
     "pause consumer-1/apply#1",
     "publisher/publish#1",
@@ -30,7 +28,7 @@ const STANDS_STILL: &[&str] = &[
     "consumer-2/receive#1",
     "consumer-2/apply#1",
 ];
-/// The newer event is there when the older one is looked up: it is skipped, and its step with it.
+/// The newer delta is applied first, so the older one is skipped.
 const SKIPPED: &[&str] = &[
     "deltas=1",
     "publisher/publish#1",
@@ -43,7 +41,7 @@ const SKIPPED: &[&str] = &[
 
 const BETWEEN: &str = "another consumer writes between the read and the write: two consumers share one queue";
 
-/// What it says of itself.
+/// The strategy's description and guarantees.
 pub const ABOUT: About = About {
     name: "version-read-first",
     title: "Version check in the application",

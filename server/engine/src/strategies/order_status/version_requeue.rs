@@ -1,11 +1,11 @@
-//! Version, requeue: an event that comes too early is given back, until its predecessor has been applied.
+//! Version check with requeue: an early event goes back to the broker until its predecessor is applied.
 //!
-//! Idea: one statement advances the view by one version, or does nothing. An event that is further ahead goes back to
-//! the broker, which hands it out again after a while, each time a longer one. Nothing is stored on the side.
-//! What it promises: every event is applied, in the order of the source, each once, for documents and for deltas, if
-//! the broker tries long enough.
-//! How it still fails: attempts have a limit. An event whose predecessor takes longer than they last goes to the dead
-//! letters, and the view stays incomplete until somebody redrives it, after its predecessor.
+//! Idea: one statement advances the view by one version, or does nothing. An event that is further ahead is
+//! rejected, and the broker redelivers it with increasing delays. No buffer is needed.
+//! Guarantee: each event is applied once, in source order, for full state and for deltas, if the broker
+//! retries long enough.
+//! Limits: an event that reaches the delivery limit first is dead-lettered. The view is incomplete until it
+//! is redriven after its predecessor.
 
 use lab::event::{Effect, TOO_EARLY};
 
@@ -14,7 +14,7 @@ use super::{
 };
 use crate::bench::{Bench, Delivery, Halt};
 
-/// The first event is in slow hands; the second one comes too early on its only attempt.
+/// The first event is slow, so the second is early on its only attempt.
 const OUT_OF_ATTEMPTS: &[&str] = &[
     "deliveries_max=1",
     "publisher/publish#1",
@@ -30,7 +30,7 @@ const OUT_OF_ATTEMPTS: &[&str] = &[
 const PREMISES: &str = "versions increase by one and never reset; either the attempts outlast the delays \
     and every event is readable, or dead letters are redriven in order";
 
-/// What it says of itself.
+/// The strategy's description and guarantees.
 pub const ABOUT: About = About {
     name: "version-requeue",
     title: "Version check with requeue",

@@ -1,23 +1,22 @@
-//! Broker window: the broker drops what is published a second time.
+//! Broker deduplication window: the broker drops repeated publishes.
 //!
-//! Idea: the broker remembers the ids of what it took, for a while. A publisher that got no confirmation publishes
-//! again, and the second copy is dropped. Consumers charge for whatever they are handed.
-//! What it promises: a publisher that repeats itself within the window charges nobody twice.
-//! How it still fails: the window ends; and what the broker itself hands out twice, because a consumer died or its
-//! acknowledgement was lost, is no second publication.
+//! Idea: the broker stores message IDs for a limited time, and drops a publisher's retry with a known ID.
+//! Consumers charge for every delivery.
+//! Guarantee: a publish retry within the window causes no second charge.
+//! Limits: the window expires. It also does not cover redeliveries after a consumer crash or a lost ack.
 
 use super::{About, COMES_AGAIN, Cell, EVERY_STORE, PROVIDER_CALL, Setting};
 use crate::bench::{Bench, Delivery, Halt};
 
-/// The process dies before it acknowledges: the broker must hand out again what it has.
+/// The consumer crashes before the ack, so the broker redelivers.
 const DIES_BEFORE_ACK: &[&str] = &["crash consumer-1/ack#1", "publisher/publish#1", "consumer-1/receive#1"];
-/// The confirmation is lost, and the publisher repeats itself after the window.
+/// The confirmation is lost, and the publisher retries after the window.
 const PAST_THE_WINDOW: &[&str] = &["kept_ms=1", "lost-confirm publisher/publish#1", "publisher/publish#1"];
-/// The trouble that it is made for: the publisher repeats itself, and consumers fare well.
+/// The faults that this strategy handles: publish retries, with no consumer faults.
 const REPETITIONS: &[&str] =
     &["consumers=2", "payments=3", "corrections=50", "lost_confirms=50", "held_back=30"];
 
-/// What it says of itself.
+/// The strategy's description and guarantees.
 pub const ABOUT: About = About {
     name: "broker-window",
     title: "Broker deduplication window",
@@ -49,7 +48,7 @@ pub const ABOUT: About = About {
     ..About::PLAIN
 };
 
-/// What it promises where a charge is a call to the provider.
+/// The guarantees when a charge is a call to the provider.
 pub const AT_PROVIDER: Setting = Setting {
     knobs: PROVIDER_CALL,
     trial: REPETITIONS,

@@ -1,20 +1,20 @@
-//! Remember, then charge: two statements, each on its own.
+//! Store the ID, then charge: two separate statements.
 //!
-//! Idea: write the message's id into a table first; only whoever wrote it charges.
-//! What it promises: nobody is charged twice, whoever delivers how often.
-//! How it still fails: between the two lies a gap. Whoever dies there has remembered a payment that was never charged,
-//! and the next delivery is taken for a duplicate.
+//! Idea: insert the message ID first, and charge only if the insert added a row.
+//! Guarantee: no double charge, however often a message is delivered.
+//! Limits: after a crash between the two statements, the ID is stored without a charge. The redelivery is
+//! then skipped as a duplicate.
 
 use super::{About, Cell, EVERY_STORE, PROVIDER_CALL, Setting, TROUBLE, TROUBLE_AT_PROVIDER};
 use crate::bench::{Bench, Delivery, Halt};
 
-/// The payment is remembered, and the process dies before it charges.
+/// The consumer stores the ID and crashes before the charge.
 const DIES_BEFORE_CHARGE: &[&str] =
     &["crash consumer-1/charge#1", "publisher/publish#1", "consumer-1/receive#1"];
-/// The same, before it calls.
+/// The consumer stores the ID and crashes before the call.
 const DIES_BEFORE_CALL: &[&str] = &["crash consumer-1/call#1", "publisher/publish#1", "consumer-1/receive#1"];
 
-/// What it says of itself.
+/// The strategy's description and guarantees.
 pub const ABOUT: About = About {
     name: "dedup-then-effect",
     title: "Store ID, then charge",
@@ -39,7 +39,7 @@ pub const ABOUT: About = About {
     ..About::PLAIN
 };
 
-/// What it promises where a charge is a call to the provider.
+/// The guarantees when a charge is a call to the provider.
 pub const AT_PROVIDER: Setting = Setting {
     knobs: PROVIDER_CALL,
     trial: TROUBLE_AT_PROVIDER,

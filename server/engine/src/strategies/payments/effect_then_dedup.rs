@@ -1,19 +1,18 @@
-//! Charge, then remember: two statements, each on its own.
+//! Charge, then store the ID: two separate statements.
 //!
-//! Idea: look whether the payment is remembered; if not, charge, and write its id into a table afterwards. Whatever is
-//! remembered has really been charged.
-//! What it promises: everybody pays: what was not remembered is charged when it comes again.
-//! How it still fails: between the two lies a gap. Whoever dies there, or hears no answer, has charged a payment that
-//! nobody remembers, and the next delivery charges it again. Two consumers with two copies of a message need not even
-//! that: both look before either remembers.
+//! Idea: check whether the message ID is stored. If not, charge and then store it, so that every stored ID
+//! has been charged.
+//! Guarantee: no missing charge, because a message without a stored ID is charged on redelivery.
+//! Limits: a crash or a lost response before the ID is stored causes a second charge. Two consumers with
+//! copies of one message can also both pass the check.
 
 use super::{About, COMES_AGAIN, Cell, EVERY_STORE, PROVIDER_CALL, Setting, TROUBLE, TROUBLE_AT_PROVIDER};
 use crate::bench::{Bench, Delivery, Halt};
 
-/// The payment is charged, and the process dies before it remembers.
+/// The consumer charges and crashes before it stores the ID.
 const DIES_BEFORE_REMEMBER: &[&str] =
     &["crash consumer-1/remember#1", "publisher/publish#1", "consumer-1/receive#1"];
-/// Two consumers have a copy each, and both look before either remembers: nobody crashes.
+/// Two consumers each have a copy, and both check before either stores the ID.
 const BOTH_LOOK: &[&str] = &[
     "consumers=2",
     "lost-confirm publisher/publish#1",
@@ -24,11 +23,11 @@ const BOTH_LOOK: &[&str] = &[
     "consumer-2/receive#1",
     "consumer-2/look#1",
 ];
-/// The provider has charged, and its answer is lost.
+/// The provider charges, and its response is lost.
 const HEARS_NO_ANSWER: &[&str] =
     &["lost-answer consumer-1/call#1", "publisher/publish#1", "consumer-1/receive#1"];
 
-/// What it says of itself.
+/// The strategy's description and guarantees.
 pub const ABOUT: About = About {
     name: "effect-then-dedup",
     title: "Charge, then store ID",
@@ -56,7 +55,7 @@ pub const ABOUT: About = About {
     ..About::PLAIN
 };
 
-/// What it promises where a charge is a call to the provider.
+/// The guarantees when a charge is a call to the provider.
 pub const AT_PROVIDER: Setting = Setting {
     knobs: PROVIDER_CALL,
     trial: TROUBLE_AT_PROVIDER,

@@ -1,10 +1,10 @@
-//! Idempotency key: the provider knows what it has charged.
+//! Idempotency key: the provider deduplicates the calls.
 //!
-//! Idea: each call carries a key that is the same however often the payment is delivered: the id of the request itself.
-//! The provider charges once for a key, keeps its answer, and gives it again to whoever repeats the call.
-//! What it promises: each payment is charged once, through crashes in the middle of a call, lost answers, and consumers
-//! side by side. There is nothing to remember on our side.
-//! How it still fails: when the provider forgets the key before the last repetition has come.
+//! Idea: each call carries the request's ID as its key, which is the same on every delivery. The provider
+//! charges once per key, stores the response, and returns it to retries.
+//! Guarantee: each payment is charged once, despite crashes during the call, lost responses and concurrent
+//! consumers. The consumer stores nothing.
+//! Limits: a retry that arrives after the key has expired is charged again.
 
 use super::{About, Cell, EVERY_STORE, PROVIDER_CALL, Setting, TROUBLE_AT_PROVIDER, senseless};
 use crate::bench::{Bench, Delivery, Halt};
@@ -13,11 +13,11 @@ const NOT_IN_LEDGER: &str = "a ledger row in the consumer's own database needs a
 
 const PREMISES: &str =
     "the key identifies the request, and the provider retains it for as long as duplicates arrive";
-/// The answer is lost, and the call is repeated after the provider forgot the key.
+/// The response is lost, and the retry arrives after the key has expired.
 const COMES_AFTER_ITS_KEY: &[&str] =
     &["kept_ms=100", "lost-answer consumer-1/call#1", "publisher/publish#1", "consumer-1/receive#1"];
 
-/// What it says of itself.
+/// The strategy's description and guarantees.
 pub const ABOUT: About = About {
     name: "idempotency-key",
     title: "Idempotency key",
@@ -29,7 +29,7 @@ pub const ABOUT: About = About {
     ..About::PLAIN
 };
 
-/// What it promises where a charge is a call to the provider.
+/// The guarantees when a charge is a call to the provider.
 pub const AT_PROVIDER: Setting = Setting {
     knobs: PROVIDER_CALL,
     trial: TROUBLE_AT_PROVIDER,

@@ -1,20 +1,20 @@
-//! Idempotency key, from the attempt: each call makes up its own key.
+//! Idempotency key per attempt: each call generates its own key.
 //!
-//! Idea: a key for each call, made where the call is made. The provider asks for one, so it gets one.
-//! What it promises: everybody pays.
-//! How it still fails: a repetition has another key, and to the provider it is another charge. The key must say what is
-//! asked for, never who asks or how often.
+//! Idea: the provider requires a key, so the consumer generates one for each call.
+//! Guarantee: no missing charge.
+//! Limits: a retry has a different key, so the provider charges again. The key must identify the request, not
+//! the caller or the attempt.
 
 use super::{About, COMES_AGAIN, Cell, EVERY_STORE, PROVIDER_CALL, Setting, TROUBLE_AT_PROVIDER, senseless};
 use crate::bench::{Bench, Delivery, Halt, attempt_of};
 
 const NOT_IN_LEDGER: &str = "a ledger row in the consumer's own database needs an inbox, not a key at a provider";
 
-/// The answer is lost, and the call is repeated under another key.
+/// The response is lost, and the retry uses a different key.
 const ASKS_AGAIN_UNDER_ANOTHER_KEY: &[&str] =
     &["lost-answer consumer-1/call#1", "publisher/publish#1", "consumer-1/receive#1"];
 
-/// What it says of itself.
+/// The strategy's description and guarantees.
 pub const ABOUT: About = About {
     name: "idempotency-key-attempt",
     title: "Idempotency key per attempt",
@@ -26,7 +26,7 @@ pub const ABOUT: About = About {
     ..About::PLAIN
 };
 
-/// What it promises where a charge is a call to the provider.
+/// The guarantees when a charge is a call to the provider.
 pub const AT_PROVIDER: Setting = Setting {
     knobs: PROVIDER_CALL,
     trial: TROUBLE_AT_PROVIDER,

@@ -1,21 +1,20 @@
-//! Idempotency key, reused: one key for everything about a payment.
+//! Idempotency key per payment: all requests about a payment share one key.
 //!
-//! Idea: the payment's name is the key. It does not change between attempts, so that seems to be right.
-//! What it promises: nobody is charged twice.
-//! How it still fails: when the payment is raised, the second request has the first one's key and another body. The
-//! provider refuses it with 422, because it cannot know which of the two was meant, and the rest is never charged. A
-//! key is for one request, not for one customer, order or payment.
+//! Idea: use the payment's ID as the key, because it is the same on every attempt.
+//! Guarantee: no double charge.
+//! Limits: a correction has the same key and a different body. The provider rejects it with 422, and the
+//! difference is never charged. A key must identify one request, not a customer, an order or a payment.
 
 use super::{About, Cell, EVERY_STORE, PROVIDER_CALL, Setting, TROUBLE_AT_PROVIDER, senseless};
 use crate::bench::{Bench, Delivery, Halt};
 
 const NOT_IN_LEDGER: &str = "a ledger row in the consumer's own database needs an inbox, not a key at a provider";
 
-/// The payment is raised, under the key of the first request.
+/// A correction raises the payment, using the first request's key.
 const RAISED_UNDER_THE_SAME_KEY: &[&str] =
     &["corrections=100", "publisher/publish#1", "consumer-1/receive#1"];
 
-/// What it says of itself.
+/// The strategy's description and guarantees.
 pub const ABOUT: About = About {
     name: "idempotency-key-reused",
     title: "Idempotency key per payment",
@@ -27,7 +26,7 @@ pub const ABOUT: About = About {
     ..About::PLAIN
 };
 
-/// What it promises where a charge is a call to the provider.
+/// The guarantees when a charge is a call to the provider.
 pub const AT_PROVIDER: Setting = Setting {
     knobs: PROVIDER_CALL,
     trial: TROUBLE_AT_PROVIDER,
@@ -50,7 +49,7 @@ pub const AT_PROVIDER: Setting = Setting {
 pub async fn handle(bench: &mut Bench, delivery: &Delivery) -> Result<(), Halt> {
     let is_taken = bench.call_provider(delivery, Some(&delivery.message.key)).await?;
     if !is_taken {
-        // Repeating it would not help: the same request under the same key is refused every time.
+        // A retry would not help: the provider rejects this request with this key every time.
         bench.note(format!("{} is given up: the provider refused it", delivery.message.id)).await?;
     }
     bench.ack(delivery).await

@@ -1,11 +1,10 @@
-//! Inbox: remember and charge in one transaction.
+//! Inbox: store the message ID and charge in one transaction.
 //!
-//! Idea: in one transaction, insert the message's id and look whether a row was written; only then charge. Commit, and
-//! acknowledge after the commit. Either both are there or neither.
-//! What it promises: each payment is charged once, through crashes at every step, lost acknowledgements and consumers
-//! side by side: the second insert of an id waits for the first one's end.
-//! How it still fails: the charge must be a row in the same database. A call to a provider is not in the transaction:
-//! what is rolled back here stays charged there. And an id that was removed for its age is new again.
+//! Idea: insert the ID, and charge only if the insert added a row. Commit, then acknowledge.
+//! Guarantee: each payment is charged once, despite crashes, lost acks and concurrent consumers. A second
+//! insert of the same ID waits for the first transaction to end.
+//! Limits: the charge must be in the same database, because a rollback cannot undo a call to a provider. A
+//! message whose ID has been deleted looks new again.
 
 use super::{
     ACKNOWLEDGED_FIRST, About, COMES_AGAIN, Cell, DIES_ACKNOWLEDGED, EVERY_STORE, PROVIDER_CALL, Setting,
@@ -15,14 +14,14 @@ use crate::bench::{Bench, Delivery, Halt};
 
 const PREMISES: &str = "the ledger and the inbox are in one database; IDs are retained for as long as \
     duplicates arrive";
-/// The process dies before it acknowledges, and the message comes again after its id was removed.
+/// The consumer crashes before the ack, and the redelivery arrives after the ID is deleted.
 const COMES_AFTER_ITS_ID: &[&str] =
     &["kept_ms=100", "crash consumer-1/ack#1", "publisher/publish#1", "consumer-1/receive#1"];
-/// The provider has charged, and the process dies before it commits.
+/// The provider charges, and the consumer crashes before the commit.
 const DIES_BEFORE_COMMIT: &[&str] =
     &["crash consumer-1/commit#1", "publisher/publish#1", "consumer-1/receive#1"];
 
-/// What it says of itself.
+/// The strategy's description and guarantees.
 pub const ABOUT: About = About {
     name: "inbox",
     title: "Inbox",
@@ -41,7 +40,7 @@ pub const ABOUT: About = About {
     ..About::PLAIN
 };
 
-/// What it promises where a charge is a call to the provider.
+/// The guarantees when a charge is a call to the provider.
 pub const AT_PROVIDER: Setting = Setting {
     knobs: PROVIDER_CALL,
     trial: TROUBLE_AT_PROVIDER,

@@ -1,11 +1,11 @@
-//! Inbox, select first: look for the id, charge if it is not there, and insert it without looking at what came of that.
+//! Inbox, check then insert: select the ID, charge, and insert it without checking the row count.
 //!
-//! Idea: one transaction as with the inbox, but the question is asked by a select, and the insert does nothing when the
-//! id is there. It reads better, and it is how most people write it first.
-//! What it promises: everybody pays. One consumer alone is charged once: both are in one transaction.
-//! How it still fails: two consumers with two copies of a message both look before either has committed. Both see
-//! nothing, and both charge; the second insert says that it wrote no row, and nobody listens.
-//! SQLite refuses the second transaction instead: its snapshot is older than the first one's commit.
+//! Idea: one transaction, as with the inbox, but a select decides whether the message is new. The insert does
+//! nothing on a conflict.
+//! Guarantee: no missing charge. A single consumer also never charges twice.
+//! Limits: two consumers with copies of one message can both select before either commits, and both charge.
+//! The second insert adds no row, but its row count is ignored. SQLite aborts the second transaction instead,
+//! because its snapshot is stale.
 
 use super::{
     About, COMES_AGAIN, Cell, EVERY_STORE, POSTGRES, PROVIDER_CALL, SQLITE, Setting, TROUBLE,
@@ -13,7 +13,7 @@ use super::{
 };
 use crate::bench::{Bench, Delivery, Halt};
 
-/// Two copies in two hands: both consumers look before either commits.
+/// Two consumers each have a copy, and both select before either commits.
 const BOTH_LOOK_FIRST: &[&str] = &[
     "consumers=2",
     "lost-confirm publisher/publish#1",
@@ -26,11 +26,11 @@ const BOTH_LOOK_FIRST: &[&str] = &[
     "consumer-2/begin#1",
     "consumer-2/look#1",
 ];
-/// The provider has charged, and the process dies before it commits.
+/// The provider charges, and the consumer crashes before the commit.
 const DIES_BEFORE_COMMIT: &[&str] =
     &["crash consumer-1/commit#1", "publisher/publish#1", "consumer-1/receive#1"];
 
-/// What it says of itself.
+/// The strategy's description and guarantees.
 pub const ABOUT: About = About {
     name: "inbox-select-first",
     title: "Inbox, check then insert",
@@ -58,7 +58,7 @@ pub const ABOUT: About = About {
     ..About::PLAIN
 };
 
-/// What it promises where a charge is a call to the provider.
+/// The guarantees when a charge is a call to the provider.
 pub const AT_PROVIDER: Setting = Setting {
     knobs: PROVIDER_CALL,
     trial: TROUBLE_AT_PROVIDER,

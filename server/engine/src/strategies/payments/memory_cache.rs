@@ -1,18 +1,18 @@
-//! Memory cache: charge what the process does not have in mind.
+//! In-memory deduplication: skip the IDs in the consumer's own cache.
 //!
-//! Idea: each consumer keeps the ids that it has handled in its own memory, for a while, and passes over what it knows.
-//! What it promises: everybody pays, because nothing is remembered that was not charged.
-//! How it still fails: the memory dies with the process, is forgotten after its time, and nobody else can look into it.
-//! Each of the three is an ordinary day: a deployment, a long outage, a second consumer.
+//! Idea: each consumer caches the IDs that it has handled, for a limited time.
+//! Guarantee: no missing charge, because an ID is cached only after its charge.
+//! Limits: the cache is lost on restart, its entries expire, and other consumers cannot see it. A deployment,
+//! a long outage or a second consumer is enough for a double charge.
 
 use super::{About, COMES_AGAIN, Cell, EVERY_STORE, PROVIDER_CALL, Setting, TROUBLE, TROUBLE_AT_PROVIDER};
 use crate::bench::{Bench, Delivery, Halt};
 
-/// The process dies before it acknowledges, and its memory with it.
+/// The consumer crashes before the ack and loses its cache.
 const DIES_WITH_MEMORY: &[&str] = &["crash consumer-1/ack#1", "publisher/publish#1", "consumer-1/receive#1"];
-/// The acknowledgement is lost, and the message comes again after the id was forgotten.
+/// The ack is lost, and the redelivery arrives after the ID has expired.
 const FORGETS: &[&str] = &["kept_ms=100", "lost_acks=100", "publisher/publish#1", "consumer-1/receive#1"];
-/// The publisher publishes twice, and two consumers have a memory each.
+/// The publisher sends the message twice, and each consumer has its own cache.
 const TWO_MEMORIES: &[&str] = &[
     "consumers=2",
     "lost-confirm publisher/publish#1",
@@ -22,7 +22,7 @@ const TWO_MEMORIES: &[&str] = &[
     "consumer-2/receive#1",
 ];
 
-/// What it says of itself.
+/// The strategy's description and guarantees.
 pub const ABOUT: About = About {
     name: "memory-cache",
     title: "In-memory deduplication",
@@ -54,7 +54,7 @@ pub const ABOUT: About = About {
     ..About::PLAIN
 };
 
-/// What it promises where a charge is a call to the provider.
+/// The guarantees when a charge is a call to the provider.
 pub const AT_PROVIDER: Setting = Setting {
     knobs: PROVIDER_CALL,
     trial: TROUBLE_AT_PROVIDER,
@@ -85,7 +85,7 @@ pub const AT_PROVIDER: Setting = Setting {
 pub async fn handle(bench: &mut Bench, delivery: &Delivery) -> Result<(), Halt> {
     if !bench.recall(&delivery.message).await? {
         bench.charge(delivery).await?;
-        // Only now: whoever keeps an id in mind first, and gets no answer, would pass over a payment never charged.
+        // Cache the ID last. Otherwise a call without a response would make the retry skip an unpaid payment.
         bench.memorise(&delivery.message).await?;
     }
     bench.ack(delivery).await

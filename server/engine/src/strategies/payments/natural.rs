@@ -1,16 +1,15 @@
-//! Natural: say what is to be, and saying it twice does no harm.
+//! Naturally idempotent write: set the total instead of adding to it.
 //!
-//! Idea: the charge for a payment is set, not added: one row, or one charge at the provider, that says the amount.
-//! There is nothing to remember.
-//! What it promises: nobody is charged twice; setting the same amount again changes nothing.
-//! How it still fails: when order matters. After a payment was raised, the first amount sets it back, if it
-//! comes late or again. Idempotent is not the same as safe to repeat at any time.
+//! Idea: one row, or one charge at the provider, holds the payment's total. No IDs are stored.
+//! Guarantee: no double charge, because setting the same amount again changes nothing.
+//! Limits: order still matters. After a correction, a late or redelivered first message restores the old
+//! amount.
 
 use super::{About, Cell, EVERY_STORE, PROVIDER_CALL, Setting};
 use crate::bench::{Bench, Delivery, Halt};
 
 const NEWEST_LAST: &str = "no older amount, duplicate or late, is set after a newer one";
-/// An older amount is set again after a newer one: the process dies before it acknowledges the first message.
+/// The consumer crashes before it acknowledges the first message, which is redelivered after the correction.
 const OLDER_SET_AGAIN: &[&str] = &[
     "corrections=100",
     "crash consumer-1/ack#1",
@@ -18,7 +17,7 @@ const OLDER_SET_AGAIN: &[&str] = &[
     "publisher/publish#2",
     "consumer-1/receive#1",
 ];
-/// Every trouble but corrections: no other write to a payment comes between two of the same.
+/// Faults without corrections, so that no other write comes between two copies of a message.
 const NO_OTHER_WRITE: &[&str] =
     &["consumers=2", "payments=3", "lost_acks=30", "lost_confirms=30", "held_back=30", "crashes=8"];
 const NO_OTHER_WRITE_AT_PROVIDER: &[&str] = &[
@@ -32,7 +31,7 @@ const NO_OTHER_WRITE_AT_PROVIDER: &[&str] = &[
     "late_answers=20",
 ];
 
-/// What it says of itself.
+/// The strategy's description and guarantees.
 pub const ABOUT: About = About {
     name: "natural",
     title: "Naturally idempotent write",
@@ -58,7 +57,7 @@ pub const ABOUT: About = About {
     ..About::PLAIN
 };
 
-/// What it promises where a charge is a call to the provider.
+/// The guarantees when a charge is a call to the provider.
 pub const AT_PROVIDER: Setting = Setting {
     knobs: PROVIDER_CALL,
     trial: NO_OTHER_WRITE_AT_PROVIDER,

@@ -1,9 +1,8 @@
-//! None: charge for every delivery.
+//! Unprotected: charge for every delivery.
 //!
-//! Idea: take a payment, charge, acknowledge. It works every time nothing goes wrong.
-//! What it promises: everybody pays, because the broker hands out again what was not acknowledged.
-//! How it still fails: whoever dies between charge and acknowledgement, or whose acknowledgement is lost, charges
-//! again. At a provider it is enough that an answer is lost. At least once is not once.
+//! Idea: receive a payment, charge, and acknowledge.
+//! Guarantee: no missing charge, because the broker redelivers unacknowledged messages.
+//! Limits: a crash before the ack, a lost ack or a lost provider response causes a second charge.
 
 use super::{
     ACKNOWLEDGED_FIRST, About, COMES_AGAIN, Cell, DIES_ACKNOWLEDGED, EVERY_STORE, PROVIDER_CALL, Setting,
@@ -11,13 +10,13 @@ use super::{
 };
 use crate::bench::{Bench, Delivery, Halt};
 
-/// The charge is written, and the process dies before it can acknowledge.
+/// The consumer writes the charge and crashes before the ack.
 const DIES_BEFORE_ACK: &[&str] = &["crash consumer-1/ack#1", "publisher/publish#1", "consumer-1/receive#1"];
-/// The provider has charged, and the process dies before it hears so.
+/// The provider charges, and the consumer crashes before it gets the response.
 const DIES_IN_THE_CALL: &[&str] =
     &["crash consumer-1/answer#1", "publisher/publish#1", "consumer-1/receive#1"];
 
-/// What it says of itself.
+/// The strategy's description and guarantees.
 pub const ABOUT: About = About {
     name: "none",
     title: "Unprotected",
@@ -39,7 +38,7 @@ pub const ABOUT: About = About {
     ..About::PLAIN
 };
 
-/// What it promises where a charge is a call to the provider.
+/// The guarantees when a charge is a call to the provider.
 pub const AT_PROVIDER: Setting = Setting {
     knobs: PROVIDER_CALL,
     trial: TROUBLE_AT_PROVIDER,

@@ -1,12 +1,12 @@
-//! Version gate: charge only if the payment stands where the message says that it stands.
+//! Version check from the message: charge only if the row has the preceding version.
 //!
-//! Idea: each message carries its version, and is written only over its predecessor's, in one statement. A duplicate
-//! finds its own version or a later one, and writes nothing. A message that comes too early is not acknowledged, so
-//! that it comes again after its predecessor.
-//! What it promises: each payment is charged once, in order, through duplicates and reordering, with nothing else to
-//! remember than the version in the row.
-//! How it still fails: one consumer that does not look at versions charges again. Whoever acknowledges before it charges, and
-//! dies in between, never charges. And the row must be in our own database.
+//! Idea: each message carries a version, and one statement applies it only on top of its predecessor. A
+//! duplicate finds the same or a later version and writes nothing. An early message is not acknowledged, so
+//! it is redelivered.
+//! Guarantee: each payment is charged once and in order, despite duplicates and reordering. Only the row's
+//! version is stored.
+//! Limits: a consumer that ignores versions charges again. A consumer that acknowledges first and crashes
+//! loses the charge. The row must be in the consumer's own database.
 
 use super::{
     ACKNOWLEDGED_FIRST, About, COMES_AGAIN, Cell, DIES_ACKNOWLEDGED, EVERY_STORE, PROVIDER_CALL, Setting,
@@ -17,7 +17,7 @@ use crate::bench::{Bench, Delivery, Halt};
 const NOT_AT_PROVIDER: &str =
     "a payment's version is stored in the consumer's database; the provider's charges have no version";
 
-/// What it says of itself.
+/// The strategy's description and guarantees.
 pub const ABOUT: About = About {
     name: "version-gate",
     title: "Version check from the message",
@@ -40,7 +40,7 @@ pub const ABOUT: About = About {
     ..About::PLAIN
 };
 
-/// What it promises where a charge is a call to the provider.
+/// The guarantees when a charge is a call to the provider.
 pub const AT_PROVIDER: Setting = Setting {
     knobs: PROVIDER_CALL,
     trial: &[],
@@ -56,7 +56,7 @@ pub async fn handle(bench: &mut Bench, delivery: &Delivery) -> Result<(), Halt> 
     if !bench.charge_if_version(payment, payment.number("amount"), payment.version - 1).await? {
         let (_, version) = bench.charged_so_far(payment).await?;
         if version < payment.version {
-            // Its predecessor has not come yet. Without an acknowledgement this message comes again.
+            // The predecessor has not arrived. Without an ack, the broker redelivers this message.
             return Ok(());
         }
     }

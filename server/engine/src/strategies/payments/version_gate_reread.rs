@@ -1,10 +1,10 @@
-//! Version gate, re-read: the expected version is read from the row, just before the write.
+//! Version check from the row: read the expected version just before the write.
 //!
-//! Idea: read the payment's row, add to it, and write only if its version is still the one that was read. It looks like
-//! the version gate, and like optimistic concurrency it is.
-//! What it promises: no write is lost between consumers, so everybody pays.
-//! How it still fails: against duplicates it does nothing. A second delivery reads the version that the first one left,
-//! finds it unchanged, and adds again. Who asks the row where it stands can only learn that it stands there.
+//! Idea: read the payment's row, add the amount, and write only if the version is unchanged. This is
+//! optimistic locking.
+//! Guarantee: concurrent consumers lose no update, so no charge is missing.
+//! Limits: it does not detect duplicates. A redelivery reads the version that the first delivery left, finds
+//! it unchanged, and adds again. The expected version must come from the message.
 
 use super::{About, COMES_AGAIN, Cell, EVERY_STORE, PROVIDER_CALL, Setting, TROUBLE, senseless};
 use crate::bench::{Bench, Delivery, Halt};
@@ -12,10 +12,10 @@ use crate::bench::{Bench, Delivery, Halt};
 const NOT_AT_PROVIDER: &str =
     "a payment's version is stored in the consumer's database; the provider's charges have no version";
 
-/// The charge is added, and the process dies before it acknowledges.
+/// The consumer adds the charge and crashes before the ack.
 const DIES_BEFORE_ACK: &[&str] = &["crash consumer-1/ack#1", "publisher/publish#1", "consumer-1/receive#1"];
 
-/// What it says of itself.
+/// The strategy's description and guarantees.
 pub const ABOUT: About = About {
     name: "version-gate-reread",
     title: "Version check from the row",
@@ -37,7 +37,7 @@ pub const ABOUT: About = About {
     ..About::PLAIN
 };
 
-/// What it promises where a charge is a call to the provider.
+/// The guarantees when a charge is a call to the provider.
 pub const AT_PROVIDER: Setting = Setting {
     knobs: PROVIDER_CALL,
     trial: &[],
@@ -52,7 +52,7 @@ pub async fn handle(bench: &mut Bench, delivery: &Delivery) -> Result<(), Halt> 
     let payment = &delivery.message;
     let (charged, version) = bench.charged_so_far(payment).await?;
     if !bench.charge_if_version(payment, charged + payment.number("adds"), version).await? {
-        // Somebody else wrote in between. Without an acknowledgement the message comes again.
+        // Another consumer wrote in between. Without an ack, the broker redelivers the message.
         return Ok(());
     }
     bench.ack(delivery).await

@@ -1,13 +1,12 @@
-//! Every stage protected: two transactions, a relay, and a partition for each order's events.
+//! All stages protected: idempotency keys, an outbox, partitions, an inbox and a version check.
 //!
-//! Idea: the service claims the request's key, writes the order and its message in one transaction. A relay sends, by the
-//! order's key. The consumer remembers the event, minds its version and acts in one transaction, and acknowledges after
-//! it. Whatever comes again finds its own trace.
-//! What it promises: one order for each request and one shipment for each event, in the order of the order's events,
-//! through lost requests, answers, confirmations and acknowledgements, through crashes, standstills and outages.
-//! How it still fails: where a trace is forgotten, by keys or ids that are kept for less long than somebody tries, and where
-//! somebody acts outside the database that holds the trace. A writer who puts no event beside its change is not heard. And a
-//! dead letter that is redriven late is left aside: its version is an old one by then.
+//! Idea: the service claims the request's key and writes the order and its event in one transaction. A relay
+//! publishes, keyed by order. The consumer stores the event's ID, checks its version and ships in one
+//! transaction, then acknowledges.
+//! Guarantee: one order per request and one shipment per event, in event order. This holds through lost
+//! requests, responses, confirmations and acks, and through crashes, process pauses and outages.
+//! Limits: keys and IDs must be retained for as long as retries arrive, and effects must be in the same
+//! database. A writer that bypasses the outbox publishes nothing. A late redrive is skipped as stale.
 
 use lab::event::{Message, Outcome, Reason};
 
@@ -15,7 +14,7 @@ use super::{About, Cell, EVENT_BESIDE_CHANGE, EVERY_STORE, NOTHING_BESIDE, WRITE
 use crate::bench::{Bench, Delivery, Halt, Isolation};
 use crate::strategies::Relay;
 
-/// The relay that polls.
+/// The polling relay.
 pub const RELAY: Option<Relay> = Some(|bench| Box::pin(relay(bench)));
 
 const CLAIMED: &str =
@@ -26,10 +25,10 @@ const IN_LINE: &str = "one relay; the order's row is locked before its event get
     preallocates IDs (cache 1); every event is readable, and none is redriven";
 const CAUGHT: &str = "the inbox is in the same database as the shipments, and its IDs are never deleted";
 
-/// Nobody can read the order's first event, so it is put aside; when it is redriven, the second one was acted upon.
+/// The unreadable first event is dead-lettered, and redriven after the second is handled.
 const REDRIVEN_LATE: &[&str] = &["changes=1", "deliveries_max=1", "redrive=1", "poison order-1/event#1"];
 
-/// What it says of itself.
+/// The strategy's description and guarantees.
 pub const ABOUT: About = About {
     name: "every-stage",
     title: "All stages protected",
@@ -82,7 +81,7 @@ pub const ABOUT: About = About {
 pub async fn place(bench: &mut Bench, event: &Message) -> Result<Outcome, Halt> {
     bench.begin(Isolation::Standard).await?;
     if !bench.claim_request().await? {
-        // It was carried out before: the customer is told what came of it.
+        // The key is known, so the customer gets the earlier result.
         bench.commit().await?;
         return Ok(Outcome::Done);
     }
@@ -93,12 +92,12 @@ pub async fn place(bench: &mut Bench, event: &Message) -> Result<Outcome, Halt> 
     Ok(Outcome::Done)
 }
 
-/// Sends what waits in the outbox, as `outbox-polling` does step by step.
+/// Publishes pending outbox rows, as `outbox-polling` does.
 async fn relay(bench: &mut Bench) -> Result<(), Halt> {
     bench.empty_outbox().await
 }
 
-/// Acts upon an event that is new, and newer than all that it acted upon before.
+/// Handles an event if it is new and has a higher version than all handled so far.
 pub async fn handle(bench: &mut Bench, delivery: &Delivery) -> Result<(), Halt> {
     bench.begin(Isolation::Standard).await?;
     if bench.remember(&delivery.message).await? && bench.is_newest(&delivery.message).await? {

@@ -1,10 +1,9 @@
-//! No stage protected: the way of an order as it is written first.
+//! No protection: the simplest code for each stage.
 //!
-//! Idea: carry out what is asked for, commit, publish, act upon what comes. Each line is right while nothing goes wrong
-//! between it and the next one.
-//! What it promises: nothing is announced that was not committed before.
-//! How it still fails: at every stage. A customer that got no answer orders twice; a service that dies after its commit
-//! tells nobody; two consumers of one queue overtake each other; a delivery that comes again is acted upon again.
+//! Idea: handle the request, commit, publish, and handle every delivered event.
+//! Guarantee: no phantom events.
+//! Limits: a customer's retry creates a second order. A crash after the commit loses the event. Two consumers
+//! on one queue reorder events. A redelivered event is shipped again.
 
 use lab::event::{Message, Outcome, Reason};
 
@@ -12,13 +11,13 @@ use super::{ANSWER_LOST, About, Cell, DELIVERED_TWICE, DIES_BEFORE_ACK, EVERY_ST
 use crate::bench::{Bench, Delivery, Halt, Isolation};
 use crate::strategies::Relay;
 
-/// Nothing is left to a relay.
+/// There is no relay.
 pub const RELAY: Option<Relay> = None;
 
-/// The order is there, nobody was told, and the customer, who has no answer either, orders again.
+/// The order commits, but the event and the response are never sent, so the customer orders again.
 const DIES_BEFORE_PUBLISH: &[&str] = &["lost-answer customer-1/request#1", "crash service-1/publish#1"];
 
-/// Both consumers have an event of the order in hand, and the second one is quicker.
+/// Each consumer holds one event of the order, and the second consumer is faster.
 const OVERTAKEN: &[&str] = &[
     "changes=1",
     "consumers=2",
@@ -42,10 +41,10 @@ const OVERTAKEN: &[&str] = &[
     "consumer-1/ship#1",
 ];
 
-/// The order's first event is late on its way, and the second is not.
+/// The network delays the order's first event but not the second.
 const HELD_BACK: &[&str] = &["changes=1", "late-message order-1/event#1"];
 
-/// What it says of itself.
+/// The strategy's description and guarantees.
 pub const ABOUT: About = About {
     name: "no-stage",
     title: "No protection",
@@ -102,7 +101,7 @@ pub async fn place(bench: &mut Bench, event: &Message) -> Result<Outcome, Halt> 
     Ok(Outcome::Done)
 }
 
-/// Acts upon whatever comes.
+/// Handles every delivery.
 pub async fn handle(bench: &mut Bench, delivery: &Delivery) -> Result<(), Halt> {
     bench.ship(delivery).await?;
     bench.ack(delivery).await

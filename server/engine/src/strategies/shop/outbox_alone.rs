@@ -1,9 +1,9 @@
-//! The outbox alone: the stage that everybody has heard of is protected, and no other.
+//! Outbox only: publishing is protected, and no other stage is.
 //!
-//! Idea: the order and its message are written in one transaction, and a relay sends the message later.
-//! What it promises: no event is lost, and none is announced in vain. That is the whole of it.
-//! How it still fails: the outbox knows nothing of requests that come twice, and it delivers at least once itself: a relay
-//! that dies between publishing and marking publishes again, and nobody behind it notices.
+//! Idea: write the order and its event in one transaction, and let a relay publish the event.
+//! Guarantee: no lost or phantom events.
+//! Limits: an outbox does not deduplicate requests. It also delivers at least once: a relay that crashes
+//! before marking a row publishes it again, and the consumer ships again.
 
 use lab::event::{Message, Outcome, Reason};
 
@@ -14,19 +14,19 @@ use super::{
 use crate::bench::{Bench, Delivery, Halt, Isolation};
 use crate::strategies::Relay;
 
-/// The relay that polls.
+/// The polling relay.
 pub const RELAY: Option<Relay> = Some(|bench| Box::pin(relay(bench)));
 
 const PREMISES: &str = "the orders and the outbox are in one database; the relay restarts after a crash; \
     the broker retains what it accepted";
 
-/// The order is there, and the customer has not heard of it.
+/// The order commits, but the customer gets no response.
 const DIES_BEFORE_ANSWER: &[&str] = &["crash service-1/respond#1"];
 
-/// The broker has the message, and nobody has written that down.
+/// The broker has the event, but the row is not marked yet.
 const SENT_TWICE: &[&str] = &["crash relay/mark#1"];
 
-/// Both consumers have an event of the order in hand, and the second one is quicker.
+/// Each consumer holds one event of the order, and the second consumer is faster.
 const OVERTAKEN: &[&str] = &[
     "changes=1",
     "consumers=2",
@@ -54,7 +54,7 @@ const OVERTAKEN: &[&str] = &[
     "consumer-1/ship#1",
 ];
 
-/// What it says of itself.
+/// The strategy's description and guarantees.
 pub const ABOUT: About = About {
     name: "outbox-alone",
     title: "Outbox only",
@@ -102,12 +102,12 @@ pub async fn place(bench: &mut Bench, event: &Message) -> Result<Outcome, Halt> 
     Ok(Outcome::Done)
 }
 
-/// Sends what waits in the outbox, as `outbox-polling` does step by step.
+/// Publishes pending outbox rows, as `outbox-polling` does.
 async fn relay(bench: &mut Bench) -> Result<(), Halt> {
     bench.empty_outbox().await
 }
 
-/// Acts upon whatever comes.
+/// Handles every delivery.
 pub async fn handle(bench: &mut Bench, delivery: &Delivery) -> Result<(), Halt> {
     bench.ship(delivery).await?;
     bench.ack(delivery).await

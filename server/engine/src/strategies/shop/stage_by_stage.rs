@@ -1,9 +1,9 @@
-//! Stage by stage: each stage is protected as the spec chooses.
+//! Custom, stage by stage: the settings choose each stage's protection.
 //!
-//! Idea: five choices, one for each stage, in the order in which an order meets them.
-//! What it promises: at each stage what the chosen protection promises, and not more.
-//! How it still fails: at the weakest stage. A promise that is broken names it. Versions do some of an inbox's work, because
-//! the same event again is no newer one; but what they leave aside because it is late, nobody acts upon.
+//! Idea: there is one choice for each of the five stages that an order passes through.
+//! Guarantee: at each stage, that of the chosen protection.
+//! Limits: those of the weakest stage, which the violated invariant identifies. A version check skips
+//! duplicates as an inbox does, but it also skips late events, which are then never handled.
 
 use lab::event::{Message, Outcome, Reason};
 
@@ -13,26 +13,26 @@ use super::{
 use crate::bench::{Bench, Delivery, Halt, HandsOn, Isolation, Recognises};
 use crate::strategies::Relay;
 
-/// The relay that polls, where there is an outbox.
+/// The polling relay, used when stage 2 has an outbox.
 pub const RELAY: Option<Relay> = Some(|bench| Box::pin(relay(bench)));
 
-/// A service knows nothing of this request, or the customer makes a new key for each try; and the answer is lost.
+/// The response is lost, and the service ignores keys or the customer makes a new key for each attempt.
 const ANSWER_LOST: &[&str] =
     &["handed_on=2", "queue=1", "receipt=1", "sequence=1", "lost-answer customer-1/request#1"];
 
-/// A service stands still after it has looked. The customer asks the other one, who looks too. (SQLite would refuse the
-/// first one's write: it rests on a snapshot that is old by then.)
+/// A service pauses after it checks the key. The customer retries at the other service, whose check also
+/// passes. SQLite would reject the first service's write, because its snapshot is stale.
 const LOOKED_UP: &[&str] =
     &["services=2", "handed_on=2", "queue=1", "receipt=1", "sequence=1", "pause service-1/order#1"];
 
-/// The order is there, and whoever would have told of it is dead.
+/// The order commits, and the service crashes before it publishes.
 const DIES_AFTER_COMMIT: &[&str] =
     &["request=3", "queue=1", "receipt=1", "sequence=1", "crash service-1/publish#1"];
 
-/// The event is at the broker, and its order was never committed.
+/// The event is published, and its order never commits.
 const DIES_BEFORE_COMMIT: &[&str] = &["queue=1", "receipt=1", "sequence=1", "crash service-1/commit#1"];
 
-/// Both consumers have an event of the order in hand, and the second one is quicker.
+/// Each consumer holds one event of the order, and the second consumer is faster.
 const OVERTAKEN: &[&str] = &[
     "changes=1",
     "consumers=2",
@@ -69,7 +69,7 @@ const OVERTAKEN: &[&str] = &[
     "consumer-2/commit#1",
 ];
 
-/// The second service has the order, and stands still after its commit. The first one changes the order, and says so first.
+/// The second service commits the order and pauses. The first service changes the order and publishes first.
 const PUBLISHED_LATE: &[&str] = &[
     "services=2",
     "changes=1",
@@ -79,13 +79,13 @@ const PUBLISHED_LATE: &[&str] = &[
     "pause service-2/publish#1",
 ];
 
-/// A change is published and never committed. The next try has the same version.
+/// A change is published but never committed. The retry gets the same version.
 const VERSION_TAKEN: &[&str] = &["changes=1", "request=3", "receipt=1", "crash service-1/commit#2"];
 
-/// The relay publishes again, and nobody behind it notices.
+/// The relay publishes again, and the consumer does not deduplicate.
 const SENT_TWICE: &[&str] = &["request=3", "handed_on=2", "queue=1", "crash relay/mark#1"];
 
-/// Trouble where events are handed on through an outbox.
+/// The faults to test with when stage 2 has an outbox.
 const THROUGH_AN_OUTBOX: &[&str] = &[
     "handed_on=2",
     "customers=2",
@@ -104,7 +104,7 @@ const THROUGH_AN_OUTBOX: &[&str] = &[
     "crashes=4",
 ];
 
-/// What it says of itself.
+/// The strategy's description and guarantees.
 pub const ABOUT: About = About {
     name: "stage-by-stage",
     title: "Custom, stage by stage",
@@ -117,7 +117,7 @@ pub const ABOUT: About = About {
     ..About::PLAIN
 };
 
-/// What it promises with each choice.
+/// The guarantees for each choice.
 pub const SETTINGS: &[Setting] = &[
     about(&["request=0"], &[breaks("no-double-order", "a response is lost", ANSWER_LOST)]),
     about(
@@ -241,7 +241,7 @@ const fn about(knobs: &'static [&'static str], promises: &'static [Cell]) -> Set
     Setting { knobs, trial: TROUBLE, promises }
 }
 
-/// What a partition for the events of each order keeps, with an outbox before it.
+/// The guarantees of an outbox followed by partitions keyed by order.
 const KEPT_IN_LINE: &[Cell] =
     &[holds("order-kept-per-key", IN_LINE), holds("every-event-acted-upon", IN_LINE)];
 
@@ -291,7 +291,7 @@ pub async fn place(bench: &mut Bench, event: &Message) -> Result<Outcome, Halt> 
     Ok(Outcome::Done)
 }
 
-/// Whether the request was carried out before, as far as this stage can tell.
+/// Whether this stage recognises the request as a retry.
 async fn is_known(bench: &mut Bench) -> Result<bool, Halt> {
     match bench.recognises() {
         Recognises::Nothing => Ok(false),
@@ -300,7 +300,7 @@ async fn is_known(bench: &mut Bench) -> Result<bool, Halt> {
     }
 }
 
-/// Publishes, again and again; false when it gave up.
+/// Publishes with retries. Returns false if it gives up.
 async fn publish(bench: &mut Bench, event: &Message) -> Result<bool, Halt> {
     while !bench.publish(event).await? {
         if !bench.retry().await? {
@@ -310,12 +310,12 @@ async fn publish(bench: &mut Bench, event: &Message) -> Result<bool, Halt> {
     Ok(true)
 }
 
-/// Sends what waits in the outbox, as `outbox-polling` does step by step.
+/// Publishes pending outbox rows, as `outbox-polling` does.
 async fn relay(bench: &mut Bench) -> Result<(), Halt> {
     bench.empty_outbox().await
 }
 
-/// Acts upon an event, unless what was chosen for stages 4 and 5 says otherwise.
+/// Handles an event, unless the protections of stages 4 and 5 skip it.
 pub async fn handle(bench: &mut Bench, delivery: &Delivery) -> Result<(), Halt> {
     bench.begin(Isolation::Standard).await?;
     let is_new = !bench.has_inbox() || bench.remember(&delivery.message).await?;

@@ -1,10 +1,10 @@
-//! Advisory lock: a lock by a name that everybody agrees on.
+//! Advisory lock: an application-defined lock that the database manages.
 //!
-//! Idea: the engine keeps a lock for any number that the application chooses, and knows nothing of what it protects.
-//! Each buyer takes the product's lock in a statement of its own, and only then reads.
-//! What it promises: no update is lost and nothing is oversold, as long as every writer takes the lock first.
-//! How it still fails: the engine does not mind a writer who takes no lock. And if lock and read are one statement,
-//! the read may see the value from before the wait, because a statement's snapshot is older than the lock.
+//! Idea: the database locks any number that the application chooses, without knowing what it protects. Each
+//! buyer takes the product's lock in a separate statement, then reads.
+//! Guarantee: no lost update and no oversell, if every writer takes the lock first.
+//! Limits: the database does not stop a writer that skips the lock. If one statement both locks and reads, it
+//! can return the value from before the wait.
 
 use lab::event::{Outcome, Reason};
 
@@ -15,7 +15,7 @@ const PREMISES: &str = "every writer takes the lock in a separate statement befo
     COMMITTED, and holds it until the commit";
 const NOT_HERE: &str = "SQLite has no advisory locks. See row-lock for its database-wide write lock.";
 
-/// What it says of itself.
+/// The strategy's description and guarantees.
 pub const ABOUT: About = About {
     name: "advisory-lock",
     title: "Advisory lock",
@@ -36,11 +36,11 @@ pub const ABOUT: About = About {
     ..About::PLAIN
 };
 
-/// Buys.
+/// Makes one purchase.
 pub async fn buy(bench: &mut Bench, buy: &Purchase) -> Result<Outcome, Halt> {
     bench.begin(Isolation::Standard).await?;
-    // A statement of its own: at READ COMMITTED the next one's snapshot is taken after the lock is held. At higher levels
-    // this very statement would take the snapshot, before the wait.
+    // Lock in a separate statement, so that READ COMMITTED takes the read's snapshot after the wait. At
+    // higher levels, this statement would take the snapshot before the wait.
     bench.take_lock(&buy.row).await?;
     let seen = bench.read(&buy.row).await?;
     if seen.amount < buy.quantity {

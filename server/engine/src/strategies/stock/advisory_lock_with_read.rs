@@ -1,10 +1,9 @@
-//! Advisory lock in the statement that reads: the lock is taken too late for what it should protect.
+//! Advisory lock in the SELECT: the snapshot is taken before the lock.
 //!
-//! Idea: one statement less. `select quantity, pg_advisory_xact_lock(..) from stock` takes the lock and reads the row.
-//! What it promises: less than it seems. Everybody waits in line, and everybody is answered.
-//! How it still fails: a statement sees the rows as they were when it began. Whoever had to wait for the lock inside it is
-//! shown the value from before the wait, and writes over what the others did meanwhile.
-//! The cure is a statement of its own for the lock: `advisory-lock`.
+//! Idea: `select quantity, pg_advisory_xact_lock(..) from stock` locks and reads in one statement.
+//! Guarantee: buyers take turns and each gets a response, but updates can be lost.
+//! Limits: a statement sees rows as they were when it began. A buyer that waits for the lock gets the value
+//! from before the wait, and overwrites newer data. The fix is a separate lock statement: `advisory-lock`.
 
 use lab::event::{Outcome, Reason};
 
@@ -13,7 +12,7 @@ use crate::bench::{Bench, Halt, Isolation, Purchase};
 
 const NOT_HERE: &str = "SQLite has no advisory locks. See row-lock for its database-wide write lock.";
 
-/// The order that breaks it: the second buyer's statement begins before the first one commits.
+/// The second buyer's statement begins before the first buyer commits.
 const WAITS_INSIDE: &[&str] = &[
     "buyer-1/begin#1",
     "buyer-1/read#1",
@@ -23,7 +22,7 @@ const WAITS_INSIDE: &[&str] = &[
     "buyer-1/commit#1",
 ];
 
-/// What it says of itself.
+/// The strategy's description and guarantees.
 pub const ABOUT: About = About {
     name: "advisory-lock-with-read",
     title: "Advisory lock in the SELECT",
@@ -48,10 +47,10 @@ pub const ABOUT: About = About {
     ..About::PLAIN
 };
 
-/// Buys.
+/// Makes one purchase.
 pub async fn buy(bench: &mut Bench, buy: &Purchase) -> Result<Outcome, Halt> {
     bench.begin(Isolation::Standard).await?;
-    // The snapshot of this statement is taken first, then the lock is waited for.
+    // This statement takes its snapshot first, then waits for the lock.
     let seen = bench.read_with_lock(&buy.row).await?;
     if seen.amount < buy.quantity {
         bench.rollback().await?;

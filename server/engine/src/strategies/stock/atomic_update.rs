@@ -1,10 +1,10 @@
-//! Atomic update: let the database compute, in the statement that writes.
+//! Atomic update: check and subtract in the statement that writes.
 //!
-//! Idea: `set quantity = quantity - n where quantity >= n`. Read, rule and write are one statement, and the engine
-//! runs the statements on one row one after the other.
-//! What it promises: no update is lost and nothing is oversold, as long as every writer does the same.
-//! How it still fails: it does not; but it only works where the rule is about this one row. A rule about
-//! another row, another service or a person's decision needs more.
+//! Idea: `set quantity = quantity - n where quantity >= n` reads, checks and writes in one statement. The
+//! database runs updates of one row one at a time.
+//! Guarantee: no lost update and no oversell, if every writer does the same.
+//! Limits: the rule must concern only this row. It cannot cover another row, another service or a user's
+//! decision.
 
 use lab::event::{Outcome, Reason};
 
@@ -13,7 +13,7 @@ use crate::bench::{Bench, Halt, Purchase, Written};
 
 const PREMISES: &str = "every writer uses this statement to take units";
 
-/// What it says of itself.
+/// The strategy's description and guarantees.
 pub const ABOUT: About = About {
     name: "atomic-update",
     title: "Atomic update",
@@ -30,13 +30,13 @@ pub const ABOUT: About = About {
     ..About::PLAIN
 };
 
-/// Buys.
+/// Makes one purchase.
 pub async fn buy(bench: &mut Bench, buy: &Purchase) -> Result<Outcome, Halt> {
-    // Thinking comes first here: there is no read that could grow old meanwhile.
+    // Think time comes first, because there is no read that could become stale.
     bench.think().await?;
     match bench.take_if_enough(buy).await? {
         Written::Applied(_) => Ok(Outcome::Done),
-        // The statement itself saw the amount, so this answer rests on nothing old.
+        // The statement checked the current stock, so this result is not stale.
         Written::TooFew | Written::Conflict | Written::Fenced => Ok(Outcome::Refused(Reason::SoldOut)),
     }
 }

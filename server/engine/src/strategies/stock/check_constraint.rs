@@ -1,18 +1,18 @@
-//! Check constraint: let the table forbid what must never be.
+//! Check constraint: the table enforces the rule.
 //!
-//! Idea: the same relative update, and the table carries `check (quantity >= 0)`. The engine refuses the statement
-//! that would break the rule.
-//! What it promises: the amount is never below zero, whoever writes and however carelessly, because the rule belongs
-//! to the data and not to the code. With the relative update, nothing is oversold and no update is lost.
-//! How it still fails: never below zero is not the same as never oversold. Whoever writes an old value back passes the
-//! rule. And only rules about one row can be written so.
+//! Idea: use a relative update on a table with `check (quantity >= 0)`. The database rejects a statement that
+//! would violate the constraint.
+//! Guarantee: stock is never negative, whichever program writes. With a relative update, there is also no
+//! oversell and no lost update.
+//! Limits: a writer that stores a stale value passes the constraint and can still oversell. A check
+//! constraint covers only one row.
 
 use lab::event::{Outcome, Reason, Refusal};
 
 use super::{About, Cell, EVERY_STORE};
 use crate::bench::{Bench, Halt, Purchase};
 
-/// What it says of itself.
+/// The strategy's description and guarantees.
 pub const ABOUT: About = About {
     name: "check-constraint",
     title: "Check constraint",
@@ -35,7 +35,7 @@ pub const ABOUT: About = About {
     ..About::PLAIN
 };
 
-/// Buys.
+/// Makes one purchase.
 pub async fn buy(bench: &mut Bench, buy: &Purchase) -> Result<Outcome, Halt> {
     bench.think().await?;
     match bench.take(buy).await {

@@ -1,10 +1,10 @@
-//! Skip locked on a counter: the queue's trick, where there is only one row to take.
+//! SKIP LOCKED on a counter: a queue technique applied to a single row.
 //!
-//! Idea: `select .. for update skip locked` lets workers take rows of a queue without waiting for each other. Here it is
-//! asked of the one row that counts a product's units.
-//! What it promises: whoever gets the row has it alone, so no update is lost and nothing is oversold.
-//! How it still fails: while one buyer holds the row, it is not there for anybody else. They are told "sold out", however
-//! many units are left. Rows that are units of their own can be skipped, one counter cannot.
+//! Idea: `select .. for update skip locked` lets workers take queue rows without waiting for each other. Here
+//! it is used on the one row that holds a product's stock.
+//! Guarantee: no lost update and no oversell, because a buyer locks the row before it sells.
+//! Limits: while one buyer holds the row, the others get an empty result and report "sold out", however much
+//! stock is left. SKIP LOCKED needs one row per unit.
 
 use lab::event::{Outcome, Reason};
 
@@ -15,11 +15,11 @@ const PREMISES: &str = "every buyer locks the row before it sells";
 const NOT_HERE: &str =
     "SQLite has no row locks to skip. See row-lock for its database-wide write lock.";
 
-/// The order that breaks it: the second buyer looks while the first one holds the row.
+/// The second buyer reads while the first holds the row.
 const ONE_HOLDS_THE_ROW: &[&str] =
     &["buyer-1/begin#1", "buyer-1/read#1", "buyer-2/begin#1", "buyer-2/read#1"];
 
-/// What it says of itself.
+/// The strategy's description and guarantees.
 pub const ABOUT: About = About {
     name: "counter-skip-locked",
     title: "SKIP LOCKED on a counter",
@@ -45,10 +45,10 @@ pub const ABOUT: About = About {
     ..About::PLAIN
 };
 
-/// Buys.
+/// Makes one purchase.
 pub async fn buy(bench: &mut Bench, buy: &Purchase) -> Result<Outcome, Halt> {
     bench.begin(Isolation::Standard).await?;
-    // A row that somebody else has locked is passed over, and this product has no other.
+    // A locked row is skipped, and this product has no other row.
     let seen = bench.read_skip_locked(&buy.row).await?.filter(|seen| seen.amount >= buy.quantity);
     let Some(seen) = seen else {
         bench.rollback().await?;

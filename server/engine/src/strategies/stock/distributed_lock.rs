@@ -1,23 +1,21 @@
-//! Distributed lock: a service grants the row to one buyer, for a time.
+//! Distributed lock: a lock service grants one buyer a lease on the product.
 //!
-//! Idea: the lock is kept outside the database's transactions, by a service that all writers ask. So that a dead
-//! holder does not lock everybody out, each grant is a lease: it runs out by itself.
-//! What it promises: nothing that a pause cannot take away. While every holder is done before its lease is over, they
-//! take turns.
-//! How it still fails: a process that stands still (a collection of garbage, a full disk, a suspended machine) does
-//! not notice that its lease ran out. It writes over what the next holder wrote. And whoever never asks for a lease writes
-//! whenever it likes: the database knows nothing of leases.
+//! Idea: the lock lives outside the database's transactions, in a service that all writers use. Each grant is
+//! a lease that expires, so a crashed holder cannot block the others forever.
+//! Guarantee: buyers take turns only while every holder finishes within its lease.
+//! Limits: a paused process (garbage collection, a full disk, a suspended machine) does not notice the
+//! expiry, and overwrites the next holder's write. The database also accepts writers that hold no lease.
 
 use lab::event::{Outcome, Reason};
 
 use super::{About, Cell, EVERY_STORE, TAKES_NO_PART, WRITES_PAST_THE_LEASE};
 use crate::bench::{Bench, Halt, Purchase};
 
-/// The first holder stands still between its read and its write.
+/// The first holder pauses between its read and its write.
 const STANDSTILL: &[&str] = &["pause buyer-1/write#1"];
 const PAST_LEASE: &str = "a holder is paused or disconnected past its lease, and does not notice";
 
-/// What it says of itself.
+/// The strategy's description and guarantees.
 pub const ABOUT: About = About {
     name: "distributed-lock",
     title: "Distributed lock (lease)",
@@ -45,7 +43,7 @@ pub const ABOUT: About = About {
     ..About::PLAIN
 };
 
-/// Buys.
+/// Makes one purchase.
 pub async fn buy(bench: &mut Bench, buy: &Purchase) -> Result<Outcome, Halt> {
     let Some(lease) = bench.acquire(&buy.row).await? else {
         return Ok(Outcome::Refused(Reason::GaveUp));
@@ -56,7 +54,7 @@ pub async fn buy(bench: &mut Bench, buy: &Purchase) -> Result<Outcome, Halt> {
         return Ok(Outcome::Refused(Reason::SoldOut));
     }
     bench.think().await?;
-    // The lease may be over by now. The database knows nothing of it.
+    // The lease may have expired by now, and the database does not check it.
     bench.write(buy, seen.amount - buy.quantity).await?;
     bench.release(&lease).await?;
     Ok(Outcome::Done)

@@ -1,11 +1,11 @@
-//! Distributed lock, fenced: the row learns of the new holder before that one reads.
+//! Distributed lock with a fencing token: the holder stores its token in the row before reading.
 //!
-//! Idea: with the lease comes a token that rises with every grant. The holder first raises the fence in every row that
-//! its rule reads, and reads in the same statement; its write says `where fence = token`.
-//! What it promises: no update is lost and nothing is oversold, however long a holder stands still, because the fence
-//! that the next holder raised turns the late write away. The lease only saves work; the fence keeps the data right.
-//! How it still fails: never wrongly. Tokens compare within one lock service only, and a writer without the fence is
-//! not stopped.
+//! Idea: each lease has a token that increases with every grant. The holder stores it in every row that its
+//! rule reads, and reads in the same statement. Its write says `where fence = token`.
+//! Guarantee: no lost update and no oversell, however long a holder pauses, because the next holder's token
+//! rejects the late write. The lease only avoids wasted work.
+//! Limits: tokens are comparable only within one lock service. A writer that ignores the token is not
+//! stopped.
 
 use lab::event::{Outcome, Reason};
 
@@ -15,7 +15,7 @@ use crate::bench::{Bench, Halt, Purchase, Written};
 const PREMISES: &str = "every writer stores and checks its fencing token, and all tokens come from one lock \
     service";
 
-/// What it says of itself.
+/// The strategy's description and guarantees.
 pub const ABOUT: About = About {
     name: "distributed-lock-fenced",
     title: "Distributed lock with fencing token",
@@ -40,13 +40,13 @@ pub const ABOUT: About = About {
     ..About::PLAIN
 };
 
-/// Buys.
+/// Makes one purchase.
 pub async fn buy(bench: &mut Bench, buy: &Purchase) -> Result<Outcome, Halt> {
     loop {
         let Some(lease) = bench.acquire(&buy.row).await? else {
             return Ok(Outcome::Refused(Reason::GaveUp));
         };
-        // From here on no older holder can write the row: what is read stays true until a newer one comes.
+        // Older holders can no longer write the row. The read stays valid until a newer holder arrives.
         if let Some(seen) = bench.raise_fence(&buy.row, &lease).await? {
             if seen.amount < buy.quantity {
                 bench.release(&lease).await?;

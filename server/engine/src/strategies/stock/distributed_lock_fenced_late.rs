@@ -1,21 +1,21 @@
-//! Distributed lock, fenced late: the row checks the token, but only when somebody writes.
+//! Distributed lock with the token on writes only: the row learns of a new holder too late.
 //!
-//! Idea: the lock service numbers its leases. Each write carries its lease's number, the fencing token, and the row
-//! refuses a write whose token is lower than that of an earlier one.
-//! What it promises: once a newer holder has written, an older one cannot.
-//! How it still fails: before the newer holder has written, the row does not know of it. If that one has read
-//! already, the old holder's write goes in between its read and its write, and is lost.
+//! Idea: each write carries its lease's fencing token, and the row rejects a token lower than that of an
+//! earlier write.
+//! Guarantee: once a newer holder has written, an older holder cannot.
+//! Limits: until the newer holder writes, the row accepts the old token. A late write between the newer
+//! holder's read and its write is lost.
 
 use lab::event::{Outcome, Reason};
 
 use super::{About, Cell, EVERY_STORE, TAKES_NO_PART, WRITES_PAST_THE_LEASE};
 use crate::bench::{Bench, Halt, Purchase, Written};
 
-/// The first holder stands still before its write, and the next one too, so that the first one wakes in between.
+/// Both holders pause before their writes, and the first resumes first.
 const BOTH_STAND_STILL: &[&str] = &["pause buyer-1/write#1", "pause buyer-2/write#1"];
 const READ_NOT_WRITTEN: &str = "an old holder resumes after the next holder has read and before it writes";
 
-/// What it says of itself.
+/// The strategy's description and guarantees.
 pub const ABOUT: About = About {
     name: "distributed-lock-fenced-late",
     title: "Distributed lock, token on write only",
@@ -46,7 +46,7 @@ pub const ABOUT: About = About {
     ..About::PLAIN
 };
 
-/// Buys.
+/// Makes one purchase.
 pub async fn buy(bench: &mut Bench, buy: &Purchase) -> Result<Outcome, Halt> {
     loop {
         let Some(lease) = bench.acquire(&buy.row).await? else {
@@ -58,7 +58,7 @@ pub async fn buy(bench: &mut Bench, buy: &Purchase) -> Result<Outcome, Halt> {
             return Ok(Outcome::Refused(Reason::SoldOut));
         }
         bench.think().await?;
-        // The row learns of the token only here. That is too late for whoever has read before.
+        // The row sees the token only now, which is too late to protect the earlier read.
         let written = bench.write_if_fence_passes(buy, seen.amount - buy.quantity, &lease).await?;
         bench.release(&lease).await?;
         if written != Written::Fenced {

@@ -1,11 +1,11 @@
-//! Optimistic: write only if nobody wrote since I read.
+//! Optimistic locking: write only if the row has not changed since it was read.
 //!
-//! Idea: each row carries a version that every write raises. A buyer reads amount and version, thinks, and writes
-//! `where version = the one I read`. If somebody was faster, no row matches, nothing is written, and the buyer starts
-//! again from a fresh read, after a wait that the retry policy gives.
-//! What it promises: no update is lost and nothing is oversold, as long as every writer minds the version.
-//! How it still fails: one writer who does not mind the version breaks it. Under contention most attempts are wasted,
-//! and when the attempts run out the buyer gives up, which is an answer and not a sale.
+//! Idea: every write increments the row's version. A buyer reads the stock and the version, then writes with
+//! `where version = $1`. If another buyer wrote first, no row matches, and the buyer backs off and reads
+//! again.
+//! Guarantee: no lost update and no oversell, if every writer checks the version.
+//! Limits: one writer that ignores the version breaks it. Under high contention, most attempts are wasted. A
+//! buyer with no attempts left gives up without buying.
 
 use lab::event::{Outcome, Reason};
 
@@ -14,7 +14,7 @@ use crate::bench::{Bench, Halt, Purchase, Written};
 
 const PREMISES: &str = "every writer checks and increments the version";
 
-/// What it says of itself.
+/// The strategy's description and guarantees.
 pub const ABOUT: About = About {
     name: "optimistic",
     title: "Optimistic locking",
@@ -31,7 +31,7 @@ pub const ABOUT: About = About {
     ..About::PLAIN
 };
 
-/// Buys.
+/// Makes one purchase.
 pub async fn buy(bench: &mut Bench, buy: &Purchase) -> Result<Outcome, Halt> {
     loop {
         let seen = bench.read(&buy.row).await?;

@@ -1,16 +1,16 @@
-//! Relative update: say "three less" instead of "seven".
+//! Relative update: subtract in the statement instead of writing a computed value.
 //!
-//! Idea: `set quantity = quantity - n`. The engine reads and writes in one statement, so no write in between can be
-//! replaced unseen.
-//! What it promises: no update is lost.
-//! How it still fails: nothing asks whether enough is left. The counter goes below zero, and every buyer is served.
+//! Idea: `set quantity = quantity - n` reads and writes in one statement, so it cannot overwrite another
+//! update.
+//! Guarantee: no lost update.
+//! Limits: nothing checks the stock. Every purchase succeeds, and the stock goes negative.
 
 use lab::event::Outcome;
 
 use super::{About, Cell, EVERY_STORE};
 use crate::bench::{Bench, Halt, Purchase};
 
-/// What it says of itself.
+/// The strategy's description and guarantees.
 pub const ABOUT: About = About {
     name: "relative-update",
     title: "Relative update",
@@ -32,10 +32,10 @@ pub const ABOUT: About = About {
     ..About::PLAIN
 };
 
-/// Buys.
+/// Makes one purchase.
 pub async fn buy(bench: &mut Bench, buy: &Purchase) -> Result<Outcome, Halt> {
     bench.think().await?;
     bench.take(buy).await?;
-    // Sold, whatever the amount is now. It may be far below zero.
+    // The sale succeeds even if the stock is now negative.
     Ok(Outcome::Done)
 }

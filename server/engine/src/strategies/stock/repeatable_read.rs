@@ -1,12 +1,11 @@
 //! Repeatable read: one snapshot for the whole transaction.
 //!
-//! Idea: read and write inside a transaction that sees the database as it was at its first statement. PostgreSQL
-//! calls this REPEATABLE READ; it is snapshot isolation. Whoever updates a row first wins: the second one waits, and is
-//! refused as soon as the first has committed.
-//! What it promises: a write over a row that changed since the snapshot is refused with 40001, so no update is lost
-//! as long as the whole transaction is tried again.
-//! How it still fails: only rows that both write are compared. Two transactions that read both rows and write one
-//! each both commit (write skew).
+//! Idea: PostgreSQL's REPEATABLE READ is snapshot isolation. The first transaction to update a row wins. The
+//! second waits, and is aborted when the first commits.
+//! Guarantee: writing a row that changed after the snapshot fails with 40001. No update is lost if the whole
+//! transaction is retried.
+//! Limits: only write conflicts are detected, so write skew is possible. InnoDB loses the update at this
+//! level, unless MariaDB's `innodb_snapshot_isolation` is on.
 
 use lab::event::{Outcome, Reason};
 
@@ -18,7 +17,7 @@ const REFUSED: &str = "every writer uses this level or a higher one; the later w
 const NOT_HERE: &str = "SQLite has no such level: every transaction on its own connection is serializable. \
     See serializable.";
 
-/// What it says of itself.
+/// The strategy's description and guarantees.
 pub const ABOUT: About = About {
     name: "repeatable-read",
     title: "Repeatable read",
@@ -42,11 +41,11 @@ pub const ABOUT: About = About {
     ..About::PLAIN
 };
 
-/// Buys.
+/// Makes one purchase.
 pub async fn buy(bench: &mut Bench, buy: &Purchase) -> Result<Outcome, Halt> {
     loop {
         match attempt(bench, buy).await {
-            // Refused: nothing of this transaction counts, its reads neither. The whole of it begins again.
+            // The transaction was aborted, so its reads are invalid too. Retry all of it.
             Err(Halt::Refused(_)) => bench.rollback().await?,
             ended => return ended,
         }

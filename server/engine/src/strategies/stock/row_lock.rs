@@ -1,12 +1,11 @@
-//! Row lock: nobody else can change it until I am done.
+//! Pessimistic locking: lock the row before reading it.
 //!
-//! Idea: pessimistic control. `select .. for update` locks the row with the read; everybody who wants to lock or write
-//! the same row waits until the transaction ends. SQLite has no row locks: there `begin immediate` takes the write lock of the
-//! whole database before the read.
-//! What it promises: no update is lost and nothing is oversold, because the value that the locking read returned
-//! cannot change before the write.
-//! How it still fails: if the value used is one that was read before the lock was held; with two rows locked in
-//! different orders, by deadlock; and whoever waits longer than the lock time-out is turned away.
+//! Idea: `select .. for update` locks the row that it reads. Other transactions that lock or write the row
+//! wait until this one ends. SQLite has no row locks, so `begin immediate` takes its database-wide write lock
+//! before the read.
+//! Guarantee: no lost update and no oversell, because the row cannot change between the read and the write.
+//! Limits: a value read before the lock is not protected. Locking two rows in different orders can deadlock.
+//! A wait longer than the lock timeout fails.
 
 use lab::event::{Outcome, Reason};
 
@@ -16,7 +15,7 @@ use crate::bench::{Bench, Halt, Isolation, Purchase};
 const PREMISES: &str =
     "every writer locks before it reads, and uses the value from the locking read";
 
-/// What it says of itself.
+/// The strategy's description and guarantees.
 pub const ABOUT: About = About {
     name: "row-lock",
     title: "Pessimistic locking (row lock)",
@@ -33,10 +32,10 @@ pub const ABOUT: About = About {
     ..About::PLAIN
 };
 
-/// Buys.
+/// Makes one purchase.
 pub async fn buy(bench: &mut Bench, buy: &Purchase) -> Result<Outcome, Halt> {
     bench.begin(Isolation::ToWrite).await?;
-    // From here on nobody else can write the row: what is read stays true.
+    // No other transaction can write the row until this one ends.
     let seen = bench.read_for_update(&buy.row).await?;
     if seen.amount < buy.quantity {
         bench.rollback().await?;

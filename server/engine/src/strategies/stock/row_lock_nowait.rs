@@ -1,10 +1,10 @@
-//! Row lock, no waiting: whoever finds the row locked is refused, and tries again.
+//! Row lock with NOWAIT: fail at once if the row is locked, and retry.
 //!
-//! Idea: `select .. for update nowait` locks the row with the read, as a row lock does, but nobody stands in line: a
-//! locked row is an error at once, and the buyer's retry policy says when to ask again.
-//! What it promises: no update is lost and nothing is oversold, as with the lock that is waited for.
-//! How it still fails: one writer who does not lock breaks it. Whoever always comes at the wrong moment gives up,
-//! though there were units; a lock that is waited for serves everybody in the end, though not always as they came.
+//! Idea: `select .. for update nowait` returns an error instead of waiting. The retry policy decides when the
+//! buyer tries again.
+//! Guarantee: no lost update and no oversell, as with a blocking row lock.
+//! Limits: one writer that skips the lock breaks it. A buyer can use up its attempts while stock is left. A
+//! blocking lock serves every buyer eventually, though not always in arrival order.
 
 use lab::event::{Outcome, Reason};
 
@@ -16,7 +16,7 @@ const PREMISES: &str =
 const NOT_HERE: &str =
     "SQLite has no row locks. See transaction-only for errors from its database-wide write lock.";
 
-/// What it says of itself.
+/// The strategy's description and guarantees.
 pub const ABOUT: About = About {
     name: "row-lock-nowait",
     title: "Row lock with NOWAIT",
@@ -37,11 +37,11 @@ pub const ABOUT: About = About {
     ..About::PLAIN
 };
 
-/// Buys.
+/// Makes one purchase.
 pub async fn buy(bench: &mut Bench, buy: &Purchase) -> Result<Outcome, Halt> {
     loop {
         match attempt(bench, buy).await {
-            // Somebody else holds the row. A refused statement has ended the transaction for all but the rollback.
+            // Another buyer holds the lock. The error aborted the transaction, so roll it back.
             Err(Halt::Refused(_)) => bench.rollback().await?,
             ended => return ended,
         }

@@ -1,11 +1,11 @@
-//! Row lock with a time-out: wait in line, but not for ever.
+//! Row lock with a timeout: wait for the lock for a limited time.
 //!
-//! Idea: `set local lock_timeout` before `select .. for update`. A short wait is served as under a row lock; after a long one
-//! the buyer is refused, and its retry policy says whether to ask again.
-//! What it promises: no update is lost and nothing is oversold, and a holder that never lets go keeps nobody from an answer.
-//! How it still fails: one writer who does not lock breaks it. The time-out ends the wait and not the lock: the holder keeps
-//! the row. Whoever is refused loses its place in the line, and may give up though there were units. Nor does it bound the
-//! whole wait: the time begins anew with each holder.
+//! Idea: run `set local lock_timeout` before `select .. for update`. A long wait fails, and the retry policy
+//! decides whether the buyer tries again.
+//! Guarantee: no lost update and no oversell. Buyers get a response even if a holder never releases the lock.
+//! Limits: one writer that skips the lock breaks it. The timeout ends the wait, but the holder keeps the
+//! lock. A buyer that times out loses its place in the queue and may give up while stock is left. The timer
+//! restarts with each holder, so it does not bound the total wait.
 
 use lab::event::{Outcome, Reason};
 
@@ -17,7 +17,7 @@ const PREMISES: &str =
 const NOT_HERE: &str = "SQLite has no row locks. See row-lock, which waits for its database-wide write lock \
     up to the busy timeout.";
 
-/// What it says of itself.
+/// The strategy's description and guarantees.
 pub const ABOUT: About = About {
     name: "row-lock-timeout",
     title: "Row lock with timeout",
@@ -27,7 +27,7 @@ pub const ABOUT: About = About {
             holder use up their attempts and give up.",
     retries: true,
     times_out: true,
-    // Short enough that some waits of a trial end by it, and others do not.
+    // Short enough that some waits in a test run time out and others do not.
     trial: &["lock_timeout_ms=4"],
     promises: &[
         Cell::holds("no-lost-update", POSTGRES, PREMISES),
@@ -42,11 +42,11 @@ pub const ABOUT: About = About {
     ..About::PLAIN
 };
 
-/// Buys.
+/// Makes one purchase.
 pub async fn buy(bench: &mut Bench, buy: &Purchase) -> Result<Outcome, Halt> {
     loop {
         match attempt(bench, buy).await {
-            // The wait took too long. A refused statement has ended the transaction for all but the rollback.
+            // The wait timed out. The error aborted the transaction, so roll it back.
             Err(Halt::Refused(_)) => bench.rollback().await?,
             ended => return ended,
         }

@@ -1,11 +1,11 @@
-//! Serializable: as if the transactions had run one after the other.
+//! Serializable: transactions behave as if they ran one at a time.
 //!
-//! Idea: ask the engine for the strongest isolation and let it refuse what it cannot vouch for. PostgreSQL watches what
-//! each transaction read and wrote and refuses one with 40001, now and then one too many; SQLite's ordinary transaction
-//! is serializable already, and refuses a write once anybody has committed since its first read.
-//! What it promises: whatever holds for one transaction alone holds for all, if refused ones are tried again.
-//! How it still fails: it covers only those who take part. A writer at a lower level, or outside a transaction,
-//! overwrites what was read here, and nobody is refused. Refusals grow with contention.
+//! Idea: PostgreSQL tracks each transaction's reads and writes, and aborts one with 40001 if it cannot
+//! guarantee a serial order. SQLite's ordinary transaction is already serializable: its write fails if
+//! another transaction has committed since its first read.
+//! Guarantee: a rule that each transaction preserves alone also holds concurrently, if aborts are retried.
+//! Limits: a writer at a lower level, or outside a transaction, can still overwrite data without an error.
+//! Aborts grow with contention, and some are false positives.
 
 use lab::event::{Outcome, Reason};
 
@@ -18,7 +18,7 @@ const ORDINARY: &str = "SQLite's ordinary transaction, identical to transaction-
     fails while another writer is active (5), or from a stale snapshot after that writer commits (517); the \
     transaction is retried";
 
-/// What it says of itself.
+/// The strategy's description and guarantees.
 pub const ABOUT: About = About {
     name: "serializable",
     title: "Serializable",
@@ -39,11 +39,11 @@ pub const ABOUT: About = About {
     ..About::PLAIN
 };
 
-/// Buys.
+/// Makes one purchase.
 pub async fn buy(bench: &mut Bench, buy: &Purchase) -> Result<Outcome, Halt> {
     loop {
         match attempt(bench, buy).await {
-            // Refused: nothing of this transaction counts, its reads neither. The whole of it begins again.
+            // The transaction was aborted, so its reads are invalid too. Retry all of it.
             Err(Halt::Refused(_)) => bench.rollback().await?,
             ended => return ended,
         }

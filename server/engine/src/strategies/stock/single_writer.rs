@@ -1,20 +1,18 @@
-//! Single writer: buyers send commands, and one consumer for each partition carries them out.
+//! Single writer: buyers send commands, and one consumer per partition executes them.
 //!
-//! Idea: the product's key decides the partition, and a partition has one consumer. So each product has one writer, who
-//! needs no lock: nobody else reads and writes its row.
-//! What it promises: what a partition promises. While no partition changes hands and nothing is delivered twice, the
-//! writer takes one command after the other.
-//! How it still fails: an owner that stands still keeps writing after its partition was given to somebody else, who
-//! reads and writes the same row. And a broker that loses nothing delivers again what was not acknowledged: a writer
-//! that dies between its write and its acknowledgement carries the command out twice.
+//! Idea: the product's key selects the partition, and each partition has one consumer. Each row then has a
+//! single writer, which needs no lock.
+//! Guarantee: commands run one at a time, while no partition is reassigned and nothing is redelivered.
+//! Limits: after a rebalance, a paused old owner can write alongside the new one. A consumer that crashes
+//! between its write and its ack executes the command again.
 
 use lab::event::{Outcome, Reason};
 
 use super::{About, Cell, EVERY_STORE, TAKES_NO_PART};
 use crate::bench::{Bench, Command, Halt};
 
-/// The owner stands still between its read and its write; the partition goes to the other consumer, who carries the
-/// command out. Then the old owner writes.
+/// The owner pauses between its read and its write. The partition moves to the other consumer, which executes
+/// the command. Then the old owner writes.
 const OLD_OWNER: &[&str] = &[
     "partitions=1",
     "rebalance=1",
@@ -24,7 +22,7 @@ const OLD_OWNER: &[&str] = &[
     "consumer-1/receive#1",
     "consumer-1/read#1",
 ];
-/// The writer has sold and dies before it can say so.
+/// The consumer records the sale and crashes before the ack.
 const DIES_BEFORE_ACK: &[&str] = &[
     "partitions=1",
     "quantity=3",
@@ -33,7 +31,7 @@ const DIES_BEFORE_ACK: &[&str] = &[
     "buyer-2/publish#1",
     "consumer-1/receive#1",
 ];
-/// Somebody reads before the row's owner does, and writes after it.
+/// The unprotected writer reads before the row's owner and writes after it.
 const WRITES_PAST_THE_OWNER: &[&str] = &[
     "partitions=1",
     "outsider=1",
@@ -45,7 +43,7 @@ const WRITES_PAST_THE_OWNER: &[&str] = &[
 ];
 const REBALANCED: &str = "a rebalance while the old owner is only paused";
 
-/// What it says of itself.
+/// The strategy's description and guarantees.
 pub const ABOUT: About = About {
     name: "single-writer",
     title: "Single writer",
@@ -77,7 +75,7 @@ pub const ABOUT: About = About {
     ..About::PLAIN
 };
 
-/// Carries out a command.
+/// Executes one command.
 pub async fn carry(bench: &mut Bench, command: &Command) -> Result<(), Halt> {
     let buy = &command.purchase;
     let seen = bench.read(&buy.row).await?;
@@ -85,7 +83,7 @@ pub async fn carry(bench: &mut Bench, command: &Command) -> Result<(), Halt> {
         return bench.answer(command, Outcome::Refused(Reason::SoldOut)).await;
     }
     bench.think().await?;
-    // Nobody else writes this row, as long as the partition is still this consumer's.
+    // This is the row's only writer, as long as it still owns the partition.
     bench.write(buy, seen.amount - buy.quantity).await?;
     bench.answer(command, Outcome::Done).await
 }

@@ -1,13 +1,10 @@
-//! Single writer, fenced: the row learns of a partition's new owner before that one reads, and a command is carried out
-//! once.
+//! Single writer with a fencing token: old owners are rejected, and an inbox skips duplicates.
 //!
-//! Idea: each owner of a partition has a generation, which rises whenever the partition changes hands. The owner first
-//! raises the fence in the row to its generation, and reads in the same statement; its write says `where fence =
-//! generation`. The command's id goes into an inbox in the transaction of the write.
-//! What it promises: no update is lost and nothing is oversold, through rebalances, standstills and redeliveries. The
-//! fence turns the old owner's late write away; the inbox turns away what was carried out before.
-//! How it still fails: never wrongly. It holds for as long as the inbox keeps its ids, and a writer without the fence is
-//! not stopped.
+//! Idea: a partition's generation increases with every reassignment. The owner stores its generation in the
+//! row and reads in the same statement. Its write says `where fence = generation`, and the same transaction
+//! stores the command's ID in an inbox.
+//! Guarantee: no lost update and no oversell, despite rebalances, process pauses and redeliveries.
+//! Limits: the inbox must retain its IDs. A writer that ignores the token is not stopped.
 
 use lab::event::{Outcome, Reason};
 
@@ -17,7 +14,7 @@ use crate::bench::{Bench, Command, Halt, Isolation, Written};
 const PREMISES: &str = "every writer stores and checks its fencing token, generations come from one broker, \
     and the inbox retains every ID";
 
-/// What it says of itself.
+/// The strategy's description and guarantees.
 pub const ABOUT: About = About {
     name: "single-writer-fenced",
     title: "Single writer with fencing token",
@@ -42,11 +39,11 @@ pub const ABOUT: About = About {
     ..About::PLAIN
 };
 
-/// Carries out a command.
+/// Executes one command.
 pub async fn carry(bench: &mut Bench, command: &Command) -> Result<(), Halt> {
-    // From here on no older owner can write the row: what is read stays true until a newer one comes.
+    // Older owners can no longer write the row. The read stays valid until a newer owner arrives.
     let Some(seen) = bench.raise_generation(command).await? else {
-        // The partition has another owner, and so has the command: there is nothing to answer.
+        // The partition has a new owner, which will execute the command and reply.
         return Ok(());
     };
     let buy = &command.purchase;
@@ -56,7 +53,7 @@ pub async fn carry(bench: &mut Bench, command: &Command) -> Result<(), Halt> {
         bench.rollback().await?;
         return bench.answer(command, Outcome::Done).await;
     }
-    // A refusal is not remembered: units only ever leave, so a command that comes again is refused again.
+    // A refusal need not be stored: stock only decreases, so a redelivered command is refused again.
     if seen.amount < buy.quantity {
         bench.rollback().await?;
         return bench.answer(command, Outcome::Refused(Reason::SoldOut)).await;

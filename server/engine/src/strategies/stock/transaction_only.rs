@@ -1,18 +1,17 @@
-//! Transaction only: wrap it in a transaction and hope.
+//! Transaction only: a transaction at the default isolation level, with no lock or check.
 //!
-//! Idea: the unprotected read and write, between `begin` and `commit`, at whatever isolation the engine has by
-//! default. Many believe that this is what transactions are for.
-//! What it promises: on SQLite the engine refuses to write from an old snapshot, so nothing is lost, and the whole
-//! transaction is tried again. On PostgreSQL, whose default is READ COMMITTED, nothing.
-//! How it still fails: at READ COMMITTED the second writer waits for the first one's commit, and then replaces its
-//! value with one computed before. The transaction made the writes atomic; it did not make the read last.
+//! Idea: put the unprotected read and write between `begin` and `commit`.
+//! Guarantee: SQLite rejects a write from a stale snapshot, so the buyer retries and no update is lost.
+//! PostgreSQL's default, READ COMMITTED, gives no such guarantee.
+//! Limits: at READ COMMITTED, the second writer waits for the first to commit, then overwrites it with a
+//! value computed earlier. A transaction makes writes atomic, but does not keep a read valid.
 
 use lab::event::{Outcome, Reason};
 
 use super::{About, Cell, EVERY_STORE, POSTGRES, SQLITE};
 use crate::bench::{Bench, Halt, Isolation, Purchase};
 
-/// Both read; the second writer waits, and writes its old value as soon as the first one has committed.
+/// Both buyers read. The second waits, then writes its stale value once the first commits.
 const BOTH_READ_FIRST: &[&str] = &[
     "buyer-1/begin#1",
     "buyer-2/begin#1",
@@ -27,7 +26,7 @@ const BOTH_READ_FIRST: &[&str] = &[
 const REFUSED: &str = "in WAL mode, a write fails while another writer is active (5), or from a stale \
     snapshot after that writer commits (517); the transaction is retried";
 
-/// What it says of itself.
+/// The strategy's description and guarantees.
 pub const ABOUT: About = About {
     name: "transaction-only",
     title: "Transaction only",
@@ -51,11 +50,11 @@ pub const ABOUT: About = About {
     ..About::PLAIN
 };
 
-/// Buys.
+/// Makes one purchase.
 pub async fn buy(bench: &mut Bench, buy: &Purchase) -> Result<Outcome, Halt> {
     loop {
         match attempt(bench, buy).await {
-            // Refused: nothing of this transaction counts, its reads neither. The whole of it begins again.
+            // The transaction was aborted, so its reads are invalid too. Retry all of it.
             Err(Halt::Refused(_)) => bench.rollback().await?,
             ended => return ended,
         }

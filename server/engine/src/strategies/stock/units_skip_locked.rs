@@ -1,11 +1,10 @@
-//! Units, skip locked: one row for each unit, and everybody takes another one.
+//! Row per unit with SKIP LOCKED: each buyer locks a different unit.
 //!
-//! Idea: one row for each unit. `select .. for update skip locked` gives every buyer a unit of its own: what somebody
-//! else has locked is passed over, so buyers of one product do not wait for each other. Only whoever finds too few asks
-//! again, by a read that waits for the holders, before it says "sold out".
-//! What it promises: no unit is sold twice, and nobody is sent away while a unit may still come free.
-//! How it still fails: if one buyer sells without locking. Near the end of the stock it is a row lock again: the last
-//! buyers wait.
+//! Idea: `select .. for update skip locked` skips locked units, so buyers of one product do not wait for each
+//! other. A buyer that finds too few reads again, waiting for the locks, before it reports "sold out".
+//! Guarantee: no unit is sold twice, and no buyer is refused while a unit may still be released.
+//! Limits: one buyer that sells without locking breaks it. When stock runs low, the last buyers wait, as with
+//! a plain row lock.
 
 use lab::event::{Outcome, Reason};
 
@@ -17,7 +16,7 @@ const CONFIRMED: &str = "an empty result is confirmed by a read that waits for l
 const NOT_HERE: &str =
     "SQLite has no row locks to skip. See row-lock for its database-wide write lock.";
 
-/// What it says of itself.
+/// The strategy's description and guarantees.
 pub const ABOUT: About = About {
     name: "units-skip-locked",
     title: "Row per unit, SKIP LOCKED",
@@ -38,13 +37,12 @@ pub const ABOUT: About = About {
     ..About::PLAIN
 };
 
-/// Buys.
+/// Makes one purchase.
 pub async fn buy(bench: &mut Bench, buy: &Purchase) -> Result<Outcome, Halt> {
     bench.begin(Isolation::Standard).await?;
     let mut units = bench.find_units(buy, Locking::SkipLocked).await?;
     if units.is_none() {
-        // Too few were free. Whoever wants several may hold some of them by now, and lets go before it waits: else two
-        // of them could wait for each other.
+        // Too few units were free. Release any that are held before waiting, or two buyers could deadlock.
         bench.rollback().await?;
         bench.begin(Isolation::Standard).await?;
         units = bench.find_units(buy, Locking::Wait).await?;

@@ -1,11 +1,10 @@
-//! Units, skip locked, unconfirmed: whatever is locked counts as sold.
+//! Row per unit with SKIP LOCKED and no recheck: a locked unit counts as sold.
 //!
-//! Idea: one row for each unit. `select .. for update skip locked` gives every buyer a unit of its own: what somebody
-//! else has locked is passed over, so nobody waits. Whoever finds too few says "sold out".
-//! What it promises: no unit is sold twice, because whoever sells it has locked it first.
-//! How it still fails: locked is not sold. Its holder may think for long, roll back, or buy nothing; whoever was sent
-//! away meanwhile was told "sold out" while a unit was left.
-//! On a counter row it is worse: one buyer locks the row, and everybody else reads that the product does not exist.
+//! Idea: `select .. for update skip locked` skips locked units, so no buyer waits. A buyer that finds too few
+//! reports "sold out".
+//! Guarantee: no unit is sold twice, because it is locked before it is sold.
+//! Limits: the holder of a unit may roll back or buy nothing, so other buyers can be refused while stock is
+//! left. On a counter row it is worse: one lock hides the whole product.
 
 use lab::event::{Outcome, Reason};
 
@@ -16,11 +15,11 @@ const PREMISES: &str = "every buyer locks a unit before it sells it";
 const NOT_HERE: &str =
     "SQLite has no row locks to skip. See row-lock for its database-wide write lock.";
 
-/// The order that breaks it: the second buyer looks while the first one holds the last unit.
+/// The second buyer reads while the first holds the last unit.
 const ONE_HOLDS_THE_LAST: &[&str] =
     &["buyer-1/begin#1", "buyer-1/read#1", "buyer-2/begin#1", "buyer-2/read#1"];
 
-/// What it says of itself.
+/// The strategy's description and guarantees.
 pub const ABOUT: About = About {
     name: "units-unconfirmed",
     title: "Row per unit, SKIP LOCKED, no recheck",
@@ -46,11 +45,11 @@ pub const ABOUT: About = About {
     ..About::PLAIN
 };
 
-/// Buys.
+/// Makes one purchase.
 pub async fn buy(bench: &mut Bench, buy: &Purchase) -> Result<Outcome, Halt> {
     bench.begin(Isolation::Standard).await?;
     let Some(units) = bench.find_units(buy, Locking::SkipLocked).await? else {
-        // Nothing was free. Whether it is sold, nobody has asked.
+        // No unit was free, but the locked ones may not be sold.
         bench.rollback().await?;
         return Ok(Outcome::Refused(Reason::SoldOut));
     };

@@ -1,20 +1,18 @@
-//! Units, unprotected: one row for each unit, and nobody locks.
+//! Row per unit, unprotected: one row for each unit, and no locks.
 //!
-//! Idea: instead of counting, keep a row for each unit, and let every buyer take the first one that is not sold. Two
-//! buyers could take two units without touching the same row.
-//! What it promises: nothing. Everybody sees the same first unit.
-//! How it fails: two buyers read the same free unit, and the later write sells it again. The more units there are, the
-//! sillier it looks: the others lie beside it, free.
+//! Idea: store a row per unit instead of a counter, and let each buyer take the first unsold one.
+//! Guarantee: none, because all buyers see the same first unit.
+//! Limits: two buyers read the same free unit and both sell it, even when other units are free.
 
 use lab::event::{Outcome, Reason};
 
 use super::{About, Cell, EVERY_STORE};
 use crate::bench::{Bench, Halt, Locking, Purchase};
 
-/// The order that breaks it: both read before either writes.
+/// Both buyers read before either writes.
 const BOTH_READ_FIRST: &[&str] = &["buyer-1/read#1", "buyer-2/read#1", "buyer-1/write#1", "buyer-2/write#1"];
 
-/// What it says of itself.
+/// The strategy's description and guarantees.
 pub const ABOUT: About = About {
     name: "units-unprotected",
     title: "Row per unit, unprotected",
@@ -44,14 +42,14 @@ pub const ABOUT: About = About {
     ..About::PLAIN
 };
 
-/// Buys.
+/// Makes one purchase.
 pub async fn buy(bench: &mut Bench, buy: &Purchase) -> Result<Outcome, Halt> {
     let Some(units) = bench.find_units(buy, Locking::None).await? else {
         return Ok(Outcome::Refused(Reason::SoldOut));
     };
     bench.think().await?;
     for unit in &units {
-        // Somebody else may have found the same one meanwhile. Nothing here notices.
+        // Another buyer may have taken this unit since the read. Nothing checks that.
         bench.write(unit, 0).await?;
     }
     Ok(Outcome::Done)

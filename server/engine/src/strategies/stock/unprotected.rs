@@ -1,19 +1,19 @@
-//! Unprotected: read, compute, write, each on its own.
+//! Unprotected: read, compute and write in separate steps.
 //!
-//! Idea: none; this is what code looks like when nobody thought of a second buyer.
-//! What it promises: nothing. Each statement is correct alone, and the engine reports no error.
-//! How it fails: two buyers read the same amount, both compute from it, and the later write replaces the earlier
-//! one unseen. One update is lost, and more is sold than there was.
+//! Idea: the code assumes that there is only one buyer at a time.
+//! Guarantee: none. Each statement is correct alone, and the database reports no error.
+//! Limits: two buyers read the same stock, and the later write overwrites the earlier one. An update is lost,
+//! and the shop oversells.
 
 use lab::event::{Outcome, Reason};
 
 use super::{About, Cell, EVERY_STORE};
 use crate::bench::{Bench, Halt, Purchase};
 
-/// The order that breaks it: both read before either writes.
+/// Both buyers read before either writes.
 const BOTH_READ_FIRST: &[&str] = &["buyer-1/read#1", "buyer-2/read#1", "buyer-1/write#1", "buyer-2/write#1"];
 
-/// What it says of itself.
+/// The strategy's description and guarantees.
 pub const ABOUT: About = About {
     name: "unprotected",
     title: "Unprotected",
@@ -43,14 +43,14 @@ pub const ABOUT: About = About {
     ..About::PLAIN
 };
 
-/// Buys.
+/// Makes one purchase.
 pub async fn buy(bench: &mut Bench, buy: &Purchase) -> Result<Outcome, Halt> {
     let seen = bench.read(&buy.row).await?;
     if seen.amount < buy.quantity {
         return Ok(Outcome::Refused(Reason::SoldOut));
     }
     bench.think().await?;
-    // What was read may be long out of date. Nothing here notices.
+    // The read may be stale by now. Nothing checks that.
     bench.write(buy, seen.amount - buy.quantity).await?;
     Ok(Outcome::Done)
 }

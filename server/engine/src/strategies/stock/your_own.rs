@@ -1,20 +1,20 @@
-//! Your own: four choices make the strategy.
+//! Custom: build a strategy from four choices.
 //!
-//! Idea: whether a transaction stands around read and write, whether the read locks, what the write says, and whether anybody
-//! looks if it wrote. Many of the other strategies on one row are such choices, made for you.
-//! What it promises: what the choices promise together, and not more.
-//! How it still fails: by the one thing that is missing. A locking read without a transaction locks nothing for longer than
-//! itself; a guarded write whose count of rows nobody reads tells people that they have bought what they have not.
+//! Idea: choose whether to use a transaction, whether the read locks, what the write sets, and whether the
+//! row count is checked. Many of the other single-row strategies are combinations of these.
+//! Guarantee: that of the chosen combination.
+//! Limits: a locking read outside a transaction releases its lock at once. A conditional write with an
+//! ignored row count reports sales that did not happen.
 
 use lab::event::{Outcome, Reason};
 
 use super::{About, Cell, EVERY_STORE, POSTGRES, SQLITE, Setting};
 use crate::bench::{Bench, Halt, Isolation, Own, Purchase, Writing, Written};
 
-/// Both read before either writes; whatever stands around that is passed on the way.
+/// Both buyers read before either writes. Any other steps run as they are reached.
 const BOTH_READ_FIRST: &[&str] = &["buyer-1/read#1", "buyer-2/read#1", "buyer-1/write#1", "buyer-2/write#1"];
 
-/// The same in transactions.
+/// The same interleaving inside transactions.
 const BOTH_READ_AND_COMMIT: &[&str] = &[
     "buyer-1/read#1",
     "buyer-2/read#1",
@@ -37,7 +37,7 @@ const LOCKED: &str = "every writer uses a locking read and holds the lock until 
 const SUBTRACTS: &str = "every writer subtracts in the UPDATE";
 const GUARDED: &str = "every writer uses this condition";
 
-/// What it says of itself.
+/// The strategy's description and guarantees.
 pub const ABOUT: About = About {
     name: "your-own",
     title: "Custom",
@@ -49,10 +49,10 @@ pub const ABOUT: About = About {
     ..About::PLAIN
 };
 
-/// What it promises with each choice.
+/// The guarantees for each choice.
 pub const SETTINGS: &[Setting] = &[
     about(&[], &[holds("no-wrong-refusal", "stock only decreases")]),
-    // The amount that was worked out before.
+    // The write sets the computed value.
     about(
         &["writing=0", "transaction=0", "reading=0"],
         &[
@@ -80,9 +80,9 @@ pub const SETTINGS: &[Setting] = &[
         &["writing=0", "transaction=1", "reading=1"],
         &[holds("no-lost-update", LOCKED), holds("no-oversell", LOCKED)],
     ),
-    // The same, if the version is the one that was read.
+    // The write sets the computed value if the version matches.
     about(&["writing=1"], &[holds("no-lost-update", GUARDED), holds("no-oversell", GUARDED)]),
-    // So many less than there are.
+    // The write decrements.
     about(&["writing=2"], &[holds("no-lost-update", SUBTRACTS)]),
     about(&["writing=2", "transaction=0"], &[breaks("no-oversell", ASKS_NOBODY, BOTH_READ_FIRST)]),
     about(
@@ -93,9 +93,9 @@ pub const SETTINGS: &[Setting] = &[
         ],
     ),
     about(&["writing=2", "transaction=1", "reading=1"], &[holds("no-oversell", LOCKED)]),
-    // The same, if enough are left.
+    // The write decrements if enough stock is left.
     about(&["writing=3"], &[holds("no-lost-update", SUBTRACTS), holds("no-oversell", GUARDED)]),
-    // Whether anybody looks if it wrote.
+    // Whether the row count is checked.
     about(&["no_row=1"], &[holds(ANSWERED, "the database responds; giving up counts as a response")]),
     about(&["no_row=0", "writing=0"], &[holds(ANSWERED, WRITES_ALWAYS)]),
     about(&["no_row=0", "writing=2"], &[holds(ANSWERED, WRITES_ALWAYS)]),
@@ -130,12 +130,12 @@ const fn breaks(invariant: &'static str, premises: &'static str, witness: &'stat
     Cell::breaks(invariant, EVERY_STORE, premises, witness)
 }
 
-/// Buys.
+/// Makes one purchase.
 pub async fn buy(bench: &mut Bench, buy: &Purchase) -> Result<Outcome, Halt> {
     let own = bench.own();
     loop {
         match attempt(bench, buy, own).await {
-            // Refused: nothing of this transaction counts, its reads neither.
+            // The transaction was aborted, so its reads are invalid too.
             Err(Halt::Refused(_)) => bench.rollback().await?,
             Err(halt) => return Err(halt),
             Ok(Some(outcome)) => return Ok(outcome),
@@ -150,7 +150,7 @@ pub async fn buy(bench: &mut Bench, buy: &Purchase) -> Result<Outcome, Halt> {
 
 async fn attempt(bench: &mut Bench, buy: &Purchase, own: Own) -> Result<Option<Outcome>, Halt> {
     if own.in_transaction {
-        // Where there are no row locks, whoever wants one takes the database's when the transaction begins.
+        // On an engine without row locks, a locking read takes the database's write lock at `begin`.
         let isolation = if own.read_locks { Isolation::ToWrite } else { Isolation::Standard };
         bench.begin(isolation).await?;
     }

@@ -1,10 +1,10 @@
-//! Row locks on all that is read, in key order.
+//! Lock all rows read, in key order.
 //!
-//! Idea: lock every row that the rule reads or the transfer changes, always in the order of the keys, in one transaction.
-//! What it promises: what was read stays true until the commit, so every rule holds; and because everybody goes the same
-//! way round, nobody can close a circle: no deadlock.
-//! How it still fails: if one writer does not lock, or locks in another order. And rows that do not exist yet cannot be
-//! locked: a rule over "all accounts of a person" must also stop new ones from being opened.
+//! Idea: in one transaction, lock every row that the rule reads or the transfer changes, always in key order.
+//! Guarantee: the reads stay valid until the commit, so every rule holds. A single lock order prevents
+//! deadlocks.
+//! Limits: every writer must lock, and in the same order. Rows that do not exist yet cannot be locked, so a
+//! rule over all of a customer's accounts must also block new accounts.
 
 use lab::event::{Outcome, Reason};
 
@@ -13,7 +13,7 @@ use crate::bench::{Bench, Halt, Isolation, Transfer, in_key_order};
 
 const PREMISES: &str = "every writer locks all rows that its rule reads, in key order, before it reads them";
 
-/// What it says of itself.
+/// The strategy's description and guarantees.
 pub const ABOUT: About = About {
     name: "locks-on-all-read",
     title: "Lock all rows read, in key order",
@@ -31,11 +31,11 @@ pub const ABOUT: About = About {
     ..About::PLAIN
 };
 
-/// Carries out one transfer.
+/// Executes one transfer.
 pub async fn carry_out(bench: &mut Bench, order: &Transfer) -> Result<Outcome, Halt> {
     loop {
         match attempt(bench, order).await {
-            // Refused: nothing of this transaction counts, its reads neither. The whole of it begins again.
+            // The transaction was aborted, so its reads are invalid too. Retry all of it.
             Err(Halt::Refused(_)) => bench.rollback().await?,
             ended => return ended,
         }
@@ -47,7 +47,7 @@ pub async fn carry_out(bench: &mut Bench, order: &Transfer) -> Result<Outcome, H
 
 async fn attempt(bench: &mut Bench, order: &Transfer) -> Result<Outcome, Halt> {
     bench.begin(Isolation::ToWrite).await?;
-    // Everybody goes the same way round, so nobody meets somebody who waits for him.
+    // All tellers lock in the same order, so they cannot deadlock.
     let seen = bench.lock_all(&in_key_order(order.all_read())).await?;
     if !order.is_covered(&seen) {
         bench.commit().await?;

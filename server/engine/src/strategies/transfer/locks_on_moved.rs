@@ -1,11 +1,10 @@
-//! Row locks on what moves: the rule reads one row more than is locked.
+//! Lock changed rows only: the rule also reads a row that is not locked.
 //!
-//! Idea: lock the two accounts that change, in key order, so that nobody can close a circle; look at the partner's
-//! account without locking it.
-//! What it promises: no deadlock, and both balances stay as they were read until the commit.
-//! How it still fails: the partner's account may change between the look and the commit. Two transfers, one from each
-//! account of a person, lock different rows, and each counts on money that the other one takes. On SQLite the one write
-//! lock covers everything that is read, so it holds there by accident.
+//! Idea: lock the two accounts that change, in key order. Read the payer's other account without a lock.
+//! Guarantee: no deadlock, and the two locked balances cannot change before the commit.
+//! Limits: the other account can change after it is read. Two transfers from a customer's two accounts lock
+//! different rows, and each counts on money that the other takes (write skew). SQLite's database-wide write
+//! lock happens to prevent this.
 
 use lab::event::{Outcome, Reason};
 
@@ -14,7 +13,7 @@ use crate::bench::{Bench, Halt, Isolation, Transfer, in_key_order};
 
 const PREMISES: &str = "every writer locks the rows that it changes before it reads them";
 
-/// Each locks its own account, and looks at the other's partner before either writes.
+/// Each teller locks its own rows and reads the other account before either writes.
 const BOTH_LOOK_FIRST: &[&str] = &[
     "teller-1/begin#1",
     "teller-2/begin#1",
@@ -26,7 +25,7 @@ const BOTH_LOOK_FIRST: &[&str] = &[
     "teller-2/read#3",
 ];
 
-/// What it says of itself.
+/// The strategy's description and guarantees.
 pub const ABOUT: About = About {
     name: "locks-on-moved",
     title: "Lock changed rows only",
@@ -56,11 +55,11 @@ pub const ABOUT: About = About {
     ..About::PLAIN
 };
 
-/// Carries out one transfer.
+/// Executes one transfer.
 pub async fn carry_out(bench: &mut Bench, order: &Transfer) -> Result<Outcome, Halt> {
     loop {
         match attempt(bench, order).await {
-            // Refused: nothing of this transaction counts, its reads neither. The whole of it begins again.
+            // The transaction was aborted, so its reads are invalid too. Retry all of it.
             Err(Halt::Refused(_)) => bench.rollback().await?,
             ended => return ended,
         }
@@ -74,7 +73,7 @@ async fn attempt(bench: &mut Bench, order: &Transfer) -> Result<Outcome, Halt> {
     bench.begin(Isolation::ToWrite).await?;
     let mut seen = bench.lock_all(&in_key_order(order.moved())).await?;
     if let Some(partner) = order.partner.iter().find(|partner| **partner != order.to) {
-        // Nothing keeps this row as it is read.
+        // This row is not locked, so it can change after the read.
         seen.add(bench.read_all(std::slice::from_ref(partner)).await?);
     }
     if !order.is_covered(&seen) {

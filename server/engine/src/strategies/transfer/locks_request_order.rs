@@ -1,20 +1,19 @@
-//! Row locks, in the order of the request: right, until two requests name the same rows the other way round.
+//! Lock rows in request order: correct, but opposite transfers deadlock.
 //!
-//! Idea: `select .. for update` locks every row that the rule reads or the transfer changes, as the request names them:
-//! first the account that the money leaves, its partner, then the one that it comes to.
-//! What it promises: whatever was read stays true until the commit, so every rule holds.
-//! How it still fails: it does wrong to nobody, but two transfers between the same accounts in opposite directions each
-//! lock one row and wait for the other: a deadlock. PostgreSQL finds the circle after `deadlock_timeout` and refuses one
-//! with 40P01, who starts again. SQLite has one write lock for everything, taken here at `begin immediate`: whoever comes
-//! second waits for it before it has read anything, so nobody can close a circle. (A transaction that has read first and
-//! then wants to write is answered busy at once instead.)
+//! Idea: `select .. for update` locks the rows as the request lists them: the source, the payer's other
+//! account, then the destination.
+//! Guarantee: the reads stay valid until the commit, so every rule holds.
+//! Limits: two opposite transfers each lock one row and wait for the other. PostgreSQL detects the deadlock
+//! after `deadlock_timeout` and aborts one with 40P01, which retries. On SQLite, `begin immediate` takes the
+//! only write lock before any read, so no deadlock can form. (A SQLite transaction that reads first and then
+//! finds the database locked gets a busy error at once.)
 
 use lab::event::{Outcome, Reason};
 
 use super::{About, Cell, EVERY_STORE, POSTGRES, SQLITE};
 use crate::bench::{Bench, Halt, Isolation, Transfer};
 
-/// Two people pay each other: each teller locks one row, and then wants the other's. The second one closes the circle.
+/// Two customers pay each other. Each teller locks one row and then requests the other, which deadlocks.
 const CROSSING: &[&str] = &[
     "orders=3",
     "teller-1/begin#1",
@@ -24,13 +23,13 @@ const CROSSING: &[&str] = &[
     "teller-1/read#2",
     "teller-2/read#2",
 ];
-/// The same two transfers: the second one waits before it has locked anything.
+/// The same two transfers. The second teller waits before it has locked anything.
 const CROSSING_ON_SQLITE: &[&str] = &["orders=3", "teller-1/begin#1", "teller-2/begin#1", "teller-1/read#1"];
 
 const PREMISES: &str = "every writer locks before it reads; a deadlock victim (40P01, PostgreSQL only) \
     retries";
 
-/// What it says of itself.
+/// The strategy's description and guarantees.
 pub const ABOUT: About = About {
     name: "locks-request-order",
     title: "Lock rows in request order",
@@ -61,11 +60,11 @@ pub const ABOUT: About = About {
     ..About::PLAIN
 };
 
-/// Carries out one transfer.
+/// Executes one transfer.
 pub async fn carry_out(bench: &mut Bench, order: &Transfer) -> Result<Outcome, Halt> {
     loop {
         match attempt(bench, order).await {
-            // Refused: nothing of this transaction counts, its reads neither. The whole of it begins again.
+            // The transaction was aborted, so its reads are invalid too. Retry all of it.
             Err(Halt::Refused(_)) => bench.rollback().await?,
             ended => return ended,
         }
@@ -77,7 +76,7 @@ pub async fn carry_out(bench: &mut Bench, order: &Transfer) -> Result<Outcome, H
 
 async fn attempt(bench: &mut Bench, order: &Transfer) -> Result<Outcome, Halt> {
     bench.begin(Isolation::ToWrite).await?;
-    // As named: two requests may name the same rows the other way round.
+    // Another request may list the same rows in the opposite order.
     let seen = bench.lock_all(&order.all_read()).await?;
     if !order.is_covered(&seen) {
         bench.commit().await?;

@@ -1,11 +1,11 @@
 //! Repeatable read: one snapshot for the whole transaction.
 //!
-//! Idea: PostgreSQL's REPEATABLE READ is snapshot isolation: everything is read as it was at the first statement, and
-//! whoever writes a row that changed since is refused with 40001.
-//! What it promises: no update is lost and no account goes below zero by itself, if the whole transaction is tried
-//! again.
-//! How it still fails: only rows that both write are compared. Two transfers that read both accounts of a person and
-//! write one each both commit: write skew, the anomaly that snapshot isolation allows.
+//! Idea: PostgreSQL's REPEATABLE READ is snapshot isolation. All reads see the data as of the first
+//! statement, and writing a row that has changed since fails with 40001.
+//! Guarantee: no lost update, and no single account is overdrawn, if the whole transaction is retried.
+//! Limits: only write conflicts are detected. Two transfers that read both accounts and each write one both
+//! commit (write skew). InnoDB also loses updates at this level, unless MariaDB's `innodb_snapshot_isolation`
+//! is on.
 
 use lab::event::{Outcome, Reason};
 
@@ -17,7 +17,7 @@ const REFUSED: &str = "every writer uses this level or a higher one; the later w
 const NOT_HERE: &str = "SQLite has no such level: every transaction on its own connection is serializable, \
     so write skew cannot occur between two of them. See serializable.";
 
-/// Both read before either writes, and they write different rows.
+/// Both tellers read before either writes, and they write different rows.
 const BOTH_READ_THE_PAIR: &[&str] = &[
     "teller-1/begin#1",
     "teller-2/begin#1",
@@ -29,7 +29,7 @@ const BOTH_READ_THE_PAIR: &[&str] = &[
     "teller-2/read#3",
 ];
 
-/// What it says of itself.
+/// The strategy's description and guarantees.
 pub const ABOUT: About = About {
     name: "repeatable-read",
     title: "Repeatable read",
@@ -58,11 +58,11 @@ pub const ABOUT: About = About {
     ..About::PLAIN
 };
 
-/// Carries out one transfer.
+/// Executes one transfer.
 pub async fn carry_out(bench: &mut Bench, order: &Transfer) -> Result<Outcome, Halt> {
     loop {
         match attempt(bench, order).await {
-            // Refused: nothing of this transaction counts, its reads neither. The whole of it begins again.
+            // The transaction was aborted, so its reads are invalid too. Retry all of it.
             Err(Halt::Refused(_)) => bench.rollback().await?,
             ended => return ended,
         }

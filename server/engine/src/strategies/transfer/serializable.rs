@@ -1,13 +1,12 @@
-//! Serializable: as if the transactions had run one after the other.
+//! Serializable: transactions behave as if they ran one at a time.
 //!
-//! Idea: ask the engine for the strongest isolation and let it refuse what it cannot vouch for. PostgreSQL watches who
-//! read what others changed at the same time, and refuses one with 40001, at a statement or at the commit; SQLite's
-//! ordinary transaction is serializable already, because a write is refused once anybody has committed since its first
-//! read.
-//! What it promises: a rule that holds for one transaction alone holds for all, whatever rows it reads, if refused ones
-//! are tried again.
-//! How it still fails: it covers only those who take part: one writer at a lower level breaks the rule, and nobody is
-//! refused. Under contention it refuses more, now and then one too many.
+//! Idea: PostgreSQL tracks read/write dependencies and aborts a transaction with 40001, at a statement or at
+//! the commit. SQLite's ordinary transaction is already serializable: its write fails if another transaction
+//! has committed since its first read.
+//! Guarantee: a rule that each transaction preserves alone also holds concurrently, whichever rows it reads,
+//! if aborts are retried.
+//! Limits: one writer at a lower level can break the rule without an error. Aborts grow with contention, and
+//! some are false positives.
 
 use lab::event::{Outcome, Reason};
 
@@ -20,7 +19,7 @@ const ORDINARY: &str = "SQLite's ordinary transaction, identical to transaction-
     another writer is active (5), or from a stale snapshot after that writer commits (517); the transaction \
     is retried";
 
-/// What it says of itself.
+/// The strategy's description and guarantees.
 pub const ABOUT: About = About {
     name: "serializable",
     title: "Serializable",
@@ -42,11 +41,11 @@ pub const ABOUT: About = About {
     ..About::PLAIN
 };
 
-/// Carries out one transfer.
+/// Executes one transfer.
 pub async fn carry_out(bench: &mut Bench, order: &Transfer) -> Result<Outcome, Halt> {
     loop {
         match attempt(bench, order).await {
-            // Refused: nothing of this transaction counts, its reads neither. The whole of it begins again.
+            // The transaction was aborted, so its reads are invalid too. Retry all of it.
             Err(Halt::Refused(_)) => bench.rollback().await?,
             ended => return ended,
         }

@@ -1,10 +1,10 @@
-//! Transaction only: wrap it in a transaction and hope.
+//! Transaction only: a transaction at the default isolation level, with no lock or check.
 //!
-//! Idea: the unprotected reads and writes, between `begin` and `commit`, at the engine's default isolation.
-//! What it promises: a crash leaves nothing half done. On SQLite the engine also refuses to write from an old snapshot,
-//! whatever row has changed, so write skew cannot occur there.
-//! How it still fails: at PostgreSQL's READ COMMITTED the transaction made the writes atomic; it did not make the reads
-//! last. Updates are lost, and rules over several rows break, without an error.
+//! Idea: put the unprotected reads and writes between `begin` and `commit`.
+//! Guarantee: a crash leaves no partial transfer. SQLite also rejects any write from a stale snapshot, which
+//! prevents write skew.
+//! Limits: at PostgreSQL's READ COMMITTED, rows can change after they are read. Updates are lost and rules
+//! over several rows break, without an error.
 
 use lab::event::{Outcome, Reason};
 
@@ -14,7 +14,7 @@ use crate::bench::{Bench, Halt, Isolation, Transfer, in_key_order};
 const REFUSED: &str = "in WAL mode, a write fails while another writer is active (5), or from a stale \
     snapshot after that writer commits (517); the transaction is retried";
 
-/// From one account: both read before either writes.
+/// Two transfers from one account both read before either writes.
 const BOTH_READ_FIRST: &[&str] = &[
     "orders=2",
     "teller-1/begin#1",
@@ -24,7 +24,7 @@ const BOTH_READ_FIRST: &[&str] = &[
     "teller-2/read#1",
     "teller-2/read#2",
 ];
-/// From both accounts of one person: both read before either writes.
+/// Transfers from a customer's two accounts both read before either writes.
 const BOTH_READ_THE_PAIR: &[&str] = &[
     "teller-1/begin#1",
     "teller-2/begin#1",
@@ -36,7 +36,7 @@ const BOTH_READ_THE_PAIR: &[&str] = &[
     "teller-2/read#3",
 ];
 
-/// What it says of itself.
+/// The strategy's description and guarantees.
 pub const ABOUT: About = About {
     name: "transaction-only",
     title: "Transaction only",
@@ -72,11 +72,11 @@ pub const ABOUT: About = About {
     ..About::PLAIN
 };
 
-/// Carries out one transfer.
+/// Executes one transfer.
 pub async fn carry_out(bench: &mut Bench, order: &Transfer) -> Result<Outcome, Halt> {
     loop {
         match attempt(bench, order).await {
-            // Refused: nothing of this transaction counts, its reads neither. The whole of it begins again.
+            // The transaction was aborted, so its reads are invalid too. Retry all of it.
             Err(Halt::Refused(_)) => bench.rollback().await?,
             ended => return ended,
         }

@@ -1,19 +1,19 @@
-//! Unprotected: read the accounts, compute, write them, each on its own.
+//! Unprotected: read the accounts, compute, and write each in a separate step.
 //!
-//! Idea: none; this is what code looks like when nobody thought of a second teller, or of dying half way.
-//! What it promises: nothing. Each statement is correct alone, and the engine reports no error.
-//! How it fails: two tellers compute from the same balances, and the later write replaces the earlier one unseen. And
-//! whoever dies between the two writes has taken money from one account and put it nowhere.
+//! Idea: the code assumes one teller at a time and no crashes.
+//! Guarantee: none. Each statement is correct alone, and the database reports no error.
+//! Limits: two tellers compute from the same balances, and the later write overwrites the earlier one. A
+//! crash between the two writes debits one account without crediting the other.
 
 use lab::event::{Outcome, Reason};
 
 use super::{About, Cell, EVERY_STORE};
 use crate::bench::{Bench, Halt, Transfer};
 
-/// From one account: both read before either writes.
+/// Two transfers from one account both read before either writes.
 const BOTH_READ_FIRST: &[&str] =
     &["orders=2", "teller-1/read#1", "teller-1/read#2", "teller-2/read#1", "teller-2/read#2"];
-/// From both accounts of one person: both read before either writes.
+/// Transfers from a customer's two accounts both read before either writes.
 const BOTH_READ_THE_PAIR: &[&str] = &[
     "teller-1/read#1",
     "teller-1/read#2",
@@ -22,10 +22,10 @@ const BOTH_READ_THE_PAIR: &[&str] = &[
     "teller-2/read#2",
     "teller-2/read#3",
 ];
-/// The money has left one account and not come to the other.
+/// The teller crashes between the debit and the credit.
 const DIES_HALF_WAY: &[&str] = &["orders=2", "tellers=1", "crash teller-1/write#2"];
 
-/// What it says of itself.
+/// The strategy's description and guarantees.
 pub const ABOUT: About = About {
     name: "unprotected",
     title: "Unprotected",
@@ -62,14 +62,14 @@ pub const ABOUT: About = About {
     ..About::PLAIN
 };
 
-/// Carries out one transfer.
+/// Executes one transfer.
 pub async fn carry_out(bench: &mut Bench, order: &Transfer) -> Result<Outcome, Halt> {
     let seen = bench.read_all(&order.all_read()).await?;
     if !order.is_covered(&seen) {
         return Ok(Outcome::Refused(Reason::NotCovered));
     }
     bench.think().await?;
-    // What was read may be long out of date, and between these two writes the money is nowhere.
+    // The reads may be stale, and between these two writes the money is in neither account.
     for change in order.changes(order.moved()) {
         bench.change(&change, &seen).await?;
     }

@@ -1,11 +1,11 @@
-//! Versions of all that is read: a row that a rule reads is written too, if only to raise its version.
+//! Optimistic locking on all rows read: rows that are only read also get a new version.
 //!
-//! Idea: as with versions of what moves, but the partner's account is written as well, with the balance that it had and
-//! the next version. So whoever counted on it meets a conflict.
-//! What it promises: whatever is moved, what the rule read was still true when it was written, so every rule holds.
-//! How it still fails: rows that are read one by one may come from different moments, and a refusal checks no version: a
-//! transfer can be refused though the money was there all the time. Rows that are only read become contended too, and
-//! rows that do not exist yet have no version.
+//! Idea: also write the payer's other account, with the same balance and the next version. Any transfer that
+//! relied on that account then gets a conflict.
+//! Guarantee: a transfer commits only if all its reads are still valid, so every rule holds.
+//! Limits: the reads share no snapshot and declining checks no version, so a transfer can be declined
+//! although it was always covered. Rows that are only read become contended. Rows that do not exist yet have
+//! no version.
 
 use lab::event::{Outcome, Reason};
 
@@ -14,7 +14,7 @@ use crate::bench::{Accounts, Bench, Halt, Isolation, Transfer, in_key_order};
 
 const PREMISES: &str = "every writer checks and increments the version of each row that its rule reads";
 
-/// What it says of itself.
+/// The strategy's description and guarantees.
 pub const ABOUT: About = About {
     name: "versions-of-all-read",
     title: "Optimistic locking on all rows read",
@@ -33,7 +33,7 @@ pub const ABOUT: About = About {
     ..About::PLAIN
 };
 
-/// Carries out one transfer.
+/// Executes one transfer.
 pub async fn carry_out(bench: &mut Bench, order: &Transfer) -> Result<Outcome, Halt> {
     loop {
         let seen = bench.read_all(&order.all_read()).await?;
@@ -50,11 +50,11 @@ pub async fn carry_out(bench: &mut Bench, order: &Transfer) -> Result<Outcome, H
     }
 }
 
-/// All writes or none; false if a row has changed since it was read. Key order keeps two such writers from waiting for
-/// each other.
+/// Writes all rows or none, and returns false if one has changed since it was read. Writing in key order
+/// prevents deadlocks.
 async fn write_all(bench: &mut Bench, order: &Transfer, seen: &Accounts) -> Result<bool, Halt> {
     bench.begin(Isolation::Standard).await?;
-    // The partner changes by nothing, and has a new version all the same.
+    // The payer's other account keeps its balance but gets a new version.
     for change in order.changes(in_key_order(order.all_read())) {
         if !bench.change_if_version(&change, seen).await? {
             bench.rollback().await?;

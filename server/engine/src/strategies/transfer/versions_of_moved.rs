@@ -1,11 +1,11 @@
-//! Versions of what moves: the rule reads one row more than is checked.
+//! Optimistic locking on changed rows only: the rule also reads a row that is not checked.
 //!
-//! Idea: read all accounts, think, and write the two that change only if they still have the versions that were read;
-//! otherwise begin again.
-//! What it promises: no update is lost, and no account goes below zero by itself.
-//! How it still fails: the partner's account is read and its version is not checked. Two transfers, one from each account
-//! of a person, write different rows: no version tells them of each other, and together they take what only one of them
-//! could have (write skew). The reads are outside the transaction, so it breaks on every engine.
+//! Idea: read all accounts, then write the two that change only if their versions are unchanged. Otherwise
+//! retry.
+//! Guarantee: no lost update, and no single account is overdrawn.
+//! Limits: the version of the payer's other account is not checked. Two transfers from a customer's two
+//! accounts write different rows, so neither gets a conflict (write skew). The reads are outside the
+//! transaction, so this happens on every engine.
 
 use lab::event::{Outcome, Reason};
 
@@ -14,7 +14,7 @@ use crate::bench::{Accounts, Bench, Halt, Isolation, Transfer, in_key_order};
 
 const PREMISES: &str = "every writer checks and increments the version of each row that it changes";
 
-/// Both read before either writes.
+/// Both tellers read before either writes.
 const BOTH_READ_FIRST: &[&str] = &[
     "teller-1/read#1",
     "teller-1/read#2",
@@ -24,7 +24,7 @@ const BOTH_READ_FIRST: &[&str] = &[
     "teller-2/read#3",
 ];
 
-/// What it says of itself.
+/// The strategy's description and guarantees.
 pub const ABOUT: About = About {
     name: "versions-of-moved",
     title: "Optimistic locking on changed rows only",
@@ -49,7 +49,7 @@ pub const ABOUT: About = About {
     ..About::PLAIN
 };
 
-/// Carries out one transfer.
+/// Executes one transfer.
 pub async fn carry_out(bench: &mut Bench, order: &Transfer) -> Result<Outcome, Halt> {
     loop {
         let seen = bench.read_all(&order.all_read()).await?;
@@ -66,8 +66,8 @@ pub async fn carry_out(bench: &mut Bench, order: &Transfer) -> Result<Outcome, H
     }
 }
 
-/// All writes or none; false if a row has changed since it was read. Key order keeps two such writers from waiting for
-/// each other.
+/// Writes all rows or none, and returns false if one has changed since it was read. Writing in key order
+/// prevents deadlocks.
 async fn write_all(bench: &mut Bench, order: &Transfer, seen: &Accounts) -> Result<bool, Halt> {
     bench.begin(Isolation::Standard).await?;
     for change in order.changes(in_key_order(order.moved())) {
