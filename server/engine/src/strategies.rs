@@ -1,6 +1,6 @@
 //! Defines what a strategy is, and lists the strategies of all scenarios.
 //!
-//! A strategy sees the bench and the words of `lab`, nothing else: no SQL, no driver, no task, no other strategy.
+//! A strategy uses only the bench and the types of `lab`: no SQL, driver, task or other strategy.
 
 mod about;
 #[macro_use]
@@ -16,25 +16,25 @@ pub use about::{About, Cell};
 
 use crate::bench::{Bench, Command, Delivery, HANDED_ON_KNOB, Halt, HandsOn, Purchase, QUEUE_KNOB, Transfer};
 
-/// A strategy as the registry holds it.
+/// A strategy's registry entry.
 pub struct Strategy {
-    /// The scenario that it plays in.
+    /// The scenario that it belongs to.
     pub scenario: &'static str,
-    /// What it says of itself.
+    /// Its description and guarantees.
     pub about: &'static About,
     /// Its own source file.
     pub source: &'static str,
     /// That file's path in the repository.
     pub source_path: &'static str,
-    /// What it does.
+    /// Its behaviour.
     pub play: Play,
-    /// What it promises with each setting of the knobs that its promises differ by; empty if they differ by none.
+    /// Its guarantees for each combination of parameters. Empty if they do not depend on parameters.
     pub settings: &'static [Setting],
 }
 
-/// What a strategy promises where some knobs have these values.
+/// A strategy's guarantees for given parameter values.
 pub struct Setting {
-    /// The knobs, as [`Cell::witness`] writes them.
+    /// The parameters, in the format of [`Cell::witness`].
     pub knobs: &'static [&'static str],
     /// As [`About::trial`].
     pub trial: &'static [&'static str],
@@ -42,87 +42,87 @@ pub struct Setting {
     pub promises: &'static [Cell],
 }
 
-/// What a strategy does, by the kind of its scenario.
+/// A strategy's entry points, by kind of scenario.
 pub enum Play {
-    /// Carries out one purchase.
+    /// Makes one purchase.
     Buy(Buy),
-    /// Carries out one purchase, where each unit is a row of its own.
+    /// Makes one purchase, with a row for each unit.
     BuyUnits(Buy),
-    /// Carries out one purchase for whoever asked for it by message.
+    /// Executes one purchase command from a message.
     Carry(Carry),
-    /// Carries out one transfer.
+    /// Executes one transfer.
     Move(Move),
-    /// Opens a transaction at a level of isolation.
+    /// Begins a transaction at an isolation level.
     Open(Open),
-    /// Carries out one order that needs several services.
+    /// Processes one order across several services.
     CheckOut {
-        /// Carries it out.
+        /// Processes the order.
         check_out: for<'a> fn(&'a mut Bench, &'a str) -> BoxFuture<'a, Result<Outcome, Halt>>,
-        /// What is done about orders that were left open.
+        /// Recovery for orders that were left open.
         recover: Option<Recovery>,
     },
     /// Handles one delivery.
     Handle(Handle),
-    /// The same, and the broker takes a message of one id once within a window.
+    /// Handles one delivery, from a broker that deduplicates IDs within a window.
     HandleWindowed(Handle),
-    /// Places one order and sees that others hear of it.
+    /// Places one order and arranges for its event to be published.
     Place {
         /// Places the order.
         place: Place,
-        /// Sends what was left to be sent, for as long as there is anybody to leave something.
+        /// Publishes outbox rows until all writers have finished.
         relay: Option<Relay>,
-        /// What its relays have of the database beside a connection each.
+        /// The database resources that a relay needs besides its connection.
         beside: Beside,
     },
-    /// Carries out requests, sees that others hear of them, and says what they do about it.
+    /// Handles requests, publishes their events, and consumes those events.
     Serve {
         /// Places or changes one order.
         place: Place,
-        /// Sends what was left to be sent.
+        /// Publishes outbox rows.
         relay: Option<Relay>,
-        /// What whoever hears of an order does.
+        /// Handles an event at the warehouse.
         handle: Handle,
         /// Whether the spec chooses how each stage is protected.
         is_chosen: bool,
     },
 }
 
-/// What a relay has of the database beside a connection of its own.
+/// A database resource that a relay needs besides its connection.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Beside {
     /// Nothing.
     Nothing,
     /// A second connection, which only listens for notifications.
     Listener,
-    /// A replication slot, and with it the database's log.
+    /// A replication slot for reading the WAL.
     Slot,
 }
 
-/// Carries out one purchase.
+/// Makes one purchase.
 pub type Buy = for<'a> fn(&'a mut Bench, &'a Purchase) -> BoxFuture<'a, Result<Outcome, Halt>>;
-/// Carries out a command; acknowledging and answering it is a part of that.
+/// Executes a command, including its ack and its reply.
 pub type Carry = for<'a> fn(&'a mut Bench, &'a Command) -> BoxFuture<'a, Result<(), Halt>>;
-/// Carries out one transfer.
+/// Executes one transfer.
 pub type Move = for<'a> fn(&'a mut Bench, &'a Transfer) -> BoxFuture<'a, Result<Outcome, Halt>>;
-/// Opens a transaction.
+/// Begins a transaction.
 pub type Open = for<'a> fn(&'a mut Bench) -> BoxFuture<'a, Result<(), Halt>>;
 /// Handles one delivery.
 pub type Handle = for<'a> fn(&'a mut Bench, &'a Delivery) -> BoxFuture<'a, Result<(), Halt>>;
-/// What is done about orders that were left open.
+/// Recovery for orders that were left open.
 pub struct Recovery {
-    /// Goes on with one's own, after a crash.
+    /// Resumes the coordinator's own orders after a crash.
     pub recover: Recover,
-    /// Ends one of somebody else who is silent, and may be standing still.
+    /// Ends an order of an unresponsive coordinator, which may only be paused.
     pub take_over: TakeOver,
 }
 
-/// Ends an order of somebody else.
+/// Ends another coordinator's order.
 pub type TakeOver = for<'a> fn(&'a mut Bench, &'a str) -> BoxFuture<'a, Result<(), Halt>>;
-/// Goes on with what was left open.
+/// Resumes open orders.
 pub type Recover = for<'a> fn(&'a mut Bench) -> BoxFuture<'a, Result<(), Halt>>;
-/// Places or changes one order, and sees that others hear of it.
+/// Places or changes one order and arranges for its event to be published.
 pub type Place = for<'a> fn(&'a mut Bench, &'a Message) -> BoxFuture<'a, Result<Outcome, Halt>>;
-/// Sends what was left to be sent.
+/// Publishes outbox rows.
 pub type Relay = for<'a> fn(&'a mut Bench) -> BoxFuture<'a, Result<(), Halt>>;
 
 pub mod anomalies;
@@ -146,11 +146,11 @@ const REGISTRIES: [&[Strategy]; 8] = [
     shop::ALL,
 ];
 
-/// Both embedded and server databases.
+/// SQLite and PostgreSQL.
 pub(crate) const EVERY_STORE: &[&str] = &["sqlite", "postgres"];
-/// The embedded database alone.
+/// SQLite only.
 pub(crate) const SQLITE: &[&str] = &["sqlite"];
-/// The server database alone.
+/// PostgreSQL only.
 pub(crate) const POSTGRES: &[&str] = &["postgres"];
 
 /// All strategies, in teaching order.
@@ -158,20 +158,20 @@ pub fn all() -> impl Iterator<Item = &'static Strategy> {
     REGISTRIES.into_iter().flatten()
 }
 
-/// The strategy of this name in a scenario: the same idea may be a strategy in several.
+/// Finds a strategy by scenario and name. Several scenarios may use the same name.
 pub fn find(scenario: &str, name: &str) -> Option<&'static Strategy> {
     all().find(|strategy| strategy.scenario == scenario && strategy.about.name == name)
 }
 
-/// How somebody writes who does not take part in a strategy: without protection, on the same rows.
+/// The strategy that an unprotected writer uses on the same rows.
 pub fn outsider(of: &Strategy) -> Option<&'static Strategy> {
     let names = ["units-unprotected", "unprotected", "arrival-order", "none", "no-compensation"];
     let fitting = names.into_iter().skip(usize::from(!of.has_unit_rows()));
     fitting.filter_map(|name| find(of.scenario, name)).next()
 }
 
-/// The most units that a run has where each is a row of its own: each is a lane in the picture, and a run has no more
-/// products than that either.
+/// The most units in a run with a row for each unit. Each unit is a lane in the diagram, and products have
+/// the same limit.
 pub const UNITS_MAX: u64 = 100;
 
 impl Strategy {
@@ -180,7 +180,7 @@ impl Strategy {
         matches!(self.play, Play::BuyUnits(_))
     }
 
-    /// Whether somebody takes messages where it plays.
+    /// Whether it consumes messages.
     pub fn takes_messages(&self) -> bool {
         matches!(
             self.play,
@@ -192,27 +192,27 @@ impl Strategy {
         )
     }
 
-    /// Whether it may remember the commands that it carried out.
+    /// Whether it may store executed commands in an inbox.
     pub fn keeps_inbox(&self) -> bool {
         matches!(self.play, Play::Carry(_))
     }
 
-    /// Whether it has the broker drop what is published a second time within a window.
+    /// Whether the broker deduplicates publishes within a window.
     pub fn has_broker_window(&self) -> bool {
         matches!(self.play, Play::HandleWindowed(_))
     }
 
-    /// Whether messages are spread by key over partitions.
+    /// Whether messages are partitioned by key.
     pub fn has_partitions(&self) -> bool {
         self.about.by_key
     }
 
-    /// Whether an event that comes before its turn waits: given back, or in a buffer.
+    /// Whether an early event waits, in a buffer or by requeueing.
     pub fn waits_in_order(&self) -> bool {
         self.about.gives_back || self.about.buffers
     }
 
-    /// Whether it may acknowledge a message before it handles it: whoever gives one back must not have done so.
+    /// Whether it may acknowledge a message before handling it. An acknowledged message cannot be requeued.
     pub fn may_ack_first(&self) -> bool {
         !self.waits_in_order()
     }
@@ -222,17 +222,17 @@ impl Strategy {
         self.beside() == Beside::Listener
     }
 
-    /// Whether its relay reads the database's log.
+    /// Whether its relay reads the WAL.
     pub fn reads_log(&self) -> bool {
         self.beside() == Beside::Slot
     }
 
-    /// Whether it leaves something to be sent to a relay.
+    /// Whether it has a relay.
     pub fn has_relay(&self) -> bool {
         matches!(self.play, Play::Place { relay: Some(_), .. } | Play::Serve { relay: Some(_), .. })
     }
 
-    /// Whether it can go on with orders that were left open.
+    /// Whether it can resume open orders.
     pub fn recovers(&self) -> bool {
         matches!(self.play, Play::CheckOut { recover: Some(_), .. })
     }
@@ -242,22 +242,22 @@ impl Strategy {
         matches!(self.play, Play::Serve { is_chosen: true, .. })
     }
 
-    /// Whether the spec puts its purchases together.
+    /// Whether the spec chooses the parts of a purchase.
     pub fn is_put_together(&self) -> bool {
         matches!(self.play, Play::Buy(_)) && !self.settings.is_empty()
     }
 
-    /// Whether it leaves something to be sent to a relay in a run of this spec.
+    /// Whether it uses a relay with this spec.
     pub fn leaves_to_relay(&self, spec: &Spec) -> bool {
         self.has_relay() && (!self.is_chosen() || spec.knob(HANDED_ON_KNOB) == HandsOn::Outbox as u64)
     }
 
-    /// Whether messages are spread by key over partitions in a run of this spec.
+    /// Whether messages are partitioned by key with this spec.
     pub fn is_partitioned(&self, spec: &Spec) -> bool {
         self.about.by_key && (!self.is_chosen() || spec.knob(QUEUE_KNOB) > 0)
     }
 
-    /// What its relays have of the database beside a connection each.
+    /// The database resources that a relay needs besides its connection.
     pub fn beside(&self) -> Beside {
         match self.play {
             Play::Place { beside, .. } => beside,
@@ -265,8 +265,8 @@ impl Strategy {
         }
     }
 
-    /// The catalog's card. Witnesses are the smallest spec of the scenario under this strategy, trials a larger one.
-    /// `unused` are the scenario's knobs that change nothing under it.
+    /// Builds the catalog card. Counterexamples are based on `small` and test runs on `large`. `unused` lists
+    /// the parameters that have no effect under this strategy.
     pub fn card(&self, small: &Spec, large: &Spec, unused: Vec<String>) -> StrategyCard {
         let about = self.about;
         let everywhere = [Setting { knobs: &[], trial: about.trial, promises: about.promises }];
@@ -317,7 +317,7 @@ impl Strategy {
         }
     }
 
-    /// The smallest spec, with what makes this strategy's first promise break; as it is if nothing does.
+    /// The smallest spec with this strategy's first counterexample applied, if it has one.
     pub fn classic(&self, small: &Spec) -> Spec {
         let broken = self.about.promises.iter().find(|cell| cell.value == PromiseValue::Breaks);
         let mut spec = with(small, &broken.map_or_else(Vec::new, Cell::shown));
@@ -330,12 +330,12 @@ impl Strategy {
     }
 }
 
-/// How trouble says how often something is tried, as an address does.
+/// The key for the retry limit, as in a page address.
 const ATTEMPTS_MAX: &str = "retry.attempts_max";
 /// Names the database in [`with`].
 const STORE: &str = "store=";
 
-/// A spec with trouble, as [`Cell::witness`] writes it; `store=postgres` has it run on another database.
+/// Applies changes in the format of [`Cell::witness`] to a spec. `store=postgres` selects another database.
 pub(crate) fn with(spec: &Spec, trouble: &[&str]) -> Spec {
     let mut spec = spec.clone();
     let mut choices: Vec<Choice> = Vec::new();
@@ -359,7 +359,7 @@ pub(crate) fn with(spec: &Spec, trouble: &[&str]) -> Spec {
     spec
 }
 
-/// A knob and its value, written `knob=value`.
+/// Parses a parameter written as `name=value`.
 fn set(word: &str) -> Option<(String, u64)> {
     let (knob, value) = word.split_once('=')?;
     Some((knob.to_owned(), value.parse().unwrap_or_default()))

@@ -10,18 +10,18 @@ use crate::content::scenarios::{self, Scenario};
 use crate::content::{challenges, designs, lessons, proofs};
 use crate::strategies::{self, Beside, Strategy};
 
-/// Changes whenever a strategy, a scenario or an invariant changes its meaning.
+/// Changes whenever the meaning of a strategy, scenario or invariant changes.
 pub const VERSION: &str = "4";
 
-/// The pair that a scenario's classic failure shows.
+/// The broken strategy and the fix that a scenario shows first.
 struct Pair {
     scenario: &'static str,
     broken: &'static str,
     cure: &'static str,
-    /// The failure's crash, where the cure has it: the broken strategy takes no such step.
+    /// Crash points that repeat the failure under the fix, at steps that the broken strategy does not have.
     also: &'static [&'static str],
-    /// The knob that makes a crowd, and how large a one; then what else there must be, so that all of them have something to do
-    /// and something to go wrong.
+    /// Parameters for a run with many actors. The first sets the number of actors; the rest add work and
+    /// faults.
     crowd: &'static [(&'static str, u64)],
 }
 
@@ -78,16 +78,16 @@ const PAIRS: [Pair; 8] = [
     },
 ];
 
-/// What is real of the Raft in this process.
+/// Which parts of the in-process Raft cluster are real.
 const RAFT_NOTE: &str = "openraft runs real elections, quorums and log replication. Node state is in memory \
     and the network is simulated, so that a node can be partitioned off.";
 
-/// Why a server lacks an engine; nothing where it has it.
+/// The reason why each engine is unavailable, or `None` if it is available.
 #[derive(Debug, Clone, Default)]
 pub struct Missing {
     /// PostgreSQL.
     pub postgres: Option<&'static str>,
-    /// A PostgreSQL whose log can be read.
+    /// Logical decoding on PostgreSQL.
     pub log: Option<String>,
     /// NATS.
     pub nats: Option<&'static str>,
@@ -95,7 +95,7 @@ pub struct Missing {
     pub zookeeper: Option<&'static str>,
 }
 
-/// The catalog of a server that has these engines.
+/// Builds the catalog for a server that lacks these engines.
 pub fn catalog(missing: Missing) -> Catalog {
     let cards = |scenario: &&'static Scenario| {
         let (small, large) = (small(scenario), large(scenario));
@@ -127,7 +127,7 @@ pub fn catalog(missing: Missing) -> Catalog {
     }
 }
 
-/// The card of a strategy that reads the database's log, on a server that does not let it.
+/// Marks a CDC strategy's guarantees as unavailable, on a server without logical decoding.
 fn without_log(mut card: StrategyCard, why: &str) -> StrategyCard {
     let mut told: Vec<String> = Vec::new();
     for promise in card.promises.iter_mut().filter(|promise| promise.value != PromiseValue::NotOnThisEngine) {
@@ -135,7 +135,7 @@ fn without_log(mut card: StrategyCard, why: &str) -> StrategyCard {
         why.clone_into(&mut promise.premises);
         (promise.witness, promise.trial) = (None, None);
     }
-    // What holds here and breaks there is nowhere once.
+    // Guarantees that differed only in value or assumptions are now duplicates.
     card.promises.retain(|promise| {
         let cell = format!("{} {} {:?}", promise.engine, promise.invariant, promise.knobs);
         let is_new = !told.contains(&cell);
@@ -181,7 +181,7 @@ fn crowd(pair: &Pair, knobs: &[Knob]) -> Option<Design> {
     })
 }
 
-/// The smallest run of a scenario: every default, and no strategy yet.
+/// The smallest spec of a scenario, with default parameters and no strategy.
 pub(crate) fn small(scenario: &Scenario) -> Spec {
     let about = (scenario.about)();
     Spec {
@@ -199,7 +199,7 @@ pub(crate) fn small(scenario: &Scenario) -> Spec {
     }
 }
 
-/// The run in which promises are tried.
+/// The larger spec in which guarantees are tested.
 fn large(scenario: &Scenario) -> Spec {
     let mut spec = Spec { pace: Pace::Instant, ..small(scenario) };
     spec.workload.extend(scenario.trial.iter().map(|&(knob, value)| (knob.to_owned(), value)));

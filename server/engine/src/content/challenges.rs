@@ -1,7 +1,7 @@
 //! Lists the challenges in teaching order, with one file for each lab.
 //!
-//! Each is about one cell of the promise table, on SQLite, that breaks. The cell's witness gives the situation; what the
-//! reader is to find is taken out of it.
+//! Each challenge is based on an invariant that a strategy breaks on SQLite. It starts from the
+//! counterexample, with the part that the reader must find removed.
 
 mod concurrency;
 mod duplicates;
@@ -14,19 +14,19 @@ use lab::challenge::{Challenge, Goal, Means};
 use lab::schedule::{Choice, Schedule};
 use lab::spec::{Hardship, Pace, Spec};
 
-/// The engine that everybody has.
+/// The engine that is always available.
 const STORE: &str = "sqlite";
 
-/// The knob that has everybody read before anybody writes: it would give the answer away.
+/// Think time makes all actors read before any writes, which would give the answer away.
 const THINK: &str = "think_ms";
 
-/// With this seed chance alone breaks nothing where the order is to be found.
+/// A seed whose interleaving breaks nothing, for challenges where the reader must find one that does.
 const HARMLESS_SEED: u64 = 5;
 
-/// The strategy that is made of a choice for each stage; as it comes, it protects none.
+/// The strategy with a choice for each stage. By default it protects none.
 const BY_STAGES: &str = "stage-by-stage";
 
-/// A challenge, and the cell that it is about.
+/// A challenge and the guarantee that it is based on.
 struct Plan {
     name: &'static str,
     title: &'static str,
@@ -34,35 +34,35 @@ struct Plan {
     hint: &'static str,
     goal: Goal,
     means: Means,
-    /// The most crashes or standstills.
+    /// The most crashes or process pauses that the reader may inject.
     most: u64,
     scenario: &'static str,
     strategy: &'static str,
     invariant: &'static str,
-    /// Knobs that the cell names.
+    /// Parameters that the guarantee specifies.
     knobs: &'static [(&'static str, u64)],
     premises: &'static str,
-    /// Crashes beside the witness': the same moment in strategies whose steps are others.
+    /// Extra crash points: the counterexample's crash, for strategies with different steps.
     also: &'static [&'static str],
 }
 
-/// Those of these strategies, in teaching order.
+/// Builds the challenges for these strategies, in teaching order.
 pub fn of(strategies: &[StrategyCard]) -> Vec<Challenge> {
     plans().filter_map(|plan| Some(plan.challenge(plan.cell(strategies)?.witness.as_ref()?))).collect()
 }
 
-/// How many there are, if each finds its cell.
+/// The number of challenges, if each finds its guarantee.
 pub fn count() -> usize {
     plans().count()
 }
 
-/// The run that the promise table shows of the cell which a challenge is about: for one that is to be broken, a way to
-/// do it.
+/// The counterexample that a challenge is based on. It solves a challenge whose goal is to break an
+/// invariant.
 pub fn witness(challenge: &Challenge, strategies: &[StrategyCard]) -> Option<Spec> {
     plans().find(|plan| plan.name == challenge.name)?.cell(strategies)?.witness.clone()
 }
 
-/// A crash at a place that is written like a choice.
+/// Parses a crash point such as `relay/mark#1`.
 pub(crate) fn crash_at(at: &str) -> Option<Hardship> {
     Hardship::new("crash", at.parse::<Choice>().ok()?.into())
 }
@@ -98,7 +98,7 @@ impl Plan {
         }
     }
 
-    /// The witness without what is to be found.
+    /// The counterexample without the part that the reader must find.
     fn given(&self, witness: &Spec) -> Spec {
         let mut spec = Spec { pace: Pace::Brisk, ..witness.clone() };
         if let Some(kind) = self.means.hardship() {

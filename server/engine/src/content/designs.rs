@@ -2,7 +2,7 @@
 
 use lab::catalog::Design;
 
-/// One design as it is listed here.
+/// A design's definition.
 struct Listed {
     scenario: &'static str,
     title: &'static str,
@@ -10,27 +10,27 @@ struct Listed {
     knobs: &'static [(&'static str, u64)],
 }
 
-/// Orders whose events leave through a publication.
+/// The dual-write scenario.
 const ORDERS: &str = "order-placed";
-/// Payments that are asked for by messages.
+/// The duplicate payments scenario.
 const PAYMENTS: &str = "payments";
-/// An order in several steps.
+/// The saga scenario.
 const CHECKOUT: &str = "checkout";
-/// The whole way of an order.
+/// The end-to-end scenario.
 const SHOP: &str = "shop";
-/// Every stage of it is protected but the last two.
+/// Protects all stages but the last two.
 const ALL_BUT_INBOX: &[(&str, u64)] =
     &[("request", 3), ("handed_on", 2), ("queue", 1), ("receipt", 0), ("sequence", 0)];
 /// The warehouse has no inbox.
 const NO_INBOX: &[(&str, u64)] = &[("keeps_inbox", 0)];
-/// The warehouse has one.
+/// The warehouse has an inbox.
 const INBOX: &[(&str, u64)] = &[("keeps_inbox", 1)];
-/// The charge is a row of the same database.
+/// The charge is a row in the same database.
 const LEDGER_ROW: &[(&str, u64)] = &[("effect", 0)];
-/// The charge is a call to somebody else's server.
+/// The charge is a call to the provider.
 const PROVIDER_CALL: &[(&str, u64)] = &[("effect", 1)];
 
-/// All of them, scenario by scenario, from the one that fails most to the one that fails least.
+/// All designs by scenario, from the weakest to the strongest.
 const ALL: &[Listed] = &[
     of(ORDERS, "Publish before commit", "publish-before-commit", INBOX),
     of(ORDERS, "Publish after commit", "publish-after-commit", INBOX),
@@ -60,7 +60,7 @@ const fn of(
     Listed { scenario, title, strategy, knobs }
 }
 
-/// The designs of a scenario; none where crashes are not what it is about.
+/// The designs of a scenario, or none if it is not about crashes.
 pub(crate) fn listed(scenario: &str) -> Vec<Design> {
     let here = ALL.iter().filter(|listed| listed.scenario == scenario);
     let design = |listed: &Listed| Design {

@@ -1,7 +1,8 @@
 //! Lists the lessons in teaching order, each in a file named after its address.
 //!
-//! Each part has a run, on the engines that everybody has unless it is about another one, and answers of which the run shows one to be true. What is said
-//! afterwards rests on facts that stand beside it; a test holds that the run shows them.
+//! Each part has a run and several answers, of which the run confirms one. Runs use the embedded engines
+//! unless the part is about another engine. A test checks the facts behind each explanation against the
+//! journal.
 
 mod another_service;
 mod dead_letters;
@@ -25,7 +26,7 @@ use lab::spec::{Pace, Spec};
 use crate::content::{catalog, scenarios};
 use crate::strategies;
 
-/// The registry.
+/// The registry, in teaching order.
 const ALL: [&Plan; 15] = [
     &lost_update::LESSON,
     &wait_your_turn::LESSON,
@@ -44,58 +45,58 @@ const ALL: [&Plan; 15] = [
     &whole_way::LESSON,
 ];
 
-/// A lesson as its file writes it.
+/// A lesson's definition.
 struct Plan {
     name: &'static str,
     title: &'static str,
     aim: &'static str,
     parts: &'static [Scene],
-    /// The challenge that comes after it.
+    /// The challenge that follows the lesson.
     challenge: &'static str,
 }
 
-/// A part of it.
+/// One part of a lesson.
 struct Scene {
     text: &'static [&'static str],
     scenario: &'static str,
     strategy: &'static str,
-    /// What makes the smallest run of the scenario into this one, as a promise's witness writes it; and `store=postgres`
-    /// where it is about that database.
+    /// Changes to the scenario's smallest spec, in the format of a counterexample. `store=postgres` selects
+    /// PostgreSQL.
     given: &'static [&'static str],
     question: &'static str,
     answers: &'static [(&'static str, Told)],
-    /// The place of the true one: what comes afterwards was written for it.
+    /// The index of the correct answer, which the explanation assumes.
     right: usize,
     after: &'static [&'static str],
-    /// What is said there, as facts.
+    /// The facts that the explanation relies on.
     shows: &'static [Told],
 }
 
-/// A fact.
+/// A fact that can be checked against a journal.
 #[derive(Clone, Copy)]
 enum Told {
     AllHold,
     Breaks(&'static str),
-    /// Event, actor (anybody when empty), how many.
+    /// An event, its actor (any if empty) and its count.
     Times(&'static str, &'static str, u64),
-    /// Who looked, into which table, and the state that was found; empty for no row.
+    /// A reader, a table and the state that was read (empty for no row).
     Found(&'static str, &'static str, &'static str),
 }
 
-/// What a lesson says of a run, for tests.
+/// A lesson's claims about one run, for tests.
 pub struct Claims {
-    /// The place of the answer that is to be true.
+    /// The index of the correct answer.
     pub right: usize,
-    /// What else the run is to show.
+    /// Other facts that the run must show.
     pub shows: Vec<Fact>,
 }
 
-/// The lessons.
+/// Builds all lessons.
 pub fn all() -> Vec<Lesson> {
     ALL.iter().map(|plan| plan.lesson()).collect()
 }
 
-/// What a lesson claims of the runs of its parts, in their order.
+/// The claims for each part of a lesson, in order.
 pub fn claims(name: &str) -> Vec<Claims> {
     let plan = ALL.iter().find(|plan| plan.name == name);
     let claims = |scene: &Scene| Claims {

@@ -3,15 +3,15 @@
 use lab::catalog::{PromiseValue, ScenarioCard, StrategyCard};
 use lab::proof::{NOT_PROVEN, Proofs};
 
-/// The file at the repository's top.
+/// The file at the repository root.
 const FILE: &str = include_str!("../../../../promises.json");
 
-/// The proofs on file, for these scenarios; none if the file cannot be read, which a test forbids.
+/// The stored proofs for these scenarios. Empty if the file is invalid, which a test rules out.
 pub fn on_file(scenarios: &[ScenarioCard]) -> Proofs {
     serde_json::from_str::<Proofs>(FILE).unwrap_or_default().brought_up_to(scenarios)
 }
 
-/// Puts beside every promise what is on file of its proof.
+/// Adds to each guarantee a description of how it was tested.
 pub(crate) fn attach(strategies: &mut [StrategyCard], scenarios: &[ScenarioCard]) {
     let proofs = on_file(scenarios);
     for card in strategies {

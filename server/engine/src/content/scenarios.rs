@@ -1,7 +1,7 @@
 //! Defines what a scenario is, and lists all scenarios.
 //!
-//! A scenario says which rows there are, who acts, what each is asked to do, and which invariants are judged. It
-//! never names a strategy.
+//! A scenario defines the rows, the actors, their work and the invariants to check. It never names a
+//! strategy.
 
 pub mod acting;
 pub mod anomalies;
@@ -26,21 +26,22 @@ use crate::strategies::{self, Strategy};
 
 pub use lab::names::SETUP;
 
-/// A scenario as the registry holds it.
+/// A scenario's registry entry.
 pub struct Scenario {
     /// The name in a spec.
     pub name: &'static str,
-    /// What it says of itself.
+    /// Builds its description.
     pub about: fn() -> About,
     /// The counter rows to set up.
     pub rows: fn(&Spec) -> Vec<CounterRow>,
-    /// The other tables, empty at first.
+    /// The other tables, which start empty.
     pub tables: &'static [&'static Table],
-    /// Who acts, in order; a relay, and who mends for it, only acts where the strategy has one.
+    /// The actors, in order. The relay and the operator who repairs its rows run only if the strategy has a
+    /// relay.
     pub actors: fn(&Spec) -> Vec<Actor>,
-    /// One actor's life.
+    /// An actor's task.
     pub live: fn(Bench, &'static Strategy, Actor) -> Life,
-    /// Knobs of the larger runs in which promises are tried.
+    /// Parameters of the larger runs in which guarantees are tested.
     pub trial: &'static [(&'static str, u64)],
 }
 
@@ -52,85 +53,85 @@ impl Scenario {
     }
 }
 
-/// One actor's life.
+/// An actor's task.
 pub type Life = BoxFuture<'static, Result<(), Error>>;
 
-/// Somebody who acts.
+/// An actor in a run.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Actor {
     /// The name on the lane and in choices.
     pub name: Text,
-    /// What it does.
+    /// Its behaviour.
     pub role: Role,
 }
 
-/// What somebody does.
+/// An actor's role.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Role {
-    /// Uses the strategy on the purchases of this number.
+    /// Makes purchases with the strategy; its index.
     Buyer(usize),
-    /// Does the purchases or transfers of this number without protection, whatever the strategy.
+    /// Makes purchases or transfers without protection, whatever the strategy; its index.
     Outsider(usize),
-    /// Carries out the transfers of this number by the strategy.
+    /// Makes transfers with the strategy; its index.
     Teller(usize),
-    /// Carries out orders with the help of several services; its number, from 0.
+    /// Processes orders across several services; its index.
     Coordinator(u64),
-    /// Looks at what others are doing.
+    /// Reads the services' tables during a saga.
     Auditor,
-    /// Ends what others left open.
+    /// Ends sagas whose coordinator is unresponsive.
     Supervisor,
-    /// Carries out one transaction of a script; its number, from 0.
+    /// Runs one transaction of a script; its index.
     Session(usize),
-    /// Publishes what the scenario has to say.
+    /// Publishes the scenario's messages.
     Publisher,
-    /// Handles messages; its number, from 0.
+    /// Handles messages; its index.
     Consumer(u64),
-    /// Takes messages from one topic and publishes them on into another.
+    /// Republishes messages from one topic to another.
     Forwarder,
-    /// Asks a service for orders; its number, from 0.
+    /// Sends order requests to a service; its index.
     Customer(u64),
-    /// Places orders; its number, from 0.
+    /// Places orders; its index.
     Service(u64),
-    /// Changes an order and tells nobody, whatever the strategy.
+    /// Changes an order without publishing an event, whatever the strategy.
     Script,
-    /// Sends what others left to be sent.
+    /// Publishes outbox rows.
     Relay,
-    /// Mends what a relay could not send.
+    /// Repairs outbox rows that a relay could not read.
     Person,
-    /// Drops a replication slot that others need.
+    /// Drops a replication slot that is still in use.
     Administrator,
     /// Redrives dead letters.
     Operator,
 }
 
-/// What a scenario says of itself.
+/// A scenario's description.
 pub struct About {
     /// The lab it belongs to.
     pub lab: &'static str,
     /// The title.
     pub title: &'static str,
-    /// What happens here, in a few sentences.
+    /// A description in a few sentences.
     pub story: &'static str,
-    /// The workload's knobs.
+    /// The workload's parameters.
     pub knobs: Vec<Knob>,
-    /// The invariants that are judged.
+    /// The invariants to check.
     pub invariants: Vec<&'static str>,
-    /// The kinds of hardship that a spec may list, each with a step where it can strike.
+    /// The kinds of fault that a spec may inject, each with an example step.
     pub hardships: &'static [(&'static str, &'static str)],
-    /// The knobs that change nothing under some strategies.
+    /// Parameters that only some strategies use.
     pub only: &'static [Only],
 }
 
-/// Knobs that only some strategies use.
+/// A group of parameters that only some strategies use.
 pub struct Only {
-    /// Which strategies.
+    /// Selects the strategies that use them.
     pub by: fn(&Strategy) -> bool,
-    /// The knobs' names.
+    /// The parameters' names.
     pub knobs: &'static [&'static str],
 }
 
 impl About {
-    /// The knobs that change nothing under a strategy.
+    /// The parameters that have no effect under a strategy.
     pub fn unused(&self, strategy: &Strategy) -> Vec<String> {
         let unused = self.only.iter().filter(|only| !(only.by)(strategy));
         let names = unused.flat_map(|only| only.knobs).chain(strategy.about.ignores);
@@ -138,7 +139,7 @@ impl About {
     }
 }
 
-/// A knob of a workload: name, label, help, unit, and its smallest, largest and default value.
+/// Defines a numeric parameter with its minimum, maximum and default.
 fn knob(name: &str, label: &str, help: &str, unit: &str, [min, max, default]: [u64; 3]) -> Knob {
     Knob {
         name: name.into(),
@@ -153,19 +154,20 @@ fn knob(name: &str, label: &str, help: &str, unit: &str, [min, max, default]: [u
     }
 }
 
-/// A knob whose 0 is no amount, and what it is.
+/// Gives a parameter a label for 0, where 0 has a special meaning.
 fn or_at_zero(zero: &str, knob: Knob) -> Knob {
     Knob { zero: zero.into(), ..knob }
 }
 
-/// A knob whose values have names, from 0 on; the first is the default. Each is a name and a title.
+/// Defines a parameter with named values, each a name and a title. They count from 0, and the first is the
+/// default.
 fn named(name: &str, label: &str, help: &str, values: &[(&str, &str)]) -> Knob {
     let word = |(name, title): &(&str, &str)| KnobWord { name: (*name).into(), title: (*title).into() };
     let max = values.len().saturating_sub(1) as u64;
     Knob { words: values.iter().map(word).collect(), ..knob(name, label, help, "", [0, max, 0]) }
 }
 
-/// The knobs for an outage of the broker.
+/// The parameters of a broker outage.
 fn broker_outage() -> Vec<Knob> {
     vec![
         knob(
@@ -185,7 +187,7 @@ fn broker_outage() -> Vec<Knob> {
     ]
 }
 
-/// The knobs for an outage of the run's database.
+/// The parameters of a database outage.
 fn database_outage() -> Vec<Knob> {
     vec![
         knob(
@@ -218,7 +220,7 @@ fn no_rows(_: &Spec) -> Vec<CounterRow> {
     Vec::new()
 }
 
-/// The registry.
+/// The registry, in teaching order.
 pub const ALL: &[&Scenario] = &[
     &stock::SCENARIO,
     &transfer::SCENARIO,

@@ -2,7 +2,7 @@
 
 use lab::catalog::PromiseValue;
 
-/// What a strategy says of itself, beside its source.
+/// A strategy's description and guarantees.
 pub struct About {
     /// The name in a spec.
     pub name: &'static str,
@@ -12,9 +12,9 @@ pub struct About {
     pub idea: &'static str,
     /// What it costs.
     pub costs: &'static str,
-    /// How it still fails.
+    /// Its remaining failure modes.
     pub fails: &'static str,
-    /// Whether it is a mistake that many make: it looks like a protection, and is offered as none.
+    /// Whether it is a common mistake that only looks like a protection.
     pub mistake: bool,
     /// Whether the retry policy is used.
     pub retries: bool,
@@ -22,36 +22,36 @@ pub struct About {
     pub times_out: bool,
     /// Whether the table itself forbids amounts below zero.
     pub never_below_zero: bool,
-    /// Whether messages of one key go to one consumer, one at a time.
+    /// Whether messages with the same key go to one consumer, one at a time.
     pub by_key: bool,
-    /// Whether its relay goes by the number of the last row that it sent.
+    /// Whether its relay uses the last sent row's ID as a cursor.
     pub by_number: bool,
-    /// Whether it goes by the time at which messages were stamped.
+    /// Whether it orders messages by timestamp.
     pub by_clock: bool,
-    /// Whether it keeps what comes too early in a buffer of its own.
+    /// Whether it buffers early events.
     pub buffers: bool,
-    /// Whether it gives back what comes too early, so that the broker hands it out again.
+    /// Whether it returns early events to the broker for redelivery.
     pub gives_back: bool,
     /// Whether it asks a lock service for leases.
     pub leases: bool,
     /// Whether its relays claim rows for a time.
     pub claims: bool,
-    /// Whether its relay takes as many rows at once as the spec says, and may mark them together.
+    /// Whether its relay uses the spec's batch size and can mark a batch at once.
     pub batches: bool,
-    /// Whether its connections to SQLite share one cache: then they may see what others have not committed.
+    /// Whether its SQLite connections share a cache, which allows dirty reads.
     pub shares_cache: bool,
-    /// Whether it remembers messages in a transaction, which may be asked to see one snapshot.
+    /// Whether it stores message IDs in a transaction, which may use snapshot isolation.
     pub has_inbox: bool,
-    /// Knobs of its scenario that change nothing under it, beside those of which the scenario knows that.
+    /// Parameters that have no effect under it, besides those that the scenario lists.
     pub ignores: &'static [&'static str],
-    /// Trouble that its promises of `holds` survive, as [`Cell::witness`] writes it.
+    /// The faults under which its guarantees are tested, in the format of [`Cell::witness`].
     pub trial: &'static [&'static str],
-    /// What it promises, on each engine.
+    /// Its guarantees on each engine.
     pub promises: &'static [Cell],
 }
 
 impl About {
-    /// What is so of most strategies: a strategy's file says only what differs.
+    /// The defaults. A strategy's file sets only the fields that differ.
     pub const PLAIN: Self = Self {
         name: "",
         title: "",
@@ -78,26 +78,26 @@ impl About {
     };
 }
 
-/// One promise: an invariant, the engines it is made on, its value and its premises.
+/// One guarantee: an invariant, its engines, whether it holds, and the assumptions.
 pub struct Cell {
     /// The invariant.
     pub invariant: &'static str,
     /// The engines.
     pub engines: &'static [&'static str],
-    /// The value.
+    /// Whether the invariant holds.
     pub value: PromiseValue,
-    /// Under which premises.
+    /// The assumptions.
     pub premises: &'static str,
-    /// What shows it (for `breaks` there must be something), in the smallest run of the scenario. Choices (`buyer-1/read#1`), knobs that are
-    /// set otherwise (`deltas=1`), how often something is tried (`retry.attempts_max=1`), and hardships
-    /// (`crash consumer-1/ack#1`, `pause buyer-1/write#1`).
+    /// The counterexample or example, as changes to the scenario's smallest spec. Required for `breaks`. It
+    /// lists scheduler choices (`buyer-1/read#1`), parameters (`deltas=1`), the retry limit
+    /// (`retry.attempts_max=1`) and faults (`crash consumer-1/ack#1`, `pause buyer-1/write#1`).
     pub witness: &'static [&'static str],
-    /// Knobs that are set for it besides, where another cell has the same witness without them.
+    /// Extra parameters, for a counterexample that is shared with another guarantee.
     pub besides: &'static [&'static str],
 }
 
 impl Cell {
-    /// The invariant holds under these premises.
+    /// The invariant holds under these assumptions.
     pub const fn holds(
         invariant: &'static str,
         engines: &'static [&'static str],
@@ -106,7 +106,7 @@ impl Cell {
         Self { invariant, engines, value: PromiseValue::Holds, premises, witness: &[], besides: &[] }
     }
 
-    /// The invariant breaks under these premises, and this shows it.
+    /// The invariant breaks under these assumptions, as the counterexample shows.
     pub const fn breaks(
         invariant: &'static str,
         engines: &'static [&'static str],
@@ -116,7 +116,7 @@ impl Cell {
         Self { invariant, engines, value: PromiseValue::Breaks, premises, witness, besides: &[] }
     }
 
-    /// Whoever would break the invariant is refused, under these premises.
+    /// The engine rejects a transaction that would break the invariant, under these assumptions.
     pub const fn refused(
         invariant: &'static str,
         engines: &'static [&'static str],
@@ -125,7 +125,7 @@ impl Cell {
         Self { invariant, engines, value: PromiseValue::Refused, premises, witness: &[], besides: &[] }
     }
 
-    /// The strategy is not on these engines, for this reason.
+    /// The strategy is unavailable on these engines, for this reason.
     pub const fn not_on(
         invariant: &'static str,
         engines: &'static [&'static str],
@@ -141,17 +141,17 @@ impl Cell {
         }
     }
 
-    /// The same with these knobs set besides.
+    /// Adds parameters to the counterexample.
     pub const fn besides(self, besides: &'static [&'static str]) -> Self {
         Self { besides, ..self }
     }
 
-    /// All that shows it.
+    /// The counterexample with its extra parameters.
     pub fn shown(&self) -> Vec<&'static str> {
         [self.besides, self.witness].concat()
     }
 
-    /// The same with something that shows it.
+    /// Adds an example run.
     pub const fn shown_by(self, witness: &'static [&'static str]) -> Self {
         Self { witness, ..self }
     }

@@ -12,13 +12,13 @@ registry! {
     serializable,
 }
 
-/// Somebody's statement waits for the other's end, and goes on from there.
+/// A statement waits for the other transaction to end, then continues.
 const WAITS: &str = "prevented by waiting";
-/// Reads do not see what was not committed when their snapshot was taken.
+/// Reads see only the data committed before their snapshot.
 const SNAPSHOT: &str = "prevented by a snapshot";
-/// Somebody is refused and must begin again.
+/// A transaction is aborted and must be retried.
 const ERROR: &str = "prevented by an error";
-/// Nothing stands in its way.
+/// Nothing prevents the anomaly.
 const HAPPENS: &str = "happens";
 
 /// One cell of the table.
@@ -96,7 +96,7 @@ const OTV: &[&str] = &[
     "session-3/read#3",
     "session-3/commit#1",
 ];
-/// The same where what is not committed can be seen: the third one looks twice before the second one goes on.
+/// OTV with dirty reads: the third session reads twice before the second continues.
 const OTV_DIRTY: &[&str] = &[
     "anomaly=5",
     "session-1/begin#1",

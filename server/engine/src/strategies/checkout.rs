@@ -2,7 +2,7 @@
 
 use super::{About, Cell, EVERY_STORE, Play, Strategy};
 
-/// Somebody who takes no part in the strategy.
+/// The assumption that one coordinator bypasses the strategy.
 const ONE_ASIDE: &str = "one coordinator bypasses the strategy: it keeps no log and never compensates";
 
 registry! {

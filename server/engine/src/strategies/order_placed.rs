@@ -18,7 +18,7 @@ registry! {
     outbox_cdc,
 }
 
-/// Two services change the first order. The one with the higher number in the outbox is the first to write its row.
+/// Two services change the first order. The one with the higher outbox ID writes the order's row first.
 const NUMBERED_BEFORE_LOCKED: &[&str] = &[
     "services=2",
     "changes=2",
@@ -46,32 +46,32 @@ const NUMBERED_BEFORE_LOCKED: &[&str] = &[
     "service-1/commit#3",
 ];
 
-/// The first event of the order cannot be read. Parked alone, it is overtaken by the second before somebody mends it.
+/// The order's first event is unreadable and parked alone, so the second overtakes it before the repair.
 const OVERTAKES_A_PARKED_ROW: &[&str] = &["changes=1", "poison=1", "park_row_only=1"];
 
-/// Why every event is acted upon.
+/// The assumption under which every event is handled.
 const ACTED_UPON: &str = "the consumer has no version check: it handles every event, in any order";
-/// Why one is not.
+/// The assumption under which an event is skipped.
 const LEFT_ASIDE: &str = "an event is overtaken and the consumer checks versions: the late event is skipped \
     and never shipped";
-/// What is set for that.
+/// Turns on the consumer's version check.
 const MINDS_VERSIONS: &[&str] = &["version_check=1"];
 
-/// Somebody who takes no part in the strategy changes the first order.
+/// An unprotected writer changes the first order.
 pub(super) const WRITES_ALONE: &[&str] = &["outsider=1"];
-/// What that one does not do, where there is an outbox.
+/// The assumption that this writer bypasses the outbox.
 pub(super) const NOTHING_BESIDE: &str =
     "one writer bypasses the strategy: it changes an order without writing to the outbox";
-/// What keeps events from being lost with an outbox whose rows are marked.
+/// The assumptions under which an outbox with marked rows loses no event.
 pub(super) const EVENT_BESIDE_CHANGE: &str = "every writer saves its event in the same transaction as its \
     change; relays restart after a crash; the broker retains what it accepted";
 
-/// What catches an event that comes again.
+/// The assumption under which duplicates have no effect.
 const INBOX: &str =
     "the consumer has an inbox in the same database as its shipments, and never deletes its IDs";
 
-/// The premise that the first order of steps violates.
+/// The assumption of [`NUMBERED_BEFORE_LOCKED`].
 const LOCKED_LATE: &str =
     "the order's row is written after the outbox row: IDs are assigned before any lock is taken";
-/// The premise that the second one violates.
+/// The assumption of [`OVERTAKES_A_PARKED_ROW`].
 const PARKED_ALONE: &str = "only the unreadable row is parked, and later rows of its order are published";

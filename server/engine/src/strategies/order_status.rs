@@ -14,13 +14,13 @@ registry! {
     partitioned_versioned,
 }
 
-/// What every strategy that goes by versions relies on, and may not have.
+/// The assumption that breaks every strategy based on versions.
 const ANEW: &str = "the source resets its versions without signalling it";
-/// The second event has the first one's version, and looks like it.
+/// The second event has the same version as the first, so it looks like a duplicate.
 const NUMBERED_ANEW: &[&str] = &["numbering=1", "consumers=1", "publisher/publish#1", "publisher/publish#2"];
 
 const ANEW_AND_LATE: &str = "the source resets its versions, and an event from before the reset arrives late";
-/// The third event has version 1, and is the first that anybody writes. The second one looks newer.
+/// The third event has version 1 and is written first, so the second looks newer.
 const OLDER_LOOKS_NEWER: &[&str] = &[
     "numbering=1",
     "consumers=3",

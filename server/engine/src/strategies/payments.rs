@@ -4,11 +4,11 @@ use lab::catalog::PromiseValue::NotOnThisEngine;
 
 use super::{About, Cell, EVERY_STORE, POSTGRES, Play, SQLITE, Setting, Strategy};
 
-/// The setting in which a charge is a row of the ledger.
+/// The setting in which a charge is a ledger row.
 const LEDGER_ROW: &[&str] = &["effect=0"];
 /// The setting in which a charge is a call to the provider.
 const PROVIDER_CALL: &[&str] = &["effect=1"];
-/// The trouble in which promises about the ledger are tried.
+/// The faults under which guarantees about the ledger are tested.
 const TROUBLE: &[&str] = &[
     "consumers=2",
     "payments=3",
@@ -20,13 +20,13 @@ const TROUBLE: &[&str] = &[
     "held_back=30",
     "crashes=8",
 ];
-/// When a payment is left out, whatever protects from charging it twice.
+/// The assumption under which a charge is lost, whatever the deduplication.
 const ACKNOWLEDGED_FIRST: &str =
     "a message is acknowledged before it is handled, and the consumer crashes in between";
-/// The broker has its acknowledgement, and the process dies before it charges.
+/// The consumer acknowledges and crashes before the charge.
 const DIES_ACKNOWLEDGED: &[&str] =
     &["acknowledged=1", "crash consumer-1/charge#1", "publisher/publish#1", "consumer-1/receive#1"];
-/// The trouble in which promises about the provider are tried.
+/// The faults under which guarantees about the provider are tested.
 const TROUBLE_AT_PROVIDER: &[&str] = &[
     "consumers=2",
     "payments=3",
@@ -40,10 +40,10 @@ const TROUBLE_AT_PROVIDER: &[&str] = &[
     "lost_answers=30",
     "late_answers=20",
 ];
-/// Why everybody pays in the end.
+/// The assumption under which no charge is missing.
 const COMES_AGAIN: &str = "the broker redelivers unacknowledged messages";
 
-/// A cell of a strategy that would mean nothing in a setting.
+/// Marks a strategy as not applicable in a setting.
 const fn senseless(invariant: &'static str, why: &'static str) -> Cell {
     Cell {
         invariant,

@@ -3,7 +3,7 @@
 use super::order_placed::{EVENT_BESIDE_CHANGE, NOTHING_BESIDE, WRITES_ALONE};
 use super::{About, Cell, EVERY_STORE, POSTGRES, Play, SQLITE, Setting, Strategy};
 
-/// Trouble at every stage.
+/// Faults at every stage.
 const TROUBLE: &[&str] = &[
     "customers=2",
     "orders=2",
@@ -22,11 +22,11 @@ const TROUBLE: &[&str] = &[
     "outage_at_ms=100",
     "outage_ms=200",
 ];
-/// The answer is lost, and the customer asks again.
+/// The response is lost, and the customer retries.
 const ANSWER_LOST: &[&str] = &["lost-answer customer-1/request#1"];
 /// The network delivers the first event twice.
 const DELIVERED_TWICE: &[&str] = &["double-message order-1/event#1"];
-/// Whoever acted dies before it can say so.
+/// The consumer ships and crashes before the ack.
 const DIES_BEFORE_ACK: &[&str] = &["crash consumer-1/ack#1"];
 
 registry! {

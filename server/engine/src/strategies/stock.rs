@@ -32,8 +32,8 @@ registry! {
     units_skip_locked,
 }
 
-/// What leases and partitions cannot keep from the row: whoever asks for neither.
+/// The assumption that one writer uses neither leases nor partitions.
 const TAKES_NO_PART: &str = "one writer bypasses the strategy: it writes without any coordination";
-/// It reads before the first holder of the lease does, and writes after it.
+/// The unprotected writer reads before the first lease holder and writes after it.
 const WRITES_PAST_THE_LEASE: &[&str] =
     &["outsider=1", "outsider/read#1", "buyer-1/acquire#1", "buyer-1/read#1", "buyer-1/write#1"];

@@ -3,7 +3,7 @@
 use super::Told::{AllHold, Breaks, Found, Times};
 use super::{Plan, Scene};
 
-/// Nobody can read the first event, so it is put aside; when it is redriven the second one has been handled.
+/// The unreadable first event is dead-lettered, and redriven after the second is handled.
 const BROUGHT_BACK: [&str; 6] = [
     "consumers=1",
     "deliveries_max=1",
@@ -13,7 +13,7 @@ const BROUGHT_BACK: [&str; 6] = [
     "publisher/publish#2",
 ];
 
-/// The same, and an event says only what changed.
+/// The same run with delta events.
 const DELTA_BROUGHT_BACK: [&str; 7] = [
     "deltas=1",
     BROUGHT_BACK[0],

@@ -3,7 +3,7 @@
 use super::Told::{AllHold, Breaks, Times};
 use super::{Plan, Scene};
 
-/// A delta is applied, and its consumer dies before it says so.
+/// The consumer applies a delta and crashes before the ack.
 const APPLIED_AND_DEAD: &[&str] =
     &["consumers=1", "deltas=1", "publisher/publish#1", "consumer-1/receive#1", "crash consumer-1/ack#1"];
 

@@ -15,7 +15,7 @@ const BOTH_READ: [&str; 8] = [
     "buyer-2/commit#1",
 ];
 
-/// Two tellers have read both accounts of a person before either writes, each inside a transaction.
+/// Two tellers read both of a customer's accounts before either writes, each inside a transaction.
 const PAIR_READ: [&str; 8] = [
     "teller-1/begin#1",
     "teller-2/begin#1",
@@ -27,7 +27,7 @@ const PAIR_READ: [&str; 8] = [
     "teller-2/read#3",
 ];
 
-/// Somebody reads what is rolled back afterwards.
+/// Session 2 reads a value that session 1 then rolls back.
 const TAKEN_BACK: [&str; 8] = [
     "anomaly=2",
     "session-1/begin#1",
@@ -201,7 +201,7 @@ pub(super) const LESSON: Plan = Plan {
     ],
 };
 
-/// The same order of steps on PostgreSQL.
+/// The same interleaving on PostgreSQL.
 const fn on_postgres(steps: [&'static str; 8]) -> [&'static str; 9] {
     let [a, b, c, d, e, f, g, h] = steps;
     ["store=postgres", a, b, c, d, e, f, g, h]

@@ -13,11 +13,11 @@ const OVERTAKEN: [&str; 6] = [
     "consumer-1/apply#1",
 ];
 
-/// The same, and an event says only what changed.
+/// The same run with delta events.
 const DELTAS_OVERTAKEN: [&str; 7] =
     ["deltas=1", OVERTAKEN[0], OVERTAKEN[1], OVERTAKEN[2], OVERTAKEN[3], OVERTAKEN[4], OVERTAKEN[5]];
 
-/// The same, but the second consumer is done with its event before the first one writes.
+/// The second consumer buffers and acknowledges its delta before the first consumer writes.
 const PUT_ASIDE: [&str; 11] = [
     "deltas=1",
     OVERTAKEN[0],

@@ -3,7 +3,7 @@
 use super::Told::{AllHold, Breaks, Found, Times};
 use super::{Plan, Scene};
 
-/// The coordinator dies when it is about to give the goods back.
+/// The payment is declined, and the coordinator crashes before it releases the goods.
 const DECLINED_AND_DEAD: &[&str] = &["declined=100", "crash coordinator-1/release#1"];
 
 pub(super) const LESSON: Plan = Plan {

@@ -14,13 +14,13 @@ use crate::bench::{ACKNOWLEDGED_KNOB, Bench, Delivery, Halt, LookedOver, SECOND_
 use crate::strategies::Relay;
 pub(super) use in_flight::InFlight;
 
-/// The knob for an operator who redrives dead letters.
+/// The parameter that adds an operator who redrives dead letters.
 const REDRIVE_KNOB: &str = lab::knobs::REDRIVE;
 
-/// The knob for somebody who takes no part in the strategy: here the last consumer.
+/// The parameter that makes the last consumer ignore the strategy.
 pub(super) const OUTSIDER_KNOB: &str = lab::knobs::OUTSIDER;
 
-/// When consumers acknowledge.
+/// The parameter for when consumers acknowledge.
 pub(super) fn acknowledged() -> Knob {
     named(
         ACKNOWLEDGED_KNOB,
@@ -33,7 +33,7 @@ pub(super) fn acknowledged() -> Knob {
     )
 }
 
-/// One publisher, as many consumers as the spec asks for, and a forwarder and an operator if it asks for them.
+/// One publisher and the spec's consumers, plus a forwarder and an operator if enabled.
 pub(super) fn publisher_and_consumers(spec: &Spec) -> Vec<Actor> {
     let publisher = Actor { name: "publisher".into(), role: Role::Publisher };
     let is_old = |number: u64| spec.knob(OUTSIDER_KNOB) == 1 && number + 1 == spec.knob("consumers");
@@ -48,12 +48,12 @@ pub(super) fn publisher_and_consumers(spec: &Spec) -> Vec<Actor> {
     std::iter::once(publisher).chain(forwarder).chain(consumers).chain(operator(spec)).collect()
 }
 
-/// Who redrives dead letters, if the spec asks for that.
+/// The operator who redrives dead letters, if enabled.
 pub(super) fn operator(spec: &Spec) -> Option<Actor> {
     (spec.knob(REDRIVE_KNOB) > 0).then(|| Actor { name: "operator".into(), role: Role::Operator })
 }
 
-/// A consumer's life: until no message will come any more.
+/// Runs a consumer until no more messages can arrive.
 pub(super) async fn consume(mut bench: Bench, consumer: u64, handle: impl Handle) -> Result<(), Error> {
     bench.start().await?;
     loop {
@@ -84,7 +84,7 @@ impl<F> Handle for F where
 {
 }
 
-/// Handles a message and whatever the consumer takes with it, in order, up to one that comes again.
+/// Handles a batch in order, stopping at the first message that is returned to the broker.
 async fn handle_together(bench: &mut Bench, first: Delivery, handle: &impl Handle) -> Result<(), Halt> {
     let batch = bench.open_batch(first).await?;
     let mut rest = batch.iter();
@@ -110,7 +110,7 @@ async fn handle_one(
     Ok(found)
 }
 
-/// A forwarder's life: takes everything from the first topic, one after the other, and publishes it on.
+/// Runs a forwarder, which republishes each message from the first topic in order.
 pub(super) async fn forward(mut bench: Bench) -> Result<(), Error> {
     bench.start().await?;
     let number = forwarder(bench.spec().knob("consumers"));
@@ -127,11 +127,11 @@ pub(super) async fn forward(mut bench: Bench) -> Result<(), Error> {
     bench.finish().await
 }
 
-/// How often the operator looks whether everything is quiet, in microseconds of run time.
+/// How often the operator checks whether all actors are idle, in microseconds of run time.
 const LOOK_AGAIN_US: u64 = 20_000;
 
-/// An operator's life: whenever nobody else can do anything any more, it redrives the next dead letter, in the order of
-/// the source, each once. The consumers that could not read a message have been mended by then.
+/// Runs an operator. Whenever all other actors are idle, it redrives the next dead letter, in source order
+/// and once each. By then the consumers can read poison messages.
 pub(super) async fn redrive(mut bench: Bench) -> Result<(), Error> {
     bench.start().await?;
     loop {
@@ -143,9 +143,9 @@ pub(super) async fn redrive(mut bench: Bench) -> Result<(), Error> {
     }
 }
 
-/// False when everything is quiet, there is nothing to redrive, and nothing more will be published.
+/// Returns false when all actors are idle, no dead letter is left, and nothing more will be published.
 async fn redrive_next(bench: &mut Bench) -> Result<bool, Halt> {
-    // Before and after: in a live run a relay may have come or gone in between.
+    // Check before and after the poll: in a live run, a relay may start or stop in between.
     let had_publishers = bench.has_publishers();
     if !bench.poll(LOOK_AGAIN_US).await? {
         return Ok(true);
@@ -156,7 +156,7 @@ async fn redrive_next(bench: &mut Bench) -> Result<bool, Halt> {
     bench.redrive(&letter).await.map(|()| true)
 }
 
-/// A relay's life: it sends until nobody is left who could add to the outbox.
+/// Runs a relay until all writers have finished.
 pub(super) async fn keep_sending(mut bench: Bench, relay: Relay) -> Result<(), Error> {
     let may_publish = bench.may_publish();
     bench.start().await?;
@@ -170,10 +170,10 @@ pub(super) async fn keep_sending(mut bench: Bench, relay: Relay) -> Result<(), E
     }
 }
 
-/// How long a publisher waits before it tries a broker again that was down, in microseconds of run time.
+/// A publisher's retry delay during a broker outage, in microseconds of run time.
 const TRY_AGAIN_US: u64 = 10_000;
 
-/// Publishes a message, again and again until the broker has taken it: after a crash and through an outage.
+/// Publishes a message, retrying through crashes and outages until the broker confirms it.
 pub(super) async fn publish(bench: &mut Bench, message: &Message) -> Result<(), Error> {
     let _may_publish = bench.may_publish();
     loop {
@@ -187,8 +187,8 @@ pub(super) async fn publish(bench: &mut Bench, message: &Message) -> Result<(), 
     }
 }
 
-/// Goes on after whatever happened: a crash is a new beginning; what was refused is rolled back, and a message that
-/// was not acknowledged comes again.
+/// Recovers from a failed step: restarts after a crash, rolls back after a database error, and reconnects
+/// after an outage. The broker redelivers any unacknowledged message.
 pub(super) async fn go_on(bench: &mut Bench, result: Result<(), Halt>) -> Result<(), Error> {
     let result = match result {
         Err(Halt::Refused(_)) => bench.rollback().await,

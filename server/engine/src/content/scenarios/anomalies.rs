@@ -1,9 +1,9 @@
-//! The anomalies scenario: two transactions that produce a standard isolation anomaly.
+//! The anomalies scenario: transactions that produce the standard isolation anomalies.
 //!
-//! Idea: a table of two rows and ten scripts, after Martin Kleppmann's Hermitage (<https://github.com/ept/hermitage>).
-//! Each script is two or three transactions whose statements are interleaved so that an anomaly happens wherever the
-//! engine lets it happen. The strategy is the level of isolation, and nothing else. What it shows: what a level really
-//! promises on a real engine, and by which means: somebody waits, somebody is refused, or everybody reads a snapshot.
+//! There are ten scripts on a table with two rows, after Martin Kleppmann's Hermitage
+//! (<https://github.com/ept/hermitage>). Each interleaves two or three transactions so that an anomaly occurs
+//! if the engine allows it. The strategy is the isolation level. A run shows whether the level prevents the
+//! anomaly by blocking, by an error or by a snapshot.
 
 use lab::catalog::Knob;
 use lab::dice::Dice;
@@ -16,7 +16,7 @@ use crate::Error;
 use crate::bench::{Bench, Halt};
 use crate::strategies::{Open, Play, Strategy};
 
-/// What the rows hold at the start, by key.
+/// The initial rows, by key.
 const ROWS: [(&str, i64); 2] = [("1", 10), ("2", 20)];
 
 /// One statement of a script.
@@ -27,28 +27,28 @@ enum Deed {
     ReadMultiplesOf(i64),
     Set(&'static str, i64),
     Insert(&'static str, i64),
-    /// Instead of a commit.
+    /// Ends the transaction in place of a commit.
     Rollback,
 }
 
 use Deed::{Insert, Read, ReadAll, ReadMultiplesOf, Rollback, Set};
 
-/// The statements of each transaction, between its begin and its end. A third one that does nothing is not there.
+/// The statements of each transaction. An empty third transaction is omitted.
 type Script = [&'static [Deed]; 3];
 
-/// The scripts, in the order of the knob `anomaly`, from 1.
+/// The scripts, in the order of the `anomaly` parameter, from 1.
 const SCRIPTS: [Script; 10] = [
     // G0: both write both rows.
     [&[Set("1", 11), Set("2", 21)], &[Set("1", 12), Set("2", 22)], &[]],
-    // G1a: what one reads, the other one takes back.
+    // G1a: one reads a value that the other rolls back.
     [&[Set("1", 101), Rollback], &[Read("1"), Read("1")], &[]],
-    // G1b: what one reads, the other one was not done with.
+    // G1b: one reads a value that the other overwrites before committing.
     [&[Set("1", 101), Set("1", 11)], &[Read("1"), Read("1")], &[]],
     // G1c: each reads what the other one writes.
     [&[Set("1", 11), Read("2")], &[Set("2", 22), Read("1")], &[]],
-    // OTV: a third one sees the first transaction, and then perhaps half of the second.
+    // OTV: a third transaction sees the first, and then possibly half of the second.
     [&[Set("1", 11), Set("2", 19)], &[Set("1", 12), Set("2", 18)], &[ReadAll, ReadAll, ReadAll]],
-    // PMP: the same question twice, and a row that comes in between.
+    // PMP: the same query runs twice, with an insert in between.
     [&[ReadMultiplesOf(3), ReadMultiplesOf(3)], &[Insert("3", 30)], &[]],
     // P4: both read, then both write.
     [&[Read("1"), Set("1", 11)], &[Read("1"), Set("1", 12)], &[]],
@@ -56,11 +56,11 @@ const SCRIPTS: [Script; 10] = [
     [&[Read("1"), Read("2")], &[Read("1"), Read("2"), Set("1", 12), Set("2", 18)], &[]],
     // G2-item: both read both rows, and write one each.
     [&[Read("1"), Read("2"), Set("1", 11)], &[Read("1"), Read("2"), Set("2", 21)], &[]],
-    // G2: both ask for rows that are not there, and insert one each.
+    // G2: both query for rows that do not exist, and insert one each.
     [&[ReadMultiplesOf(3), Insert("3", 30)], &[ReadMultiplesOf(3), Insert("4", 42)], &[]],
 ];
 
-/// The registry's entry.
+/// The scenario's registry entry.
 pub static SCENARIO: Scenario =
     Scenario { name: "anomalies", about, rows, tables: &[], actors, live, trial: &[("anomaly", 0)] };
 
@@ -90,7 +90,7 @@ fn about() -> About {
     }
 }
 
-/// The values of the knob `anomaly`: the seed's draw, then the scripts in their order.
+/// The values of the `anomaly` parameter: a random script, then each script in order.
 const ANOMALIES: [(&str, &str); 11] = [
     ("drawn", "Random (from the seed)"),
     ("g0", "G0: dirty write"),
@@ -104,7 +104,7 @@ const ANOMALIES: [(&str, &str); 11] = [
     ("g2-item", "G2-item: write skew"),
     ("g2", "G2: anti-dependency cycle"),
 ];
-/// The script that runs when nobody says which: P4, which the lab's first scenario is about.
+/// The default script: P4, the lost update of the lab's first scenario.
 const DEFAULT: u64 = 7;
 
 fn knobs() -> Vec<Knob> {
@@ -138,7 +138,7 @@ fn live(bench: Bench, strategy: &'static Strategy, actor: Actor) -> Life {
     Box::pin(play(bench, strategy, actor))
 }
 
-/// A session's life: one transaction. Whoever is refused rolls back, and does not try again.
+/// Runs a session's one transaction. An aborted transaction rolls back and is not retried.
 async fn play(mut bench: Bench, strategy: &'static Strategy, actor: Actor) -> Result<(), Error> {
     let (Role::Session(number), Play::Open(open)) = (actor.role, &strategy.play) else {
         return Err(Error::new(format!(

@@ -1,10 +1,9 @@
 //! The checkout scenario: an order spans three services that share no transaction.
 //!
-//! Idea: an order needs goods kept, money taken and a parcel sent, and each of these belongs to another service with a
-//! database of its own. (Here they are tables of one database, each in transactions of its own, and no transaction
-//! touches two.) A coordinator calls one after the other; any of them may decline, and the coordinator may die.
-//! What it shows: goods that are kept for nobody, money that was taken for nothing, and what a saga does about it. Nobody
-//! is isolated: an auditor sees what is half way.
+//! A coordinator reserves goods, takes a payment and ships a parcel. The services are tables in one database,
+//! and no transaction touches more than one. Any service may decline, and the coordinator may crash. Runs
+//! show orphaned reservations and charges, how a saga compensates them, and that an auditor sees partial
+//! orders.
 
 use lab::catalog::Knob;
 use lab::event::RowRef;
@@ -29,7 +28,7 @@ static RESERVATIONS_TABLE: Table = Table { name: RESERVATIONS, columns: STATE, n
 static PAYMENTS_TABLE: Table = Table { name: PAYMENTS, columns: STATE, numbered: false };
 static PARCELS_TABLE: Table = Table { name: PARCELS, columns: STATE, numbered: false };
 
-/// The registry's entry.
+/// The scenario's registry entry.
 pub static SCENARIO: Scenario = Scenario {
     name: "checkout",
     about,
@@ -150,8 +149,8 @@ fn live(bench: Bench, strategy: &'static Strategy, actor: Actor) -> Life {
     }
 }
 
-/// A coordinator's life: its orders, one after the other. Whoever dies loses the answer to the order in hand, and does
-/// afterwards what its strategy has to recover by.
+/// Runs a coordinator's orders in sequence. A crash loses the current order's response, and the coordinator
+/// then runs its strategy's recovery.
 async fn carry_out_all(mut bench: Bench, strategy: &'static Strategy, actor: Actor) -> Result<(), Error> {
     let Play::CheckOut { check_out, recover } = &strategy.play else {
         return Err(Error::new(format!(
@@ -175,7 +174,8 @@ async fn carry_out_all(mut bench: Bench, strategy: &'static Strategy, actor: Act
     bench.finish().await
 }
 
-/// The numbers of the orders that one of them carries out: coordinators take turns, and an outsider's come after all others.
+/// The order numbers of one coordinator. They alternate between coordinators, and the unprotected writer's
+/// come last.
 fn orders_of(spec: &Spec, role: Role) -> Vec<u64> {
     let (coordinators, orders) = (spec.knob("coordinators"), spec.knob("orders"));
     let number = |place: u64| match role {
@@ -185,7 +185,7 @@ fn orders_of(spec: &Spec, role: Role) -> Vec<u64> {
     (0..orders).map(number).collect()
 }
 
-/// Whoever dies while it recovers begins again.
+/// Runs recovery, restarting it after each crash.
 async fn recover_until_done(bench: &mut Bench, recovery: Option<&Recovery>) -> Result<(), Error> {
     let Some(recovery) = recovery else { return Ok(()) };
     loop {
@@ -197,11 +197,11 @@ async fn recover_until_done(bench: &mut Bench, recovery: Option<&Recovery>) -> R
     }
 }
 
-/// How often the supervisor looks at the log, in microseconds of run time. Whoever logged nothing between two looks is
-/// taken for dead: a standstill is longer, and a step is much shorter.
+/// How often the supervisor reads the log, in microseconds of run time. A coordinator that logs nothing in
+/// one interval is presumed dead: a process pause is longer, and a step is much shorter.
 const LOOK_EVERY_US: u64 = 250_000;
 
-/// The supervisor's life: for as long as others can do anything, it ends the orders of whoever is silent.
+/// Runs the supervisor, which ends the orders of unresponsive coordinators.
 async fn supervise(mut bench: Bench, strategy: &'static Strategy) -> Result<(), Error> {
     bench.start().await?;
     let Play::CheckOut { recover: Some(recovery), .. } = &strategy.play else { return bench.finish().await };
@@ -215,7 +215,7 @@ async fn supervise(mut bench: Bench, strategy: &'static Strategy) -> Result<(), 
     }
 }
 
-/// False when nobody else can do anything any more and nothing is left open.
+/// Returns false when all other actors are idle and no saga is open.
 async fn end_the_silent(
     bench: &mut Bench,
     take_over: TakeOver,
@@ -232,7 +232,7 @@ async fn end_the_silent(
     Ok(!is_over)
 }
 
-/// The auditor's life: what each service says of the first order, at whatever moment.
+/// Runs the auditor, which reads the first order's state from each service.
 async fn look_around(mut bench: Bench) -> Result<(), Error> {
     bench.start().await?;
     for table in [RESERVATIONS, PAYMENTS, PARCELS] {

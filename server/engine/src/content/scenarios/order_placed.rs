@@ -1,9 +1,8 @@
 //! The order-placed scenario: an order must reach both the database and the broker.
 //!
-//! Idea: services place orders, and others must hear of each. Database and broker have no transaction in common, so
-//! whoever writes to both may die in between. A consumer with an inbox ships what it hears of.
-//! What it shows: an order that nobody hears of, a message about an order that does not exist, and an outbox that grows
-//! during an outage and drains afterwards.
+//! Services place orders, and a consumer with an inbox ships for each event. The database and the broker
+//! share no transaction, and a service may crash between the two writes. Runs show lost events, phantom
+//! events, and an outbox that grows during an outage and then drains.
 
 mod knobs;
 
@@ -25,7 +24,7 @@ use crate::bench::{
 };
 use crate::strategies::{Place, Play, Strategy};
 
-/// The orders. `previous_event` keeps, by the engine's own hand, which event the latest one replaced.
+/// The orders. The database sets `previous_event` to the event that the latest write replaced.
 pub(crate) static ORDERS_TABLE: Table = Table {
     name: ORDERS,
     columns: &[
@@ -37,33 +36,33 @@ pub(crate) static ORDERS_TABLE: Table = Table {
     numbered: false,
 };
 
-/// The shipments: one row for each time that the warehouse acted.
+/// The shipments, with one row each time the warehouse ships.
 pub(crate) static SHIPMENTS_TABLE: Table =
     Table { name: SHIPMENTS, columns: &[(EVENT, Column::Text)], numbered: false };
 
-/// How long it takes until a person looks after parked rows, in microseconds of run time.
+/// How often the operator checks for parked rows, in microseconds of run time.
 const MEND_US: u64 = 100_000;
-/// The person looks so often, and then goes home: six seconds are longer than all standstills and leases before a row is parked.
+/// The most checks. They take six seconds, longer than all pauses and leases before a row is parked.
 const MENDS_MAX: u64 = 60;
-/// How many parked rows the person mends at a time.
+/// Parked rows that the operator repairs at once.
 const MEND_ROWS: u64 = 100;
 
-/// How long the old script waits before it looks for the first order, in microseconds of run time; twice as long each
-/// further time.
+/// The unprotected writer's first delay before it looks for the first order, in microseconds of run time. The
+/// delay doubles with each attempt.
 const SCRIPT_US: u64 = 10_000;
-/// It looks so often, which is two and a half seconds, and then goes home.
+/// The unprotected writer's most attempts, which take two and a half seconds.
 const SCRIPT_LOOKS_MAX: u32 = 8;
 
-/// How long the administrator waits before the next try at a slot that is being read, in microseconds of run time.
+/// The administrator's retry delay while the slot is in use, in microseconds of run time.
 const DROP_AGAIN_US: u64 = 5_000;
-/// The knob for a table that gives numbers again.
+/// The parameter that lets the outbox reuse row IDs.
 pub(crate) const NUMBERS_AGAIN: &str = lab::knobs::NUMBERS_AGAIN;
-/// The knob for a slot that is not there from the start.
+/// The parameter that creates the replication slot late.
 pub(crate) const SLOT_LATE: &str = lab::knobs::SLOT_LATE;
-/// The knob for a slot that somebody drops.
+/// The parameter that drops the replication slot.
 const SLOT_DROPPED: &str = lab::knobs::SLOT_DROPPED_AT_MS;
 
-/// The registry's entry.
+/// The scenario's registry entry.
 pub static SCENARIO: Scenario = Scenario {
     name: "order-placed",
     about,
@@ -103,7 +102,7 @@ fn about() -> About {
             Only { by: Strategy::has_relay, knobs: &["relays", "poison", "relay_killed_ms"] },
             Only { by: |strategy| strategy.about.batches || strategy.reads_log(), knobs: &["relay_batch"] },
             Only { by: |strategy| strategy.about.batches, knobs: &["mark_together"] },
-            // The log has one order: whatever cannot be read holds up all that comes after it.
+            // The WAL is one sequence, so an unreadable row blocks everything after it.
             Only { by: |strategy| strategy.has_relay() && !strategy.reads_log(), knobs: &["park_row_only"] },
             Only { by: |strategy| strategy.about.by_number, knobs: &[REMOVES_SENT_KNOB, NUMBERS_AGAIN] },
             Only { by: Strategy::listens, knobs: &[UNASKED_KNOB] },
@@ -141,7 +140,7 @@ fn live(bench: Bench, strategy: &'static Strategy, actor: Actor) -> Life {
     }
 }
 
-/// A service's life: it places an order, then changes others, and so on.
+/// Runs a service, which alternates between placing an order and changing others.
 async fn place_all(mut bench: Bench, place: Place, service: u64) -> Result<(), Error> {
     bench.start().await?;
     let [services, orders, changes] = ["services", "orders", "changes"].map(|knob| bench.spec().knob(knob));
@@ -156,12 +155,12 @@ async fn place_all(mut bench: Bench, place: Place, service: u64) -> Result<(), E
     bench.finish().await
 }
 
-/// An old script that nobody has told of the strategy, if the spec asks for one.
+/// The script that bypasses the strategy, if enabled.
 pub(super) fn outsider(spec: &Spec) -> Option<Actor> {
     (spec.knob(OUTSIDER_KNOB) == 1).then(|| Actor { name: "outsider".into(), role: Role::Script })
 }
 
-/// Its life: it changes the first order, once.
+/// Runs that script, which changes the first order once.
 pub(super) async fn change_alone(mut bench: Bench) -> Result<(), Error> {
     bench.start().await?;
     let change = happening("order-1".into(), bench.spec().knob("changes") + 1);
@@ -169,7 +168,7 @@ pub(super) async fn change_alone(mut bench: Bench) -> Result<(), Error> {
     bench.finish().await
 }
 
-/// Writes the order's row as soon as there is one, and nothing beside it.
+/// Updates the order's row once it exists, without writing an event.
 async fn write_alone(bench: &mut Bench, event: &Message) -> Result<Outcome, Halt> {
     for looks in 0..SCRIPT_LOOKS_MAX {
         bench.rest(SCRIPT_US << looks).await?;
@@ -180,7 +179,7 @@ async fn write_alone(bench: &mut Bench, event: &Message) -> Result<Outcome, Halt
     Ok(Outcome::Refused(Reason::NotThere))
 }
 
-/// What happens to an order. Its place among the events of its order is not known yet.
+/// Builds the event for an order's creation or change. Its version is assigned later.
 fn happening(key: String, change: u64) -> Message {
     let (name, status) = match change {
         0 => ("placed".to_owned(), "placed"),
@@ -190,13 +189,13 @@ fn happening(key: String, change: u64) -> Message {
     Message { id: format!("{key}.{name}").into(), key: key.into(), version: 0, body }
 }
 
-/// One operation of whoever writes orders. Whoever dies loses the answer to it.
+/// Runs one write to an order. A crash loses its response.
 async fn carry_out(bench: &mut Bench, place: Place, event: Message) -> Result<(), Error> {
     let row = RowRef { table: ORDERS.into(), key: event.key.clone() };
     let operation = if event.id.ends_with(".placed") { event.key.clone() } else { event.id.clone() };
     bench.begin_operation(operation, row, 1).await?;
     let result = place(bench, &event).await;
-    // Whoever lost its process or its connection tells the asker that it does not know, and begins again.
+    // After a crash or a lost connection, report an unknown outcome and recover.
     let after = match &result {
         Err(Halt::Crashed) => Err(Halt::Crashed),
         Err(Halt::Lost(reason)) => Err(Halt::Lost(reason.clone())),
@@ -206,8 +205,7 @@ async fn carry_out(bench: &mut Bench, place: Place, event: Message) -> Result<()
     acting::go_on(bench, after).await
 }
 
-/// The life of a person who mends what was parked: a look every now and then, and home when there is nothing more to
-/// mend.
+/// Runs the operator, which repairs parked rows periodically until none is left.
 async fn mend_all(mut bench: Bench) -> Result<(), Error> {
     bench.start().await?;
     let mut left = bench.spec().knob("poison");
@@ -230,14 +228,14 @@ async fn mend_parked(bench: &mut Bench, left: &mut u64) -> Result<(), Halt> {
     Ok(())
 }
 
-/// The life of an administrator who tidies up: what looks as if nobody needed it is dropped.
+/// Runs the administrator, which drops the replication slot.
 async fn drop_slot(mut bench: Bench) -> Result<(), Error> {
     bench.start().await?;
     let at_us = bench.spec().knob(SLOT_DROPPED) * 1_000;
     bench.rest(at_us).await?;
     loop {
         match bench.drop_slot().await {
-            // Whoever reads it has it for himself at that moment.
+            // A slot cannot be dropped while a relay is reading it.
             Err(Halt::Refused(Refusal::Busy)) => bench.rest(DROP_AGAIN_US).await?,
             Err(Halt::Refused(_)) | Ok(()) => return bench.finish().await,
             Err(halt) => acting::go_on(&mut bench, Err(halt)).await?,
@@ -245,7 +243,7 @@ async fn drop_slot(mut bench: Bench) -> Result<(), Error> {
     }
 }
 
-/// The warehouse: one transaction for the inbox and the shipment.
+/// Handles an event at the warehouse, with the inbox and the shipment in one transaction.
 async fn act_on(bench: &mut Bench, delivery: &Delivery) -> Result<(), Halt> {
     let (has_inbox, minds_versions) =
         (bench.spec().knob("keeps_inbox") > 0, bench.spec().knob("version_check") > 0);

@@ -1,9 +1,8 @@
 //! The order-status scenario: consumers build a view from the events of each order.
 //!
-//! Idea: one publisher tells, step by step, what becomes of each order. Consumers bring the events into a view. Between
-//! the two lie a broker, a network and several hands, and any of them may change the order of arrival.
-//! What it shows: a view that goes back, events that are lost or counted twice, and what versions and partitions
-//! can do about it, each alone and together.
+//! One publisher sends an event for each step of each order. The broker, the network and concurrent consumers
+//! can all reorder them. Runs show a view that goes back, events that are lost or applied twice, and how
+//! versions and partitions help, alone and together.
 
 mod knobs;
 
@@ -17,17 +16,17 @@ use crate::backends::store::{Column, Table};
 use crate::bench::{ACKNOWLEDGED_KNOB, BUFFER_TABLE, Bench, STAMP, fields, integer};
 use crate::strategies::{Play, Strategy};
 
-/// What becomes of an order, in order.
+/// The statuses of an order, in sequence.
 const STEPS: [&str; 5] = ["placed", "paid", "packed", "shipped", "delivered"];
 
-/// One customer places all orders but every so many-th, whose customers place no other.
+/// Every nth order has a customer of its own. One customer places all the others.
 const OTHERS_EVERY: u64 = 4;
-/// What a source puts in front of its numbers each time that it begins anew.
+/// The offset that a new epoch adds to versions.
 const EPOCH: u64 = 1_000;
-/// The countries. Their names lie in two partitions wherever there are two: a collision would be another lesson.
+/// The countries. Their names hash to different partitions whenever there are at least two.
 const COUNTRIES: [&str; 2] = ["spain", "germany"];
 
-/// The view. `previous_version` keeps, by the engine's own hand, which version the latest write replaced.
+/// The view. The database sets `previous_version` to the version that the latest write replaced.
 static VIEW_TABLE: Table = Table {
     name: VIEW,
     columns: &[
@@ -40,7 +39,7 @@ static VIEW_TABLE: Table = Table {
     numbered: false,
 };
 
-/// The registry's entry.
+/// The scenario's registry entry.
 pub static SCENARIO: Scenario = Scenario {
     name: "order-status",
     about,
@@ -104,12 +103,12 @@ fn live(bench: Bench, strategy: &'static Strategy, actor: Actor) -> Life {
     }
 }
 
-/// The publisher's life: step by step, every order.
+/// Runs the publisher, which sends each step for every order.
 async fn tell(mut bench: Bench, strategy: &'static Strategy) -> Result<(), Error> {
     bench.start().await?;
     let spec = bench.spec();
     let (orders, steps, deltas) = (spec.knob("orders"), spec.knob("steps"), spec.knob("deltas") == 1);
-    // What the strategy does not look at is not there.
+    // Ignore parameters that the strategy does not use.
     let skew_us = if strategy.about.by_clock { spec.knob("clock_skew_ms") * 1_000 } else { 0 };
     let routed_by = if strategy.has_partitions() { spec.knob("routed_by") } else { 0 };
     let numbering = spec.knob("numbering");
@@ -117,7 +116,7 @@ async fn tell(mut bench: Bench, strategy: &'static Strategy) -> Result<(), Error
     let mut in_flight = acting::InFlight::default();
     for step in 1..=steps {
         for order in 1..=orders {
-            // The first event, the third and so on come from the machine whose clock is ahead.
+            // Odd-numbered events come from the machine with the fast clock.
             let ahead_us = if step % 2 == 1 { skew_us } else { 0 };
             let mut event = event(order, step, deltas, ahead_us);
             if let Some(version) = numbered_anew(step, steps, numbering) {
@@ -133,7 +132,7 @@ async fn tell(mut bench: Bench, strategy: &'static Strategy) -> Result<(), Error
     bench.finish().await
 }
 
-/// The version that the source gives to a step, if it has forgotten its count half way.
+/// The version of a step after the source has reset its counter halfway.
 fn numbered_anew(step: u64, steps: u64, numbering: u64) -> Option<u64> {
     let since = step.saturating_sub(steps.div_ceil(2));
     match numbering {
@@ -143,7 +142,7 @@ fn numbered_anew(step: u64, steps: u64, numbering: u64) -> Option<u64> {
     }
 }
 
-/// What an order's events are routed by instead of their own key.
+/// The partition key of an order's events, if it is not the order ID.
 fn route(order: u64, routed_by: u64) -> Option<String> {
     match routed_by {
         1 if order.is_multiple_of(OTHERS_EVERY) => Some(format!("customer-{}", 1 + order / OTHERS_EVERY)),
@@ -153,7 +152,7 @@ fn route(order: u64, routed_by: u64) -> Option<String> {
     }
 }
 
-/// The event of one step: the whole state, or only what was added. Its sender's clock is ahead by so much.
+/// Builds one step's event, as full state or as a delta. The sender's clock is `ahead_us` ahead.
 fn event(order: u64, step: u64, delta: bool, ahead_us: u64) -> Message {
     let status = STEPS.get(usize::try_from(step - 1).unwrap_or_default()).copied().unwrap_or_default();
     let key = format!("order-{order}");

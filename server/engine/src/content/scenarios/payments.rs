@@ -1,10 +1,8 @@
 //! The payments scenario: a payment is requested once and may be delivered several times.
 //!
-//! Idea: a publisher asks for payments, consumers charge for them: in a ledger of the same database, or at a payment
-//! provider. The broker delivers at least once: whatever is not acknowledged comes again.
-//! What it shows: a crash between two statements, or in the middle of a call, seen from both sides: charged twice, or
-//! never. And that remembering ends: in memory with the process, in a table with its retention, at the provider with
-//! its keys.
+//! A publisher requests payments, and consumers charge them to a ledger in the same database or at a payment
+//! provider. The broker delivers at least once. Runs show double and missing charges after a crash, and what
+//! happens when a cache, an inbox or the provider no longer has an ID.
 
 use lab::catalog::Knob;
 use lab::dice::Dice;
@@ -23,19 +21,19 @@ use crate::backends::store::{Column, Table};
 use crate::bench::{Bench, INBOX_TABLE, KEPT, ONE_SNAPSHOT_KNOB, fields};
 use crate::strategies::{Play, Strategy};
 
-/// What each payment is about, in cents.
+/// Each payment's amount, in cents.
 const AMOUNT: i64 = 1_000;
-/// By how much a correction raises it.
+/// The amount that a correction adds, in cents.
 const RAISE: i64 = 200;
 
-/// The ledger: a row for each charge. Nothing in it forbids a second charge.
+/// The ledger, with one row per charge. No constraint prevents a double charge.
 static LEDGER_TABLE: Table = Table {
     name: LEDGER,
     columns: &[("payment", Column::Text), ("request", Column::Text), ("amount", Column::Integer)],
     numbered: false,
 };
 
-/// The payments: a row for each, with what was charged for it in all.
+/// The payments, with the total charged for each.
 static PAYMENTS_TABLE: Table = Table {
     name: PAYMENTS,
     columns: &[
@@ -48,7 +46,7 @@ static PAYMENTS_TABLE: Table = Table {
     numbered: false,
 };
 
-/// The registry's entry.
+/// The scenario's registry entry.
 pub static SCENARIO: Scenario = Scenario {
     name: "payments",
     about,
@@ -82,13 +80,13 @@ fn about() -> About {
         ],
         only: &[
             Only { by: |strategy| strategy.about.has_inbox, knobs: &[ONE_SNAPSHOT_KNOB] },
-            // Where the broker protects, consumers have nothing to take part in.
+            // When the broker deduplicates, consumers have no protection to bypass.
             Only { by: |strategy| !strategy.has_broker_window(), knobs: &[OUTSIDER_KNOB] },
         ],
     }
 }
 
-/// The knobs, in the order of the form.
+/// All parameters, in form order.
 fn knobs() -> Vec<Knob> {
     let percent = |name: &str, label: &str, help: &str, max: u64| knob(name, label, help, "%", [0, max, 0]);
     let mut knobs = vec![
@@ -200,7 +198,7 @@ fn live(bench: Bench, strategy: &'static Strategy, actor: Actor) -> Life {
     }
 }
 
-/// The publisher's life: every payment, once, and its correction, if it has one, right after it.
+/// Runs the publisher, which sends each payment once, followed by its correction if it has one.
 async fn ask(mut bench: Bench) -> Result<(), Error> {
     bench.start().await?;
     let (dice, corrected) = (Dice::new(bench.spec().seed), bench.spec().knob("corrections"));
@@ -214,7 +212,7 @@ async fn ask(mut bench: Bench) -> Result<(), Error> {
     bench.finish().await
 }
 
-/// A message that asks for a payment: how much it is in all, and how much of that this message adds.
+/// Builds a payment request with the total amount and the part that this message adds.
 fn asked(payment: &str, version: u64, amount: i64, adds: i64) -> Message {
     let id = if version == 1 { payment.into() } else { format_smolstr!("{payment}.raised") };
     let body = fields([("amount", Value::Integer(amount)), ("adds", Value::Integer(adds))]);

@@ -1,8 +1,7 @@
 //! The shop scenario: an order travels from the customer's request to the warehouse.
 //!
-//! Idea: a customer asks, a service writes, the broker hands on, the warehouse acts. Each stage has a failure of its own
-//! and a protection against it.
-//! What it shows: which stage a broken promise comes from, and that a way is as good as its weakest stage.
+//! A customer sends a request, a service saves the order, the broker delivers its event, and the warehouse
+//! ships. Each stage has its own failure and its own protection. Runs show which stage violated an invariant.
 
 mod knobs;
 
@@ -23,14 +22,13 @@ use crate::bench::{
 };
 use crate::strategies::{Play, Strategy};
 
-/// A customer asks so often for one thing, and then gives up.
+/// A customer's most attempts at one request.
 const TRIES_MAX: u64 = 12;
-/// How long it waits before it asks again after the first try that came to nothing, in microseconds of run time; twice as
-/// long after each further one, up to a bound.
+/// A customer's first retry delay, in microseconds of run time. It doubles with each attempt, up to a limit.
 const AGAIN_MIN_US: u64 = 10_000;
 const AGAIN_MAX_US: u64 = 500_000;
 
-/// The registry's entry.
+/// The scenario's registry entry.
 pub static SCENARIO: Scenario = Scenario {
     name: "shop",
     about,
@@ -115,7 +113,7 @@ fn live(bench: Bench, strategy: &'static Strategy, actor: Actor) -> Life {
     }
 }
 
-/// A customer's life: it places its orders, one after the other, and changes each before it places the next.
+/// Runs a customer, which places and changes each order before it places the next.
 async fn order_all(mut bench: Bench, strategy: &'static Strategy, number: u64) -> Result<(), Error> {
     bench.start().await?;
     let [customers, orders, changes] = ["customers", "orders", "changes"].map(|knob| bench.spec().knob(knob));
@@ -131,16 +129,17 @@ async fn order_all(mut bench: Bench, strategy: &'static Strategy, number: u64) -
     bench.finish().await
 }
 
-/// Who asks.
+/// A customer.
 struct Customer {
-    /// Its number, from 0.
+    /// Its index.
     number: u64,
-    /// Whether it makes a new key for each try.
+    /// Whether it makes a new key for each attempt.
     makes_new_keys: bool,
 }
 
 impl Customer {
-    /// Asks for one thing until somebody answers. The order that the answer is about; `None` when it gave up.
+    /// Retries a request until it gets a response. Returns the order in the response, or `None` if it gave
+    /// up.
     async fn ask(
         &self,
         bench: &mut Bench,
@@ -152,11 +151,11 @@ impl Customer {
         let mut attempt = 1;
         for _ in 1..=TRIES_MAX {
             let key = if self.makes_new_keys { format_smolstr!("{wish}#{attempt}") } else { wish.into() };
-            // Whoever is asked next is somebody else, if there is anybody.
+            // Each attempt goes to the next service.
             let to = service((self.number + attempt - 1) % services);
             let asked = Asked::new(order, change, attempt, key);
             let replied = bench.request(asked.clone(), &to).await;
-            // Whoever died before anything was sent has not asked yet.
+            // A crash before sending does not count as an attempt.
             attempt += u64::from(bench.has_sent(&asked));
             match replied {
                 Ok(Reply::Done(order)) => return Ok(Some(order)),
@@ -165,7 +164,7 @@ impl Customer {
                     let doublings = u32::try_from(attempt - 2).unwrap_or(u32::MAX);
                     bench.rest((AGAIN_MIN_US << doublings.min(16)).min(AGAIN_MAX_US)).await?;
                 }
-                // A customer that dies has its keys in a safe place, and asks again.
+                // A customer's keys survive a crash, so it retries with them.
                 Err(halt) => acting::go_on(bench, Err(halt)).await?,
             }
         }
@@ -174,7 +173,7 @@ impl Customer {
     }
 }
 
-/// A service's life: it carries out what it is asked for, until nobody asks any more.
+/// Runs a service until all customers have finished.
 async fn serve_all(mut bench: Bench, strategy: &'static Strategy) -> Result<(), Error> {
     bench.start().await?;
     loop {
@@ -186,7 +185,7 @@ async fn serve_all(mut bench: Bench, strategy: &'static Strategy) -> Result<(), 
     }
 }
 
-/// One request. Whoever dies, or loses its connection, gives no answer.
+/// Handles one request. After a crash or a lost connection, there is no response.
 async fn serve(bench: &mut Bench, strategy: &'static Strategy, asked: &Asked) -> Result<(), Error> {
     let Play::Serve { place, .. } = &strategy.play else {
         return Err(Error::new(format!("strategy {} cannot serve requests", strategy.about.name)));

@@ -1,8 +1,7 @@
 //! The stock scenario: many buyers compete for few items.
 //!
-//! Idea: one counter row for each product, and buyers who all want the same few. The smallest situation in which
-//! concurrent writes go wrong, and the one that every shop has.
-//! What it shows: a lost update and an oversell, and what each way to prevent them costs.
+//! Each product has one counter row, and all buyers want the same few products. Runs show a lost update, an
+//! oversell, and the cost of each way to prevent them.
 
 use lab::catalog::Knob;
 use lab::dice::Dice;
@@ -21,10 +20,10 @@ use crate::bench::{
 pub use crate::schedule::lock_holders::is_unit_of;
 use crate::strategies::{Play, Strategy};
 
-/// Each purchase takes one unit: enough for every lesson here, and easy to count along.
+/// Each purchase takes one unit, which keeps the numbers easy to follow.
 const UNITS: i64 = 1;
 
-/// The registry's entry.
+/// The scenario's registry entry.
 pub static SCENARIO: Scenario = Scenario {
     name: "stock",
     about,
@@ -56,7 +55,7 @@ fn about() -> About {
     }
 }
 
-/// What the strategy is made of that whoever runs it puts together.
+/// The parameters of the custom strategy.
 fn of_your_own() -> Vec<Knob> {
     vec![
         named(
@@ -143,7 +142,7 @@ fn knobs() -> Vec<Knob> {
     ]
 }
 
-/// What goes wrong.
+/// The fault parameters.
 fn troubles() -> Vec<Knob> {
     vec![
         knob(
@@ -180,7 +179,7 @@ fn troubles() -> Vec<Knob> {
     ]
 }
 
-/// Who writes where buyers only send commands.
+/// The parameters of the single-writer strategies.
 fn of_single_writers() -> Vec<Knob> {
     vec![
         knob(
@@ -230,7 +229,7 @@ pub fn unit_rows(products: &[CounterRow]) -> Vec<CounterRow> {
     products.iter().flat_map(units).collect()
 }
 
-/// The buyers in order, then whoever does not take part in the strategy, then whoever takes the buyers' commands.
+/// The buyers, then the unprotected writer, then the command consumers.
 fn actors(spec: &Spec) -> Vec<Actor> {
     let buyers = spec.knob("buyers");
     let buyer = |number| {
@@ -259,7 +258,7 @@ fn live(bench: Bench, strategy: &'static Strategy, actor: Actor) -> Life {
     }
 }
 
-/// The life of a buyer who lets somebody else write: a command for each purchase, one after the other.
+/// Runs a buyer that sends a command for each purchase and waits for the reply.
 async fn ask_for_all(mut bench: Bench, number: usize) -> Result<(), Error> {
     bench.start().await?;
     for (place, purchase) in purchases(bench.spec(), number).iter().enumerate() {
@@ -272,7 +271,7 @@ async fn ask_for_all(mut bench: Bench, number: usize) -> Result<(), Error> {
     bench.finish().await
 }
 
-/// One buyer's life: its purchases, one after the other.
+/// Runs a buyer's purchases in sequence.
 async fn buy_all(mut bench: Bench, strategy: &'static Strategy, actor: Actor) -> Result<(), Error> {
     let (Role::Buyer(number) | Role::Outsider(number), Play::Buy(buy) | Play::BuyUnits(buy)) =
         (actor.role, &strategy.play)

@@ -1,9 +1,8 @@
 //! The transfer scenario: money moves between two account rows.
 //!
-//! Idea: a bank keeps one row for each account. A person with one account may not go below zero; a person with two may
-//! be below zero in one as long as the other one covers it. So a transfer reads rows that it does not write.
-//! What it shows: a rule over several rows, the write skew that breaks it, and the deadlock that comes of locking rows in
-//! different orders.
+//! A customer with one account may not overdraw it. A customer with two may overdraw one if the other covers
+//! it, so a transfer reads a row that it does not write. Runs show write skew, and the deadlock caused by
+//! locking rows in different orders.
 
 use lab::catalog::Knob;
 use lab::dice::Dice;
@@ -18,16 +17,16 @@ use crate::Error;
 use crate::bench::{Bench, Halt, Transfer};
 use crate::strategies::{Play, Strategy};
 
-/// From a person with two accounts goes one and a half times what one of them holds: covered once, and not twice.
+/// A transfer from a two-account customer takes 150% of one balance, so only one transfer is covered.
 const FROM_JOINT_PERCENT: i64 = 150;
-/// From a person with one account goes most of what it holds: covered once, and not twice.
+/// A transfer from a one-account customer takes most of the balance, so only one transfer is covered.
 const FROM_ONLY_PERCENT: i64 = 80;
-/// The values of the knob for the pattern; at 0 the seed draws each transfer.
+/// The values of the pattern parameter. With 0, the seed picks each transfer.
 const JOINT: u64 = 1;
 const SINGLE: u64 = 2;
 const CROSSING: u64 = 3;
 
-/// The registry's entry.
+/// The scenario's registry entry.
 pub static SCENARIO: Scenario = Scenario {
     name: "transfer",
     about,
@@ -115,7 +114,7 @@ fn knobs() -> Vec<Knob> {
     ]
 }
 
-/// Between which accounts the money goes.
+/// The parameter that selects the accounts of each transfer.
 fn pattern() -> Knob {
     let help = "Transfers from both accounts of a customer can cause write skew. Transfers from one account \
         can lose an update. Opposite transfers can deadlock.";
@@ -145,7 +144,7 @@ fn account(key: String) -> RowRef {
     RowRef { table: ACCOUNTS.into(), key: key.into() }
 }
 
-/// The tellers in order, then whoever does not take part in the strategy.
+/// The tellers, then the unprotected writer.
 fn actors(spec: &Spec) -> Vec<Actor> {
     let tellers = spec.knob("tellers");
     let number = |number| usize::try_from(number).unwrap_or_default();
@@ -160,7 +159,7 @@ fn live(bench: Bench, strategy: &'static Strategy, actor: Actor) -> Life {
     Box::pin(move_all(bench, strategy, actor))
 }
 
-/// One teller's life: its transfers, one after the other. Whoever dies loses the answer to the one in hand.
+/// Runs a teller's transfers in sequence. A crash loses the current transfer's response.
 async fn move_all(mut bench: Bench, strategy: &'static Strategy, actor: Actor) -> Result<(), Error> {
     let (Role::Teller(number) | Role::Outsider(number), Play::Move(carry_out)) = (actor.role, &strategy.play)
     else {
@@ -188,10 +187,10 @@ fn orders(spec: &Spec, actor: usize) -> Vec<Transfer> {
     (0..spec.knob("transfers")).map(|place| order(spec, &accounts, actor, place)).collect()
 }
 
-/// One order. The listed patterns know the first person with two accounts, and those with one.
+/// Builds one transfer. The fixed patterns use the first two-account customer and the one-account customers.
 fn order(spec: &Spec, accounts: &[CounterRow], actor: usize, place: u64) -> Transfer {
     let only: Vec<&CounterRow> = accounts.iter().filter(|row| row.unit_of.is_none()).collect();
-    // Each goes to somebody else as far as there are others, so that they meet only where they shall.
+    // Use different destinations where possible, so that transfers conflict only on the intended rows.
     let another = only[actor % only.len()];
     let (from, to) = match spec.knob(ORDERS) {
         JOINT => (&accounts[actor % 2], another),
@@ -221,7 +220,7 @@ fn drawn<'a>(
         usize::try_from(drawn).unwrap_or_default()
     };
     let from = below("from", many);
-    // Any but the first.
+    // Any account but the source.
     let to = (from + 1 + below("to", many - 1)) % many;
     (&accounts[from], &accounts[to])
 }

@@ -8,17 +8,17 @@ use super::{go_on, publish};
 use crate::Error;
 use crate::bench::Bench;
 
-/// Events of which a publisher does not know whether the broker has them, while it publishes on.
+/// The events that a publisher has sent without a confirmation.
 #[derive(Debug, Default)]
 pub struct InFlight {
-    /// With the number of each among all that were published, oldest first; never more than the spec allows.
+    /// Each event with its publish number, oldest first. Bounded by the spec's in-flight limit.
     unconfirmed: VecDeque<(u64, Message)>,
     published: u64,
 }
 
 impl InFlight {
-    /// Publishes an event while up to `most` may be in flight, this one included. One that was not confirmed is sent again when
-    /// no more fit behind it: after them.
+    /// Publishes an event with at most `most` in flight, including this one. An unconfirmed event is resent
+    /// when the window is full, so it lands behind newer ones.
     pub async fn publish(&mut self, bench: &mut Bench, event: &Message, most: u64) -> Result<(), Error> {
         if most <= 1 {
             return publish(bench, event).await;
@@ -41,7 +41,7 @@ impl InFlight {
         Ok(())
     }
 
-    /// Sends again whatever is not confirmed.
+    /// Resends all unconfirmed events.
     pub async fn land(mut self, bench: &mut Bench) -> Result<(), Error> {
         while !self.unconfirmed.is_empty() {
             self.send_oldest(bench).await?;

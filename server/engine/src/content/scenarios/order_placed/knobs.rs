@@ -6,7 +6,7 @@ use crate::bench::{REMOVES_SENT_KNOB, UNASKED_KNOB};
 use crate::content::scenarios::acting::OUTSIDER_KNOB;
 use crate::content::scenarios::{broker_outage, database_outage, knob};
 
-/// All of them, in the order of the form.
+/// All parameters, in form order.
 pub(super) fn all() -> Vec<Knob> {
     let mut knobs = work();
     knobs.extend(relays());
@@ -47,7 +47,7 @@ fn work() -> Vec<Knob> {
     ]
 }
 
-/// Somebody who writes orders and puts no event beside them.
+/// The parameter that adds a writer who changes an order without an event.
 pub(in crate::content::scenarios) fn outsider() -> Knob {
     knob(
         OUTSIDER_KNOB,

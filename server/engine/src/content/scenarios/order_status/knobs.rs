@@ -8,12 +8,12 @@ use crate::content::scenarios::{knob, named, or_at_zero};
 const BUFFER_TIME_OUT: &str = "How long a buffered event waits for its predecessor before it is applied \
     anyway. 0 means no limit. The timeout is checked only when the order's next event is handled.";
 
-/// All of them, in the order of the form.
+/// All parameters, in form order.
 pub(super) fn all() -> Vec<Knob> {
     [work(), network(), source(), group(), other()].concat()
 }
 
-/// What there is to do, and by whom.
+/// The workload and its actors.
 fn work() -> Vec<Knob> {
     vec![
         knob(
@@ -81,7 +81,7 @@ fn work() -> Vec<Knob> {
     ]
 }
 
-/// What goes wrong on the way.
+/// Network and publishing faults.
 fn network() -> Vec<Knob> {
     vec![
         knob(
@@ -155,7 +155,7 @@ fn network() -> Vec<Knob> {
     ]
 }
 
-/// What goes wrong at the source.
+/// Faults at the source.
 fn source() -> Vec<Knob> {
     vec![named(
         "numbering",
@@ -166,7 +166,7 @@ fn source() -> Vec<Knob> {
     )]
 }
 
-/// What goes wrong among the consumers.
+/// Faults in the consumer group.
 fn group() -> Vec<Knob> {
     vec![
         knob(
@@ -202,7 +202,7 @@ fn group() -> Vec<Knob> {
     ]
 }
 
-/// What cannot be handled, and what is done about it.
+/// Failed events, retries and dead letters.
 fn other() -> Vec<Knob> {
     vec![
         knob(

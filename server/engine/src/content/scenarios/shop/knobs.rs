@@ -6,9 +6,9 @@ use crate::bench::{HANDED_ON_KNOB, QUEUE_KNOB, RECEIPT_KNOB, REQUEST_KNOB, SEQUE
 use crate::content::scenarios::order_placed::outsider_knob;
 use crate::content::scenarios::{broker_outage, database_outage, knob, named, or_at_zero};
 
-/// All of them, in the order of the form.
+/// All parameters, in form order.
 pub(super) fn all() -> Vec<Knob> {
-    // Whoever chooses stage by stage came for them.
+    // The stages come first, because they are the custom strategy's main settings.
     let mut knobs = stages();
     knobs.extend(work());
     knobs.extend(trouble());
@@ -49,7 +49,7 @@ fn work() -> Vec<Knob> {
     ]
 }
 
-/// One knob for each stage.
+/// One parameter for each stage.
 fn stages() -> Vec<Knob> {
     vec![
         named(
@@ -94,7 +94,7 @@ fn stages() -> Vec<Knob> {
     ]
 }
 
-/// What nobody can read, and what becomes of it.
+/// Poison messages and the dead-letter queue.
 fn dead_letters() -> Vec<Knob> {
     vec![
         knob(
