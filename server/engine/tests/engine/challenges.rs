@@ -1,4 +1,4 @@
-//! Every challenge can be solved, what it begins with does not solve it, and what counts as solved deserves to.
+//! Checks that every challenge starts unsolved, can be solved, and accepts only sound solutions.
 
 use engine::{Lab, challenges};
 use lab::catalog::{Promise, PromiseValue};
@@ -17,7 +17,7 @@ async fn outcome(lab: &Lab, challenge: &Challenge, spec: Spec) -> Outcome {
     challenge.outcome(&spec, verdict(&entries), struck(&entries), &lab.catalog())
 }
 
-/// What was given, and what is to be found in it.
+/// The challenge's spec with the counterexample's interleaving or faults.
 fn solution(lab: &Lab, challenge: &Challenge) -> Spec {
     let witness = challenges::witness(challenge, &lab.catalog().strategies).expect("it has a cell");
     match challenge.means {
@@ -27,7 +27,7 @@ fn solution(lab: &Lab, challenge: &Challenge) -> Spec {
 }
 
 #[tokio::test]
-async fn every_challenge_is_about_a_cell_and_has_a_name_of_its_own() {
+async fn every_challenge_finds_its_guarantee_and_has_a_unique_name() {
     let (lab, _folder) = open_lab().await;
     let catalog = lab.catalog();
     let challenges = &catalog.challenges;
@@ -39,7 +39,7 @@ async fn every_challenge_is_about_a_cell_and_has_a_name_of_its_own() {
 }
 
 #[tokio::test]
-async fn what_is_to_be_broken_is_broken_by_the_witness_and_holds_in_some_other_order_without_a_crash() {
+async fn a_break_challenge_is_solved_by_its_counterexample_and_holds_in_another_interleaving() {
     let (lab, _folder) = open_lab().await;
     for challenge in lab.catalog().challenges.iter().filter(|challenge| challenge.goal == Goal::Break) {
         let solved = outcome(&lab, challenge, solution(&lab, challenge)).await;
@@ -48,7 +48,7 @@ async fn what_is_to_be_broken_is_broken_by_the_witness_and_holds_in_some_other_o
     }
 }
 
-/// What comes of the given spec in the first of a few orders in which it is not broken.
+/// The outcome of the first seeded interleaving that breaks no invariant.
 async fn somewhere_else(lab: &Lab, challenge: &Challenge) -> Option<Outcome> {
     for seed in 1..=SEARCHED_SEEDS {
         let seeded = Spec { seed, schedule: Schedule::Seeded, ..challenge.spec.clone() };
@@ -61,7 +61,7 @@ async fn somewhere_else(lab: &Lab, challenge: &Challenge) -> Option<Outcome> {
 }
 
 #[tokio::test]
-async fn what_is_to_be_kept_is_kept_by_some_strategy_with_every_order_and_not_by_the_given_one() {
+async fn a_fix_challenge_starts_broken_and_some_strategy_solves_it_with_every_seed() {
     let (lab, _folder) = open_lab().await;
     let catalog = lab.catalog();
     for challenge in catalog.challenges.iter().filter(|challenge| challenge.means == Means::Strategy) {
@@ -91,7 +91,7 @@ async fn what_is_to_be_kept_is_kept_by_some_strategy_with_every_order_and_not_by
 }
 
 #[tokio::test]
-async fn what_is_given_must_stay_as_it_is() {
+async fn changing_a_given_parameter_is_rejected() {
     let (lab, _folder) = open_lab().await;
     let catalog = lab.catalog();
     let challenge = catalog.challenge("two-buyers").expect("it is there");
@@ -115,7 +115,7 @@ async fn a_strategy_that_only_happened_to_hold_is_called_lucky() {
 }
 
 #[tokio::test]
-async fn a_crash_that_never_comes_puts_nothing_to_the_test() {
+async fn a_crash_at_a_step_that_never_runs_is_reported() {
     let (lab, _folder) = open_lab().await;
     let catalog = lab.catalog();
     let challenge = catalog.challenge("charged-twice").expect("it is there");
@@ -129,7 +129,7 @@ async fn a_crash_that_never_comes_puts_nothing_to_the_test() {
 }
 
 #[tokio::test]
-async fn the_whole_way_is_solved_by_a_sound_choice_for_each_stage_and_by_nothing_less() {
+async fn the_end_to_end_challenge_needs_a_sound_choice_for_every_stage() {
     let (lab, _folder) = open_lab().await;
     let catalog = lab.catalog();
     let challenge = catalog.challenge("the-whole-way").expect("it is there");
@@ -154,7 +154,7 @@ async fn the_whole_way_is_solved_by_a_sound_choice_for_each_stage_and_by_nothing
 }
 
 #[tokio::test]
-async fn no_order_is_found_by_leaving_every_move_to_chance() {
+async fn the_default_seed_solves_no_interleaving_challenge() {
     let (lab, _folder) = open_lab().await;
     for challenge in lab.catalog().challenges.iter().filter(|challenge| challenge.means == Means::Order) {
         let by_chance = Spec { schedule: Schedule::Seeded, ..challenge.spec.clone() };
@@ -186,7 +186,7 @@ async fn a_strategy_is_not_refused_where_a_weaker_one_is_taken() {
 }
 
 #[tokio::test]
-async fn a_strategy_that_the_given_database_lacks_may_bring_its_own_and_no_other_may() {
+async fn only_a_strategy_that_needs_another_database_may_change_the_database() {
     let (lab, _folder) = open_lab().await;
     let catalog = lab.catalog();
     let challenge = catalog.challenge("two-buyers-safe").expect("it is there");

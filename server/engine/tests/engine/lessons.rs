@@ -1,5 +1,4 @@
-//! What the lessons say is so: of each run one answer is true, the one that its text was written for, and everything
-//! else that the text rests on is in the journal.
+//! Checks the lessons against their runs, and the labels and warnings of the catalog.
 
 use std::collections::HashSet;
 
@@ -9,7 +8,7 @@ use lab::spec::{Pace, Spec};
 use crate::harness::{open_lab, run, verdict};
 
 #[tokio::test]
-async fn each_run_of_a_lesson_shows_what_is_said_of_it_and_one_answer_alone() {
+async fn each_lesson_run_confirms_one_answer_and_the_facts_of_its_explanation() {
     let (lab, _folder) = open_lab().await;
     for lesson in &lab.catalog().lessons {
         let claims = lessons::claims(&lesson.name);
@@ -31,7 +30,7 @@ async fn each_run_of_a_lesson_shows_what_is_said_of_it_and_one_answer_alone() {
 }
 
 #[tokio::test]
-async fn a_lesson_has_a_name_of_its_own_several_answers_and_a_challenge_that_there_is() {
+async fn each_lesson_has_a_unique_name_distinct_answers_and_a_known_challenge() {
     let (lab, _folder) = open_lab().await;
     let catalog = lab.catalog();
     let mut names = HashSet::new();
@@ -47,4 +46,37 @@ async fn a_lesson_has_a_name_of_its_own_several_answers_and_a_challenge_that_the
             assert!(!part.text.is_empty() && !part.after.is_empty(), "{}", lesson.name);
         }
     }
+}
+
+#[tokio::test]
+async fn no_two_settings_or_strategies_of_a_scenario_share_a_label() {
+    let (lab, _folder) = open_lab().await;
+    let catalog = lab.catalog();
+    for scenario in &catalog.scenarios {
+        let mut labels = HashSet::new();
+        for knob in &scenario.knobs {
+            assert!(labels.insert(&knob.label), "{}: {}", scenario.name, knob.label);
+            let values: HashSet<&str> = knob.words.iter().map(|word| word.title.as_str()).collect();
+            assert_eq!(values.len(), knob.words.len(), "{}: {}", scenario.name, knob.label);
+        }
+        let mut titles = HashSet::new();
+        for card in catalog.strategies_of(&scenario.name) {
+            assert!(titles.insert(&card.title), "{}: {}", scenario.name, card.title);
+        }
+    }
+}
+
+#[tokio::test]
+async fn the_lesson_and_cards_on_repeatable_read_warn_of_innodb() {
+    let (lab, _folder) = open_lab().await;
+    let catalog = lab.catalog();
+    let warns = |text: &String| {
+        text.contains("InnoDB") && text.contains("/sql?example=lost-update-repeatable-read-mysql")
+    };
+    for scenario in ["stock", "transfer", "anomalies"] {
+        assert!(warns(&catalog.strategy(scenario, "repeatable-read").unwrap().fails), "{scenario}");
+    }
+    let mut parts = catalog.lessons.iter().flat_map(|lesson| &lesson.parts);
+    let part = parts.find(|part| part.spec.strategy == "repeatable-read").unwrap();
+    assert!(part.after.iter().any(warns));
 }

@@ -1,4 +1,4 @@
-//! An entry says from which line of its strategy it came.
+//! Checks the strategy source line that each journal entry cites.
 
 use lab::event::{Event, SOURCE_BYTES};
 use lab::spec::{Pace, Spec};
@@ -7,7 +7,7 @@ use serde_json::json;
 use crate::harness::{open_lab, run, spec};
 
 #[tokio::test]
-async fn every_line_that_an_entry_names_is_one_at_which_the_strategy_uses_its_bench() {
+async fn every_cited_line_calls_the_bench() {
     let (lab, _folder) = open_lab().await;
     let catalog = lab.catalog();
     for scenario in &catalog.scenarios {
@@ -26,7 +26,7 @@ async fn every_line_that_an_entry_names_is_one_at_which_the_strategy_uses_its_be
 }
 
 #[tokio::test]
-async fn who_waits_for_a_row_lock_stands_at_the_read_and_who_is_answered_at_no_line() {
+async fn a_lock_wait_cites_the_read_and_a_response_cites_no_line() {
     let (lab, _folder) = open_lab().await;
     let choices = ["buyer-1/read#1", "buyer-2/read#1", "buyer-1/write#1", "buyer-1/commit#1"];
     let fields = json!({ "strategy": "row-lock", "schedule": { "kind": "recorded", "choices": choices } });

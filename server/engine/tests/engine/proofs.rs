@@ -1,4 +1,4 @@
-//! The proofs on file and the catalog: neither says what the other does not.
+//! Checks that the stored proofs and the catalog's guarantees agree.
 
 use lab::catalog::PromiseValue;
 use lab::proof::NOT_PROVEN;
@@ -6,7 +6,7 @@ use lab::proof::NOT_PROVEN;
 use crate::harness::open_lab;
 
 #[tokio::test]
-async fn every_proof_on_file_is_of_a_cell_that_the_catalog_has_and_came_out_as_promised() {
+async fn every_stored_proof_matches_a_guarantee_and_confirms_it() {
     let (lab, _folder) = open_lab().await;
     let catalog = lab.catalog();
     let proofs = engine::proofs::on_file(&lab.catalog().scenarios);
@@ -21,7 +21,7 @@ async fn every_proof_on_file_is_of_a_cell_that_the_catalog_has_and_came_out_as_p
 }
 
 #[tokio::test]
-async fn a_promise_says_what_is_on_file_of_it_and_nothing_more() {
+async fn each_guarantee_describes_its_stored_proof() {
     let (lab, _folder) = open_lab().await;
     let proofs = engine::proofs::on_file(&lab.catalog().scenarios);
     for card in &lab.catalog().strategies {

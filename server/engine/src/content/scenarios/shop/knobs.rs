@@ -55,9 +55,9 @@ fn stages() -> Vec<Knob> {
         named(
             REQUEST_KNOB,
             "Stage 1: repeated requests",
-            "How the service detects a retried request. Check, then insert looks the key up first and \
-             ignores a conflict on the insert. With a new key per attempt, the customer never reuses a key. \
-             A claimed key is inserted in the order's transaction.",
+            "How the service uses the request's idempotency key to detect a retry. It can look the key up \
+             first and ignore a conflict on the insert, or claim it in the order's transaction. The customer \
+             may also make a new key for each attempt.",
             &[
                 ("nothing", "No deduplication"),
                 ("looked-up", "Key: check, then insert"),
