@@ -36,8 +36,7 @@ const HEARD: &str = "every writer saves its event in the same transaction as its
     after a crash";
 const NOT_IN_THIS_TABLE: &str = "one writer bypasses the strategy: its change to the order is in the WAL, \
     but this relay reads only outbox changes";
-const NOT_HERE: &str =
-    "SQLite has no log that other processes can read in commit order. See outbox-polling.";
+const NOT_HERE: &str = "SQLite has no log that other processes can read in commit order. See outbox-polling.";
 
 /// The order commits before the relay's first poll creates the slot.
 const MADE_LATE: &[&str] =

@@ -210,12 +210,7 @@ pub const ABOUT: About = About {
             "an event is acknowledged before it is handled, and the consumer crashes in between",
             ACKNOWLEDGED_UNSEEN,
         ),
-        Cell::breaks(
-            "none-applied-twice",
-            EVERY_STORE,
-            "a crash before the ack",
-            DIES_BEFORE_ACK,
-        ),
+        Cell::breaks("none-applied-twice", EVERY_STORE, "a crash before the ack", DIES_BEFORE_ACK),
         Cell::breaks(
             "none-applied-twice",
             EVERY_STORE,

@@ -31,12 +31,7 @@ pub const ABOUT: About = About {
             EVERY_STORE,
             "duplicates come only from the publisher, within the window",
         ),
-        Cell::breaks(
-            "no-double-charge",
-            EVERY_STORE,
-            "a consumer crashes before the ack",
-            DIES_BEFORE_ACK,
-        ),
+        Cell::breaks("no-double-charge", EVERY_STORE, "a consumer crashes before the ack", DIES_BEFORE_ACK),
         Cell::breaks(
             "no-double-charge",
             EVERY_STORE,
@@ -58,12 +53,7 @@ pub const AT_PROVIDER: Setting = Setting {
             EVERY_STORE,
             "duplicates come only from the publisher, within the window",
         ),
-        Cell::breaks(
-            "no-double-charge",
-            EVERY_STORE,
-            "a consumer crashes before the ack",
-            DIES_BEFORE_ACK,
-        ),
+        Cell::breaks("no-double-charge", EVERY_STORE, "a consumer crashes before the ack", DIES_BEFORE_ACK),
         Cell::breaks(
             "no-double-charge",
             EVERY_STORE,

@@ -9,7 +9,8 @@
 use super::{About, Cell, EVERY_STORE, PROVIDER_CALL, Setting, TROUBLE_AT_PROVIDER, senseless};
 use crate::bench::{Bench, Delivery, Halt};
 
-const NOT_IN_LEDGER: &str = "a ledger row in the consumer's own database needs an inbox, not a key at a provider";
+const NOT_IN_LEDGER: &str =
+    "a ledger row in the consumer's own database needs an inbox, not a key at a provider";
 
 const PREMISES: &str =
     "the key identifies the request, and the provider retains it for as long as duplicates arrive";

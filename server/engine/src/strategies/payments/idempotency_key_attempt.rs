@@ -8,7 +8,8 @@
 use super::{About, COMES_AGAIN, Cell, EVERY_STORE, PROVIDER_CALL, Setting, TROUBLE_AT_PROVIDER, senseless};
 use crate::bench::{Bench, Delivery, Halt, attempt_of};
 
-const NOT_IN_LEDGER: &str = "a ledger row in the consumer's own database needs an inbox, not a key at a provider";
+const NOT_IN_LEDGER: &str =
+    "a ledger row in the consumer's own database needs an inbox, not a key at a provider";
 
 /// The response is lost, and the retry uses a different key.
 const ASKS_AGAIN_UNDER_ANOTHER_KEY: &[&str] =

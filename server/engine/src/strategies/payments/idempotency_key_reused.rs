@@ -8,7 +8,8 @@
 use super::{About, Cell, EVERY_STORE, PROVIDER_CALL, Setting, TROUBLE_AT_PROVIDER, senseless};
 use crate::bench::{Bench, Delivery, Halt};
 
-const NOT_IN_LEDGER: &str = "a ledger row in the consumer's own database needs an inbox, not a key at a provider";
+const NOT_IN_LEDGER: &str =
+    "a ledger row in the consumer's own database needs an inbox, not a key at a provider";
 
 /// A correction raises the payment, using the first request's key.
 const RAISED_UNDER_THE_SAME_KEY: &[&str] =

@@ -76,12 +76,7 @@ pub const ABOUT: About = About {
             HELD_BACK,
         ),
         Cell::breaks("no-double-effect", EVERY_STORE, "the network delivers an event twice", DELIVERED_TWICE),
-        Cell::breaks(
-            "no-double-effect",
-            EVERY_STORE,
-            "a consumer crashes before its ack",
-            DIES_BEFORE_ACK,
-        ),
+        Cell::breaks("no-double-effect", EVERY_STORE, "a consumer crashes before its ack", DIES_BEFORE_ACK),
     ],
     ..About::PLAIN
 };

@@ -168,7 +168,10 @@ pub const SETTINGS: &[Setting] = &[
         &["queue=0", "sequence=0"],
         &[
             breaks("order-kept-per-key", "two consumers", OVERTAKEN),
-            holds("every-event-acted-upon", "no version check; unreadable events go to the dead-letter queue"),
+            holds(
+                "every-event-acted-upon",
+                "no version check; unreadable events go to the dead-letter queue",
+            ),
         ],
     ),
     about(
@@ -181,12 +184,11 @@ pub const SETTINGS: &[Setting] = &[
     about(
         &["queue=1", "handed_on=0", "sequence=0"],
         &[
-            breaks(
-                "order-kept-per-key",
-                "two services each publish after their own commit",
-                PUBLISHED_LATE,
+            breaks("order-kept-per-key", "two services each publish after their own commit", PUBLISHED_LATE),
+            holds(
+                "every-event-acted-upon",
+                "no version check; unreadable events go to the dead-letter queue",
             ),
-            holds("every-event-acted-upon", "no version check; unreadable events go to the dead-letter queue"),
         ],
     ),
     about(
@@ -208,7 +210,10 @@ pub const SETTINGS: &[Setting] = &[
                 "the order's row is locked while its event is published; one consumer per partition at a \
                  time; every event is readable, and none is redriven",
             ),
-            holds("every-event-acted-upon", "no version check; unreadable events go to the dead-letter queue"),
+            holds(
+                "every-event-acted-upon",
+                "no version check; unreadable events go to the dead-letter queue",
+            ),
         ],
     ),
     about(
@@ -228,7 +233,10 @@ pub const SETTINGS: &[Setting] = &[
         &["receipt=0", "sequence=0"],
         &[breaks("no-double-effect", "a relay crashes before it marks the row", SENT_TWICE)],
     ),
-    about(&["receipt=0", "sequence=1"], &[holds("no-double-effect", "a duplicate event has no newer version")]),
+    about(
+        &["receipt=0", "sequence=1"],
+        &[holds("no-double-effect", "a duplicate event has no newer version")],
+    ),
     about(&["receipt=1", "sequence=0"], &[holds("no-double-effect", CAUGHT)]),
     about(&["receipt=1", "sequence=1"], &[holds("no-double-effect", CAUGHT)]),
 ];

@@ -27,7 +27,11 @@ pub const ABOUT: About = About {
         Cell::holds("no-lost-update", POSTGRES, PREMISES),
         Cell::holds("no-oversell", POSTGRES, PREMISES),
         Cell::holds("no-wrong-refusal", POSTGRES, PREMISES),
-        Cell::holds("every-request-answered", POSTGRES, "the database responds, and every holder releases its lock"),
+        Cell::holds(
+            "every-request-answered",
+            POSTGRES,
+            "the database responds, and every holder releases its lock",
+        ),
         Cell::not_on("no-lost-update", SQLITE, NOT_HERE),
         Cell::not_on("no-oversell", SQLITE, NOT_HERE),
         Cell::not_on("no-wrong-refusal", SQLITE, NOT_HERE),

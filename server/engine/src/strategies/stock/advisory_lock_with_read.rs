@@ -33,12 +33,12 @@ pub const ABOUT: About = About {
     promises: &[
         Cell::breaks("no-lost-update", POSTGRES, "two concurrent buyers of one product", WAITS_INSIDE),
         Cell::breaks("no-oversell", POSTGRES, "two concurrent buyers of the last unit", WAITS_INSIDE),
+        Cell::holds("no-wrong-refusal", POSTGRES, "stock only decreases, so a stale read is never too low"),
         Cell::holds(
-            "no-wrong-refusal",
+            "every-request-answered",
             POSTGRES,
-            "stock only decreases, so a stale read is never too low",
+            "the database responds, and every holder releases its lock",
         ),
-        Cell::holds("every-request-answered", POSTGRES, "the database responds, and every holder releases its lock"),
         Cell::not_on("no-lost-update", SQLITE, NOT_HERE),
         Cell::not_on("no-oversell", SQLITE, NOT_HERE),
         Cell::not_on("no-wrong-refusal", SQLITE, NOT_HERE),

@@ -12,8 +12,7 @@ use super::{About, Cell, POSTGRES, SQLITE};
 use crate::bench::{Bench, Halt, Isolation, Purchase};
 
 const PREMISES: &str = "every buyer locks the row before it sells";
-const NOT_HERE: &str =
-    "SQLite has no row locks to skip. See row-lock for its database-wide write lock.";
+const NOT_HERE: &str = "SQLite has no row locks to skip. See row-lock for its database-wide write lock.";
 
 /// The second buyer reads while the first holds the row.
 const ONE_HOLDS_THE_ROW: &[&str] =
@@ -30,12 +29,7 @@ pub const ABOUT: About = About {
     promises: &[
         Cell::holds("no-lost-update", POSTGRES, PREMISES),
         Cell::holds("no-oversell", POSTGRES, PREMISES),
-        Cell::breaks(
-            "no-wrong-refusal",
-            POSTGRES,
-            "two concurrent buyers of one product",
-            ONE_HOLDS_THE_ROW,
-        ),
+        Cell::breaks("no-wrong-refusal", POSTGRES, "two concurrent buyers of one product", ONE_HOLDS_THE_ROW),
         Cell::holds("every-request-answered", POSTGRES, "the database responds"),
         Cell::not_on("no-lost-update", SQLITE, NOT_HERE),
         Cell::not_on("no-oversell", SQLITE, NOT_HERE),

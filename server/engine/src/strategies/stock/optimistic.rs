@@ -26,7 +26,11 @@ pub const ABOUT: About = About {
         Cell::holds("no-lost-update", EVERY_STORE, PREMISES),
         Cell::holds("no-oversell", EVERY_STORE, PREMISES),
         Cell::holds("no-wrong-refusal", EVERY_STORE, PREMISES),
-        Cell::holds("every-request-answered", EVERY_STORE, "the database responds; giving up counts as a response"),
+        Cell::holds(
+            "every-request-answered",
+            EVERY_STORE,
+            "the database responds; giving up counts as a response",
+        ),
     ],
     ..About::PLAIN
 };

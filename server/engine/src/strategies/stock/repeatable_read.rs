@@ -32,7 +32,11 @@ pub const ABOUT: About = About {
         Cell::refused("no-lost-update", POSTGRES, REFUSED),
         Cell::refused("no-oversell", POSTGRES, REFUSED),
         Cell::holds("no-wrong-refusal", POSTGRES, "stock only decreases"),
-        Cell::holds("every-request-answered", POSTGRES, "the database responds; giving up counts as a response"),
+        Cell::holds(
+            "every-request-answered",
+            POSTGRES,
+            "the database responds; giving up counts as a response",
+        ),
         Cell::not_on("no-lost-update", SQLITE, NOT_HERE),
         Cell::not_on("no-oversell", SQLITE, NOT_HERE),
         Cell::not_on("no-wrong-refusal", SQLITE, NOT_HERE),

@@ -12,8 +12,7 @@ use lab::event::{Outcome, Reason};
 use super::{About, Cell, EVERY_STORE};
 use crate::bench::{Bench, Halt, Isolation, Purchase};
 
-const PREMISES: &str =
-    "every writer locks before it reads, and uses the value from the locking read";
+const PREMISES: &str = "every writer locks before it reads, and uses the value from the locking read";
 
 /// The strategy's description and guarantees.
 pub const ABOUT: About = About {
@@ -27,7 +26,11 @@ pub const ABOUT: About = About {
         Cell::holds("no-lost-update", EVERY_STORE, PREMISES),
         Cell::holds("no-oversell", EVERY_STORE, PREMISES),
         Cell::holds("no-wrong-refusal", EVERY_STORE, PREMISES),
-        Cell::holds("every-request-answered", EVERY_STORE, "the database responds, and every holder releases its lock"),
+        Cell::holds(
+            "every-request-answered",
+            EVERY_STORE,
+            "the database responds, and every holder releases its lock",
+        ),
     ],
     ..About::PLAIN
 };

@@ -12,8 +12,7 @@ use lab::event::{Outcome, Reason};
 use super::{About, Cell, POSTGRES, SQLITE};
 use crate::bench::{Bench, Halt, Isolation, Purchase};
 
-const PREMISES: &str =
-    "every writer locks before it reads, and uses the value from the locking read";
+const PREMISES: &str = "every writer locks before it reads, and uses the value from the locking read";
 const NOT_HERE: &str = "SQLite has no row locks. See row-lock, which waits for its database-wide write lock \
     up to the busy timeout.";
 
@@ -33,7 +32,11 @@ pub const ABOUT: About = About {
         Cell::holds("no-lost-update", POSTGRES, PREMISES),
         Cell::holds("no-oversell", POSTGRES, PREMISES),
         Cell::holds("no-wrong-refusal", POSTGRES, PREMISES),
-        Cell::holds("every-request-answered", POSTGRES, "the database responds; giving up counts as a response"),
+        Cell::holds(
+            "every-request-answered",
+            POSTGRES,
+            "the database responds; giving up counts as a response",
+        ),
         Cell::not_on("no-lost-update", SQLITE, NOT_HERE),
         Cell::not_on("no-oversell", SQLITE, NOT_HERE),
         Cell::not_on("no-wrong-refusal", SQLITE, NOT_HERE),

@@ -34,7 +34,11 @@ pub const ABOUT: About = About {
         Cell::refused("no-oversell", POSTGRES, REFUSED),
         Cell::refused("no-oversell", SQLITE, ORDINARY),
         Cell::holds("no-wrong-refusal", EVERY_STORE, "stock only decreases"),
-        Cell::holds("every-request-answered", EVERY_STORE, "the database responds; giving up counts as a response"),
+        Cell::holds(
+            "every-request-answered",
+            EVERY_STORE,
+            "the database responds; giving up counts as a response",
+        ),
     ],
     ..About::PLAIN
 };

@@ -45,7 +45,11 @@ pub const ABOUT: About = About {
         Cell::breaks("no-oversell", POSTGRES, "READ COMMITTED, two buyers of the last unit", BOTH_READ_FIRST),
         Cell::refused("no-oversell", SQLITE, REFUSED),
         Cell::holds("no-wrong-refusal", EVERY_STORE, "a stale read is never too low"),
-        Cell::holds("every-request-answered", EVERY_STORE, "the database responds; giving up counts as a response"),
+        Cell::holds(
+            "every-request-answered",
+            EVERY_STORE,
+            "the database responds; giving up counts as a response",
+        ),
     ],
     ..About::PLAIN
 };

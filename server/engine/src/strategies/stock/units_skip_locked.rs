@@ -13,8 +13,7 @@ use crate::bench::{Bench, Halt, Isolation, Locking, Purchase};
 
 const PREMISES: &str = "every buyer locks a unit before it sells it";
 const CONFIRMED: &str = "an empty result is confirmed by a read that waits for locked units";
-const NOT_HERE: &str =
-    "SQLite has no row locks to skip. See row-lock for its database-wide write lock.";
+const NOT_HERE: &str = "SQLite has no row locks to skip. See row-lock for its database-wide write lock.";
 
 /// The strategy's description and guarantees.
 pub const ABOUT: About = About {
@@ -28,7 +27,11 @@ pub const ABOUT: About = About {
         Cell::holds("no-lost-update", POSTGRES, PREMISES),
         Cell::holds("no-oversell", POSTGRES, PREMISES),
         Cell::holds("no-wrong-refusal", POSTGRES, CONFIRMED),
-        Cell::holds("every-request-answered", POSTGRES, "the database responds, and every holder releases its lock"),
+        Cell::holds(
+            "every-request-answered",
+            POSTGRES,
+            "the database responds, and every holder releases its lock",
+        ),
         Cell::not_on("no-lost-update", SQLITE, NOT_HERE),
         Cell::not_on("no-oversell", SQLITE, NOT_HERE),
         Cell::not_on("no-wrong-refusal", SQLITE, NOT_HERE),

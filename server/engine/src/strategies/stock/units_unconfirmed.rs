@@ -12,8 +12,7 @@ use super::{About, Cell, POSTGRES, SQLITE};
 use crate::bench::{Bench, Halt, Isolation, Locking, Purchase};
 
 const PREMISES: &str = "every buyer locks a unit before it sells it";
-const NOT_HERE: &str =
-    "SQLite has no row locks to skip. See row-lock for its database-wide write lock.";
+const NOT_HERE: &str = "SQLite has no row locks to skip. See row-lock for its database-wide write lock.";
 
 /// The second buyer reads while the first holds the last unit.
 const ONE_HOLDS_THE_LAST: &[&str] =

@@ -20,12 +20,7 @@ pub const ABOUT: About = About {
     costs: "One row per unit.",
     fails: "When two buyers read the same unit before either marks it. No error is reported.",
     promises: &[
-        Cell::breaks(
-            "no-lost-update",
-            EVERY_STORE,
-            "two concurrent buyers of one product",
-            BOTH_READ_FIRST,
-        ),
+        Cell::breaks("no-lost-update", EVERY_STORE, "two concurrent buyers of one product", BOTH_READ_FIRST),
         Cell::breaks(
             "no-oversell",
             EVERY_STORE,

@@ -21,18 +21,8 @@ pub const ABOUT: About = About {
     costs: "None.",
     fails: "When two buyers read before either writes. No error is reported.",
     promises: &[
-        Cell::breaks(
-            "no-lost-update",
-            EVERY_STORE,
-            "two concurrent buyers of one product",
-            BOTH_READ_FIRST,
-        ),
-        Cell::breaks(
-            "no-oversell",
-            EVERY_STORE,
-            "two concurrent buyers of the last unit",
-            BOTH_READ_FIRST,
-        ),
+        Cell::breaks("no-lost-update", EVERY_STORE, "two concurrent buyers of one product", BOTH_READ_FIRST),
+        Cell::breaks("no-oversell", EVERY_STORE, "two concurrent buyers of the last unit", BOTH_READ_FIRST),
         Cell::holds(
             "no-wrong-refusal",
             EVERY_STORE,

@@ -27,8 +27,7 @@ const BOTH_READ_AND_COMMIT: &[&str] = &[
 const BOTH_READ: &str = "two buyers read before either writes";
 const LOCK_IS_GONE: &str =
     "two buyers read before either writes: outside a transaction, the lock ends with the read";
-const ASKS_NOBODY: &str =
-    "two buyers read before either writes, and the write does not check the stock";
+const ASKS_NOBODY: &str = "two buyers read before either writes, and the write does not check the stock";
 const READ_COMMITTED: &str =
     "two buyers read before either writes: READ COMMITTED lets a row change after it is read";
 const REFUSED: &str = "in WAL mode, SQLite rejects a write from a stale snapshot (517) or while another \
@@ -109,8 +108,7 @@ pub const SETTINGS: &[Setting] = &[
 
 const ANSWERED: &str = "every-request-answered";
 const WRITES_ALWAYS: &str = "the database responds, and this write has no condition that could fail";
-const NOBODY_LOOKS: &str =
-    "the second buyer's condition fails, but it is still told \u{201c}sold\u{201d}";
+const NOBODY_LOOKS: &str = "the second buyer's condition fails, but it is still told \u{201c}sold\u{201d}";
 
 const UNNOTICED: &[Cell] = &[breaks(ANSWERED, NOBODY_LOOKS, BOTH_READ_FIRST)];
 const UNNOTICED_IN_TRANSACTION: &[Cell] = &[

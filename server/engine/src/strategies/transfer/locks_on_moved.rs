@@ -50,7 +50,11 @@ pub const ABOUT: About = About {
             "begin immediate takes the database-wide write lock: rows read without a lock cannot change \
              either",
         ),
-        Cell::holds("every-request-answered", EVERY_STORE, "the database responds; giving up counts as a response"),
+        Cell::holds(
+            "every-request-answered",
+            EVERY_STORE,
+            "the database responds; giving up counts as a response",
+        ),
     ],
     ..About::PLAIN
 };

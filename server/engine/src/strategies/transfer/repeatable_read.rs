@@ -49,7 +49,11 @@ pub const ABOUT: About = About {
         ),
         Cell::refused("money-conserved", POSTGRES, REFUSED),
         Cell::refused("no-account-below-zero", POSTGRES, REFUSED),
-        Cell::holds("every-request-answered", POSTGRES, "the database responds; giving up counts as a response"),
+        Cell::holds(
+            "every-request-answered",
+            POSTGRES,
+            "the database responds; giving up counts as a response",
+        ),
         Cell::not_on("money-conserved", SQLITE, NOT_HERE),
         Cell::not_on("no-account-below-zero", SQLITE, NOT_HERE),
         Cell::not_on("joint-limit-kept", SQLITE, NOT_HERE),

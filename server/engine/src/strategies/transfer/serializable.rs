@@ -36,7 +36,11 @@ pub const ABOUT: About = About {
         Cell::refused("money-conserved", SQLITE, ORDINARY),
         Cell::refused("no-account-below-zero", SQLITE, ORDINARY),
         Cell::refused("joint-limit-kept", SQLITE, ORDINARY),
-        Cell::holds("every-request-answered", EVERY_STORE, "the database responds; giving up counts as a response"),
+        Cell::holds(
+            "every-request-answered",
+            EVERY_STORE,
+            "the database responds; giving up counts as a response",
+        ),
     ],
     ..About::PLAIN
 };

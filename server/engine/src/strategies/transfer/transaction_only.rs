@@ -67,7 +67,11 @@ pub const ABOUT: About = About {
         Cell::refused("money-conserved", SQLITE, REFUSED),
         Cell::refused("no-account-below-zero", SQLITE, REFUSED),
         Cell::refused("joint-limit-kept", SQLITE, REFUSED),
-        Cell::holds("every-request-answered", EVERY_STORE, "the database responds; giving up counts as a response"),
+        Cell::holds(
+            "every-request-answered",
+            EVERY_STORE,
+            "the database responds; giving up counts as a response",
+        ),
     ],
     ..About::PLAIN
 };

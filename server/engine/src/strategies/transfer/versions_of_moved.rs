@@ -44,7 +44,11 @@ pub const ABOUT: About = About {
         ),
         Cell::holds("money-conserved", EVERY_STORE, PREMISES),
         Cell::holds("no-account-below-zero", EVERY_STORE, PREMISES),
-        Cell::holds("every-request-answered", EVERY_STORE, "the database responds; giving up counts as a response"),
+        Cell::holds(
+            "every-request-answered",
+            EVERY_STORE,
+            "the database responds; giving up counts as a response",
+        ),
     ],
     ..About::PLAIN
 };
