@@ -22,7 +22,7 @@ pub const RELAY: Option<Relay> = Some(|bench| Box::pin(relay(bench)));
 const SAFETY_NET_US: u64 = 100_000;
 
 const PREMISES: &str = "the orders and the outbox are in one database; the relay listens before its first \
-    read, and also polls  periodically";
+    read, and also polls periodically";
 const ONLY_WOKEN: &str = "the relay reads only when notified, and a commit happens before it listens";
 /// The order commits before the relay listens, and no later commit wakes it.
 const COMMITTED_UNHEARD: &[&str] = &["looks_unasked=0", "service-1/commit#1", "relay/listen#1"];

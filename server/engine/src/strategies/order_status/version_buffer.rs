@@ -61,7 +61,7 @@ const BEYOND_THE_BOUND: &[&str] = &[
 const PREMISES: &str = "versions increase by one and never reset; every event arrives and is readable, \
     after a redrive if it was dead-lettered; no buffer timeout";
 const PAST_THE_BOUND: &str = "an event is further ahead than the buffer allows, reaches the delivery limit \
-    before its turn, and is  not redriven";
+    before its turn, and is not redriven";
 
 /// The strategy's description and guarantees.
 pub const ABOUT: About = About {
