@@ -1,0 +1,276 @@
+// Measures the dashboard's server-side targets against a running server that is not shared.
+//
+//   node server/benches/dashboard.mjs URL [press] [throughput] [watchers] [feed] [soak] [options]
+//
+//   --store sqlite --broker embedded   the engines of the systems and of the lab run
+//   --seconds 10 --rounds 3            length and number of measurements; the median counts
+//   --presses 60                       triggers for the latency percentile
+//   --clients 8                        closed-loop order clients; the lab run has at most 8 customers
+//   --minutes 30 --pid PID             length of the soak, and the server process whose memory it reads with `ps`
+//
+// Without a name it runs all but the soak. It prints one line for each target and exits with 1 if one is missed.
+import { execFileSync } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
+import { once } from 'node:events';
+import { Agent, request } from 'node:http';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { parseArgs } from 'node:util';
+
+const DEFAULTS = { store: 'sqlite', broker: 'embedded', seconds: '10', rounds: '3', presses: '60', clients: '8', minutes: '30', pid: '' };
+const { values: options, positionals } = parseArgs({
+  allowPositionals: true,
+  options: Object.fromEntries(Object.entries(DEFAULTS).map(([name, value]) => [name, { type: 'string', default: value }])),
+});
+const [url, ...chosen] = positionals;
+const engine = { store: options.store, broker: options.broker };
+const agent = new Agent({ keepAlive: true });
+
+const WATCHERS = 200;
+/** The longest wait for a trigger's effect or for an idle system. */
+const PATIENCE_MS = 120_000;
+/** No simulated wait and no speed limit. */
+const UNLIMITED = { orders_per_s: 0, payment_check_ms: 0, relay_limit_per_s: 0 };
+/** Triggers, each with the counter that shows its protection at work. */
+const PRESSES = [['burst', 'conflicts'], ['lose-response', 'requests_replayed'], ['duplicate', 'duplicates_dropped'], ['reorder', 'stale_events_ignored']];
+const SOAK_TRIGGERS = [
+  ...PRESSES.map(([kind]) => ({ kind })),
+  ...['service', 'relay', 'consumer'].map((target) => ({ kind: 'crash', target })),
+  { kind: 'cut', target: 'broker' },
+  { kind: 'restore', target: 'broker' },
+  ...['slow-consumer', 'poison', 'redrive'].map((kind) => ({ kind })),
+];
+
+const sum = (numbers) => numbers.reduce((all, one) => all + one, 0);
+const percentile = (numbers, share) => numbers.toSorted((a, b) => a - b)[Math.ceil(numbers.length * share) - 1];
+const median = (numbers) => percentile(numbers, 0.5);
+const whole = (numbers) => numbers.map((number) => number.toFixed(0)).join(', ');
+
+function fail(message) {
+  console.error(message);
+  process.exit(2);
+}
+
+function positive(name) {
+  const number = Number(options[name]);
+  return number > 0 ? number : fail(`--${name} is "${options[name]}"; it must be a number above 0.`);
+}
+
+function report(isMet, text) {
+  console.log(`${isMet ? 'met   ' : 'MISSED'} ${text}`);
+  if (!isMet) process.exitCode = 1;
+}
+
+/** Calls the API and returns the body. A status of 400 or more throws, unless it is in `tolerated`. */
+async function call(method, path, body, { tolerated = [], headers = {} } = {}) {
+  const sent = request(new URL(`/api/v1${path}`, url), { method, agent, headers: { 'content-type': 'application/json', ...headers } });
+  const [response] = await once(sent.end(body && JSON.stringify(body)), 'response');
+  let text = '';
+  for await (const chunk of response) text += chunk;
+  if (response.statusCode >= 400 && !tolerated.includes(response.statusCode)) throw new Error(`${method} ${path}: ${text}`);
+  return text && JSON.parse(text);
+}
+
+/** Runs `use` on a new, fully protected system, and stops the system afterwards. */
+async function withSystem(traffic, use) {
+  const system = `/systems/${(await call('POST', '/systems', { traffic, engine })).id}`;
+  try {
+    return await use(system);
+  } finally {
+    await call('DELETE', system);
+  }
+}
+
+async function idle(system) {
+  for (const deadline = Date.now() + PATIENCE_MS; Date.now() < deadline; await sleep(20)) {
+    const status = await call('GET', system);
+    if (status.idle) return status;
+  }
+  throw new Error('The system did not become idle.');
+}
+
+/** Opens a feed. Node 20 has no websocket client; this one counts bytes, answers pings, and parses frames only for `onFrame`. */
+async function watch(system) {
+  const headers = { connection: 'upgrade', upgrade: 'websocket', 'sec-websocket-version': 13, 'sec-websocket-key': randomBytes(16).toString('base64') };
+  const sent = request(new URL(`/api/v1${system}/feed`, url), { headers, agent: false }).end();
+  sent.on('response', (response) => sent.destroy(new Error(`The feed was refused with ${response.statusCode}.`)));
+  const [, socket, head] = await once(sent, 'upgrade');
+  const watcher = { bytes: 0, onFrame: undefined, isOpen: true, close: () => socket.destroy() };
+  let rest = Buffer.alloc(0);
+  const take = (bytes) => {
+    watcher.bytes += bytes.length;
+    rest = rest.length ? Buffer.concat([rest, bytes]) : bytes;
+    while (rest.length >= 2) {
+      const short = rest[1] & 127;
+      const start = { 127: 10, 126: 4 }[short] ?? 2;
+      if (rest.length < start) return;
+      const end = start + (short === 127 ? Number(rest.readBigUInt64BE(2)) : short === 126 ? rest.readUInt16BE(2) : short);
+      if (rest.length < end) return;
+      const opcode = rest[0] & 15;
+      if (opcode === 9) socket.write(Buffer.from([0x8a, 0x80, 0, 0, 0, 0]));
+      if (opcode === 1) watcher.onFrame?.(JSON.parse(rest.subarray(start, end)));
+      rest = rest.subarray(end);
+    }
+  };
+  take(head);
+  socket.on('data', take).on('error', watcher.close).on('close', () => (watcher.isOpen = false));
+  return watcher;
+}
+
+/** From sending a trigger to its marker on the feed, and to the frame that shows the protection's counter rising. */
+async function press() {
+  await withSystem({}, async (system) => {
+    const watcher = await watch(system);
+    const [markers, effects] = [[], []];
+    for (let number = 0; number < positive('presses'); number++) {
+      const [kind, counter] = PRESSES[number % PRESSES.length];
+      // A random wait, so that presses fall anywhere between two samples.
+      await sleep(800 + Math.random() * 200);
+      const before = (await call('GET', system)).counters[counter];
+      const start = performance.now();
+      let [markerMs, effectMs] = [];
+      watcher.onFrame = (frame) => {
+        if (frame.kind === 'trigger' && frame.name === kind) markerMs ??= performance.now() - start;
+        if ((frame.kind === 'prevented' && frame.name === counter) || frame.counters?.[counter] > before) effectMs ??= performance.now() - start;
+      };
+      await call('POST', `${system}/actions`, { kind });
+      while (markerMs === undefined || effectMs === undefined) {
+        if (performance.now() - start > PATIENCE_MS) throw new Error(`${kind} did not raise ${counter}.`);
+        await sleep(5);
+      }
+      markers.push(markerMs);
+      effects.push(effectMs);
+    }
+    watcher.close();
+    const both = (times) => `p50 ${median(times).toFixed(0)} ms, p95 ${percentile(times, 0.95).toFixed(0)} ms`;
+    report(percentile(markers, 0.95) <= 250, `press to its marker on the feed: ${both(markers)} (target: p95 at most 250 ms)`);
+    console.log(`       press to the protection's counter or notice: ${both(effects)}`);
+  });
+}
+
+/** Events handled a second under closed-loop clients, from the first order until the backlog has drained. */
+function eventsPerSecond(watcherCount) {
+  return withSystem(UNLIMITED, async (system) => {
+    const watchers = await Promise.all(Array.from({ length: watcherCount }, () => watch(system)));
+    const start = performance.now();
+    const until = start + positive('seconds') * 1000;
+    const client = async (_, number) => {
+      for (let order = 0; performance.now() < until; order++) {
+        await call('POST', `${system}/orders`, {}, { tolerated: [409, 429], headers: { 'idempotency-key': `${number}-${order}` } });
+      }
+    };
+    await Promise.all(Array.from({ length: positive('clients') }, client));
+    const { counters, anomalies } = await idle(system);
+    const seconds = (performance.now() - start) / 1000;
+    if (sum(Object.values(anomalies)) > 0) throw new Error(`A protected system has anomalies: ${JSON.stringify(anomalies)}`);
+    if (!watchers.every((watcher) => watcher.isOpen)) throw new Error('A watcher was disconnected.');
+    watchers.forEach((watcher) => watcher.close());
+    return counters.handled / seconds;
+  });
+}
+
+/** The same for a live run of the lab's shop with three events an order, from its first to its last journal entry. */
+async function labEventsPerSecond() {
+  const customers = Math.min(positive('clients'), 8);
+  const workload = { customers, orders: 100, changes: 2, services: 4, consumers: 4, partitions: 4, relay_batch: 100 };
+  const spec = { scenario: 'shop', strategy: 'every-stage', schedule: { kind: 'live' }, pace: 'instant', engine, workload };
+  let run = await call('POST', '/runs', spec);
+  while (['queued', 'running'].includes(run.state)) run = await call('GET', `/runs/${run.id}?wait=60`);
+  if (run.state !== 'finished') throw new Error(`The lab run is ${run.state}.`);
+  const last = await call('GET', `/runs/${run.id}/journal?after=${run.entries - 1}`);
+  await call('DELETE', `/runs/${run.id}`);
+  const { deliveries, redeliveries } = run.verdict.price;
+  return (deliveries - redeliveries) / (last.wall_us / 1e6);
+}
+
+/** Measures two rates in turn, round by round, and returns the ratio of their medians. */
+async function compare(measure, baseline) {
+  const [rates, baselines] = [[], []];
+  for (let round = 0; round < positive('rounds'); round++) {
+    baselines.push(await baseline());
+    rates.push(await measure());
+  }
+  const ratio = median(rates) / median(baselines);
+  return { ratio, text: `${ratio.toFixed(2)} (${whole(rates)} against ${whole(baselines)} events/s)` };
+}
+
+async function throughput() {
+  const { ratio, text } = await compare(() => eventsPerSecond(0), labEventsPerSecond);
+  report(ratio >= 0.8, `throughput relative to a live every-stage run: ${text} (target: at least 0.8)`);
+}
+
+/** Events handled a second at 200 background orders a second. */
+function pacedEventsPerSecond(watcherCount) {
+  return withSystem({ orders_per_s: 200, relay_limit_per_s: 0 }, async (system) => {
+    const watchers = await Promise.all(Array.from({ length: watcherCount }, () => watch(system)));
+    await sleep(1000);
+    const first = await call('GET', system);
+    await sleep(positive('seconds') * 1000);
+    const last = await call('GET', system);
+    if (!watchers.every((watcher) => watcher.isOpen)) throw new Error('A watcher was disconnected.');
+    watchers.forEach((watcher) => watcher.close());
+    return ((last.counters.handled - first.counters.handled) * 1000) / (last.at_ms - first.at_ms);
+  });
+}
+
+async function watchers() {
+  const paced = await compare(() => pacedEventsPerSecond(WATCHERS), () => pacedEventsPerSecond(0));
+  report(paced.ratio >= 0.95, `throughput with ${WATCHERS} watchers at 200 orders/s: ${paced.text} (target: at least 0.95)`);
+  const saturated = await compare(() => eventsPerSecond(WATCHERS), () => eventsPerSecond(0));
+  console.log(`       the same under closed-loop clients: ${saturated.text}`);
+}
+
+/** Bytes a second to one watcher after the snapshot. Without protections, anomalies add notices. */
+async function feed() {
+  const OFF = { stock: 'none', requests: 'none', publishing: 'after-commit', routing: 'shared-queue', dedup: 'none', ordering: 'last-write-wins' };
+  for (const [rate, protections] of [[200, undefined], [2000, undefined], [2000, OFF]]) {
+    await withSystem({ orders_per_s: rate }, async (system) => {
+      await call('PATCH', system, { protections });
+      const watcher = await watch(system);
+      await sleep(1000);
+      const [bytes, start] = [watcher.bytes, performance.now()];
+      await sleep(positive('seconds') * 1000);
+      const kilobytes = (watcher.bytes - bytes) / (performance.now() - start);
+      watcher.close();
+      const text = `feed at ${rate} orders/s, protections ${protections ? 'off' : 'on'}: ${kilobytes.toFixed(1)} kB/s (target: at most 50)`;
+      report(kilobytes <= 50, text);
+    });
+  }
+}
+
+/** 100 orders a second and a trigger every five seconds. Compares memory at the end with memory after a third of the time. */
+async function soak() {
+  const pid = String(positive('pid'));
+  const residentMb = () => Number(execFileSync('ps', ['-o', 'rss=', '-p', pid], { encoding: 'utf8' })) / 1024;
+  await withSystem({ orders_per_s: 100 }, async (system) => {
+    const watcher = await watch(system);
+    const [start, memory] = [performance.now(), []];
+    const triggers = Math.ceil(positive('minutes') * 12);
+    for (let number = 0; number < triggers; number++) {
+      await call('POST', `${system}/actions`, SOAK_TRIGGERS[number % SOAK_TRIGGERS.length]);
+      await sleep(Math.max(0, start + (number + 1) * 5000 - performance.now()));
+      memory.push(residentMb());
+      if (memory.length % 12 === 0) console.log(`       minute ${memory.length / 12}: ${memory.at(-1).toFixed(1)} MB`);
+    }
+    await call('PATCH', system, { traffic: { orders_per_s: 0, relay_limit_per_s: 0 } });
+    if ((await call('GET', system)).down.cut.includes('broker')) await call('POST', `${system}/actions`, { kind: 'restore', target: 'broker' });
+    const { counters, anomalies } = await idle(system);
+    // The median of the minute before each point: one reading depends on the trigger that came just before it.
+    const [early, late] = [Math.ceil(triggers / 3), triggers].map((end) => median(memory.slice(Math.max(0, end - 12), end)));
+    report(late <= 1.1 * early, `server memory: ${early.toFixed(1)} MB after a third, ${late.toFixed(1)} MB at the end (target: at most 1.1 times)`);
+    report(sum(Object.values(anomalies)) === 0, `anomalies after ${counters.orders} orders and ${triggers} triggers: ${JSON.stringify(anomalies)}`);
+    report(watcher.isOpen, 'the feed stayed open');
+    watcher.close();
+  });
+}
+
+const BENCHMARKS = { press, throughput, watchers, feed, soak };
+if (!URL.canParse(url ?? '') || !chosen.every((name) => Object.hasOwn(BENCHMARKS, name))) {
+  fail(`Usage: node server/benches/dashboard.mjs URL [${Object.keys(BENCHMARKS).join('] [')}]`);
+}
+console.log(`${url}: ${engine.store}, ${engine.broker} broker`);
+try {
+  for (const name of chosen.length ? chosen : ['press', 'throughput', 'watchers', 'feed']) await BENCHMARKS[name]();
+} catch (error) {
+  fail(error.message);
+}
+agent.destroy();
