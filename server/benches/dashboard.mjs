@@ -172,7 +172,7 @@ function eventsPerSecond(watcherCount) {
 async function labEventsPerSecond() {
   const customers = Math.min(positive('clients'), 8);
   const workload = { customers, orders: 100, changes: 2, services: 4, consumers: 4, partitions: 4, relay_batch: 100 };
-  const spec = { scenario: 'shop', strategy: 'every-stage', schedule: { kind: 'live' }, pace: 'instant', engine, workload };
+  const spec = { lab: 'whole', scenario: 'shop', strategy: 'every-stage', schedule: { kind: 'live' }, pace: 'instant', engine, workload };
   let run = await call('POST', '/runs', spec);
   while (['queued', 'running'].includes(run.state)) run = await call('GET', `/runs/${run.id}?wait=60`);
   if (run.state !== 'finished') throw new Error(`The lab run is ${run.state}.`);
