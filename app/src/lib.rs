@@ -45,7 +45,7 @@ use leptos_meta::{HashedStylesheet, MetaTags, provide_meta_context};
 use crate::later::{Later, WHOLE, later};
 use crate::page_data::{Page, Visit};
 use crate::pages::frame::Frame;
-use crate::pages::{home, lost, runs, workbench};
+use crate::pages::{glossary, home, labs, lost, runs, search, workbench};
 
 /// The document around the app, for the server. A lab that `is_shared` has a way to its class on every page.
 #[cfg(feature = "ssr")]
@@ -94,6 +94,9 @@ fn page(Visit { page, name, query, parcel }: Visit) -> AnyView {
         Page::Lesson => later(Later::Lesson(parcel, name), WHOLE),
         Page::Challenges => later(Later::Challenges(parcel), WHOLE),
         Page::Dashboard => later(Later::Dashboard(parcel), WHOLE),
+        Page::Labs => live::fixed(WHOLE, || labs::show(parcel)),
+        Page::Search => live::fixed(WHOLE, search::show),
+        Page::Glossary => live::fixed(WHOLE, glossary::show),
         Page::Missing => lost::no_such_page(),
     }
 }

@@ -49,6 +49,12 @@ pub enum Page {
     Challenges,
     /// The live dashboard.
     Dashboard,
+    /// The list of labs.
+    Labs,
+    /// Search results.
+    Search,
+    /// The glossary.
+    Glossary,
     /// What is at any other address.
     Missing,
 }

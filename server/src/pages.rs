@@ -22,9 +22,12 @@ use crate::site;
 use crate::state::AppState;
 
 /// Where the pages are.
-const PATHS: [(&str, Page); 9] = [
+const PATHS: [(&str, Page); 12] = [
     ("/", Page::Home),
     ("/dashboard", Page::Dashboard),
+    ("/search", Page::Search),
+    ("/glossary", Page::Glossary),
+    ("/labs", Page::Labs),
     ("/labs/{lab}", Page::Workbench),
     ("/runs", Page::Runs),
     ("/runs/{id}", Page::Run),
@@ -59,7 +62,12 @@ async fn show(state: AppState, page: Page, mut request: Request) -> Response {
     let (options, visit) = (state.site.options(state.address), Visit { page, name, query, parcel });
     let is_shared = state.share.is_some();
     let document = move || app::shell(options.clone(), visit.clone(), is_shared);
-    leptos_axum::render_app_to_stream_in_order_with_context(take_nonce, document)(request).await
+    let catalog = state.lab.catalog();
+    let context = move || {
+        take_nonce();
+        provide_context(catalog.clone());
+    };
+    leptos_axum::render_app_to_stream_in_order_with_context(context, document)(request).await
 }
 
 /// Gives the page the nonce that its policy header will name, instead of one that leptos draws.

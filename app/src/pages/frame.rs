@@ -1,19 +1,24 @@
 //! Renders the header and footer around every page.
 
+use std::rc::Rc;
+
 use leptos::prelude::*;
 
 use super::dashboard::PAGE as DASHBOARD;
 use super::lessons::PAGE as LESSONS;
+use super::{glossary, labs, search};
 use crate::browser;
 use crate::live::press;
 use crate::parts::challenge::PAGE;
-use crate::parts::keys::{DIALOG, KeysDialog};
+use crate::parts::keys::{DIALOG, KeysDialog, listen};
 use crate::testids;
 use crate::words::challenge::TITLE as CHALLENGES;
-use crate::words::{dashboard, frame as words, lesson};
+use crate::words::{dashboard, frame as words, lesson, search as search_words};
 
 /// The id of the element that holds the page.
 pub const MAIN: &str = "main";
+/// The id of the search field in the header.
+const SEARCH_FIELD: &str = "site-search";
 
 /// Header, main part and footer.
 #[component]
@@ -35,11 +40,18 @@ pub fn Frame(
                 </svg>
                 <span class="brand-name">{crate::words::NAME}</span>
             </a>
+            <Navigation />
+        </header>
+        // Shown by the document's own script, when there is no program left to show it.
+        <p class="fallen" id=browser::FALLEN role="alert" hidden data-testid=testids::FALLEN>{words::FALLEN}</p>
+        {main}
+        <footer class="site-footer">
+            <p>
+                {words::FOOT}
+                <a href="/api/docs">{words::API}</a>
+            </p>
             <div class="site-tools">
-                <a class="button quiet-button" href=DASHBOARD data-testid=testids::TO_DASHBOARD>{dashboard::TITLE}</a>
-                <a class="button quiet-button to-class" href="/class">{words::CLASS}</a>
-                <a class="button quiet-button" href=LESSONS data-testid=testids::LESSONS>{lesson::TITLE}</a>
-                <a class="button quiet-button" href=PAGE data-testid=testids::CHALLENGES>{CHALLENGES}</a>
+                <a class="button quiet-button" href=glossary::PAGE>{crate::words::glossary::TITLE}</a>
                 <button
                     type="button"
                     class="button quiet-button keys-button"
@@ -57,17 +69,39 @@ pub fn Frame(
                     {words::THEME}
                 </button>
             </div>
-        </header>
-        // Shown by the document's own script, when there is no program left to show it.
-        <p class="fallen" id=browser::FALLEN role="alert" hidden data-testid=testids::FALLEN>{words::FALLEN}</p>
-        {main}
-        <footer class="site-footer">
-            <p>
-                {words::FOOT}
-                <a href="/api/docs">{words::API}</a>
-            </p>
         </footer>
         <KeysDialog />
+    }
+}
+
+/// The main links and the search field. The slash key leads to the field.
+#[component]
+fn Navigation() -> impl IntoView {
+    listen(Rc::new(|event| {
+        let is_slash = event.key() == "/";
+        if is_slash {
+            browser::focus(SEARCH_FIELD);
+        }
+        is_slash
+    }));
+    view! {
+        <nav class="site-tools" aria-label=words::NAVIGATION>
+            <a class="button quiet-button" href=DASHBOARD data-testid=testids::TO_DASHBOARD>{dashboard::TITLE}</a>
+            <a class="button quiet-button" href=labs::PAGE data-testid="to-labs">{search_words::LABS}</a>
+            <a class="button quiet-button" href=LESSONS data-testid=testids::LESSONS>{lesson::TITLE}</a>
+            <a class="button quiet-button" href=PAGE data-testid=testids::CHALLENGES>{CHALLENGES}</a>
+            <a class="button quiet-button to-class" href="/class">{words::CLASS}</a>
+        </nav>
+        <form class="site-search" role="search" action=search::PAGE method="get">
+            <input
+                type="search"
+                id=SEARCH_FIELD
+                name=search::QUERY_KEY
+                aria-label=search_words::TITLE
+                placeholder=search_words::PLACEHOLDER
+                data-testid="search-field"
+            />
+        </form>
     }
 }
 

@@ -1,17 +1,18 @@
 //! Texts for the header and footer of every page.
 
-/// For the keyboard, past the header.
-pub const SKIP: &str = "Skip to the page";
-/// In a shared lab: to the vote and to what the teacher shows; for the teacher, to the room.
+/// The link that skips the header.
+pub const SKIP: &str = "Skip to the content";
+/// Names the main links.
+pub const NAVIGATION: &str = "Main";
+/// On a shared server: the link to the vote and the teacher's screen.
 pub const CLASS: &str = "Class";
-/// Opens the list of keys.
-pub const KEYS: &str = "Keys";
+/// Opens the list of keyboard shortcuts.
+pub const KEYS: &str = "Shortcuts";
 /// Changes the theme.
 pub const THEME: &str = "Light or dark";
-/// At the foot, before the link.
-pub const FOOT: &str =
-    "Every run happens on a real database on this server. Nothing on this page comes from another machine. ";
-/// The link to the API's own pages.
+/// In the footer, before the link.
+pub const FOOT: &str = "Every run uses a real database on this server. ";
+/// The link to the API reference.
 pub const API: &str = "API";
-/// When the page's program did not come, or has stopped.
-pub const FALLEN: &str = "This page\u{2019}s program has stopped. Reload the page to go on; runs on the server are not touched by it.";
+/// When the page's code did not load, or has crashed.
+pub const FALLEN: &str = "This page has stopped working. Reload it; runs on the server are not affected.";

@@ -46,7 +46,14 @@ pub(super) async fn pack(state: &AppState, page: Page, name: &str, query: &[(Str
         Page::Run => (shown.first().map(|shown| shown.run.spec.lab.as_str()), Course::Nothing),
         Page::Lessons | Page::Lesson => (None, Course::Lesson(name)),
         Page::Challenges => (None, Course::Challenges),
-        Page::Home | Page::Dashboard | Page::Runs | Page::Compare | Page::Missing => (None, Course::Nothing),
+        Page::Home
+        | Page::Dashboard
+        | Page::Runs
+        | Page::Compare
+        | Page::Labs
+        | Page::Search
+        | Page::Glossary
+        | Page::Missing => (None, Course::Nothing),
     };
     Parcel { catalog: excerpt(&lab.catalog(), in_depth, course), shown, problem }
 }

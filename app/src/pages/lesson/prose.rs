@@ -1,8 +1,9 @@
-//! Renders a lesson's paragraphs, with code between backticks and terms between asterisks.
+//! Renders a lesson's paragraphs, with code between backticks and terms, linked to the glossary, between asterisks.
 
 use leptos::prelude::*;
 
 use crate::live::Each;
+use crate::words::glossary;
 
 /// Paragraphs. One that is code from end to end is a block of its own.
 pub(super) fn paragraphs(texts: &[String]) -> Vec<AnyView> {
@@ -13,19 +14,29 @@ fn paragraph(text: &str) -> AnyView {
     let code = text.strip_prefix('`').and_then(|text| text.strip_suffix('`'));
     match code.filter(|code| !code.contains('`')) {
         Some(code) => view! { <pre>{code.to_owned()}</pre> }.into_any(),
-        None => view! { <p>{line(text)}</p> }.into_any(),
+        None => view! { <p>{marked(text).map(linked).each()}</p> }.into_any(),
     }
 }
 
-/// One line of it.
+/// One line without links, for headings and buttons.
 pub(super) fn line(text: &str) -> Vec<AnyView> {
-    marked(text)
-        .map(|(mark, text)| match mark {
-            Some('`') => view! { <code>{text.to_owned()}</code> }.into_any(),
-            Some(_) => view! { <em>{text.to_owned()}</em> }.into_any(),
-            None => text.to_owned().into_any(),
-        })
-        .each()
+    marked(text).map(piece).each()
+}
+
+fn piece((mark, text): (Option<char>, &str)) -> AnyView {
+    match mark {
+        Some('`') => view! { <code>{text.to_owned()}</code> }.into_any(),
+        Some(_) => view! { <em>{text.to_owned()}</em> }.into_any(),
+        None => text.to_owned().into_any(),
+    }
+}
+
+/// A piece, as a link if it is a term of the glossary.
+fn linked((mark, text): (Option<char>, &str)) -> AnyView {
+    match glossary::find(text).filter(|_| mark == Some('*')) {
+        Some(term) => view! { <a href=term.address()>{piece((mark, text))}</a> }.into_any(),
+        None => piece((mark, text)),
+    }
 }
 
 /// The text in pieces, each with the mark that stood around it.

@@ -1,0 +1,58 @@
+//! Renders the glossary on the server.
+
+use lab::catalog::Catalog;
+use leptos::prelude::*;
+
+use super::frame::entitle;
+use super::lessons;
+use super::search::whole_catalog;
+use crate::live::Each;
+use crate::words::glossary::{self as words, Term};
+
+/// The address of this page.
+pub const PAGE: &str = "/glossary";
+
+/// Every term, by section.
+pub fn show() -> AnyView {
+    entitle(|| crate::words::titled(words::TITLE));
+    let (catalog, sections) = (whole_catalog(), words::SECTIONS_OF_TERMS.into_iter().enumerate());
+    let links = sections
+        .clone()
+        .map(|(number, (heading, _))| view! { <a href=format!("#section-{number}")>{heading}</a> });
+    let sections = sections.map(|(number, (heading, terms))| {
+        view! {
+            <section aria-labelledby=format!("section-{number}")>
+                <h2 id=format!("section-{number}")>{heading}</h2>
+                <dl class="glossary">{terms.iter().map(|term| entry(term, catalog.as_deref())).each()}</dl>
+            </section>
+        }
+    });
+    view! {
+        <div class="reference">
+            <h1>{words::TITLE}</h1>
+            <p>{words::ABOUT}</p>
+            <nav class="reference-links" aria-label=words::SECTIONS>{links.each()}</nav>
+            {sections.each()}
+        </div>
+    }
+    .into_any()
+}
+
+fn entry(term: &Term, catalog: Option<&Catalog>) -> AnyView {
+    let also = (!term.also.is_empty())
+        .then(|| view! { <dd class="quiet">{words::ALSO} {term.also.join(" \u{b7} ")}</dd> });
+    let lesson = catalog.and_then(|catalog| catalog.lessons.iter().find(|lesson| lesson.name == term.lesson));
+    let lesson = lesson.map(|lesson| {
+        let (address, title) = (format!("{}/{}", lessons::PAGE, lesson.name), lesson.title.clone());
+        view! { <dd class="quiet">{words::LESSON} <a href=address>{title}</a></dd> }
+    });
+    view! {
+        <div id=term.anchor() data-testid="glossary-term">
+            <dt>{term.name}</dt>
+            <dd>{term.meaning}</dd>
+            {also}
+            {lesson}
+        </div>
+    }
+    .into_any()
+}

@@ -1,0 +1,79 @@
+//! Renders the search page on the server, so that it works without scripts.
+
+pub mod index;
+pub mod rank;
+
+use std::sync::Arc;
+
+use lab::catalog::Catalog;
+use lab::query::encode;
+use leptos::prelude::*;
+
+use self::index::Document;
+use super::frame::entitle;
+use crate::live::Each;
+use crate::words::{glossary, search as words};
+
+/// The address of this page.
+pub const PAGE: &str = "/search";
+/// The key of the query in its address.
+pub const QUERY_KEY: &str = "q";
+/// The longest query, in characters; the rest is ignored.
+pub const QUERY_CHARS_MAX: usize = 200;
+/// The most results on the page.
+const RESULTS_MAX: usize = 30;
+/// The test id of each result.
+const RESULT: &str = "search-result";
+
+/// The whole catalog, which the server provides to pages that the browser does not hydrate.
+pub(super) fn whole_catalog() -> Option<Arc<Catalog>> {
+    use_context()
+}
+
+/// The page for the query in the address.
+pub fn show() -> AnyView {
+    entitle(|| crate::words::titled(words::TITLE));
+    let query: String =
+        crate::address::said(QUERY_KEY).unwrap_or_default().trim().chars().take(QUERY_CHARS_MAX).collect();
+    let documents = whole_catalog().map(|catalog| index::documents(&catalog)).unwrap_or_default();
+    let found = rank::search(documents, &query);
+    let count = (!query.is_empty()).then(|| words::found(found.len().min(RESULTS_MAX), found.len(), &query));
+    let examples = found.is_empty().then(examples);
+    view! {
+        <div class="reference">
+            <h1>{words::TITLE}</h1>
+            <form class="search-form" action=PAGE method="get">
+                <input type="search" name=QUERY_KEY value=query maxlength=QUERY_CHARS_MAX aria-label=words::FIELD placeholder=words::FIELD />
+                <button class="button" type="submit">{words::TITLE}</button>
+            </form>
+            <p class="quiet" data-testid="search-count">{count}</p>
+            {examples}
+            <ol class="search-results">{found.into_iter().take(RESULTS_MAX).map(result).each()}</ol>
+        </div>
+    }
+    .into_any()
+}
+
+fn examples() -> AnyView {
+    let links = words::EXAMPLES.into_iter().map(|example| {
+        let query = encode(&[(QUERY_KEY.to_owned(), example.to_owned())]);
+        view! { <a href=format!("{PAGE}{query}")>{example}</a> }
+    });
+    view! {
+        <p class="reference-links">{words::TRY} {links.each()} <a href=super::glossary::PAGE>{glossary::TITLE}</a></p>
+    }
+    .into_any()
+}
+
+fn result(Document { kind, title, summary, address, .. }: Document) -> AnyView {
+    view! {
+        <li>
+            <a href=address data-testid=RESULT>
+                <strong>{title}</strong>
+                <small>{kind}</small>
+                <span>{summary.replace('`', "")}</span>
+            </a>
+        </li>
+    }
+    .into_any()
+}

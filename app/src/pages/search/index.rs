@@ -1,0 +1,111 @@
+//! Lists everything that search can find: glossary terms, lessons, labs, strategies, settings and challenges.
+
+use lab::catalog::{Catalog, ScenarioCard};
+use lab::query::{encode, workbench_address};
+
+use crate::draft::CHALLENGE_KEY;
+use crate::pages::lessons;
+use crate::words::glossary::{self, Term};
+use crate::words::search as words;
+
+/// One thing that can be found.
+#[derive(Debug, Clone)]
+pub struct Document {
+    /// What it is, for people.
+    pub kind: String,
+    /// Its heading.
+    pub title: String,
+    /// One or two sentences.
+    pub summary: String,
+    /// Where it is.
+    pub address: String,
+    /// Other names that it goes by.
+    pub names: Vec<String>,
+    /// Further text that is searched and not shown.
+    pub body: String,
+}
+
+fn document(kind: &str, title: &str, summary: &str, address: String) -> Document {
+    let (kind, title, summary) = (kind.to_owned(), title.to_owned(), summary.to_owned());
+    Document { kind, title, summary, address, names: Vec::new(), body: String::new() }
+}
+
+/// The names of the glossary terms that `is_about` picks, so that "DLQ" finds the lesson as well as the term.
+fn synonyms(is_about: impl Fn(&Term) -> bool) -> Vec<String> {
+    let terms = glossary::terms().filter(|term| is_about(term));
+    terms.flat_map(|term| term.also.iter().chain([&term.name])).map(|name| (*name).to_owned()).collect()
+}
+
+/// The address of a lab's form with these values.
+pub fn lab_address(scenario: &ScenarioCard, values: &[(&str, &str)]) -> String {
+    let pairs = [("scenario", scenario.name.as_str())].into_iter().chain(values.iter().copied());
+    let pairs: Vec<_> = pairs.map(|(key, value)| (key.to_owned(), value.to_owned())).collect();
+    format!("/labs/{}{}", scenario.lab, encode(&pairs))
+}
+
+/// All documents. Of two that match equally well, the earlier one is shown first.
+pub fn documents(catalog: &Catalog) -> Vec<Document> {
+    let terms = glossary::terms().map(|term| Document {
+        names: term.also.iter().map(|name| (*name).to_owned()).collect(),
+        ..document(words::TERM, term.name, term.meaning, term.address())
+    });
+    let mut all: Vec<Document> = terms.collect();
+    all.extend(catalog.lessons.iter().map(|lesson| {
+        let texts = lesson.parts.iter().flat_map(|part| part.text.iter().chain(&part.after));
+        Document {
+            names: synonyms(|term| term.lesson == lesson.name),
+            body: texts.map(String::as_str).collect::<Vec<_>>().join(" "),
+            ..document(
+                words::LESSON,
+                &lesson.title,
+                &lesson.aim,
+                format!("{}/{}", lessons::PAGE, lesson.name),
+            )
+        }
+    }));
+    all.extend(
+        words::PAGES.map(|(address, title, summary)| document(words::PAGE, title, summary, address.into())),
+    );
+    for scenario in &catalog.scenarios {
+        let names = catalog.lab(&scenario.lab).map(|lab| lab.title.clone()).into_iter().collect();
+        all.push(Document {
+            names,
+            ..document(words::SCENARIO, &scenario.title, &scenario.story, lab_address(scenario, &[]))
+        });
+        all.extend(catalog.strategies_of(&scenario.name).map(|card| {
+            let path = format!("{}/{}", scenario.name, card.name);
+            let mut names = synonyms(|term| term.strategies.contains(&path.as_str()));
+            names.push(card.name.clone());
+            let address = lab_address(scenario, &[("strategy", &card.name)]);
+            let body = format!("{} {}", card.costs, card.fails);
+            Document {
+                names,
+                body,
+                ..document(&words::strategy_in(&scenario.title), &card.title, &card.idea, address)
+            }
+        }));
+    }
+    all.extend(settings(catalog));
+    all.extend(catalog.challenges.iter().map(|challenge| {
+        let address =
+            format!("{}&{CHALLENGE_KEY}={}", workbench_address(&challenge.spec, catalog), challenge.name);
+        document(words::CHALLENGE, &challenge.title, &challenge.setting, address)
+    }));
+    all
+}
+
+/// Each setting once, in the first scenario that has it.
+fn settings(catalog: &Catalog) -> Vec<Document> {
+    let mut settings: Vec<Document> = Vec::new();
+    for scenario in &catalog.scenarios {
+        for knob in &scenario.knobs {
+            if !settings.iter().any(|known| known.title == knob.label && known.names[0] == knob.name) {
+                let values: Vec<&str> = knob.words.iter().map(|word| word.title.as_str()).collect();
+                let address = lab_address(scenario, &[("detail", "all")]);
+                let setting = document(&words::setting_in(&scenario.title), &knob.label, &knob.help, address);
+                settings.push(Document { names: vec![knob.name.clone()], body: values.join(" "), ..setting });
+            }
+        }
+    }
+    settings
+}

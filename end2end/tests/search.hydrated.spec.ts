@@ -1,0 +1,32 @@
+// Search, the glossary and the navigation, as a reader who brings the field's words uses them.
+import { AxeBuilder } from '@axe-core/playwright';
+
+import { expect, test } from './lab.js';
+
+test('the slash key leads to search, and a synonym finds the term and its lesson', async ({ page, lab }) => {
+  await lab.open('/lessons');
+  await page.keyboard.press('/');
+  await page.keyboard.type('DLQ');
+  await page.keyboard.press('Enter');
+  const results = page.getByTestId('search-result');
+  await expect(results.nth(0)).toHaveAttribute('href', '/glossary#dead-letter-queue');
+  await expect(results.nth(1)).toHaveAttribute('href', '/lessons/dead-letters');
+  expect((await new AxeBuilder({ page }).analyze()).violations).toEqual([]);
+  await results.first().click();
+  await expect(page.locator(':target')).toBeInViewport();
+  expect((await new AxeBuilder({ page }).analyze()).violations).toEqual([]);
+});
+
+test('a term in a lesson links to the glossary', async ({ page, lab }) => {
+  await lab.open('/lessons/wait-your-turn');
+  await page.locator('main a[href^="/glossary#"]').first().click();
+  await expect(page.locator(':target')).toHaveAttribute('data-testid', 'glossary-term');
+});
+
+test('the navigation leads to the failure of every lab', async ({ page }) => {
+  await page.goto('/glossary');
+  await page.getByTestId('to-labs').click();
+  await expect(page.getByTestId('lab-scenario')).toHaveCount(8);
+  await page.getByTestId('lab-scenario').first().getByRole('link').first().click();
+  await expect(page.getByTestId('headline')).toContainText(/lost/i);
+});
