@@ -58,6 +58,8 @@ struct Inner {
     catalog: Arc<Catalog>,
     provisioner: Provisioner,
     journal: Journal,
+    /// How many headless runs have ended.
+    headless_runs: std::sync::atomic::AtomicU64,
     turns: Turns,
     patience: Patience,
     open: Mutex<HashMap<String, Open>>,
@@ -105,6 +107,7 @@ impl Lab {
             catalog: Arc::new(catalog::catalog(provisioner.missing())),
             provisioner,
             journal,
+            headless_runs: Default::default(),
             turns: Turns::new(),
             patience,
             open: Mutex::default(),

@@ -15,6 +15,11 @@ use crate::{NO_ROOM, StartError};
 const LAST_WORDS: usize = 3;
 
 impl Lab {
+    /// How many headless runs have ended. Progress bars poll this.
+    pub fn headless_runs(&self) -> u64 {
+        self.inner.headless_runs.load(std::sync::atomic::Ordering::Relaxed)
+    }
+
     /// Runs a spec without keeping it. `each` sees every entry as it is written; whoever drops the future breaks the run
     /// off.
     ///
@@ -65,6 +70,7 @@ impl Lab {
         };
         let (entries, ()) = tokio::join!(gather, moves(hand));
         running.await.map_err(|error| StartError::Broken(error.to_string()))??;
+        self.inner.headless_runs.fetch_add(1, std::sync::atomic::Ordering::Relaxed);
         // A run that found no room for its rows tells nothing about its strategy.
         let no_room = entries.iter().rev().take(LAST_WORDS).find_map(|entry| match &entry.event {
             Event::Interrupted { reason } if reason.contains(NO_ROOM) => Some(reason.clone()),
