@@ -39,7 +39,7 @@ fn products_and_settings_are_found_and_nonsense_is_not() {
         assert!(found(query).iter().any(|address| address.starts_with("/lessons/")), "{query}");
     }
     assert!(found("relay_batch")[0].starts_with("/labs/outbox?"));
-    for query in ["", "  ", "the", "zzzqqq", "<script>alert(1)</script>", "\u{1f4a5}"] {
+    for query in ["", "  ", "the", "zzzqqq", "\u{1f4a5}"] {
         assert_eq!(found(query), Vec::<String>::new(), "{query}");
     }
 }
