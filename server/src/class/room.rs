@@ -102,7 +102,10 @@ async fn clear(
     state.ballot.clear();
     state.lead.clear();
     let systems = state.systems.all();
-    let stopped = systems.len();
+    let stopped = match systems.len() {
+        0 => String::new(),
+        count => format!(" Systems stopped: {count}."),
+    };
     join_all(systems.iter().map(System::stop)).await;
     let (mut cleared, mut left) = (0, 0);
     let mut before: Option<String> = None;
@@ -120,7 +123,7 @@ async fn clear(
         left => format!(" Still ending: {left}. Clear the room again in a moment."),
     };
     let body = format!(
-        "<p role=\"status\">Runs that were ended or forgotten: {cleared}.{left} Systems stopped: {stopped}.</p>\
+        "<p role=\"status\">Runs that were ended or forgotten: {cleared}.{left}{stopped}</p>\
          <nav><a class=\"button\" href=\"/room\">Back to the room</a></nav>"
     );
     Ok(page(&nonce, "The room is cleared", None, &body))
