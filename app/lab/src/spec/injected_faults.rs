@@ -4,77 +4,78 @@ use serde::{Deserialize, Serialize};
 
 use crate::spec::schedule::Choice;
 
-/// The most hardships that one spec may list.
+/// The most faults that one spec may list.
 pub const HARDSHIPS_MAX: usize = 64;
 
-/// The longest standstill or delay that a spec may ask for, in milliseconds of run time.
+/// The longest pause or delay in a spec, in milliseconds of run time.
 pub const LASTS_MS_MAX: u64 = 10_000;
-/// What stands between a place and how long it lasts, where both are one word.
+/// Separates a place from its duration: `buyer-1/write#1@3000`.
 pub const LASTING: char = '@';
 
-/// What stands in a selector where others name a step: it selects a message, the n-th event about something.
+/// The step name that selects a message: the n-th event about a subject.
 pub const EVENT: &str = "event";
 
-/// One injected trouble.
+/// One injected fault.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct Hardship {
-    /// What strikes.
+    /// The kind of fault.
     pub kind: HardshipKind,
-    /// Where: at a step, or a message.
+    /// The step or message at which it is injected.
     pub at: Selector,
-    /// For how long, in milliseconds of run time, from 1 to 10,000; only where it lasts. Where nothing is said, a
-    /// standstill lasts twice as long as a lease, a late message is 60 ms late, and whoever crashes starts again at once. Where it
-    /// is said of a crash, the machine is gone for so long, and PostgreSQL keeps its locks until then.
+    /// The duration in milliseconds of run time, from 1 to 10,000, for the kinds that have one. By default a pause
+    /// lasts two leases, a late message is 60 ms late, and a crashed actor restarts at once. A crash with a duration
+    /// means that the machine is down for that long, and PostgreSQL keeps its locks until then.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "schema", schemars(range(min = 1, max = LASTS_MS_MAX)))]
     pub for_ms: Option<u64>,
 }
 
-/// What strikes.
+/// The kind of fault.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum HardshipKind {
-    /// The actor's process dies just before this step, and starts again; or its machine is gone for a while.
+    /// The actor's process crashes just before this step, and restarts.
     Crash,
-    /// The actor's process stands still just before this step.
+    /// The actor's process pauses just before this step.
     Pause,
-    /// The answer to the call that this step makes is lost: the service serves it and closes the connection.
+    /// The response to this step's call is lost: the service handles the call and closes the connection.
     LostAnswer,
-    /// The answer to the call that this step makes comes late: later than a broker's lease lasts.
+    /// The response to this step's call arrives after the broker's lease has expired.
     LateAnswer,
-    /// The broker takes this message, or what is published at this step, and its confirmation is lost.
+    /// The broker accepts this message, or the one that this step publishes, but its confirmation is lost.
     LostConfirm,
-    /// No consumer can read this message, or what is published at this step, until it is redriven from the dead letters.
+    /// No consumer can read this message, or the one that this step publishes, until it is redriven from the
+    /// dead-letter queue.
     Poison,
     /// The network delays this message on its way to a consumer.
     LateMessage,
     /// The network delivers this message twice.
     DoubleMessage,
-    /// The first delivery of this message is lost on its way; the broker hands it out again when its lease is over.
+    /// The first delivery of this message is lost. The broker redelivers it when its lease expires.
     LostMessage,
     /// The first acknowledgement of this message is lost on its way to the broker.
     LostAck,
-    /// The connections to the run's database are cut just before this step, and new ones turned away for a while.
+    /// The connections to the database are cut just before this step, and new ones are refused for a while.
     CutDatabase,
-    /// The broker cannot be reached from just before this step on, for a while.
+    /// The broker is unreachable for a while, starting just before this step.
     CutBroker,
-    /// The node of the lock service that the actor talks to is cut off from the other two from just before this step
-    /// on, for three leases.
+    /// The actor's node of the lock service is partitioned from the other two for three leases, starting just before
+    /// this step.
     CutNode,
 }
 
-/// A place in a run, written `buyer-1/write#2`: the n-th time that an actor comes to a step. Or a message, written
-/// `order-7/event#2`: the n-th event about something.
+/// A step or a message. `buyer-1/write#2` is the second write of buyer-1, and `order-7/event#2` is the second event
+/// about order-7.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct Selector {
-    /// Who; of a message, what it is about.
+    /// The actor, or the subject of the message.
     pub actor: String,
-    /// The step's label, such as `ack`; of a message, `event`.
+    /// The step's label, such as `ack`, or `event` for a message.
     pub step: String,
-    /// The how-many-th step with this label by this actor, or event about this, from 1.
+    /// Which occurrence of the step or event, from 1.
     #[cfg_attr(feature = "schema", schemars(range(min = 1, max = super::OPERATIONS_MAX)))]
     pub nth: u64,
 }
@@ -103,17 +104,17 @@ impl HardshipKind {
         Some(Self::ALL[place])
     }
 
-    /// Whether it strikes a message, which its place then names.
+    /// Whether the fault applies to a message and not to a step.
     pub fn strikes_message(self) -> bool {
         matches!(self, Self::LateMessage | Self::DoubleMessage | Self::LostMessage | Self::LostAck)
     }
 
-    /// Whether it strikes what somebody publishes: its place names the step or the message.
+    /// Whether the fault applies to a publication, selected by its step or by its message.
     pub fn strikes_publication(self) -> bool {
         matches!(self, Self::Poison | Self::LostConfirm)
     }
 
-    /// Whether a spec may say for how long.
+    /// Whether the fault can have a duration.
     pub fn lasts(self) -> bool {
         matches!(self, Self::Crash | Self::Pause | Self::LateMessage)
     }
@@ -137,7 +138,7 @@ impl Hardship {
         "cut-node",
     ];
 
-    /// The hardship of this kind at this place; `None` for a kind that there is not.
+    /// The fault of this kind at this place; `None` for an unknown kind.
     pub fn new(kind: &str, at: Selector) -> Option<Self> {
         HardshipKind::named(kind).map(|kind| Self { kind, at, for_ms: None })
     }
@@ -147,7 +148,7 @@ impl Hardship {
         Self::KINDS[self.kind as usize]
     }
 
-    /// Where it strikes, and for how long, as an address has it: `buyer-1/write#1`, `buyer-1/write#1@3000`.
+    /// The place and the duration as an address writes them: `buyer-1/write#1`, `buyer-1/write#1@3000`.
     pub fn place(&self) -> String {
         match self.for_ms {
             Some(for_ms) => format!("{}{LASTING}{for_ms}", self.at),

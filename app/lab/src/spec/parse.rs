@@ -1,8 +1,12 @@
 //! Parses a spec field by field and reports all errors at once, each with its path.
+//!
+//! Names may be in any letter case, numbers may be in quotes, and `faults` is another name for `hardships`.
 
+pub(super) mod hints;
 mod injected_faults;
 mod outage;
 
+use std::borrow::Cow;
 use std::collections::BTreeMap;
 
 use serde_json::{Map, Value};
@@ -13,7 +17,7 @@ use crate::spec::dice::SEED_MAX;
 use crate::spec::retry::{ATTEMPTS_MAX, BASE_MS_MAX, Policy, Retry};
 use crate::spec::schedule::{CHOICES_MAX, Choice, NETWORK, STEPS, Schedule, is_step};
 
-/// No fault repeats more of a wrong value than this, in characters.
+/// The most characters of a wrong value that an error repeats.
 const ECHO_MAX: usize = 60;
 
 const FIELDS: [&str; 11] = [
@@ -29,60 +33,81 @@ const FIELDS: [&str; 11] = [
     "pace",
     "seed",
 ];
+const RETRY_FIELDS: [&str; 3] = ["policy", "attempts_max", "base_ms"];
+const ENGINE_FIELDS: [&str; 3] = ["store", "broker", "locks"];
+const SCHEDULE_FIELDS: [&str; 2] = ["kind", "choices"];
 
-/// How many faults are told one by one: each names all known fields beside it, and a spec may hold thousands of wrong ones.
+/// The most errors that are listed. A spec may have thousands.
 const FAULTS_MAX: usize = 20;
-/// How a field is named whose name is empty.
+/// Stands for a field with an empty name.
 const NAMELESS: &str = "\"\"";
 
 /// Reads a whole spec.
 pub(super) fn spec(json: &Value, catalog: &Catalog) -> Result<Spec, Faults> {
-    let mut reader = Reader { faults: Vec::new(), more: 0 };
-    let spec = reader.spec(json, catalog);
-    match spec {
+    let mut reader = Reader { catalog, faults: Vec::new(), more: 0 };
+    match reader.spec(json) {
         Some(spec) if reader.faults.is_empty() => Ok(spec),
-        _ => Err(reader.told()),
+        _ => Err(reader.into_errors(field_of(json, "faults").is_some())),
     }
 }
 
-struct Reader {
+/// The scenario that a spec means when it leaves out its lab or its scenario: the first one that fits the names it gives.
+///
+/// `None` if no scenario fits, or if the strategy exists in several labs and nothing chooses between them.
+pub(super) fn implied_scenario<'c>(
+    lab: Option<&str>,
+    scenario: Option<&str>,
+    strategy: Option<&str>,
+    catalog: &'c Catalog,
+) -> Option<&'c ScenarioCard> {
+    let fits = |given: Option<&str>, name: &str| given.is_none_or(|given| given.eq_ignore_ascii_case(name));
+    let mut cards = catalog.scenarios.iter().filter(|card| {
+        let has_strategy = || catalog.strategies_of(&card.name).any(|card| fits(strategy, &card.name));
+        fits(lab, &card.lab)
+            && fits(scenario, &card.name)
+            && (scenario.is_some() || strategy.is_none() || has_strategy())
+    });
+    let first = cards.next()?;
+    (strategy.is_none() || cards.all(|card| card.lab == first.lab)).then_some(first)
+}
+
+struct Reader<'c> {
+    catalog: &'c Catalog,
     faults: Vec<Fault>,
-    /// How many faults there are besides.
+    /// The number of errors beyond [`FAULTS_MAX`].
     more: usize,
 }
 
-impl Reader {
-    /// All faults, or the first of them and how many there are besides.
-    fn told(self) -> Faults {
+impl Reader<'_> {
+    /// The listed errors, and the number of the others.
+    fn into_errors(self, says_faults: bool) -> Faults {
         let mut faults = self.faults;
+        // Errors use the name that the spec used.
+        for fault in faults.iter_mut().filter(|fault| says_faults && fault.field.starts_with("hardships")) {
+            fault.field = fault.field.replacen("hardships", "faults", 1);
+            fault.message = fault.message.replacen("hardships", "faults", 1);
+        }
         if self.more > 0 {
-            let message = format!("{} more faults are not told; mend these first.", self.more);
+            let message = format!("{} more errors are not listed. Fix these first.", self.more);
             faults.push(Fault { field: String::new(), message });
         }
         Faults(faults)
     }
 
-    fn spec(&mut self, json: &Value, catalog: &Catalog) -> Option<Spec> {
-        let map = self.object(json, "", &FIELDS)?;
+    fn spec(&mut self, json: &Value) -> Option<Spec> {
+        let catalog = self.catalog;
+        let map = &*self.object(json, "", &FIELDS)?;
         self.integer(map, "", "version", VERSION..=VERSION, VERSION);
-        // What depends on nothing else is read first, so that a wrong name keeps no other fault from being told.
-        let engine = self.engines(map.get("engine"), catalog);
+        // Independent fields come first, so that a wrong name does not hide their errors.
+        let engine = self.engines(map.get("engine"));
         let retry = self.retry(map.get("retry"));
         let schedule = self.schedule(map.get("schedule"));
         let pace = self.pace(map);
         let seed = self.integer(map, "", "seed", 0..=SEED_MAX, SEED_DEFAULT);
-        let labs: Vec<&str> = catalog.labs.iter().map(|lab| lab.name.as_str()).collect();
-        let lab = self.name(map, "", "lab", &labs)?;
-        let scenarios = catalog.scenarios.iter().filter(|scenario| scenario.lab == lab);
-        let scenario =
-            self.name(map, "", "scenario", &scenarios.map(|s| s.name.as_str()).collect::<Vec<_>>())?;
+        let (lab, scenario) = self.lab_and_scenario(map)?;
         let strategy = if map.contains_key("strategy") {
             let strategies = catalog.strategies_of(&scenario).map(|strategy| strategy.name.as_str());
-            let strategy = self.name(map, "", "strategy", &strategies.collect::<Vec<_>>());
-            if strategy.is_none() {
-                self.point_to_its_scenario(map.get("strategy"), catalog);
-            }
-            strategy
+            self.name(map, "", "strategy", &strategies.collect::<Vec<_>>())
         } else {
             catalog.first_strategy(&scenario, &engine.store).map(|strategy| strategy.name.clone())
         };
@@ -108,13 +133,29 @@ impl Reader {
         })
     }
 
+    fn lab_and_scenario(&mut self, map: &Map<String, Value>) -> Option<(String, String)> {
+        let catalog = self.catalog;
+        let given = |key: &str| map.get(key).map(|value| value.as_str().unwrap_or_default());
+        if let Some(card) = implied_scenario(given("lab"), given("scenario"), given("strategy"), catalog) {
+            return Some((card.lab.clone(), card.name.clone()));
+        }
+        let labs: Vec<&str> = catalog.labs.iter().map(|lab| lab.name.as_str()).collect();
+        let lab = self.name(map, "", "lab", &labs)?;
+        let scenarios = catalog.scenarios.iter().filter(|scenario| scenario.lab == lab);
+        let scenarios: Vec<&str> = scenarios.map(|scenario| scenario.name.as_str()).collect();
+        let scenario = self.name(map, "", "scenario", &scenarios)?;
+        Some((lab, scenario))
+    }
+
     fn workload(&mut self, value: Option<&Value>, card: &ScenarioCard) -> BTreeMap<String, u64> {
         let names: Vec<&str> = card.knobs.iter().map(|knob| knob.name.as_str()).collect();
-        let empty = Map::new();
-        let map =
-            value.map_or(Some(&empty), |value| self.object(value, "workload", &names)).unwrap_or(&empty);
+        let map = value.and_then(|value| self.object(value, "workload", &names));
+        let map = &*map.unwrap_or(Cow::Owned(Map::new()));
         let read = |knob: &Knob| {
-            let named = map.get(&knob.name).and_then(Value::as_str).and_then(|name| knob.value(name));
+            let named = map
+                .get(&knob.name)
+                .and_then(Value::as_str)
+                .and_then(|name| knob.value(&name.to_ascii_lowercase()));
             let value = named.unwrap_or_else(|| self.knob(map, knob));
             (knob.name.clone(), value)
         };
@@ -130,9 +171,7 @@ impl Reader {
         }
         let field = join("workload", &knob.name);
         let names: Vec<&str> = knob.words.iter().map(|word| word.name.as_str()).collect();
-        let message =
-            format!("{field} is {}; it must be one of {}.", echo(&map[&knob.name]), names.join(", "));
-        self.fault(&field, message);
+        self.unknown_name(&field, &map[&knob.name], &names);
         knob.default
     }
 
@@ -142,8 +181,8 @@ impl Reader {
             let actors = actors + workload.get("outsider").copied().unwrap_or_default();
             if actors * each > OPERATIONS_MAX {
                 let message = format!(
-                    "workload.{what} is {each} for each of {actors} {who}, {} operations in all; a run carries at \
-                     most {OPERATIONS_MAX}.",
+                    "workload.{what} is {each} for each of {actors} {who}, {} operations in all. The limit is \
+                     {OPERATIONS_MAX}.",
                     actors * each
                 );
                 self.fault(&format!("workload.{what}"), message);
@@ -151,7 +190,7 @@ impl Reader {
         }
     }
 
-    /// Where each unit is a row of its own, their number has a bound of its own.
+    /// Limits the units of a strategy that stores one row for each.
     fn units(&mut self, workload: &BTreeMap<String, u64>, strategy: &StrategyCard) {
         let (Some(most), Some(products), Some(quantity)) =
             (strategy.units_max, workload.get("products"), workload.get("quantity"))
@@ -161,8 +200,8 @@ impl Reader {
         let units = products.saturating_mul(*quantity);
         if units > most {
             let message = format!(
-                "workload.quantity is {quantity} for each of {products} products, {units} units in all; under {} each \
-                 unit is a row of its own, and a run has at most {most} of them.",
+                "workload.quantity is {quantity} for each of {products} products, {units} units in all. The strategy {} \
+                 stores one row for each unit, and allows at most {most}.",
                 strategy.name
             );
             self.fault("workload.quantity", message);
@@ -172,9 +211,8 @@ impl Reader {
     fn retry(&mut self, value: Option<&Value>) -> Retry {
         let standard = Retry::default();
         let Some(value) = value else { return standard };
-        let Some(map) = self.object(value, "retry", &["policy", "attempts_max", "base_ms"]) else {
-            return standard;
-        };
+        let Some(map) = self.object(value, "retry", &RETRY_FIELDS) else { return standard };
+        let map = &*map;
         let names = Policy::ALL.map(Policy::name);
         let policy =
             if map.contains_key("policy") { self.name(map, "retry", "policy", &names) } else { None };
@@ -188,12 +226,11 @@ impl Reader {
         }
     }
 
-    fn engines(&mut self, value: Option<&Value>, catalog: &Catalog) -> Engines {
-        let standard = Engines::default();
+    fn engines(&mut self, value: Option<&Value>) -> Engines {
+        let (catalog, standard) = (self.catalog, Engines::default());
         let Some(value) = value else { return standard };
-        let Some(map) = self.object(value, "engine", &["store", "broker", "locks"]) else {
-            return standard;
-        };
+        let Some(map) = self.object(value, "engine", &ENGINE_FIELDS) else { return standard };
+        let map = &*map;
         let mut port = |name: &str, default: String| {
             let names: Vec<&str> = catalog.engines_of(name).map(|engine| engine.name.as_str()).collect();
             if !map.contains_key(name) {
@@ -212,9 +249,10 @@ impl Reader {
         let Some(value) = value else {
             return Schedule::default();
         };
-        let Some(map) = self.object(value, "schedule", &["kind", "choices"]) else {
+        let Some(map) = self.object(value, "schedule", &SCHEDULE_FIELDS) else {
             return Schedule::default();
         };
+        let map = &*map;
         let kind = self.name(map, "schedule", "kind", &Schedule::KINDS);
         let lists = matches!(kind.as_deref(), Some("recorded" | "by-hand"));
         if !lists && map.contains_key("choices") {
@@ -223,7 +261,7 @@ impl Reader {
         }
         match kind.as_deref() {
             Some("seeded") => Schedule::Seeded,
-            // Nothing need be listed: then the user is asked from the start.
+            // Without choices, manual mode starts at the first step.
             Some("by-hand") if !map.contains_key("choices") => Schedule::ByHand { choices: Vec::new() },
             Some("by-hand") => Schedule::ByHand { choices: self.choices(map.get("choices")) },
             Some("recorded") => Schedule::Recorded { choices: self.choices(map.get("choices")) },
@@ -242,14 +280,14 @@ impl Reader {
         };
         if list.len() > CHOICES_MAX {
             let message =
-                format!("schedule.choices holds {} choices; at most {CHOICES_MAX} are read.", list.len());
+                format!("schedule.choices holds {} choices; the limit is {CHOICES_MAX}.", list.len());
             self.fault("schedule.choices", message);
             return Vec::new();
         }
         let mut choices = Vec::with_capacity(list.len());
         for (place, value) in list.iter().enumerate() {
             let field = format!("schedule.choices[{place}]");
-            match value.as_str().map(str::parse::<Choice>) {
+            match value.as_str().map(|text| lowercase_choice(text).parse::<Choice>()) {
                 Some(Ok(choice)) => {
                     if choice.actor == NETWORK || self.is_step(&field, &choice.label) {
                         choices.push(choice);
@@ -275,33 +313,48 @@ impl Reader {
         Pace::ALL.into_iter().find(|pace| Some(pace.name()) == name.as_deref()).unwrap_or_default()
     }
 
-    /// An object whose keys are all known; faults name each key that is not.
-    fn object<'a>(&mut self, value: &'a Value, path: &str, known: &[&str]) -> Option<&'a Map<String, Value>> {
-        let (whole, shown) = if path.is_empty() { ("The spec", "the spec") } else { (path, path) };
+    /// An object with its keys in their standard spelling. Unknown keys are reported and left out.
+    fn object<'a>(
+        &mut self,
+        value: &'a Value,
+        path: &str,
+        known: &[&str],
+    ) -> Option<Cow<'a, Map<String, Value>>> {
         let Some(map) = value.as_object() else {
-            self.fault(path, format!("{whole} is {}; it must be an object.", echo(value)));
+            let subject = if path.is_empty() { "The spec" } else { path };
+            self.fault(path, format!("{subject} is {}; it must be an object.", echo(value)));
             return None;
         };
-        for key in map.keys().filter(|key| !known.contains(&key.as_str())) {
-            if self.faults.len() >= FAULTS_MAX {
-                self.more += 1;
-                continue;
-            }
-            let field = join(path, &if key.is_empty() { NAMELESS.to_owned() } else { clip(key) });
-            self.fault(&field, format!("{field} is not a known field; {shown} has {}.", known.join(", ")));
+        if map.keys().all(|key| known.contains(&key.as_str())) {
+            return Some(Cow::Borrowed(map));
         }
-        Some(map)
+        let mut standard = Map::new();
+        for (key, value) in map {
+            let is_alias = path.is_empty() && key.eq_ignore_ascii_case("faults");
+            let Some(name) = find(if is_alias { "hardships" } else { key }, known) else {
+                self.unknown_field(key, path, known);
+                continue;
+            };
+            if standard.insert(name.to_owned(), value.clone()).is_some() {
+                let field = join(path, name);
+                self.fault(&field, format!("{field} is given twice, under two spellings; give it once."));
+            }
+        }
+        Some(Cow::Owned(standard))
     }
 
-    /// Adds to the fault of a strategy where it plays, if it does anywhere.
-    fn point_to_its_scenario(&mut self, strategy: Option<&Value>, catalog: &Catalog) {
-        let name = strategy.and_then(Value::as_str).unwrap_or_default();
-        let home = catalog.scenarios.iter().find(|card| catalog.strategy(&card.name, name).is_some());
-        if let Some((home, fault)) =
-            home.zip(self.faults.last_mut().filter(|fault| fault.field == "strategy"))
-        {
-            fault.message += &format!(" It plays where lab is {} and scenario is {}.", home.lab, home.name);
+    fn unknown_field(&mut self, key: &str, path: &str, known: &[&str]) {
+        // Searching for hints costs time, and a spec may have thousands of unknown fields.
+        if self.faults.len() >= FAULTS_MAX {
+            self.more += 1;
+            return;
         }
+        let field = join(path, &if key.is_empty() { NAMELESS.to_owned() } else { clip(key) });
+        let aliases: &[&str] = if path.is_empty() { &["faults"] } else { &[] };
+        let hint = hints::place_of_field(key, path, self.catalog)
+            .or_else(|| hints::did_you_mean(key, &[known, aliases].concat()))
+            .unwrap_or_else(|| format!("The fields here are {}.", known.join(", ")));
+        self.fault(&field, format!("{field} is not a known field. {hint}"));
     }
 
     /// One of a list of names; the first is the default.
@@ -309,15 +362,30 @@ impl Reader {
         let field = join(path, key);
         match map.get(key) {
             None => known.first().map(|&name| name.to_owned()),
-            Some(Value::String(name)) if known.contains(&name.as_str()) => Some(name.clone()),
+            Some(Value::String(name)) if let Some(name) = find(name, known) => Some(name.to_owned()),
             Some(value) => {
-                self.fault(
-                    &field,
-                    format!("{field} is {}; it must be one of {}.", echo(value), known.join(", ")),
-                );
+                self.unknown_name(&field, value, known);
                 None
             }
         }
+    }
+
+    /// Reports a value that is not one of `known`. All names are listed only if there is no better hint.
+    fn unknown_name(&mut self, field: &str, value: &Value, known: &[&str]) {
+        let (catalog, given) = (self.catalog, value.as_str().unwrap_or_default());
+        let elsewhere: Vec<&str> = match field {
+            "scenario" => catalog.scenarios.iter().map(|card| card.name.as_str()).collect(),
+            "strategy" => catalog.strategies.iter().map(|card| card.name.as_str()).collect(),
+            _ => Vec::new(),
+        };
+        let hint = hints::place_of_name(field, given, catalog)
+            .or_else(|| hints::did_you_mean(given, known))
+            .or_else(|| hints::did_you_mean(given, &elsewhere));
+        let message = match hint {
+            Some(hint) => format!("{field} is {}, which is not known here. {hint}", echo(value)),
+            None => format!("{field} is {}; it must be one of {}.", echo(value), known.join(", ")),
+        };
+        self.fault(field, message);
     }
 
     fn integer(
@@ -341,12 +409,13 @@ impl Reader {
         default
     }
 
-    /// Whether any step is called so; a fault says what there is.
+    /// Whether a step has this name. Reports an error if not.
     fn is_step(&mut self, field: &str, label: &str) -> bool {
         let is_step = is_step(label);
         if !is_step {
-            let known = STEPS.join(", ");
-            self.fault(field, format!("{field} names a step {:?}; there are {known}.", clip(label)));
+            let hint = hints::did_you_mean(label, &STEPS);
+            let hint = hint.unwrap_or_else(|| format!("The steps are {}.", STEPS.join(", ")));
+            self.fault(field, format!("{field} names the unknown step {:?}. {hint}", clip(label)));
         }
         is_step
     }
@@ -360,16 +429,34 @@ impl Reader {
     }
 }
 
+/// The known name that equals `given` in any letter case.
+fn find<'k>(given: &str, known: &[&'k str]) -> Option<&'k str> {
+    known.iter().copied().find(|name| name.eq_ignore_ascii_case(given))
+}
+
+/// A field of an object, in any letter case.
+fn field_of<'a>(object: &'a Value, name: &str) -> Option<&'a Value> {
+    object.as_object()?.iter().find(|(key, _)| key.eq_ignore_ascii_case(name)).map(|(_, value)| value)
+}
+
+/// Actors and steps have lower-case names. A choice of the network names messages, which are kept as written.
+fn lowercase_choice(text: &str) -> String {
+    match text.split_once('/') {
+        Some((NETWORK, _)) => text.to_owned(),
+        _ => text.to_ascii_lowercase(),
+    }
+}
+
 fn join(path: &str, key: &str) -> String {
     if path.is_empty() { key.to_owned() } else { format!("{path}.{key}") }
 }
 
-/// A wrong value, as a fault repeats it.
+/// A wrong value as an error shows it.
 pub(crate) fn echo(value: &Value) -> String {
     clip(&value.to_string())
 }
 
-/// As much of a text as a fault repeats.
+/// The start of a text, short enough for an error.
 pub(crate) fn clip(text: &str) -> String {
     match text.char_indices().nth(ECHO_MAX) {
         Some((end, _)) => format!("{}...", &text[..end]),
@@ -377,9 +464,12 @@ pub(crate) fn clip(text: &str) -> String {
     }
 }
 
-/// A whole number, also one that is written as `2.0`: to JSON's schemas that is an integer. Ours end with the highest seed.
+/// A whole number, which may be written as `2`, `2.0` or `"2"`.
 fn whole(value: &Value) -> Option<u64> {
     let float =
         || value.as_f64().filter(|float| float.fract() == 0.0 && (0.0..=SEED_MAX as f64).contains(float));
-    value.as_u64().or_else(|| float().map(|float| float as u64))
+    value
+        .as_u64()
+        .or_else(|| float().map(|float| float as u64))
+        .or_else(|| value.as_str()?.trim().parse().ok())
 }

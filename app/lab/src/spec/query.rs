@@ -1,19 +1,20 @@
 //! Converts a spec to and from a URL query, so that the address describes the run on screen.
 //!
-//! Flat keys, defaults left out: `scenario=stock&strategy=optimistic&buyers=16&seed=7`. Retry fields carry the
-//! prefix `retry.`, engines the prefix `engine.`, a recorded schedule is `schedule=recorded&choices=a/b#1,...` (one by
-//! hand may begin with such a list), and hardships are listed by kind: `crash=a/b#1,...`, `pause=...`,
-//! `poison=...`.
+//! Keys are flat and defaults are left out: `scenario=stock&strategy=optimistic&buyers=16&seed=7`. Retry fields have the
+//! prefix `retry.` and engines the prefix `engine.`. A recorded schedule is `schedule=recorded&choices=a/b#1,...`. Faults
+//! are listed by kind, `crash=a/b#1,...`, or together, `faults=crash:a/b#1,pause:c/d#1`.
 
 use serde_json::{Map, Value, json};
 
 use crate::spec::catalog::{Catalog, ScenarioCard};
+use crate::spec::parse::hints::did_you_mean;
+use crate::spec::parse::{clip, implied_scenario};
 use crate::spec::retry::Retry;
 use crate::spec::schedule::Schedule;
 use crate::spec::{Engines, Fault, Faults, Hardship, HardshipKind, Pace, SEED_DEFAULT, Spec};
 
-/// A spec as key and value pairs, not yet percent-encoded; what equals its default is left out, the lab too, which
-/// is in the path.
+/// A spec as key and value pairs, not yet percent-encoded. Defaults are left out, and so is the lab, which is in the
+/// path.
 pub fn pairs(spec: &Spec, catalog: &Catalog) -> Vec<(String, String)> {
     let mut pairs =
         vec![("scenario".to_owned(), spec.scenario.clone()), ("strategy".into(), spec.strategy.clone())];
@@ -38,7 +39,7 @@ pub fn pairs(spec: &Spec, catalog: &Catalog) -> Vec<(String, String)> {
     push("engine.locks".into(), spec.engine.locks.clone(), engines.locks);
     push("schedule".into(), spec.schedule.kind().into(), Schedule::default().kind().into());
     let choices: Vec<String> = spec.schedule.choices().iter().map(ToString::to_string).collect();
-    // A list without choices is a list: the first actor in order moves. Left out, it would be missing.
+    // A recorded schedule needs its list of choices even when that is empty.
     let none = if matches!(spec.schedule, Schedule::Recorded { .. }) { "none" } else { "" };
     push("choices".into(), choices.join(","), none.into());
     push("pace".into(), spec.pace.name().into(), Pace::default().name().into());
@@ -79,9 +80,9 @@ pub fn workbench_address(spec: &Spec, catalog: &Catalog) -> String {
     format!("/labs/{}{}", spec.lab, encode(&pairs(spec, catalog)))
 }
 
-/// The address of these strategies side by side, on the workload of a spec. In a live run the order belongs to the moment,
-/// so that there would be no same bad luck: a seed decides instead. Nobody moves runs side by side by hand: the moves so far are played.
-/// Where a node of the lock service is cut off, those that ask none give way to those that do.
+/// The address that compares these strategies on the workload of a spec. All of them must get the same schedule, so a
+/// live schedule becomes a seeded one, and a manual one replays its choices. If the spec partitions a node of the lock
+/// service, the strategies that use leases are compared instead.
 pub fn compare_address(spec: &Spec, strategies: &[&str], catalog: &Catalog) -> String {
     let mut spec = spec.clone();
     spec.schedule = match spec.schedule {
@@ -104,7 +105,7 @@ pub fn compare_address(spec: &Spec, strategies: &[&str], catalog: &Catalog) -> S
 /// Reads a spec back from pairs (already percent-decoded). Keys in `ignored` belong to the page, not to the spec.
 ///
 /// # Errors
-/// As [`Spec::read`]; an unknown key counts as a workload knob and is refused as one.
+/// As [`Spec::read`]. An unknown key is reported as a field of `workload`.
 pub fn read(
     lab: &str,
     pairs: &[(String, String)],
@@ -113,7 +114,9 @@ pub fn read(
 ) -> Result<Spec, Faults> {
     let mut root = Map::new();
     root.insert("lab".into(), lab.into());
-    for (key, value) in pairs.iter().filter(|(key, _)| !ignored.contains(&key.as_str())) {
+    let pairs = pairs.iter().filter(|(key, _)| !ignored.contains(&key.as_str())).cloned();
+    let pairs = normalize(lab, pairs.collect(), catalog);
+    for (key, value) in &pairs {
         place(&mut root, key, value);
     }
     let kinds: Vec<String> =
@@ -122,14 +125,47 @@ pub fn read(
     let is_it =
         |card: &&ScenarioCard| card.lab == lab && scenario.as_ref().is_none_or(|name| card.name == *name);
     let card = catalog.scenarios.iter().find(is_it);
-    let strikes = card.map_or(&[][..], |card| &card.hardships);
-    let told = |fault: Fault| by_key(of_address(fault, strikes), &kinds);
+    let reword = |fault: Fault| by_key(of_address(fault, card), &kinds);
     Spec::read(&Value::Object(root), catalog)
-        .map_err(|Faults(faults)| Faults(faults.into_iter().map(told).collect()))
+        .map_err(|Faults(faults)| Faults(faults.into_iter().map(reword).collect()))
+}
+
+/// Rewrites pairs in the spelling that [`pairs`] uses: lower case, faults by kind, and the scenario that the strategy implies.
+pub fn normalize(lab: &str, pairs: Vec<(String, String)>, catalog: &Catalog) -> Vec<(String, String)> {
+    let mut normal: Vec<(String, String)> = Vec::new();
+    for (mut key, mut value) in pairs {
+        key.make_ascii_lowercase();
+        if key != "choices" {
+            value.make_ascii_lowercase();
+        }
+        if key != "faults" && key != "hardships" {
+            normal.push((key, value));
+            continue;
+        }
+        for fault in value.split(',').map(str::trim).filter(|fault| !fault.is_empty()) {
+            let Some((kind, at)) = fault.split_once(':').filter(|(kind, _)| Hardship::KINDS.contains(kind))
+            else {
+                // It stays under its key, where `read` reports it.
+                normal.push(("faults".to_owned(), fault.to_owned()));
+                break;
+            };
+            match normal.iter_mut().find(|(key, list)| key == kind && list.parse::<u64>().is_err()) {
+                Some((_, list)) => list.extend([",", at]),
+                None => normal.push((kind.to_owned(), at.to_owned())),
+            }
+        }
+    }
+    let given = |name: &str| normal.iter().rfind(|(key, _)| key == name).map(|(_, value)| value.as_str());
+    let implied = implied_scenario(Some(lab), None, given("strategy"), catalog);
+    let default = catalog.scenarios.iter().find(|card| card.lab == lab).map(|card| &card.name);
+    if let Some(card) = implied.filter(|card| given("scenario").is_none() && Some(&card.name) != default) {
+        normal.insert(0, ("scenario".to_owned(), card.name.clone()));
+    }
+    normal
 }
 
 /// The keys that every address of a workbench may have.
-const KEYS: [&str; 11] = [
+const KEYS: [&str; 13] = [
     "scenario",
     "strategy",
     "schedule",
@@ -141,17 +177,28 @@ const KEYS: [&str; 11] = [
     "engine.locks",
     "retry.policy",
     "retry.attempts_max",
+    "retry.base_ms",
+    "faults",
 ];
 
-/// An address has no workload: its knobs stand beside all else, and whoever misspelt a hardship did not look for a knob.
-fn of_address(fault: Fault, hardships: &[String]) -> Fault {
-    let unknown = format!("{} is not a known field; workload has ", fault.field);
-    let Some((key, knobs)) = fault.field.strip_prefix("workload.").zip(fault.message.strip_prefix(&unknown))
+/// Rewords the error for an unknown workload field: in an address, settings stand beside all other keys.
+fn of_address(fault: Fault, card: Option<&ScenarioCard>) -> Fault {
+    let unknown = format!("{} is not a known field. ", fault.field);
+    let Some((key, hint)) = fault.field.strip_prefix("workload.").zip(fault.message.strip_prefix(&unknown))
     else {
         return fault;
     };
-    let known = KEYS.into_iter().chain(hardships.iter().map(String::as_str)).collect::<Vec<_>>().join(", ");
-    let message = format!("{key} is not a known key here; there are {known}, {knobs}");
+    let kinds = card.into_iter().flat_map(|card| &card.hardships);
+    let settings = card.into_iter().flat_map(|card| &card.knobs).map(|knob| &knob.name);
+    let known: Vec<&str> = KEYS.into_iter().chain(kinds.chain(settings).map(String::as_str)).collect();
+    let message = if key == "faults" {
+        "faults must be a list of kind:place, such as crash:buyer-1/write#1.".to_owned()
+    } else {
+        let other_scenario = hint.starts_with("It is a setting of").then(|| hint.to_owned());
+        let hint = other_scenario.or_else(|| did_you_mean(key, &known));
+        let hint = hint.unwrap_or_else(|| format!("The keys are {}.", known.join(", ")));
+        format!("{} is not a known key here. {hint}", clip(key))
+    };
     Fault { field: fault.field, message }
 }
 
@@ -159,7 +206,7 @@ fn kind_of(hardship: &Value) -> String {
     hardship.get("kind").and_then(Value::as_str).unwrap_or_default().to_owned()
 }
 
-/// A hardship's fault under the key by which an address lists it, in place of its number among all kinds.
+/// Rewords an error about `hardships[n]` to name the address's key for that kind of fault.
 fn by_key(fault: Fault, kinds: &[String]) -> Fault {
     let Some((number, _)) = fault.field.strip_prefix("hardships[").and_then(|rest| rest.split_once(']'))
     else {
@@ -168,13 +215,18 @@ fn by_key(fault: Fault, kinds: &[String]) -> Fault {
     let Some(kind) = number.parse::<usize>().ok().and_then(|number| kinds.get(number)) else { return fault };
     let unknown = format!("{}.kind is {kind:?}", fault.field.trim_end_matches(".kind"));
     let message = match fault.message.strip_prefix(&unknown) {
-        Some(rest) => format!("{kind} does not exist in this scenario{rest}"),
+        Some(rest) => {
+            format!(
+                "{kind} does not exist in this scenario{}",
+                rest.trim_start_matches(", which is not known here")
+            )
+        }
         None => fault.message.replace(&fault.field, kind),
     };
     Fault { field: kind.clone(), message }
 }
 
-/// Where hardships of this kind strike, in the spec's order.
+/// The places of the faults of this kind, in the spec's order.
 pub fn places(spec: &Spec, kind: &str) -> Vec<String> {
     let of_kind = spec.hardships.iter().filter(|hardship| hardship.name() == kind);
     of_kind.map(Hardship::place).collect()
@@ -191,7 +243,7 @@ fn place(root: &mut Map<String, Value>, key: &str, value: &str) {
                 root.insert(key.into(), number(value));
             }
             "schedule" => nest(root, "schedule", "kind", value.into()),
-            // A knob may have the name of a hardship, and its value is a number.
+            // A setting may have the name of a kind of fault. Its value is a number.
             kind if Hardship::KINDS.contains(&kind) && value.parse::<u64>().is_err() => {
                 let places = value.split(',').filter(|place| !place.is_empty());
                 let hardships = places.map(|at| json!({ "kind": kind, "at": at }));
@@ -219,7 +271,7 @@ fn scalar(field: &str, value: &str) -> Value {
     if matches!(field, "attempts_max" | "base_ms") { number(value) } else { value.into() }
 }
 
-/// A number where the text is one, else the text itself, so that the refusal can show it.
+/// A number if the text is one, else the text, so that the error can show it.
 fn number(text: &str) -> Value {
     text.parse::<u64>().map_or_else(|_| text.into(), Value::from)
 }

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use serde_json::{Map, Value};
 
-use super::{Reader, clip, echo, join};
+use super::{Reader, clip, echo, field_of, join};
 use crate::spec::catalog::ScenarioCard;
 use crate::spec::names::request_of;
 use crate::spec::schedule::Choice;
@@ -12,7 +12,7 @@ use crate::spec::{
     EVENT, HARDSHIPS_MAX, Hardship, HardshipKind, LASTING, LASTS_MS_MAX, OPERATIONS_MAX, Selector,
 };
 
-impl Reader {
+impl Reader<'_> {
     pub(super) fn hardships(
         &mut self,
         value: Option<&Value>,
@@ -27,7 +27,8 @@ impl Reader {
             return Vec::new();
         };
         if card.hardships.is_empty() && !list.is_empty() {
-            let message = format!("hardships is {}; this scenario has none, so it must be [].", echo(value));
+            let message =
+                format!("hardships is {}; this scenario supports no faults, so it must be [].", echo(value));
             self.fault("hardships", message);
             return Vec::new();
         }
@@ -43,18 +44,18 @@ impl Reader {
 
     fn hardship(&mut self, place: usize, value: &Value, card: &ScenarioCard) -> Option<Hardship> {
         let path = format!("hardships[{place}]");
-        let kind = value.get("kind").and_then(Value::as_str).and_then(HardshipKind::named);
+        let kind = field_of(value, "kind").and_then(Value::as_str);
+        let kind = kind.and_then(|name| HardshipKind::named(&name.to_ascii_lowercase()));
         let lasts = kind.is_some_and(HardshipKind::lasts);
         let known: &[&str] = if lasts { &["kind", "at", "for_ms"] } else { &["kind", "at"] };
-        let map = self.object(value, &path, known)?;
+        let map = &*self.object(value, &path, known)?;
         let kinds: Vec<&str> = card.hardships.iter().map(String::as_str).collect();
         let name = self.name(map, &path, "kind", &kinds)?;
         let kind = HardshipKind::named(&name)?;
         let at = self.hardship_at(map, &path, kind)?;
         if let (Some(_), Some(again)) = (&at.1, map.get("for_ms")) {
             let field = join(&path, "for_ms");
-            let message =
-                format!("{field} is {}, and its place says how long it lasts already.", echo(again));
+            let message = format!("{field} is {}, but `at` already has a duration after its @.", echo(again));
             self.fault(&field, message);
         }
         let for_ms = at.1.or_else(|| map.get("for_ms").cloned());
@@ -63,7 +64,7 @@ impl Reader {
         Some(Hardship { kind, at: at.0, for_ms })
     }
 
-    /// Where a hardship strikes; and, where both are one word, for how long.
+    /// The place of a fault, and its duration if `at` includes one.
     fn hardship_at(
         &mut self,
         map: &Map<String, Value>,
@@ -71,7 +72,7 @@ impl Reader {
         kind: HardshipKind,
     ) -> Option<(Selector, Option<Value>)> {
         let at = join(path, "at");
-        // On an address it is one word, written like a choice.
+        // The short form is written like a choice.
         if let Some(text) = map.get("at").and_then(Value::as_str) {
             let (text, lasting) = match text.split_once(LASTING).filter(|_| kind.lasts()) {
                 Some((text, lasting)) => {
@@ -79,7 +80,7 @@ impl Reader {
                 }
                 None => (text, None),
             };
-            let selector = text.parse::<Choice>().ok().map(Selector::from);
+            let selector = text.to_ascii_lowercase().parse::<Choice>().ok().map(Selector::from);
             match &selector {
                 None => self.fault(&at, format!("{at} is {}; {}", echo(&map["at"]), written(kind))),
                 Some(Selector { nth, .. }) if *nth > OPERATIONS_MAX => {
@@ -92,12 +93,12 @@ impl Reader {
             return selector.filter(|found| self.is_struck(&at, &found.step, kind)).map(|at| (at, lasting));
         }
         let Some(place) = map.get("at") else {
-            self.fault(&at, format!("{at} is missing; it names actor, step and nth."));
+            self.fault(&at, format!("{at} is missing; it needs an actor, a step and nth."));
             return None;
         };
-        let place = self.object(place, &at, &["actor", "step", "nth"])?;
+        let place = &*self.object(place, &at, &["actor", "step", "nth"])?;
         let mut word = |key: &str| match place.get(key) {
-            Some(Value::String(word)) if !word.is_empty() => Some(word.clone()),
+            Some(Value::String(word)) if !word.is_empty() => Some(word.to_ascii_lowercase()),
             other => {
                 let shown = other.map_or_else(|| "missing".to_owned(), echo);
                 self.fault(&join(&at, key), format!("{} is {shown}; it must be a name.", join(&at, key)));
@@ -110,7 +111,7 @@ impl Reader {
         Some((Selector { actor: actor?, step: step?, nth }, None))
     }
 
-    /// Whether whoever is to be struck takes part: a number behind a name is at most what the knob of that name says.
+    /// Whether the actor exists: `buyer-3` needs `buyers` to be at least 3.
     fn takes_part(&mut self, field: &str, at: &Selector, workload: &BTreeMap<String, u64>) -> bool {
         let Some((name, number)) = at.actor.rsplit_once('-').filter(|_| at.step != EVENT) else {
             return true;
@@ -118,17 +119,18 @@ impl Reader {
         let knob = format!("{name}s");
         let (Ok(number), Some(&count)) = (number.parse::<u64>(), workload.get(&knob)) else { return true };
         let knob = join("workload", &knob);
-        // A number that is wrong itself was told already, and says nothing of others.
+        // A wrong count has already been reported.
         if (1..=count).contains(&number) || self.faults.iter().any(|fault| fault.field == knob) {
             return true;
         }
-        let message = format!("{field} is about {}, who takes no part: {knob} is {count}.", clip(&at.actor));
+        let message =
+            format!("{field} names {}, which is not in this run: {knob} is {count}.", clip(&at.actor));
         self.fault(field, message);
         false
     }
 
-    /// Whether there are messages about what is called so. The card's examples say what they are about, and the knobs of the same
-    /// name, how many there are at most.
+    /// Whether the run has messages about this subject. The scenario's examples give the kind of subject, and the
+    /// setting of that name gives their number.
     fn is_sent(
         &mut self,
         field: &str,
@@ -143,23 +145,26 @@ impl Reader {
         else {
             return true;
         };
-        // Where everybody has some of their own there are as many times more.
+        // The setting counts per customer or per service.
         let of = |knob: &str| workload.get(knob).copied();
         let each = of("customers").or_else(|| of("services")).unwrap_or(1);
         let count = of(&format!("{kind}s")).map_or(u64::MAX, |count| count.saturating_mul(each));
-        // Whatever a request that came again has made has its name, and a number of its own.
+        // A redelivered request has the request's name and a suffix.
         let is_there = request_of(&at.actor).rsplit_once('-').is_some_and(|(name, number)| {
             name == kind && number.parse::<u64>().is_ok_and(|number| (1..=count).contains(&number))
         });
         if !is_there {
             let last = if count > 1 { format!(" to {kind}-{count}") } else { String::new() };
             let shown = clip(&at.actor);
-            self.fault(field, format!("{field} is about {shown}; messages are about {kind}-1{last}."));
+            self.fault(
+                field,
+                format!("{field} names {shown}, but the messages of this run are about {kind}-1{last}."),
+            );
         }
         is_there
     }
 
-    /// Whether a hardship of this kind strikes what is called so: a step, or a message.
+    /// Whether this kind of fault applies to the named step or message.
     fn is_struck(&mut self, field: &str, step: &str, kind: HardshipKind) -> bool {
         let names_message = step == EVENT && (kind.strikes_message() || kind.strikes_publication());
         if names_message || !kind.strikes_message() {
@@ -170,10 +175,10 @@ impl Reader {
     }
 }
 
-/// How the place of such a hardship is written.
+/// Explains how to write the place of this kind of fault.
 fn written(kind: HardshipKind) -> &'static str {
     if kind.strikes_message() {
-        "a message is written about/event#number, such as \"order-1/event#2\" for the second event of order-1."
+        "a message is written subject/event#number, such as \"order-1/event#2\" for the second event of order-1."
     } else {
         "a place is written actor/step#occurrence, such as \"consumer-1/ack#1\"."
     }

@@ -5,15 +5,12 @@ use std::collections::BTreeMap;
 use crate::spec::catalog::StrategyCard;
 use crate::spec::{DATABASE_OUTAGE_KNOB, Engines, Fault, Hardship, HardshipKind, RAFT};
 
-/// Why a database in this process has no outage.
-const NO_CONNECTION: &str = "on sqlite the database is a file in this process, so there is no connection to cut; ask for \
-                             \"store\": \"postgres\".";
+const NO_CONNECTION: &str =
+    "sqlite runs inside this process, so there is no connection to cut. Use \"store\": \"postgres\".";
+const NO_LINKS: &str =
+    "only the lock service raft has links between nodes that can be cut. Use \"locks\": \"raft\".";
 
-/// Why a node is cut off on one lock service alone.
-const NO_LINKS: &str = "that is only on the lock service \"raft\", because only there the lab stands between the nodes; ask for \
-                        \"locks\": \"raft\".";
-
-/// What is wrong with the outages that are asked for on these engines, under this strategy.
+/// The errors for outages that these engines or this strategy cannot have.
 pub(super) fn faults(
     engine: &Engines,
     strategy: &StrategyCard,
@@ -27,7 +24,7 @@ pub(super) fn faults(
             true if engine.locks == RAFT => return None,
             true => NO_LINKS.to_owned(),
             false => format!(
-                "the strategy {} asks no lock service, so there is no node to cut off.",
+                "the strategy {} uses no lock service, so there is no node to cut off.",
                 strategy.name
             ),
         };
@@ -52,7 +49,10 @@ fn of_store(engine: &Engines, workload: &BTreeMap<String, u64>, hardships: &[Har
     let struck = struck.map(|(place, hardship)| {
         let field = format!("hardships[{place}].kind");
         Fault {
-            message: format!("{field} is \"{}\"; it is not on this engine: {NO_CONNECTION}", hardship.name()),
+            message: format!(
+                "{field} is \"{}\"; this engine does not support it: {NO_CONNECTION}",
+                hardship.name()
+            ),
             field,
         }
     });
