@@ -16,6 +16,7 @@ mod tail;
 mod tails;
 #[cfg(test)]
 mod tests;
+mod version;
 mod writer;
 
 use std::path::Path;
@@ -41,6 +42,7 @@ use pending_ends::PendingEnds;
 pub(crate) use reserve::FREE_BYTES_MIN;
 use tail::Tail;
 use tails::Tails;
+pub use version::check_version;
 pub(crate) use writer::BYTES_MAX;
 pub use writer::PINNED_BYTES_MAX;
 use writer::{Item, Writer};
@@ -96,6 +98,7 @@ impl Journal {
     ) -> Result<Self, OpenError> {
         let path = folder.join(FILE);
         let unusable = |why: String| integrity::unusable(&path, &why);
+        check_version(folder)?;
         integrity::check(&path).map_err(OpenError::Data)?;
         // What an earlier process left is brought to its end with the room that was held back.
         reserve::give_up(&path);

@@ -29,6 +29,7 @@ const MALFORMED: &str = "malformed";
 /// # Errors
 /// A sentence with the remedy.
 pub fn check_folder(folder: &Path) -> Result<(), OpenError> {
+    super::check_version(folder)?;
     let path = folder.join(super::FILE);
     check(&path).map_err(OpenError::Data)?;
     if !path.exists() {
@@ -94,7 +95,7 @@ pub(super) fn check(path: &Path) -> Result<(), String> {
 }
 
 /// Whether there is a write-ahead log from which SQLite completes the file when it opens it.
-fn has_log(path: &Path) -> bool {
+pub(super) fn has_log(path: &Path) -> bool {
     let mut log = path.as_os_str().to_owned();
     log.push("-wal");
     PathBuf::from(log).metadata().is_ok_and(|metadata| metadata.len() > 0)
