@@ -1,4 +1,4 @@
-//! The command line: the server, and the engine without one.
+//! Implements the commands of the `interleave` program.
 
 pub mod arguments;
 pub mod engines;
@@ -16,11 +16,13 @@ mod journal;
 mod judge;
 mod listen;
 mod matrix;
+mod progress;
 mod prove;
 mod replay;
 mod run;
 mod serve;
 mod signals;
+mod single_line;
 mod soundness;
 mod table;
 
@@ -31,12 +33,13 @@ use std::sync::OnceLock;
 
 pub use arguments::Cli;
 use arguments::Command;
+use clap::CommandFactory;
 use exit::{Exit, Failure};
 
-/// Why what was found could not be written, the first time.
+/// The first error in writing to stdout.
 static UNWRITTEN: OnceLock<String> = OnceLock::new();
 
-/// Does what was asked for. A failure is one sentence on stderr.
+/// Runs a command. A failure is reported on stderr.
 pub async fn main(cli: Cli) -> ExitCode {
     signals::outlive_file_limits();
     let done = match cli.command.unwrap_or(Command::Serve(cli.serve)) {
@@ -53,17 +56,26 @@ pub async fn main(cli: Cli) -> ExitCode {
         Command::Explore(arguments) => explore::explore(arguments).await,
         Command::Prove(arguments) => prove::prove(arguments).await,
         Command::Doctor(arguments) => doctor::doctor(arguments).await,
+        Command::Completions { shell } => Ok(completions(shell)),
     };
     let exit = done.unwrap_or_else(|Failure { exit, sentence }| {
         warn(&sentence);
         exit
     });
     let Some(error) = UNWRITTEN.get() else { return exit.into() };
-    warn(&format!("What was found cannot be written to stdout: {error}."));
+    warn(&format!("The result cannot be written to stdout: {error}."));
     Exit::Unwritten.into()
 }
 
-/// The text, with whatever would steer a terminal, or turn the order of letters, replaced: a journal may be anybody's.
+fn completions(shell: clap_complete::Shell) -> Exit {
+    // The generator panics if its writer fails, so it does not write to stdout itself.
+    let mut script = Vec::new();
+    clap_complete::generate(shell, &mut Cli::command(), "interleave", &mut script);
+    say_to_programs(&String::from_utf8_lossy(&script));
+    Exit::Fine
+}
+
+/// Replaces terminal control characters and bidirectional overrides, because a journal may come from anyone.
 fn tame(text: &str) -> String {
     let steers = |letter: char| {
         letter.is_control() && !matches!(letter, '\n' | '\t')
@@ -82,7 +94,7 @@ fn shown(path: &Path) -> String {
     if is_stdin(path) { "stdin".to_owned() } else { shown_path(&path.display().to_string()) }
 }
 
-/// A URL may stand where a file was meant.
+/// Masks the password of a URL that was given in place of a file.
 fn shown_path(path: &str) -> String {
     if path.contains("://") { engines::masked(path) } else { path.to_owned() }
 }
@@ -92,7 +104,7 @@ fn say(text: &str) {
     say_to_programs(&tame(text));
 }
 
-/// Writes to stdout, to the letter. A reader who has seen enough, such as `head`, is no failure.
+/// Writes to stdout unchanged. A closed pipe, as with `head`, is not an error.
 fn say_to_programs(text: &str) {
     let mut stdout = std::io::stdout().lock();
     match stdout.write_all(text.as_bytes()).and_then(|()| stdout.flush()) {

@@ -13,10 +13,10 @@ use server::cli::Cli;
 use server::cli::engines::masked;
 use tracing_subscriber::EnvFilter;
 
-/// What the log says when `RUST_LOG` says nothing: the program speaks on stdout, the log only of trouble. A
-/// statement that waits for a lock is no trouble here, it is the lesson; nor is a Raft node that is cut off.
+/// The log filter when `RUST_LOG` is not set. Slow statements and partitioned Raft nodes are normal here, so they are
+/// not logged.
 const LOG_DEFAULT: &str = "warn,sqlx::query=error,openraft=off";
-/// The driver warns of each part of a URL that it does not know, with its value, which may be a password.
+/// The driver logs unknown URL parameters with their values, which may be passwords.
 const LOG_NEVER: &str = "sqlx_postgres::options::parse=off";
 
 fn main() -> ExitCode {
@@ -39,19 +39,18 @@ fn main() -> ExitCode {
             }
         }),
         Err(error) => {
-            eprintln!("interleave: no thread could be started: {error}");
+            eprintln!("interleave: cannot start a thread: {error}");
             ExitCode::FAILURE
         }
     }
 }
 
-/// Says what is wrong with the command line, or the help that was asked for. A URL in the wrong place is repeated without its
-/// password.
+/// Prints a usage error or the requested help. Passwords in repeated arguments are masked.
 fn refuse(error: &clap::Error) -> ExitCode {
     let said = error.to_string();
     let arguments = std::env::args_os().map(|argument| argument.to_string_lossy().into_owned());
     let shown = arguments.fold(said.clone(), |said, argument| {
-        // Of `--flag=value` the value may be repeated alone.
+        // Clap may repeat only the value of `--flag=value`.
         let url = argument
             .strip_prefix("--")
             .and_then(|flag| flag.split_once('='))

@@ -1,13 +1,18 @@
 //! Reads a user's text file, however their editor or shell encoded it.
 //!
 //! UTF-8 and UTF-16 are accepted, with or without a byte order mark, and line ends become LF. Any other encoding is
-//! refused by name, since a wrong guess would change the user's data without a word.
+//! refused by name, since a wrong guess would change the user's data without a word. gzip and zstd are decompressed.
+
+mod json;
+mod stream;
 
 use std::fs::File;
 use std::io::{self, Read};
 use std::path::Path;
 
 use encoding_rs::{Encoding, UTF_8, UTF_16BE, UTF_16LE};
+pub use json::plain_json;
+pub use stream::{start_of, stream};
 
 /// The first bytes that are searched for the pattern of UTF-16.
 const SAMPLE_BYTES: usize = 512;
@@ -36,8 +41,7 @@ pub enum TextError {
 /// # Errors
 /// See [`TextError`].
 pub fn read(path: &Path, bytes_max: usize) -> Result<String, TextError> {
-    let source: Box<dyn Read> =
-        if path == Path::new("-") { Box::new(io::stdin()) } else { Box::new(File::open(path)?) };
+    let source = stream::decompressed(open(path)?)?;
     // In UTF-16 with CRLF, one byte of the text may take four.
     let raw_max = bytes_max.saturating_mul(4).saturating_add(4);
     let mut bytes = Vec::new();
@@ -53,10 +57,7 @@ pub fn read(path: &Path, bytes_max: usize) -> Result<String, TextError> {
 /// # Errors
 /// [`TextError::Encoding`].
 pub fn decode(bytes: &[u8]) -> Result<String, TextError> {
-    if bytes.starts_with(b"\xff\xfe\0\0") || bytes.starts_with(b"\0\0\xfe\xff") {
-        return Err(TextError::Encoding { line: 1, looks_like: "UTF-32" });
-    }
-    let (encoding, mark) = Encoding::for_bom(bytes).unwrap_or_else(|| (unmarked(bytes), 0));
+    let (encoding, mark) = detect(bytes)?;
     let body = &bytes[mark..];
     let line_after = |text: &str| text.matches('\n').count() + 1;
     let Some(text) = encoding.decode_without_bom_handling_and_without_replacement(body) else {
@@ -75,6 +76,18 @@ pub fn decode(bytes: &[u8]) -> Result<String, TextError> {
         }
         None => Ok(text.replace("\r\n", "\n")),
     }
+}
+
+fn open(path: &Path) -> io::Result<Box<dyn Read>> {
+    Ok(if path == Path::new("-") { Box::new(io::stdin()) } else { Box::new(File::open(path)?) })
+}
+
+/// The encoding of a text that starts with these bytes, and the length of its byte order mark.
+fn detect(start: &[u8]) -> Result<(&'static Encoding, usize), TextError> {
+    if start.starts_with(b"\xff\xfe\0\0") || start.starts_with(b"\0\0\xfe\xff") {
+        return Err(TextError::Encoding { line: 1, looks_like: "UTF-32" });
+    }
+    Ok(Encoding::for_bom(start).unwrap_or_else(|| (unmarked(start), 0)))
 }
 
 /// In UTF-16, most characters of source code have a zero as their high byte.

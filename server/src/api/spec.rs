@@ -8,11 +8,11 @@ use lab::spec::{Fault, Faults, Spec};
 
 use crate::problem::ApiError;
 use crate::state::AppState;
-use crate::strict_json;
+use crate::{strict_json, text_file};
 
-/// The largest spec that is read: room for the longest recorded schedule, at some forty bytes a choice.
+/// The largest spec that is read. The longest recorded schedule fits, at about forty bytes a choice.
 pub const BYTES_MAX: usize = 4 * 1024 * 1024;
-/// No refusal repeats more of a header than this, in characters.
+/// The most characters of a header that an error repeats.
 const ECHO_MAX: usize = 60;
 
 /// A checked spec from a request's body.
@@ -23,15 +23,17 @@ impl FromRequest<AppState> for SpecBody {
 
     async fn from_request(request: Request, state: &AppState) -> Result<Self, ApiError> {
         let bytes = body(request, BYTES_MAX).await?;
-        let text = std::str::from_utf8(&bytes).map_err(|error| {
-            let message = format!("The spec is not text in UTF-8: {error}.");
+        let text = text_file::decode(&bytes).map_err(|error| {
+            let message = format!("The spec {error}.");
             ApiError::BadSpec(Faults(vec![Fault { field: String::new(), message }]))
         })?;
-        strict_json::spec(text, &state.lab.catalog()).map(Self).map_err(ApiError::BadSpec)
+        strict_json::spec(&text_file::plain_json(&text), &state.lab.catalog())
+            .map(Self)
+            .map_err(ApiError::BadSpec)
     }
 }
 
-/// A body of JSON, not yet read, of at most so many bytes.
+/// The bytes of a JSON body, up to `bytes_max`.
 pub(super) async fn body(request: Request, bytes_max: usize) -> Result<Bytes, ApiError> {
     check_content_type(&request)?;
     read(request.into_body(), bytes_max).await

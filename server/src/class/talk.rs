@@ -1,9 +1,9 @@
 //! Loads a talk, a file of links with notes, and steps through it.
 //!
-//! The current stop is kept in a cookie, so two teachers can be at different stops.
+//! The current stop is stored in a cookie, so two teachers can be at different stops.
 
-use std::fs::File;
-use std::path::Path as FilePath;
+mod file;
+
 use std::sync::atomic::Ordering;
 
 use app::draft::PRESENTED;
@@ -19,33 +19,44 @@ use leptos::nonce::Nonce;
 use serde::Deserialize;
 
 use super::follow::leads;
-use super::links::{LABS, missing, spec_of};
+use super::links::{missing, spec_of};
 use super::room::teachers;
 use super::vote::{VOTE, is_to_be_told, picture_of};
 use crate::cookies;
 use crate::headers::PageNonce;
-use crate::limited_read;
-use crate::plain::{escaped, is_ours, page};
+use crate::plain::{escaped, page};
 use crate::problem::ApiError;
 use crate::state::AppState;
 
-/// The largest file that is read, in bytes.
-const BYTES_MAX: u64 = 256 * 1024;
 /// The most stops of a talk.
 pub const STOPS_MAX: usize = 200;
-/// After how long the notes look where the talk is, in seconds.
+/// How often the notes page reloads, in seconds.
 const LOOK_AGAIN_S: u32 = 2;
 /// The cookie that holds the number of the stop, from 1.
 const PLACE: &str = "interleave-talk";
-/// The cookie that says whether the last stop was gone to as a presentation.
+/// The cookie that records whether the last stop was opened in presentation mode.
 const PRESENTS: &str = "interleave-talk-presents";
-/// Where both are sent.
+/// The path of both cookies.
 const TALK: &str = "/talk";
-/// Pages that can be a presentation, and say so in their address.
+/// The pages that have a presentation mode.
 const PRESENTING: [&str; 4] = ["/labs/", "/runs/", "/compare?", "/dashboard"];
-/// Pages that have no others below them, without the slash.
-const PAGES: [&str; 11] =
-    ["", "dashboard", "lessons", "challenges", "runs", "compare", "room", "follow", "vote", "class", "talk"];
+/// The top-level pages, without the slash.
+const PAGES: [&str; 14] = [
+    "",
+    "dashboard",
+    "search",
+    "glossary",
+    "labs",
+    "lessons",
+    "challenges",
+    "runs",
+    "compare",
+    "room",
+    "follow",
+    "vote",
+    "class",
+    "talk",
+];
 const KEYS: &str = include_str!("keys.js");
 
 /// A talk.
@@ -54,7 +65,7 @@ const KEYS: &str = include_str!("keys.js");
 pub struct Talk {
     /// Its title.
     pub title: String,
-    /// Where it stops, in order.
+    /// The stops, in order.
     pub stops: Vec<Stop>,
 }
 
@@ -69,59 +80,25 @@ pub struct Stop {
     /// What to say there.
     #[serde(default)]
     pub notes: String,
-    /// Whether a room is asked first what will happen there; the link is a workbench's then.
+    /// Whether the class votes on the outcome first. The link must then be a lab's.
     #[serde(default)]
     pub ask: bool,
 }
 
 impl Talk {
-    /// Reads a talk's file.
-    ///
-    /// # Errors
-    /// A sentence that names the file, and the stop that is wrong.
-    pub fn read(file: &FilePath) -> Result<Self, String> {
-        let about = |what: String| format!("--playlist {}: {what}", file.display());
-        let text = File::open(file).and_then(|file| limited_read::text(file, BYTES_MAX));
-        let text = text.map_err(|error| about(format!("{error}.")))?;
-        Self::parse(&text).map_err(about)
-    }
-
-    fn parse(text: &str) -> Result<Self, String> {
-        let talk: Self = serde_json::from_str(text).map_err(|error| format!("it is no talk: {error}."))?;
-        if talk.stops.is_empty() || talk.stops.len() > STOPS_MAX {
-            return Err(format!("it has {} stops; a talk has from 1 to {STOPS_MAX}.", talk.stops.len()));
-        }
-        let asks_nothing = |(_, stop): &(usize, &Stop)| stop.ask && !stop.link.starts_with(LABS);
-        if let Some((place, stop)) = talk.stops.iter().enumerate().find(asks_nothing) {
-            return Err(format!(
-                "stops[{place}].ask is true, and its link is {:?}; a room is asked about a workbench, {LABS}...",
-                stop.link
-            ));
-        }
-        match talk.stops.iter().enumerate().find(|(_, stop)| !is_ours(&stop.link)) {
-            Some((place, stop)) => Err(format!(
-                "stops[{place}].link is {:?}; it must be a page of this lab and begin with one slash.",
-                stop.link
-            )),
-            None => Ok(talk),
-        }
-    }
-}
-
-impl Talk {
-    /// What this server cannot play of it, and why: a sentence for each such stop.
+    /// A message for each stop that this server cannot show.
     pub fn problems(&self, catalog: &Catalog) -> Vec<String> {
         let problem = |(place, stop): (usize, &Stop)| {
             let no_page = || format!("there is no page {:?}.", stop.link);
             let is_page = is_page(&stop.link, catalog);
             let why = missing(&stop.link, catalog).or_else(|| (!is_page).then(no_page))?;
-            Some(format!("stop {} of the talk, {:?}, cannot be played here: {why}", place + 1, stop.title))
+            Some(format!("stop {} of the talk, {:?}, is not available here: {why}", place + 1, stop.title))
         };
         self.stops.iter().enumerate().filter_map(problem).collect()
     }
 }
 
-/// Whether a link leads to a page, as far as that is known before it is opened: runs come and go.
+/// Whether a link leads to a page. Links to runs are not checked, because runs come and go.
 fn is_page(link: &str, catalog: &Catalog) -> bool {
     let path = link.split(['?', '#']).next().unwrap_or_default();
     match path.trim_start_matches('/').trim_end_matches('/').split_once('/') {
@@ -160,7 +137,7 @@ async fn list(
     page(&nonce, &talk.title, None, &body).into_response()
 }
 
-/// Notes as HTML: what stands between backticks is code.
+/// Notes as HTML. Text between backticks is code.
 fn marked_up(notes: &str) -> String {
     let text = escaped(notes);
     let parts: Vec<&str> = text.split('`').collect();
@@ -175,7 +152,7 @@ fn marked_up(notes: &str) -> String {
     parts.iter().enumerate().map(|(at, part)| [mark(at), part].concat()).collect()
 }
 
-/// The notes of the stop that was gone to last, on whatever device: a page for the teacher's own, which goes along.
+/// The notes of the current stop, for the teacher's second screen. The page follows the talk.
 async fn notes(
     State(state): State<AppState>,
     Extension(PageNonce(nonce)): Extension<PageNonce>,
@@ -195,7 +172,7 @@ async fn notes(
     page(&nonce, &talk.title, Some(LOOK_AGAIN_S), &body).into_response()
 }
 
-/// Goes to a stop: the next one, the one before, or one by its number. A presentation stays one.
+/// Goes to the next stop, the previous one, or one by its number, and keeps presentation mode.
 async fn go(
     State(state): State<AppState>,
     Extension(PageNonce(nonce)): Extension<PageNonce>,
@@ -207,8 +184,7 @@ async fn go(
     let mut kept = HeaderMap::new();
     let keep_presenting =
         |kept: &mut HeaderMap| cookies::keep(kept, PRESENTS, if is_presented { "1" } else { "0" }, TALK);
-    // Before a talk goes on, the room sees who was right; whoever goes to another stop has passed that over. Without a talk
-    // there is nowhere else to go.
+    // After a vote, "next" shows its result first, unless the teacher has already moved to another stop.
     let is_due = match state.talk {
         Some(_) => leads(&state, &headers) && is_to_be_told(&state).await,
         None => {
@@ -220,7 +196,7 @@ async fn go(
         keep_presenting(&mut kept);
         return (kept, Redirect::to(VOTE)).into_response();
     }
-    // A browser that gets nothing stays where it is.
+    // With an empty response, the browser stays on its page.
     let Some(talk) = told(&state, &headers) else { return StatusCode::NO_CONTENT.into_response() };
     let last = talk.stops.len();
     // The cookie may be that of a longer talk.
@@ -237,7 +213,7 @@ async fn go(
     cookies::keep(&mut kept, PLACE, &number.to_string(), TALK);
     keep_presenting(&mut kept);
     if let Some(spec) = asked(&state, stop) {
-        // Who goes back wants to see what the room said. Everybody else asks: what was answered before is a rehearsal's.
+        // Going back shows the earlier votes. Otherwise the vote starts anew.
         state.ballot.ask(spec, picture_of(&stop.link), to != "back");
         state.lead.to_vote();
         return (kept, Redirect::to(VOTE)).into_response();
@@ -249,7 +225,7 @@ async fn go(
     (kept, Redirect::to(&link)).into_response()
 }
 
-/// The page in place of such a stop: a room must not be shown an empty one.
+/// The page shown in place of a stop that is not available.
 fn not_here(state: &AppState, nonce: &Nonce, stop: &Stop, why: &str) -> Html<String> {
     let (why, link) = (escaped(why), escaped(&stop.link));
     let body = format!(
@@ -259,7 +235,8 @@ fn not_here(state: &AppState, nonce: &Nonce, stop: &Stop, why: &str) -> Html<Str
     page(nonce, &stop.title, None, &body)
 }
 
-/// Whether the next stop is a presentation: the page that is left says so, or, where it knows none, the one before it.
+/// Whether the next stop opens in presentation mode. The referring page decides, or the cookie if that page has no such
+/// mode.
 fn is_presented(query: Option<&str>, headers: &HeaderMap) -> bool {
     let came_from = headers.get(REFERER).and_then(|from| from.to_str().ok()).unwrap_or_default();
     let presented = PRESENTED.trim_start_matches('?');
@@ -268,13 +245,13 @@ fn is_presented(query: Option<&str>, headers: &HeaderMap) -> bool {
     query == Some(presented) || came_from.contains(presented) || was()
 }
 
-/// The run about which a stop asks the room, where there is one.
+/// The run on which the class votes at this stop, if any.
 fn asked(state: &AppState, stop: &Stop) -> Option<Spec> {
     state.share.as_ref().filter(|_| stop.ask)?;
     spec_of(&stop.link, &state.lab.catalog()).ok()
 }
 
-/// The way on from a plain page of the talk, by buttons and by the keys of every other page; without a talk, the keys alone.
+/// The buttons and keys that continue the talk from a plain page. Without a talk, only the keys.
 pub(super) fn way_on(state: &AppState, nonce: &Nonce) -> String {
     if state.talk.is_none() {
         return keys(nonce);
@@ -286,26 +263,26 @@ pub(super) fn way_on(state: &AppState, nonce: &Nonce) -> String {
     )
 }
 
-/// The keys of every other page, for a plain one.
+/// The talk's keyboard shortcuts, for a plain page.
 pub(super) fn keys(nonce: &Nonce) -> String {
     format!("<script nonce=\"{nonce}\">{KEYS}</script>")
 }
 
-/// The link, to open as a presentation. What names a place on the page stays behind the query.
+/// The link in presentation mode. A fragment stays after the query.
 fn as_presentation(link: &str) -> String {
     let (page, place) = link.split_at(link.find('#').unwrap_or(link.len()));
     let joint = if page.contains('?') { '&' } else { '?' };
     format!("{page}{joint}{}{place}", PRESENTED.trim_start_matches('?'))
 }
 
-/// That there is none, or none for this guest.
+/// The error for a server without a talk, or for a guest who may not see it.
 fn no_talk(state: &AppState, headers: &HeaderMap) -> ApiError {
     let none = "/talk, because this server has no talk; start it with --playlist FILE";
     let refusal = state.talk.as_ref().and_then(|_| teachers(state, headers).err());
     refusal.unwrap_or_else(|| ApiError::NoSuchPath(none.to_owned()))
 }
 
-/// The talk, for whoever gives it.
+/// The talk, if the request comes from the presenter.
 fn told<'a>(state: &'a AppState, headers: &HeaderMap) -> Option<&'a Talk> {
     state.talk.as_deref().filter(|_| leads(state, headers))
 }
@@ -336,7 +313,7 @@ mod tests {
         let talk = r#"{ "title": "T", "stops": [{ "title": "One", "link": "/labs/outbox", "notes": "Say hello." }] }"#;
         assert_eq!(Talk::parse(talk).map(|talk| talk.stops.len()), Ok(1));
         for (text, words) in [
-            ("[]", "no talk"),
+            ("[]", "not a talk"),
             (r#"{ "title": "T", "stops": [] }"#, "from 1 to 200"),
             (
                 r#"{ "title": "T", "stops": [{ "title": "One", "link": "https://evil.example" }] }"#,

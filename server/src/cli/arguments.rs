@@ -1,4 +1,4 @@
-//! The flags, their environment twins and their help.
+//! Defines the commands and flags, with their environment variables and help texts.
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -10,20 +10,23 @@ use engine::script::limits::RUNS_DEFAULT;
 
 use crate::share::origin;
 
-/// What the exit code of a verdict says.
+const ABOUT: &str =
+    "Find and explain race conditions and lost messages on real databases. The default command is serve.";
+
+/// The exit codes of `run` and `judge`.
 const EXITS: &str = "\
-Exit code: 0 as expected, 1 not, 2 the spec, the journal or the command line is wrong,
-3 undecided or interrupted, 4 an engine cannot be reached, 5 what was found cannot be written.
-What was broken before an interruption is proved all the same: 1, or 0 with --expect breaks.";
+Exit code: 0 as expected, 1 not as expected, 2 invalid spec, journal or command line,
+3 undecided or interrupted, 4 an engine is unreachable, 5 the result cannot be written.
+A violation found before an interruption still counts: 1, or 0 with --expect breaks.";
 
 /// The exit codes of `check`.
 const CHECK_EXITS: &str = "\
 Exit code: 0 holds, 1 broken, 2 the script or the command line is wrong, 3 the search is incomplete,
 4 the database cannot be reached, 5 the result cannot be written.";
 
-/// Real concurrent writes on real databases, watched and judged. Without a command: serve.
+/// The command line.
 #[derive(Debug, Parser)]
-#[command(name = "interleave", version, about, args_conflicts_with_subcommands = true)]
+#[command(name = "interleave", version, about = ABOUT, args_conflicts_with_subcommands = true)]
 pub struct Cli {
     /// What to do.
     #[command(subcommand)]
@@ -36,9 +39,9 @@ pub struct Cli {
 /// The commands.
 #[derive(Debug, Subcommand)]
 pub enum Command {
-    /// Serve the lab to browsers.
+    /// Start the web server.
     Serve(ServeArguments),
-    /// Run a spec without a server; the verdict is the exit code.
+    /// Run a spec without a server. The exit code reports the verdict.
     #[command(after_help = EXITS)]
     Run(RunArguments),
     /// Run the sessions of your own SQL script in every interleaving, and show one that breaks it.
@@ -46,68 +49,81 @@ pub enum Command {
     Check(CheckArguments),
     /// Run a spec of PostgreSQL's isolationtester, and print what that tool prints.
     Isolation(IsolationArguments),
-    /// Judge a journal again, from the file alone.
+    /// Recompute the verdict from a journal file.
     #[command(after_help = EXITS)]
     Judge(JudgeArguments),
-    /// Execute a journal's schedule again, and say whether the same came out.
+    /// Run a journal's schedule again and compare the results.
     Replay(ReplayArguments),
-    /// List labs, scenarios, strategies, knobs, engines and invariants.
+    /// List labs, scenarios, strategies, settings, faults, engines and invariants.
     Catalog(CatalogArguments),
-    /// Try a crash at every point of a run, one run for each, and tell what came of it.
+    /// Inject a crash before each step of a run, one run for each, and print the outcomes.
     Matrix(MatrixArguments),
-    /// Play a run in every order of its steps, and say what broke in each.
+    /// Run a spec in every interleaving and print the outcomes.
     Explore(ExploreArguments),
-    /// Run the promise tables at length: each witness, and each promise to hold under many seeds.
+    /// Test the documented guarantees with many seeds, and reproduce their counterexamples.
     Prove(ProveArguments),
-    /// Look at what is here, and what will not work.
+    /// Check the port, the data folder and the engines.
     Doctor(ServeArguments),
+    /// Print a completion script for a shell.
+    #[command(
+        after_help = "Example: interleave completions bash > ~/.local/share/bash-completion/completions/interleave"
+    )]
+    Completions {
+        /// The shell.
+        shell: clap_complete::Shell,
+    },
 }
 
 /// The flags of `serve` and `doctor`.
 #[derive(Debug, Args)]
 pub struct ServeArguments {
-    /// The address to listen on; port 0 takes a free one.
+    /// The address to listen on. Port 0 picks a free port.
     #[arg(long, value_name = "ADDRESS", env = "INTERLEAVE_LISTEN", default_value = "127.0.0.1:3000")]
     pub listen: String,
-    /// The folder of the journals [default: interleave in the user's data folder].
+    /// The folder that stores journals [default: interleave in the user's data folder].
     #[arg(long, value_name = "DIR", env = "INTERLEAVE_DATA")]
     pub data: Option<PathBuf>,
-    /// The folder of the browser's files [default: found beside the program].
+    /// Serve the browser's files from this folder [default: those in the program, or beside it].
     #[arg(long, value_name = "DIR", env = "INTERLEAVE_SITE")]
     pub site: Option<PathBuf>,
-    /// Open the lab to other machines: prints a join code and the teacher's link.
+    /// Allow access from other machines. Prints a join code and the teacher's link.
     #[arg(long, env = "INTERLEAVE_SHARE", value_parser = BoolishValueParser::new())]
     pub share: bool,
-    /// A name besides addresses under which a shared lab is reached, such as lab.example:3000, or https://lab.example behind
-    /// something that speaks TLS; may be repeated.
+    /// A host name of a shared server, such as lab.example:3000, or https://lab.example behind a TLS proxy. May be
+    /// repeated.
     #[arg(long = "host", value_name = "NAME:PORT", env = "INTERLEAVE_HOST", value_delimiter = ',', value_parser = origin)]
     pub hosts: Vec<String>,
-    /// A talk: JSON with a title and stops, each with title, link and notes. The keys n and b walk through it, and /talk
-    /// lists it.
+    /// A talk to present: a JSON file with a title and stops (title, link, notes), or `sample` for the built-in talk.
+    /// The keys n and b move between stops, and /talk lists them.
     #[arg(long, value_name = "FILE", env = "INTERLEAVE_PLAYLIST")]
     pub playlist: Option<PathBuf>,
+    /// Open the page in a browser once the server has started.
+    #[arg(long)]
+    pub open: bool,
     /// The engines.
     #[command(flatten)]
     pub engines: EngineArguments,
 }
 
-/// Which engines there are besides the embedded ones.
+/// The external engines.
 #[derive(Debug, Args)]
 pub struct EngineArguments {
-    /// An engine to experiment on, such as postgres=postgres://user:password@host/database; may be repeated.
-    /// The names are postgres, nats, zookeeper and, for SQL scripts, mysql.
-    /// In the environment: a list with commas.
+    /// An external engine, such as postgres=postgres://user:password@host/database. The names are postgres, nats,
+    /// zookeeper and, for SQL scripts, mysql. May be repeated; the environment variable takes a comma-separated list.
     #[arg(long = "engine", value_name = "NAME=URL", env = "INTERLEAVE_ENGINE", hide_env_values = true)]
     pub engine: Vec<String>,
 }
 
-/// What a verdict is measured by, and how it is shown.
+/// The expected verdict and the output format.
 #[derive(Debug, Args)]
 pub struct VerdictArguments {
-    /// The verdict as JSON.
+    /// Print the verdict as JSON.
     #[arg(long)]
     pub json: bool,
-    /// What should come out: holds, breaks, or breaks:INVARIANT.
+    /// Also print the evidence, the metrics, the guarantees and more runs to try.
+    #[arg(long)]
+    pub verbose: bool,
+    /// The expected verdict: holds, breaks, or breaks:INVARIANT.
     #[arg(long, value_name = "VERDICT", default_value = "holds")]
     pub expect: String,
 }
@@ -115,7 +131,7 @@ pub struct VerdictArguments {
 /// The flags of `run`.
 #[derive(Debug, Args)]
 pub struct RunArguments {
-    /// The spec's file, or - for stdin. Without a pace of its own it runs as fast as the engine answers.
+    /// The spec file, or - for stdin. Unless it sets a pace, it runs at full speed.
     pub spec: PathBuf,
     /// Write the journal to this file, as JSON Lines.
     #[arg(long, value_name = "FILE")]
@@ -168,7 +184,7 @@ pub struct CheckArguments {
 /// The flags of `isolation`.
 #[derive(Debug, Args)]
 pub struct IsolationArguments {
-    /// The spec's file, or - for stdin.
+    /// The spec file, or - for stdin.
     pub spec: PathBuf,
     /// The limit of a statement.
     #[command(flatten)]
@@ -194,7 +210,7 @@ fn seconds(text: &str) -> Result<Duration, String> {
 /// The flags of `judge`.
 #[derive(Debug, Args)]
 pub struct JudgeArguments {
-    /// The journal's file, or - for stdin: JSON Lines, as `run --journal` and the API write it.
+    /// The journal file, or - for stdin: JSON Lines or a JSON array, plain, gzip or zstd.
     pub journal: PathBuf,
     /// The verdict's flags.
     #[command(flatten)]
@@ -204,7 +220,7 @@ pub struct JudgeArguments {
 /// The flags of `replay`.
 #[derive(Debug, Args)]
 pub struct ReplayArguments {
-    /// The journal's file, or - for stdin: JSON Lines, as `run --journal` and the API write it.
+    /// The journal file, or - for stdin: JSON Lines or a JSON array, plain, gzip or zstd.
     pub journal: PathBuf,
     /// Run the SQL in a script's journal under the login of --engine, and not under a new one without privileges.
     #[arg(long)]
@@ -220,15 +236,15 @@ pub struct ReplayArguments {
 /// The flags of `matrix`.
 #[derive(Debug, Args)]
 pub struct MatrixArguments {
-    /// The spec's file, or - for stdin.
+    /// The spec file, or - for stdin.
     pub spec: PathBuf,
-    /// Only the steps of this actor [default: everybody's].
+    /// Crash only this actor [default: every actor].
     #[arg(long, value_name = "ACTOR")]
     pub actor: Option<String>,
-    /// Every strategy of the spec's scenario, not the spec's own alone.
+    /// Try every strategy of the spec's scenario.
     #[arg(long)]
     pub strategies: bool,
-    /// The outcomes as JSON, each with the spec of its run.
+    /// Print the outcomes as JSON, each with the spec of its run.
     #[arg(long)]
     pub json: bool,
     /// The engines.
@@ -239,15 +255,18 @@ pub struct MatrixArguments {
 /// The flags of `explore`.
 #[derive(Debug, Args)]
 pub struct ExploreArguments {
-    /// The spec's file, or - for stdin.
+    /// The spec file, or - for stdin.
     pub spec: PathBuf,
-    /// The most runs.
+    /// Stop after this many interleavings.
     #[arg(long, value_name = "N", default_value_t = 1_000, value_parser = clap::value_parser!(u64).range(1..=100_000))]
     pub orders: u64,
-    /// Every strategy of the spec's scenario, not the spec's own alone.
+    /// Skip interleavings that are equivalent to one that has run.
+    #[arg(long)]
+    pub reduce: bool,
+    /// Try every strategy of the spec's scenario.
     #[arg(long)]
     pub strategies: bool,
-    /// The outcomes as JSON, each with the spec of its run.
+    /// Print the outcomes as JSON, each with the spec of its run.
     #[arg(long)]
     pub json: bool,
     /// The engines.
@@ -258,16 +277,16 @@ pub struct ExploreArguments {
 /// The flags of `prove`.
 #[derive(Debug, Args)]
 pub struct ProveArguments {
-    /// Which cells, as STRATEGY/INVARIANT/ENGINE; parts may be left out. Without any: all.
+    /// The guarantees to test, as STRATEGY/INVARIANT/ENGINE; parts may be left out [default: all].
     #[arg(value_name = "CELL")]
     pub cells: Vec<String>,
-    /// Under how many seeds a promise to hold is tried.
+    /// The number of seeds for each guarantee.
     #[arg(long, value_name = "N", default_value_t = 1_000, value_parser = clap::value_parser!(u64).range(1..=1_000_000))]
     pub seeds: u64,
-    /// For so many seconds each, live and under load: the relay of whoever has one is killed every second.
+    /// Also run each strategy that has a relay under load for this long, and kill the relay every second.
     #[arg(long, value_name = "SECONDS", default_value_t = 0, value_parser = clap::value_parser!(u64).range(0..=3_600))]
     pub kills: u64,
-    /// The file that says what was proved; cells in it that are not proved now stay as they are.
+    /// The result file. Its results for other guarantees are kept.
     #[arg(long, value_name = "FILE", default_value = "promises.json")]
     pub out: PathBuf,
     /// The engines.
@@ -278,7 +297,7 @@ pub struct ProveArguments {
 /// The flags of `catalog`.
 #[derive(Debug, Args)]
 pub struct CatalogArguments {
-    /// Everything, as JSON.
+    /// Print the whole catalog as JSON.
     #[arg(long)]
     pub json: bool,
     /// The engines.

@@ -35,7 +35,7 @@ fn list(catalog: &Catalog) -> String {
     }
     text += "\nengines\n";
     for engine in &catalog.engines {
-        let state = if engine.available { "here" } else { engine.remedy.as_str() };
+        let state = if engine.available { "available" } else { engine.remedy.as_str() };
         text += &format!("  {} {}: {} ({state})\n", engine.port, engine.name, engine.title);
     }
     text
@@ -44,18 +44,18 @@ fn list(catalog: &Catalog) -> String {
 fn scenario(catalog: &Catalog, card: &ScenarioCard) -> String {
     let mut text = format!("  scenario {}: {}\n", card.name, card.title);
     for knob in &card.knobs {
-        text += &format!("    knob {}: {}. {}\n", knob.name, values(knob), knob.help);
+        text += &format!("    setting {}: {}. {}\n", knob.name, values(knob), knob.help);
     }
     for (kind, at) in card.strikes.iter() {
-        text += &format!("    hardship {kind}: at {at}, for instance\n");
+        text += &format!("    fault {kind}: for example at {at}\n");
     }
     for strategy in catalog.strategies_of(&card.name) {
         text += &format!("    strategy {}: {}\n", strategy.name, strategy.idea);
     }
-    text + &format!("    judged by {}\n", card.invariants.join(", "))
+    text + &format!("    invariants: {}\n", card.invariants.join(", "))
 }
 
-/// What a knob may be, and what it is where a spec says nothing.
+/// The allowed values of a setting, and its default.
 fn values(knob: &Knob) -> String {
     if let Some(default) = knob.word(knob.default) {
         let names: Vec<&str> = knob.words.iter().map(|word| word.name.as_str()).collect();

@@ -1,4 +1,4 @@
-//! `interleave doctor`: what is here, and what will not work.
+//! `interleave doctor`: checks the port, the data folder, the site, the engines and the talk.
 
 use std::path::Path;
 use std::process::Command;
@@ -28,8 +28,8 @@ const TRIALS: [&str; 3] = [
     r#"{"lab":"concurrency","scenario":"stock","strategy":"distributed-lock","engine":{"locks":"zookeeper"}}"#,
 ];
 
-/// Looks at everything, and tries one small run on each engine that is named. It leaves the data folder behind, and its mark in
-/// a PostgreSQL. The exit code is the worst found.
+/// Runs all checks, with a test run on each given engine. It creates the data folder, and leaves its marker in a
+/// PostgreSQL database. The exit code is that of the worst finding.
 pub(super) async fn doctor(arguments: ServeArguments) -> Result<Exit, Failure> {
     let engines = Engines::read(&arguments.engines.engine)?;
     let data = folders::data(arguments.data)?;
@@ -37,7 +37,7 @@ pub(super) async fn doctor(arguments: ServeArguments) -> Result<Exit, Failure> {
         port(&arguments.listen, arguments.share).await,
         folders::check_writable(&data)
             .and_then(|()| Lab::check_folder(&data).map_err(Failure::from))
-            .map(|()| format!("journals can be kept in {}", data.display())),
+            .map(|()| format!("journals can be stored in {}", data.display())),
         disk(&data),
         site(arguments.site.as_deref()),
     ];
@@ -67,9 +67,9 @@ async fn port(listen: &str, share: bool) -> Finding {
     listen::bind(address).await.map(|_| format!("{address} is free"))
 }
 
-/// The free space, by the system's own tool: nothing else here needs to know file systems.
+/// Checks the free disk space with `df`.
 fn disk(folder: &Path) -> Finding {
-    // A folder that is not there yet will lie on the disk of the nearest one that is.
+    // A missing folder will be on the disk of its nearest existing ancestor.
     let there = folder.ancestors().find(|folder| folder.exists()).unwrap_or(folder);
     let told =
         Command::new("df").arg("-Pk").arg(there).output().ok().filter(|output| output.status.success());
@@ -77,7 +77,7 @@ fn disk(folder: &Path) -> Finding {
     let free =
         told.as_deref().and_then(|told| told.lines().last()?.split_whitespace().nth(3)?.parse::<u64>().ok());
     let Some(free) = free.map(|kilobytes| kilobytes.saturating_mul(1024)) else {
-        return Ok("how much disk is free is unknown: `df` does not say".into());
+        return Ok("free disk space is unknown: `df` failed".into());
     };
     let megabytes = free / (1024 * 1024);
     if free < DISK_MIN {
@@ -105,7 +105,7 @@ async fn embedded() -> Vec<Finding> {
     here.map(|engine| Ok(format!("{}: {} ({})", engine.port, engine.title, engine.name))).collect()
 }
 
-/// What a server with these engines has.
+/// The catalog of a server with these engines.
 async fn catalog(engines: &Engines) -> Result<Catalog, Failure> {
     let (lab, _scratch) = open(engines).await?;
     let catalog = lab.catalog();
@@ -124,7 +124,7 @@ async fn open(engines: &Engines) -> Result<(Lab, Scratch), Failure> {
     Ok((lab.await?, scratch))
 }
 
-/// That an engine answers does not say that it lets a run do what it must.
+/// Makes a test run, because an engine that answers may still lack permissions.
 async fn trial(engines: &Engines, spec: &str) -> Finding {
     let (lab, _scratch) = open(engines).await?;
     let spec = Spec {
@@ -143,16 +143,16 @@ async fn trial(engines: &Engines, spec: &str) -> Finding {
             Event::Interrupted { reason } => {
                 return Err(Failure {
                     exit: Exit::NoEngine,
-                    sentence: format!("a small run broke off: {reason}"),
+                    sentence: format!("a test run was interrupted: {reason}"),
                 });
             }
             _ => {}
         }
     }
-    Ok(format!("a small run went through, on {versions}"))
+    Ok(format!("a test run succeeded on {versions}"))
 }
 
-/// Whether each stop of a talk can be played.
+/// Checks each stop of a talk against the catalog.
 async fn talk(file: &Path, engines: &Engines) -> Vec<Finding> {
     let talk = match Talk::read(file) {
         Ok(talk) => talk,
@@ -160,16 +160,16 @@ async fn talk(file: &Path, engines: &Engines) -> Vec<Finding> {
     };
     let problems = match catalog(engines).await {
         Ok(catalog) => talk.problems(&catalog),
-        // The engines have said so themselves.
+        // The engine checks have reported this.
         Err(_) => return Vec::new(),
     };
     if problems.is_empty() {
-        return vec![Ok(format!("every stop of the talk {:?} can be played", talk.title))];
+        return vec![Ok(format!("every stop of the talk {:?} is available", talk.title))];
     }
     problems.into_iter().map(|problem| Err(Failure::usage(problem))).collect()
 }
 
-/// Each engine by itself: one that cannot be reached says nothing of the others.
+/// Checks each engine separately, so that an unreachable one does not hide the others.
 async fn given(Engines { postgres, nats, zookeeper, .. }: &Engines) -> Vec<Finding> {
     let each = [
         Engines { postgres: postgres.clone(), ..Engines::default() },
@@ -193,7 +193,7 @@ async fn one(engines: &Engines, spec: &str) -> Vec<Finding> {
             let log = catalog.engines_of("log").filter(|_| engines.postgres.is_some()).map(|card| {
                 Ok(match card.available {
                     true => format!("{}: {} ({})", card.port, card.title, card.name),
-                    false => format!("what needs {} is {}", card.name, card.remedy),
+                    false => format!("strategies that need {} are {}", card.name, card.remedy),
                 })
             });
             let log: Vec<Finding> = log.collect();
@@ -236,5 +236,5 @@ async fn scripts(engines: &Engines) -> Vec<Finding> {
 async fn room(engines: &Engines) -> Option<String> {
     let database = Database::reach(engines.postgres.as_ref()?).await.ok()?;
     let [most, by_hand] = [false, true].map(|is_by_hand| database.connections_of_actors_max(is_by_hand));
-    Some(format!("connections for the actors of one run: {most}; of a run by hand: {by_hand}"))
+    Some(format!("connections for the actors of one run: {most}; in manual mode: {by_hand}"))
 }

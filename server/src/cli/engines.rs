@@ -1,4 +1,4 @@
-//! `--engine NAME=URL`: which engines there are. A password in a URL is never printed.
+//! Parses `--engine NAME=URL`, and masks the passwords in URLs.
 
 use engine::script;
 
@@ -6,21 +6,21 @@ use super::exit::Failure;
 
 /// The engines that a flag may name.
 const KNOWN: [&str; 4] = ["postgres", "nats", "zookeeper", "mysql"];
-/// What the URL of a PostgreSQL begins with.
+/// The schemes of a PostgreSQL URL.
 const POSTGRES_SCHEMES: [&str; 2] = ["postgres://", "postgresql://"];
-/// What the URL of a MySQL or MariaDB begins with.
+/// The schemes of a MySQL or MariaDB URL.
 const MYSQL_SCHEMES: [&str; 2] = ["mysql://", "mariadb://"];
-/// What a MySQL is given as.
+/// The example in errors about MySQL.
 const MYSQL_EXAMPLE: &str = "--engine mysql=mysql://user:password@127.0.0.1:3306";
-/// What the URL of a NATS begins with: this program speaks no TLS.
-const NATS_SCHEME: &str = "nats://";
-/// What a NATS is given as.
+/// The schemes of a NATS URL.
+const NATS_SCHEMES: [&str; 2] = ["nats://", "tls://"];
+/// The example in errors about NATS.
 const NATS_EXAMPLE: &str = "--engine nats=nats://127.0.0.1:4222";
-/// What a ZooKeeper is given as.
+/// The example in errors about ZooKeeper.
 const ZOOKEEPER_EXAMPLE: &str = "--engine zookeeper=127.0.0.1:2181";
-/// How the names of passwords end, in a URL's query and in the lists of words that other programs take.
+/// The suffix of password parameters, in a URL's query and in key=value connection strings.
 const PASSWORD: &str = "password";
-/// An example for every refusal.
+/// The example in error messages.
 const EXAMPLE: &str = "--engine postgres=postgres://user:password@127.0.0.1:5432/interleave";
 
 /// The engines besides the embedded ones.
@@ -37,14 +37,14 @@ pub struct Engines {
 }
 
 impl Engines {
-    /// Reads the flags; each may be a list with commas, because the environment twin is one.
+    /// Parses the flags. Each may be a comma-separated list, as in the environment variable.
     ///
     /// # Errors
     /// A sentence that shows what was given, without its password.
     pub fn read(flags: &[String]) -> Result<Self, Failure> {
         let mut engines = Self::default();
         for part in flags.iter().flat_map(|flag| split(flag)) {
-            // A URL that stands alone may have a = of its own, behind its password.
+            // A URL without a name may contain a = after its password.
             let named = part.split_once('=').filter(|(name, _)| !name.contains([':', '@']));
             let Some((name, url)) = named else {
                 let shown = masked(&part);
@@ -54,7 +54,7 @@ impl Engines {
             };
             if !KNOWN.contains(&name) {
                 let sentence = format!(
-                    "--engine names {:?}; this program knows {}, such as {EXAMPLE}.",
+                    "--engine names {:?}; the known names are {}, such as {EXAMPLE}.",
                     clip(name),
                     KNOWN.join(", ")
                 );
@@ -64,8 +64,8 @@ impl Engines {
                 engines.name_zookeeper(url)?;
                 continue;
             }
-            // Whoever read such a URL would take a part of the password for something else, and might show it.
-            if let Some(remedy) = misread(url) {
+            // A driver would take part of the password for something else, and might print it.
+            if let Some(remedy) = servers(url).into_iter().find_map(misread) {
                 return Err(Failure::usage(format!("--engine {name} is {:?}; {remedy}.", masked(url))));
             }
             if name == "nats" {
@@ -83,9 +83,7 @@ impl Engines {
                 )));
             }
             if engines.postgres.replace(url.to_owned()).is_some() {
-                return Err(Failure::usage(
-                    "--engine names postgres twice; a lab experiments on one at a time.",
-                ));
+                return Err(Failure::usage("--engine names postgres twice; give it once."));
             }
         }
         Ok(engines)
@@ -104,22 +102,20 @@ impl Engines {
             )));
         }
         if self.mysql.replace(url.to_owned()).is_some() {
-            return Err(Failure::usage("--engine names mysql twice; a script runs on one at a time."));
+            return Err(Failure::usage("--engine names mysql twice; give it once."));
         }
         Ok(())
     }
 
     fn name_nats(&mut self, url: &str) -> Result<(), Failure> {
-        if !url.starts_with(NATS_SCHEME) {
+        if !NATS_SCHEMES.iter().any(|scheme| url.starts_with(scheme)) {
             let shown = masked(url);
             return Err(Failure::usage(format!(
                 "--engine nats is {shown:?}; it must be a URL: {NATS_EXAMPLE}."
             )));
         }
         if self.nats.replace(url.to_owned()).is_some() {
-            return Err(Failure::usage(
-                "--engine names nats twice; a lab sends messages through one at a time.",
-            ));
+            return Err(Failure::usage("--engine names nats twice; give it once."));
         }
         Ok(())
     }
@@ -151,11 +147,11 @@ impl Engines {
         postgres.chain(nats).chain(zookeeper).chain(mysql).collect()
     }
 
-    /// Takes the passwords out of a sentence that somebody else wrote.
+    /// Masks the passwords in a message from a driver.
     pub fn mask(&self, sentence: &str) -> String {
-        let urls = self.postgres.iter().chain(&self.nats).chain(&self.mysql);
+        let urls = self.postgres.iter().chain(&self.nats).chain(&self.mysql).flat_map(|url| servers(url));
         urls.fold(sentence.to_owned(), |sentence, url| {
-            let sentence = sentence.replace(url.as_str(), &masked(url));
+            let sentence = sentence.replace(url, &masked(url));
             match password(url) {
                 Some(password) if !password.is_empty() => sentence.replace(&format!(":{password}@"), ":***@"),
                 _ => sentence,
@@ -164,7 +160,7 @@ impl Engines {
     }
 }
 
-/// Splits at the commas behind which a new engine begins: a URL may hold others, and a password a = behind one.
+/// Splits at the commas that start a new engine. URLs and passwords may contain other commas.
 fn split(list: &str) -> Vec<String> {
     let pieces: Vec<&str> = list.split(',').collect();
     let mut parts: Vec<String> = Vec::new();
@@ -184,8 +180,24 @@ fn split(list: &str) -> Vec<String> {
     parts
 }
 
-/// A URL, or what was taken for one, without its password: before the @, or behind its name. Where it may be either, both go.
+/// A URL or connection string with its passwords masked: the one before the @, and any named ones.
 pub fn masked(url: &str) -> String {
+    servers(url).into_iter().map(masked_server).collect::<Vec<_>>().join(",")
+}
+
+/// Splits a list of whole NATS URLs, each of which may have its own password. Anything else is one item.
+fn servers(url: &str) -> Vec<&str> {
+    let is_nats = |text: &str| NATS_SCHEMES.iter().any(|scheme| text.starts_with(scheme));
+    let (mut servers, mut start) = (Vec::new(), 0);
+    for (at, _) in url.match_indices(',').filter(|(at, _)| is_nats(url) && is_nats(&url[at + 1..])) {
+        servers.push(&url[start..at]);
+        start = at + 1;
+    }
+    servers.push(&url[start..]);
+    servers
+}
+
+fn masked_server(url: &str) -> String {
     let before_at = password(url).map(|password| {
         let start = password.as_ptr() as usize - url.as_ptr() as usize;
         start..start + password.len()
@@ -194,7 +206,7 @@ pub fn masked(url: &str) -> String {
     let named = lower.match_indices(PASSWORD).filter_map(|(at, _)| {
         let value = url[at + PASSWORD.len()..].trim_start().strip_prefix('=')?;
         let start = url.len() - value.len();
-        // Only in the query of a URL is it known where it ends.
+        // Outside a URL's query, the end of the value is unknown.
         let length = value.find('&').filter(|_| url[..at].contains('?')).unwrap_or(value.len());
         Some(start..start + length)
     });
@@ -212,17 +224,17 @@ pub fn masked(url: &str) -> String {
     shown
 }
 
-/// The password before the last @ of a URL: what somebody forgot to encode belongs to it too.
+/// The password before the last @ of a URL, including characters that should have been percent-encoded.
 fn password(url: &str) -> Option<&str> {
     let start = url.find("://").map_or(0, |at| at + "://".len());
     let (credentials, _) = url[start..].rsplit_once('@')?;
-    // What stands alone before the host is a user's name for a database, and else a token.
+    // A single word before the host is a user name for a database, and a token otherwise.
     let is_database = POSTGRES_SCHEMES.iter().chain(&MYSQL_SCHEMES).any(|scheme| url.contains(scheme));
     credentials.split_once(':').map(|(_, password)| password).or((!is_database).then_some(credentials))
 }
 
-/// What to write instead, if a part of the password would be taken for a host, a database or a parameter. A port and a query with
-/// an @ in it look like a password with a ? in it, and nobody can tell them apart.
+/// The remedy, if part of the password would be parsed as a host, a database or a parameter. A port followed by a query
+/// with an @ cannot be told from a password with a ? in it.
 fn misread(url: &str) -> Option<&'static str> {
     if password(url).is_some_and(|password| password.contains(['/', '?', '#'])) {
         return Some(
@@ -324,6 +336,29 @@ mod tests {
         assert_eq!(read("mysql=mysql://u:secret@host").unwrap().shown(), ["MySQL at mysql://u:***@host"]);
         assert!(!read("mysql=u:secret@host").unwrap_err().sentence.contains("secret"));
         assert!(read("mysql=mysql://a,mysql=mariadb://b").is_err());
+    }
+
+    #[test]
+    fn tls_sockets_and_lists_of_servers_pass_unchanged_and_are_shown_without_passwords() {
+        for flag in [
+            "nats=tls://host:4222",
+            "nats=tls://u:secret@host:4222?tlsca=/a/ca.pem&tlscert=/a/c.pem&tlskey=/a/k.pem",
+            "nats=nats://u:secret@a:4222,b:4222",
+            "nats=nats://u:secret@a:4222,nats://u:secret@b:4222",
+            "nats=tls://secret@a:4222,tls://secret@b:4222?tlsca=/a/ca.pem",
+            "postgres=postgres://u:secret@/db?host=/var/run/postgresql",
+            "postgres=postgres://u@%2Fvar%2Frun%2Fpostgresql/db",
+            "postgres=postgres://u:secret@[::1]:5432/db",
+            "postgres=postgres://u:secret@a:5432,b:5433/db?sslmode=verify-full&sslrootcert=/a/ca.pem",
+            "postgres=postgres:///db?host=a,b&port=5432,5433",
+            "postgres=postgres://u@h/db?ssl=true",
+        ] {
+            let engines = read(flag).unwrap();
+            let url = flag.split_once('=').unwrap().1;
+            assert_eq!(engines.nats.as_deref().or(engines.postgres.as_deref()), Some(url));
+            assert_eq!(engines.mask(url), url.replace("secret", "***"));
+            assert_eq!(masked(url), url.replace("secret", "***"));
+        }
     }
 
     #[test]

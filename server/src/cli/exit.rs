@@ -10,15 +10,15 @@ use lab::spec::Faults;
 pub enum Exit {
     /// As expected.
     Fine,
-    /// Not as expected, or something on this machine is in the way.
+    /// Not as expected, or a local problem such as a port in use.
     Not,
     /// The spec, the journal or the command line is wrong.
     BadSpec,
-    /// Undecided, or interrupted before anything was broken.
+    /// Undecided, or interrupted before a violation was found.
     Undecided,
     /// An engine cannot be reached, or may not be used.
     NoEngine,
-    /// What was found could not be written.
+    /// The result could not be written.
     Unwritten,
 }
 
@@ -36,12 +36,12 @@ impl From<Exit> for ExitCode {
     }
 }
 
-/// Why a command could not do its work: one sentence that names the thing and the remedy.
+/// Why a command failed.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Failure {
     /// The exit code.
     pub exit: Exit,
-    /// The sentence.
+    /// The message, which names the cause and the remedy.
     pub sentence: String,
 }
 
@@ -51,7 +51,7 @@ impl Failure {
         Self { exit: Exit::BadSpec, sentence: sentence.into() }
     }
 
-    /// Something on this machine is in the way.
+    /// A local problem, such as a port in use or a full disk.
     pub fn machine(sentence: impl Into<String>) -> Self {
         Self { exit: Exit::Not, sentence: sentence.into() }
     }

@@ -4,7 +4,7 @@ use lab::verdict::{Judgement, Ruling, Verdict};
 
 use super::exit::{Exit, Failure};
 
-/// What should come out.
+/// The outcome that `--expect` asks for.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Expectation {
     /// Every invariant holds.
@@ -15,14 +15,14 @@ pub(super) enum Expectation {
     BreaksOn(String),
 }
 
-/// What came out.
+/// The outcome of a run.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Outcome {
     /// Everything holds.
     Holds,
     /// Something is broken, and the journal proves it.
     Breaks,
-    /// The journal does not say enough.
+    /// The journal does not decide it.
     Undecided,
 }
 
@@ -39,18 +39,18 @@ impl Expectation {
         }
     }
 
-    /// Refuses an invariant that will not be judged: to wait for it to break would be to wait for ever.
+    /// Rejects an invariant that the scenario does not check.
     pub(super) fn check(&self, judged: &[String]) -> Result<(), Failure> {
         match self {
             Self::BreaksOn(invariant) if !judged.contains(invariant) => Err(Failure::usage(format!(
-                "--expect names {invariant:?}; this scenario is judged by {}.",
+                "--expect names {invariant:?}; the invariants of this scenario are {}.",
                 judged.join(", ")
             ))),
             _ => Ok(()),
         }
     }
 
-    /// Measures what came out; `is_cut` when the run did not come to its end.
+    /// The exit code for a verdict. `is_cut` means that the run did not finish.
     pub(super) fn exit(&self, verdict: &Verdict, is_cut: bool) -> Exit {
         let (outcome, wanted) = match self {
             Self::Holds => (Outcome::of(verdict, is_cut), Outcome::Holds),
@@ -66,7 +66,7 @@ impl Expectation {
 }
 
 impl Outcome {
-    /// A breach is proved even by a journal that was cut off; anything else needs all of it.
+    /// An incomplete journal can prove a violation. Any other outcome needs the whole journal.
     pub(super) fn of(verdict: &Verdict, is_cut: bool) -> Self {
         let outcomes: Vec<Self> = verdict.judgements.iter().map(|one| Self::on(Some(one), is_cut)).collect();
         if outcomes.contains(&Self::Breaks) {
@@ -87,7 +87,7 @@ impl Outcome {
         }
     }
 
-    /// The word for it.
+    /// The name in the output.
     pub(super) fn name(self) -> &'static str {
         match self {
             Self::Holds => "holds",

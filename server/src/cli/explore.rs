@@ -8,7 +8,7 @@ use super::exit::{Exit, Failure};
 use super::headless::Headless;
 use super::{matrix, run, say, say_to_programs, warn};
 
-/// Tries every order of the spec's steps, or of those of every strategy of its scenario.
+/// Explores the spec's strategy, or every strategy of its scenario.
 pub(super) async fn explore(arguments: ExploreArguments) -> Result<Exit, Failure> {
     let text = run::read(&arguments.spec)?;
     let headless = Headless::open(&arguments.engines).await?;
@@ -27,7 +27,7 @@ pub(super) async fn explore(arguments: ExploreArguments) -> Result<Exit, Failure
     if !all.clone().all(|explored| explored.orders.iter().all(Order::is_fine)) {
         return Ok(Exit::Not);
     }
-    // What was not tried may break.
+    // An interleaving that was not tried may break an invariant.
     Ok(if all.all(|explored| explored.is_all) { Exit::Fine } else { Exit::Undecided })
 }
 
@@ -49,13 +49,15 @@ async fn try_all(
 fn table(strategy: &str, explored: &Explored) -> String {
     let fine = explored.orders.iter().filter(|order| order.is_fine()).count();
     let count = explored.orders.len();
-    let rest = if explored.is_all { "" } else { "; there are more, which were not tried" };
-    let orders = if count == 1 { "order" } else { "orders" };
-    let mut text = format!("{strategy}: fine in {fine} of {count} {orders}{rest}\n");
+    let rest = if explored.is_all { "" } else { "; there are more, which were not tried (raise --orders)" };
+    let orders = if count == 1 { "interleaving" } else { "interleavings" };
+    let mut text = format!("{strategy}: holds in {fine} of {count} {orders}{rest}\n");
     for order in &explored.orders {
         let turns = order.turns("; ");
-        text +=
-            &format!("  {turns}: {}\n", matrix::told(&order.broken, &order.undecided, order.needs_a_person));
+        text += &format!(
+            "  {turns}: {}\n",
+            matrix::outcome(&order.broken, &order.undecided, order.needs_a_person)
+        );
     }
     text + "\n"
 }

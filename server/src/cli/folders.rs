@@ -9,30 +9,32 @@ use super::exit::Failure;
 
 /// The folder's name inside the user's data folder.
 const NAME: &str = "interleave";
-/// What is written to find out whether a folder can be written to.
+/// The file that is written to test whether a folder is writable.
 const PROBE: &str = ".interleave-probe";
 
-/// The data folder: as told, else in the user's own place for such things.
-pub(super) fn data(told: Option<PathBuf>) -> Result<PathBuf, Failure> {
+/// The given data folder, or else the default in the user's home.
+pub(super) fn data(given: Option<PathBuf>) -> Result<PathBuf, Failure> {
     let set = |name: &str| std::env::var_os(name).filter(|value| !value.is_empty()).map(PathBuf::from);
-    told.or_else(|| set("XDG_DATA_HOME").map(|home| home.join(NAME)))
+    given
+        .or_else(|| set("XDG_DATA_HOME").map(|home| home.join(NAME)))
         .or_else(|| set("HOME").map(|home| home.join(".local/share").join(NAME)))
         .ok_or_else(|| {
-            Failure::usage("There is no home folder to keep journals in; name one with --data DIR.")
+            Failure::usage("There is no home folder to store journals in. Name a folder with --data DIR.")
         })
 }
 
-/// Makes the folder if it is missing, and finds out whether it can be written to.
+/// Creates the folder if it is missing, and checks that it is writable. A folder of a newer version is refused first.
 pub(super) fn check_writable(folder: &Path) -> Result<(), Failure> {
     let refused = |why: &dyn Display| {
         let shown = folder.display();
         Failure::machine(format!(
-            "Journals cannot be kept in {shown}: {why}; name another folder with --data DIR."
+            "Journals cannot be stored in {shown}: {why}. Name another folder with --data DIR."
         ))
     };
     if folder.exists() && !folder.is_dir() {
-        return Err(refused(&"it is a file and no folder"));
+        return Err(refused(&"it is a file, not a folder"));
     }
+    engine::journal::check_version(folder)?;
     let probe = folder.join(PROBE);
     let written = fs::create_dir_all(folder)
         .and_then(|()| fs::write(&probe, ""))
@@ -40,32 +42,32 @@ pub(super) fn check_writable(folder: &Path) -> Result<(), Failure> {
     written.map_err(|error| refused(&error))
 }
 
-/// Whoever was killed has left its folder. One that is younger may not have been taken yet by whoever made it.
+/// A killed command leaves its folder behind. A younger folder may belong to a command that has not locked it yet.
 const LEFT_AFTER: Duration = Duration::from_secs(60);
 
-/// A folder for a lab that keeps nothing: a server may be at work in the data folder, and its runs are its own.
+/// A temporary data folder, because a server may be using the real one.
 pub(super) struct Scratch(PathBuf);
 
 impl Scratch {
-    /// Makes it.
+    /// Creates the folder, and removes those that killed commands left behind.
     pub(super) fn new() -> Result<Self, Failure> {
         let place = std::env::temp_dir();
-        // What cannot be looked through or removed is the system's to sweep.
+        // Errors are ignored: the system cleans its temporary folder.
         let folders = fs::read_dir(&place).into_iter().flatten().flatten().map(|entry| entry.path());
         folders.filter(|folder| is_left(folder)).for_each(|folder| drop(fs::remove_dir_all(folder)));
         let folder = place.join(format!("{NAME}-{}", uuid::Uuid::new_v4().simple()));
         let made = fs::create_dir(&folder);
-        made.map_err(|error| Failure::machine(format!("{} cannot be made: {error}.", folder.display())))?;
+        made.map_err(|error| Failure::machine(format!("{} cannot be created: {error}.", folder.display())))?;
         Ok(Self(folder))
     }
 
-    /// Where it is.
+    /// The path.
     pub(super) fn folder(&self) -> &Path {
         &self.0
     }
 }
 
-/// Whether this is such a folder, and nobody is at work in it any more.
+/// Whether this is a temporary data folder that no process uses any more.
 fn is_left(folder: &Path) -> bool {
     let name = folder.file_name().and_then(|name| name.to_str()).and_then(|name| name.strip_prefix(NAME));
     let is_ours =
@@ -78,7 +80,7 @@ fn is_left(folder: &Path) -> bool {
 
 impl Drop for Scratch {
     fn drop(&mut self) {
-        // What cannot be removed is the system's to sweep: it lies in the folder for such things.
+        // Errors are ignored: the system cleans its temporary folder.
         let _ = fs::remove_dir_all(&self.0);
     }
 }

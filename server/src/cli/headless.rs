@@ -14,12 +14,12 @@ use super::arguments::EngineArguments;
 use super::engines::Engines;
 use super::exit::{Exit, Failure};
 use super::folders::Scratch;
-use super::signals;
+use super::{progress, signals};
 
-/// The most crash points of one matrix: each is a run, and nobody waits for more.
+/// The most crash points in one matrix. Each takes a run.
 const POINTS_MAX: usize = 500;
 
-/// An open lab that keeps nothing.
+/// An engine that stores no runs.
 pub(super) struct Headless {
     /// The engine.
     pub(super) lab: Lab,
@@ -30,7 +30,7 @@ pub(super) struct Headless {
 }
 
 impl Headless {
-    /// Opens it.
+    /// Opens the engine in a new temporary folder.
     pub(super) async fn open(arguments: &EngineArguments) -> Result<Self, Failure> {
         let engines = Engines::read(&arguments.engine)?;
         let scratch = Scratch::new()?;
@@ -46,8 +46,7 @@ impl Headless {
         Ok(Self { lab, engines, stop, _scratch: scratch })
     }
 
-    /// Runs a spec to its end. A run that the user breaks off has its last entries too: that it was interrupted, and the
-    /// verdict on what there is.
+    /// Runs a spec to its end. An interrupted run still ends with the reason and a verdict.
     pub(super) async fn run(
         &self,
         spec: Spec,
@@ -56,42 +55,45 @@ impl Headless {
         let mut running = pin!(self.lab.run_headless(spec, each));
         let ended = tokio::select! {
             ended = &mut running => ended,
-            // Whoever closes a lab interrupts its runs and waits for them.
+            // Closing the lab interrupts its runs and waits for them.
             () = self.stop.cancelled() => tokio::join!(running, self.lab.close()).0,
         };
         ended.map_err(|error| hide(error.into(), &self.engines))
     }
 
-    /// Fails with this sentence if the user has broken the command off.
-    pub(super) fn goes_on(&self, broken_off: &str) -> Result<(), Failure> {
+    /// Fails with this message if the user has interrupted the command.
+    pub(super) fn goes_on(&self, interrupted: &str) -> Result<(), Failure> {
         if self.stop.is_cancelled() {
-            return Err(Failure { exit: Exit::Undecided, sentence: broken_off.into() });
+            return Err(Failure { exit: Exit::Undecided, sentence: interrupted.into() });
         }
         Ok(())
     }
 
     /// Crashes before every step of a spec's run, or of one actor in it.
     pub(super) async fn matrix(&self, spec: &Spec, actor: Option<&str>) -> Result<Vec<Point>, Failure> {
-        self.many(self.lab.matrix(spec, actor, POINTS_MAX), "The matrix was broken off.").await
+        let runs = self.lab.matrix(spec, actor, POINTS_MAX);
+        self.many(progress::show(&self.lab, &spec.strategy, None, runs), "The matrix was interrupted.").await
     }
 
-    /// Plays a spec in every order of its steps, at most so many.
+    /// Runs a spec in every interleaving, up to `orders_max`.
     pub(super) async fn explore(&self, spec: &Spec, orders_max: usize) -> Result<Explored, Failure> {
-        self.many(self.lab.explore(spec, orders_max), "The orders were broken off.").await
+        let runs = self.lab.explore(spec, orders_max);
+        let runs = progress::show(&self.lab, &spec.strategy, Some(orders_max as u64), runs);
+        self.many(runs, "The exploration was interrupted.").await
     }
 
-    /// Many runs for one answer.
+    /// Waits for a search, unless the user interrupts it.
     async fn many<T>(
         &self,
         runs: impl Future<Output = Result<T, MatrixError>>,
-        broken_off: &str,
+        interrupted: &str,
     ) -> Result<T, Failure> {
         let tried = tokio::select! {
             tried = runs => Some(tried),
             () = self.stop.cancelled() => None,
         };
         let Some(tried) = tried else {
-            return Err(Failure { exit: Exit::Undecided, sentence: broken_off.into() });
+            return Err(Failure { exit: Exit::Undecided, sentence: interrupted.into() });
         };
         tried.map_err(|error| match error {
             MatrixError::Unfit(faults) => faults.into(),
@@ -99,7 +101,7 @@ impl Headless {
         })
     }
 
-    /// Ends what still goes on and lets the engines go.
+    /// Interrupts the remaining runs and disconnects from the engines.
     pub(super) async fn close(&self) {
         self.lab.close().await;
     }

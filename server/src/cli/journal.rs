@@ -1,104 +1,118 @@
-//! Reads and validates a journal in JSON Lines from a file or stdin.
+//! Reads and validates a journal from a file or stdin.
 
-use std::fs::File;
-use std::io::{self, BufRead, BufReader, Read};
+mod split;
+
 use std::path::Path;
 
 use lab::event::{Entry, Event};
+use serde_json::Value;
 
+use self::split::{OBJECT_BYTES_MAX, Objects};
 use super::exit::Failure;
-use super::{is_stdin, shown, warn};
+use super::shown;
+use super::single_line::warn;
+use crate::api::query::clip;
+use crate::text_file;
 
-/// The longest line that is read.
-const LINE_BYTES_MAX: u64 = 16 * 1024 * 1024;
+/// The most characters of a parser's error that are shown. It may list every type of event, or repeat a long value.
+const ERROR_CHARS_MAX: usize = 160;
 
-/// Reads a journal entry by entry. A line that is not the next entry is named by its number; a last one that was cut off is
-/// left out, and that is said. Editors and shells leave empty lines behind the last entry, which count for nothing.
+/// Calls `each` with every entry. An incomplete last entry is skipped with a warning.
 pub(super) fn read(path: &Path, mut each: impl FnMut(Entry)) -> Result<(), Failure> {
     let shown = shown(path);
-    let opened: io::Result<Box<dyn Read>> = match is_stdin(path) {
-        true => Ok(Box::new(io::stdin())),
-        false => File::open(path).map(|file| Box::new(file) as Box<dyn Read>),
-    };
-    let opened = opened.map_err(|error| Failure::usage(format!("{shown} cannot be read: {error}.")))?;
-    let mut reader = BufReader::new(opened);
-    let (mut line, mut is_judged) = (Vec::new(), false);
-    for number in 1_u64.. {
-        line.clear();
-        let read = reader.by_ref().take(LINE_BYTES_MAX).read_until(b'\n', &mut line);
-        let broken =
-            |error: io::Error| Failure::usage(format!("{shown}, line {number} cannot be read: {error}."));
-        read.map_err(broken)?;
-        if line.is_empty() {
-            return if number > 1 { Ok(()) } else { Err(Failure::usage(empty(&shown))) };
+    let stream = text_file::stream(path).map_err(|error| Failure::usage(format!("{shown} {error}.")))?;
+    let (mut objects, mut object) = (Objects::new(stream), Vec::new());
+    let (mut newer, mut has_verdict) = (None, false);
+    for seq in 1_u64.. {
+        let line = objects.read_next(&mut object);
+        let line = line.map_err(|error| {
+            Failure::usage(format!("{shown}, line {} cannot be read: {error}.", objects.line))
+        })?;
+        let Some(line) = line else {
+            let empty =
+                format!("{shown} is empty. Write a journal with `interleave run SPEC --journal FILE`.");
+            return if seq > 1 { Ok(()) } else { Err(Failure::usage(empty)) };
+        };
+        let invalid = |problem: String| Failure::usage(format!("{shown}, line {line}: {problem}"));
+        if seq == 1 {
+            newer = check_version(&object).map_err(|problem| Failure::usage(format!("{shown} {problem}")))?;
+            newer.iter().for_each(|newer| warn(&format!("{shown} is from {newer}.")));
         }
-        if number > 1 && line.trim_ascii().is_empty() {
-            return if is_blank(&mut reader).map_err(broken)? {
-                Ok(())
-            } else {
-                Err(Failure::usage(format!("{shown}, line {number} is empty, and more entries follow.")))
-            };
-        }
-        if number > 1 && is_cut(&line) {
-            warn(&format!(
-                "{shown} was cut off in its line {number}; the {} entries before it count.",
-                number - 1
-            ));
-            return Ok(());
-        }
-        let fault = |fault: String| Failure::usage(format!("{shown}, line {number}: {fault}"));
-        let entry = entry(&line, number).map_err(fault)?;
-        if std::mem::replace(&mut is_judged, matches!(entry.event, Event::Verdict(_))) {
-            return Err(fault("a journal ends with its verdict, and this entry comes after it.".into()));
-        }
+        let entry: Entry = match serde_json::from_slice(&object) {
+            Ok(entry) => entry,
+            Err(error) if error.is_eof() && object.len() >= OBJECT_BYTES_MAX => {
+                return Err(invalid(format!("the entry is longer than {OBJECT_BYTES_MAX} bytes.")));
+            }
+            Err(error) if error.is_eof() && seq > 1 => {
+                warn(&format!(
+                    "{shown} was cut off in its line {line}; the {} entries before it are used.",
+                    seq - 1
+                ));
+                return Ok(());
+            }
+            Err(error) => return Err(invalid(explain(&object, &error, newer.as_deref()))),
+        };
+        check_position(&entry, seq, has_verdict).map_err(invalid)?;
+        has_verdict = matches!(entry.event, Event::Verdict(_));
         each(entry);
     }
     Ok(())
 }
 
-/// Whether nothing but empty lines is left.
-fn is_blank(reader: &mut impl BufRead) -> io::Result<bool> {
-    loop {
-        let left = reader.fill_buf()?;
-        if left.is_empty() || !left.trim_ascii().is_empty() {
-            return Ok(left.is_empty());
+/// Rejects a header with another spec version, and names the version that wrote it if that is newer than this one.
+///
+/// It reads untyped JSON, because a newer header may have another shape.
+fn check_version(header: &[u8]) -> Result<Option<String>, String> {
+    let header: Value = serde_json::from_slice(header).unwrap_or_default();
+    let text = |field: &str| header["event"][field].as_str().unwrap_or_default();
+    let numbers =
+        |version: &str| version.split(['.', '-']).map_while(|part| part.parse().ok()).collect::<Vec<u64>>();
+    let newer = format!(
+        "a newer version of Interleave ({}, catalog {})",
+        clip(text("program")),
+        clip(text("catalog"))
+    );
+    let known = lab::spec::VERSION;
+    match header["event"]["spec"]["version"].as_u64() {
+        Some(found) if found > known => Err(format!(
+            "is from {newer}: its spec has version {found}, and must be {known} here. Upgrade to read it."
+        )),
+        Some(found) if found < known => Err(format!("has a spec of version {found}; it must be {known}.")),
+        _ => {
+            let is_newer = numbers(text("program")) > numbers(env!("CARGO_PKG_VERSION"))
+                || numbers(text("catalog")) > numbers(engine::catalog::VERSION);
+            Ok(is_newer.then_some(newer))
         }
-        let blank = left.len();
-        reader.consume(blank);
     }
 }
 
-/// Whether the file ends in the middle of this line. One that is too long has an end that was not read.
-fn is_cut(line: &[u8]) -> bool {
-    let is_all = (line.len() as u64) < LINE_BYTES_MAX;
-    is_all
-        && !line.ends_with(b"\n")
-        && serde_json::from_slice::<Entry>(line).is_err_and(|error| error.is_eof())
-}
-
-fn empty(shown: &str) -> String {
-    format!("{shown} is empty; `interleave run SPEC --journal FILE` writes a journal.")
-}
-
-fn entry(line: &[u8], number: u64) -> Result<Entry, String> {
-    if line.len() as u64 >= LINE_BYTES_MAX {
-        return Err(format!("the line is longer than {LINE_BYTES_MAX} bytes."));
+/// Why an object is not an entry.
+fn explain(object: &[u8], error: &serde_json::Error, newer: Option<&str>) -> String {
+    if std::str::from_utf8(object).is_err_and(|error| error.error_len().is_some()) {
+        return "the encoding is not UTF-8 or UTF-16. Save the journal as UTF-8; gzip and zstd are also accepted.".into();
     }
-    let entry: Entry = serde_json::from_slice(line)
-        // The place inside the line is told, the line's number is ours.
-        .map_err(|error| {
-            format!("this is no entry of a journal: {}.", error.to_string().replace("line 1 ", ""))
-        })?;
-    if entry.seq != number {
-        let why = if entry.seq < number {
-            "a file holds one journal, each entry once"
+    if let Some(newer) = newer.filter(|_| error.is_data()) {
+        return format!("this entry is from {newer}. Upgrade to read it.");
+    }
+    // The parser counts lines from the start of the entry.
+    let error: String = error.to_string().replace("line 1 ", "").chars().take(ERROR_CHARS_MAX).collect();
+    format!("this is not a journal entry: {error}.")
+}
+
+fn check_position(entry: &Entry, seq: u64, is_after_verdict: bool) -> Result<(), String> {
+    if entry.seq != seq {
+        let why = if entry.seq < seq {
+            "a file must hold one journal, without repeats"
         } else {
-            "something is missing"
+            "entries are missing"
         };
-        return Err(format!("the entry has the seq {}, but {number} comes next; {why}.", entry.seq));
+        return Err(format!("the entry has seq {}, but {seq} comes next: {why}.", entry.seq));
     }
-    if number == 1 && !matches!(entry.event, Event::Header(_)) {
+    if seq == 1 && !matches!(entry.event, Event::Header(_)) {
         return Err(format!("a journal begins with its header, not with {}.", entry.event.name()));
     }
-    Ok(entry)
+    if is_after_verdict {
+        return Err("a journal ends with its verdict, and this entry comes after it.".into());
+    }
+    Ok(())
 }

@@ -6,12 +6,17 @@ use lab::verdict::{Judgement, Verdict};
 
 use super::arguments::JudgeArguments;
 use super::exit::{Exit, Failure};
+use super::single_line::{self, warn};
 use super::soundness::Soundness;
 use super::table::Beside;
-use super::{journal, table, warn};
+use super::{journal, table};
 
-/// Judges the journal. The verdict that is written in it counts for nothing.
+/// Recomputes the journal's verdict. The verdict stored in it is only compared with the result.
 pub(super) fn judge(arguments: JudgeArguments) -> Result<Exit, Failure> {
+    judge_file(&arguments).map_err(single_line::failure)
+}
+
+fn judge_file(arguments: &JudgeArguments) -> Result<Exit, Failure> {
     let mut judge = Judge::default();
     let mut header: Option<Header> = None;
     let mut written: Option<Verdict> = None;
@@ -31,60 +36,57 @@ pub(super) fn judge(arguments: JudgeArguments) -> Result<Exit, Failure> {
         }
     })?;
     let header = header.ok_or_else(|| Failure::usage("The journal has no header."))?;
-    check_version(&header)?;
+    note_other_catalog(&header);
     let verdict = judge.verdict();
-    // A breach is proved by its own entries; that nothing broke, only by a journal that can be believed as a whole.
+    // A violation is proved by its own entries. That everything holds needs a journal that is consistent as a whole.
     if let Some(contradiction) = soundness.contradiction.filter(|_| !verdict.is_broken()) {
         return Err(Failure::usage(format!("The journal contradicts itself: {contradiction}.")));
     }
     let agrees = written.as_ref().map(|written| is_same(written, &verdict));
     match agrees {
         None => drop(cut.get_or_insert_with(|| "the journal ends before its verdict".into())),
-        Some(false) if written.is_some_and(|written| rule_alike(&written, &verdict)) => warn(
-            "The verdict that is written in this journal has the same rulings, and proves them by other entries.",
-        ),
-        Some(false) => warn(
-            "The verdict that is written in this journal is another one: its entries do not bear it out.",
-        ),
+        Some(false) if written.is_some_and(|written| rule_alike(&written, &verdict)) => {
+            warn("The verdict stored in this journal has the same rulings, but cites other entries.")
+        }
+        Some(false) => warn("The verdict stored in this journal differs from the one that its entries give."),
         Some(true) => {}
     }
+    // JSON escapes line breaks itself.
+    let (header, verdict, cut) = match arguments.verdict.json {
+        true => (header, verdict, cut),
+        false => single_line::all_texts(&(header, verdict, cut))?,
+    };
     let beside = Beside { cut: cut.as_deref(), story: None, written_agrees: agrees };
     table::report(&header, &verdict, beside, &arguments.verdict)
 }
 
-/// A journal does not choose what it is judged by: what this catalog has for its scenario is judged, too.
+/// Adds the scenario's invariants that the header leaves out, so that editing the header cannot hide a violation.
 fn complete(header: &mut Header) {
     let scenario =
         engine::scenarios::find(&header.spec.scenario).filter(|_| header.catalog == engine::catalog::VERSION);
     for name in scenario.map(|scenario| (scenario.about)().invariants).unwrap_or_default() {
         if !header.invariants.iter().any(|named| named == name) {
-            warn(&format!("The journal's header leaves out {name}; it is judged all the same."));
+            warn(&format!("The journal's header leaves out {name}; it is checked anyway."));
             header.invariants.push(name.to_owned());
         }
     }
 }
 
-/// Whether two verdicts find each invariant broken as often, by whichever entries.
+/// Whether two verdicts have the same rulings and counts.
 pub(super) fn rule_alike(one: &Verdict, other: &Verdict) -> bool {
     let ruled = |judgement: &Judgement| (judgement.invariant.clone(), judgement.ruling, judgement.count);
     one.judgements.iter().map(ruled).eq(other.judgements.iter().map(ruled))
 }
 
-/// Whether they also cite the same entries, in whatever words.
+/// Whether they also cite the same entries.
 fn is_same(one: &Verdict, other: &Verdict) -> bool {
     let cited = |judgement: &Judgement| judgement.evidence.iter().map(|piece| piece.seq).collect::<Vec<_>>();
     rule_alike(one, other) && one.judgements.iter().map(cited).eq(other.judgements.iter().map(cited))
 }
 
-/// A journal of another version is refused; one of another catalog is judged, and that is said.
-fn check_version(header: &Header) -> Result<(), Failure> {
-    let (then, now) = (header.spec.version, lab::spec::VERSION);
-    if then != now {
-        return Err(Failure::usage(format!("The journal's spec has version {then}; it must be {now}.")));
-    }
+fn note_other_catalog(header: &Header) {
     let (then, now) = (&header.catalog, engine::catalog::VERSION);
     if then != now {
         warn(&format!("The catalog was {then}; now it is {now}."));
     }
-    Ok(())
 }

@@ -7,7 +7,7 @@ use tokio::net::TcpListener;
 
 use super::exit::Failure;
 
-/// The address that was asked for. Without `--share` only this machine is listened to.
+/// Parses `--listen`. Without `--share`, only loopback addresses are allowed.
 pub(super) fn address(listen: &str, share: bool) -> Result<SocketAddr, Failure> {
     let written = match listen.strip_prefix("localhost:") {
         Some(port) => format!("127.0.0.1:{port}"),
@@ -27,19 +27,19 @@ pub(super) fn address(listen: &str, share: bool) -> Result<SocketAddr, Failure> 
     )))
 }
 
-/// Takes the address.
+/// Binds the address.
 pub(super) async fn bind(address: SocketAddr) -> Result<TcpListener, Failure> {
     TcpListener::bind(address).await.map_err(|error| {
         Failure::machine(match error.kind() {
             ErrorKind::AddrInUse => format!(
-                "{address} is in use by another program: stop that one, or take a free port with --listen {}:0.",
+                "{address} is in use by another program: stop it, or use a free port with --listen {}:0.",
                 bracketed(address)
             ),
             ErrorKind::PermissionDenied => format!(
-                "{address} may not be taken by this user: take a port above 1023, such as --listen {}:3000.",
+                "{address} needs more privileges: use a port above 1023, such as --listen {}:3000.",
                 bracketed(address)
             ),
-            _ => format!("{address} cannot be listened on: {error}; try --listen 127.0.0.1:0."),
+            _ => format!("Cannot listen on {address}: {error}. Try --listen 127.0.0.1:0."),
         })
     })
 }

@@ -9,7 +9,7 @@ use super::exit::{Exit, Failure};
 use super::headless::Headless;
 use super::{run, say, say_to_programs, warn};
 
-/// One strategy's column: its name, and what came of a crash at each point.
+/// A strategy's name, and the outcome of a crash at each point.
 type Column = (String, Vec<Point>);
 
 /// Tries every crash point of the spec, or of every strategy of its scenario.
@@ -31,7 +31,7 @@ pub(super) async fn matrix(arguments: MatrixArguments) -> Result<Exit, Failure> 
     Ok(if is_fine { Exit::Fine } else { Exit::Not })
 }
 
-/// The spec under its own strategy, or under each that makes sense there.
+/// The spec itself or, with `all`, a copy for each strategy that its engine supports.
 pub(super) fn specs(spec: &Spec, catalog: &Catalog, all: bool) -> Vec<Spec> {
     if !all {
         return vec![spec.clone()];
@@ -60,22 +60,22 @@ async fn try_all(
 
 fn table(strategy: &str, points: &[Point]) -> String {
     let width = points.iter().map(|point| point.at.len()).max().unwrap_or_default();
-    let mut text = format!("{strategy}: a crash before ...\n");
+    let mut text = format!("{strategy}: outcome of a crash before each step\n");
     for point in points {
         text += &format!(
             "  {:<width$}  {}\n",
             point.at,
-            told(&point.broken, &point.undecided, point.needs_a_person)
+            outcome(&point.broken, &point.undecided, point.needs_a_person)
         );
     }
     text + "\n"
 }
 
-/// What is not fine in a run, on one line.
-pub(super) fn told(broken: &[(String, String)], undecided: &[String], needs_a_person: bool) -> String {
+/// The outcome of a run, on one line.
+pub(super) fn outcome(broken: &[(String, String)], undecided: &[String], needs_a_person: bool) -> String {
     let broken = broken.iter().map(|(invariant, found)| format!("{invariant} BROKEN: {found}"));
     let undecided = undecided.iter().map(|invariant| format!("{invariant} undecided"));
-    let told: Vec<String> =
-        broken.chain(undecided).chain(needs_a_person.then(|| "needs a person".to_owned())).collect();
-    if told.is_empty() { "fine".to_owned() } else { told.join("; ") }
+    let parts: Vec<String> =
+        broken.chain(undecided).chain(needs_a_person.then(|| "needs manual repair".to_owned())).collect();
+    if parts.is_empty() { "holds".to_owned() } else { parts.join("; ") }
 }

@@ -23,22 +23,22 @@ use lab::verdict::{Ruling, Verdict};
 use super::arguments::ProveArguments;
 use super::exit::{Exit, Failure};
 use super::headless::Headless;
-use super::{say, warn};
+use super::{progress, say, warn};
 use crate::limited_read;
 
-/// No more orders of one run are tried.
+/// The most interleavings that are tried for one strategy.
 const ORDERS_MAX: usize = 500;
-/// The largest file of proofs that is read, in bytes: some thirty times what there is to prove.
+/// The largest result file that is read, in bytes: about thirty times the size of a full one.
 const PROOFS_BYTES_MAX: u64 = 16 * 1024 * 1024;
 /// The broker besides the embedded one.
 const NATS: &str = "nats";
-/// Runs at the same time: most of a run is waiting for its engine.
+/// Concurrent runs. A run spends most of its time waiting for its engine.
 const AT_ONCE: usize = 6;
 
 /// Proves the cells that were named, or all.
 pub(super) async fn prove(arguments: ProveArguments) -> Result<Exit, Failure> {
     let on_file = read(&arguments.out)?;
-    // Hours of work are not to end with a file that cannot be written.
+    // Fail now, and not after hours of runs.
     let folder = arguments.out.parent().filter(|folder| !folder.as_os_str().is_empty());
     if let Some(folder) = folder.filter(|folder| !folder.is_dir()) {
         return Err(unwritten(&arguments.out, &format!("there is no folder {}", folder.display())));
@@ -51,7 +51,7 @@ pub(super) async fn prove(arguments: ProveArguments) -> Result<Exit, Failure> {
     if cells.is_empty() {
         let named = arguments.cells.join(", ");
         return Err(Failure::usage(format!(
-            "No cell of an engine that is here is called {named:?}; a cell is STRATEGY/INVARIANT/ENGINE, and parts \
+            "No guarantee on an available engine matches {named:?}. Write STRATEGY/INVARIANT/ENGINE; parts \
              may be left out, as in outbox-polling or //postgres."
         )));
     }
@@ -106,7 +106,7 @@ async fn prove_all(
     Ok(cells)
 }
 
-/// The same through the embedded broker, and through NATS where that is here and there are messages.
+/// Tests cells through the embedded broker, and through NATS if it is available and the scenario has messages.
 async fn judge_everywhere(
     headless: &Headless,
     catalog: &Catalog,
@@ -146,18 +146,22 @@ async fn judge(
         async move { (seed, headless.run(spec, |_| ()).await) }
     });
     let mut runs = stream::iter(runs).buffered(AT_ONCE);
-    while let Some((seed, entries)) = runs.next().await {
-        let entries = entries?;
-        headless.goes_on("The proof was broken off.")?;
-        let verdict = lab::checks::judge(&entries);
-        for (proof, cell) in proved.iter_mut().zip(cells) {
-            proof.seeds += 1;
-            proof.engine_version = engine(&entries);
-            if !is_as_promised(cell, &verdict) && proof.proved {
-                (proof.proved, proof.contradicted_by) = (false, Some(seed));
+    let judge_all = async {
+        while let Some((seed, entries)) = runs.next().await {
+            let entries = entries?;
+            headless.goes_on("The proof was interrupted.")?;
+            let verdict = lab::checks::judge(&entries);
+            for (proof, cell) in proved.iter_mut().zip(cells) {
+                proof.seeds += 1;
+                proof.engine_version = engine(&entries);
+                if !is_as_promised(cell, &verdict) && proof.proved {
+                    (proof.proved, proof.contradicted_by) = (false, Some(seed));
+                }
             }
         }
-    }
+        Ok::<(), Failure>(())
+    };
+    progress::show(&headless.lab, strategy, Some(seeds), judge_all).await?;
     for cell in &proved {
         let word = if cell.proved { "proved" } else { "CONTRADICTED" };
         let Proof { invariant, engine, value, knobs, .. } = cell;
@@ -171,7 +175,7 @@ async fn judge(
     Ok(proved)
 }
 
-/// Tries every order of a strategy's smallest run, engine by engine, and judges what it promises to hold in each.
+/// Tries every interleaving of a strategy's smallest run on each engine, and checks its guarantees in each.
 async fn try_orders(
     headless: &Headless,
     catalog: &Catalog,
@@ -194,7 +198,7 @@ async fn try_orders(
         let explored = headless.explore(&spec, ORDERS_MAX).await?;
         let count = explored.orders.len();
         say(&format!(
-            "  {}/{engine}  {count} orders{}\n",
+            "  {}/{engine}  {count} interleavings{}\n",
             card.name,
             if explored.is_all { "" } else { ", not all" }
         ));
@@ -202,7 +206,10 @@ async fn try_orders(
             proof.orders = explored.is_all.then_some(count as u64);
             if !explored.orders.iter().all(|order| order.keeps(&proof.invariant)) {
                 proof.proved = false;
-                say(&format!("  CONTRADICTED  {}/{}/{engine} by an order\n", card.name, proof.invariant));
+                say(&format!(
+                    "  CONTRADICTED  {}/{}/{engine} by an interleaving\n",
+                    card.name, proof.invariant
+                ));
             }
         }
     }
@@ -221,7 +228,7 @@ fn engine(entries: &[Entry]) -> String {
     }
 }
 
-/// Whether a cell is meant: each pattern has up to three parts, and an empty one fits everything.
+/// Whether a pattern selects this cell. A pattern has up to three parts, and an empty part matches everything.
 fn is_named(name: &str, patterns: &[String]) -> bool {
     let fits = |pattern: &String| {
         let parts = name.split('/').zip(pattern.split('/').chain(std::iter::repeat("")));
@@ -230,7 +237,7 @@ fn is_named(name: &str, patterns: &[String]) -> bool {
     patterns.is_empty() || patterns.iter().any(fits)
 }
 
-/// What is known of a cell before its first run.
+/// The result of a cell before its first run.
 fn unproved(strategy: &str, cell: &Promise) -> Proof {
     let Promise { scenario, invariant, knobs, engine, value, premises, witness, .. } = cell.clone();
     Proof {
@@ -253,7 +260,7 @@ fn unproved(strategy: &str, cell: &Promise) -> Proof {
     }
 }
 
-/// The cells in the order of the catalog, the new ones in place of the old; what the catalog does not say any more goes.
+/// The cells in catalog order. New results replace old ones, and cells that left the catalog are dropped.
 fn merged(catalog: &Catalog, new: Vec<Proof>, old: Vec<Proof>) -> Vec<Proof> {
     let all = [new, old].concat();
     let proof_of =
@@ -262,7 +269,7 @@ fn merged(catalog: &Catalog, new: Vec<Proof>, old: Vec<Proof>) -> Vec<Proof> {
     cells.filter_map(|(card, cell)| proof_of(&card.name, cell)).collect()
 }
 
-/// What is on file already; nothing where there is no file.
+/// The results in the file, or none if it does not exist.
 fn read(path: &Path) -> Result<Proofs, Failure> {
     let text = match File::open(path).and_then(|file| limited_read::text(file, PROOFS_BYTES_MAX)) {
         Err(error) if error.kind() == std::io::ErrorKind::NotFound => return Ok(Proofs::default()),
@@ -270,13 +277,13 @@ fn read(path: &Path) -> Result<Proofs, Failure> {
     };
     text.and_then(|text| serde_json::from_str(&text).map_err(|error| error.to_string())).map_err(|error| {
         Failure::usage(format!(
-            "{} is no file of proofs ({error}); name another with --out, or remove it.",
+            "{} is not a file of proof results ({error}). Name another with --out, or remove it.",
             path.display()
         ))
     })
 }
 
-/// Each cell on a line of its own, so that what changes from one proof to the next can be read in a comparison.
+/// One cell on each line, so that diffs are readable.
 fn text(proofs: &Proofs) -> Result<String, serde_json::Error> {
     let cells: Result<Vec<String>, _> = proofs.cells.iter().map(serde_json::to_string).collect();
     let head = |field: &str, value: &str| -> Result<String, serde_json::Error> {
@@ -288,14 +295,14 @@ fn text(proofs: &Proofs) -> Result<String, serde_json::Error> {
 
 fn write(path: &Path, proofs: &Proofs) -> Result<(), Failure> {
     let text = text(proofs)
-        .map_err(|error| Failure::machine(format!("The promises cannot be written as JSON: {error}.")))?;
+        .map_err(|error| Failure::machine(format!("The results cannot be written as JSON: {error}.")))?;
     std::fs::write(path, text).map_err(|error| unwritten(path, &error))?;
-    warn(&format!("{} says what was proved.", path.display()));
+    warn(&format!("The results are in {}.", path.display()));
     Ok(())
 }
 
 fn unwritten(path: &Path, why: &dyn std::fmt::Display) -> Failure {
-    let sentence = format!("The promises cannot be written to {}: {why}.", path.display());
+    let sentence = format!("The results cannot be written to {}: {why}.", path.display());
     Failure { exit: Exit::Unwritten, sentence }
 }
 

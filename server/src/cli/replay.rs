@@ -9,7 +9,8 @@ use super::arguments::ReplayArguments;
 use super::exit::{Exit, Failure};
 use super::headless::Headless;
 use super::judge::rule_alike;
-use super::{journal, say, warn};
+use super::single_line::{self, warn};
+use super::{journal, say};
 
 /// The result of comparing a replay with the recorded journal.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -33,14 +34,18 @@ enum Note {
     Verdict,
 }
 
-/// Replays the journal: only the catalog's own steps are executed, never the SQL that is written in the file.
+/// Replays the journal's schedule. Only the catalog's steps are executed, never the SQL in the file.
 pub(super) async fn replay(arguments: ReplayArguments) -> Result<Exit, Failure> {
+    replay_file(&arguments).await.map_err(single_line::failure)
+}
+
+async fn replay_file(arguments: &ReplayArguments) -> Result<Exit, Failure> {
     let mut recorded = Vec::new();
     journal::read(&arguments.journal, |entry| recorded.push(entry))?;
     let header = header(&recorded)?;
     if header.spec.schedule == Schedule::Live {
         return Err(Failure::usage(
-            "The run was live, so the machine decided its order, which cannot be replayed exactly; `interleave judge` takes such a journal.",
+            "This run was live, so its interleaving cannot be replayed exactly. Use `interleave judge` to check its journal.",
         ));
     }
     let headless = Headless::open(&arguments.engines).await?;
@@ -56,10 +61,10 @@ pub(super) async fn replay(arguments: ReplayArguments) -> Result<Exit, Failure> 
     headless.close().await;
     let again = ended?;
     headless.goes_on("The replay was interrupted.")?;
-    remark(header, self::header(&again)?);
+    note_other_versions(header, self::header(&again)?);
     let (finding, notes) = compare(&recorded, &again);
     notes.into_iter().for_each(print_note);
-    Ok(tell(finding))
+    Ok(print_finding(finding))
 }
 
 fn header(entries: &[Entry]) -> Result<&Header, Failure> {
@@ -69,8 +74,8 @@ fn header(entries: &[Entry]) -> Result<&Header, Failure> {
     }
 }
 
-/// Says what is not the same before anybody moved.
-fn remark(recorded: &Header, again: &Header) {
+/// Warns if the engines or the catalog have changed since the recording.
+fn note_other_versions(recorded: &Header, again: &Header) {
     for (port, engine) in &recorded.engines {
         if let Some(now) = again.engines.get(port).filter(|now| *now != engine) {
             warn(&format!("The {port} was {engine}; now it is {now}."));
@@ -86,13 +91,11 @@ fn print_note(note: Note) {
         Note::Text(seq) => warn(&format!(
             "Note: the text of a statement or an explanation differs, first at entry {seq}; its values and results are the same."
         )),
-        Note::Verdict => {
-            warn("The rulings are the same; this program proves, words or prices them otherwise.")
-        }
+        Note::Verdict => warn("The rulings are the same; their wording, evidence or metrics differ."),
     }
 }
 
-fn tell(finding: Finding) -> Exit {
+fn print_finding(finding: Finding) -> Exit {
     let (sentence, exit) = match finding {
         Finding::Exact => ("exact".into(), Exit::Fine),
         Finding::ExactSoFar(entries) => (
@@ -102,7 +105,7 @@ fn tell(finding: Finding) -> Exit {
         Finding::Differed(seq) => (format!("same choices, engine differed at entry {seq}"), Exit::Not),
         Finding::Unfit(why) => (format!("does not fit: {why}"), Exit::Not),
     };
-    say(&format!("{sentence}\n"));
+    say(&format!("{}\n", single_line::text(&sentence)));
     exit
 }
 
@@ -139,7 +142,7 @@ fn explain_difference(recorded: &[Entry], again: &[Entry], seq: u64) -> Finding 
     }
     let (before, now) = (of_journal(recorded), of_journal(again));
     match before.iter().zip(&now).find(|(before, now)| before != now) {
-        Some((before, now)) => Finding::Unfit(format!("{before} was to move, but {now} did")),
+        Some((before, now)) => Finding::Unfit(format!("expected {before}, but {now} ran")),
         None => Finding::Differed(seq),
     }
 }
@@ -172,7 +175,7 @@ fn departure(entry: &Entry) -> Option<String> {
     }
 }
 
-/// A journal of an older program names fewer knobs; the others were at their defaults, as they are now.
+/// An older journal names fewer settings. The others had their defaults, as they do now.
 fn forget_new_knobs(before: &[Entry], now: &mut [Entry]) {
     if let (Some(Event::Header(before)), Some(Event::Header(now))) =
         (before.first().map(|entry| &entry.event), now.first_mut().map(|entry| &mut entry.event))
@@ -181,8 +184,7 @@ fn forget_new_knobs(before: &[Entry], now: &mut [Entry]) {
     }
 }
 
-/// The journal without what differs by intention: a replay is asked for as a recorded schedule, at no pace, and
-/// perhaps of another program.
+/// The journal without the fields that a replay changes on purpose: schedule, pace and versions.
 fn neutral(entries: &[Entry]) -> Vec<Entry> {
     let mut entries = entries.to_vec();
     for entry in &mut entries {

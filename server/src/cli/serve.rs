@@ -21,19 +21,18 @@ use crate::site::Site;
 pub(super) async fn serve(arguments: ServeArguments) -> Result<Exit, Failure> {
     let address = listen::address(&arguments.listen, arguments.share)?;
     if let (false, Some(host)) = (arguments.share, arguments.hosts.first()) {
-        return Err(Failure::usage(format!(
-            "--host {host} allows a name of a shared lab: add --share to share it."
-        )));
+        return Err(Failure::usage(format!("--host {host} only applies to a shared server: add --share.")));
     }
     let engines = Engines::read(&arguments.engines.engine)?;
-    let talk = arguments.playlist.as_deref().map(talk).transpose().map_err(Failure::usage)?;
+    let talk = arguments.playlist.as_deref().map(Talk::read).transpose().map_err(Failure::usage)?;
     let site = site(arguments.site.as_deref())?;
     let data = folders::data(arguments.data)?;
     folders::check_writable(&data)?;
-    // The port is taken first: a second server on the same folder would mark the first one's runs as interrupted.
+    // Bind first: a second server on the same folder would mark the first one's runs as interrupted.
     let listener = listen::bind(address).await?;
-    let bound =
-        listener.local_addr().map_err(|error| Failure::machine(format!("The socket broke: {error}.")))?;
+    let bound = listener
+        .local_addr()
+        .map_err(|error| Failure::machine(format!("The listening socket failed: {error}.")))?;
     let config = Config {
         data: data.clone(),
         postgres: engines.postgres.clone(),
@@ -50,26 +49,29 @@ pub(super) async fn serve(arguments: ServeArguments) -> Result<Exit, Failure> {
     }
     if let Some(talk) = &talk {
         say(&format!("  The talk: http://{}/talk\n", reached_at(bound)));
-        talk.problems(&lab.catalog()).iter().for_each(|problem| say(&format!("  But {problem}\n")));
+        talk.problems(&lab.catalog()).iter().for_each(|problem| say(&format!("  Warning: {problem}\n")));
+    }
+    if arguments.open {
+        open_browser(bound, share.as_ref());
     }
     let served = crate::serve(listener, lab, site, Class { share, talk }, stop).await;
     signalled.abort();
-    served.map_err(|error| Failure::machine(format!("The socket broke: {error}.")))?;
+    served.map_err(|error| Failure::machine(format!("The listening socket failed: {error}.")))?;
     say("Interleave has stopped.\n");
     Ok(Exit::Fine)
 }
 
-/// Reads `--playlist`: a file, or `sample` for the talk that is embedded in the program.
-fn talk(file: &Path) -> Result<Talk, String> {
-    if file == Path::new("sample") && !file.is_file() {
-        return serde_json::from_str(include_str!("../../talks/an-hour.json"))
-            .map_err(|error| error.to_string());
+/// Opens the home page, or the teacher's link of a shared server. The server runs on if no browser starts.
+fn open_browser(bound: SocketAddr, share: Option<&Share>) {
+    let path = share.map_or_else(|| "/".to_owned(), Share::teacher_path);
+    let url = format!("http://{}{path}", reached_at(bound));
+    if let Err(error) = open::that_detached(&url) {
+        warn(&format!("Cannot open a browser: {error}. Open {url} yourself."));
     }
-    Talk::read(file)
 }
 
-fn site(told: Option<&Path>) -> Result<Site, Failure> {
-    let site = match told {
+fn site(given: Option<&Path>) -> Result<Site, Failure> {
+    let site = match given {
         Some(folder) => Site::at(folder).map_err(Failure::usage)?,
         None => Site::beside_program(),
     };
@@ -80,7 +82,7 @@ fn site(told: Option<&Path>) -> Result<Site, Failure> {
 }
 
 fn about(catalog: &Catalog, engines: &Engines, data: &Path) -> String {
-    let mut text = format!("  Journals are kept in {}\n", data.display());
+    let mut text = format!("  Journals are stored in {}\n", data.display());
     for engine in catalog.engines.iter().filter(|engine| engine.available) {
         text += &format!("  {}: {} ({})\n", engine.port, engine.title, engine.name);
     }
@@ -90,11 +92,11 @@ fn about(catalog: &Catalog, engines: &Engines, data: &Path) -> String {
     text + "  Stop with ctrl-c.\n"
 }
 
-/// What to write on the blackboard, and what not.
+/// The join code for the class, and the private link for the teacher.
 fn invitation(share: &Share, bound: SocketAddr) -> String {
     let shown = share.others_come_to(bound);
     format!(
-        "  Shared. Others join on {shown} with the code {}\n  Only for you, it opens everything and shows the code to the room: {shown}{}\n",
+        "  Shared. Others join on {shown} with the code {}\n  Only for you, the teacher's link (full access, shows the code to the room): {shown}{}\n",
         share.code(),
         share.teacher_path()
     )

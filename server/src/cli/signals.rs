@@ -7,34 +7,33 @@ use tokio_util::sync::CancellationToken;
 
 use super::exit::Failure;
 
-/// Cancels `stop` on the first signal. The handlers stand when this returns: whoever has read that a server listens may
-/// stop it.
+/// Cancels `stop` on the first signal. The handlers are installed when this returns.
 pub(super) fn cancel(stop: CancellationToken) -> Result<JoinHandle<()>, Failure> {
-    let heard = heard().map_err(|error| Failure::machine(format!("Signals cannot be heard: {error}.")))?;
+    let first_signal = first_signal()
+        .map_err(|error| Failure::machine(format!("Cannot install signal handlers: {error}.")))?;
     Ok(tokio::spawn(async move {
-        heard.await;
+        first_signal.await;
         stop.cancel();
     }))
 }
 
-/// Makes a file that may grow no more (`ulimit -f`) an error of whoever writes it; the signal would end the program without a
-/// word.
+/// Turns exceeding the file size limit (`ulimit -f`) into a write error. By default SIGXFSZ kills the program silently.
 pub(super) fn outlive_file_limits() {
     #[cfg(unix)]
     {
         use tokio::signal::unix::{SignalKind, signal};
         /// Its number on Linux, macOS and the BSDs.
         const SIGXFSZ: i32 = 25;
-        // The handler stays when nobody listens; without one everything is as it was.
+        // The handler stays installed after the stream is dropped.
         drop(signal(SignalKind::from_raw(SIGXFSZ)));
     }
 }
 
 #[cfg(unix)]
-fn heard() -> io::Result<impl Future<Output = ()>> {
+fn first_signal() -> io::Result<impl Future<Output = ()>> {
     use tokio::signal::unix::{SignalKind, signal};
     let (mut interrupt, mut terminate) = (signal(SignalKind::interrupt())?, signal(SignalKind::terminate())?);
-    let mut hangup = if minds_hangup() { Some(signal(SignalKind::hangup())?) } else { None };
+    let mut hangup = if stops_on_hangup() { Some(signal(SignalKind::hangup())?) } else { None };
     Ok(async move {
         let hung_up = async {
             match &mut hangup {
@@ -50,18 +49,18 @@ fn heard() -> io::Result<impl Future<Output = ()>> {
     })
 }
 
-/// Whether a closed terminal ends this program. What `nohup` starts goes on, and whoever listened for the signal would undo
-/// that. Linux tells which signals are ignored; elsewhere it is left as it is.
+/// Whether SIGHUP should stop the program. `nohup` ignores the signal, and a handler would undo that. Only Linux
+/// reports which signals are ignored, so no handler is installed elsewhere.
 #[cfg(unix)]
-fn minds_hangup() -> bool {
-    let told = std::fs::read_to_string("/proc/self/status").unwrap_or_default();
-    let ignored = told.lines().find_map(|line| line.strip_prefix("SigIgn:"));
-    // The first signal is the first bit, and hangup is the first signal.
+fn stops_on_hangup() -> bool {
+    let status = std::fs::read_to_string("/proc/self/status").unwrap_or_default();
+    let ignored = status.lines().find_map(|line| line.strip_prefix("SigIgn:"));
+    // SIGHUP is signal 1, the lowest bit.
     ignored.and_then(|bits| u64::from_str_radix(bits.trim(), 16).ok()).is_some_and(|bits| bits & 1 == 0)
 }
 
 #[cfg(not(unix))]
-fn heard() -> io::Result<impl Future<Output = ()>> {
+fn first_signal() -> io::Result<impl Future<Output = ()>> {
     Ok(async {
         let _ = tokio::signal::ctrl_c().await;
     })

@@ -5,12 +5,12 @@ use std::collections::{HashMap, HashSet};
 use lab::checks::history::request_of;
 use lab::event::{CounterRow, Entry, Event, RowRef, Sale, Text};
 
-/// Follows what rows were said to hold, and who was asked for something.
+/// Tracks the recorded writes and operations.
 #[derive(Debug, Default)]
 pub(super) struct Soundness {
-    /// The rows that were set up and have not been read in the end.
+    /// The rows that were set up and that the final read has not shown yet.
     unread: Vec<RowRef>,
-    /// By row and by the operation that stamped it: the amounts that it was left with.
+    /// The amounts that each operation wrote to each row.
     amounts: HashMap<(RowRef, Text), Vec<i64>>,
     operations: HashSet<Text>,
     was_set_up: bool,
@@ -37,7 +37,7 @@ impl Soundness {
                 self.amounts.entry((row.clone(), now.last_op.clone())).or_default().push(now.amount);
             }
             Event::FinalRead { rows, sales, .. } if self.contradiction.is_none() => {
-                let found = self.misfit(rows, sales);
+                let found = self.find_contradiction(rows, sales);
                 self.contradiction =
                     found.map(|words| format!("its final read, entry {}, {words}", entry.seq));
             }
@@ -45,7 +45,7 @@ impl Soundness {
         }
     }
 
-    fn misfit(&mut self, rows: &[CounterRow], sales: &[Sale]) -> Option<String> {
+    fn find_contradiction(&mut self, rows: &[CounterRow], sales: &[Sale]) -> Option<String> {
         if !self.was_set_up {
             return Some("comes without a setup".into());
         }
@@ -53,7 +53,7 @@ impl Soundness {
         if let Some(row) = std::mem::take(&mut self.unread).iter().find(|row| !read.contains(row)) {
             return Some(format!("lacks {row}, which was set up"));
         }
-        // A write whose answer was lost has no entry that says what it left.
+        // A write whose response was lost has no entry with its amount.
         let is_other = |CounterRow { row, counter, .. }: &&CounterRow| {
             let told = self.amounts.get(&(row.clone(), counter.last_op.clone()));
             let is_unknown = || !self.operations.contains(request_of(&counter.last_op));
@@ -61,12 +61,12 @@ impl Soundness {
         };
         if let Some(CounterRow { row, counter, .. }) = rows.iter().find(is_other) {
             return Some(format!(
-                "has {} in {row}, which is not what {} left there",
+                "has {} in {row}, which is not what {} wrote",
                 counter.amount, counter.last_op
             ));
         }
         let is_asked = |sale: &&Sale| self.operations.contains(request_of(&sale.operation));
         let unasked = sales.iter().find(|sale| !is_asked(sale))?;
-        Some(format!("has a sale by {}, which nobody took up", unasked.operation))
+        Some(format!("has a sale by {}, an operation that never started", unasked.operation))
     }
 }

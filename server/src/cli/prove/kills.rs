@@ -12,18 +12,18 @@ use lab::verdict::Ruling;
 
 use super::super::exit::Failure;
 use super::super::headless::Headless;
-use super::super::say;
+use super::super::{progress, say};
 
-/// The knob that says how long a relay lives.
+/// The setting for the lifetime of a relay.
 const LIVES_MS: &str = lab::knobs::RELAY_KILLED_MS;
-/// The knob that says how many there are.
+/// The setting for the number of relays.
 const RELAYS: &str = "relays";
 /// The load: services that place orders and change them, and a relay that publishes row by row.
 const LOAD: [(&str, u64); 5] =
     [("services", 4), ("orders", 200), ("changes", 4), ("relay_batch", 1), (LIVES_MS, 1_000)];
 
-/// Runs a strategy again and again while its relay dies every second, and judges what it promises to hold. Nothing where it
-/// has no relay.
+/// Runs a strategy repeatedly while its relay is killed every second, and checks its guarantees. Does nothing for a
+/// strategy without a relay.
 pub(super) async fn kill(
     headless: &Headless,
     catalog: &Catalog,
@@ -46,22 +46,25 @@ pub(super) async fn kill(
         let Some(spec) = under_load(catalog, card, &engine) else { return Ok(()) };
         let (mut here, others): (Vec<_>, Vec<_>) =
             meant.into_iter().partition(|proof| proof.engine == engine);
-        kill_on(headless, &spec, &mut here, lasts).await?;
+        let killed = kill_on(headless, &spec, &mut here, lasts);
+        say(&progress::show(&headless.lab, &spec.strategy, None, killed).await?);
         meant = others;
     }
     Ok(())
 }
 
+/// Runs the spec repeatedly for `lasts`, and returns the lines to print.
 async fn kill_on(
     headless: &Headless,
     spec: &Spec,
     proofs: &mut [&mut Proof],
     lasts: Duration,
-) -> Result<(), Failure> {
+) -> Result<String, Failure> {
     let (began, mut seed, mut kills) = (Instant::now(), 0, 0);
+    let mut report = String::new();
     while began.elapsed() < lasts {
         let entries = headless.run(Spec { seed, ..spec.clone() }, |_| ()).await?;
-        headless.goes_on("The proof was broken off.")?;
+        headless.goes_on("The proof was interrupted.")?;
         let verdict = checks::judge(&entries);
         if verdict.is_broken() || verdict.holds() {
             kills += entries.iter().filter(|entry| is_kill(entry)).count() as u64;
@@ -73,29 +76,29 @@ async fn kill_on(
         for proof in proofs.iter_mut().filter(|proof| proof.proved && is_broken(proof)) {
             (proof.proved, proof.contradicted_by) = (false, Some(seed));
             let Proof { strategy, invariant, engine, .. } = &**proof;
-            say(&format!("  CONTRADICTED  {strategy}/{invariant}/{engine} by kills\n"));
+            report += &format!("  CONTRADICTED  {strategy}/{invariant}/{engine} by kills\n");
         }
         seed += 1;
     }
     proofs.iter_mut().for_each(|proof| proof.kills = (kills > 0).then_some(kills));
-    say(&format!(
+    report += &format!(
         "  {}/{}  {kills} kills of its relay in {seed} live runs\n",
         spec.strategy, spec.engine.store
-    ));
-    Ok(())
+    );
+    Ok(report)
 }
 
 fn is_kill(entry: &Entry) -> bool {
     matches!(entry.event, Event::Crashed)
 }
 
-/// The strategy under load, live, and without other troubles.
+/// A live spec of the strategy under load, without other faults.
 fn under_load(catalog: &Catalog, card: &StrategyCard, engine: &str) -> Option<Spec> {
     let trial =
         card.promises.iter().filter(|cell| cell.engine == engine).find_map(|cell| cell.trial.as_ref())?;
     let knobs = &catalog.scenario(&trial.lab, &trial.scenario)?.knobs;
     let load = |name: &str| LOAD.iter().find(|(knob, _)| *knob == name).map(|(_, value)| *value);
-    // Who competes in the trial competes here.
+    // Keep the trial's number of competing relays.
     let relays = |knob: &Knob| trial.workload.get(&knob.name).copied().filter(|_| knob.name == RELAYS);
     let value = |knob: &Knob| load(&knob.name).or_else(|| relays(knob)).unwrap_or(knob.default).min(knob.max);
     let workload = knobs.iter().map(|knob| (knob.name.clone(), value(knob))).collect();

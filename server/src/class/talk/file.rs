@@ -1,0 +1,101 @@
+//! Reads and validates the file of a talk.
+
+use std::path::Path;
+
+use serde::de::DeserializeOwned;
+use serde_json::{Map, Value};
+
+use super::{PAGES, STOPS_MAX, Stop, Talk};
+use crate::class::links::LABS;
+use crate::plain::is_ours;
+use crate::text_file;
+
+/// The largest file that is read, in bytes.
+const BYTES_MAX: usize = 256 * 1024;
+/// Selects the embedded talk, unless a file has this name.
+const SAMPLE_NAME: &str = "sample";
+const SAMPLE: &str = include_str!("../../../talks/an-hour.json");
+
+impl Talk {
+    /// Reads a talk from a file, or from stdin for `-`. The name `sample` selects the talk that is embedded in the program.
+    ///
+    /// # Errors
+    /// A message that names the file, and the stop that is wrong.
+    pub fn read(file: &Path) -> Result<Self, String> {
+        if file == Path::new(SAMPLE_NAME) && !file.is_file() {
+            return Self::parse(SAMPLE);
+        }
+        let shown = file.display();
+        let text =
+            text_file::read(file, BYTES_MAX).map_err(|error| format!("--playlist {shown} {error}."))?;
+        Self::parse(&text).map_err(|problem| format!("--playlist {shown}: {problem}"))
+    }
+
+    pub(super) fn parse(text: &str) -> Result<Self, String> {
+        let text = text_file::plain_json(text);
+        // A file that needs no leniency is parsed directly, which also rejects repeated fields.
+        let mut talk = match serde_json::from_str::<Self>(&text) {
+            Ok(talk) => talk,
+            Err(error) if error.is_data() && !error.to_string().starts_with("duplicate") => {
+                parse_any_case(&text)?
+            }
+            Err(error) => return Err(format!("it is not a talk: {error}.")),
+        };
+        if talk.stops.is_empty() || talk.stops.len() > STOPS_MAX {
+            return Err(format!("it has {} stops; a talk has from 1 to {STOPS_MAX}.", talk.stops.len()));
+        }
+        for (index, stop) in talk.stops.iter_mut().enumerate() {
+            stop.link = local_link(&stop.link).ok_or_else(|| {
+                let link = &stop.link;
+                format!("stops[{index}].link is {link:?}; it must be the address of an Interleave page, or its path.")
+            })?;
+            if stop.ask && !stop.link.starts_with(LABS) {
+                let link = &stop.link;
+                return Err(format!(
+                    "stops[{index}].ask is true, but its link is {link:?}; a vote needs a {LABS} link."
+                ));
+            }
+        }
+        Ok(talk)
+    }
+}
+
+/// Parses a talk whose field names are in any letter case.
+fn parse_any_case(text: &str) -> Result<Talk, String> {
+    let mut json =
+        lowercase_keys(serde_json::from_str(text).map_err(|error| format!("it is not a talk: {error}."))?)?;
+    if let Some(stops) = json.get_mut("stops").and_then(Value::as_array_mut) {
+        for (index, stop) in stops.iter_mut().enumerate() {
+            *stop = lowercase_keys(stop.take())?;
+            typed::<Stop>(stop, &format!("stops[{index}] is not a stop"))?;
+        }
+    }
+    typed(&json, "it is not a talk")
+}
+
+fn typed<T: DeserializeOwned>(json: &Value, problem: &str) -> Result<T, String> {
+    T::deserialize(json).map_err(|error| format!("{problem}: {error}."))
+}
+
+fn lowercase_keys(json: Value) -> Result<Value, String> {
+    let Value::Object(fields) = json else { return Ok(json) };
+    let mut lowercase = Map::new();
+    for (key, value) in fields {
+        if lowercase.insert(key.to_ascii_lowercase(), value).is_some() {
+            return Err(format!("{key:?} is given twice, under two spellings; give it once."));
+        }
+    }
+    Ok(Value::Object(lowercase))
+}
+
+/// The path and query of a link. An address pasted from a browser loses its origin, so a talk works on any server.
+fn local_link(link: &str) -> Option<String> {
+    let link = link.trim();
+    if link.starts_with('/') {
+        return is_ours(link).then(|| link.to_owned());
+    }
+    let address = ["http://", "https://"].iter().find_map(|scheme| link.strip_prefix(scheme)).unwrap_or(link);
+    let path = &address[address.find('/')?..];
+    let page = path[1..].split(['/', '?', '#']).next()?;
+    (is_ours(path) && PAGES.contains(&page)).then(|| path.to_owned())
+}

@@ -1,0 +1,34 @@
+//! Shows the progress of a long search on stderr, if that is a terminal.
+
+use std::pin::pin;
+use std::time::Duration;
+
+use engine::Lab;
+use indicatif::{ProgressBar, ProgressStyle};
+
+const REDRAW_EVERY: Duration = Duration::from_millis(100);
+const WITH_LIMIT: &str = "{msg} [{bar:30}] {pos} of at most {len} runs, {elapsed}";
+const WITHOUT_LIMIT: &str = "{msg} {spinner} {pos} runs, {elapsed}";
+
+/// Awaits `work`, and meanwhile counts the runs that end in `lab`. The bar is erased at the end.
+pub(super) async fn show<T>(
+    lab: &Lab,
+    label: &str,
+    runs_max: Option<u64>,
+    work: impl Future<Output = T>,
+) -> T {
+    let template = if runs_max.is_some() { WITH_LIMIT } else { WITHOUT_LIMIT };
+    let style = ProgressStyle::with_template(template).unwrap_or_else(|_| ProgressStyle::default_bar());
+    let bar = runs_max.map_or_else(ProgressBar::no_length, ProgressBar::new);
+    let bar = bar.with_style(style.progress_chars("=> ")).with_message(label.to_owned());
+    let (before, mut work) = (lab.headless_runs(), pin!(work));
+    loop {
+        tokio::select! {
+            result = &mut work => return result,
+            () = tokio::time::sleep(REDRAW_EVERY) => {
+                bar.set_position(lab.headless_runs() - before);
+                bar.tick();
+            }
+        }
+    }
+}
