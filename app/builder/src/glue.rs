@@ -13,7 +13,7 @@ use xxhash_rust::xxh3::xxh3_64;
 use crate::disk::files_below;
 use crate::split::{Part, Pieces};
 
-/// Part of the key of the kept result: to be changed when the settings below change.
+/// Part of the cache key. Change it when the settings below change.
 const SETTINGS: &str = "wasm-bindgen 0.2.130, web, no typescript, no names, split 0.2.4, long texts whole";
 
 /// The folder for what is loaded later.
@@ -46,8 +46,8 @@ pub fn generate(input: &Path, name: &str) -> Result<Glue> {
     kept.read(name)
 }
 
-/// The glue copies a text into the program letter by letter, which is best for a short one. For the frames of a feed that takes a
-/// fifth of the page's script time, so long ones go the glue's other way, through the browser's encoder.
+/// The glue copies a string into wasm memory character by character, which took a fifth of the script time for feed
+/// frames. This makes long strings use the browser's `TextEncoder`.
 fn long_texts_whole(glue: &str) -> Result<String> {
     const CHOICE: &str = "if (realloc === undefined) {";
     ensure!(
@@ -96,7 +96,7 @@ impl Kept {
         for part in pieces.parts()? {
             fs::write(self.folder.join(PARTS).join(&part.name), part.wasm)?;
         }
-        // The key comes last: a result that was cut short has none and is made again.
+        // The key is written last, so an interrupted result is generated again.
         fs::write(self.key_file(), key)?;
         Ok(())
     }

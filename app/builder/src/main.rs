@@ -24,7 +24,7 @@ const OUTPUT_NAME: &str = "interleave";
 /// Reloads the page after each build of `./dev watch`.
 const RELOAD_SCRIPT: &str = include_str!("reload.js");
 
-/// Builds the browser's half of Interleave.
+/// Builds the site: the files that Interleave serves to browsers.
 #[derive(Parser)]
 struct Arguments {
     /// The compiled page: `app.wasm`, as cargo wrote it.

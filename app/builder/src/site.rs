@@ -22,7 +22,7 @@ const RELOAD_FILE: &str = "pkg/reload.txt";
 /// Exists while the `.br` copies may have the low compression level, so that the next normal build replaces them.
 const FAST_FILE: &str = "fast-compression.txt";
 
-/// How the names of parts end that a page lives without.
+/// The suffix of lazily loaded modules.
 const PART: &str = "-later.wasm";
 
 /// The three files whose names carry a hash.
@@ -60,7 +60,7 @@ impl Site {
         Site { files: BTreeMap::new(), hashes: String::new(), compression }
     }
 
-    /// Plans a file under the name that its content gives it.
+    /// Adds a file that is named by its content hash.
     pub fn add_hashed(&mut self, kind: Kind, content: Vec<u8>) {
         let word = kind.word();
         let hash = format!("{:016x}", xxh3_64(&content));
@@ -68,23 +68,23 @@ impl Site {
         self.add(&format!("pkg/{OUTPUT_NAME}.{hash}.{word}"), content);
     }
 
-    /// Plans a part of the program that the glue asks for; answers with its name.
+    /// Adds a lazily loaded module, and returns its name.
     pub fn add_part(&mut self, content: Vec<u8>) -> String {
         let name = format!("{OUTPUT_NAME}.{:016x}{PART}", xxh3_64(&content));
         self.add(&format!("pkg/{name}"), content);
         name
     }
 
-    /// Plans a file under a fixed name.
+    /// Adds a file with a fixed name.
     pub fn add(&mut self, path: &str, content: Vec<u8>) {
         self.files.insert(path.to_owned(), content);
     }
 
-    /// Makes the folder match the plan; answers with a report for people, a line for each hashed file, and with what a browser
-    /// loads of the compressed copies.
+    /// Writes the site to the folder. Returns a report with a line for each hashed file, and the compressed download
+    /// sizes.
     ///
-    /// The order keeps a running server whole: new files, then the hashes that point to them, then the sweep
-    /// of the old ones.
+    /// The order keeps a running server working: new files first, then the hashes that name them, then the removal of
+    /// old files.
     pub fn write(&self, folder: &Path) -> Result<(String, Download)> {
         claim(folder)?;
         let mut report = String::new();
@@ -124,7 +124,7 @@ impl Site {
     }
 }
 
-/// Refuses a folder that somebody else filled: we are about to remove from it what we do not know.
+/// Rejects a folder that the builder did not make, because unknown files in it are about to be removed.
 fn claim(folder: &Path) -> Result<()> {
     let mark = folder.join(HASH_FILE);
     if !mark.is_file() {

@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context, Result, anyhow};
 use walrus::ModuleConfig;
 
-/// Under this name the glue asks for what loads the parts. No such file is served: [`with_loader`] puts it into the glue.
+/// The name under which the glue imports the loader. No such file is served: [`with_loader`] inlines it.
 const LOADER: &str = "./parts.js";
 
 /// A part that is loaded later.
@@ -20,14 +20,14 @@ pub struct Part {
     pub wasm: Vec<u8>,
 }
 
-/// The program in pieces.
+/// The split wasm modules.
 pub struct Pieces {
     folder: PathBuf,
     parts: Vec<PathBuf>,
 }
 
 impl Pieces {
-    /// Cuts `wasm`, as the linker wrote it, and lays the pieces into `folder`.
+    /// Splits the linker's output, and writes the modules to `folder`.
     pub fn cut(wasm: &[u8], folder: &Path) -> Result<Self> {
         let main = main_file(folder);
         let mut options = wasm_split_cli_support::Options::new(wasm);
@@ -39,12 +39,12 @@ impl Pieces {
         Ok(Self { folder: folder.to_owned(), parts: split.split_modules })
     }
 
-    /// The piece with which a page begins, for wasm-bindgen.
+    /// The main module, for wasm-bindgen.
     pub fn main(&self) -> Result<Vec<u8>> {
         Ok(fs::read(main_file(&self.folder))?)
     }
 
-    /// The pieces that come later.
+    /// The lazily loaded modules.
     pub fn parts(&self) -> Result<Vec<Part>> {
         let part = |path: &PathBuf| {
             let name = path.file_name().unwrap_or_default().to_string_lossy().into_owned();
@@ -53,8 +53,8 @@ impl Pieces {
         self.parts.iter().map(part).collect()
     }
 
-    /// The glue, with what loads the parts in it. As files of their own the two would ask for each other, and neither could
-    /// be named after what is in it.
+    /// The glue with the loader inlined. As separate files they would import each other, so neither could be named by
+    /// its content hash.
     pub fn with_loader(&self, glue: &str) -> Result<String> {
         let loader = fs::read_to_string(self.folder.join(LOADER))?;
         Ok(with_loader(glue, &loader))

@@ -23,7 +23,7 @@ pub fn bundle(path: &Path) -> Result<String> {
     Ok(out + &light)
 }
 
-/// The light colours once more, for browsers that do not know `light-dark()`, such as Safari before 17.5: they would have none.
+/// A fallback with the light colours, for browsers without `light-dark()` such as Safari before 17.5.
 fn light_alone(sheet: &str) -> String {
     let light = |line: &str| {
         let (name, colours) = line.strip_prefix("--")?.split_once(": light-dark(")?;
@@ -39,7 +39,7 @@ fn light_alone(sheet: &str) -> String {
 }
 
 fn append(out: &mut String, path: &Path, depth: usize) -> Result<()> {
-    ensure!(depth <= IMPORT_DEPTH_MAX, "{}: imports are nested too deep; a circle?", path.display());
+    ensure!(depth <= IMPORT_DEPTH_MAX, "{}: imports are nested too deep; is there a cycle?", path.display());
     let text = fs::read_to_string(path).with_context(|| format!("reading stylesheet {}", path.display()))?;
     let mut is_in_comment = false;
     for (index, line) in text.lines().map(str::trim).enumerate() {
@@ -164,9 +164,9 @@ mod tests {
     }
 
     #[test]
-    fn a_circle_is_refused() {
+    fn a_cycle_is_refused() {
         let folder = Folder::with("circle", &[("main.css", "@import \"main.css\";\n")]);
-        assert!(format!("{:#}", folder.bundle().unwrap_err()).contains("a circle?"));
+        assert!(format!("{:#}", folder.bundle().unwrap_err()).contains("a cycle?"));
     }
 
     #[test]
