@@ -81,7 +81,8 @@ impl Draft {
     /// Reads a query. What is wrong falls back to its default, and is told.
     pub fn read(lab: &str, pairs: Vec<(String, String)>, catalog: &Catalog) -> (Self, Vec<Fault>) {
         let pairs = pairs.into_iter().filter(|(key, _)| !PAGE_KEYS.contains(&key.as_str()));
-        let mut draft = Self { lab: lab.to_owned(), pairs: pairs.map(tidy).collect() };
+        let mut draft =
+            Self { lab: lab.to_owned(), pairs: query::normalize(lab, pairs.map(tidy).collect(), catalog) };
         let mut told: Vec<Fault> = Vec::new();
         for _ in 0..REPAIRS_MAX {
             let Err(Faults(faults)) = draft.spec(catalog) else {

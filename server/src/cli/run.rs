@@ -15,10 +15,10 @@ use super::expectation::Expectation;
 use super::headless::Headless;
 use super::table::{Beside, report};
 use super::{is_stdin, shown, warn};
-use crate::{limited_read, strict_json};
+use crate::{strict_json, text_file};
 
 /// The largest spec that is read: the longest recorded schedule fits.
-const SPEC_BYTES_MAX: u64 = 16 * 1024 * 1024;
+const SPEC_BYTES_MAX: usize = 16 * 1024 * 1024;
 /// The command line plays what follows from a spec, and a hand does not.
 const NO_HAND: &str = "schedule.kind is \"by-hand\", and the command line has no hand: start the run on a server and move \
                        it there, or make the kind \"recorded\" with the choices that you mean.";
@@ -68,17 +68,15 @@ pub(super) async fn run(arguments: RunArguments) -> Result<Exit, Failure> {
 
 /// Whether the spec itself says how fast it is played: a page's default is for eyes, and nobody watches here.
 fn names_pace(text: &str) -> bool {
-    serde_json::from_str::<serde_json::Value>(text).is_ok_and(|spec| spec.get("pace").is_some())
+    let spec = serde_json::from_str::<serde_json::Map<_, _>>(text);
+    spec.is_ok_and(|spec| spec.keys().any(|key| key.eq_ignore_ascii_case("pace")))
 }
 
 /// A spec's text, from its file or from stdin.
 pub(super) fn read(path: &Path) -> Result<String, Failure> {
-    let read = if is_stdin(path) {
-        limited_read::text(io::stdin().lock(), SPEC_BYTES_MAX)
-    } else {
-        File::open(path).and_then(|file| limited_read::text(file, SPEC_BYTES_MAX))
-    };
-    read.map_err(|error| Failure::usage(format!("The spec {} cannot be read: {error}.", shown(path))))
+    let text = text_file::read(path, SPEC_BYTES_MAX);
+    let text = text.map_err(|error| Failure::usage(format!("The spec {} {error}.", shown(path))))?;
+    Ok(text_file::plain_json(&text))
 }
 
 /// The spec in a text that was read from there.

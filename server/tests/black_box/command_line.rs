@@ -223,7 +223,7 @@ fn a_scheduled_run_replays_exactly() {
 
 #[test]
 fn a_strategy_of_another_lab_is_refused_with_its_lab_and_scenario() {
-    let spec = r#"{"strategy":"outbox-polling"}"#;
+    let spec = r#"{"lab":"concurrency","strategy":"outbox-polling"}"#;
     let folder = Folder::new();
     let mut said = Transcript::new(&folder);
     said.check(&["run", show(&folder.file("spec.json", spec))], 2, &["outbox", "order-placed"]);
@@ -270,7 +270,7 @@ fn a_broken_journal_is_named_by_its_line() {
     judge("garbled", &[&lines[..3], &["{oops".to_owned()], &lines[4..]].concat(), 2, &["line 4"]);
     judge("headless", &lines[1..], 2, &["line 1"]);
     judge("cut", &lines[..lines.len() - 3], 3, &["undecided"]);
-    judge("empty", &[], 2, &["line 1"]);
+    judge("empty", &[], 2, &["empty"]);
     let half = lines[..5].join("\n") + "\n" + &lines[5][..20];
     said.check(&["judge", show(&folder.file("half", &half))], 3, &["line 6", "5"]);
     said.check(&["judge", show(&folder.file("nothing", ""))], 2, &["--journal"]);

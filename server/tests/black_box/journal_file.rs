@@ -8,7 +8,6 @@ use super::command_line::{SPEC, Transcript, check, show};
 #[test]
 fn empty_lines_behind_a_journal_count_for_nothing() {
     let folder = Folder::new();
-    let mut said = Transcript::new(&folder);
     let spec = folder.file("spec.json", &SPEC.replacen('{', r#"{"schedule":{"kind":"seeded"},"#, 1));
     let journal = folder.0.join("run.jsonl");
     check(&["run", show(&spec), "--journal", show(&journal)], 0, &[]);
@@ -18,8 +17,7 @@ fn empty_lines_behind_a_journal_count_for_nothing() {
     check(&["replay", show(&longer)], 0, &["exact\n"]);
     let (first, rest) = whole.split_once('\n').unwrap();
     let apart = folder.file("apart.jsonl", &format!("{first}\n\n{rest}"));
-    said.check(&["judge", show(&apart)], 2, &["line 2"]);
-    insta::assert_snapshot!(said);
+    check(&["judge", show(&apart)], 0, &["verdict: holds"]);
 }
 
 #[test]

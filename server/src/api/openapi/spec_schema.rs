@@ -38,6 +38,8 @@ pub(super) fn spec(schemas: &Map<String, Value>) -> Option<Value> {
         "items": hardship(schemas)?,
         "maxItems": HARDSHIPS_MAX,
     });
+    fields["faults"] = fields["hardships"].clone();
+    fields["faults"]["description"] = "Another name for `hardships`.".into();
     Some(draft)
 }
 

@@ -1,7 +1,7 @@
 //! `judge` and `replay` for the journal of a SQL script.
 
 use std::fs::File;
-use std::io::{self, BufRead, BufReader};
+use std::io::{self, BufRead};
 use std::path::Path;
 
 use engine::script::limits::JOURNAL_BYTES_MAX;
@@ -17,11 +17,11 @@ use crate::text_file;
 
 /// Looks at the start of a journal without consuming it. A named pipe cannot be read twice, so it counts as a lab's.
 pub(in crate::cli) fn is_journal(path: &Path) -> bool {
-    let starts = |reader: &mut dyn BufRead| reader.fill_buf().is_ok_and(Journal::is_header);
     if is_stdin(path) {
-        return starts(&mut io::stdin().lock());
+        let buffered = io::stdin().lock().fill_buf().map(<[u8]>::to_vec).unwrap_or_default();
+        return Journal::is_header(&text_file::start_of(io::Cursor::new(buffered)));
     }
-    path.is_file() && File::open(path).is_ok_and(|file| starts(&mut BufReader::new(file)))
+    path.is_file() && File::open(path).is_ok_and(|file| Journal::is_header(&text_file::start_of(file)))
 }
 
 fn read(path: &Path) -> Result<Journal, Failure> {
