@@ -6,7 +6,8 @@
 #   throwaway-nats.sh --find              succeeds when the server is here
 #
 # The server is stopped and its folder removed when the command ends, however it ends. The exit status is
-# the command's. NATS_SERVER names another nats-server.
+# the command's. NATS_SERVER names another nats-server, and NATS_CONFIG a configuration file. NATS_TLS names a folder
+# from throwaway-certificates.sh; the server then accepts only TLS.
 set -euo pipefail
 
 # Below the range from which the kernel hands out ports for outgoing connections.
@@ -34,7 +35,8 @@ answers() {
 
 start_on() {
     local waited
-    "$program" -a 127.0.0.1 -p "$1" -js -sd "$folder/data" >"$folder/log" 2>&1 &
+    "$program" -a 127.0.0.1 -p "$1" -js -sd "$folder/data" ${NATS_CONFIG:+-c "$NATS_CONFIG"} \
+        ${NATS_TLS:+--tls --tlscert "$NATS_TLS/server.pem" --tlskey "$NATS_TLS/server.key"} >"$folder/log" 2>&1 &
     server=$!
     for ((waited = 0; waited < START_SECONDS_MAX * 20; waited++)); do
         if answers "$1" 2>/dev/null; then return; fi

@@ -7,7 +7,8 @@
 # The cluster is stopped and its folder removed when the command ends, however it ends. The exit status is
 # the command's. PG_BIN names the folder of another PostgreSQL (initdb, pg_ctl); PG_WAL_LEVEL is another wal_level than
 # logical, for those who want to be refused. A forgotten slot keeps at most 1 GB of the log. With PG_FSYNC=on
-# commits are flushed to disk.
+# commits are flushed to disk. PG_TLS names a folder from throwaway-certificates.sh; the server then accepts only TLS.
+# PG_LISTEN lists other addresses than 127.0.0.1, and PG_SOCKETS names a folder for a Unix socket.
 set -euo pipefail
 
 # Below the range from which the kernel hands out ports for outgoing connections.
@@ -56,6 +57,14 @@ make_cluster() {
     as_owner "$programs/initdb" --pgdata "$folder/data" --username lab --pwfile "$folder/password" \
         --auth md5 --encoding UTF8 --locale C --no-sync >"$folder/initdb.log" 2>&1 ||
         fail "initdb failed: $(cat "$folder/initdb.log")"
+    [ -z "${PG_TLS:-}" ] || require_tls
+}
+
+require_tls() {
+    install -m 600 ${owner:+-o "$owner"} "$PG_TLS/server.pem" "$folder/data/server.crt"
+    install -m 600 ${owner:+-o "$owner"} "$PG_TLS/server.key" "$folder/data/server.key"
+    echo "ssl = on" >>"$folder/data/postgresql.conf"
+    echo "hostssl all all all md5" >"$folder/data/pg_hba.conf"
 }
 
 # Losing the cluster with the machine is fine, so nothing is flushed to disk. `synchronous_commit` stays on:
@@ -65,7 +74,7 @@ make_cluster() {
 start_on() {
     as_owner "$programs/pg_ctl" --pgdata "$folder/data" --log "$folder/server.log" \
         --wait --timeout "$START_SECONDS_MAX" --silent --options "-p $1 \
-            -c listen_addresses=127.0.0.1 -c unix_socket_directories='' \
+            -c listen_addresses=${PG_LISTEN:-127.0.0.1} -c unix_socket_directories='${PG_SOCKETS:-}' \
             -c fsync="${PG_FSYNC:-off}" -c full_page_writes=off -c wal_level="${PG_WAL_LEVEL:-logical}" \
             -c max_replication_slots=50 -c max_slot_wal_keep_size=1GB \
             -c max_connections=1300 \
@@ -107,6 +116,7 @@ trap 'exit 130' INT
 trap 'exit 143' TERM
 # PostgreSQL must be able to enter the folder it is started from; the command gets ours back.
 came_from=$PWD
+[ -z "${PG_TLS:-}" ] || PG_TLS=$(cd "$PG_TLS" && pwd)
 cd /
 make_cluster
 start_cluster

@@ -100,9 +100,7 @@ impl Lab {
         let provisioner = Provisioner::open(&config).await?;
         let journal = Journal::open(&config.data, Durability::default()).await?;
         let (tasks, closing) = (TaskTracker::new(), CancellationToken::new());
-        if let Some(database) = provisioner.to_sweep() {
-            tasks.spawn(cleanup::clear_away(database, closing.clone()));
-        }
+        tasks.spawn(provisioner.sweeper().run(closing.clone()));
         let inner = Inner {
             catalog: Arc::new(catalog::catalog(provisioner.missing())),
             provisioner,

@@ -119,8 +119,11 @@ impl Account {
             Ok(Ok((answer, _))) => {
                 Err(PortError::Broken(format!("the provider answered {} to {request}", answer.status)))
             }
-            Ok(Err(NoAnswer(reason))) => Err(PortError::Lost(reason)),
-            Err(_) => Err(PortError::Lost(format!("no answer to {request} within {} s", PATIENCE.as_secs()))),
+            Ok(Err(NoAnswer(reason))) => Err(PortError::Lost(format!("payment provider: {reason}"))),
+            Err(_) => Err(PortError::Lost(format!(
+                "the payment provider did not answer {request} within {} s",
+                PATIENCE.as_secs()
+            ))),
         }
     }
 }

@@ -380,6 +380,10 @@ pub trait Ground: Send + Sync {
     fn revive(&self) -> BoxFuture<'_, Result<(), PortError>> {
         Box::pin(async { Ok(()) })
     }
+    /// Returns when the server has stopped answering without closing its connections. An embedded engine never does.
+    fn until_frozen(&self) -> BoxFuture<'_, PortError> {
+        Box::pin(std::future::pending())
+    }
     /// Drops everything that belongs to the run.
     fn tear_down(&self) -> BoxFuture<'_, Result<(), PortError>>;
 }

@@ -8,6 +8,7 @@ use lab::spec::{Pace, RAFT, Spec, ZOOKEEPER};
 use provider::Provider;
 use tokio::sync::OnceCell;
 
+use super::cleanup::{Sweeper, sweep_zookeeper};
 use crate::backends::broker::Broker;
 use crate::backends::broker::embedded::Embedded;
 use crate::backends::broker::nats::Nats;
@@ -76,7 +77,9 @@ impl Provisioner {
         let zookeeper = match &config.zookeeper {
             Some(cluster) => {
                 let reached = ZooKeeper::reach(cluster).await;
-                Some(reached.map_err(|error| OpenError::Engine(error.into_sentence()))?)
+                let zookeeper = reached.map_err(|error| OpenError::Engine(error.into_sentence()))?;
+                sweep_zookeeper(&zookeeper).await;
+                Some(zookeeper)
             }
             None => None,
         };
@@ -105,9 +108,9 @@ impl Provisioner {
         database.why_no_log().map(|why| format!("not on this server, because {why}"))
     }
 
-    /// The server from which leftovers of dead runs must be dropped now and then.
-    pub fn to_sweep(&self) -> Option<Arc<Database>> {
-        self.postgres.clone()
+    /// Removes leftovers of killed runs from these servers.
+    pub fn sweeper(&self) -> Sweeper {
+        Sweeper { postgres: self.postgres.clone(), zookeeper: self.zookeeper.clone() }
     }
 
     /// Whether the spec's engines are here, answer, and are large enough.
@@ -231,7 +234,7 @@ impl Provisioner {
             return Ok(Arc::new(Embedded::new(terms)));
         }
         let ack_wait = if spec.is_scheduled() { ACK_WAIT } else { Duration::from_micros(terms.lease_us) };
-        let opened = self.nats()?.open(id, terms, ack_wait).await;
+        let opened = self.nats()?.open_for(id, terms, ack_wait, super::runner::time_limit(spec)).await;
         Ok(Arc::new(opened.map_err(|error| StartError::unreachable(error.into_sentence()))?))
     }
 

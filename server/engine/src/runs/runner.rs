@@ -78,9 +78,10 @@ impl Run {
     /// When not even the last entries could be written.
     pub async fn carry_out(mut self, why_cancelled: impl Fn() -> &'static str) -> Result<bool, Error> {
         let listener = self.listener.take();
-        let most = if self.spec.schedule.is_by_hand() { BY_HAND_MAX } else { RUN_MAX };
+        let most = time_limit(&self.spec);
         let played = tokio::select! {
             played = self.play(listener) => played,
+            frozen = self.ground.until_frozen() => Err(Error::new(frozen.into_sentence())),
             () = self.cancel.cancelled() => Err(Error::new(why_cancelled())),
             () = tokio::time::sleep(most) => {
                 Err(Error::new(format!("the run took longer than {} s, the most that a run may take", most.as_secs())))
@@ -232,7 +233,8 @@ impl Run {
             listener.ok_or_else(|| Error::new("a scheduled run has one director, and this is a second"))?;
         let recorder = self.recorder.clone();
         let plan = Plan { spec: self.spec.clone(), chooser, outages };
-        let director = Director::new(&names, inbox, watch, recorder, listener, plan);
+        let director =
+            Director::new(&names, inbox, watch, recorder, listener, plan);
         let director =
             if scenario.has_messages() { director.with_tray(self.broker.clone()) } else { director };
         direct(&mut tasks, director).await
@@ -307,6 +309,11 @@ impl Run {
         }
         Ok(())
     }
+}
+
+/// The longest that a run of this spec may take.
+pub(super) fn time_limit(spec: &Spec) -> Duration {
+    if spec.schedule.is_by_hand() { BY_HAND_MAX } else { RUN_MAX }
 }
 
 /// The scenario's tables, the lease table where the strategy asks for leases, and an inbox where it carries out commands.

@@ -8,24 +8,30 @@
 //!
 //! Only what NATS 2.9 knows is used: what it does not know, it silently ignores.
 
+mod address;
 mod in_flight;
+mod leftovers;
 mod partition;
+mod permissions;
 mod port;
 mod run;
 mod standing;
 mod tracking;
 
-use std::collections::BTreeSet;
+use std::error::Error;
+use std::io::ErrorKind;
+use std::sync::Arc;
 use std::time::Duration;
 
+use address::Address;
 use async_nats::jetstream::context::{
     CreateStreamError, CreateStreamErrorKind, DeleteStreamError, DeleteStreamErrorKind,
 };
 use async_nats::jetstream::stream::{Config, Stream};
 use async_nats::jetstream::{self, Context, ErrorCode};
-use async_nats::{Client, ConnectErrorKind, ConnectOptions, ServerAddr, Subscriber};
+use async_nats::{Client, ConnectError, ConnectErrorKind, Subscriber};
 use futures::TryStreamExt;
-use percent_encoding::percent_decode_str;
+use permissions::Denials;
 use uuid::Uuid;
 
 use super::Terms;
@@ -33,16 +39,19 @@ use crate::backends::store::PortError;
 pub use run::NatsRun;
 pub use standing::NatsTopic;
 
-/// What our streams' names begin with.
+/// The prefix of our streams' names.
 const PREFIX: &str = "INTERLEAVE-";
-/// What the description of our streams begins with, before the server that made them.
+/// The description of a stream that may be swept is this, followed by the id of the process that made it.
 const MARK: &str = "made by interleave ";
+/// The description of a stream whose process cannot show that it is alive. No version sweeps it.
+const UNSWEPT: &str =
+    "made by an interleave that may not use interleave.alive.*; delete it if that process is gone";
 /// How long the server may take to answer one request.
 const ANSWER_MAX: Duration = Duration::from_secs(5);
-/// How long a client waits before it tries a server again that broke off.
+/// The pause before the client reconnects.
 const RECONNECT: Duration = Duration::from_millis(100);
-/// How long a server that made streams here may take to say that it lives; silence is no proof that it does not.
-const ALIVE_MAX: Duration = Duration::from_millis(100);
+/// How long [`Nats::open`] assumes that a run may last.
+const RUN_MAX: Duration = Duration::from_hours(1);
 
 /// A server that could not make a stream is asked so often, and so much later each time.
 const CREATE_ATTEMPTS_MAX: u32 = 5;
@@ -54,39 +63,35 @@ pub struct Nats {
     context: Context,
     address: String,
     version: String,
-    /// This server's name among the makers of streams.
+    /// This process's id in the descriptions of its streams.
     maker: String,
-    /// As long as somebody listens here, the maker is alive.
-    _sign_of_life: std::sync::Arc<Subscriber>,
+    /// The subscription that shows other processes that this one is alive; `None` if it does not work.
+    liveness: Option<Arc<Subscriber>>,
+    denials: Denials,
+    /// What was denied while that subscription was tested.
+    startup_denials: Vec<String>,
 }
 
 impl Nats {
-    /// Connects, and removes the streams of makers that are dead.
+    /// Connects, and deletes the streams of killed processes.
     ///
     /// # Errors
     /// A sentence that names the address, never a password.
     pub async fn reach(url: &str) -> Result<Self, PortError> {
-        let address = address(url);
-        let client = match tokio::time::timeout(ANSWER_MAX, options(url).connect(url)).await {
-            Ok(Ok(client)) => client,
-            Ok(Err(error)) if error.kind() == ConnectErrorKind::AuthorizationViolation => {
-                return Err(PortError::Lost(format!(
-                    "NATS at {address} answers, and refuses; write nats://USER:PASSWORD@HOST:PORT or nats://TOKEN@HOST:PORT with what it knows."
-                )));
-            }
-            _ => {
-                return Err(PortError::Lost(format!(
-                    "No NATS answers at {address}. Start it, or name another with --engine nats=nats://HOST:PORT."
-                )));
-            }
-        };
+        let parsed = Address::parse(url).map_err(|why| {
+            PortError::Broken(format!(
+                "The NATS URL cannot be used ({why}); write --engine nats=nats://HOST:PORT."
+            ))
+        })?;
+        let (address, denials) = (parsed.shown(), Denials::default());
+        let client =
+            connect(parsed, denials.clone()).await.map_err(|error| not_connected(&address, &error))?;
         let version = format!("NATS {}", client.server_info().version);
         let maker = Uuid::now_v7().simple().to_string();
-        let sign_of_life = client.subscribe(alive(&maker)).await.map_err(|error| lost(&address, error))?;
-        client.flush().await.map_err(|error| lost(&address, error))?;
-        let context = jetstream::new(client);
-        let nats = Self { context, address, version, maker, _sign_of_life: sign_of_life.into() };
-        nats.remove_left_behind().await?;
+        let liveness = leftovers::announce(&client, &maker, &denials).await.map(Arc::new);
+        let (context, startup_denials) = (jetstream::new(client), denials.take());
+        let nats = Self { context, address, version, maker, liveness, denials, startup_denials };
+        nats.remove_leftovers().await?;
         Ok(nats)
     }
 
@@ -98,36 +103,52 @@ impl Nats {
         self.streams().await.map(drop)
     }
 
-    /// A stream for one run. What is not acknowledged within `ack_wait` is handed out again.
+    /// Creates the stream of a run that lasts up to an hour. NATS redelivers what is not acknowledged within `ack_wait`.
     ///
     /// # Errors
-    /// When the server does not answer.
+    /// When the server does not answer or refuses.
     pub async fn open(&self, run: &str, terms: Terms, ack_wait: Duration) -> Result<NatsRun, PortError> {
-        NatsRun::open(self.clone(), run, terms, ack_wait).await
+        self.open_for(run, terms, ack_wait, RUN_MAX).await
+    }
+
+    /// The same for a run with this time limit.
+    pub(crate) async fn open_for(
+        &self,
+        run: &str,
+        terms: Terms,
+        ack_wait: Duration,
+        time_limit: Duration,
+    ) -> Result<NatsRun, PortError> {
+        NatsRun::open(self.clone(), run, terms, ack_wait, time_limit).await
     }
 
     fn client(&self) -> Client {
         self.context.client()
     }
 
+    fn stream_description(&self) -> String {
+        if self.liveness.is_some() { format!("{MARK}{}", self.maker) } else { UNSWEPT.to_owned() }
+    }
+
     fn lost(&self, error: impl std::fmt::Display) -> PortError {
-        lost(&self.address, error)
+        PortError::Lost(format!("NATS at {} does not answer: {error}{}", self.address, self.denials.hint()))
     }
 
     fn refuses(&self, error: impl std::fmt::Display) -> PortError {
         PortError::Lost(format!(
-            "NATS at {} answers, and refuses ({error}); see to the limits of the account, and to the server's storage",
+            "NATS at {} refuses the request ({error}); check the JetStream limits of the account and the server",
             self.address
         ))
     }
 
-    /// Our streams, each with its maker.
+    /// The streams that may be swept, each with the id of its process.
     async fn streams(&self) -> Result<Vec<(String, String)>, PortError> {
         let listed: Result<Vec<_>, _> = self.context.streams().try_collect().await;
         let without = |error| {
             PortError::Lost(format!(
-                "NATS at {} does not answer for JetStream ({error}); start it with -js, enable JetStream for the account, and let the user publish to $JS.>.",
-                self.address
+                "NATS at {} does not answer JetStream requests ({error}{}); start it with -js, enable JetStream for the account, and let the user publish to $JS.> and subscribe to _INBOX.>.",
+                self.address,
+                self.denials.hint()
             ))
         };
         let ours = listed.map_err(without)?.into_iter().filter_map(|info| {
@@ -135,26 +156,6 @@ impl Nats {
             info.config.name.starts_with(PREFIX).then_some((info.config.name, maker))
         });
         Ok(ours.collect())
-    }
-
-    /// A maker that is dead has nobody left who listens under its name, and the server says so at once.
-    async fn remove_left_behind(&self) -> Result<(), PortError> {
-        let mut dead = BTreeSet::new();
-        let streams = self.streams().await?;
-        for maker in streams.iter().map(|(_, maker)| maker).collect::<BTreeSet<_>>() {
-            let client = self.client();
-            let asked = client.request(alive(maker), Vec::new().into());
-            let answer = tokio::time::timeout(ALIVE_MAX, asked).await;
-            let nobody =
-                |error: &async_nats::RequestError| error.kind() == async_nats::RequestErrorKind::NoResponders;
-            if matches!(&answer, Ok(Err(error)) if nobody(error)) {
-                dead.insert(maker.clone());
-            }
-        }
-        for (name, _) in streams.iter().filter(|(_, maker)| dead.contains(maker)) {
-            self.remove(name).await?;
-        }
-        Ok(())
     }
 
     /// Makes a stream. Under load NATS 2.9 answers now and then, while it removes other streams, that it cannot create the
@@ -184,22 +185,39 @@ impl Nats {
     }
 }
 
-fn options(url: &str) -> ConnectOptions {
-    // The client does not take them from the URL by itself.
-    let at: Option<ServerAddr> = url.parse().ok();
-    let plain = |part: &str| percent_decode_str(part).decode_utf8_lossy().into_owned();
-    let known = match at.as_ref().map(|at| (at.username(), at.password())) {
-        Some((Some(user), Some(password))) => {
-            ConnectOptions::with_user_and_password(plain(user), plain(password))
-        }
-        Some((Some(token), None)) => ConnectOptions::with_token(plain(token)),
-        _ => ConnectOptions::new(),
-    };
-    known
+async fn connect(address: Address, denials: Denials) -> Result<Client, ConnectError> {
+    let options = address
+        .options()
         .connection_timeout(ANSWER_MAX)
         .request_timeout(Some(ANSWER_MAX))
         .reconnect_delay_callback(|_| RECONNECT)
-        .name("interleave")
+        .event_callback(move |event| {
+            denials.record(&event);
+            std::future::ready(())
+        })
+        .name("interleave");
+    // The client's own limit does not cover name resolution.
+    let limit = ANSWER_MAX * u32::try_from(address.servers.len()).unwrap_or(1);
+    let connected = tokio::time::timeout(limit, options.connect(address.servers)).await;
+    connected.unwrap_or_else(|_| Err(ConnectErrorKind::TimedOut.into()))
+}
+
+fn not_connected(address: &str, error: &ConnectError) -> PortError {
+    // rustls reports a bad certificate, an alert and a peer without TLS as invalid data.
+    let cause = error.source().and_then(|source| source.downcast_ref::<std::io::Error>());
+    let is_tls = cause.is_some_and(|cause| cause.kind() == ErrorKind::InvalidData);
+    PortError::Lost(match error.kind() {
+        ConnectErrorKind::AuthorizationViolation => format!(
+            "NATS at {address} refuses the login; write nats://USER:PASSWORD@HOST:PORT or nats://TOKEN@HOST:PORT."
+        ),
+        kind if is_tls || kind == ConnectErrorKind::Tls => format!(
+            "The TLS handshake with NATS at {address} failed ({error}). If it requires TLS, write \
+             tls://HOST:PORT?tlsca=FILE with its CA and a host name from its certificate; if it has no TLS, write nats://HOST:PORT."
+        ),
+        _ => format!(
+            "No NATS answers at {address} ({error}). Start it, or name another with --engine nats=nats://HOST:PORT."
+        ),
+    })
 }
 
 /// Whether the server tried and failed.
@@ -209,18 +227,4 @@ fn was_refused(error: &CreateStreamError) -> bool {
 
 fn is_gone(error: &DeleteStreamError) -> bool {
     matches!(error.kind(), DeleteStreamErrorKind::JetStream(told) if told.error_code() == ErrorCode::STREAM_NOT_FOUND)
-}
-
-fn alive(maker: &str) -> String {
-    format!("interleave.alive.{maker}")
-}
-
-/// Host and port of a URL: nothing secret.
-fn address(url: &str) -> String {
-    let parsed: Option<ServerAddr> = url.parse().ok();
-    parsed.map_or_else(|| "the given URL".into(), |at| format!("{}:{}", at.host(), at.port()))
-}
-
-fn lost(address: &str, error: impl std::fmt::Display) -> PortError {
-    PortError::Lost(format!("NATS at {address} does not answer: {error}"))
 }

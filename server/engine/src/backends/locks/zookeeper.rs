@@ -6,13 +6,16 @@
 //! fencing token: it rises with every asker of a name.
 
 mod client;
+mod leftovers;
 
+use std::collections::HashSet;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use futures::future::BoxFuture;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
-use zookeeper_client::{Acls, Client, CreateMode, Error as ClientError};
+use zookeeper_client::{Client, Error as ClientError};
 
 use super::{LEASE_MIN, LockClient, LockService};
 use crate::backends::store::PortError;
@@ -31,6 +34,8 @@ const STATUS_MAX: u64 = 4096;
 pub struct ZooKeeper {
     cluster: String,
     version: String,
+    /// The folders of the runs that are open through this handle and its clones.
+    open_folders: Arc<Mutex<HashSet<String>>>,
 }
 
 impl ZooKeeper {
@@ -41,7 +46,7 @@ impl ZooKeeper {
     pub async fn reach(cluster: &str) -> Result<Self, PortError> {
         for address in cluster.split(',') {
             if let Ok(Ok(version)) = tokio::time::timeout(ANSWER_MAX, version(address)).await {
-                return Ok(Self { cluster: cluster.to_owned(), version });
+                return Ok(Self { cluster: cluster.to_owned(), version, open_folders: Arc::default() });
             }
         }
         Err(PortError::Lost(format!(
@@ -68,9 +73,13 @@ impl ZooKeeper {
         // So short a session may end before it is made; that is no reason to go without the run.
         let granted = self.connect(lease).await.map_or(lease, |client| client.session_timeout());
         let folder = format!("{ROOT}/{run}");
-        let options = CreateMode::Persistent.with_acls(Acls::anyone_all());
-        observer.mkdir(&folder, &options).await.map_err(lost)?;
+        leftovers::create_folder(&observer, &folder).await.map_err(lost)?;
+        self.open_folders().insert(folder.clone());
         Ok(ZooKeeperRun { service: self.clone(), observer, folder, lease, granted })
+    }
+
+    fn open_folders(&self) -> MutexGuard<'_, HashSet<String>> {
+        self.open_folders.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// A session with one of the servers. One whose machine is off says nothing, and must leave time for the others.
@@ -107,6 +116,12 @@ pub struct ZooKeeperRun {
     granted: Duration,
 }
 
+impl Drop for ZooKeeperRun {
+    fn drop(&mut self) {
+        self.service.open_folders().remove(&self.folder);
+    }
+}
+
 impl LockService for ZooKeeperRun {
     fn version(&self) -> String {
         let (asked, granted) = (self.lease.as_millis(), self.granted.as_millis());
@@ -136,7 +151,10 @@ impl LockService for ZooKeeperRun {
 
     fn tear_down(&self) -> BoxFuture<'_, Result<(), PortError>> {
         Box::pin(async move {
-            for name in self.observer.list_children(&self.folder).await.map_err(lost)? {
+            // The owner node goes last: without it, another process may sweep the folder at the same time.
+            let mut names = self.observer.list_children(&self.folder).await.map_err(lost)?;
+            names.sort_by_key(|name| name == leftovers::OWNER);
+            for name in names {
                 let lock = format!("{}/{name}", self.folder);
                 for node in self.observer.list_children(&lock).await.map_err(lost)? {
                     gone_is_fine(self.observer.delete(&format!("{lock}/{node}"), None).await)?;

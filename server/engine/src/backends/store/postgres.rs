@@ -3,7 +3,9 @@
 //! Statements really wait inside the server. In scheduled runs the watch sees who waits for whom, and the deadlock
 //! time-out is short, so that the victim is always the actor that closed the circle.
 
+mod address;
 mod cable;
+mod connect;
 mod counter_sql;
 mod database;
 mod diagnosis;
@@ -18,6 +20,7 @@ mod required_lock;
 mod session;
 mod slot;
 mod sql;
+mod watchdog;
 
 use std::sync::Arc;
 
@@ -30,6 +33,7 @@ use tokio::sync::{Mutex, OwnedSemaphorePermit};
 
 use super::cable::Cable;
 use super::{Contents, Ground, Layout, Listener, LockWatch, PortError, Session};
+pub use connect::resolve_url;
 pub use database::Database;
 pub use diagnosis::DatabaseError;
 
@@ -89,7 +93,20 @@ impl PostgresGround {
         reserved: impl Into<Reserved>,
         scheduled: bool,
     ) -> Result<Self, PortError> {
-        let (reserved, mut options, schema) = (reserved.into(), database.options(), database::schema_of(run));
+        let (reserved, at) = (reserved.into(), diagnosis::address(&database.options()));
+        tokio::select! {
+            created = Self::create(database, run, reserved, scheduled) => created,
+            silent = watchdog::until_silent(&at, || database.probe()) => Err(silent),
+        }
+    }
+
+    async fn create(
+        database: &Database,
+        run: &str,
+        reserved: Reserved,
+        scheduled: bool,
+    ) -> Result<Self, PortError> {
+        let (mut options, schema) = (database.options(), database::schema_of(run));
         let mut owner = database.lend().await.map_err(errors::lost)?;
         database::lock_name(&mut owner, &schema, true).await.map_err(errors::lost)?;
         let has_own_database = reserved.slot.is_some();
@@ -145,10 +162,11 @@ impl PostgresGround {
     /// From now on the actors' connections can be cut.
     ///
     /// # Errors
-    /// When the system gives no port on loopback.
+    /// When the proxy's socket cannot be created.
     pub async fn lay_cable(&mut self) -> Result<(), PortError> {
-        let proxy = proxy::Proxy::open(&self.options).await;
-        let proxy = proxy.map_err(|error| PortError::Broken(format!("no port for the proxy: {error}")))?;
+        let proxy = proxy::Proxy::open(&self.options).map_err(|error| {
+            PortError::Broken(format!("the socket of the proxy to PostgreSQL cannot be created: {error}"))
+        })?;
         let (pids, owner) = (self.pids.clone(), self.owner.clone());
         self.cable = Some(Arc::new(cable::PostgresCable { proxy, pids, owner }));
         Ok(())
@@ -297,6 +315,17 @@ impl Ground for PostgresGround {
                 *owner = new;
             }
             Ok(())
+        })
+    }
+
+    fn until_frozen(&self) -> BoxFuture<'_, PortError> {
+        Box::pin(async move {
+            // An open connection shows a frozen backend, and a new one a frozen postmaster.
+            let probe = || async {
+                let _ = self.owner.lock().await.ping().await;
+                self.database.probe().await;
+            };
+            watchdog::until_silent(&diagnosis::address(&self.options), probe).await
         })
     }
 

@@ -18,15 +18,15 @@ use tokio::time::Instant;
 
 use super::partition::Partition;
 use super::tracking::Tracker;
-use super::{MARK, Nats, PREFIX};
+use super::{Nats, PREFIX};
 use crate::backends::broker::{DeadLetter, Delivery, MESSAGES_MAX, Place, Refused, Taken, Terms};
 use crate::backends::store::PortError;
 
 /// How long NATS may be away in the middle of a run before the run is broken off: some times as long as the client waits
 /// for one answer (five seconds), so that what was under way when it went is asked again when it is back.
 const AWAY_MAX: Duration = Duration::from_secs(20);
-/// For how long NATS knows an id: longer than any run, whose own time says when it need not know it any more.
-const WINDOW: Duration = Duration::from_hours(24);
+/// The duplicate window that covers our own retries of a publish: [`AWAY_MAX`] and the last attempt.
+const RETRY_WINDOW: Duration = Duration::from_secs(30);
 /// How long to wait before what failed is tried again, or looked at again.
 const AGAIN: Duration = Duration::from_millis(20);
 
@@ -49,14 +49,16 @@ impl NatsRun {
         run: &str,
         terms: Terms,
         ack_wait: Duration,
+        time_limit: Duration,
     ) -> Result<Self, PortError> {
         let (subject, name) = (format!("interleave.run.{run}"), format!("{PREFIX}{run}"));
         let config = Config {
             name: name.clone(),
             subjects: vec![format!("{subject}.>")],
-            description: Some(format!("{MARK}{}", nats.maker)),
+            description: Some(nats.stream_description()),
             max_messages: i64::try_from(2 * MESSAGES_MAX).unwrap_or(i64::MAX),
-            duplicate_window: WINDOW,
+            // A strategy's own window is measured in run time, which can be paused until the run's time limit.
+            duplicate_window: if terms.window_us.is_some() { time_limit } else { RETRY_WINDOW },
             ..Config::default()
         };
         let stream = nats.create(config).await?;

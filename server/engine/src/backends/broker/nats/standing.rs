@@ -19,7 +19,7 @@ use lab::event::Message;
 use tokio::sync::Notify;
 use tokio::time::{sleep, timeout};
 
-use super::{MARK, Nats, PREFIX};
+use super::{Nats, PREFIX};
 use crate::backends::broker::standing::{Topic, delivery};
 use crate::backends::broker::{Delivery, MESSAGES_MAX, Place};
 use crate::backends::store::PortError;
@@ -69,7 +69,7 @@ impl Nats {
         let config = Config {
             name: name.clone(),
             subjects: vec![format!("{subject}.>")],
-            description: Some(format!("{MARK}{}", self.maker)),
+            description: Some(self.stream_description()),
             retention: RetentionPolicy::WorkQueue,
             discard: DiscardPolicy::New,
             max_messages: i64::try_from(MESSAGES_MAX).unwrap_or(i64::MAX),

@@ -1,11 +1,10 @@
 //! Opens the database for runs, which must be empty or marked for this program.
 
-use std::str::FromStr;
 use std::sync::Arc;
 use std::time::Duration;
 
 use sqlx::postgres::PgConnectOptions;
-use sqlx::{AssertSqlSafe, ConnectOptions, Connection, PgConnection, Row};
+use sqlx::{AssertSqlSafe, Connection, PgConnection, Row};
 use tokio::sync::{Mutex, OwnedSemaphorePermit, Semaphore};
 
 use super::diagnosis::{DatabaseError, address, in_time};
@@ -60,15 +59,13 @@ impl Database {
     /// # Errors
     /// See [`DatabaseError`].
     pub async fn reach(url: &str) -> Result<Self, DatabaseError> {
-        let options =
-            PgConnectOptions::from_str(url).map_err(|error| DatabaseError::Url(error.to_string()))?;
-        // The journal has every statement already.
-        let options = options.application_name("interleave").disable_statement_logging();
+        // Startup parameters outlast `discard all`.
+        let adjust = |options: PgConnectOptions| {
+            options.application_name("interleave").options(TIMEOUTS.map(|name| (name, 0)))
+        };
+        let (options, mut connection) = super::connect::connect(url, adjust).await?;
         let at = address(&options);
-        // What is said at the start of a connection outlasts `discard all`.
-        let options = options.options(TIMEOUTS.map(|name| (name, 0)));
         let unreachable = |error| DatabaseError::of(&options, &error);
-        let mut connection = in_time(&options, PgConnection::connect_with(&options)).await?;
         if !is_our_own_session(&mut connection).await.map_err(unreachable)? {
             return Err(DatabaseError::Pooled { at });
         }
@@ -123,6 +120,14 @@ impl Database {
             self.lend().await.map(|mut connection| connection.rest())
         };
         in_time(&self.options, asking).await
+    }
+
+    /// Opens and closes a connection. It returns when the server accepts or refuses it, and has no time limit.
+    pub(super) async fn probe(&self) {
+        let _alone = self.asks.lock().await;
+        if let Ok(connection) = PgConnection::connect_with(&self.options).await {
+            let _ = connection.close().await;
+        }
     }
 
     /// Waits until a run can have so many connections beside the lab's own. They are free again when the permit is

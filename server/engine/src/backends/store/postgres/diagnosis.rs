@@ -6,62 +6,73 @@ use sqlx::postgres::PgConnectOptions;
 
 use super::errors::{TOO_MANY_CONNECTIONS, words};
 
-/// How long a server may take to take a connection before it counts as unreachable.
+/// A server that takes longer to accept a connection counts as unreachable.
 const ANSWER_MAX: Duration = Duration::from_secs(5);
 
 /// A run's schema, its locks and its settings belong to sessions.
 const NO_POOLER: &str =
-    "runs need sessions of their own, so name PostgreSQL's own port, not that of a connection pooler";
+    "runs need their own sessions, so use PostgreSQL's own port, not that of a connection pooler";
+/// The fix for a server that refuses plaintext.
+pub(super) const TLS_ONLY: &str =
+    "it only accepts TLS, so use sslmode=require or sslmode=verify-full in the URL";
+/// The fix for a failed TLS handshake.
+const BAD_HANDSHAKE: &str = "the TLS handshake failed: check that sslrootcert names the server's CA, that its \
+     certificate is valid for this host name, and any sslcert and sslkey";
+/// How the driver reports a server that declines TLS.
+const NO_TLS: &str = "server does not support TLS";
 
-/// What to do about a refusal, by its SQLSTATE.
+/// The SQLSTATE for an unknown role, or for a connection that `pg_hba.conf` does not allow.
+pub(super) const NOT_AUTHORIZED: &str = "28000";
+
+/// The fix for a refusal, by its SQLSTATE.
 const REMEDIES: [(&str, &str); 8] = [
-    // A time-out that is asked for at the start of a connection, and that it does not know.
-    ("42704", "so does a server before version 14, and Interleave needs 14 or newer"),
-    // What PgBouncer says of a parameter at the start that it does not pass on.
+    // The server does not know a timeout that is set when a connection starts.
+    ("42704", "Interleave needs PostgreSQL 14 or newer"),
+    // PgBouncer's answer to a startup parameter that it does not pass on.
     ("08P01", NO_POOLER),
-    ("25006", "name a database that may be written: no standby, and no default_transaction_read_only"),
-    ("28P01", "correct the role's name or its password in --engine postgres=URL"),
-    ("28000", "name a role that is there and that its pg_hba.conf lets in"),
-    ("3D000", "make that database, or name another in --engine postgres=URL"),
-    ("42501", "grant the role connect and create on that database"),
+    ("25006", "use a writable database: not a standby, and without default_transaction_read_only"),
+    ("28P01", "correct the user name or the password in --engine postgres=URL"),
+    (NOT_AUTHORIZED, "use a role that exists and that pg_hba.conf allows to connect"),
+    ("3D000", "create that database, or name another in --engine postgres=URL"),
+    ("42501", "grant the role CONNECT and CREATE on that database"),
     (TOO_MANY_CONNECTIONS, "close other connections, or raise the limit"),
 ];
 
-/// Why a database is not used: one sentence with the remedy. No password is ever in it.
+/// Why a database cannot be used: one sentence with the fix. It never contains a password.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum DatabaseError {
-    /// The URL cannot be read.
-    #[error("The PostgreSQL URL cannot be read ({0}); write postgres://user@host:port/database.")]
+    /// The URL is invalid.
+    #[error("The PostgreSQL URL cannot be used ({0}); write postgres://user@host:port/database.")]
     Url(String),
-    /// Nobody answers.
+    /// The server does not answer.
     #[error("PostgreSQL at {at} cannot be reached ({why}); start it or correct --engine postgres=URL.")]
     Unreachable {
         /// Host, port and database.
         at: String,
-        /// The driver's words.
+        /// The driver's message.
         why: String,
     },
-    /// It answers, and does not let the role in or lets it make nothing.
-    #[error("PostgreSQL at {at} answers, and refuses ({why}); {remedy}.")]
+    /// The server answers, but the handshake, the login or a privilege check fails.
+    #[error("PostgreSQL at {at} answers, but the connection is refused ({why}); {remedy}.")]
     Refuses {
         /// Host, port and database.
         at: String,
-        /// Its words, which may be in any language.
+        /// The server's message, which may be in any language.
         why: String,
         /// What to do.
         remedy: &'static str,
     },
-    /// Its URL asks for TLS.
+    /// The URL requires TLS, and the server does not offer it.
     #[error(
-        "The URL of PostgreSQL at {at} asks for TLS, which this program does not speak; leave sslmode out, or reach it through a tunnel."
+        "The URL requires TLS, but PostgreSQL at {at} does not offer it; set ssl = on there, or remove ssl and sslmode from the URL."
     )]
     Tls {
         /// Host, port and database.
         at: String,
     },
-    /// It holds somebody else's tables.
+    /// The database holds other tables.
     #[error(
-        "The database {at} is neither empty nor marked as Interleave's ({found} is there); give it an empty database of its own."
+        "The database {at} is neither empty nor marked as Interleave's (it contains {found}); use an empty database."
     )]
     NotOurs {
         /// Host, port and database.
@@ -69,10 +80,8 @@ pub enum DatabaseError {
         /// A table that was found.
         found: String,
     },
-    /// A connection pooler stands before it.
-    #[error(
-        "What answers at {at} is not PostgreSQL itself: it drops what a connection asks for at its start; {NO_POOLER}."
-    )]
+    /// A connection pooler is in front of the server.
+    #[error("The server at {at} is not PostgreSQL itself, because it drops startup parameters; {NO_POOLER}.")]
     Pooled {
         /// Host, port and database.
         at: String,
@@ -80,19 +89,29 @@ pub enum DatabaseError {
 }
 
 impl DatabaseError {
-    /// What the driver met on its way to this database.
+    /// Classifies an error that the driver returned for this database.
     pub(super) fn of(options: &PgConnectOptions, error: &sqlx::Error) -> Self {
         let (at, why) = (address(options), words(error));
         let code = error.as_database_error().and_then(|error| error.code()).unwrap_or_default();
         match REMEDIES.iter().find(|(of, _)| *of == code) {
             Some((_, remedy)) => Self::Refuses { at, why, remedy },
-            None if matches!(error, sqlx::Error::Tls(_)) => Self::Tls { at },
+            None if why.ends_with(NO_TLS) => Self::Tls { at },
+            None if is_tls_failure(error) => Self::Refuses { at, why, remedy: BAD_HANDSHAKE },
             None => Self::Unreachable { at, why },
         }
     }
 }
 
-/// Waits for a connection: a server that stands still takes it, and never says a word.
+/// Whether the TLS handshake failed. rustls reports a bad certificate and an alert as invalid data.
+pub(super) fn is_tls_failure(error: &sqlx::Error) -> bool {
+    match error {
+        sqlx::Error::Tls(_) | sqlx::Error::Configuration(_) => true,
+        sqlx::Error::Io(error) => error.kind() == std::io::ErrorKind::InvalidData,
+        _ => false,
+    }
+}
+
+/// Limits the wait for a connection: the kernel accepts one for a frozen server, which then never answers.
 pub(super) async fn in_time<T>(
     options: &PgConnectOptions,
     connecting: impl Future<Output = Result<T, sqlx::Error>>,
@@ -106,8 +125,13 @@ pub(super) async fn in_time<T>(
     }
 }
 
-/// Host, port and database: nothing secret.
+/// Host, port and database, without secrets.
 pub(super) fn address(options: &PgConnectOptions) -> String {
     let database = options.get_database().unwrap_or_else(|| options.get_username());
-    format!("{}:{}/{database}", options.get_host(), options.get_port())
+    let (host, port) = (options.get_host(), options.get_port());
+    if host.contains(':') {
+        format!("[{host}]:{port}/{database}")
+    } else {
+        format!("{host}:{port}/{database}")
+    }
 }

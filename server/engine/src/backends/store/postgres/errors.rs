@@ -25,12 +25,12 @@ const CLOSED_BEFORE_TLS: &str = "unexpected response from SSLRequest: 0x00";
 /// An error that no statement of ours should meet, or a lost connection.
 pub(super) fn lost(error: sqlx::Error) -> PortError {
     match error {
-        sqlx::Error::Io(error) => PortError::Lost(error.to_string()),
+        sqlx::Error::Io(error) => PortError::Lost(format!("PostgreSQL: {error}")),
         sqlx::Error::Protocol(text) if text.starts_with(CLOSED_BEFORE_TLS) => {
-            PortError::Lost("the connection was closed while it was being opened".to_owned())
+            PortError::Lost("PostgreSQL: closed during the handshake".to_owned())
         }
         sqlx::Error::Database(error) if error.code().is_some_and(|code| ENDED.contains(&code.as_ref())) => {
-            PortError::Lost(error.message().to_owned())
+            PortError::Lost(format!("PostgreSQL: {}", error.message()))
         }
         sqlx::Error::Database(error) => {
             let code = error.code().unwrap_or_default();

@@ -1,18 +1,22 @@
-//! Runs a loopback TCP proxy between one run's actors and PostgreSQL, which an outage can cut.
+//! Runs a proxy between one run's actors and PostgreSQL, which an outage can cut or stall.
 //!
-//! It carries bytes and understands none of them. Cut, it closes every connection and turns new ones away; stalled, it
-//! carries nothing and closes nothing.
+//! The proxy copies bytes without parsing them, so TLS passes through. It listens on a Unix socket in a private folder:
+//! the driver then still checks the certificate against the server's host name, and other local users cannot connect
+//! under this process's identity.
 
-use std::net::{Ipv4Addr, SocketAddr};
+use std::os::unix::fs::DirBuilderExt;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use sqlx::postgres::PgConnectOptions;
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
-use tokio::net::{TcpListener, TcpStream, UnixStream};
+use tokio::net::{TcpStream, UnixListener, UnixStream};
 use tokio::sync::watch;
 use tokio::task::{AbortHandle, JoinSet};
+use uuid::Uuid;
 
+/// A socket's path is limited to about 100 bytes. If the temporary folder's path is longer than this, `/tmp` is used.
+const PARENT_BYTES_MAX: usize = 56;
 /// How many bytes are under way in each direction of a connection: what one read of a socket gives.
 const BYTES_MAX: usize = 16 * 1024;
 /// How long it waits before it takes connections again when the system gave it none.
@@ -31,7 +35,7 @@ pub(super) enum Mode {
 
 /// One run's proxy; it ends when it is dropped, and every connection with it.
 pub(super) struct Proxy {
-    address: SocketAddr,
+    folder: Folder,
     mode: watch::Sender<Mode>,
     task: AbortHandle,
 }
@@ -44,18 +48,18 @@ enum Server {
 }
 
 impl Proxy {
-    /// A proxy before the server of these options.
-    pub(super) async fn open(options: &PgConnectOptions) -> std::io::Result<Self> {
-        let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await?;
-        let address = listener.local_addr()?;
+    /// Starts a proxy for the server of these options.
+    pub(super) fn open(options: &PgConnectOptions) -> std::io::Result<Self> {
+        let folder = Folder::create()?;
+        let listener = UnixListener::bind(socket_in(&folder.0, options.get_port()))?;
         let (mode, seen) = watch::channel(Mode::Open);
         let task = tokio::spawn(serve(listener, server(options), seen)).abort_handle();
-        Ok(Self { address, mode, task })
+        Ok(Self { folder, mode, task })
     }
 
     /// The options of a connection through the proxy.
     pub(super) fn options(&self, options: &PgConnectOptions) -> PgConnectOptions {
-        options.clone().host(&self.address.ip().to_string()).port(self.address.port())
+        options.clone().socket(&self.folder.0)
     }
 
     /// From now on it does this.
@@ -70,19 +74,39 @@ impl Drop for Proxy {
     }
 }
 
-/// The server's socket is named by its folder, as the driver's options do.
+/// A temporary folder that only this user can enter. It is removed when dropped.
+struct Folder(PathBuf);
+
+impl Folder {
+    fn create() -> std::io::Result<Self> {
+        let parent = Some(std::env::temp_dir()).filter(|parent| parent.as_os_str().len() <= PARENT_BYTES_MAX);
+        let (_, random) = Uuid::now_v7().as_u64_pair();
+        let path = parent.unwrap_or_else(|| "/tmp".into()).join(format!("interleave-{random:016x}"));
+        std::fs::DirBuilder::new().mode(0o700).create(&path)?;
+        Ok(Self(path))
+    }
+}
+
+impl Drop for Folder {
+    fn drop(&mut self) {
+        let _ = std::fs::remove_dir_all(&self.0);
+    }
+}
+
+/// The name that PostgreSQL and its drivers give to a socket.
+fn socket_in(folder: &Path, port: u16) -> PathBuf {
+    folder.join(format!(".s.PGSQL.{port}"))
+}
+
 fn server(options: &PgConnectOptions) -> Server {
-    let port = options.get_port();
-    let folder = options.get_socket().map(PathBuf::as_path);
-    let folder = folder.or_else(|| Some(Path::new(options.get_host())).filter(|host| host.is_absolute()));
-    match folder {
-        Some(folder) => Server::Socket(folder.join(format!(".s.PGSQL.{port}"))),
-        None => Server::Tcp(options.get_host().to_owned(), port),
+    match (options.get_host(), options.get_port()) {
+        (folder, port) if folder.starts_with('/') => Server::Socket(socket_in(Path::new(folder), port)),
+        (host, port) => Server::Tcp(host.to_owned(), port),
     }
 }
 
 /// Takes connections for as long as the proxy is there; they end with it.
-async fn serve(listener: TcpListener, server: Server, mode: watch::Receiver<Mode>) {
+async fn serve(listener: UnixListener, server: Server, mode: watch::Receiver<Mode>) {
     let mut connections = JoinSet::new();
     loop {
         tokio::select! {
@@ -97,10 +121,9 @@ async fn serve(listener: TcpListener, server: Server, mode: watch::Receiver<Mode
 }
 
 /// One connection, until either side closes it or it is cut.
-async fn carry(client: TcpStream, server: Server, mut mode: watch::Receiver<Mode>) {
+async fn carry(client: UnixStream, server: Server, mut mode: watch::Receiver<Mode>) {
     let (mut here, mut there) = (mode.clone(), mode.clone());
     let carried = async move {
-        client.set_nodelay(true)?;
         match server {
             Server::Tcp(host, port) => {
                 let upstream = TcpStream::connect((host, port)).await?;
@@ -124,7 +147,7 @@ async fn carry(client: TcpStream, server: Server, mut mode: watch::Receiver<Mode
 }
 
 async fn both_ways<S>(
-    client: TcpStream,
+    client: UnixStream,
     upstream: S,
     here: &mut watch::Receiver<Mode>,
     there: &mut watch::Receiver<Mode>,

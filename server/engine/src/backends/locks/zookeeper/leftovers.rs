@@ -1,0 +1,77 @@
+//! Deletes the ZooKeeper nodes of killed runs.
+//!
+//! A run's folder contains an ephemeral owner node, which ZooKeeper deletes when the run's session ends. The folder is
+//! marked only after that node exists, so a marked folder without it is a leftover.
+
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
+
+use uuid::Uuid;
+use zookeeper_client::{Acls, Client, CreateMode, Error as ClientError};
+
+use super::{OBSERVER_SESSION, ROOT, ZooKeeper, lost};
+use crate::backends::store::PortError;
+
+/// The name of the owner node.
+pub(super) const OWNER: &str = ".owner";
+const MARK: &[u8] = b"made by interleave; in use while .owner exists";
+/// Earlier versions made no owner node. Their runs end within an hour; the rest allows for clocks that differ.
+const UNMARKED_AGE_MAX: Duration = Duration::from_hours(24);
+/// The time limit of one sweep. The next one continues.
+const SWEEP_MAX: Duration = Duration::from_secs(10);
+
+/// Creates a run's folder, which is in use for as long as this session lasts.
+pub(super) async fn create_folder(session: &Client, folder: &str) -> Result<(), ClientError> {
+    session.mkdir(folder, &CreateMode::Persistent.with_acls(Acls::anyone_all())).await?;
+    let ephemeral = CreateMode::Ephemeral.with_acls(Acls::anyone_all());
+    session.create(&format!("{folder}/{OWNER}"), &[], &ephemeral).await?;
+    session.set_data(folder, MARK, None).await.map(drop)
+}
+
+impl ZooKeeper {
+    /// Deletes the folders of runs whose session has ended.
+    ///
+    /// # Errors
+    /// When the servers do not answer or refuse.
+    pub async fn remove_leftovers(&self) -> Result<(), PortError> {
+        let session = self.connect(OBSERVER_SESSION).await?;
+        match tokio::time::timeout(SWEEP_MAX, self.sweep(&session)).await {
+            Ok(Ok(()) | Err(ClientError::NoNode)) | Err(_) => Ok(()),
+            Ok(Err(error)) => Err(lost(error)),
+        }
+    }
+
+    async fn sweep(&self, session: &Client) -> Result<(), ClientError> {
+        for run in session.list_children(ROOT).await? {
+            let folder = format!("{ROOT}/{run}");
+            // A run of this process may outlive its session, for example while a laptop sleeps.
+            if self.open_folders().contains(&folder) {
+                continue;
+            }
+            match remove_if_abandoned(session, &run, &folder).await {
+                // Another process deleted the folder first, uses it, or owns it.
+                Ok(()) | Err(ClientError::NoNode | ClientError::NotEmpty | ClientError::NoAuth) => {}
+                Err(error) => return Err(error),
+            }
+        }
+        Ok(())
+    }
+}
+
+async fn remove_if_abandoned(session: &Client, run: &str, folder: &str) -> Result<(), ClientError> {
+    let (data, stat) = session.get_data(folder).await?;
+    let created = UNIX_EPOCH + Duration::from_millis(stat.ctime.unsigned_abs());
+    let is_old = SystemTime::now().duration_since(created).is_ok_and(|age| age > UNMARKED_AGE_MAX);
+    let is_ours = data == MARK || data.is_empty() && is_old && Uuid::parse_str(run).is_ok();
+    if !is_ours {
+        return Ok(());
+    }
+    let locks = session.list_children(folder).await?;
+    if locks.iter().any(|name| name == OWNER) {
+        return Ok(());
+    }
+    // A lock that a live session holds or waits for has children, so ZooKeeper refuses to delete it.
+    for lock in locks {
+        session.delete(&format!("{folder}/{lock}"), None).await?;
+    }
+    session.delete(folder, None).await
+}
