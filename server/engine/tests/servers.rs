@@ -1,5 +1,7 @@
 //! Tests servers as people really run them: with TLS, on other addresses, with few permissions, and frozen.
 
+#[path = "servers/claim.rs"]
+mod claim;
 #[path = "servers/harness.rs"]
 mod harness;
 #[path = "servers/nats.rs"]

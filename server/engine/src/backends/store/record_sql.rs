@@ -63,10 +63,15 @@ pub(super) fn claim(table: &Table, which: &Which, limit: u64, claim: &Claim, loc
     let by = bind(Value::Text(claim.by.clone()));
     let (until, now) = (bind(Value::Integer(claim.until_us)), bind(Value::Integer(claim.now_us)));
     let limit = bind(Value::Integer(i64::try_from(limit).unwrap_or(i64::MAX)));
+    let chosen = format!(
+        "select {KEY} from {name} where {condition} and until_us <= ${now} order by {order} limit ${limit}"
+    );
+    // PostgreSQL may run `in (select .. for update)` again for each row, and then claims more rows than the limit.
+    // It evaluates an array only once.
+    let is_chosen =
+        if lock.is_empty() { format!("in ({chosen})") } else { format!("= any(array({chosen}{lock}))") };
     let text = format!(
-        "update {name} set claimed_by = ${by}, until_us = ${until} where until_us <= ${now} and {KEY} in \
-         (select {KEY} from {name} where {condition} and until_us <= ${now} order by {order} limit ${limit}{lock}) \
-         returning *"
+        "update {name} set claimed_by = ${by}, until_us = ${until} where until_us <= ${now} and {KEY} {is_chosen} returning *"
     );
     Sql { text: text.into(), values }
 }
