@@ -12,6 +12,35 @@
 //! | [`schedule`] | which actor moves next |
 //! | [`backends`] | databases, brokers, lock services, the payment provider |
 //! | [`journal`] | records, stores and publishes entries |
+//!
+//! # Example
+//!
+//! [`Lab`] is the entry point. This lets two buyers read the stock before either writes, on the embedded SQLite:
+//!
+//! ```
+//! use engine::{Config, Lab};
+//! use lab::spec::Spec;
+//!
+//! # #[tokio::main]
+//! # async fn main() -> Result<(), Box<dyn std::error::Error>> {
+//! let data = std::env::temp_dir().join(format!("interleave-example-{}", std::process::id()));
+//! let engine = Lab::open(Config { data: data.clone(), ..Config::default() }).await?;
+//!
+//! let json = serde_json::json!({
+//!     "strategy": "unprotected",
+//!     "pace": "instant",
+//!     "schedule": { "kind": "recorded", "choices": ["buyer-1/read#1", "buyer-2/read#1"] },
+//! });
+//! let spec = Spec::read(&json, &engine.catalog()).expect("a valid spec");
+//! let journal = engine.run_headless(spec, |entry| println!("{:?}", entry.event)).await?;
+//!
+//! let broken = lab::checks::judge(&journal).broken();
+//! assert!(broken.iter().any(|(invariant, _)| invariant == "no-lost-update"));
+//! engine.close().await;
+//! # std::fs::remove_dir_all(data)?;
+//! # Ok(())
+//! # }
+//! ```
 
 pub mod backends;
 pub mod bench;
