@@ -10,27 +10,63 @@ use crate::spec::catalog::{ScenarioCard, StrategyCard};
 use crate::spec::schedule::Schedule;
 use crate::spec::{Hardship, HardshipKind, Pace, Spec};
 
-/// How often an operation is attempted in a smallest run: each further attempt multiplies the orders.
+/// How often an operation is attempted in a smallest run: each further attempt multiplies the interleavings.
 const ATTEMPTS: u64 = 2;
 
-/// What came of each order.
+/// The result of each interleaving.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct Explored {
-    /// The orders, those of the first actor's first steps first.
+    /// The interleavings, sorted by their steps.
     pub orders: Vec<Order>,
-    /// Whether these are all orders that there are.
+    /// Whether these are all interleavings.
     pub is_all: bool,
 }
 
-/// One order of steps, played for real.
+/// The result of a reduced search: one interleaving of each class of equivalent ones.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
+#[cfg_attr(feature = "schema", schemars(rename = "Explored"))]
+pub struct Reduced {
+    /// One interleaving of each class, sorted by their steps.
+    pub orders: Vec<Order>,
+    /// Whether the classes cover all interleavings.
+    pub is_all: bool,
+    /// For each of `orders`, how many interleavings it represents, itself included. If the search is incomplete, there
+    /// may be more.
+    pub counts: Vec<u64>,
+    /// How many runs the search took.
+    pub runs: u64,
+}
+
+impl Reduced {
+    /// How many interleavings are covered.
+    pub fn total(&self) -> u64 {
+        self.count(|_| true)
+    }
+
+    /// How many of the covered interleavings have this result.
+    pub fn count(&self, is_counted: impl Fn(&Order) -> bool) -> u64 {
+        let counted = self.orders.iter().zip(&self.counts).filter(|(order, _)| is_counted(order));
+        counted.fold(0, |sum, (_, count)| sum.saturating_add(*count))
+    }
+}
+
+impl From<Explored> for Reduced {
+    /// Each interleaving represents only itself.
+    fn from(Explored { orders, is_all }: Explored) -> Self {
+        Self { counts: vec![1; orders.len()], runs: orders.len() as u64, orders, is_all }
+    }
+}
+
+/// One interleaving that was run.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[cfg_attr(feature = "schema", schemars(rename = "OrderOfSteps"))]
 pub struct Order {
-    /// Who moved, and with which step: `buyer-1/read#1`.
+    /// Each actor and step in turn: `buyer-1/read#1`.
     pub steps: Vec<String>,
-    /// The spec of the run; its schedule is this order.
+    /// The spec of the run; its schedule is this interleaving.
     pub spec: Spec,
     /// The invariants that broke, each with what was found.
     pub broken: Vec<(String, String)>,
@@ -42,7 +78,7 @@ pub struct Order {
 }
 
 impl Order {
-    /// What a verdict says about an order.
+    /// The result of an interleaving with this verdict.
     pub fn of(steps: Vec<String>, spec: Spec, verdict: &Verdict) -> Self {
         Self {
             steps,
@@ -90,13 +126,13 @@ impl Order {
     }
 }
 
-/// The run whose orders are asked for: moved by hand from its beginning, at once.
+/// The spec in manual mode from its first step, without delays.
 pub fn by_hand(spec: &Spec) -> Spec {
     Spec { schedule: Schedule::ByHand { choices: Vec::new() }, pace: Pace::Instant, ..spec.clone() }
 }
 
-/// The smallest run of a scenario that is worth it: as in its classic failure, with one more attempt after the first, on this
-/// engine. `None` where messages or leases are looked for: those orders are too many.
+/// The smallest useful run of a scenario on this engine: the workload of its classic failure, with two attempts.
+/// `None` for strategies with messages or leases.
 pub fn smallest(scenario: &ScenarioCard, card: &StrategyCard, engine: &str) -> Option<Spec> {
     if card.messages || card.leases {
         return None;

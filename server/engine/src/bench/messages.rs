@@ -176,6 +176,16 @@ impl Tools {
         self.operation = Operation::default();
         self.batch.discard();
         self.rest_before(Work::Delivery).await;
+        if !self.turn.is_directed() {
+            return self.next_delivery(consumer).await;
+        }
+        self.messages.network.note_receiver(self.number, Some(consumer));
+        let received = self.next_delivery(consumer).await;
+        self.messages.network.note_receiver(self.number, None);
+        received
+    }
+
+    async fn next_delivery(&mut self, consumer: u64) -> Result<Option<Delivery>, Halt> {
         loop {
             let seen = self.messages.network.prospect(consumer, self.now_us);
             let until_us = match seen {

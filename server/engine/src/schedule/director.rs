@@ -18,6 +18,7 @@ use super::pacing::Tempo;
 use super::replay::Detour;
 use crate::Error;
 use crate::backends::broker::Broker;
+use crate::backends::broker::network::Network;
 use crate::backends::outages::Outages;
 use crate::backends::store::LockWatch;
 use crate::journal::recorder::{Draft, Recorder};
@@ -65,6 +66,8 @@ pub struct Director {
     pub(super) spec: Arc<Spec>,
     /// The messages between broker and consumers, where there are any.
     pub(super) desk: MessageMoves,
+    /// Knows which consumers would poll in vain.
+    pub(super) network: Option<Arc<Network>>,
 }
 
 impl Director {
@@ -97,6 +100,7 @@ impl Director {
             outages,
             spec,
             desk: MessageMoves::default(),
+            network: None,
         }
     }
 
@@ -104,6 +108,11 @@ impl Director {
     pub fn with_tray(mut self, broker: Arc<dyn Broker>) -> Self {
         self.desk = MessageMoves::before(broker);
         self
+    }
+
+    /// Lets the scheduler report idle consumers with each offer.
+    pub(crate) fn with_network(self, network: Arc<Network>) -> Self {
+        Self { network: Some(network), ..self }
     }
 
     /// Directs until everybody is done. Returns the run time at the end.

@@ -105,6 +105,7 @@ pub struct Hand {
     answered: Answered,
     moves: mpsc::Sender<Asked>,
     offers: watch::Receiver<Option<Offer>>,
+    idle_consumers: watch::Receiver<Vec<usize>>,
 }
 
 impl Hand {
@@ -112,17 +113,19 @@ impl Hand {
     pub fn new(patience: Patience) -> (Self, Listener) {
         let (moves, asked) = mpsc::channel(MOVES_MAX);
         let (told, offers) = watch::channel(None);
+        let (idle_sender, idle_consumers) = watch::channel(Vec::new());
         let answered = Answered::default();
         let listener = Listener {
             asked,
             offers: told,
+            idle_consumers: idle_sender,
             patience,
             number: 0,
             pending: None,
             answered: answered.clone(),
             is_open: true,
         };
-        (Self { answered, moves, offers }, listener)
+        (Self { answered, moves, offers, idle_consumers }, listener)
     }
 
     /// The latest offer; `None` before the first one.
@@ -133,6 +136,11 @@ impl Hand {
     /// The offers: always the latest one, and a way to wait for the next.
     pub fn offers(&self) -> watch::Receiver<Option<Offer>> {
         self.offers.clone()
+    }
+
+    /// The numbers of the actors that would find no message at the latest offer.
+    pub(crate) fn idle_consumers(&self) -> Vec<usize> {
+        self.idle_consumers.borrow().clone()
     }
 
     /// Makes a move. Answered with the offer that follows it, once the engine has settled. One that is sent again is
@@ -164,6 +172,8 @@ impl Hand {
 pub struct Listener {
     asked: mpsc::Receiver<Asked>,
     offers: watch::Sender<Option<Offer>>,
+    /// Set before each offer; see [`Hand::idle_consumers`].
+    pub(super) idle_consumers: watch::Sender<Vec<usize>>,
     pub(super) patience: Patience,
     number: u64,
     /// A move that is being made: it is answered with the offer that follows.

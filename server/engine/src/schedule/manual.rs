@@ -56,6 +56,9 @@ impl Director {
 
     /// Offers, and waits for the hand to decide.
     pub(super) async fn ask_hand(&mut self) -> Result<Decided, Error> {
+        if let Some(network) = &self.network {
+            self.listener.idle_consumers.send_replace(network.idle_receivers(self.clock_us));
+        }
         self.listener.tell(self.offer(Mover::Hand));
         let is_by_hand = self.chooser.is_by_hand();
         let patience = self.listener.patience;

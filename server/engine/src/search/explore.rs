@@ -1,155 +1,166 @@
-//! Explores every interleaving of a spec by replaying it once for each alternative choice.
+//! Explores the interleavings of a spec by replaying it once for each alternative choice.
+
+mod classes;
+mod reduction;
+mod walk;
 
 use std::collections::VecDeque;
 
 use futures::future::try_join_all;
 use lab::event::Entry;
-use lab::explore::{self, Explored, Order};
-use lab::hand::{Deed, HandMove, Mover, Offer, Stand, Standing};
+use lab::explore::{self, Explored, Order, Reduced};
 use lab::schedule::{self, Schedule};
 use lab::spec::{Fault, Faults, Spec};
 
 use crate::runs::Lab;
-use crate::schedule::listener::Hand;
 use crate::search::matrix::MatrixError;
+use classes::{Class, Classes};
+use reduction::{Rules, Step};
+use walk::{MOVES_MAX, Walk};
 
-/// Runs at the same time.
+/// Runs in progress at once.
 const AT_ONCE: usize = 4;
-/// The most moves of one order: the orders of a longer run are more than anybody waits for.
-const MOVES_MAX: usize = 100;
-
-/// When so many orders were tried and each was too long, the others are not expected to be shorter.
+/// If this many runs were all too long, the others are not expected to be shorter.
 const TOO_LONG_MAX: usize = 20;
 
-/// Who may move first, up to a place where somebody else may: the beginning of an order.
-type Beginning = Vec<String>;
-
-/// A move of one order.
-struct Move {
-    /// Who made it.
-    mover: String,
-    /// Who else could have made one.
-    others: Vec<String>,
+/// The start of an interleaving that has yet to be run.
+#[derive(Default)]
+struct Prefix {
+    steps: Vec<Step>,
+    class: Class,
 }
 
-/// One order, as it was walked through.
-#[derive(Default)]
-struct Walk {
-    moves: Vec<Move>,
-    /// Whether somebody could have moved who was not let: whoever looks for something to do again and again.
-    left_out: bool,
+/// How a search under one set of rules ended.
+enum Searched {
+    Done(Reduced),
+    /// A journal showed that only these weaker rules are sound.
+    Restart(Rules),
 }
 
 impl Lab {
-    /// Plays a spec once for each order in which its steps can come, in at most so many runs. Who sleeps or waits for its
-    /// next attempt may be slow or quick, so its time may come at any move; whoever looks for something to do again and again
-    /// looks when its time comes by itself, and then these are not all orders. Nothing is kept. Whoever drops the future
-    /// breaks its runs off.
+    /// Runs a spec once for each interleaving of its steps, in at most `runs_max` runs, which are not stored.
+    ///
+    /// An actor that thinks or backs off may wake at any move. A poll that would find no message is not a move. Timers,
+    /// such as a relay's polling interval or a redelivery, fire only at their own time, and the result is then marked
+    /// as incomplete. Dropping the future cancels the runs.
     ///
     /// # Errors
-    /// When each run is too long, and as [`Lab::start`].
+    /// When every run is too long, and as [`Lab::start`].
     pub async fn explore(&self, spec: &Spec, runs_max: usize) -> Result<Explored, MatrixError> {
-        let mut open: VecDeque<Beginning> = VecDeque::from([Vec::new()]);
-        let (mut orders, mut tried, mut is_all) = (Vec::new(), 0, true);
-        while !open.is_empty() {
-            let wave = open.len().min(AT_ONCE);
-            tried += wave;
-            let played = open.drain(..wave).map(|beginning| self.play_order(spec, beginning));
-            for (order, walk, beginning) in try_join_all(played.collect::<Vec<_>>()).await? {
-                is_all &= order.is_some() && !walk.left_out;
-                orders.extend(order);
-                open.extend(branches(&walk.moves, beginning));
-            }
-            if orders.is_empty() && tried >= TOO_LONG_MAX {
-                break;
-            }
-            // What would never be tried is not kept either.
-            let room = runs_max.saturating_sub(tried);
-            is_all &= open.len() <= room;
-            open.truncate(room);
-        }
-        if orders.is_empty() {
-            return Err(too_long());
-        }
-        orders.sort_by(|one, other| one.steps.cmp(&other.steps));
+        let Reduced { orders, is_all, .. } = self.explore_with(spec, Rules::NONE, runs_max).await?;
         Ok(Explored { orders, is_all })
     }
 
-    /// The order that begins like this and goes on with the first who may move, how it was walked through, and how long its
-    /// beginning is. No order where the run is too long.
-    async fn play_order(
+    /// Like [`Lab::explore`], but runs one of each class of equivalent interleavings, and counts the class.
+    ///
+    /// Interleavings are equivalent if they differ only in the order of steps that commute, or in the names of identical
+    /// buyers. Specs with faults, messages, leases or lock timeouts are not reduced.
+    ///
+    /// # Errors
+    /// As [`Lab::explore`].
+    pub async fn explore_reduced(&self, spec: &Spec, runs_max: usize) -> Result<Reduced, MatrixError> {
+        self.explore_with(spec, Rules::of(spec), runs_max).await
+    }
+
+    async fn explore_with(
         &self,
         spec: &Spec,
-        beginning: Beginning,
-    ) -> Result<(Option<Order>, Walk, usize), MatrixError> {
-        let (spec, mut walked) = (explore::by_hand(spec), Walk::default());
-        let entries: Vec<Entry> =
-            self.run_moved(spec.clone(), |_| (), |hand| walk(hand, &beginning, &mut walked)).await?;
-        if walked.moves.len() > MOVES_MAX {
-            return Ok((None, walked, beginning.len()));
+        mut rules: Rules,
+        runs_max: usize,
+    ) -> Result<Reduced, MatrixError> {
+        let (spec, mut runs) = (explore::by_hand(spec), 0);
+        // Each restart drops at least one rule.
+        loop {
+            match self.search(&spec, rules, &mut runs, runs_max).await? {
+                Searched::Done(reduced) => return Ok(reduced),
+                Searched::Restart(weaker) => rules = weaker,
+            }
         }
-        let choices = schedule::of_journal(&entries);
-        let steps = choices.iter().map(ToString::to_string).collect();
-        let recorded = Spec { schedule: Schedule::Recorded { choices }, ..spec };
-        let order = Order::of(steps, recorded, &lab::checks::judge(&entries));
-        Ok((Some(order), walked, beginning.len()))
+    }
+
+    /// Searches breadth-first. `runs` includes the runs before a restart.
+    async fn search(
+        &self,
+        spec: &Spec,
+        rules: Rules,
+        runs: &mut usize,
+        runs_max: usize,
+    ) -> Result<Searched, MatrixError> {
+        let (mut classes, mut open) = (Classes::new(rules), VecDeque::from([Prefix::default()]));
+        let (mut found, mut is_all) = (Vec::new(), true);
+        while !open.is_empty() {
+            let wave: Vec<Prefix> = open.drain(..open.len().min(AT_ONCE)).collect();
+            *runs += wave.len();
+            let played: Vec<_> = wave.iter().map(|prefix| self.play(spec, prefix, &classes)).collect();
+            let played = try_join_all(played).await?;
+            for (prefix, (walk, entries)) in wave.iter().zip(played) {
+                let sound = rules.sound_for(&entries);
+                if sound != rules {
+                    return Ok(Searched::Restart(sound));
+                }
+                let (end, has_ended) = (expand(&mut classes, prefix, &walk, &mut open), !walk.is_too_long());
+                is_all &= has_ended && !walk.omits_timing(&entries);
+                found.extend(end.filter(|_| has_ended).map(|class| (order(spec, &entries), class)));
+            }
+            if found.is_empty() && *runs >= TOO_LONG_MAX {
+                break;
+            }
+            let room = runs_max.saturating_sub(*runs);
+            is_all &= open.len() <= room;
+            open.truncate(room);
+        }
+        if found.is_empty() {
+            return Err(too_long());
+        }
+        found.sort_by(|(one, _), (other, _)| one.steps.cmp(&other.steps));
+        let sizes = classes.sizes();
+        let (orders, counts) = found.into_iter().map(|(order, class)| (order, sizes[class])).unzip();
+        Ok(Searched::Done(Reduced { orders, is_all, counts, runs: *runs as u64 }))
+    }
+
+    /// Runs an interleaving that starts with this prefix.
+    async fn play(
+        &self,
+        spec: &Spec,
+        prefix: &Prefix,
+        classes: &Classes,
+    ) -> Result<(Walk, Vec<Entry>), MatrixError> {
+        let mut walk = Walk::new(spec);
+        let entries =
+            self.run_moved(spec.clone(), |_| (), |hand| walk.go(hand, &prefix.steps, classes)).await?;
+        Ok((walk, entries))
     }
 }
 
-/// Moves a run to its end: as the beginning says, then always the first who may move.
-async fn walk(hand: Hand, beginning: &[String], walked: &mut Walk) {
-    let mut offers = hand.offers();
-    let is_still = |offer: &Option<Offer>| offer.as_ref().is_some_and(|offer| offer.mover != Mover::Schedule);
-    let Some(mut offer) = offers.wait_for(is_still).await.ok().and_then(|offer| offer.clone()) else {
-        return;
-    };
-    // One more than there may be tells that it was too long.
-    while offer.mover == Mover::Hand && walked.moves.len() <= MOVES_MAX {
-        let (mut able, left_out) = able(&offer);
-        walked.left_out |= left_out;
-        let place = walked.moves.len();
-        let mover = beginning.get(place).or(able.first()).cloned();
-        // When only dead letters are left, nobody moves, and the run ends.
-        let deed = mover.clone().map_or(Deed::Resume, |actor| Deed::Choose { actor });
-        if let Some(mover) = mover {
-            able.retain(|other| *other != mover);
-            walked.moves.push(Move { mover, others: able });
+/// Queues the alternatives to a walk's moves after its prefix. Returns the class of the whole walk, or `None` if the walk
+/// entered a class that another run covers.
+fn expand(classes: &mut Classes, prefix: &Prefix, walk: &Walk, open: &mut VecDeque<Prefix>) -> Option<Class> {
+    let (mut steps, mut class) = (prefix.steps.clone(), prefix.class);
+    for made in walk.moves.iter().skip(prefix.steps.len()) {
+        let next = classes.extend(class, &steps, made.step);
+        for &other in &made.others {
+            if let Some(class) = classes.extend(class, &steps, other) {
+                open.push_back(Prefix { steps: [&steps[..], &[other]].concat(), class });
+            }
         }
-        let move_id = offer.number.to_string();
-        match hand.make(HandMove { move_id, expect: Some(offer.number), expect_seq: None, deed }).await {
-            Ok(next) => offer = next,
-            Err(_) => return,
-        }
+        steps.push(made.step);
+        class = next?;
     }
+    Some(class)
 }
 
-/// Who may move: those before a step and those who sleep; and whether that leaves somebody out. Whoever has nothing to do and
-/// looks again in a while is let look when nobody else can move: it could be chosen for ever.
-fn able(offer: &Offer) -> (Vec<String>, bool) {
-    let all: Vec<&Standing> = offer.actors.iter().filter(|standing| standing.stand.may_be_chosen()).collect();
-    let moves = |standing: &&&Standing| !matches!(standing.stand, Stand::Resting { .. });
-    let able: Vec<String> = all.iter().filter(moves).map(|standing| standing.actor.clone()).collect();
-    if able.is_empty() {
-        return (all.first().map(|standing| standing.actor.clone()).into_iter().collect(), all.len() > 1);
-    }
-    let left_out = able.len() < all.len();
-    (able, left_out)
-}
-
-/// The beginnings that part from an order behind its own beginning.
-fn branches(moves: &[Move], beginning: usize) -> Vec<Beginning> {
-    let behind = moves.iter().enumerate().skip(beginning);
-    let parted = behind.flat_map(|(place, made)| {
-        let before = moves[..place].iter().map(|made| made.mover.clone());
-        made.others.iter().map(move |other| before.clone().chain([other.clone()]).collect())
-    });
-    parted.collect()
+/// The result of one run, with a spec that replays it.
+fn order(spec: &Spec, entries: &[Entry]) -> Order {
+    let choices = schedule::of_journal(entries);
+    let steps = choices.iter().map(ToString::to_string).collect();
+    let recorded = Spec { schedule: Schedule::Recorded { choices }, ..spec.clone() };
+    Order::of(steps, recorded, &lab::checks::judge(entries))
 }
 
 fn too_long() -> MatrixError {
     let message = format!(
-        "The run takes more than {MOVES_MAX} moves, the most of a run whose orders are tried (to sleep is a move, too); make \
-         the workload smaller, or attempt less often."
+        "The run takes more than {MOVES_MAX} moves, which is too long to explore its interleavings. Make the workload \
+         smaller, or allow fewer attempts."
     );
     MatrixError::Unfit(Faults(vec![Fault { field: "workload".into(), message }]))
 }

@@ -1,9 +1,12 @@
 //! Every order of steps of a small run: what breaks in some, and what in none.
 
+use std::collections::BTreeMap;
+
 use engine::Lab;
 use lab::canon;
 use lab::catalog::{Promise, PromiseValue, StrategyCard};
-use lab::explore::{Explored, Order};
+use lab::event::{Entry, Event};
+use lab::explore::{Explored, Order, Reduced};
 use lab::spec::Spec;
 use serde_json::{Value, json};
 
@@ -65,7 +68,7 @@ async fn check_all_orders(lab: &Lab, card: &StrategyCard, store: &str, spec: &Sp
     for order in [explored.orders.first(), explored.orders.last()].into_iter().flatten() {
         let again = run(lab, order.spec.clone()).await;
         assert_eq!(verdict(&again).broken(), order.broken, "{place}: {:?}", order.steps);
-        let departed = again.iter().find(|entry| matches!(entry.event, lab::event::Event::Departed { .. }));
+        let departed = again.iter().find(|entry| matches!(entry.event, Event::Departed { .. }));
         assert!(departed.is_none(), "{place}: {:?}", departed.map(canon::line));
     }
 }
@@ -134,7 +137,112 @@ async fn a_view_goes_back_in_some_orders_of_two_events_and_in_none_where_version
         let minded = explored(&lab, store, fields("version-ignore-stale")).await;
         let counts = (bare.orders.len(), minded.orders.len());
         let back = broken(&bare, "final-view-correct").count();
-        assert_eq!((back, counts), (18, (192, 192)), "on {store}");
+        assert_eq!((back, counts), (12, (58, 58)), "on {store}");
+        assert!(bare.is_all && minded.is_all, "on {store}");
         assert_eq!(broken(&minded, "final-view-correct").count(), 0, "on {store}");
     }
+}
+
+#[tokio::test]
+async fn a_recorded_empty_poll_still_replays() {
+    let (lab, _folder) = open_lab().await;
+    let choices =
+        ["publisher/publish#1", "consumer-1/receive#1", "consumer-2/receive#1", "publisher/publish#2"];
+    let fields = json!({ "lab": "messages", "schedule": { "kind": "recorded", "choices": choices } });
+    let entries = run(&lab, spec(&lab, "sqlite", fields)).await;
+    let steps: Vec<&Entry> = entries.iter().filter(|entry| entry.step.is_some()).collect();
+    assert_eq!((steps[2].actor.as_deref(), &steps[2].event), (Some("consumer-2"), &Event::NothingThere));
+    assert!(!entries.iter().any(|entry| matches!(entry.event, Event::Departed { .. })));
+}
+
+#[tokio::test]
+async fn a_search_with_a_redelivery_is_not_called_complete() {
+    let (lab, _folder) = open_lab().await;
+    let workload = json!({ "steps": 2, "consumers": 1, "lost_acks": 100 });
+    let fields = json!({ "lab": "messages", "strategy": "version-ignore-stale", "workload": workload });
+    let explored = explored(&lab, "sqlite", fields).await;
+    assert!(explored.orders.len() < ORDERS_MAX && !explored.is_all, "{}", explored.orders.len());
+}
+
+#[tokio::test]
+async fn four_unprotected_buyers_take_24_runs_for_2520_interleavings() {
+    let (lab, _folder) = open_lab().await;
+    let fields = json!({ "strategy": "unprotected", "workload": { "buyers": 4, "quantity": 4 } });
+    let reduced = lab.explore_reduced(&spec(&lab, "sqlite", fields), 150).await.expect("it is explored");
+    assert_eq!((reduced.is_all, reduced.runs, reduced.total()), (true, 24, 2_520));
+    // Only the 4! serial interleavings lose no update.
+    assert_eq!(reduced.count(Order::is_fine), 24);
+}
+
+/// The verdict and the final tables of an interleaving, without the names of actors.
+async fn outcome(lab: &Lab, order: &Order) -> String {
+    let broken: Vec<&String> = order.broken.iter().map(|(name, _)| name).collect();
+    let (mut tables, mut ends) = (String::new(), Vec::new());
+    for entry in run(lab, order.spec.clone()).await.iter() {
+        match &entry.event {
+            Event::OperationEnded { outcome } => ends.push(format!("{outcome:?}")),
+            Event::FinalRead { rows, sales, .. } => {
+                let rows: Vec<_> =
+                    rows.iter().map(|it| (&it.row.key, it.counter.amount, it.counter.version)).collect();
+                tables += &format!("{rows:?}, {} sales", sales.len());
+            }
+            _ => {}
+        }
+    }
+    ends.sort();
+    format!("{broken:?} {:?} {ends:?} {tables}", order.undecided)
+}
+
+/// How many interleavings have each outcome.
+async fn outcomes(lab: &Lab, found: &Reduced) -> BTreeMap<String, u64> {
+    let mut outcomes = BTreeMap::new();
+    for (order, count) in found.orders.iter().zip(&found.counts) {
+        *outcomes.entry(outcome(lab, order).await).or_default() += count;
+    }
+    outcomes
+}
+
+/// Compares both searches, and returns the runs that the reduction saved. `None` if the full search is too large.
+async fn compare_searches(lab: &Lab, spec: &Spec) -> Option<u64> {
+    let place = format!("{} on {} with {:?}", spec.strategy, spec.engine.store, spec.workload);
+    let reduced = lab.explore_reduced(spec, ORDERS_MAX).await.expect("it is explored");
+    if !reduced.is_all || reduced.total() > ORDERS_MAX as u64 {
+        return None;
+    }
+    let full = Reduced::from(lab.explore(spec, ORDERS_MAX).await.expect("it is explored"));
+    assert!(full.is_all, "{place}");
+    assert_eq!(outcomes(lab, &reduced).await, outcomes(lab, &full).await, "{place}");
+    Some(full.runs.saturating_sub(reduced.runs))
+}
+
+#[tokio::test]
+async fn the_reduced_search_finds_each_verdict_and_final_state_as_often_as_the_full_one() {
+    let (lab, _folder) = open_lab().await;
+    let crash = json!([{ "kind": "crash", "at": "buyer-2/write#1" }]);
+    for (store, fields, is_reduced) in [
+        ("sqlite", json!({ "strategy": "unprotected", "workload": { "buyers": 3, "quantity": 2 } }), true),
+        ("sqlite", json!({ "strategy": "unprotected", "workload": { "buyers": 3, "products": 2 } }), true),
+        ("sqlite", json!({ "strategy": "optimistic", "workload": { "quantity": 2 } }), true),
+        ("sqlite", json!({ "strategy": "unprotected", "hardships": crash }), false),
+        ("postgres", json!({ "strategy": "transaction-only" }), true),
+    ] {
+        let saved = compare_searches(&lab, &spec(&lab, store, fields.clone())).await;
+        assert_eq!(saved.map(|saved| saved > 0), Some(is_reduced), "{fields}");
+    }
+}
+
+#[tokio::test]
+async fn the_reduction_is_exact_for_the_smallest_run_of_each_strategy() {
+    let (lab, _folder) = open_lab().await;
+    let (catalog, mut specs) = (lab.catalog(), Vec::new());
+    for (scenario, store) in catalog.scenarios.iter().flat_map(|it| STORES.map(|store| (it, store))) {
+        let cards = catalog.strategies_of(&scenario.name).filter(|card| !card.is_missing_on(store));
+        specs.extend(cards.filter_map(|card| lab::explore::smallest(scenario, card, store)));
+    }
+    specs.retain(|spec| spec.scenario != "checkout" && (is_full_tier() || spec.engine.store == "sqlite"));
+    let mut compared = 0;
+    for spec in sample(specs, 12) {
+        compared += usize::from(compare_searches(&lab, &spec).await.is_some());
+    }
+    assert!(compared >= if is_full_tier() { 10 } else { 1 }, "{compared}");
 }

@@ -64,6 +64,8 @@ pub struct Network {
     published: Mutex<HashMap<Text, u64>>,
     /// Shared with everybody who has something to publish, or may find something.
     publishers: Arc<MayPublish>,
+    /// In a scheduled run, the consumer number of each actor that is waiting for a message, by the actor's number.
+    receivers: Mutex<HashMap<usize, u64>>,
 }
 
 /// Held by somebody who may still publish.
@@ -121,6 +123,7 @@ impl Network {
             stretch,
             published,
             publishers: Arc::default(),
+            receivers: Mutex::default(),
         }
     }
 
@@ -225,6 +228,23 @@ impl Network {
             Prospect::At(from_us) => Prospect::At(from_us.max(up_us)),
             other => other,
         }
+    }
+
+    /// Notes that an actor starts to wait for a message as this consumer, or with `None` that it has stopped.
+    pub(crate) fn note_receiver(&self, actor: usize, consumer: Option<u64>) {
+        let mut receivers = self.receivers.lock().unwrap_or_else(PoisonError::into_inner);
+        match consumer {
+            Some(consumer) => receivers.insert(actor, consumer),
+            None => receivers.remove(&actor),
+        };
+    }
+
+    /// The actors that are waiting for a message and would find none now.
+    pub(crate) fn idle_receivers(&self, now_us: u64) -> Vec<usize> {
+        let receivers = self.receivers.lock().unwrap_or_else(PoisonError::into_inner);
+        let idle =
+            receivers.iter().filter(|(_, consumer)| self.prospect(**consumer, now_us) != Prospect::Ready);
+        idle.map(|(actor, _)| *actor).collect()
     }
 
     /// Asks the broker for a message.
