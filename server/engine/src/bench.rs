@@ -181,7 +181,7 @@ impl Tools {
         }
     }
 
-    /// Tells that the actor is done.
+    /// Reports that the actor is done.
     pub(crate) async fn finish(&mut self) -> Result<(), Error> {
         self.process.doomed.is_done(self.number);
         self.turn.finish().await

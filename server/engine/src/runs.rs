@@ -39,16 +39,16 @@ use provisioning::{ByHand, Provisioner, Reserved};
 use slots::{Turn, Turns};
 pub(crate) use standing::StandingEngines;
 
-/// Why a run ended that somebody cancelled.
+/// The reason recorded for a run that the user cancelled.
 const CANCELLED: &str = "cancelled";
-/// Why one ended that nobody cancelled.
+/// The reason recorded for a run that ended with the program.
 const STOPPED: &str = "the program was stopped";
 /// How many entries one append carries at most.
 const CHUNK_MAX: usize = 512;
-/// Whoever takes a run's entries waits so long for more: each wake costs the run more than writing an entry does.
+/// How long the reader of a run's entries waits for more. Waking it costs the run more than writing an entry does.
 const GATHER: Duration = Duration::from_millis(1);
 
-/// The handle that everybody holds; cheap to clone.
+/// The entry point: starts runs and reads their journals. It is cheap to clone.
 #[derive(Clone)]
 pub struct Lab {
     inner: Arc<Inner>,
@@ -65,7 +65,7 @@ struct Inner {
     open: Mutex<HashMap<String, Open>>,
     over: Mutex<manual::Over>,
     tasks: TaskTracker,
-    /// Ends what goes on beside the runs, at the latest when nobody holds the lab any more.
+    /// Ends the background tasks, at the latest when the last handle is dropped.
     closing: DropGuard,
     /// Held for as long as the lab is open, so that no second server takes the same folder.
     _folder_lock: std::fs::File,
@@ -91,7 +91,7 @@ impl Lab {
         Self::open_with(config, Patience::default()).await
     }
 
-    /// The same, with another patience for hands.
+    /// The same, with other limits on how long a run waits for the user.
     ///
     /// # Errors
     /// As [`Lab::open`].
@@ -117,7 +117,7 @@ impl Lab {
         Ok(Self { inner: Arc::new(inner) })
     }
 
-    /// Whether a data folder can be written to, is nobody else's, and has no damaged journal.
+    /// Checks that a data folder is writable, is not in use, and has no damaged journal.
     ///
     /// # Errors
     /// A sentence with the remedy.
@@ -145,7 +145,7 @@ impl Lab {
     pub async fn start_as(&self, rank: Rank, spec: Spec) -> Result<RunSummary, StartError> {
         self.check(&spec).await?;
         let lab = self.clone();
-        // A task of its own: a client that hangs up meanwhile must not leave a run admitted that nobody carries out.
+        // In its own task, so that a client that disconnects cannot leave a run admitted but never executed.
         let admitted = self.inner.tasks.spawn(async move { lab.open_run(rank, spec).await });
         admitted.await.map_err(|error| StartError::Broken(error.to_string()))?
     }
@@ -242,8 +242,8 @@ impl Lab {
         self.lock_open().values().for_each(|open| open.cancel.cancel());
     }
 
-    /// Forgets a run if it is over. That is what the journal says: whoever was told so by a feed may not hear otherwise, and
-    /// the run is still among the open ones then.
+    /// Deletes a run if it is over. The journal decides that, because a feed may report the end while the run is still
+    /// listed as open.
     ///
     /// # Errors
     /// When the journal cannot be read or written.
@@ -313,15 +313,15 @@ impl Lab {
         let running = self.inner.tasks.spawn(ready.carry_out(move || lab.why_cancelled()));
         let kept = persistence::keep(self.inner.journal.clone(), run, receiver).await;
         if kept.is_err() {
-            // Nobody keeps what it writes any more, so it ends, and removes its database first.
+            // Its entries can no longer be stored, so it ends, and removes its database first.
             cancel.cancel();
         }
         let finished = running.await.map_err(|error| Error::new(error.to_string()))?;
         Ok((finished?, kept?))
     }
 
-    /// Waits for the run's connections first and for a turn then, so that a run that waits for connections holds up
-    /// nobody who needs none.
+    /// Waits for the run's connections first and for a slot second, so that it does not block runs that need no
+    /// connections.
     async fn prepare(
         &self,
         run: &RunSummary,

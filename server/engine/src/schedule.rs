@@ -1,8 +1,8 @@
 //! Decides which actor moves next.
 //!
-//! In a scheduled run every actor parks before each step. The [`director`] picks one, lets it take its step, waits
-//! until the engine has settled, writes what was answered in one fixed order, and picks again. Time is virtual:
-//! a move costs [`director::MOVE_US`], and when everybody sleeps the clock jumps.
+//! In a scheduled run, every actor parks at a yield point before each step. The scheduler ([`director`]) picks one,
+//! lets it take its step, waits until the database has settled, records the answers in a fixed order, and picks again.
+//! Time is virtual: a move costs [`director::MOVE_US`], and the clock jumps when all actors sleep.
 
 mod actor_state;
 pub mod chooser;

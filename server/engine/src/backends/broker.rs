@@ -1,10 +1,10 @@
 //! Defines the interface of a message broker with at-least-once delivery.
 //!
-//! A message is handed out under a lease. Acknowledged, it is never handed out again; given back, it comes again after
-//! a while; unacknowledged when the lease runs out, it comes again too. What was handed out too often goes to the
-//! dead letters. With *shared* consumers everybody takes the next message that is free, so two messages of one key may
-//! be in two hands at once. With *partitioned* consumers a key always lies in the same partition, a partition has one
-//! consumer, and its next message is handed out only when the one before is acknowledged, or together with it.
+//! A message is delivered under a lease (the ack timeout). After an ack it is never delivered again. After a nack, or
+//! when the lease expires, it is redelivered. After too many deliveries it becomes a dead letter. With *shared*
+//! consumers, each takes the next free message, so two messages with one key may be handled at once. With
+//! *partitioned* consumers, a key always maps to one partition and a partition has one consumer. Its next message is
+//! delivered only after the previous one is acknowledged, or in the same batch.
 //!
 //! Actors reach a broker through the simulated [`network`], which is the same before every broker.
 
@@ -36,14 +36,14 @@ pub struct Terms {
     pub topology: Topology,
     /// How long a consumer may keep a message, in microseconds of run time.
     pub lease_us: u64,
-    /// Whether a partition whose message was in silent hands until its lease ran out goes to the next consumer.
+    /// Whether a partition moves to the next consumer when a message's lease expires.
     pub rebalances: bool,
     /// After so many deliveries a message goes to the dead letters; 0 for never.
     pub attempts_max: u64,
     /// For how long an id is known, in microseconds of run time, so that a second publication is dropped; `None` where
     /// all are taken.
     pub window_us: Option<u64>,
-    /// So many messages of one partition may be in its consumer's hand at once; where consumers share, there is no limit.
+    /// The most unacknowledged messages of one partition. Shared consumers have no limit.
     pub together_max: u64,
     /// When the last consumer joins and is given its partitions, in run time; `None` where all are there from the start.
     pub joins_us: Option<u64>,
@@ -58,7 +58,7 @@ pub struct Place {
     pub offset: u64,
 }
 
-/// A message in a consumer's hand.
+/// A message that a consumer has received.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Delivery {
     /// The message.
@@ -77,7 +77,7 @@ pub struct Delivery {
     pub redriven: bool,
     /// Whether it is a copy that only the network knows of.
     pub copy: bool,
-    /// The how-many-th card of its message it is on the tray, from 1.
+    /// Which in-flight copy of its message this is, from 1.
     pub card: u64,
 }
 
@@ -134,7 +134,7 @@ pub enum Prospect {
     Ready,
     /// Nothing before this run time.
     At(u64),
-    /// Nothing, unless somebody publishes.
+    /// Nothing until the next publish.
     Nothing,
 }
 
@@ -169,18 +169,18 @@ pub trait Broker: Send + Sync {
     fn publication(&self, place: Place) -> Option<u64>;
     /// What there is for a consumer.
     fn prospect(&self, consumer: u64, now_us: u64) -> Prospect;
-    /// Hands a message out, under a lease; `None` when there is none yet.
+    /// Delivers a message under a lease; `None` when none is due.
     fn take(&self, consumer: u64, now_us: u64) -> BoxFuture<'_, Result<Option<Taken>, PortError>>;
-    /// Hands out what lies behind a delivery in its partition and is due, in order and under a lease like its own, at most
-    /// so many messages. Where consumers share, nothing.
+    /// Delivers up to `at_most` due messages that follow a delivery in its partition, in order and under the same
+    /// lease. Returns none for shared consumers.
     fn take_behind<'a>(
         &'a self,
         first: &'a Delivery,
         now_us: u64,
         at_most: u64,
     ) -> BoxFuture<'a, Result<Vec<Delivery>, PortError>>;
-    /// Takes a message back that nobody has tried to handle. That was no attempt, and it is due at once. Nothing happens if it
-    /// has been handed out again since.
+    /// Takes back a message that its consumer has not tried to handle. This is not an attempt, and the message is due
+    /// at once. Does nothing if it has been redelivered since.
     fn release<'a>(&'a self, delivery: &'a Delivery, now_us: u64) -> BoxFuture<'a, Result<(), PortError>>;
     /// What was just handed out is lost on its way: it is handed out again when its lease is over. Returns when.
     fn lose(&self, delivery: &Delivery) -> u64;
@@ -188,7 +188,7 @@ pub trait Broker: Send + Sync {
     fn double(&self, delivery: &Delivery, now_us: u64);
     /// Takes the acknowledgement of deliveries that one consumer has had of one partition.
     fn ack<'a>(&'a self, deliveries: &'a [Delivery]) -> BoxFuture<'a, Result<(), PortError>>;
-    /// Takes a message back, to hand it out again from this time on; the dead letter, if that was its last attempt.
+    /// Takes a message back, to redeliver it from this time on. Returns the dead letter if that was its last attempt.
     fn nack<'a>(
         &'a self,
         delivery: &'a Delivery,
@@ -206,7 +206,7 @@ pub trait Broker: Send + Sync {
     fn is_reached(&self) -> Option<bool> {
         None
     }
-    /// The messages in reach of the user's hand; `None` where the lab's network does not hold them.
+    /// The in-flight messages that the user can manipulate; `None` if the simulated network does not hold them.
     fn tray(&self) -> Option<&dyn Tray> {
         None
     }

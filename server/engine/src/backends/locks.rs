@@ -37,7 +37,7 @@ pub trait LockService: Send + Sync {
 
 /// One actor's own connection to a lock service.
 pub trait LockClient: Send {
-    /// Asks for a name. Whoever asked stays in line.
+    /// Requests a lock. The client stays in the queue.
     fn ask<'a>(&'a mut self, name: &'a str) -> BoxFuture<'a, Result<Asked, PortError>>;
     /// Gives the name back, or leaves the line.
     fn give_back(&mut self) -> BoxFuture<'_, Result<GivenBack, PortError>>;
@@ -53,7 +53,7 @@ pub trait LockClient: Send {
 pub enum Asked {
     /// It has the name, by a fencing token that is higher than every earlier one of this name.
     Granted(i64),
-    /// Somebody else is in front.
+    /// Another client is ahead in the queue.
     InLine,
     /// The client's node, by its number, reaches no majority: nothing is granted there.
     NoMajority(u64),
@@ -66,7 +66,7 @@ pub enum GivenBack {
     Held,
     /// The service had taken it away before, or there was nothing.
     Gone,
-    /// The client's node, by its number, reaches no majority: nobody has heard of it.
+    /// The client's node, by its number, cannot reach a majority, so the request was not recorded.
     NoMajority(u64),
 }
 
@@ -78,7 +78,7 @@ pub trait Links: Send + Sync {
     fn cut(&self, node: u64);
     /// Links it to the others again.
     fn heal(&self, node: u64);
-    /// Waits until a majority has a leader that all of it follow, and has taken away what nobody keeps alive any more.
-    /// Where there is no majority there is nothing to wait for. Returns what is true now and may differ from run to run.
+    /// Waits until a majority follows one leader and has revoked the expired leases. Returns at once if there is no
+    /// majority. The result describes the current state, and may differ from run to run.
     fn settle(&self) -> BoxFuture<'_, Result<BTreeMap<String, String>, PortError>>;
 }

@@ -1,8 +1,8 @@
 //! Plans, begins and ends a run's outages.
 //!
-//! The database is cut for real, between the actors and the server; the broker by the simulated network before it, and a
-//! node of the lock service by its simulated links to the others. In a scheduled run the director begins and lifts each at its run time, and a stall is its doing too: it lets no
-//! statement go. In a live run the outage clock does.
+//! Database connections are really cut, between the actors and the server. The broker is cut by the simulated network,
+//! and a lock service's node by its simulated links. In a scheduled run, the scheduler begins and ends each outage at
+//! its run time, and stalls the database by releasing no statement. In a live run, the outage clock does that.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -17,23 +17,23 @@ use crate::backends::store::PortError;
 use crate::backends::store::cable::Cable;
 use crate::journal::recorder::Draft;
 
-/// The knob for when the database's outage begins, in milliseconds of run time.
+/// The setting for when the database's outage begins, in milliseconds of run time.
 pub(crate) const DATABASE_AT_KNOB: &str = "database_at_ms";
-/// The knob for its manner.
+/// The setting for its kind: cut or stall.
 pub(crate) const DATABASE_MANNER_KNOB: &str = lab::knobs::DATABASE_MANNER;
-/// The hardship that cuts the database off.
+/// The fault that cuts the database off.
 pub(crate) const CUT_DATABASE: &str = "cut-database";
-/// The hardship that cuts the broker off.
+/// The fault that cuts the broker off.
 pub(crate) const CUT_BROKER: &str = "cut-broker";
-/// The hardship that cuts a node of the lock service off.
+/// The fault that cuts a node of the lock service off.
 pub(crate) const CUT_NODE: &str = "cut-node";
-/// A node that is cut off before a step stays so for so many leases: long enough for the others to choose a leader, to
-/// take the lease away, and to grant it to somebody else.
+/// A node that is cut off before a step stays so for this many leases: long enough for the others to elect a leader,
+/// revoke the lease, and grant it to another client.
 const CUT_LEASES: u32 = 3;
-/// How long an outage lasts that begins before a step, in microseconds of run time: longer than anybody's first two
-/// tries to connect again.
+/// How long an outage lasts that begins before a step, in microseconds of run time: longer than an actor's first two
+/// attempts to reconnect.
 pub const STRUCK_US: u64 = 60_000;
-/// How often to look whether an outage is over whose end nobody knows, in microseconds.
+/// How often to check whether an outage without a known end is over, in microseconds.
 const LOOK_AGAIN_US: u64 = 20_000;
 
 /// An outage that the spec has decided.
@@ -92,7 +92,7 @@ pub struct Outages {
     /// By how much a live run at a slow pace stretches times.
     stretch: u64,
     state: Mutex<State>,
-    /// Something began or ended before its time: whoever keeps the time looks again.
+    /// An outage began or ended early, so its timer must be recomputed.
     pub(crate) changed: Notify,
 }
 
@@ -146,12 +146,12 @@ impl Outages {
         self.state().down.get(&port).copied()
     }
 
-    /// Whether a hand has this cut off.
+    /// Whether the user has cut this off.
     pub(crate) fn is_down_by_hand(&self, port: Port) -> bool {
         self.down(port).is_some_and(|down| down.by_hand)
     }
 
-    /// Whether a hand may cut this off in the run of this spec.
+    /// Whether the user may cut this off in a run of this spec.
     pub(crate) fn may_cut(&self, spec: &Spec, port: Port) -> bool {
         match port {
             Port::Database => self.supported.includes(CUT_DATABASE) && self.cable.is_some(),
@@ -184,7 +184,7 @@ impl Outages {
     /// Begins or ends whatever is due next by this run time; what it did, in words. Nothing when nothing is due.
     ///
     /// # Errors
-    /// When the server cannot be told of a cut.
+    /// When the server's sessions cannot be ended.
     pub async fn due(&self, now_us: u64) -> Result<Option<Draft>, PortError> {
         let over = self.over(now_us);
         if let Some(port) = over {
@@ -217,7 +217,7 @@ impl Outages {
         self.begin(port, Manner::Cut, now_us + for_us, false).await
     }
 
-    /// Begins an outage; what is down already only stays down for longer, and nothing is told.
+    /// Begins an outage. If one is in progress, it is only extended, and nothing is recorded.
     ///
     /// # Errors
     /// As [`Outages::due`].
@@ -241,10 +241,10 @@ impl Outages {
             && let Some(cable) = &self.cable
         {
             match manner {
-                // Those who are cut off tell of it at once: see `cut_as_told`.
+                // Actors that are cut off record it at once: see `cut_as_told`.
                 Manner::Cut if self.is_live => self.state().is_cut_due = true,
                 Manner::Cut => cable.cut().await?,
-                // In a scheduled run the director lets no statement go; a real stall would stop its clock.
+                // In a scheduled run, the scheduler releases no statement; a real stall would stop its clock.
                 Manner::Stall if self.is_live => cable.stall(),
                 Manner::Stall => {}
             }
@@ -297,8 +297,8 @@ impl Outages {
         Some(Event::OutageEnded(OutageEnded { port, by_hand }))
     }
 
-    /// The nodes of a lock service have a clock of their own. So a scheduled run goes on when they have agreed on what
-    /// is true now, and who leads is told beside it. In a live run everything goes on meanwhile.
+    /// A lock service's nodes have their own clock. A scheduled run therefore continues when they agree, and records
+    /// the leader as a detail. A live run does not wait.
     async fn settled(&self, port: Port, event: Event) -> Result<Draft, PortError> {
         let links = self.links().filter(|_| port.node().is_some() && !self.is_live);
         let raw = match links {
@@ -308,7 +308,7 @@ impl Outages {
         Ok(Draft { raw, ..Draft::of_run(0, event) })
     }
 
-    /// Ends whatever is down, because the run is over; nothing new begins, and nobody waits for what comes of it.
+    /// Ends all outages because the run is over, without waiting for recovery. No new one begins.
     pub fn lift_all(&self) -> Vec<Draft> {
         self.state().planned.clear();
         let lifted = Port::ALL.into_iter().filter_map(|port| self.let_through(port, false));
@@ -339,13 +339,13 @@ pub(crate) fn struck_before<'a>(
     })
 }
 
-/// Whether this run's connections to its database may have to be cut: the spec says so, or a hand may.
+/// Whether this run's database connections may have to be cut, by the spec or by the user.
 pub(crate) fn need_cable(spec: &Spec, supported: &SupportedFaults) -> bool {
     let asked =
         |hardship: &Hardship| matches!(hardship.kind, HardshipKind::CutDatabase | HardshipKind::LostAnswer);
     let is_asked = spec.knob(DATABASE_OUTAGE_KNOB) > 0
         || spec.hardships.iter().any(asked)
         || CutMove::is_in(spec.schedule.choices());
-    // Where no database can be cut off, a lost answer is that of somebody else.
+    // If the database cannot be cut off, a lost answer refers to another service.
     (is_asked || !spec.is_scheduled()) && supported.includes(CUT_DATABASE)
 }

@@ -1,7 +1,7 @@
 //! Calls the payment provider over HTTP, with one account for each run.
 //!
-//! Each call has a connection and a task of its own. Whoever drops a call breaks its connection off, as a dying process
-//! does; what the provider did with the request by then stays done.
+//! Each call has its own connection and task. Dropping a call breaks its connection, as a crash does; what the
+//! provider has done by then stays done.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -24,7 +24,7 @@ pub const NAME: &str = "payment provider of ours, over HTTP on loopback; lost an
 pub const CHARGES_PATH: &str = "/charges";
 /// The largest answer that is read: the ledger of the largest run fits.
 const ANSWER_MAX: usize = 16 * 1024 * 1024;
-/// How long the provider may take for what no hardship delays.
+/// How long the provider may take for what no fault delays.
 const PATIENCE: Duration = Duration::from_secs(10);
 
 /// The account of one run. Copies are the same account.

@@ -45,8 +45,8 @@ pub enum Statement {
     Read {
         /// Which row.
         row: RowRef,
-        /// Whether the row is locked against other writers until the transaction ends, and what becomes of the read when
-        /// somebody else has it locked.
+        /// Whether the row is locked against other writers until the transaction ends, and what happens if another
+        /// transaction has locked it.
         locking: Locking,
     },
     /// Read the first unit of a product that is not sold, where each unit is a row of its own.
@@ -55,7 +55,7 @@ pub enum Statement {
         product: RowRef,
         /// Only units whose key comes after this one.
         after: Option<Text>,
-        /// What becomes of units that somebody else has locked.
+        /// What happens to units that another transaction has locked.
         locking: Locking,
     },
     /// Take a lock by a name that the application chose, until the transaction ends.
@@ -63,7 +63,7 @@ pub enum Statement {
         /// The name.
         name: Text,
     },
-    /// Notify whoever listens, when the transaction commits.
+    /// Notify the listeners when the transaction commits.
     Notify,
     /// Set a counter row to a value computed before, and record the sale in the same transaction.
     Write {
@@ -139,7 +139,7 @@ pub enum Statement {
         which: Which,
         /// At most so many.
         limit: u64,
-        /// What becomes of records that somebody else has locked.
+        /// What happens to records that another transaction has locked.
         locking: Locking,
     },
     /// Mark records that wait as taken, and read them, in one statement.
@@ -304,7 +304,7 @@ pub enum PortError {
         /// What had run by then.
         sql: Vec<Sql>,
     },
-    /// The connection was lost before the answer: nobody knows what happened.
+    /// The connection was lost before the answer, so the outcome is unknown.
     #[error("the connection was lost: {0}")]
     Lost(String),
     /// The lab made a mistake.
@@ -361,13 +361,13 @@ pub trait Ground: Send + Sync {
         number: usize,
         actor: &'a str,
     ) -> BoxFuture<'a, Result<Box<dyn Session>, PortError>>;
-    /// Somebody who listens from now on.
+    /// Starts listening for notifications.
     fn listener(&self) -> BoxFuture<'_, Result<Box<dyn Listener>, PortError>>;
     /// The watch; `None` where no statement waits once it was asked.
     fn watch(&self) -> BoxFuture<'_, Result<Option<Box<dyn LockWatch>>, PortError>>;
     /// Reads everything.
     fn contents<'a>(&'a self, layout: &'a Layout) -> BoxFuture<'a, Result<Contents, PortError>>;
-    /// The way of the actors to it; `None` where it cannot be cut, because it is in this process or nobody asked.
+    /// The actors' link to the database; `None` if the database is embedded or no outage is possible.
     fn cable(&self) -> Option<std::sync::Arc<dyn cable::Cable>> {
         None
     }

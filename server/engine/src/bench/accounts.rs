@@ -81,7 +81,7 @@ impl Transfer {
     }
 }
 
-/// Rows in the order of their keys, which is the same for everybody.
+/// Rows in key order, which is the same for every actor.
 pub fn in_key_order(mut rows: Vec<RowRef>) -> Vec<RowRef> {
     rows.sort();
     rows

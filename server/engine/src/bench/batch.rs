@@ -1,7 +1,7 @@
 //! Steps that handle a batch of messages in one transaction and acknowledge them together.
 //!
-//! A commit and an acknowledgement cost more than most writes, so many consumers take a batch. What they risk is the batch:
-//! whoever dies before its acknowledgement is handed all of it again.
+//! A commit and an ack cost more than most writes, so many consumers take a batch. The risk is that a consumer that
+//! crashes before its ack gets the whole batch again.
 
 use std::slice;
 
@@ -9,11 +9,11 @@ use lab::event::{Event, Text};
 
 use super::{Delivery, Halt, Isolation, Tools};
 
-/// The knob for how many messages a consumer takes at once.
+/// The setting for how many messages a consumer takes at once.
 pub(crate) const TOGETHER_KNOB: &str = "together";
-/// The knob for when a consumer acknowledges a message: 1 for before it handles it.
+/// The setting for when a consumer acknowledges a message: 1 for before it handles it.
 pub(crate) const ACKNOWLEDGED_KNOB: &str = lab::knobs::ACKNOWLEDGED;
-/// Why a message is given back that nobody tried to handle.
+/// The reason for rejecting a message that the consumer has not tried to handle.
 const BEHIND: &str = "one before it in its batch was given back";
 
 /// What a consumer has taken at once.
@@ -25,7 +25,7 @@ pub(super) struct Batch {
     is_open: bool,
     /// What was handled and is not acknowledged yet.
     handled: Vec<Delivery>,
-    /// Whether the message in hand was acknowledged before it was handled.
+    /// Whether the current message was acknowledged before it was handled.
     is_acked: bool,
 }
 
@@ -67,8 +67,7 @@ impl Tools {
         self.spec.knob(TOGETHER_KNOB) > 1 && self.messages.network.is_partitioned() && !self.batch.acks_first
     }
 
-    /// Acknowledges a message that was not handled yet, if this consumer does so: whatever happens now, the broker does not
-    /// hand it out again.
+    /// Acknowledges a message before it is handled, if this consumer does so. The broker will then never redeliver it.
     ///
     /// # Errors
     /// When the process dies.
@@ -119,7 +118,7 @@ impl Tools {
         Ok(())
     }
 
-    /// Acknowledges one delivery, after something that nobody sees before.
+    /// Acknowledges one delivery, after an action that must be visible when the ack is recorded.
     pub(super) async fn ack_after(
         &mut self,
         delivery: &Delivery,

@@ -23,9 +23,9 @@ pub const BUFFER_TABLE: Table = Table {
     numbered: false,
 };
 
-/// The knob for how many versions ahead of the view an event may be and still be buffered.
+/// The setting for how many versions ahead of the view an event may be and still be buffered.
 const SPAN_KNOB: &str = "buffer_span";
-/// The knob for how long a buffered event waits for its predecessor; 0 for as long as it takes.
+/// The setting for how long a buffered event waits for its predecessor; 0 for as long as it takes.
 const TIMEOUT_KNOB: &str = "buffer_ms";
 /// The most events of one order that are read from the buffer at once: no order has more steps.
 const READ_MAX: u64 = 100;

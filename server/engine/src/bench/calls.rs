@@ -1,7 +1,7 @@
 //! Steps that charge a payment, in the database or by a call to the payment provider.
 //!
-//! A call is two steps. The first sends the request; when it is over in a scheduled run, the provider has served it.
-//! The second takes the answer. Whoever dies between them breaks the connection off, and what was charged is charged.
+//! A call is two steps. The first sends the request; in a scheduled run, the provider has served it when the step
+//! ends. The second receives the answer. A crash between them breaks the connection, and the charge stands.
 
 use std::time::Duration;
 
@@ -17,14 +17,14 @@ use crate::backends::store::WhenThere;
 use crate::backends::store::table::Overwrite;
 use crate::schedule::message::Held;
 
-/// The knob for lost answers that the seed decides, in per cent of the calls.
+/// The setting for lost answers that the seed decides, in per cent of the calls.
 pub(super) const LOST_KNOB: &str = "lost_answers";
-/// The knob for late answers, likewise.
+/// The setting for late answers, likewise.
 const LATE_KNOB: &str = "late_answers";
 /// From this delivery on the seed loses no answer, so that every run ends.
 pub(super) const LOSSES_MAX: u64 = 4;
-/// How late a late answer is, in microseconds of run time: later than the broker's lease lasts, so that the message is
-/// in somebody else's hands by then.
+/// The delay of a late answer, in microseconds of run time: longer than the broker's lease, so that another consumer
+/// has the message by then.
 const LATE_US: u64 = 600_000;
 /// How long a consumer waits for an answer, in microseconds of run time.
 const PATIENCE_US: u64 = 2_000_000;
@@ -153,7 +153,7 @@ impl Tools {
         let account = account.ok_or_else(|| Halt::Broken(Error::new("this run has no payment provider")))?;
         let mut call = account.call(&request, circumstances);
         let patience = Duration::from_micros(PATIENCE_US * self.turn.stretch());
-        // Where time is virtual, the request is served before anybody else moves.
+        // In virtual time, the request is served before any other actor moves.
         let early = if is_virtual { Some(call.answer(patience).await) } else { None };
         draft.event = Event::Called { request, to: None };
         self.turn.answered(draft, Held::Same).await?;
@@ -170,7 +170,7 @@ impl Tools {
         patience: Duration,
         is_lost: bool,
     ) -> Result<Answered, Halt> {
-        // Whoever dies here drops the call, and its connection with it.
+        // A crash here drops the call and its connection.
         let mut draft = self.come_to("answer", None).await?;
         let answer = match early {
             Some(answer) => answer,
@@ -184,7 +184,7 @@ impl Tools {
             Err(no_answer) => Event::NoAnswer(NoAnswer { reason: no_answer.to_string(), answered: is_lost }),
         };
         self.turn.answered(draft, Held::Same).await?;
-        // Without an answer nobody knows: the message is not acknowledged, and comes again.
+        // Without an answer the outcome is unknown, so the message is not acknowledged and is redelivered.
         answer.map_err(|_| Halt::Refused(Refusal::TimedOut))
     }
 

@@ -1,9 +1,9 @@
 //! Keeps the entries of a live run in causal order.
 //!
-//! In a live run answers overtake each other: whoever waited for a commit is often heard before whoever committed. Written down
-//! as they come, a lock would seem to have two holders, and a write would stand before the one that it replaced. So an actor
-//! whose answer shows what others did waits, for a moment, until the journal tells of that. What an answer does not show stays
-//! as it came: a snapshot may be answered after a commit that it does not see.
+//! In a live run, answers overtake each other: an actor that waited for a commit often reports before the one that
+//! committed. Recorded in that order, a lock would seem to have two holders, and a write would precede the one that it
+//! replaced. So an actor whose answer shows another's effect waits briefly until that effect is in the journal. Other
+//! answers keep their order: a snapshot read may be recorded after a commit that it does not see.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -21,10 +21,10 @@ use crate::backends::store::{Answer, Isolation, Locking, Need, Statement};
 use crate::journal::recorder::Draft;
 use crate::schedule::message::Held;
 
-/// How long to wait for somebody to be heard. Whose answer was lost is never heard at all.
+/// How long to wait for another actor's entry. If that actor's answer was lost, the entry never comes.
 const HEARD_WITHIN: Duration = Duration::from_millis(250);
 
-/// How often and how many times somebody looks whether a sender has been heard: nothing but a busy machine keeps it.
+/// How often, and how many times, to check whether a publish has been recorded. Only a busy machine delays that.
 const SENDER_LOOK_EVERY: Duration = Duration::from_millis(1);
 const SENDER_LOOKS_MAX: usize = 2_000;
 
@@ -43,7 +43,7 @@ struct Inside {
     open: HashMap<Text, usize>,
     /// By lock: who has it until the end of its transaction.
     holders: BTreeMap<Lock, usize>,
-    /// Operations that nobody waits for any more.
+    /// Operations that are no longer awaited.
     unheard: HashSet<Text>,
     waiting: Vec<Waiting>,
 }
@@ -59,7 +59,7 @@ struct Waiting {
 /// What an answer shows of others.
 #[derive(Debug, Default)]
 struct Shown {
-    /// A lock that nobody else can have any more.
+    /// A lock that no other actor can still hold.
     lock: Option<Lock>,
     /// Writes that are committed.
     writes: Vec<Write>,
@@ -77,18 +77,18 @@ impl Inside {
         self.unheard.contains(&write.0) || self.writes.contains_key(write) && is_over
     }
 
-    /// Something was told: whoever waited for just that goes on, and nobody else is woken.
+    /// Wakes only the actors that were waiting for this fact.
     fn has_news(&mut self) {
         for place in (0..self.waiting.len()).rev() {
             let Waiting { actor, shown, .. } = &self.waiting[place];
             if self.tells(*actor, shown) {
-                // Somebody who was stopped meanwhile does not hear it.
+                // The waiter may have been cancelled meanwhile.
                 let _ = self.waiting.swap_remove(place).go_on.send(());
             }
         }
     }
 
-    /// Whoever was not heard in time is waited for no more.
+    /// An entry that did not come in time is not awaited again.
     fn give_up(&mut self, actor: usize) {
         let Some(place) = self.waiting.iter().position(|waiting| waiting.actor == actor) else { return };
         let shown = self.waiting.swap_remove(place).shown;
@@ -113,7 +113,7 @@ impl Told {
         self.lock().writes.get(&(operation.clone(), row.clone())).copied()
     }
 
-    /// A write is told by this entry. `open_by` whom, if it is not committed.
+    /// Notes the entry that records a write. `open_by` is its actor, if it is not committed.
     pub(super) fn wrote(&self, operation: &Text, row: &RowRef, seq: u64, open_by: Option<usize>) {
         let mut inside = self.lock();
         inside.writes.insert((operation.clone(), row.clone()), seq);
@@ -134,7 +134,7 @@ impl Told {
         inside.has_news();
     }
 
-    /// Waits until the journal tells what an answer shows.
+    /// Waits until the journal contains what an answer shows.
     async fn until(&self, actor: usize, shown: Shown) {
         let heard = {
             let mut inside = self.lock();
@@ -154,7 +154,7 @@ impl Told {
 impl Tools {
     /// Lets those be heard first whose doing this answer shows.
     pub(super) async fn hear_others(&mut self, statement: &Statement, lock: Option<Lock>, answer: &Answer) {
-        // A director lets one step be answered at a time.
+        // The scheduler records one answer at a time.
         if !self.turn.is_directed() {
             let mut shown = self.shown(statement, lock, answer);
             if self.rows.sees_uncommitted {
@@ -178,7 +178,7 @@ impl Tools {
         Shown { lock, writes }
     }
 
-    /// Hands in the answered step's entry, and remembers what it says of locks.
+    /// Submits the answered step's entry, and remembers what it shows about locks.
     pub(super) async fn hand_in(
         &mut self,
         draft: Draft,
@@ -198,7 +198,7 @@ impl Tools {
         Ok(seq)
     }
 
-    /// Remembers whether it may see from here on what nobody has committed; PostgreSQL never shows that.
+    /// Remembers whether the actor may now see uncommitted data; PostgreSQL never shows that.
     pub(super) fn note_isolation(&mut self, isolation: Isolation) {
         self.rows.sees_uncommitted = isolation == Isolation::ReadUncommitted && self.is_on_sqlite();
     }
@@ -250,7 +250,7 @@ pub(super) fn taken(statement: &Statement, need: Option<&Need>, answer: &Answer)
     }
 }
 
-/// A row that was passed over, or did not meet the statement's condition, may be locked by somebody else.
+/// A row that was skipped, or did not match the statement's condition, may be locked by another actor.
 fn is_taken(lock: &Lock, statement: &Statement, answer: &Answer) -> bool {
     !matches!(lock, Lock::Row { .. })
         || match statement {
@@ -285,7 +285,7 @@ mod tests {
         RowRef { table: "stock".into(), key: "sku-1".into() }
     }
 
-    /// The second one's answer shows the first one's write, and that nobody else has the row's lock.
+    /// The second actor's answer shows the first one's write, and that no other actor holds the row's lock.
     fn shown() -> Shown {
         Shown { lock: Some(Lock::Row { row: row() }), writes: vec![("first.1".into(), row())] }
     }

@@ -12,15 +12,14 @@ impl Tools {
     /// since. The slot stays where it is. The read ends at the first commit at or behind so many lines of the log.
     ///
     /// # Errors
-    /// When there is no slot, somebody else reads it at this moment, the connection is lost, or the process dies.
+    /// When there is no slot, another reader is using it, the connection is lost, or the process dies.
     pub async fn peek_log(&mut self, lines: u64) -> Result<Vec<Record>, Halt> {
         self.begin_with_rows();
         let peek = Statement::Slot(OfSlot::Peek { table: &OUTBOX_TABLE, lines });
         Ok(self.step("peek", &peek, claimed).await?.0.records)
     }
 
-    /// Moves the slot behind the transaction that put this event into the outbox: the database need not keep it for
-    /// anybody here any more.
+    /// Advances the slot past the transaction that wrote this event, so the database need not retain it.
     ///
     /// # Errors
     /// As [`Tools::peek_log`].
@@ -31,7 +30,7 @@ impl Tools {
         self.step("advance", &advance, note(text)).await.map(drop)
     }
 
-    /// Makes the slot: what is committed from now on is kept for whoever reads it. What was committed before is not.
+    /// Creates the slot, which retains all later commits for its reader, but no earlier ones.
     ///
     /// # Errors
     /// When the slot is there already, transactions stay open for too long, the connection is lost, or the process dies.
@@ -41,7 +40,7 @@ impl Tools {
         self.step("slot", &Statement::Slot(OfSlot::Make), note(text)).await.map(drop)
     }
 
-    /// Drops the slot, and with it the claim on whatever nobody has read.
+    /// Drops the slot, and gives up the changes that were not read.
     pub(crate) async fn drop_slot(&mut self) -> Result<(), Halt> {
         let text = "the slot is dropped: nobody keeps what was not read from it".to_owned();
         self.step("drop", &Statement::Slot(OfSlot::Drop), note(text)).await.map(drop)

@@ -16,7 +16,7 @@ use super::{Halt, Tools, fields};
 use crate::backends::store::table::Overwrite;
 use crate::backends::store::{Locking, Statement, Table, WhenThere, Which};
 
-/// The knob for calls that never reach their service, in per cent.
+/// The setting for calls that never reach their service, in per cent.
 const UNANSWERED_KNOB: &str = "unanswered";
 /// What a saga that is over says of its next step.
 const NO_MORE: &str = "nothing more";
@@ -30,7 +30,7 @@ pub enum Service {
     Warehouse,
     /// Takes money for an order.
     Payment,
-    /// Hands the goods to a carrier. Nobody can take that back.
+    /// Gives the goods to a carrier. That cannot be compensated.
     Shipping,
 }
 
@@ -44,7 +44,7 @@ impl Service {
         }
     }
 
-    /// Its table, the label of its step, and the knob for how often it declines, in per cent.
+    /// Its table, the label of its step, and the setting for how often it declines, in per cent.
     fn means(self) -> (&'static str, &'static str, &'static str) {
         match self {
             Self::Warehouse => (RESERVATIONS, "reserve", "sold_out"),
@@ -61,7 +61,7 @@ pub enum End {
     Confirmed,
     /// Everything that was done was taken back.
     Cancelled,
-    /// Something could not be taken back: somebody must look at it.
+    /// A step could not be compensated, so a person must look at it.
     NeedsAPerson,
 }
 
@@ -139,7 +139,7 @@ impl Tools {
         self.put(label, table, order, state_fields(CANCELLED), how).await.map(|_| true)
     }
 
-    /// Sees to it that no parcel is sent for an order any more. False if one has been: nobody can take that back.
+    /// Prevents any later shipment of an order. False if it has been shipped, which cannot be compensated.
     ///
     /// # Errors
     /// As [`Tools::call`].
@@ -201,7 +201,7 @@ impl Tools {
         Ok(sagas.iter().filter(own).map(standing).collect())
     }
 
-    /// Everybody's sagas that are not over: each order, and what was about to be done.
+    /// All unfinished sagas: each order, and its next step.
     ///
     /// # Errors
     /// As [`Tools::call`].

@@ -1,6 +1,6 @@
 //! Steps that send a purchase as a command to its product's single writer and wait for the reply.
 //!
-//! The answer goes straight back to the buyer, together with the acknowledgement. No network trouble is simulated there.
+//! The answer goes directly to the buyer, together with the ack. No network fault is simulated there.
 
 use std::sync::{Arc, Mutex, PoisonError};
 
@@ -15,7 +15,7 @@ use crate::backends::store::Guard;
 /// The field of a command that says how many units are wanted.
 const QUANTITY: &str = "quantity";
 
-/// A purchase in the hand of whoever writes for its product.
+/// A purchase that its product's writer has received.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Command {
     /// What is wanted.
@@ -66,7 +66,7 @@ impl Command {
 }
 
 impl Tools {
-    /// Waits for the answer to the command in hand. Nobody knows what became of it if everything is quiet without one.
+    /// Waits for the answer to the current command. If all actors become idle without one, the outcome is unknown.
     pub(crate) async fn await_answer(&mut self) -> Result<Outcome, Error> {
         let command = self.operation.id.clone();
         loop {
@@ -89,7 +89,7 @@ impl Tools {
     /// When the process dies: then there is neither.
     pub async fn answer(&mut self, command: &Command, outcome: Outcome) -> Result<(), Halt> {
         let (replies, id) = (self.replies.clone(), command.delivery.message.id.clone());
-        // Whoever waits looks as soon as the acknowledgement is written down, so the answer is there before.
+        // The buyer checks as soon as the ack is recorded, so the answer must be stored first.
         self.ack_after(&command.delivery, || replies.give(&id, outcome)).await
     }
 

@@ -25,19 +25,19 @@ pub struct Seat {
     pub network: Arc<Network>,
     /// The run's outages.
     pub outages: Arc<Outages>,
-    /// Who crashes because a hand said so.
+    /// The actors that the user has told to crash.
     pub doomed: Crashes,
     /// The run's lock service, if it has one.
     pub locks: Option<Arc<dyn LockService>>,
     /// The run's account at the payment provider, if it has one.
     pub account: Option<Account>,
-    /// What the journal tells so far.
+    /// What the journal contains so far.
     pub told: Told,
     /// Answers on their way.
     pub replies: Replies,
     /// Requests on their way to services, and their answers.
     pub requests: Requests,
-    /// Whether anybody in the run takes messages.
+    /// Whether any actor of the run consumes messages.
     pub takes_messages: bool,
     /// Whether messages are acknowledged before they are handled.
     pub acks_first: bool,

@@ -15,22 +15,22 @@ use crate::journal::recorder::Draft;
 use crate::schedule::live::Crashes;
 use crate::schedule::message::Held;
 
-/// The knob for crashes that the seed decides, in per cent of the steps.
+/// The setting for crashes that the seed decides, in per cent of the steps.
 const KNOB: &str = lab::knobs::CRASHES;
 /// The seed lets an actor crash at most this often, so that every run ends.
 const CRASHES_MAX: u64 = 3;
-/// The knob for relays that are killed again and again.
+/// The setting for relays that are killed again and again.
 const KILL_KNOB: &str = lab::knobs::RELAY_KILLED_MS;
-/// Whoever is killed again and again dies at most this often, so that every run ends.
+/// The most crashes of an actor that is killed repeatedly, so that every run ends.
 const KILLS_MAX: u64 = 1_000;
 /// In a live run it takes at least so many steps in each life. To connect, or to wait so that a reader can follow, may take
 /// longer than it has to live, and it would never come to any work.
 const LIVE_STEPS_MIN: u64 = 8;
-/// The knob for standstills that the seed decides, in per cent of the steps.
+/// The setting for process pauses that the seed decides, in per cent of the steps.
 const PAUSE_KNOB: &str = lab::knobs::PAUSES;
-/// The seed lets an actor stand still at most this often, so that every run ends.
+/// The most random process pauses of one actor, so that every run ends.
 const PAUSES_MAX: u64 = 3;
-/// A standstill lasts for so many leases: long enough for somebody else to be granted the lease.
+/// A process pause lasts this many leases: long enough for another actor to be granted the lease.
 const PAUSE_LEASES: u64 = 2;
 
 /// The crashes and pauses of an actor's process.
@@ -67,7 +67,7 @@ impl Process {
 }
 
 impl Tools {
-    /// Whether the actor's process dies before this step: because the spec says so, the seed, or a hand.
+    /// Whether the spec, the seed or the user crashes the actor before this step.
     pub(super) fn dies_before(&self, step: &str) -> bool {
         let asked = self.is_asked_at(step, HardshipKind::Crash);
         let drawn = || self.draws(KNOB, &["crash", &self.actor, step]);
@@ -92,12 +92,12 @@ impl Tools {
         self.actor.starts_with(RELAY) && self.spec.knob(KILL_KNOB) > 0
     }
 
-    /// Whether the spec says that a hardship of this kind strikes at this step of the actor.
+    /// Whether the spec says that a fault of this kind strikes at this step of the actor.
     pub(super) fn is_asked_at(&self, step: &str, kind: HardshipKind) -> bool {
         self.asked_at(step, kind).is_some()
     }
 
-    /// The hardship of a kind that the spec asks for at this step of the actor.
+    /// The fault of a kind that the spec asks for at this step of the actor.
     fn asked_at(&self, step: &str, kind: HardshipKind) -> Option<&Hardship> {
         if self.spec.hardships.is_empty() {
             return None;
@@ -106,14 +106,14 @@ impl Tools {
         self.spec.hardships.iter().find(|hardship| hardship.kind == kind && hardship.at.to_string() == place)
     }
 
-    /// Whether the seed lets something of this name happen that a knob makes happen in so many per cent.
+    /// Whether the seed draws the named event, whose probability in per cent is this setting.
     pub(super) fn draws(&self, knob: &str, name: &[&str]) -> bool {
         let percent = self.spec.knob(knob);
         percent > 0 && self.dice.below(name, 100) < percent
     }
 
-    /// Stands still before this step, if the spec or the seed says so: neither the actor nor its connection does
-    /// anything, and what it holds stays held.
+    /// Pauses the process before this step, if the spec or the seed says so. The actor and its connection do nothing,
+    /// and keep their locks.
     pub(super) async fn stand_still_before(&mut self, step: &str) -> Result<(), Error> {
         let asked = self.asked_at(step, HardshipKind::Pause);
         let asked_ms = asked.map(|hardship| hardship.for_ms);
@@ -130,7 +130,7 @@ impl Tools {
             self.turn.note(self.draft(Event::PauseBegan { for_us })).await?;
         }
         let began_us = self.be_silent(for_us).await?;
-        // A lock service may take longer to notice than the standstill was to last.
+        // A lock service may take longer to notice than the process pause was to last.
         let late_us =
             self.turn.live_us().filter(|_| self.leases.client.is_some() && for_us >= self.lease_us());
         let for_us = late_us.map_or(for_us, |now_us| for_us.max(now_us.saturating_sub(began_us)));
@@ -149,7 +149,7 @@ impl Tools {
             self.process.gone_us = for_us;
             return Ok(());
         }
-        // It names no step: nobody has come to one.
+        // It names no step, because the actor has not reached one.
         self.turn.note(self.draft(Event::Vanished)).await?;
         // Nor does a lock service hear anything.
         self.be_silent(for_us).await.map(drop)
@@ -190,7 +190,7 @@ impl Tools {
     pub(super) async fn crash(&mut self, mut draft: Draft) -> Result<(), Error> {
         self.process.crashes += 1;
         self.database.disconnect().break_off().await;
-        // A lock service notices a death as it notices a standstill.
+        // A lock service notices a death as it notices a process pause.
         if let Some(mut client) = self.leases.client.take()
             && self.turn.is_directed()
         {

@@ -2,13 +2,13 @@
 
 use super::Tools;
 
-/// The knob for a transaction around read and write: 0 none, 1 one at the engine's default level.
+/// The setting for a transaction around read and write: 0 none, 1 one at the engine's default level.
 pub(crate) const TRANSACTION_KNOB: &str = "transaction";
-/// The knob for the read: 0 it locks nothing, 1 it locks the row.
+/// The setting for the read: 0 it locks nothing, 1 it locks the row.
 pub(crate) const READING_KNOB: &str = "reading";
-/// The knob for the write; its values are in the order of [`Writing`].
+/// The setting for the write; its values are in the order of [`Writing`].
 pub(crate) const WRITING_KNOB: &str = "writing";
-/// The knob for a write that wrote nothing: 0 nobody notices, 1 somebody looks.
+/// The setting for a write that changed no row: 0 it is ignored, 1 it is checked.
 pub(crate) const NO_ROW_KNOB: &str = "no_row";
 
 /// What the write says.
@@ -33,7 +33,7 @@ pub struct Own {
     pub read_locks: bool,
     /// What the write says.
     pub writing: Writing,
-    /// Whether anybody looks if the write wrote.
+    /// Whether the buyer checks that the write changed a row.
     pub looks_if_it_wrote: bool,
 }
 

@@ -11,7 +11,7 @@ use crate::backends::store::{Answer, Column, Isolation, Statement, Table, WhenTh
 
 /// The column that says when, in run time.
 const HANDLED_US: &str = "handled_us";
-/// The knob that says for how long ids are kept, in milliseconds of run time; 0 is for ever.
+/// The setting that says for how long ids are kept, in milliseconds of run time; 0 is for ever.
 pub(crate) const KEPT: &str = lab::knobs::KEPT_MS;
 
 /// The inbox: the ids of handled messages.
@@ -21,7 +21,7 @@ pub const INBOX_TABLE: Table = Table {
     numbered: false,
 };
 
-/// The knob for an inbox whose transactions see one snapshot each.
+/// The setting for an inbox whose transactions see one snapshot each.
 pub(crate) const ONE_SNAPSHOT_KNOB: &str = "one_snapshot";
 
 /// A process's in-memory cache of handled messages: their ids, and the run time at which each was handled.

@@ -35,7 +35,7 @@ impl Halt {
         }
     }
 
-    /// The error of somebody for whom neither a refusal nor a lost connection is a finding.
+    /// The error for a caller that treats neither a refusal nor a lost connection as a result.
     pub(crate) fn into_error(self) -> Error {
         match self {
             Self::Refused(refusal) => Error::new(format!("the engine refused: {refusal:?}")),

@@ -1,7 +1,7 @@
 //! Steps that acquire and release leases and check fencing tokens.
 //!
-//! The lease table is one row for each name. Whoever asks writes himself into it, in one statement that does nothing
-//! while an earlier lease has not run out; the engine raises the token with every grant.
+//! The lease table has one row for each lock. An actor writes its name there, in one statement that does nothing until
+//! the previous lease has expired. The database raises the token with every grant.
 
 use std::sync::Arc;
 
@@ -28,13 +28,13 @@ pub const LEASE_TABLE: Table = Table {
     numbered: false,
 };
 
-/// The knob for the length of a lease.
+/// The setting for the length of a lease.
 pub(crate) const LEASE_KNOB: &str = lab::knobs::LEASE_MS;
-/// Whoever is refused asks again after this, and doubles it each time.
+/// A refused actor retries after this long, and doubles the wait each time.
 const WAIT_MIN_US: u64 = 5_000;
 /// It never waits longer than this before it asks again.
 const WAIT_MAX_US: u64 = 80_000;
-/// Whoever was refused so often gives up.
+/// An actor gives up after this many refusals.
 const ASKS_MAX: u64 = 2_000;
 
 /// A lease that was granted. Whether it still stands, only the lock service knows.
@@ -97,12 +97,12 @@ impl Tools {
             self.turn.sleep(wait_us * self.turn.stretch()).await?;
             wait_us = (wait_us * 2).min(WAIT_MAX_US);
         }
-        // Whoever gives up must not stay in line.
+        // An actor that gives up must leave the queue.
         self.leases.leave_queue().await?;
         Ok(None)
     }
 
-    /// Asks once, and does not wait; `None` when somebody else has the lease.
+    /// Asks once without waiting; `None` when another actor holds the lease.
     ///
     /// # Errors
     /// As [`Tools::acquire`].
@@ -167,7 +167,7 @@ impl Tools {
         })
     }
 
-    /// Gives a lease back. If somebody else has had it since, nothing happens to theirs.
+    /// Releases a lease. A later holder's lease is not affected.
     ///
     /// # Errors
     /// As [`Tools::acquire`].

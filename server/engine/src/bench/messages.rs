@@ -20,21 +20,21 @@ use crate::schedule::message::Held;
 pub(crate) use lab::names::STAMP;
 /// The field of a poison message: what it says is written in a way that no consumer reads yet.
 const POISON: &str = "poison";
-/// The knob for messages that the seed poisons, in per cent.
+/// The setting for messages that the seed poisons, in per cent.
 const POISON_KNOB: &str = lab::knobs::POISONED;
-/// The knob for events whose first handling fails, in per cent.
+/// The setting for events whose first handling fails, in per cent.
 const FAILURES_KNOB: &str = "failures";
-/// The knob for what becomes of them: 1 for a retry topic.
+/// The setting for what becomes of them: 1 for a retry topic.
 const RETRY_TOPIC_KNOB: &str = "retry_topic";
-/// The knob for a forwarder between two topics; its values are no second hop, by the order, and this one: by the step.
+/// The setting for a forwarder between two topics; its values are no second hop, by the order, and this one: by the
+/// step.
 pub(crate) const SECOND_HOP_KNOB: &str = lab::knobs::SECOND_HOP;
 const BY_STEP: u64 = 2;
 /// Why a forwarder gives an event back.
 const NOT_FORWARDED: &str = "the second topic could not be reached";
-/// Whoever finds the broker down waits twice as long before each further try, up to this, in microseconds of run time: an
-/// outage is no reason to knock a hundred times.
+/// The longest backoff while the broker is down, in microseconds of run time. The wait doubles up to this.
 const BETWEEN_TRIES_MAX_US: u64 = 80_000;
-/// The knob for confirmations that are lost, in per cent of the messages.
+/// The setting for confirmations that are lost, in per cent of the messages.
 const CONFIRMS_KNOB: &str = "lost_confirms";
 
 /// What came of a look at a message.
@@ -85,8 +85,8 @@ impl Messages {
 }
 
 impl Tools {
-    /// Hands a message to the broker; false when the broker cannot be reached, or its confirmation is
-    /// lost: then it may be there or not, and the publisher cannot know.
+    /// Publishes a message. False when the broker is unreachable or its confirmation is lost; in the second case, the
+    /// publisher cannot know whether the message arrived.
     ///
     /// # Errors
     /// When the process dies, or the broker is full.
@@ -265,8 +265,8 @@ impl Tools {
         };
     }
 
-    /// Acknowledges a delivery: the broker need not hand it out again. The acknowledgement may be lost unseen. A consumer
-    /// that takes several messages at once acknowledges them together, when it has committed.
+    /// Acknowledges a delivery, so that the broker need not redeliver it. The ack may be lost unnoticed. A consumer
+    /// that takes batches acknowledges them together, after its commit.
     ///
     /// # Errors
     /// When the process dies.
@@ -277,8 +277,8 @@ impl Tools {
         self.ack_after(delivery, || ()).await
     }
 
-    /// Gives a delivery back: the broker hands it out again after a while, or, when it has done so often enough, puts
-    /// it to the dead letters.
+    /// Rejects a delivery. The broker redelivers it after a delay, or makes it a dead letter after too many
+    /// deliveries.
     ///
     /// # Errors
     /// As [`Tools::ack`].
@@ -295,9 +295,9 @@ impl Tools {
         self.tell(draft).await
     }
 
-    /// Looks at a message before it is handled. One that no consumer can read is given back; whoever redrives dead letters
-    /// has mended the consumers before. So is an event whose first handling fails, for a reason that is gone the next time,
-    /// unless it goes to the retry topic, so that nothing waits behind it.
+    /// Checks a message before it is handled. An unreadable one is rejected, unless it was redriven, which implies
+    /// that the consumers have been fixed. So is an event whose first handling fails for a transient reason, unless it
+    /// goes to the retry topic, where it blocks no other message.
     pub(crate) async fn look_over(&mut self, delivery: &Delivery) -> Result<LookedOver, Halt> {
         if !delivery.redriven && delivery.message.body.contains_key(POISON) {
             return self.nack(delivery, UNREADABLE).await.map(|()| LookedOver::GivenBack);
@@ -316,7 +316,7 @@ impl Tools {
         self.nack(delivery, FAILED).await.map(|()| LookedOver::GivenBack)
     }
 
-    /// Publishes an event to the retry topic; false when nobody reaches the broker.
+    /// Publishes an event to the retry topic; false when the broker is unreachable.
     async fn retry_elsewhere(&mut self, delivery: &Delivery, partition: u64) -> Result<bool, Halt> {
         self.steps.about = Some(delivery.message.id.clone());
         let draft = self.come_to("retry", None).await?;
@@ -324,8 +324,8 @@ impl Tools {
         self.published_again(draft, delivery, published).await
     }
 
-    /// Publishes an event on into the second topic, by its own key or by another one, and acknowledges it; gives it back
-    /// when nobody reaches the broker.
+    /// Forwards an event to the second topic, by its own key or another, and acknowledges it. Rejects it when the
+    /// broker is unreachable.
     pub(crate) async fn forward(&mut self, delivery: &Delivery) -> Result<(), Halt> {
         self.take_up(&delivery.message.id);
         let message = &delivery.message;
@@ -349,7 +349,7 @@ impl Tools {
         self.nack(delivery, NOT_FORWARDED).await
     }
 
-    /// Writes down what the broker made of a message that was there before; false when nobody reaches it.
+    /// Records the result of publishing a message again; false when the broker is unreachable.
     async fn published_again(
         &mut self,
         mut draft: Draft,
@@ -382,8 +382,7 @@ impl Tools {
         self.turn.sleep(for_us * self.turn.stretch()).await.map(drop)
     }
 
-    /// Waits before it looks for work again, and longer while the broker is not reached; true when nobody else can do
-    /// anything any more.
+    /// Waits before the next poll, and longer while the broker is unreachable. True when all other actors are idle.
     ///
     /// # Errors
     /// When the run is over.

@@ -7,19 +7,19 @@ use crate::Error;
 use crate::backends::store::{Answer, Statement};
 use crate::schedule::message::Held;
 
-/// The knob for whether a relay that is notified also looks without that.
+/// The setting for whether a relay that is notified also looks without that.
 pub(crate) const UNASKED_KNOB: &str = "looks_unasked";
-/// How long somebody listens before it looks whether anybody is left who could notify, in microseconds of run time.
+/// How long a listener waits before it checks whether any actor could still notify it, in microseconds of run time.
 const LISTENS_US: u64 = 100_000;
 
-/// What came while somebody listened.
+/// What arrived while the actor listened.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Heard {
     /// A notification.
     Notice,
     /// Nothing.
     Nothing,
-    /// Nothing, and nobody else can do anything any more.
+    /// Nothing, and all other actors are idle.
     Silence,
 }
 
@@ -40,7 +40,7 @@ impl Tools {
         Ok(())
     }
 
-    /// Notifies whoever listens. The engine sends it when the transaction commits, and not at all when it does not.
+    /// Notifies the listeners. The database sends the notification only if the transaction commits.
     ///
     /// # Errors
     /// As [`Tools::listen`].
@@ -51,7 +51,7 @@ impl Tools {
         self.step("notify", &Statement::Notify, told).await.map(drop)
     }
 
-    /// Waits for a notification, or for so long; true when nobody else can do anything any more.
+    /// Waits for a notification, at most this long; true when all other actors are idle.
     ///
     /// # Errors
     /// When the connection is lost, or the run is over.
@@ -59,7 +59,7 @@ impl Tools {
         Ok(self.hear_for(at_most_us).await? == Heard::Silence)
     }
 
-    /// Waits for a notification, however long; false when nobody is left who could send one.
+    /// Waits for a notification without a limit; false when no actor is left that could send one.
     ///
     /// # Errors
     /// As [`Tools::poll_or_hear`].

@@ -66,7 +66,7 @@ impl Tools {
             Ok(()) => {}
             // The engine rolls back what a lost connection left.
             Err(Halt::Lost(_)) if cut_off => {}
-            // The engine rolls back what a dead process left, and nobody is there to tell the asker.
+            // The database rolls back a crashed process's transaction, and the client gets no answer.
             Err(Halt::Crashed) => outcome = Outcome::Unknown("the process died".into()),
             Err(halt) => return Err(halt.into_error()),
         }

@@ -17,7 +17,7 @@ use crate::schedule::message::Held;
 const AGAIN_MIN_US: u64 = 20_000;
 /// It never waits longer than this.
 const AGAIN_MAX_US: u64 = 320_000;
-/// It tries so often through an outage: longer than the longest that a spec or a hand may ask for.
+/// The most attempts during an outage: enough for the longest one that a spec or the user may ask for.
 const TRIES_MAX: u32 = 1_000;
 /// It tries so often when nothing is down, so far as the lab knows: then the server itself is gone.
 const FAILURES_MAX: u32 = 3;
@@ -28,7 +28,7 @@ impl Tools {
         self.outages.cable().is_some()
     }
 
-    /// In a live run: begins the outages that the spec has put before this step. In any other the director does.
+    /// In a live run, begins the outages that the spec places before this step. Otherwise the scheduler does.
     pub(super) async fn strike_before(&mut self, step: &str, now_us: u64) -> Result<(), Halt> {
         if self.turn.is_directed() {
             return Ok(());
@@ -101,7 +101,7 @@ impl Tools {
                     if self.database.is_connected() {
                         return Ok(());
                     }
-                    // Or whoever is killed every millisecond would use its tries up within a second.
+                    // Otherwise an actor that is killed every millisecond would use up its attempts within a second.
                     self.turn.sleep(wait_us * self.turn.stretch()).await?;
                     wait_us = (wait_us * 2).min(AGAIN_MAX_US);
                 }

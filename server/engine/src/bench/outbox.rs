@@ -24,19 +24,19 @@ pub(crate) static OUTBOX_TABLE: Table = Table {
 
 /// What the first event of an order says.
 const PLACED: &str = "placed";
-/// What a row of the outbox says whose payload nobody can read.
+/// The status of an outbox row whose payload is unreadable.
 const UNREADABLE: &str = "unreadable";
-/// The knob for orders whose first row of the outbox cannot be read.
+/// The setting for orders whose first row of the outbox cannot be read.
 const POISON_KNOB: &str = "poison";
-/// The knob for a parked row that holds up nobody.
+/// The setting for a parked row that does not block later ones.
 const PARK_ROW_ONLY_KNOB: &str = "park_row_only";
-/// The knob for how many rows a relay takes at once.
+/// The setting for how many rows a relay takes at once.
 const RELAY_BATCH_KNOB: &str = "relay_batch";
-/// The knob for rows that are marked together.
+/// The setting for rows that are marked together.
 pub(crate) const MARK_TOGETHER_KNOB: &str = "mark_together";
-/// The knob for a relay that removes what it sent.
+/// The setting for a relay that removes what it sent.
 pub(crate) const REMOVES_SENT_KNOB: &str = "removes_sent";
-/// The knob for an order's row that is written after its message.
+/// The setting for an order's row that is written after its message.
 const ROW_LAST_KNOB: &str = "row_last";
 
 /// How long a relay that polls waits before it looks again, in microseconds of run time.
@@ -49,9 +49,9 @@ pub enum Sent {
     Taken,
     /// The broker cannot be reached.
     NotReached,
-    /// It cannot be read: it was parked, and holds up the later rows of its key until somebody mends it.
+    /// It is unreadable, so it was parked. It blocks the later rows of its key until an operator repairs it.
     Parked,
-    /// It was not tried: an earlier row of its key was parked a moment ago, or somebody has mended it since it was read.
+    /// It was not tried: an earlier row of its key was just parked, or it has been repaired since it was read.
     Held,
 }
 
@@ -189,7 +189,7 @@ impl Tools {
         self.rows_of_outbox(which, limit, Locking::None).await
     }
 
-    /// The same of all keys, locked until the transaction ends; rows that somebody else has locked are passed over.
+    /// The same for all keys, locked until the transaction ends. Rows that another relay has locked are skipped.
     ///
     /// # Errors
     /// As [`Tools::write_order`], and when the engine has no row locks.
@@ -206,7 +206,7 @@ impl Tools {
         self.rows_of_outbox(Which::After(place), limit, Locking::None).await
     }
 
-    /// The rows of the outbox that somebody has parked.
+    /// The parked rows of the outbox.
     ///
     /// # Errors
     /// As [`Tools::write_order`].
@@ -214,8 +214,8 @@ impl Tools {
         self.rows_of_outbox(Which::State(PARKED), limit, Locking::None).await
     }
 
-    /// Marks rows of the outbox that wait as taken by this actor for as long as a lease lasts, oldest first, at most
-    /// this many. Rows that somebody else has taken are left alone until that has run out.
+    /// Claims up to this many pending outbox rows for one lease, oldest first. Rows that another relay has claimed are
+    /// skipped until that claim expires.
     ///
     /// # Errors
     /// As [`Tools::write_order`].
@@ -278,8 +278,8 @@ impl Tools {
         Ok(if self.publish(event).await? { Sent::Taken } else { Sent::NotReached })
     }
 
-    /// Parks a row that cannot be read. A relay that stood still since it read the row may come after the person who has
-    /// mended it: parked once more, it would stay so for ever.
+    /// Parks an unreadable row. A relay that was paused after reading it may come after the operator's repair; parked
+    /// again, the row would stay so forever.
     async fn park(&mut self, event: &Message) -> Result<Effect, Halt> {
         let fields = fields([("state", Value::Text(PARKED.into()))]);
         let if_unreadable = WhenThere::ChangeIf("status", Value::Text(UNREADABLE.into()));
@@ -337,8 +337,8 @@ impl Tools {
         self.step("mark", &statement, |_, _| (event, Vec::new())).await.map(drop)
     }
 
-    /// Sends what waits, oldest first, and marks each row once the broker has it, until nobody is left who could add to
-    /// the outbox.
+    /// Publishes pending rows, oldest first, and marks each once the broker has it, until no actor can add to the
+    /// outbox.
     ///
     /// # Errors
     /// As [`Tools::write_order`].
@@ -398,7 +398,7 @@ pub fn event_of(row: &Record) -> Message {
     }
 }
 
-/// Whether anybody can read what a row of the outbox said when this event was made of it.
+/// Whether the outbox row was readable when this event was made from it.
 pub fn is_readable(event: &Message) -> bool {
     event.text("status") != UNREADABLE
 }

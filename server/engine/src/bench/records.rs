@@ -101,7 +101,7 @@ impl Tools {
         self.step(label, &statement, event).await.map(drop)
     }
 
-    /// Writes a record, and tells what the row holds now.
+    /// Writes a record, and returns the row's new contents.
     pub(super) async fn put_and_read(
         &mut self,
         label: &'static str,

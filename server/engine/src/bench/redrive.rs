@@ -9,12 +9,12 @@ use crate::backends::broker::DeadLetter;
 use crate::backends::broker::network::MayPublish;
 
 impl Tools {
-    /// Keeps the operator at its post for as long as it is held: whoever holds it may still publish.
+    /// Keeps the operator active while it is held, because its holder may still publish.
     pub(crate) fn may_publish(&self) -> Arc<MayPublish> {
         self.messages.network.may_publish()
     }
 
-    /// Whether anybody may still publish.
+    /// Whether any actor may still publish.
     pub(crate) fn has_publishers(&self) -> bool {
         self.messages.network.has_publishers()
     }
@@ -29,7 +29,7 @@ impl Tools {
     pub(crate) async fn redrive(&mut self, letter: &DeadLetter) -> Result<(), Halt> {
         self.operation.id.clone_from(&letter.message.id);
         let mut draft = self.come_to("redrive", None).await?;
-        // A hand may have been quicker.
+        // The user may have redriven it first.
         let letters = self.messages.network.broker().dead_letters().await.map_err(Halt::silent)?;
         if !letters.iter().any(|other| other.message.id == letter.message.id && !other.redriven) {
             draft.event = Event::NothingThere;

@@ -26,8 +26,8 @@ use crate::schedule::message::Held;
 const REQUESTS: &str = "requests";
 /// Its column for the order that the request was about: the answer to give again.
 const ANSWER: &str = "answer";
-/// How long a customer waits for an answer once its request was taken up, in microseconds of run time. A long queue is no
-/// hardship of its own: how long it is would depend on the pace at which a live run is watched.
+/// How long a customer waits for an answer once its request was accepted, in microseconds of run time. Time in the
+/// queue does not count, because it would depend on the pace at which a live run is watched.
 const PATIENCE_US: u64 = 400_000;
 /// What an answer says of a request that made something new.
 const CREATED: u16 = 201;
@@ -51,9 +51,9 @@ pub struct Asked {
     pub change: u64,
     /// The how-many-th try, from 1.
     pub attempt: u64,
-    /// What tells this request from others.
+    /// What identifies this request.
     pub key: Text,
-    /// What tells this try from all others.
+    /// What identifies this attempt.
     id: Text,
 }
 
@@ -232,7 +232,7 @@ impl Tools {
         let step = draft.step.clone().unwrap_or_default();
         let is_lost = self.loses_response(&step, &asked);
         draft.event = Event::Called { request: asked.request(), to: Some(to.into()) };
-        // Whoever waits looks as soon as the entry is written down, so the request is there before.
+        // The service checks as soon as the entry is recorded, so the request must be stored first.
         let id = asked.id.clone();
         self.requests.send(to, asked);
         let seq = self.turn.answered(draft, Held::Same).await?;
@@ -307,7 +307,7 @@ impl Tools {
                 move || requests.taken_at(&id) != taken_at || !is_lost && requests.is_answered(&id);
             let woken = self.turn.wait(self.now_us, until_us, is_there).await?;
             self.now_us = self.now_us.max(woken.at_us);
-            // Nobody is left who could answer.
+            // No service is left that could answer.
             if woken.alone && !self.requests.is_answered(asked) {
                 return Ok(());
             }
@@ -352,7 +352,7 @@ impl Tools {
         Ok(Some(asked))
     }
 
-    /// Answers the request in hand. What is still open is rolled back before.
+    /// Answers the current request, after rolling back any open transaction.
     ///
     /// # Errors
     /// When the process dies, or the connection is lost: then there is no answer.
@@ -370,7 +370,7 @@ impl Tools {
         Ok(())
     }
 
-    /// Writes down, in one statement, that the request in hand is carried out; false if that stands there already.
+    /// Records in one statement that the current request is carried out; false if that is already recorded.
     ///
     /// # Errors
     /// When the engine refuses, the connection is lost, or the process dies.
@@ -384,7 +384,7 @@ impl Tools {
         Err(Halt::Broken(Error::new("a key that stands there already is not there")))
     }
 
-    /// Looks whether the request in hand was carried out before.
+    /// Checks whether the current request was carried out before.
     ///
     /// # Errors
     /// As [`Tools::claim_request`].
@@ -395,7 +395,7 @@ impl Tools {
         Ok(self.serving.known_as.is_some())
     }
 
-    /// Writes down that the request in hand is carried out, unless that stands there already: then false.
+    /// Records that the current request is carried out; false if that is already recorded.
     ///
     /// # Errors
     /// As [`Tools::claim_request`].

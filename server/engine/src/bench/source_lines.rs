@@ -13,7 +13,7 @@ use crate::schedule::turn::Turn;
 /// What one actor holds during a run.
 pub struct Bench {
     tools: Tools,
-    /// The file whose lines are told, from the root of the repository.
+    /// The file whose line numbers are recorded, relative to the repository's root.
     source_path: &'static str,
 }
 
@@ -23,7 +23,7 @@ impl Bench {
         Self { tools: Tools::new(actor, session, turn, seat), source_path: "" }
     }
 
-    /// The same, with entries that tell from which line of this file they come.
+    /// The same, with entries that record their line in this file.
     pub(crate) fn telling_lines_of(self, source_path: &'static str) -> Self {
         Self { source_path, ..self }
     }

@@ -2,18 +2,18 @@
 
 use super::Tools;
 
-/// The knob for how a service tells a request that comes again; its values are in the order of [`Recognises`].
+/// The setting for how a service recognises a repeated request; its values are in the order of [`Recognises`].
 pub(crate) const REQUEST_KNOB: &str = "request";
-/// The knob for how an order's event gets to the broker; its values are in the order of [`HandsOn`].
+/// The setting for how an order's event gets to the broker; its values are in the order of [`HandsOn`].
 pub(crate) const HANDED_ON_KNOB: &str = "handed_on";
-/// The knob for queues: 0 one for all consumers, 1 a partition for the events of each order.
+/// The setting for queues: 0 one for all consumers, 1 a partition for the events of each order.
 pub(crate) const QUEUE_KNOB: &str = lab::knobs::QUEUE;
-/// The knob for a consumer's duplicates: 0 nothing, 1 an inbox.
+/// The setting for a consumer's duplicates: 0 nothing, 1 an inbox.
 pub(crate) const RECEIPT_KNOB: &str = "receipt";
-/// The knob for a consumer's order: 0 as events come, 1 by their versions.
+/// The setting for a consumer's order: 0 as events come, 1 by their versions.
 pub(crate) const SEQUENCE_KNOB: &str = "sequence";
 
-/// How a service tells a request that comes again.
+/// How a service recognises a repeated request.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Recognises {
     /// Not at all.
@@ -38,7 +38,7 @@ pub enum HandsOn {
 }
 
 impl Tools {
-    /// How the spec wants repeated requests to be told.
+    /// How the spec wants repeated requests to be recognised.
     pub fn recognises(&self) -> Recognises {
         match self.spec.knob(REQUEST_KNOB) {
             0 => Recognises::Nothing,

@@ -46,10 +46,10 @@ impl Tools {
         tell: impl FnOnce(&Self, &Answer) -> (Event, Vec<u64>) + Send,
     ) -> Result<(Answer, u64), Halt> {
         let need = self.database.session.need(statement);
-        // Nobody chooses among the steps of a live run.
+        // A live run has no scheduler to show this to.
         self.steps.about = match statement {
             _ if !self.turn.is_directed() => None,
-            // Of several who write one row of the view, what tells them apart is the event that each brings.
+            // Several consumers may write one row of the view, and only their events distinguish them.
             Statement::Put(put) if put.row.table == VIEW => Some(self.operation.id.clone()),
             Statement::Put(put) if put.row.table == LEASE_TABLE.name => Some(put.row.key.clone()),
             _ => statement.subject(),

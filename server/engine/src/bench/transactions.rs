@@ -7,9 +7,9 @@ use super::{Halt, Purchase, Tools};
 use crate::backends::store::{Answer, Guard, Isolation, Locking, Statement};
 use crate::schedule::live::Work;
 
-/// The knob for writes that are opened into their parts.
+/// The setting for writes that are opened into their parts.
 pub(crate) const OPENED_KNOB: &str = "opened";
-/// The knob for how long a lock is waited for, where that has a limit.
+/// The setting for how long a lock is waited for, where that has a limit.
 pub(crate) const LOCK_TIMEOUT_KNOB: &str = "lock_timeout_ms";
 
 /// What a write did.
@@ -74,15 +74,15 @@ impl Tools {
         self.look(row, Locking::Wait).await?.ok_or_else(|| missing(row))
     }
 
-    /// The same without waiting: whoever finds the row locked is refused.
+    /// The same without waiting: it fails if the row is locked.
     ///
     /// # Errors
-    /// When somebody else has the row locked, and as [`Tools::read_for_update`].
+    /// When another transaction has locked the row, and as [`Tools::read_for_update`].
     pub async fn read_for_update_or_refuse(&mut self, row: &RowRef) -> Result<Counter, Halt> {
         self.look(row, Locking::NoWait).await?.ok_or_else(|| missing(row))
     }
 
-    /// The same with a limit: whoever has waited for the workload's `lock_timeout_ms` is refused.
+    /// The same with a limit: it fails after the workload's `lock_timeout_ms`.
     ///
     /// # Errors
     /// When the wait took too long, and as [`Tools::read_for_update`].
@@ -91,7 +91,7 @@ impl Tools {
         self.look(row, Locking::Within(ms)).await?.ok_or_else(|| missing(row))
     }
 
-    /// Reads a row and locks it, unless somebody else has it locked: then it is passed over, as if it were not there.
+    /// Reads and locks a row. A row that another transaction has locked is skipped, as if it did not exist.
     ///
     /// # Errors
     /// When the engine refuses, or the connection is lost.

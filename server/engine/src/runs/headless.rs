@@ -20,8 +20,7 @@ impl Lab {
         self.inner.headless_runs.load(std::sync::atomic::Ordering::Relaxed)
     }
 
-    /// Runs a spec without keeping it. `each` sees every entry as it is written; whoever drops the future breaks the run
-    /// off.
+    /// Runs a spec without storing it. `each` sees every entry as it is written. Dropping the future cancels the run.
     ///
     /// # Errors
     /// As [`Lab::start`].
@@ -30,11 +29,11 @@ impl Lab {
         spec: Spec,
         each: impl FnMut(&Entry) + Send,
     ) -> Result<Vec<Entry>, StartError> {
-        // Nobody holds the hand, so a run by hand ends at its first offer.
+        // There is no user, so a manual run ends at its first offer.
         self.run_moved(spec, each, |hand| async { drop(hand) }).await
     }
 
-    /// The same, with somebody who holds the hand of the run until `moves` is done.
+    /// The same, with `moves` acting as the user.
     ///
     /// # Errors
     /// As [`Lab::start`].
@@ -49,7 +48,7 @@ impl Lab {
         let reserved = self.inner.provisioner.reserve(&spec).await?;
         let id = Uuid::now_v7().to_string();
         let (hand, listener) = Hand::new(self.inner.patience);
-        // Whoever closes the lab waits for this run, too.
+        // Closing the lab waits for this run too.
         let cancel = self.inner.closing.token().child_token();
         let _broken_off = cancel.clone().drop_guard();
         let admitted = Admitted { cancel, listener };
@@ -71,7 +70,7 @@ impl Lab {
         let (entries, ()) = tokio::join!(gather, moves(hand));
         running.await.map_err(|error| StartError::Broken(error.to_string()))??;
         self.inner.headless_runs.fetch_add(1, std::sync::atomic::Ordering::Relaxed);
-        // A run that found no room for its rows tells nothing about its strategy.
+        // A run that found the disk full says nothing about its strategy.
         let no_room = entries.iter().rev().take(LAST_WORDS).find_map(|entry| match &entry.event {
             Event::Interrupted { reason } if reason.contains(NO_ROOM) => Some(reason.clone()),
             _ => None,

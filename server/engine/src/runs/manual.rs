@@ -9,11 +9,11 @@ use tokio::sync::watch;
 use super::Lab;
 use crate::schedule::listener::{Hand, HandRefusal};
 
-/// The hands of so many runs that are over stay, so that the move that ended a run can be sent again: whoever sends it
-/// again does so at once, or has given up.
+/// The controls of this many finished runs are kept, so that the move that ended a run can be resent. A client does
+/// that at once or not at all.
 const OVER_MAX: usize = 64;
 
-/// The hands of runs that are over, by the run's id, oldest first.
+/// The controls of finished runs, by run id, oldest first.
 #[derive(Debug, Default)]
 pub(super) struct Over(VecDeque<(String, Hand)>);
 
@@ -31,16 +31,15 @@ impl Over {
 }
 
 impl Lab {
-    /// How many actors all runs by hand together have that go on at the same time: enough for a class, because each takes as
-    /// long as it likes.
+    /// The most actors of all concurrent manual runs: enough for a class in which each student takes their time.
     pub const BY_HAND_ACTORS_MAX: u32 = 128;
-    /// The longest that a run by hand may take, in seconds.
+    /// The longest that a manual run may take, in seconds.
     pub const BY_HAND_S_MAX: u64 = crate::runs::runner::BY_HAND_MAX.as_secs();
 
-    /// The user's hand makes a move in a run. Answered with the offer that follows it.
+    /// Makes the user's move in a run, and returns the next offer.
     ///
     /// # Errors
-    /// When the run has no hand, or the move is not made.
+    /// When the run cannot be controlled, or the move is refused.
     pub async fn move_by_hand(&self, id: &str, asked: HandMove) -> Result<Offer, HandRefusal> {
         let over = self.inner.over.lock().unwrap_or_else(PoisonError::into_inner).of(id);
         if let Some(hand) = over {
@@ -49,10 +48,10 @@ impl Lab {
         self.hand(id).await?.make(asked).await
     }
 
-    /// What the hand may do in a run now.
+    /// What the user may do in a run now.
     ///
     /// # Errors
-    /// When the run has no hand.
+    /// When the run cannot be controlled.
     pub async fn offer(&self, id: &str) -> Result<Offer, HandRefusal> {
         self.hand(id).await?.offer().ok_or(HandRefusal::Over)
     }

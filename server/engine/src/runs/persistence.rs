@@ -12,7 +12,7 @@ use crate::Error;
 use crate::journal::recorder::{Entries, QUEUE_MAX};
 use crate::journal::{Journal, UNKEPT};
 
-/// Between two batches of a quiet run: half the time between two frames of a display delays nobody.
+/// The pause between two batches of a quiet run: half a display frame, which is not noticeable.
 const PAUSE_MIN: Duration = Duration::from_millis(8);
 /// Between two of a busy one at most: a feed looks no more often. Each batch costs a commit and wakes the journal's writer.
 const PAUSE_MAX: Duration = Duration::from_millis(32);
@@ -21,7 +21,7 @@ const BUSY: usize = 32;
 /// So many may gather: the rest of the queue is for a run that gets faster.
 const GATHERED_MAX: usize = QUEUE_MAX / 4;
 
-/// Hands a run's entries to the journal until there are no more. Returns the verdict among them.
+/// Appends a run's entries to the journal until there are no more. Returns the verdict among them.
 pub(super) async fn keep(
     journal: Journal,
     run: &RunSummary,
@@ -41,7 +41,7 @@ async fn hand_on(journal: Journal, id: String, mut entries: Entries) -> Result<O
     let (mut chunk, torn) = (Vec::new(), journal.torn(&id));
     let (mut pause, mut gathered) = (PAUSE_MIN, 0);
     loop {
-        // A run that waits for somebody's hand writes nothing, and would never learn that its journal has a hole.
+        // A run that waits for the user writes nothing, and would never learn that its journal has a gap.
         let taken = tokio::select! {
             taken = entries.take(&mut chunk, CHUNK_MAX) => taken,
             () = torn.cancelled() => return Err(Error::new(UNKEPT)),

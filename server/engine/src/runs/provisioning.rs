@@ -29,8 +29,8 @@ use crate::{Config, OpenError, StartError};
 const POSTGRES_MISSING: &str = "PostgreSQL is not here: start the program with --engine postgres=URL.";
 /// What to do about a NATS that was not named.
 const NATS_MISSING: &str = "NATS is not here: start the program with --engine nats=nats://HOST:PORT.";
-/// How long NATS waits for an acknowledgement in a scheduled run. Its clock goes on while the run's stands still, so
-/// this decides nothing but how long it takes until a message comes again.
+/// The NATS ack timeout in a scheduled run. Its clock keeps running while the run's is stopped, so this only decides
+/// how long a redelivery takes.
 const ACK_WAIT: Duration = Duration::from_millis(250);
 /// How long a new system waits for connections that runs are using.
 const CONNECTIONS_WAIT_MAX: Duration = Duration::from_secs(2);
@@ -45,7 +45,7 @@ pub const LOCK_FILE: &str = "lock";
 
 /// What a server keeps for one run; `None` where its engine needs nothing.
 pub(super) type Reserved = Option<postgres::Reserved>;
-/// Connections that a run by hand has of those that all of them share.
+/// A manual run's part of the connections that all manual runs share.
 pub(super) type ByHand = Option<tokio::sync::OwnedSemaphorePermit>;
 
 /// The engines of this server.
@@ -148,7 +148,7 @@ impl Provisioner {
         }
         let missing = |what: &str| StartError::missing(STORE, format!("This PostgreSQL has too few {what}."));
         let database = self.database()?;
-        // The slot first: there are fewer of them, and whoever waits for one holds no connections meanwhile.
+        // The slot comes first: slots are scarcer, and a run that waits for one should hold no connections.
         let slot = if beside(spec) == Beside::Slot {
             Some(database.reserve_slot().await.ok_or_else(|| missing("replication slots"))?)
         } else {
@@ -158,8 +158,8 @@ impl Provisioner {
         Ok(Some(postgres::Reserved { connections, slot }))
     }
 
-    /// Waits until runs by hand may have so many more connections: they keep them for as long as people take, so all
-    /// of them together get a part. Nothing to wait for on an embedded engine.
+    /// Waits until the share of manual runs has enough connections; they hold them for as long as the user takes. An
+    /// embedded database needs none.
     pub async fn reserve_by_hand(&self, spec: &Spec) -> Result<ByHand, StartError> {
         if spec.engine.store != "postgres" || !spec.schedule.is_by_hand() {
             return Ok(None);

@@ -40,14 +40,13 @@ use messages::{dead_letter, network};
 const LOCKS: &str = "lease table, in the run's own database; its clock is the run time";
 /// The longest that a run may take.
 const RUN_MAX: Duration = Duration::from_secs(15 * 60);
-/// The longest that a run by hand may take: people stop to talk.
+/// The longest that a manual run may take: people stop to talk.
 pub(crate) const BY_HAND_MAX: Duration = Duration::from_secs(60 * 60);
 /// How long an engine may take to remove a run's database.
 const TEAR_DOWN_MAX: Duration = Duration::from_secs(10);
-/// How many sales, and how many records of other tables, one final-read entry carries: whoever follows the feed is sent an
-/// entry whole.
+/// The most sales, and the most records of other tables, in one final-read entry. The feed sends each entry whole.
 const PAGE: usize = 500;
-/// How many messages may wait for the director: each actor sends one and waits for its answer.
+/// How many messages may wait for the scheduler: each actor sends one and waits for its answer.
 const MESSAGES_MAX: usize = 128;
 
 /// A run that may begin.
@@ -66,7 +65,7 @@ pub(crate) struct Run {
     pub recorder: Recorder,
     /// Ends the run early.
     pub cancel: CancellationToken,
-    /// The user's hand; taken by the director.
+    /// The user's controls; taken by the scheduler.
     pub listener: Option<Listener>,
 }
 
@@ -191,7 +190,7 @@ impl Run {
         let mut clock =
             OutageClock::new(&self.spec, outages.clone(), doomed, loads.clone(), recorder, broker, hand);
         let sessions = self.connect(&names).await?;
-        // Everybody is connected before anything is cut.
+        // All actors are connected before any outage begins.
         if chooser.is_none() {
             self.recorder.clock().go_at(self.spec.pace, self.spec.pace);
             clock.begin().await?;
@@ -268,7 +267,7 @@ impl Run {
         Ok(sessions)
     }
 
-    /// Waits for the actors of a live run, and tells meanwhile who waits for whom.
+    /// Waits for the actors of a live run, and records their lock waits meanwhile.
     async fn join_watched(
         &self,
         tasks: &mut JoinSet<Result<(), Error>>,
@@ -283,7 +282,7 @@ impl Run {
         }
     }
 
-    /// What the provider's ledger says, asked for as anybody would ask.
+    /// Reads the provider's ledger through its public API.
     async fn read_provider(&self, at_us: u64) -> Result<(), Error> {
         let Some(account) = &self.account else { return Ok(()) };
         let (request, records) = account.ledger().await?;
@@ -344,8 +343,8 @@ pub(crate) fn cast(scenario: &Scenario, strategy: &Strategy, spec: &Spec) -> Vec
     actors
 }
 
-/// The work before which an actor rests when a hand lowers its load; none where that would be a hardship: for a relay whose lease
-/// runs out meanwhile, and for a service whose customer waits.
+/// The work before which an actor rests when the user lowers its load. There is none where resting would be a fault:
+/// for a relay whose lease would expire, and for a service whose customer waits.
 fn work(actor: &Actor, strategy: &Strategy) -> Option<Work> {
     match actor.role {
         Role::Buyer(_) | Role::Teller(_) | Role::Coordinator(_) | Role::Customer(_) => Some(Work::Operation),
@@ -357,9 +356,9 @@ fn work(actor: &Actor, strategy: &Strategy) -> Option<Work> {
     }
 }
 
-/// Lets the director direct until everybody is done.
+/// Runs the scheduler until all actors are done.
 async fn direct(tasks: &mut JoinSet<Result<(), Error>>, director: Director) -> Result<u64, Error> {
-    // If an actor breaks, the director would wait for it for ever; if the director breaks, so would the actors.
+    // If an actor fails, the scheduler would wait for it forever, and the other way round.
     match tokio::try_join!(join(tasks), director.run()) {
         Ok((_, at_us)) => Ok(at_us),
         Err(error) if error == Error::new(GONE) => Err(join(tasks).await.err().unwrap_or(error)),

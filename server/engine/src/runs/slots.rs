@@ -22,7 +22,7 @@ const AHEAD_ACTORS_MAX: u32 = 64;
 /// The runs among which one waits for its turn.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Queue {
-    /// Runs that are moved by hand.
+    /// Manual runs.
     ByHand,
     /// Runs that are slowed down.
     Watched,

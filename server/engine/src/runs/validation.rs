@@ -26,7 +26,7 @@ pub(super) fn has_meaning(spec: &Spec, catalog: &Catalog) -> Result<(), StartErr
     })
 }
 
-/// Whether everybody whom a hardship is to strike is an actor of the run, under this strategy or another one.
+/// Checks that every fault names an actor of the run, under this strategy or another.
 pub(super) fn meets_somebody(spec: &Spec) -> Result<(), StartError> {
     let Some(scenario) = scenarios::find(&spec.scenario) else { return Ok(()) };
     let actors = (scenario.actors)(spec);

@@ -9,7 +9,7 @@ use tokio::sync::oneshot;
 use super::message::{Held, Woken};
 use crate::journal::recorder::Draft;
 
-/// One actor as the director sees it.
+/// One actor as the scheduler sees it.
 #[derive(Debug)]
 pub(super) struct Actor {
     /// Its name: `buyer-1`.
@@ -24,11 +24,11 @@ pub(super) struct Actor {
     reached: BTreeMap<String, u64>,
     /// What this step is about, if that is known before.
     pub about: Option<Text>,
-    /// Whom it waits for, as was told last.
+    /// The actors that it waits for, as last recorded.
     pub waits_for: Vec<Text>,
     /// The lock that this step needs.
     pub lock: Option<Lock>,
-    /// The same as a wait for it is told.
+    /// The same lock, as the journal names it.
     pub waited_for: Lock,
     /// Whether the step waits for that lock when it is taken.
     pub waits: bool,
@@ -61,10 +61,10 @@ pub(super) enum Place {
     Ready(oneshot::Sender<()>),
     /// Computing between two steps; the only one that may write notes.
     Running,
-    /// At the gate: may be chosen.
+    /// At a yield point: it may be chosen.
     Gate(oneshot::Sender<u64>),
-    /// Chosen, but kept at the gate because somebody waits inside the engine for the same lock, or because its own wait has
-    /// a time-out.
+    /// Chosen, but held at its yield point, because another actor waits in the database for the same lock, or because
+    /// its own wait has a timeout.
     Queued(oneshot::Sender<u64>),
     /// Inside the engine, not answered yet.
     InEngine,
@@ -76,7 +76,7 @@ pub(super) enum Place {
     Answered(Box<Draft>, Held, oneshot::Sender<u64>),
     /// Asleep for a stretch of run time, by its own will or silenced.
     Asleep { until_us: u64, since_us: u64, is_silent: bool, wake: oneshot::Sender<u64> },
-    /// Without anything to do until somebody else has done something, or until this run time.
+    /// Idle until another actor does something, or until this run time.
     Resting(Rest),
     /// Done.
     Finished,
@@ -164,7 +164,7 @@ impl Actor {
         }
     }
 
-    /// Whether it can do nothing unless somebody else does; for one who polls, others who poll count as such too.
+    /// Whether it can do nothing until another actor does. To a poller, other pollers count as idle too.
     pub fn is_at_rest(&self, seen_by_a_poller: bool) -> bool {
         match &self.place {
             Place::Finished => true,

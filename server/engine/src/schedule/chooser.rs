@@ -14,7 +14,7 @@ pub enum Chooser {
     Seeded(Drawn),
     /// By a list; when it ends, the first in actor order who may move.
     Recorded(List),
-    /// By a list; when it ends, by the hand, which may leave moves to the seed.
+    /// By a list, and after it by the user, who may leave moves to the seed.
     ByHand(List, Drawn),
 }
 
@@ -35,7 +35,7 @@ pub struct Drawn {
 }
 
 impl Chooser {
-    /// The chooser of a schedule; `None` for a live run, where nobody picks.
+    /// The chooser of a schedule; `None` for a live run.
     pub fn of(schedule: &Schedule, dice: Dice) -> Option<Self> {
         let drawn = Drawn { dice, moves: 0 };
         match schedule {
@@ -108,7 +108,7 @@ impl Chooser {
 }
 
 impl List {
-    /// What the list leaves cut off is lifted at its end: nobody could do that later.
+    /// Outages that the list does not end are ended after it, because nothing could do that later.
     fn of(given: &[Choice]) -> Self {
         let mut choices = given.to_vec();
         for port in Port::ALL.into_iter().filter(|port| CutMove::leaves_down(given, *port)) {

@@ -23,7 +23,7 @@ use crate::backends::outages::Outages;
 use crate::backends::store::LockWatch;
 use crate::journal::recorder::{Draft, Recorder};
 
-/// What a director says that has nobody left to direct: then an actor knows why.
+/// The scheduler's error when no actor is left. One of the actors then has the real cause.
 pub const GONE: &str = "the actors are gone";
 
 /// What a move costs in virtual time, in microseconds.
@@ -45,11 +45,12 @@ pub struct Director {
     pub(super) inbox: mpsc::Receiver<Message>,
     pub(super) watch: Option<Box<dyn LockWatch>>,
     pub(super) clock_us: u64,
-    /// Whether somebody moved and those who wait for what others do have not looked yet: until then nobody is alone.
+    /// Whether an actor has moved and the idle ones have not rechecked yet. Until then, none may conclude that the run
+    /// is over.
     is_news: bool,
     /// Who holds a declared lock until the end of its transaction.
     pub(super) holders: Holders,
-    /// Who was chosen and waits at the gate for a lock, in arrival order.
+    /// The chosen actors that are held at their yield point for a lock, in arrival order.
     pub(super) queues: BTreeMap<Lock, VecDeque<usize>>,
     pub(super) recorder: Recorder,
     pub(super) chooser: Chooser,
@@ -57,7 +58,7 @@ pub struct Director {
     pub(super) tempo: Tempo,
     /// What was done on the way to the step that the list names.
     pub(super) detour: Detour,
-    /// The user's hand.
+    /// The user's controls.
     pub(super) listener: Listener,
     /// When it is waited for.
     pub(super) waits: Waits,
@@ -71,7 +72,7 @@ pub struct Director {
 }
 
 impl Director {
-    /// A director for these actors, who talk to it through `inbox`.
+    /// A scheduler for these actors, who talk to it through `inbox`.
     pub fn new(
         actors: &[Text],
         inbox: mpsc::Receiver<Message>,
@@ -104,7 +105,7 @@ impl Director {
         }
     }
 
-    /// Gives the hand a tray: the messages between this broker and its consumers.
+    /// Lets the user manipulate the messages between this broker and its consumers.
     pub fn with_tray(mut self, broker: Arc<dyn Broker>) -> Self {
         self.desk = MessageMoves::before(broker);
         self
@@ -115,16 +116,16 @@ impl Director {
         Self { network: Some(network), ..self }
     }
 
-    /// Directs until everybody is done. Returns the run time at the end.
+    /// Schedules until all actors are done. Returns the run time at the end.
     ///
     /// # Errors
-    /// When everybody waits for somebody, or the lab broke.
+    /// On a deadlock that the database does not resolve, or on an internal error.
     pub async fn run(mut self) -> Result<u64, Error> {
         self.begin_and_lift().await?;
         self.gather().await?;
         self.open_hand();
         while self.actors.iter().any(|actor| !matches!(actor.place, Place::Finished)) {
-            // The list before a hand's first move is played at once.
+            // The list before the user's first move is played without delay.
             if self.waits == Waits::Never
                 && (self.chooser.has_list() || self.actors.iter().any(Actor::may_move))
             {
@@ -145,7 +146,7 @@ impl Director {
         Ok(self.clock_us)
     }
 
-    /// Waits until all actors are there, then lets them come to their first gates one by one, in actor order.
+    /// Waits until all actors have started, then lets them reach their first yield points one by one, in actor order.
     async fn gather(&mut self) -> Result<(), Error> {
         while self.actors.iter().any(|actor| matches!(actor.place, Place::Away)) {
             self.hear().await?;
@@ -183,7 +184,7 @@ impl Director {
         self.wake_waiting(false).await
     }
 
-    /// Lets everybody look again who waits for what others do, in actor order.
+    /// Lets every idle actor check for work again, in actor order.
     pub(super) async fn wake_waiting(&mut self, alone: bool) -> Result<(), Error> {
         for number in 0..self.actors.len() {
             if matches!(&self.actors[number].place, Place::Resting(rest) if !rest.polls || rest.listens)
@@ -196,7 +197,7 @@ impl Director {
         Ok(())
     }
 
-    /// Nobody may move: the clock jumps to the next sleeper, or the run is stuck.
+    /// No actor can move: the clock jumps to the next sleeper, or the run is stuck.
     async fn nobody_moves(&mut self) -> Result<(), Error> {
         if self.waits_for_the_tray() {
             return self.clear_tray().await;
@@ -225,8 +226,8 @@ impl Director {
         Err(Error::new(reason))
     }
 
-    /// Whether nobody can move, now or later, unless somebody is let in who is kept at the gate: then that actor is the
-    /// one that closes a circle, and only the engine can break it.
+    /// Whether no actor can move, now or later, unless one that is held at its yield point is released. That actor
+    /// closes a deadlock, which only the database can resolve.
     pub(super) fn waits_at_the_gate_only(&self) -> bool {
         let may_go_on = |actor: &Actor| actor.may_move() || actor.wakes_at().is_some();
         self.first_queued().is_some() && !self.actors.iter().any(may_go_on)
@@ -237,7 +238,7 @@ impl Director {
         self.queues.values().find_map(|queue| queue.front().copied())
     }
 
-    /// Wakes everybody whose time has come, earliest first, then in actor order.
+    /// Wakes every actor whose time has come, earliest first, then in actor order.
     pub(super) async fn wake_due(&mut self) -> Result<(), Error> {
         self.begin_and_lift().await?;
         loop {
@@ -278,7 +279,7 @@ impl Director {
         }
     }
 
-    /// The lock of this actor's step and behind whom it is kept at the gate, unless the actor holds the lock itself.
+    /// The lock of this actor's step and the actor behind which it must queue, unless it holds the lock itself.
     fn kept_behind(&self, number: usize) -> Option<(Lock, usize)> {
         let lock = self.actors[number].lock.clone()?;
         if !self.actors[number].waits || self.holders.of(&lock) == Some(number) {
@@ -290,12 +291,12 @@ impl Director {
         Some((lock, front))
     }
 
-    /// Whether an actor waits in the engine, and whoever needs this lock would wait with it.
+    /// Whether an actor waits in the database, and another that needs this lock would wait with it.
     pub(super) fn is_in_line(&self, actor: &Actor, lock: &Lock) -> bool {
         actor.is_blocked() && actor.lock.as_ref().is_some_and(|theirs| self.holders.meet(lock, theirs))
     }
 
-    /// Hears messages until this actor stands still.
+    /// Processes messages until this actor has parked.
     pub(super) async fn until_parked(&mut self, number: usize) -> Result<(), Error> {
         while matches!(self.actors[number].place, Place::Running) {
             self.hear().await?;
@@ -345,7 +346,7 @@ impl Director {
         Ok(())
     }
 
-    /// Writes an answered step down and lets its actor go on to its next gate.
+    /// Records an answered step, and lets its actor continue to its next yield point.
     pub(super) async fn finish_step(&mut self, number: usize) -> Result<(), Error> {
         let Place::Answered(draft, held, reply) = self.actors[number].leave() else {
             return Ok(());

@@ -7,15 +7,15 @@ use std::time::Duration;
 use lab::hand::{HandMove, IDLE_S_MAX, Mover, Offer, PAUSED_S_MAX};
 use tokio::sync::{mpsc, oneshot, watch};
 
-/// How many moves may wait for the director; one more is refused. People make one at a time.
+/// How many moves may wait for the scheduler; one more is refused. People make one at a time.
 const MOVES_MAX: usize = 16;
 /// The answers to so many moves are kept, so that a move that is sent again is answered the same.
 const REMEMBERED_MAX: usize = 64;
 
-/// How long a run waits for a hand.
+/// How long a run waits for the user.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Patience {
-    /// A run by hand that nobody moves for this long is interrupted.
+    /// A manual run without a move for this long is interrupted.
     pub idle: Duration,
     /// A run of another schedule that was paused goes on by itself after this long.
     pub paused: Duration,
@@ -30,7 +30,7 @@ impl Default for Patience {
 /// Why a move was not made: one sentence with the remedy.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum HandRefusal {
-    /// The run has no hand, or not yet.
+    /// The run cannot be controlled, or not yet.
     #[error("{0}")]
     NoHand(String),
     /// The offer that the maker saw is not the latest one.
@@ -52,7 +52,7 @@ pub enum HandRefusal {
     /// There is no such actor.
     #[error("{0}")]
     NoSuchActor(String),
-    /// There is no such card on the tray.
+    /// No such message is in flight.
     #[error("{0}")]
     NoSuchCard(String),
     /// The actor cannot move now, or the schedule does.
@@ -69,7 +69,7 @@ pub enum HandRefusal {
 /// What a move is answered with.
 pub type Answer = Result<Offer, HandRefusal>;
 
-/// A move on its way to the director.
+/// A move on its way to the scheduler.
 #[derive(Debug)]
 pub(super) struct Asked {
     /// The move.
@@ -99,7 +99,7 @@ impl Answered {
     }
 }
 
-/// The user's end. Copies are the same hand.
+/// The user's controls of a run. Clones control the same run.
 #[derive(Debug, Clone)]
 pub struct Hand {
     answered: Answered,
@@ -109,7 +109,7 @@ pub struct Hand {
 }
 
 impl Hand {
-    /// Both ends of a new hand.
+    /// Both ends of a new control channel.
     pub fn new(patience: Patience) -> (Self, Listener) {
         let (moves, asked) = mpsc::channel(MOVES_MAX);
         let (told, offers) = watch::channel(None);
@@ -167,7 +167,7 @@ impl Hand {
     }
 }
 
-/// The director's end.
+/// The scheduler's end.
 #[derive(Debug)]
 pub struct Listener {
     asked: mpsc::Receiver<Asked>,
@@ -179,13 +179,13 @@ pub struct Listener {
     /// A move that is being made: it is answered with the offer that follows.
     pending: Option<Asked>,
     answered: Answered,
-    /// Whether anybody can still move.
+    /// Whether moves can still arrive.
     is_open: bool,
 }
 
 impl Listener {
-    /// The next move that is new and answers the latest offer; others are answered here. `None` when nobody can move
-    /// any more. Giving the wait up loses nothing.
+    /// The next new move that answers the latest offer; other moves are answered here. `None` when no more can arrive.
+    /// It is safe to cancel.
     pub(crate) async fn next(&mut self) -> Option<HandMove> {
         loop {
             let asked = self.asked.recv().await;
@@ -196,12 +196,12 @@ impl Listener {
         }
     }
 
-    /// For how long a run that is not by hand stays paused.
+    /// How long a run that is not manual stays paused.
     pub(crate) fn longest_pause(&self) -> Duration {
         self.patience.paused
     }
 
-    /// Whether anybody can still move.
+    /// Whether moves can still arrive.
     pub(super) fn is_open(&self) -> bool {
         self.is_open
     }

@@ -51,14 +51,14 @@ impl Flights {
         }
     }
 
-    /// It was answered: from here on nobody tells that it waits.
+    /// The statement was answered, so it is no longer reported as waiting.
     pub fn land(&self, actor: usize) {
         if let Some(place) = self.lock().get_mut(actor) {
             *place = None;
         }
     }
 
-    /// Tells who waits, as long as the run goes on.
+    /// Records lock waits for as long as the run lasts.
     ///
     /// # Errors
     /// When the engine cannot be asked any more.

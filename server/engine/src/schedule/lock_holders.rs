@@ -1,7 +1,7 @@
 //! Tracks which actor holds which lock, as far as that is known without asking the database.
 //!
-//! Who looks for any unit of a product names the product, because nobody knows before which unit it will meet. It may
-//! be one for which somebody else waits by its own name.
+//! A search for any unit of a product names the product, because the unit is not known in advance. It may be one that
+//! another actor awaits by name.
 
 use std::collections::BTreeMap;
 
@@ -22,7 +22,7 @@ impl Holders {
         self.0.retain(|_, holder| *holder != actor);
     }
 
-    /// Nobody holds anything any more.
+    /// Releases all locks of all actors.
     pub fn clear(&mut self) {
         self.0.clear();
     }
@@ -68,7 +68,7 @@ mod tests {
         holders.take(row("sku-001.002"), 3);
         assert!(holders.meet(&unit_of("sku-001"), &row("sku-001.001")));
         assert!(holders.meet(&row("sku-001.002"), &unit_of("sku-001")));
-        // Nobody holds this unit, so whoever takes it need not wait.
+        // No actor holds this unit, so taking it needs no wait.
         assert!(!holders.meet(&row("sku-001.001"), &unit_of("sku-001")));
         assert!(!holders.meet(&unit_of("sku-002"), &row("sku-001.001")));
     }

@@ -1,8 +1,7 @@
 //! Implements manual mode: when the scheduler waits for the user, what it offers, and what a choice does.
 //!
-//! A hand decides nothing but who moves next: whatever it chose is a choice like any other, and the journal gives it
-//! back as one. In a run that is not by hand it may only stop and go on, because that run's order follows from its
-//! spec.
+//! The user only decides which actor moves next, and the journal records that like any other choice. In a run that is
+//! not manual, the user may only pause and resume, because its interleaving follows from its spec.
 
 use std::time::Duration;
 
@@ -17,13 +16,13 @@ use super::listener::HandRefusal;
 use crate::Error;
 use crate::backends::broker::tray::TrayRefused;
 
-/// The label of a choice that only let somebody's time come.
+/// The label of a choice that only advanced the clock to an actor's wake-up.
 pub(super) const WAKE: &str = "wake";
-/// Why a hand cuts nothing off here.
+/// Why the user cannot inject a fault here.
 const NOT_LIVE: &str = "A hand cuts something off, lets an actor crash or sets a load in a live run only: what happens in \
                         this one follows from its spec, so ask for it there.";
 
-/// When the director waits for the hand.
+/// When the scheduler waits for the user.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Waits {
     /// The schedule goes on by itself.
@@ -34,18 +33,18 @@ pub(super) enum Waits {
     Always,
 }
 
-/// What the hand decided.
+/// What the user decided.
 pub(super) enum Decided {
     /// This actor moves.
     Actor(usize),
     /// The schedule makes one move.
     Step,
-    /// Somebody's time came and nobody moved, or the schedule goes on.
+    /// An actor woke without a move, or the schedule resumes.
     Again,
 }
 
 impl Director {
-    /// Whether the next move waits for the hand.
+    /// Whether the next move waits for the user.
     pub(super) fn waits_for_hand(&self) -> bool {
         match self.waits {
             Waits::Never => false,
@@ -54,7 +53,7 @@ impl Director {
         }
     }
 
-    /// Offers, and waits for the hand to decide.
+    /// Offers, and waits for the user to decide.
     pub(super) async fn ask_hand(&mut self) -> Result<Decided, Error> {
         if let Some(network) = &self.network {
             self.listener.idle_consumers.send_replace(network.idle_receivers(self.clock_us));
@@ -71,7 +70,7 @@ impl Director {
                         return Ok(decided);
                     }
                 }
-                // Everybody has done what there was to do: a dead letter that nobody redrives stays one.
+                // All work is done, and a dead letter that the user does not redrive stays one.
                 Ok(None) | Err(_) if is_by_hand && self.has_letters_in_the_end() => {
                     self.go_on();
                     return Ok(Decided::Again);
@@ -101,7 +100,7 @@ impl Director {
             Deed::Step => return Ok(Some(Decided::Step)),
             Deed::Resume => {
                 self.go_on();
-                // The next step comes at its pace, as if nobody had stopped the run.
+                // The next step comes at its usual pace.
                 self.keep_pace().await;
                 return Ok(Some(Decided::Again));
             }
@@ -153,7 +152,7 @@ impl Director {
         Ok(None)
     }
 
-    /// Whether the hand decides what happens, and not the spec.
+    /// Whether the user decides what happens, and not the spec.
     fn steers(&self) -> Result<(), HandRefusal> {
         if self.chooser.is_by_hand() {
             return Ok(());
@@ -192,10 +191,10 @@ impl Director {
         self.listener.tell(self.offer(Mover::Schedule));
     }
 
-    /// Real time between two moves, so that people can follow; the hand may stop it at any moment.
+    /// Real time between two moves, so that people can follow; the user may stop it at any moment.
     pub(super) async fn keep_pace(&mut self) {
         if self.pace.step_ms() == 0 {
-            // Whoever pauses the run is answered before anybody else is heard.
+            // A pause is answered before any other move is read.
             while self.waits != Waits::Always
                 && let Some(asked) = self.listener.next_now()
             {
@@ -207,7 +206,7 @@ impl Director {
         let mut pace = self.pace;
         let mut rest = self.tempo.rest(pace);
         loop {
-            // Whoever changes the pace means this move, too.
+            // A change of pace also applies to this move.
             if pace != self.pace {
                 (pace, rest) = (self.pace, Duration::from_millis(self.pace.step_ms()));
             }
@@ -252,14 +251,14 @@ impl Director {
         }
     }
 
-    /// Tells where the run stands before the first move: that a hand may stop it.
+    /// Publishes the offer before the first move, which says that the user may pause the run.
     pub(super) fn open_hand(&mut self) {
         if !self.chooser.is_by_hand() {
             self.listener.tell(self.offer(Mover::Schedule));
         }
     }
 
-    /// Tells that everybody is done.
+    /// Publishes that all actors are done.
     pub(super) fn close_hand(&mut self) {
         self.listener.tell(self.offer(Mover::Nobody));
     }

@@ -16,7 +16,7 @@ pub enum Message {
         /// Go.
         reply: oneshot::Sender<()>,
     },
-    /// The actor stands at the gate of a step.
+    /// The actor is at the yield point of a step.
     Gate {
         /// Its number.
         actor: usize,
@@ -64,12 +64,12 @@ pub enum Message {
         actor: usize,
         /// For this much run time.
         for_us: u64,
-        /// Whether that is a hardship, and no will of its own.
+        /// Whether that is an injected process pause.
         is_silent: bool,
         /// Awake; it slept from this run time on.
         reply: oneshot::Sender<u64>,
     },
-    /// The actor has nothing to do until somebody else has done something.
+    /// The actor is idle until another actor does something.
     Rest {
         /// Its number.
         actor: usize,
@@ -89,12 +89,12 @@ pub enum Message {
     },
 }
 
-/// What somebody learns who rested.
+/// What an idle actor learns when it wakes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Woken {
     /// The run time.
     pub at_us: u64,
-    /// Whether nobody else can do anything any more: what is not there now will not come.
+    /// Whether all other actors are idle, so that no more work will come.
     pub alone: bool,
 }
 

@@ -1,8 +1,9 @@
 //! Schedules actions on in-flight messages as choices made by the network.
 //!
-//! A move on the tray costs no time. When nobody could go on but for what the hand holds, a run by hand asks the hand,
-//! and any other lets everything go: in the end the network is whole again. So it is when nobody is asked any more and another
-//! message keeps coming back: that one may wait for what is held, and then everybody would never be at rest.
+//! An action on an in-flight message takes no time. When only held messages could let the run continue, a manual run
+//! asks the user, and any other run releases them, so the network always heals. The same happens when the user is no
+//! longer asked and another message keeps being redelivered: it may be waiting for a held one, and the run would never
+//! become idle.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -19,31 +20,31 @@ use crate::backends::broker::tray::TrayRefused;
 use crate::backends::broker::{Broker, Place};
 use crate::journal::recorder::Draft;
 
-/// A message that is handed out so often keeps coming back; a second time it comes after any single mishap.
+/// A message with this many deliveries counts as looping. Any single fault causes a second delivery.
 const CIRCLING_DELIVERIES: u64 = 3;
 
-/// The broker whose messages lie on the tray, if there is one.
+/// The broker whose in-flight messages the user can manipulate, if there is one.
 #[derive(Default)]
 pub(super) struct MessageMoves {
     broker: Option<Arc<dyn Broker>>,
     /// How often each move was made, so that each choice has a name of its own.
     made: HashMap<String, u64>,
-    /// Whether a message has kept coming back since the last move on the tray.
+    /// Whether a message has been looping since the user's last action on a message.
     is_circling: bool,
 }
 
 impl MessageMoves {
-    /// The tray before this broker.
+    /// The actions on this broker's in-flight messages.
     pub fn before(broker: Arc<dyn Broker>) -> Self {
         Self { broker: Some(broker), ..Self::default() }
     }
 
-    /// The messages on the tray; `None` where there is none.
+    /// The in-flight messages; `None` without a broker.
     pub fn cards(&self, now_us: u64) -> Option<Vec<Card>> {
         Some(self.broker.as_ref()?.tray()?.cards(now_us))
     }
 
-    /// Whether the hand holds something back.
+    /// Whether the user is holding a message back.
     pub fn holds(&self) -> bool {
         self.broker.as_ref().and_then(|broker| broker.tray()).is_some_and(|tray| tray.holds())
     }
@@ -58,7 +59,7 @@ impl MessageMoves {
         std::mem::take(&mut self.is_circling) && self.holds()
     }
 
-    /// Makes a move on the tray, and says what there is to write down.
+    /// Applies an action to an in-flight message, and returns what to record.
     async fn make(&self, asked: &TrayMove, now_us: u64) -> Result<Result<Event, TrayRefused>, Error> {
         let Some((broker, tray)) = self.broker.as_ref().and_then(|broker| Some((broker, broker.tray()?)))
         else {
@@ -86,7 +87,7 @@ impl MessageMoves {
         Ok(Ok(Event::Redriven(Redriven { message: letter.message.id, partition, offset })))
     }
 
-    /// Whether there are dead letters that the hand may redrive.
+    /// Whether there are dead letters that the user may redrive.
     fn has_letters(&self) -> bool {
         let is_letter = |card: &Card| matches!(card.at, CardAt::Dead { .. });
         self.cards(0).is_some_and(|cards| cards.iter().any(is_letter))
@@ -94,7 +95,7 @@ impl MessageMoves {
 }
 
 impl Director {
-    /// The cards as a hand is shown them: the broker knows its consumers by their numbers alone.
+    /// The in-flight messages as the user sees them, with consumer names instead of the broker's numbers.
     pub(super) fn cards(&self) -> Option<Vec<Card>> {
         let mut cards = self.desk.cards(self.clock_us)?;
         let warehouse = self.actors.iter().find(|actor| actor.name == WAREHOUSE);
@@ -106,7 +107,7 @@ impl Director {
         Some(cards)
     }
 
-    /// Whether everybody waits, and the hand holds something back.
+    /// Whether all actors are waiting while the user holds a message back.
     pub(super) fn waits_for_the_tray(&self) -> bool {
         let rests = |actor: &Actor| matches!(actor.place, actor_state::Place::Resting(_));
         self.desk.holds()
@@ -114,14 +115,14 @@ impl Director {
             && self.actors.iter().all(|actor| actor.is_at_rest(true))
     }
 
-    /// Whether nobody will do anything any more, and there are dead letters that the hand may redrive.
+    /// Whether all work is done, and there are dead letters that the user may redrive.
     pub(super) fn has_letters_in_the_end(&self) -> bool {
         self.next_us().is_none()
             && self.actors.iter().all(|actor| actor.is_at_rest(false))
             && self.desk.has_letters()
     }
 
-    /// Makes a move on the tray, and lets everybody look again.
+    /// Applies an action to an in-flight message, and lets the idle actors check for work.
     pub(super) async fn move_on_tray(&mut self, asked: &TrayMove) -> Result<Result<(), TrayRefused>, Error> {
         let event = match self.desk.make(asked, self.clock_us).await? {
             Ok(event) => event,
@@ -141,7 +142,7 @@ impl Director {
         Ok(Ok(()))
     }
 
-    /// Makes the move on the tray that a recorded choice names; why not, if it cannot be made.
+    /// Applies the action on a message that a recorded choice names, or returns why that is impossible.
     pub(super) async fn follow_on_tray(&mut self, choice: &Choice) -> Result<Result<(), String>, Error> {
         let Some(asked) = TrayMove::of_label(&choice.label) else {
             return Ok(Err(format!("{} is no move on the tray", choice.label)));
@@ -149,7 +150,7 @@ impl Director {
         Ok(self.move_on_tray(&asked).await?.map_err(TrayRefused::sentence))
     }
 
-    /// Releases the first card that is held. The next one is released when everybody waits again, as a replay does it.
+    /// Releases the first held message. The next is released when all actors wait again, as in a replay.
     pub(super) async fn clear_tray(&mut self) -> Result<(), Error> {
         let cards = self.desk.cards(self.clock_us).unwrap_or_default();
         if let Some(card) = cards.into_iter().find(|card| card.at == CardAt::Held) {

@@ -10,7 +10,7 @@ use crate::backends::outages;
 use crate::journal::recorder::Draft;
 
 impl Director {
-    /// When time has something to do next: somebody wakes, or an outage begins or ends while somebody waits for time.
+    /// When the clock next matters: an actor wakes, or an outage begins or ends while an actor waits for a time.
     pub(super) fn next_us(&self) -> Option<u64> {
         let wakes = self.actors.iter().filter_map(Actor::wakes_at).min();
         let is_waited_for = wakes.is_some() || self.actors.iter().any(Actor::is_held_up);
@@ -38,7 +38,7 @@ impl Director {
         Ok(())
     }
 
-    /// Begins or lifts an outage that a hand once made; why not, if that cannot be done.
+    /// Begins or ends an outage that the user once injected, or returns why that is impossible.
     pub(super) async fn follow_cut(&mut self, made: CutMove) -> Result<Result<(), String>, Error> {
         let draft = match made {
             CutMove::Cut(port) if !self.outages.may_cut(&self.spec, port) => {
@@ -61,7 +61,7 @@ impl Director {
         self.wake_waiting(false).await.map(Ok)
     }
 
-    /// Everybody is done: nothing stays down.
+    /// All actors are done, so all outages end.
     pub(super) async fn lift_all(&mut self) -> Result<(), Error> {
         for draft in self.outages.lift_all() {
             self.turn_to(draft).await?;
@@ -82,7 +82,8 @@ impl Director {
         if is_cut { self.break_off().await } else { Ok(()) }
     }
 
-    /// The connections are gone, and every lock with them. Whoever waited inside the engine learns it now, in actor order.
+    /// The connections are gone, and their locks with them. Actors that waited in the database learn that now, in
+    /// actor order.
     async fn break_off(&mut self) -> Result<(), Error> {
         self.holders.clear();
         while self.actors.iter().any(Actor::in_engine) {

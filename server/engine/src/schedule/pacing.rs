@@ -8,7 +8,7 @@ use std::time::Duration;
 use lab::event::{Effect, Event};
 use lab::spec::Pace;
 
-/// So many moves have their full time: the classic failures are no longer. Nobody follows fifty at that pace.
+/// This many moves get their full time, which covers the classic failures. Fifty would be too slow to follow.
 const FULL_MOVES: usize = 12;
 /// After those goes by so many times as fast what was not seen before,
 const NEW: u32 = 2;
@@ -44,7 +44,7 @@ impl Tempo {
             _ if is_repeat => 1,
             // It says nothing that its next step does not.
             Event::TransactionBegan { .. } if !is_new => KNOWN,
-            // Whoever waits, crashes or is refused does what is seldom seen.
+            // Waits, crashes and refusals are rare, and worth watching.
             Event::Blocked { .. } | Event::Queued { .. } | Event::Crashed | Event::EngineRefused { .. } => 1,
             _ if self.moves < FULL_MOVES => 1,
             _ if is_new => NEW,

@@ -10,8 +10,8 @@ use tokio::sync::Notify;
 pub enum Rest {
     /// It works, or may go on by itself.
     Busy,
-    /// It waits until somebody else does something, and has seen so many changes. Whoever has not seen the latest one
-    /// is about to wake, and may find work.
+    /// It waits for another actor, and has seen this many changes. If it has missed the latest, it is about to wake,
+    /// and may find work.
     Waiting(u64),
     /// It looks for work every now and then.
     Polling,
@@ -31,7 +31,7 @@ struct Inner {
     changed: Notify,
 }
 
-/// What everybody does, and how often something happened that others may wait for.
+/// Each actor's state, and the number of changes that others may wait for.
 #[derive(Debug)]
 struct Room {
     rests: Vec<Rest>,
@@ -67,8 +67,8 @@ impl Quiet {
         self.set(actor, Rest::Finished);
     }
 
-    /// Waits for a change, or for this long. True when nobody else can do anything any more. `has_work` is asked once
-    /// more when no change can be missed any longer: something may have come since the caller looked.
+    /// Waits for a change, at most this long. True when all other actors are idle. `has_work` is called once no change
+    /// can be missed any more, because work may have arrived since the caller checked.
     pub async fn wait(
         &self,
         actor: usize,
@@ -82,7 +82,7 @@ impl Quiet {
         if has_work() {
             return false;
         }
-        // Whoever will wake by itself keeps the others from giving up.
+        // An actor that will wake by itself keeps the others from finishing.
         self.set(actor, if at_most.is_some() { Rest::Busy } else { Rest::Waiting(seen) });
         if at_most.is_none() && self.is_alone(actor) {
             self.room().rests[actor] = Rest::Busy;
@@ -97,7 +97,7 @@ impl Quiet {
         alone
     }
 
-    /// Waits for this long. True when nobody else can do anything any more.
+    /// Waits this long. True when all other actors are idle.
     pub async fn poll(&self, actor: usize, every: Duration) -> bool {
         self.set(actor, Rest::Polling);
         tokio::time::sleep(every).await;
@@ -106,8 +106,8 @@ impl Quiet {
         alone
     }
 
-    /// The same, but something else may end it early; then nothing is known of the others. Answers whether nobody else can do
-    /// anything any more, and whether it was ended early.
+    /// The same, but `early` may end the wait; then nothing is known about the others. Returns whether all other
+    /// actors are idle, and whether the wait ended early.
     pub async fn poll_or<E>(
         &self,
         actor: usize,
@@ -128,8 +128,8 @@ impl Quiet {
         false
     }
 
-    /// A poller may find work for those who wait, so they do not count each other the same way. Whoever has not seen
-    /// what happened last is not alone either.
+    /// A poller may find work for waiting actors, so they do not count it as idle, though other pollers do. An actor
+    /// that has missed the latest change is not alone either.
     fn is_alone(&self, actor: usize) -> bool {
         let room = self.room();
         let polls = room.rests[actor] == Rest::Polling;
@@ -142,7 +142,7 @@ impl Quiet {
     fn set(&self, actor: usize, rest: Rest) {
         let mut room = self.room();
         room.rests[actor] = rest;
-        // Whoever has not seen what happened last wakes without this.
+        // An actor that has missed the latest change wakes without this.
         let is_quiet = room.rests.iter().all(|&rest| room.is_still(rest));
         drop(room);
         // They look whether they are alone; nothing has changed for them otherwise.

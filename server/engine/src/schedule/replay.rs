@@ -1,8 +1,8 @@
 //! Matches a recorded choice to the step at which its actor is waiting.
 //!
-//! A list that was recorded names every step, and then each choice is the step that comes. A list that somebody wrote, or
-//! that comes from another strategy, knows some steps only: between them the actor takes what its strategy puts there, such
-//! as the beginning of a transaction, so that what the list is about happens in the list's order.
+//! A recorded list names every step, so each choice is the actor's next step. A list that a user wrote, or that comes
+//! from another strategy, names only some. Between those, the actor takes its strategy's other steps, such as `BEGIN`,
+//! so that the named steps happen in the list's order.
 
 use lab::event::Port;
 use lab::hand::{CutMove, NETWORK, TrayMove};
@@ -14,10 +14,10 @@ use super::director::Director;
 use super::manual::WAKE;
 use crate::Error;
 
-/// An actor takes at most so many steps on its way to the one that was chosen: some never come, and whoever polls would look
-/// for ever.
+/// The most steps that an actor takes to reach the chosen one. Some steps never come, and a poller would continue
+/// forever.
 const PASSED_MAX: u64 = 12;
-/// A relay sends at most so many messages on its way to the card that was chosen: a writer that goes on would else keep it sending.
+/// The most messages that a relay sends to reach the chosen one. A busy writer would otherwise keep it sending.
 const SENT_MAX: u64 = 1_000;
 
 /// How the names of consumers begin, and the one step for which they rest.
@@ -25,7 +25,7 @@ const CONSUMER: &str = "consumer-";
 const RECEIVE: &str = "receive";
 /// The step in which a message is sent.
 const PUBLISH: &str = "publish";
-/// The step in which somebody who was cut off asks for a new connection.
+/// The step in which an actor reconnects after an outage.
 const CONNECT: &str = "connect";
 /// Steps with which no second attempt begins unless the first one did.
 const GUARDED: [&str; 2] = ["read", "write"];
@@ -50,12 +50,12 @@ pub(super) enum Fit {
 }
 
 impl Director {
-    /// Whether a choice names a step to which its actor does not come by waiting: a consumer has nothing in hand to take it with,
-    /// or somebody was refused before its first read or write. To let time pass would hold up those who could move, until their
-    /// leases and deadlines are over; the strategy would be blamed for that.
+    /// Whether a choice names a step that its actor will not reach by waiting: a consumer has no message for it, or
+    /// the actor was refused before its first read or write. Advancing the clock would block the actors that could
+    /// move until their leases and deadlines expire, and the strategy would be blamed.
     ///
-    /// It depends on nothing but where everybody stands, and is never true of the step that comes next: a journal's own list, which
-    /// names every step and every choice that was passed over, must come to the same answer.
+    /// This depends only on the actors' states, and is never true of an actor's next step. A journal's own list, which
+    /// names every step and every skipped choice, must give the same answer.
     pub(super) fn is_awaited_in_vain(&self, number: usize, choice: &Choice) -> bool {
         let (actor, label) = (&self.actors[number], choice.label.as_str());
         let takes_messages = actor.name.starts_with(CONSUMER) || actor.name == WAREHOUSE;
@@ -68,13 +68,14 @@ impl Director {
             Place::Asleep { .. } => actor.backs_off && choice.occurrence == 1 && GUARDED.contains(&label),
             _ => false,
         };
-        // Where somebody stands still, a list is about what the others are handed meanwhile.
+        // During a process pause, a list is about what the other consumers receive meanwhile.
         let stands_still = |other: &Actor| matches!(other.place, Place::Asleep { is_silent: true, .. });
         is_astray && !self.actors.iter().any(stands_still) && self.actors.iter().any(Actor::may_move)
     }
 
-    /// Who moves before a choice of the network. A list from a strategy without relays does not say when they move, and what a
-    /// hand did would else be lost on the cure. A journal's own list names its relays, so it is left as it is.
+    /// The actor that moves before a choice about the network. A list from a strategy without relays does not say when
+    /// they move, so the user's actions would otherwise be lost when the fix is applied. A journal's own list names
+    /// its relays, and is left as it is.
     pub(super) async fn relay_before(&mut self, choice: &Choice) -> Result<Option<usize>, Error> {
         if choice.actor != NETWORK || !self.needs_relay(choice) {
             return Ok(None);
@@ -87,7 +88,7 @@ impl Director {
             return Ok(None);
         };
         let wake = wake(relay);
-        // Whoever sends one message after the other is getting somewhere.
+        // A relay that keeps publishing is making progress.
         self.detour = if relay.step.starts_with(PUBLISH) {
             Detour { passed: 0, sent: sent + 1 }
         } else {
@@ -99,8 +100,8 @@ impl Director {
         }
     }
 
-    /// Whether a choice is about a card which is not on the tray yet, or lifts an outage of the broker that a service has met in
-    /// place of a relay.
+    /// Whether a choice is about a message that is not in flight yet, or ends a broker outage that a service met
+    /// instead of a relay.
     fn needs_relay(&self, choice: &Choice) -> bool {
         if CutMove::of(choice) == Some(CutMove::Lift(Port::Broker)) {
             let has_published = |actor: &Actor| {

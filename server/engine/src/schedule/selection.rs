@@ -10,22 +10,22 @@ use super::manual::Decided;
 use super::replay::{Detour, Fit};
 use crate::Error;
 
-/// A choice lets time pass for its actor at most this often: from one waking of anybody to the next.
+/// The most wake-ups through which one choice advances the clock.
 const WAKINGS_MAX: usize = 100_000;
-/// The longest that time passes for somebody who has nothing to do, in microseconds of run time: longer than any lease or
-/// delay lasts. Whoever looks for work again and again would else look as often as is allowed.
+/// The longest that the clock advances for an idle actor, in microseconds of run time: longer than any lease or delay.
+/// A poller would otherwise use up all wake-ups.
 const REST_US_MAX: u64 = 60_000_000;
 
 /// Whom the schedule chose.
 enum Chosen {
-    /// This one; nobody, when nobody may move.
+    /// This actor; `None` when no actor can move.
     Mover(Option<usize>),
-    /// Nobody yet: a choice was passed over, or was the network's.
+    /// No actor yet: a choice was skipped, or was about the network.
     Passed,
 }
 
 impl Director {
-    /// The next mover: as the hand says where it is waited for, else as the schedule does.
+    /// The next actor to move: the user's choice if the run waits for one, otherwise the schedule's.
     pub(super) async fn choose(&mut self) -> Result<Option<usize>, Error> {
         if self.waits_at_the_gate_only() {
             return Ok(None);
@@ -41,7 +41,7 @@ impl Director {
                     Decided::Again => {}
                 }
             }
-            // Whether a hand is asked next is looked at anew whenever nobody moved.
+            // Whenever no actor moved, check again whether to ask the user.
             match self.choose_by_schedule().await? {
                 Chosen::Mover(mover) => return Ok(mover),
                 Chosen::Passed => {}
@@ -53,7 +53,7 @@ impl Director {
     async fn choose_by_schedule(&mut self) -> Result<Chosen, Error> {
         let is_on_tray = |choice: &Choice| choice.actor == NETWORK && CutMove::of(choice).is_none();
         if self.chooser.peek().is_some_and(is_on_tray) && !self.may_be_moved() {
-            // The move was made when somebody could move again: time passes first.
+            // The action was recorded when an actor could move again, so the clock advances first.
             return Ok(Chosen::Mover(None));
         }
         let Some(choice) = self.chooser.peek().cloned() else {
@@ -96,7 +96,7 @@ impl Director {
         }
     }
 
-    /// Recorded choices that nobody came to are written down like those that could not be followed.
+    /// Records the choices that the run never reached, like those that could not be followed.
     pub(super) async fn tell_what_is_left(&mut self) -> Result<(), Error> {
         while let Some(choice) = self.chooser.next_recorded() {
             let reason = "everybody is done".to_owned();
@@ -118,7 +118,8 @@ impl Director {
             if !rests && !actor.is_held_up() && !self.waits_for_its_timeout(number) {
                 break;
             }
-            // Only a move of somebody else can give it work: to wait for that would keep everybody standing, and run their clocks down.
+            // Only another actor's move can give it work. Waiting for that would block all actors and run down their
+            // timers.
             if matches!(actor.place, Place::Resting(_)) && actor.wakes_at().is_none() {
                 break;
             }
@@ -147,8 +148,8 @@ impl Director {
         })
     }
 
-    /// Whether the hand has something to decide: somebody may move, everybody waits for what it holds, or dead letters are
-    /// all that is left.
+    /// Whether the user has something to decide: an actor can move, all wait for a held message, or only dead letters
+    /// are left.
     fn may_be_moved(&self) -> bool {
         self.actors.iter().any(Actor::may_move) || self.waits_for_the_tray() || self.has_letters_in_the_end()
     }

@@ -1,8 +1,7 @@
 //! Waits after each step until every statement has returned or is seen waiting for a lock.
 //!
-//! Answers are then written in one order, whatever order they came in: the mover's first, then by actor number. A
-//! wait counts only when it has lasted longer than the engine's deadlock time-out, so that a deadlock's victim is
-//! always the actor that closed the circle.
+//! Answers are then recorded in a fixed order: the moving actor's first, then by actor number. A wait counts only
+//! after the database's deadlock timeout, so a deadlock's victim is always the actor that closed the cycle.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -17,13 +16,13 @@ use crate::backends::store::Waiting;
 
 /// How long to listen for an answer before asking the engine who waits.
 const LISTEN: Duration = Duration::from_millis(2);
-/// How often in a row everybody must be seen waiting before somebody new counts as waiting. Waiting backends look for a
-/// circle when their own timer wakes them, and on a busy machine that may be late; a look of ours is then late as well, so
-/// several looks are the better clock. Whoever looked too late would be the victim instead of the closer of a circle.
+/// How many checks in a row must see all actors waiting before a new wait counts. A backend looks for a deadlock when
+/// its own timer fires, which may be late on a busy machine. Our checks are then late too, so they are the better
+/// clock. A backend that looked too late would become the victim instead of the one that closed the cycle.
 const SIGHTINGS_MIN: u32 = 4;
 /// A move that has not settled after this long is the lab's fault.
 const SETTLE_MAX: Duration = Duration::from_secs(30);
-/// How often a statement may find a lock taken that nobody in the run holds.
+/// How often a statement may find a lock taken that no actor of the run holds.
 const FOREIGN_WAITS_MAX: u32 = 1_000;
 
 impl Director {
@@ -63,8 +62,8 @@ impl Director {
         }
     }
 
-    /// Whose turn has come without a choice: whoever is parked for a lock that is free now, else the first in the
-    /// queue of a lock for which nobody waits any more.
+    /// The actor that continues without a choice: one that is parked for a lock that is now free, or else the first in
+    /// the queue of a lock without waiters.
     fn next_in(&self) -> Option<usize> {
         if self.is_stalled() {
             return None;
@@ -96,7 +95,7 @@ impl Director {
         }
     }
 
-    /// Waits until nobody is in the engine but those who are seen waiting.
+    /// Waits until every actor in the database is seen waiting for a lock.
     async fn quiet(&mut self, mover: usize) -> Result<(), Error> {
         let deadline = Instant::now() + SETTLE_MAX;
         let mut sightings = 0;
@@ -127,7 +126,8 @@ impl Director {
         self.note_parked(mover).await
     }
 
-    /// Asks the engine who waits. Tells of everybody if everybody in the engine waits, long enough, and in no circle.
+    /// Asks the database for its lock waits. Returns them if every actor in it has waited long enough, and there is no
+    /// cycle.
     async fn all_seen_waiting(&mut self) -> Result<Option<Vec<Waiting>>, Error> {
         if self.actors.iter().any(Actor::is_answered_in_time) {
             return Ok(None);
@@ -139,7 +139,7 @@ impl Director {
         let waiting = watch.waiting().await.map_err(|error| Error::new(error.to_string()))?;
         let all = {
             let seen: BTreeMap<usize, &Waiting> = waiting.iter().map(|wait| (wait.actor, wait)).collect();
-            // Whoever waits for strangers alone goes on without anybody's move.
+            // An actor that waits only for sessions outside the run continues without a move.
             let settled = |wait: &&Waiting| {
                 !wait.by.is_empty() && wait.for_us > settled_after_us && !in_circle(wait.actor, &seen)
             };
@@ -182,7 +182,7 @@ impl Director {
     }
 }
 
-/// Whether following who waits for whom leads back to this actor. Then the engine will break the circle itself.
+/// Whether the wait-for graph leads back to this actor. The database then resolves the deadlock itself.
 fn in_circle(number: usize, seen: &BTreeMap<usize, &Waiting>) -> bool {
     let mut reached = Vec::new();
     let mut next = vec![number];

@@ -1,8 +1,9 @@
 //! Schedules lock waits that have a timeout.
 //!
-//! The engine counts real time, and a scheduled run has virtual time: inside the engine, the pace would decide who is refused.
-//! So the statement stays at the gate while somebody holds the lock. It goes in when the lock is free, and has it; or when its
-//! run time is over, and then nobody moves until the engine has let it wait and has refused it.
+//! The database counts real time, and a scheduled run has virtual time, so inside the database the pace would decide
+//! which actor times out. The statement therefore stays at its yield point while another actor holds the lock. It is
+//! sent when the lock is free, and gets it, or when its run time is over. Then no actor moves until the database has
+//! timed it out.
 //!
 //! PostgreSQL's limit is for each lock that a statement asks for, and to wait for a row is to wait for one transaction after
 //! the other. So the time begins anew with each holder.
@@ -14,7 +15,7 @@ use super::director::Director;
 use crate::Error;
 
 impl Actor {
-    /// The run time at which its wait is over. A database that does not answer refuses nobody.
+    /// The run time at which its wait ends. A stalled database times nothing out.
     pub(super) fn times_out_at(&self) -> Option<u64> {
         let waits = matches!(self.place, Place::Queued(_)) && !self.is_stalled;
         self.timeout_us.filter(|_| waits).map(|timeout_us| self.waits_since_us + timeout_us)
@@ -32,13 +33,13 @@ impl Director {
         self.actors[number].timeout_us.and(self.holders.of(lock))
     }
 
-    /// Whether nothing but time can bring the run to this actor's next step. While somebody may move, a choice for it lets no
-    /// time pass: a list from another strategy would else make every wait too long.
+    /// Whether only time can bring the run to this actor's next step. While another actor can move, a choice for this
+    /// one does not advance the clock; a list from another strategy would otherwise make every wait time out.
     pub(super) fn waits_for_its_timeout(&self, number: usize) -> bool {
         self.actors[number].times_out_at().is_some() && !self.actors.iter().any(Actor::may_move)
     }
 
-    /// A lock is this actor's. If it was not before, whoever is queued for it waits anew.
+    /// Gives a lock to this actor. If it changes holders, the waits of the queued actors restart.
     pub(super) fn hand_over(&mut self, lock: Lock, holder: usize) {
         if self.holders.of(&lock) != Some(holder) {
             for &number in self.queues.get(&lock).into_iter().flatten() {
@@ -48,7 +49,7 @@ impl Director {
         self.holders.take(lock, holder);
     }
 
-    /// Lets the engine refuse an actor whose time is over. Whoever stood behind it moves up.
+    /// Lets the database time out an actor whose wait is over. The actors behind it move up.
     pub(super) async fn time_out(&mut self, number: usize) -> Result<(), Error> {
         let (leaves, front) = (self.actors[number].name.clone(), self.actors[number].waits_for.clone());
         for behind in self.actors.iter_mut().filter(|actor| actor.waits_for.contains(&leaves)) {

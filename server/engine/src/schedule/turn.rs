@@ -28,14 +28,14 @@ pub enum Turn {
         pace: Pace,
         /// Who rests.
         quiet: Quiet,
-        /// What it keeps to, where a hand may set its load.
+        /// Its load limit, if the user may set one.
         duty: Option<Duty>,
     },
-    /// Granted by the director; waits are virtual.
+    /// Granted by the scheduler; waits are virtual.
     Directed {
         /// The actor's number.
         actor: usize,
-        /// To the director.
+        /// To the scheduler.
         director: mpsc::Sender<Message>,
     },
 }
@@ -74,14 +74,14 @@ impl Turn {
         }
     }
 
-    /// Tells that a statement that may wait for this lock goes to the engine now. The director knows without.
+    /// Reports that a statement that may wait for this lock is being sent. The scheduler knows that already.
     pub fn sent(&self, draft: impl FnOnce() -> Draft, lock: Option<Lock>) {
         if let (Self::Live { actor, flights, .. }, Some(lock)) = (self, lock) {
             flights.take_off(*actor, draft(), lock);
         }
     }
 
-    /// Tells that the step found its lock taken, and waits until it is worth asking the engine again.
+    /// Reports that the step found its lock taken, and waits until a retry may succeed.
     pub async fn wait_for_lock(&self) -> Result<(), Error> {
         match self {
             Self::Live { .. } => Err(Error::new("a live statement has waited when it is answered")),
@@ -91,7 +91,7 @@ impl Turn {
         }
     }
 
-    /// Hands in the answered step's entry and returns its seq, once the director has taken it.
+    /// Submits the answered step's entry, and returns its seq once the scheduler has recorded it.
     pub async fn answered(&self, draft: Draft, held: Held) -> Result<u64, Error> {
         match self {
             Self::Live { actor, recorder, flights, .. } => {
@@ -116,12 +116,12 @@ impl Turn {
         }
     }
 
-    /// Whether a director says who moves, and time is virtual.
+    /// Whether the scheduler picks the actors, and time is virtual.
     pub fn is_directed(&self) -> bool {
         matches!(self, Self::Directed { .. })
     }
 
-    /// The run time of a live run, in microseconds; virtual time is known only from the director's answers.
+    /// The run time of a live run, in microseconds; virtual time is known only from the scheduler's answers.
     pub fn live_us(&self) -> Option<u64> {
         let Self::Live { recorder, .. } = self else { return None };
         Some(recorder.elapsed_us())
@@ -140,7 +140,7 @@ impl Turn {
         self.pass(for_us, false).await
     }
 
-    /// The same against the actor's will: a hand is told that it stands still.
+    /// The same for an injected process pause, which the user sees as such.
     pub async fn be_silent(&self, for_us: u64) -> Result<u64, Error> {
         self.pass(for_us, true).await
     }
@@ -164,8 +164,8 @@ impl Turn {
         duty.rest_before(work).await
     }
 
-    /// Waits until somebody else has done something, or until this run time. `now_us` is where the actor stands;
-    /// `has_work` says whether something has come in the meantime.
+    /// Waits until another actor has done something, or until this run time. `now_us` is the actor's current time;
+    /// `has_work` says whether work has arrived meanwhile.
     pub async fn wait(
         &mut self,
         now_us: u64,
@@ -246,14 +246,14 @@ impl Turn {
         }
     }
 
-    /// Tells those who wait that something happened. The director knows without.
+    /// Wakes the idle actors of a live run. The scheduler does that by itself.
     pub fn changed(&self) {
         if let Self::Live { quiet, .. } = self {
             quiet.changed();
         }
     }
 
-    /// Tells that the actor is done.
+    /// Reports that the actor is done.
     pub async fn finish(&self) -> Result<(), Error> {
         match self {
             Self::Live { actor, quiet, .. } => {

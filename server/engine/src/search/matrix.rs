@@ -31,12 +31,12 @@ impl MatrixError {
 }
 
 impl Lab {
-    /// Crashes once before every step of a spec's run, or of one actor in it, and tells what came of each. Nothing is
-    /// kept. Whoever drops the future breaks its runs off.
+    /// Crashes once before every step of a spec's run, or of one actor in it, and returns each result. The runs are
+    /// not stored. Dropping the future cancels them.
     ///
     /// # Errors
-    /// When nobody crashes in the scenario, when there is no step of that actor or there are more than `points_max`, and
-    /// as [`Lab::start`].
+    /// When the scenario has no crashes, when that actor has no step or there are more than `points_max`, and as
+    /// [`Lab::start`].
     pub async fn matrix(
         &self,
         spec: &Spec,

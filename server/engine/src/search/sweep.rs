@@ -11,8 +11,8 @@ const STEADY_US: u64 = 150_000;
 const RUNS_MAX: usize = 3;
 
 impl Lab {
-    /// Runs a spec under more and more contention, and tells how many requests were carried out in a second. Nothing is
-    /// kept. Whoever drops the future breaks its run off.
+    /// Runs a spec under rising contention, and returns the requests completed per second. The runs are not stored.
+    /// Dropping the future cancels them.
     ///
     /// # Errors
     /// When nothing in the scenario says how many ask at the same time, and as [`Lab::start`].

@@ -1,7 +1,7 @@
 //! Tracks where each of a run's messages is, and when and to whom it can be delivered.
 //!
-//! Every adapter keeps one. The embedded broker is nothing else; a real broker keeps and hands out the messages
-//! themselves, and the ledger says in run time which of them is due.
+//! Every adapter has a ledger. The embedded broker is only a ledger. A real broker stores and delivers the messages,
+//! and the ledger decides in run time which one is due.
 
 mod dead_letters;
 mod in_flight;
@@ -35,11 +35,11 @@ pub struct Ledger {
     copies: HashMap<Place, Vec<usize>>,
     /// When each id was published last, where ids are known for a while.
     known: HashMap<Text, u64>,
-    /// Partitions that changed hands: whose each is now, and the how-many-th owner that is.
+    /// Rebalanced partitions, each with its current owner and generation.
     owners: BTreeMap<u64, (u64, u64)>,
     /// The partitions that were given to the consumer who joined.
     given: Vec<u64>,
-    /// How many cards of each message there were.
+    /// How many copies of each message have been in flight.
     cards: HashMap<Text, u64>,
 }
 
@@ -110,7 +110,7 @@ impl Ledger {
         first_us.into_iter().chain(joins_us).min().map_or(Prospect::Nothing, Prospect::At)
     }
 
-    /// Hands out what is due.
+    /// Delivers the message that is due.
     pub fn take(&mut self, consumer: u64, now_us: u64) -> Option<Taken> {
         let at = self.open(consumer, now_us).find(|&at| self.due_us(&self.kept[at], now_us) <= now_us)?;
         let limit = self.terms.attempts_max;
@@ -136,9 +136,8 @@ impl Ledger {
         Some(Taken::Stuck { message, place, deliveries, behind: self.behind(at) })
     }
 
-    /// Hands out, to whoever has the message at this place, what lies behind it in its partition and is due; at most so
-    /// many. It ends before a message that has been handed out too often: what becomes of that one is decided when it is the
-    /// first.
+    /// Delivers the due messages that follow this place in its partition to the same consumer, up to a limit. Stops
+    /// before a message that has used up its attempts, which is dealt with when it comes first.
     pub fn take_behind(&mut self, place: Place, now_us: u64, at_most: u64) -> Vec<Delivery> {
         let (Topology::Partitioned { .. }, Some(first)) = (self.terms.topology, self.slot(place)) else {
             return Vec::new();
@@ -150,8 +149,7 @@ impl Ledger {
         behind.into_iter().map(|at| self.hand_to(consumer, at, now_us)).collect()
     }
 
-    /// It is in nobody's hand any more, and due. Whoever had it has not tried to handle it, so it was no attempt. False if it
-    /// has been handed out again since: then it is in somebody else's.
+    /// Makes a delivered message due again, without counting an attempt. False if it has been redelivered since.
     pub fn release(&mut self, delivery: &Delivery, now_us: u64) -> bool {
         let Some(at) = self.slot(delivery.place) else { return false };
         let latest = self.deliveries_of_others(at) + self.kept[at].deliveries;
@@ -176,7 +174,7 @@ impl Ledger {
     pub fn nack(&mut self, place: Place, again_us: u64, reason: &str) -> Option<DeadLetter> {
         let limit = self.terms.attempts_max;
         let given = |at: &usize| self.kept[*at].state == State::Open && self.kept[*at].by.is_some();
-        // Of a message and its copy, the one that is in somebody's hand: the other one has been given back already.
+        // Of a message and its copy, the one that a consumer holds: the other has already been rejected.
         let first = |at: &usize| (!self.kept[*at].leased, self.kept[*at].rank);
         let at = self.all_at(place).into_iter().filter(given).min_by_key(first)?;
         let kept = &mut self.kept[at];
@@ -191,13 +189,14 @@ impl Ledger {
         is_last.then(|| self.bury(at, reason.to_owned()))
     }
 
-    /// Whether an acknowledgement ends a message: it is neither acknowledged nor dead, and was handed out itself. Of one whose
-    /// copy alone was, nobody acknowledges anything yet.
+    /// Whether an ack would finish a message: it is neither acknowledged nor dead, and the original was delivered. A
+    /// delivery of only its copy does not count.
     pub fn ends_with_ack(&self, place: Place) -> bool {
         self.slot(place).is_some_and(|at| self.kept[at].awaits_ack())
     }
 
-    /// Whether a message was acknowledged, or redriven. Of one that just died the broker has yet to be told.
+    /// Whether a message was acknowledged or redriven. The broker does not yet know of one that just became a dead
+    /// letter.
     pub fn is_done(&self, place: Place) -> bool {
         self.slot(place).is_some_and(|at| self.kept[at].state == State::Done)
     }
@@ -243,14 +242,13 @@ impl Ledger {
         self.slot(place).into_iter().chain(copies).collect()
     }
 
-    /// Takes a card into the line, at its rank.
+    /// Inserts a copy into the queue, at its rank.
     fn join(&mut self, kept: Kept) {
         self.line.join(kept.rank, self.kept.len(), kept.place.partition);
         self.kept.push(kept);
     }
 
-    /// The last that becomes of a card. An acknowledgement may come twice, and by then another card may stand at this
-    /// card's old place in the line.
+    /// Gives a copy its final state. An ack may come twice, and by then another copy may have its old rank.
     fn end(&mut self, at: usize, state: State) {
         if self.kept[at].is_in_line() {
             self.line.leave(self.kept[at].rank);
@@ -258,14 +256,14 @@ impl Ledger {
         self.kept[at].state = state;
     }
 
-    /// The number of the next card of this message.
+    /// The number of this message's next copy.
     fn number(&mut self, id: &str) -> u64 {
         let number = self.cards.entry(id.into()).or_default();
         *number += 1;
         *number
     }
 
-    /// How often other cards of the same message were handed out.
+    /// How often other copies of the same message were delivered.
     fn deliveries_of_others(&self, at: usize) -> u64 {
         if self.copies.is_empty() {
             return 0;

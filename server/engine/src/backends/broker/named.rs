@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use lab::event::Message;
 use lab::spec::{EVENT, Hardship, HardshipKind, Spec};
 
-/// The hardships of a spec that name a message.
+/// The faults of a spec that name a message.
 #[derive(Debug, Default)]
 pub struct Named {
     asked: Vec<(Hardship, AtomicBool)>,
@@ -18,17 +18,17 @@ impl Named {
         Self { asked: asked.map(|hardship| (hardship.clone(), AtomicBool::new(false))).collect() }
     }
 
-    /// The hardship of a kind that is asked for this message.
+    /// The fault of a kind that is asked for this message.
     pub fn asked(&self, kind: HardshipKind, message: &Message) -> Option<&Hardship> {
         self.find(kind, message).map(|(hardship, _)| hardship)
     }
 
-    /// Whether such a hardship strikes this message now: each strikes once.
+    /// Whether such a fault strikes this message now: each strikes once.
     pub fn strikes(&self, kind: HardshipKind, message: &Message) -> bool {
         self.find(kind, message).is_some_and(|(_, struck)| !struck.swap(true, Ordering::Relaxed))
     }
 
-    /// Whether such a hardship is still to strike this message.
+    /// Whether such a fault is still to strike this message.
     pub fn will_strike(&self, kind: HardshipKind, message: &Message) -> bool {
         self.find(kind, message).is_some_and(|(_, struck)| !struck.load(Ordering::Relaxed))
     }

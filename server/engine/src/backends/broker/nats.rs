@@ -1,10 +1,9 @@
 //! Connects runs to NATS JetStream, which stores and delivers messages by its own clock.
 //!
-//! Each run has a stream, and in it a subject for each partition, with one durable pull consumer. Where messages are
-//! partitioned by key a consumer has one unacknowledged message at most, so that the next one waits for it. What is
-//! not acknowledged within the consumer's `ack_wait` is handed out again
-//! (<https://docs.nats.io/nats-concepts/jetstream/consumers>). NATS has no dead letters of its own: whoever takes a
-//! message out publishes it elsewhere, here under a subject beside the partitions, and ends its delivery.
+//! Each run has a stream, with one subject and one durable pull consumer for each partition. If messages are
+//! partitioned by key, a consumer has at most one unacknowledged message, so the next one waits for it. What is not
+//! acknowledged within `ack_wait` is redelivered (<https://docs.nats.io/nats-concepts/jetstream/consumers>). NATS has
+//! no dead-letter queue: the adapter publishes a dead letter to a separate subject, and terminates its delivery.
 //!
 //! Only what NATS 2.9 knows is used: what it does not know, it silently ignores.
 

@@ -28,8 +28,7 @@ const LOSSES_MAX: u64 = 4;
 /// A message that is given back for the first time comes again after this, in microseconds of run time; each further
 /// time it takes twice as long.
 const AGAIN_MIN_US: u64 = 20_000;
-/// It never takes longer than this: a little more than a lease, so that whoever waits for a message in a dead
-/// consumer's hand outlasts that.
+/// The longest delay: a little more than a lease, so that a wait for a crashed consumer's message outlasts it.
 const AGAIN_MAX_US: u64 = 640_000;
 
 /// What the network does, in per cent of the messages.
@@ -62,13 +61,13 @@ pub struct Network {
     stretch: u64,
     /// How often each message was published.
     published: Mutex<HashMap<Text, u64>>,
-    /// Shared with everybody who has something to publish, or may find something.
+    /// Shared with every actor that may still publish.
     publishers: Arc<MayPublish>,
     /// In a scheduled run, the consumer number of each actor that is waiting for a message, by the actor's number.
     receivers: Mutex<HashMap<usize, u64>>,
 }
 
-/// Held by somebody who may still publish.
+/// Held by an actor that may still publish.
 #[derive(Debug, Default)]
 pub struct MayPublish;
 
@@ -93,12 +92,12 @@ pub enum GivenBack {
 }
 
 impl Network {
-    /// Says that somebody may still publish, for as long as it is kept.
+    /// Signals that an actor may still publish, for as long as the result is held.
     pub fn may_publish(&self) -> Arc<MayPublish> {
         Arc::clone(&self.publishers)
     }
 
-    /// Whether anybody may still publish. Between its looks such a one rests like somebody who has nothing to do.
+    /// Whether any actor may still publish. Between its polls, such an actor looks idle.
     pub fn has_publishers(&self) -> bool {
         Arc::strong_count(&self.publishers) > 1
     }
@@ -127,18 +126,18 @@ impl Network {
         }
     }
 
-    /// The same, with hardships that name a message.
+    /// The same, with faults that name a message.
     pub fn with_named(self, named: Named) -> Self {
         Self { named, ..self }
     }
 
-    /// The hardships that name a message.
+    /// The faults that name a message.
     pub fn named(&self) -> &Named {
         &self.named
     }
 
-    /// By how much a message that is published now is late, because the spec or the seed says so, in microseconds of run
-    /// time. Asked once for each publication: the seed draws anew each time, unless nobody reaches the broker.
+    /// The delay that the spec or the seed gives a message published now, in microseconds of run time. Called once for
+    /// each publish: the seed draws again each time, unless the broker is unreachable.
     pub fn late_us(&self, message: &Message, now_us: u64) -> Option<u64> {
         if self.is_down(now_us) {
             return None;
@@ -160,7 +159,7 @@ impl Network {
         &*self.broker
     }
 
-    /// Hands a message to the broker, which hands it out so much later.
+    /// Publishes a message, which the broker delivers after this delay.
     ///
     /// # Errors
     /// When the broker cannot be reached, or is full.
@@ -181,7 +180,7 @@ impl Network {
         self.topology.retry_partition()
     }
 
-    /// Hands a message to the broker a second time, into this partition and to be tried again after a while.
+    /// Publishes a message again to this partition, to be retried after a delay.
     ///
     /// # Errors
     /// As [`Network::publish`].
@@ -203,7 +202,7 @@ impl Network {
         self.topology.second_partition(key)
     }
 
-    /// Hands a message on into a partition of the second topic, which hands it out so much later.
+    /// Forwards a message to a partition of the second topic, which delivers it after this delay.
     ///
     /// # Errors
     /// As [`Network::publish`].
@@ -338,7 +337,7 @@ impl Network {
         let is_drawn = last.number < LOSSES_MAX && self.dice.below(&name, 100) < self.troubles.lost_acks;
         let is_named = |delivery: &&Delivery| self.named.strikes(HardshipKind::LostAck, &delivery.message);
         let is_lost = deliveries.iter().filter(is_named).count() > 0 || is_drawn;
-        // Each is asked: a loss that the user's hand has ordered is used up by this one.
+        // Every source is checked, because this delivery uses up a loss that the user has ordered.
         let loses =
             |tray: &dyn Tray| deliveries.iter().filter(|delivery| tray.loses_ack(delivery)).count() > 0;
         let by_hand = self.broker.tray().is_some_and(loses);
@@ -402,7 +401,7 @@ impl Network {
     }
 }
 
-/// What the network did to a delivery, as the journal tells it.
+/// What the network did to a delivery, as the journal records it.
 fn told(act: TrayAct, delivery: &Delivery, again_at_us: Option<u64>) -> Told {
     let message = delivery.message.id.clone();
     Told { act, card: message.clone(), message, before: None, again_at_us }

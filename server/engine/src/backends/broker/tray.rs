@@ -5,27 +5,28 @@ use lab::hand::{Card, TrayMove};
 
 use super::{DeadLetter, Delivery, Place};
 
-/// Messages between a broker and its consumers, in reach of the hand. Times are run times in microseconds.
+/// The in-flight messages between a broker and its consumers, which the user can manipulate. Times are run times in
+/// microseconds.
 pub trait Tray: Send + Sync {
     /// The messages that are not done, in the order in which they are handed out, and behind them the dead letters.
     fn cards(&self, now_us: u64) -> Vec<Card>;
-    /// Whether the hand holds something back.
+    /// Whether the user is holding a message back.
     fn holds(&self) -> bool;
-    /// Does what the hand asks for to a card that is on its way.
+    /// Applies the user's action to an in-flight message.
     ///
     /// # Errors
-    /// When there is no such card on its way, or the broker's order forbids it.
+    /// When no such message is in flight, or the broker's ordering forbids the action.
     fn interfere(&self, asked: &TrayMove, now_us: u64) -> Result<TrayDone, TrayRefused>;
-    /// The dead letter on a card, for the broker to redrive.
+    /// The dead letter with this name, for the broker to redrive.
     ///
     /// # Errors
     /// When there is none, or the broker has no room for it.
     fn letter_on(&self, card: &str) -> Result<DeadLetter, TrayRefused>;
-    /// Whether the hand loses the acknowledgement of a delivery; asked once for each.
+    /// Whether the user dropped this delivery's ack. Called once for each delivery.
     fn loses_ack(&self, delivery: &Delivery) -> bool;
 }
 
-/// A move on the tray that was made.
+/// An action that was applied to an in-flight message.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct TrayDone {
     /// The message that it was about.
@@ -36,7 +37,7 @@ pub struct TrayDone {
     pub lost: Option<Place>,
 }
 
-/// Why a move on the tray was not made: one sentence.
+/// Why an action on an in-flight message was refused: one sentence.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum TrayRefused {
     /// Nothing of this name is on its way.

@@ -1,10 +1,10 @@
 //! Implements a lock service for one run on three in-process openraft nodes.
 //!
-//! Who leads, what is committed and that nothing is without a majority is openraft's own doing
-//! (<https://docs.rs/openraft/0.9.25>). The nodes live in this process, keep their logs in memory, and end with the run;
-//! their links are function calls, which the lab can cut. Each actor's client talks to one node, which passes on to the
-//! leader what it is asked, if it can reach it. Whoever asks stands in a line that all nodes agree on (`table`); the
-//! first has the name, for as long as it is heard of. The token counts the grants of a name.
+//! openraft elects the leader, and commits nothing without a majority (<https://docs.rs/openraft/0.9.25>). The nodes
+//! live in this process, keep their logs in memory, and end with the run. Their links are function calls, which a
+//! fault can cut. Each actor's client talks to one node, which forwards requests to the leader if it can reach it.
+//! Clients wait in a replicated queue (`table`); the first holds the lock while its heartbeats arrive. The fencing
+//! token counts the grants of a lock.
 
 mod client;
 mod cluster;
@@ -29,7 +29,7 @@ const VERSION: &str = "0.9.25";
 const NODES: [u64; 3] = [1, 2, 3];
 
 openraft::declare_raft_types!(
-    /// What openraft is told of this service.
+    /// The types with which openraft is configured.
     Types: D = table::Command, R = table::Answer, Node = openraft::EmptyNode
 );
 

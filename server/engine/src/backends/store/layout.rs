@@ -17,7 +17,7 @@ pub struct Contents {
     pub sql: Vec<Sql>,
 }
 
-/// What a run's database holds before anybody moves.
+/// What a run's database holds before the first step.
 #[derive(Debug, Clone, Default)]
 pub struct Layout {
     /// The counter rows, all of one table; without any there is no such table and none of its records.

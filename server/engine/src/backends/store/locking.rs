@@ -5,13 +5,13 @@ use lab::event::Lock;
 /// What a read does about locks.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Locking {
-    /// It takes none, and minds nobody's.
+    /// It takes no lock, and ignores those of others.
     None,
-    /// It locks what it returns, and passes over what somebody else has locked.
+    /// It locks what it returns, and skips locked rows.
     SkipLocked,
-    /// It locks what it returns, and waits for what somebody else has locked.
+    /// It locks what it returns, and waits for locked rows.
     Wait,
-    /// It locks what it returns, and is refused when somebody else has locked it.
+    /// It locks what it returns, and fails on a locked row.
     NoWait,
     /// It locks what it returns, and is refused when it has waited for so many milliseconds. That limit stays until the
     /// transaction ends.

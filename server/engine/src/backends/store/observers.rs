@@ -24,7 +24,7 @@ pub trait LockWatch: Send {
     fn settled_after_us(&self) -> u64;
 }
 
-/// Hears the notifications of a run, on a connection of its own. What is sent while nobody listens is never heard.
+/// Receives a run's notifications on its own connection. Those sent while it is not listening are lost.
 pub trait Listener: Send {
     /// Whether a notification has come since it was asked last. All that were committed by now are heard.
     fn heard(&mut self) -> BoxFuture<'_, Result<bool, PortError>>;

@@ -1,7 +1,7 @@
 //! Gives each run its own schema in a PostgreSQL database that is marked for this program.
 //!
-//! Statements really wait inside the server. In scheduled runs the watch sees who waits for whom, and the deadlock
-//! time-out is short, so that the victim is always the actor that closed the circle.
+//! Statements really wait inside the server. In scheduled runs, the lock watch sees which actor waits for which. The
+//! deadlock timeout is short, so the victim is always the actor that closed the cycle.
 
 mod address;
 mod cable;
@@ -56,10 +56,10 @@ pub struct PostgresGround {
     scheduled: bool,
     /// Backend process ids, by actor number.
     pids: Arc<Mutex<Vec<i32>>>,
-    /// Holds the schema's advisory lock for as long as the run lives, so that nobody takes it for a leftover.
+    /// Holds the schema's advisory lock while the run lives, so that no sweep takes it for a leftover.
     owner: Arc<Mutex<Lent>>,
-    /// What actors leave who are done. Until the run is over its watch knows their backends by their ids, so nobody
-    /// else may have them.
+    /// The connections of finished actors. The lock watch knows their backend ids until the run ends, so no other run
+    /// may use them.
     left: Arc<Idle>,
     /// Where the actors' connections can be cut.
     cable: Option<Arc<cable::PostgresCable>>,
@@ -207,8 +207,8 @@ impl PostgresGround {
             "set default_transaction_isolation to 'read committed'".to_owned(),
         ];
         if self.has_own_database || self.cable.is_some() {
-            // Nobody's commit may be answered before it is written out: the log is read no further, and a run that waits for
-            // its database would go on after a real crash of it, which lost such commits.
+            // A commit must be flushed before it is confirmed: logical decoding reads only flushed WAL, and a run that
+            // waits for its database would continue after a real crash that lost such commits.
             settings.push("set synchronous_commit to on".to_owned());
         }
         if self.scheduled && self.remarks.is_empty() {
@@ -340,7 +340,7 @@ impl Ground for PostgresGround {
                 return logical::drop_database(&mut owner, &self.schema).await;
             }
             database::drop_schema(&mut owner, &self.schema).await.map_err(errors::lost)?;
-            // Its lock, on a name that nobody bears any more, is let go when somebody else takes the connection.
+            // Its advisory lock is released when the connection is reused.
             owner.rest();
             self.database.take_back(&self.left);
             Ok(())

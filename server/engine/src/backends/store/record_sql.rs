@@ -51,8 +51,8 @@ pub(super) fn waiting(table: &Table, which: &Which, limit: u64, lock: &str) -> S
     Sql { text: text.into(), values }
 }
 
-/// Marks records that wait and returns them, in whatever order the engine likes. The condition stands twice: whoever
-/// waited for a row must look again whether its mark has run out. `lock` is the engine's way to pass over locked rows.
+/// Claims pending records and returns them in any order. The condition appears twice, because a transaction that
+/// waited for a row must recheck whether its claim has expired. `lock` is the clause that skips locked rows.
 pub(super) fn claim(table: &Table, which: &Which, limit: u64, claim: &Claim, lock: &str) -> Sql {
     let (condition, mut values) = condition(table.name, which);
     let mut bind = |value: Value| {

@@ -11,7 +11,7 @@ use super::Table;
 pub enum OfSlot {
     /// Make it. It keeps what is committed from now on, and nothing that was committed before.
     Make,
-    /// Drop it, and with it the claim on whatever nobody has read.
+    /// Drop it, and give up the changes that were not read.
     Drop,
     /// Read on from the slot without moving it: whole transactions, in the order of their commits.
     Peek {
@@ -33,6 +33,6 @@ pub enum OfSlot {
 pub struct Logged {
     /// The table whose new rows are read; the log's readers see no other.
     pub table: &'static Table,
-    /// Whether the slot is there before anybody moves.
+    /// Whether the slot exists before the first step.
     pub has_slot: bool,
 }

@@ -132,7 +132,7 @@ impl Ground for SqliteGround {
     }
 
     fn watch(&self) -> BoxFuture<'_, Result<Option<Box<dyn LockWatch>>, PortError>> {
-        // In a scheduled run the director parks whoever would wait.
+        // In a scheduled run, the scheduler parks an actor that would wait.
         let watch = (!self.scheduled)
             .then(|| Box::new(WriteLockWatch(self.write_lock.clone())) as Box<dyn LockWatch>);
         Box::pin(async move { Ok(watch) })
@@ -147,7 +147,7 @@ impl Ground for SqliteGround {
     }
 }
 
-/// A run that was given up before it began is torn down by nobody.
+/// A run that is cancelled before it begins is never torn down.
 impl Drop for SqliteGround {
     fn drop(&mut self) {
         if let Err(error) = self.remove() {

@@ -78,7 +78,7 @@ pub enum WhenThere {
     Advance(&'static str, i64, Overwrite),
 }
 
-/// Whoever takes records that wait leaves a mark on them, in the columns `claimed_by` and `until_us`.
+/// Claiming pending records sets their columns `claimed_by` and `until_us`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Claim {
     /// Who takes them.

@@ -30,7 +30,7 @@ pub(crate) fn of_unbegun(spec: &Spec) -> Option<Event> {
     of(spec, BTreeMap::new(), Vec::new())
 }
 
-/// The names of those who act in a run of this spec, in order; nobody where its scenario or strategy is unknown.
+/// The names of the actors in a run of this spec, in order. Empty if its scenario or strategy is unknown.
 pub fn actors(spec: &Spec) -> Vec<String> {
     let found = scenarios::find(&spec.scenario).zip(strategies::find(&spec.scenario, &spec.strategy));
     let cast = found.map(|(scenario, strategy)| cast(scenario, strategy, spec)).unwrap_or_default();

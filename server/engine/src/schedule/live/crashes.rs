@@ -13,12 +13,12 @@ const LIVES: u8 = 0;
 const IS_DOOMED: u8 = 1;
 /// It takes no more steps.
 const IS_DONE: u8 = 2;
-/// Of many alike, so many are offered to the hand; any other may be named all the same.
+/// How many actors of one kind are offered to the user. Any other may still be named.
 const OFFERED_OF_A_KIND: usize = 2;
 /// Of so few, all are offered: any of them may hold the lease.
 const FEW: usize = 4;
 
-/// Who is to die, shared by the hand and all actors of a run.
+/// The actors that are to crash, shared by the user's controls and all actors of a run.
 #[derive(Debug, Clone)]
 pub struct Crashes {
     actors: Arc<[(Text, AtomicU8)]>,
@@ -58,7 +58,7 @@ impl Crashes {
         }
     }
 
-    /// Whether the actor of this number dies now. Whoever comes back after that lives on.
+    /// Whether this actor crashes now. It does not crash again after its restart.
     pub fn strikes(&self, actor: usize) -> bool {
         let Some((_, mark)) = self.actors.get(actor) else { return false };
         mark.load(Ordering::Relaxed) == IS_DOOMED

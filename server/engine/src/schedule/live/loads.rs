@@ -1,6 +1,6 @@
 //! Throttles each kind of actor in a live run to the share of time that the user sets.
 //!
-//! They rest between two pieces of work, never within one, so that a lower load breaks no premise of a promise.
+//! They rest between two pieces of work, never within one, so a lower load breaks no assumption of a guarantee.
 
 use std::sync::Arc;
 
@@ -10,10 +10,10 @@ use tokio::sync::watch;
 
 use super::Clock;
 
-/// Nobody rests for longer at a time, in microseconds at the pace *instant*; it is stretched like every wait. A piece of work may
-/// have lasted as long as an outage.
+/// The longest rest, in microseconds at the pace *instant*; it is stretched like every wait. A piece of work may have
+/// lasted as long as an outage.
 const REST_US_MAX: u64 = 1_500_000;
-/// Nor longer than this at any pace: whoever watches would think that the run hangs.
+/// The longest rest at any pace, so that the run does not seem to hang.
 const STRETCHED_REST_US_MAX: u64 = 8_000_000;
 
 /// The piece of work before which an actor rests.
@@ -21,7 +21,7 @@ const STRETCHED_REST_US_MAX: u64 = 8_000_000;
 pub enum Work {
     /// A purchase, a transfer, an order.
     Operation,
-    /// A message that it hands to the broker.
+    /// A message that it publishes.
     Publication,
     /// A message that it takes from the broker.
     Delivery,
@@ -35,7 +35,7 @@ struct Kind {
     percent: watch::Sender<u64>,
 }
 
-/// The loads of a run, shared by the hand and all actors.
+/// The loads of a run, shared by the user's controls and all actors.
 #[derive(Debug, Clone)]
 pub struct Loads {
     kinds: Arc<[Kind]>,

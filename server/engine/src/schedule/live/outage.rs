@@ -22,7 +22,7 @@ use crate::schedule::listener::{HandRefusal, Listener};
 /// How often to look whether a real broker is still there.
 const LOOK_EVERY: Duration = Duration::from_millis(50);
 
-/// Keeps the time of one live run's outages, and listens to the hand.
+/// Times one live run's outages, and handles the user's moves.
 pub struct OutageClock {
     outages: Arc<Outages>,
     recorder: Recorder,
@@ -33,9 +33,9 @@ pub struct OutageClock {
     loads: Loads,
     /// What the run's time-outs were made for.
     pace: Pace,
-    /// When a run that a hand stopped goes on by itself.
+    /// When a run that the user stopped goes on by itself.
     stands_until: Option<Instant>,
-    /// How long it may stand still.
+    /// How long it may stay paused.
     patience: Duration,
     /// Where the run's messages are.
     broker: Arc<dyn Broker>,
@@ -43,7 +43,7 @@ pub struct OutageClock {
     is_away: bool,
     /// Whether a real broker, a lock service or the payment provider takes part, none of which hears of the run's clock.
     has_other_clocks: bool,
-    /// What a hand cut off, and when it is lifted at the latest.
+    /// What the user cut off, and when it is lifted at the latest.
     lifts: OutageExpiry,
 }
 
@@ -83,10 +83,10 @@ impl OutageClock {
         }
     }
 
-    /// Begins what is due before anybody moves.
+    /// Begins the outages that are due before the first step.
     ///
     /// # Errors
-    /// When the journal takes nothing any more, or the server cannot be told of a cut.
+    /// When the journal accepts no more entries, or the server's sessions cannot be ended.
     pub async fn begin(&mut self) -> Result<(), Error> {
         self.outages.begin_with(self.recorder.elapsed_us());
         self.tell();
@@ -107,14 +107,14 @@ impl OutageClock {
             };
             match asked {
                 Some(Some(asked)) => self.make(&asked).await?,
-                // Nobody can ask any more.
+                // No more moves can arrive.
                 Some(None) => self.listener = None,
                 None => {}
             }
         }
     }
 
-    /// When there is something to do though nobody asks. While the run stands still nothing is due in it.
+    /// When something is next due without a move. Nothing is due while the run is paused.
     fn next_look(&mut self) -> Option<Duration> {
         let next = self
             .stands_until
@@ -130,7 +130,7 @@ impl OutageClock {
         due.into_iter().chain(look).chain(next).min()
     }
 
-    /// Everybody is done: nothing stays down, and nothing is asked any more.
+    /// All actors are done: ends all outages, and accepts no more moves.
     ///
     /// # Errors
     /// As [`OutageClock::begin`].
@@ -173,10 +173,10 @@ impl OutageClock {
         Ok(())
     }
 
-    /// That a real broker went away or came back, which nobody here has done.
+    /// Records that a real broker went away or came back by itself.
     fn noticed(&mut self) -> Option<Event> {
         let is_away = self.broker.is_reached() == Some(false);
-        // While the run itself cuts it off, nobody could tell the difference.
+        // During an injected outage, a real one cannot be distinguished.
         if is_away == self.is_away || self.outages.down(Port::Broker).is_some() {
             return None;
         }
@@ -215,7 +215,7 @@ impl OutageClock {
         };
         match done {
             Ok(draft) => {
-                // Written before it is answered, so that whoever asked finds it in the journal.
+                // Recorded before the answer, so that the client finds it in the journal.
                 if let Some(draft) = draft {
                     self.recorder.write(draft).await?;
                     self.outages.cut_as_told().await?;
@@ -231,7 +231,8 @@ impl OutageClock {
         Ok(())
     }
 
-    /// Stops everybody before the next step, or lets them go on. No entry says so: the run time stands still, too.
+    /// Stops all actors before their next step, or resumes them. No entry records that, because the run time stops
+    /// too.
     fn stand_still(&mut self, is_paused: bool) -> Option<Draft> {
         self.lifts.pause(is_paused, Instant::now());
         let clock = self.recorder.clock();

@@ -11,7 +11,7 @@ use tokio::time::Instant;
 
 const LASTS: Duration = Duration::from_secs(BY_HAND_OUTAGE_S_MAX);
 
-/// What a hand cut off, and when each is lifted at the latest.
+/// What the user cut off, and when each is lifted at the latest.
 #[derive(Debug, Default)]
 pub(super) struct OutageExpiry {
     due: Vec<(Port, Instant)>,

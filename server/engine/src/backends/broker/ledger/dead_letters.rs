@@ -35,7 +35,7 @@ impl Ledger {
         DeadLetter { deliveries, ..letter }
     }
 
-    /// The dead letter on a card.
+    /// The dead letter with this name.
     ///
     /// # Errors
     /// When there is none, or no room to put it behind all others.
@@ -49,7 +49,7 @@ impl Ledger {
         self.next_place(letter.place.partition).map(|_| letter).ok_or_else(full)
     }
 
-    /// Whether it is a copy of a message that was acknowledged: when nobody handles the copy, nothing is lost.
+    /// Whether it is a copy of an acknowledged message, so that nothing is lost if it is never handled.
     pub(super) fn is_of_a_done(&self, at: usize) -> bool {
         let original = self.slot(self.kept[at].place);
         self.kept[at].copy && original.is_some_and(|original| !self.kept[original].is_in_line())

@@ -1,8 +1,8 @@
 //! Applies manual actions to in-flight messages.
 //!
-//! The broker keeps what it promises. Where it keeps order inside a partition no card overtakes another of its
-//! partition, and a lost delivery comes again when the lease is over. A second card of a message is a copy that only
-//! the network knows of: it is handed out once, and whoever acknowledges it acknowledges the message.
+//! The broker keeps its guarantees. If it keeps order within a partition, no message overtakes another of that
+//! partition, and a lost delivery is repeated when its lease expires. A duplicate is known only to the network: it is
+//! delivered once, and its ack acknowledges the original.
 
 use std::collections::BTreeMap;
 
@@ -42,15 +42,15 @@ impl Ledger {
         cards
     }
 
-    /// Whether the hand holds something back.
+    /// Whether the user is holding a message back.
     pub fn holds(&self) -> bool {
         self.line.slots().any(|at| self.kept[at].held && self.kept[at].state == State::Open)
     }
 
-    /// Does what the hand asks for to a card that is on its way.
+    /// Applies the user's action to an in-flight message.
     ///
     /// # Errors
-    /// When there is no such card on its way, or the broker's order forbids it.
+    /// When no such message is in flight, or the broker's ordering forbids the action.
     pub fn interfere(&mut self, asked: &TrayMove, now_us: u64) -> Result<TrayDone, TrayRefused> {
         let at = self.card(&asked.card)?;
         let name = &asked.card;
@@ -95,9 +95,9 @@ impl Ledger {
         Ok(TrayDone { message, again_at_us, lost: again_at_us.map(|_| self.kept[at].place) })
     }
 
-    /// Whether the acknowledgement of a delivery is lost by hand; asked once for each.
+    /// Whether the user dropped this delivery's ack. Called once for each delivery.
     pub fn loses_ack(&mut self, delivery: &Delivery) -> bool {
-        // Whoever has lost the partition, and the lease with it, acknowledges all the same.
+        // A consumer that has lost the partition and its lease can still acknowledge.
         let marked = |at: &usize| self.kept[*at].number == delivery.card && self.kept[*at].loses_ack;
         let found = self.all_at(delivery.place).into_iter().find(marked);
         found.map(|at| self.kept[at].loses_ack = false).is_some()
@@ -142,7 +142,7 @@ impl Ledger {
         self.join(Kept { seq, rank, copy: true, number, ..Kept::new(message, place, from_us) });
     }
 
-    /// Returns when the broker hands it out again.
+    /// Returns the time of the redelivery.
     fn lose(&mut self, at: usize, now_us: u64) -> Option<u64> {
         let lease_us = self.terms.lease_us;
         let kept = &mut self.kept[at];
@@ -167,7 +167,7 @@ impl Ledger {
             let from = self.kept[at].rank;
             let to = before.map_or(u64::MAX, |before| self.kept[before].rank);
             let (partition, name) = (self.kept[at].place.partition, self.kept[at].name());
-            // Whoever is put before a card that stood before it passes that card too.
+            // A message that is moved before an earlier one overtakes that one too.
             let mut passed =
                 before.filter(|_| to < from).into_iter().chain(self.line.between(from.min(to), from.max(to)));
             if let Some(passed) = passed.find(|other| self.kept[*other].place.partition == partition) {
@@ -188,7 +188,7 @@ impl Ledger {
         Ok(())
     }
 
-    /// A free rank directly behind a card.
+    /// A free rank directly after a message.
     fn rank_behind(&mut self, at: usize) -> u64 {
         if let Some(rank) = self.line.room_behind(self.kept[at].rank) {
             return rank;
@@ -197,7 +197,7 @@ impl Ledger {
         self.line.room_behind(self.kept[at].rank).unwrap_or_else(|| self.line.end())
     }
 
-    /// A free rank directly before a card.
+    /// A free rank directly before a message.
     fn rank_before(&mut self, at: usize) -> u64 {
         if let Some(rank) = self.line.room_before(self.kept[at].rank) {
             return rank;

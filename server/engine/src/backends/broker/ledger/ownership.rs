@@ -18,7 +18,7 @@ impl Ledger {
         if is_there { consumer } else { topology.owner_after(consumer) }
     }
 
-    /// When the last consumer joined, if this partition is its and still with whoever had it until then.
+    /// When the last consumer joined, if this partition is assigned to it and still with its previous owner.
     fn is_to_move(&self, partition: u64, now_us: u64) -> Option<u64> {
         let Terms { topology, joins_us, .. } = self.terms;
         let is_its = topology.last_consumer() == Some(topology.first_owner(partition));
@@ -36,7 +36,8 @@ impl Ledger {
         })
     }
 
-    /// When a message may be handed out. One in somebody's hand comes at once to whoever joins and is given its partition.
+    /// When a message may be delivered. An unacknowledged one goes at once to a consumer that joins and gets its
+    /// partition.
     pub(super) fn due_us(&self, kept: &Kept, now_us: u64) -> u64 {
         let joined_us = self.is_to_move(kept.place.partition, now_us).filter(|_| kept.leased);
         joined_us.unwrap_or(kept.from_us)
@@ -47,8 +48,8 @@ impl Ledger {
         self.owners.get(&partition).map_or(1, |(_, generation)| *generation)
     }
 
-    /// Who is handed the first message of a partition next: if it is in somebody's hand, that is when its lease is
-    /// over, and by then the owner counts as gone.
+    /// Which consumer gets a partition's first message next. If it is unacknowledged, that happens when its lease
+    /// expires, and by then the owner counts as gone.
     pub(super) fn next_owner(&self, first: &Kept, now_us: u64) -> u64 {
         let (partition, topology) = (first.place.partition, self.terms.topology);
         let (owner, _) = self.owner(partition);

@@ -1,7 +1,7 @@
 //! Keeps the unfinished messages in delivery order.
 //!
-//! A place in the line is a number with room on both sides, so that a message can be put between two others. Whoever
-//! looks for the next message, of all or of one partition, finds it without passing those that are done.
+//! Ranks have gaps, so that a message can be inserted between two others. The next message, overall or of one
+//! partition, is found without scanning finished ones.
 
 use std::collections::BTreeMap;
 use std::ops::Bound;
@@ -23,12 +23,12 @@ struct Stands {
 }
 
 impl Line {
-    /// Everybody, in order.
+    /// All entries, in order.
     pub fn slots(&self) -> impl Iterator<Item = usize> + '_ {
         self.all.values().map(|stands| stands.slot)
     }
 
-    /// Everybody who stands between two ranks, both left out, in order.
+    /// The entries strictly between two ranks, in order.
     pub fn between(&self, from: u64, to: u64) -> impl Iterator<Item = usize> + '_ {
         let inner = (from < to).then(|| self.all.range((Bound::Excluded(from), Bound::Excluded(to))));
         inner.into_iter().flatten().map(|(_, stands)| stands.slot)
@@ -52,7 +52,7 @@ impl Line {
             .map(|(_, slot)| *slot)
     }
 
-    /// The rank behind everybody.
+    /// The rank after the last entry.
     pub fn end(&self) -> u64 {
         self.all.last_key_value().map_or(0, |(rank, _)| *rank) + GAP
     }
@@ -70,13 +70,13 @@ impl Line {
         (rank - previous > 1).then(|| previous + (rank - previous) / 2)
     }
 
-    /// Joins at a rank where nobody stands.
+    /// Inserts an entry at a free rank.
     pub fn join(&mut self, rank: u64, slot: usize, partition: u64) {
         self.all.insert(rank, Stands { slot, partition });
         self.partitions.entry(partition).or_default().insert(rank, slot);
     }
 
-    /// Leaves; nothing happens where nobody stands.
+    /// Removes the entry at this rank, if there is one.
     pub fn leave(&mut self, rank: u64) {
         let Some(Stands { partition, .. }) = self.all.remove(&rank) else { return };
         if let Some(line) = self.partitions.get_mut(&partition) {
@@ -84,7 +84,7 @@ impl Line {
         }
     }
 
-    /// Gives everybody a new rank with room on both sides. Returns the slots with their ranks.
+    /// Renumbers all entries with gaps between them. Returns the slots with their ranks.
     pub fn spread(&mut self) -> Vec<(usize, u64)> {
         let all = std::mem::take(&mut self.all);
         self.partitions.clear();

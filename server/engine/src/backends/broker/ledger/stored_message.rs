@@ -20,19 +20,19 @@ pub(super) struct Kept {
     /// Deliveries before it was redriven.
     pub before: u64,
     pub nacks: u64,
-    /// In somebody's hand, as far as anybody knows.
+    /// Delivered, as far as the broker knows.
     pub leased: bool,
     /// To whom it was handed out last.
     pub by: Option<u64>,
     /// Whether that delivery was lost on its way.
     pub lost: bool,
-    /// Kept back by the user's hand.
+    /// Held back by the user.
     pub held: bool,
-    /// A second card of a message: the network has it, the broker knows nothing of it.
+    /// A duplicate that the network made, unknown to the broker.
     pub copy: bool,
-    /// The how-many-th card of its message.
+    /// Which copy of its message this is.
     pub number: u64,
-    /// Whether its next acknowledgement is lost by the user's hand.
+    /// Whether the user has dropped its next ack.
     pub loses_ack: bool,
     pub redriven: bool,
     pub state: State,
@@ -41,7 +41,7 @@ pub(super) struct Kept {
 /// What becomes of a message.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum State {
-    /// It will be handed out, or is in somebody's hand.
+    /// It is waiting for delivery or for its ack.
     Open,
     /// It was acknowledged, or redriven.
     Done,
@@ -79,7 +79,7 @@ impl Kept {
         matches!(self.state, State::Open | State::Stuck)
     }
 
-    /// Whether an acknowledgement ends it. The broker cannot tell a delivery that was lost from one that arrived.
+    /// Whether an ack finishes it. The broker cannot distinguish a lost delivery from one that arrived.
     pub fn awaits_ack(&self) -> bool {
         self.is_in_line() && (self.by.is_some() || self.lost)
     }

@@ -12,14 +12,14 @@ use tokio::time::timeout;
 
 use crate::backends::broker::{Terms, Topology};
 
-/// A shared queue may have so many messages in hands and on their way.
+/// The most unacknowledged messages in a shared queue.
 const IN_FLIGHT_MAX: u64 = 10_000;
 
-/// How long somebody asks before it is somebody else's turn.
+/// How long one actor pulls before another gets its turn.
 const TURN_MAX: Duration = Duration::from_millis(500);
-/// A request that nobody has answered for so long, and for a lease of the server's up to [`LEASE_WAITED_MAX`], counts as lost:
-/// the client would ask anew only after half a minute. Whoever asked anew sooner would miss, again and again, what comes when
-/// the lease of what went to the request before is over.
+/// A pull request counts as lost after this much silence plus the ack wait, up to [`LEASE_WAITED_MAX`]. The client
+/// itself would repeat it only after 30 seconds. Repeating it sooner would keep missing the redelivery of what went to
+/// the previous request.
 const SILENT_MAX: Duration = Duration::from_millis(700);
 /// Of a longer lease no more is waited for.
 const LEASE_WAITED_MAX: Duration = Duration::from_secs(2);
@@ -66,8 +66,8 @@ impl Partition {
         Ok(Self { consumer, handed: Turns::new(None), asked_for: terms.together_max, silent_max })
     }
 
-    /// The next message that NATS hands out, or nothing when this turn is over; or why it could not be asked, which is tried
-    /// again from the start. One request always lies at the server, so that the next message is on its way as soon as the last is acknowledged.
+    /// The next message from NATS, or `None` when this turn is over. After an error, the next call starts a new
+    /// request. One request is always pending, so the next message is sent as soon as the last is acknowledged.
     pub async fn next(
         &self,
         handed: &mut Option<Asked>,

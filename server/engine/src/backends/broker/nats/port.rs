@@ -76,7 +76,8 @@ impl Broker for NatsRun {
         Box::pin(async move {
             // A message and its copy may be acknowledged together.
             let places: BTreeSet<Place> = deliveries.iter().map(|delivery| delivery.place).collect();
-            // What somebody else has acknowledged is done at the server, and may still have a copy in the network.
+            // A message that another consumer acknowledged is finished at the server, but may still have a copy in the
+            // network.
             let is_open = |place: &&Place| self.tracker().ledger.ends_with_ack(**place);
             let open: Vec<Place> = places.iter().filter(is_open).copied().collect();
             self.settle(&open, AckKind::Ack).await?;
@@ -86,7 +87,7 @@ impl Broker for NatsRun {
         })
     }
 
-    /// NATS has the message back at once; from when on somebody asks for it, run time decides.
+    /// NATS gets the message back at once; run time decides when it is fetched again.
     fn nack<'a>(
         &'a self,
         delivery: &'a Delivery,

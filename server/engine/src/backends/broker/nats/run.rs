@@ -1,8 +1,8 @@
 //! Manages one run's NATS stream, with the ledger that decides in run time which message is due.
 //!
-//! The ledger decides for whom it is time, as in the embedded broker; the message itself, and that it comes again, is
-//! NATS' doing. When NATS hands out another message than the one that is due, it is laid aside until it is: the
-//! simulated network holds some back, and a lease of NATS may end while the run's own clock stands still.
+//! The ledger decides which message is due for which consumer, as in the embedded broker. NATS stores and redelivers
+//! the messages. One that NATS delivers before it is due is set aside: the simulated network delays some, and a NATS
+//! ack timeout may expire while the run's clock is stopped.
 
 use std::future::Future;
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -68,7 +68,8 @@ impl NatsRun {
             match Partition::open(&stream, partition, filter, terms, ack_wait).await {
                 Ok(opened) => partitions.push(opened),
                 Err(error) => {
-                    // Nobody else removes it while this server lives. If that fails too, the first failure says more.
+                    // No sweep removes it while this process lives. If this fails too, the first error is the more
+                    // useful one.
                     let _ = nats.remove(&name).await;
                     let has_answered = matches!(error.kind(), ConsumerErrorKind::JetStream(_));
                     return Err(if has_answered { nats.refuses(error) } else { nats.lost(error) });
@@ -156,14 +157,14 @@ impl NatsRun {
         }
     }
 
-    /// The delivery that is due, with the message as NATS hands it out. Nothing where its last owner, who had lost the partition,
+    /// The due delivery, with the message as NATS delivers it. `None` if the partition's previous owner has
     /// acknowledged it meanwhile.
     async fn hand_over(&self, mut delivery: Delivery) -> Result<Option<Delivery>, PortError> {
         if delivery.copy {
             return Ok(Some(delivery));
         }
         let is_open = || self.tracker().ledger.ends_with_ack(delivery.place);
-        // What the hand dropped is taken from NATS and thrown away, so that it is NATS which hands it out again.
+        // A delivery that the user dropped is fetched and discarded, so that NATS itself redelivers it.
         let dropped = self.tracker().dropped.remove(&delivery.place).unwrap_or_default();
         for _ in 0..dropped {
             self.fetch(delivery.place, is_open).await?;
@@ -188,8 +189,8 @@ impl NatsRun {
         Ok(deliveries)
     }
 
-    /// Waits until NATS has handed out the message that is due. For one that it has handed out before, that is when
-    /// its own lease is over. Nothing once nobody waits for it any more.
+    /// Waits until NATS delivers the due message; for a redelivery, that takes its ack timeout. `None` once the
+    /// message is no longer awaited.
     async fn fetch(&self, place: Place, is_awaited: impl Fn() -> bool) -> Result<Option<Handed>, PortError> {
         let partition = usize::try_from(place.partition)
             .ok()
@@ -213,8 +214,8 @@ impl NatsRun {
                 Ok(Some(handed)) => {
                     let done = self.tracker().lay_aside(handed)?;
                     if let Some(done) = done {
-                        // A server that was killed may have forgotten that it was acknowledged, and hands out nothing else
-                        // before it is. If this is lost as well, it comes again.
+                        // A server that was killed may have lost the ack, and delivers nothing else until it gets one.
+                        // If this ack is lost too, the message comes again.
                         drop(done.ack().await);
                     }
                 }
@@ -227,8 +228,8 @@ impl NatsRun {
         }
     }
 
-    /// Tells NATS what becomes of messages that it handed out to one consumer, by the latest that it handed out of each. It
-    /// hears of them in their order, so its answer to the last one says that it has heard of all.
+    /// Acknowledges or rejects one consumer's messages, each by its latest delivery. NATS processes them in order, so
+    /// its answer to the last one covers all.
     pub(super) async fn settle(&self, places: &[Place], kind: AckKind) -> Result<(), PortError> {
         // Two who acknowledge the same message at the same time are one too many.
         let is_ack = matches!(kind, AckKind::Ack);
@@ -238,7 +239,7 @@ impl NatsRun {
             let handed = match latest {
                 Some(handed) => handed,
                 None if matches!(kind, AckKind::Nak(_)) => continue,
-                // Somebody else gave it back meanwhile, so NATS hands it out again, and would do so for ever.
+                // Another consumer rejected it meanwhile, so NATS would redeliver it forever.
                 None => {
                     match self
                         .fetch(*place, || !is_ack || self.tracker().ledger.ends_with_ack(*place))

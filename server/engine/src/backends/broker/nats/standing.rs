@@ -26,7 +26,7 @@ use crate::backends::store::PortError;
 
 /// NATS redelivers a message that it has heard nothing about for this long.
 const ACK_WAIT: Duration = Duration::from_secs(2);
-/// How often NATS is told that the messages in hand are still being worked on.
+/// How often in-progress acks are sent for the messages that this process holds.
 const HEARTBEAT: Duration = Duration::from_millis(300);
 /// How long one pull request waits at the server.
 const PULL_MAX: Duration = Duration::from_secs(1);

@@ -15,9 +15,9 @@ pub(super) struct Tracker {
     pub places: HashMap<u64, Place>,
     /// Handed out by NATS, and not due yet.
     pub aside: HashMap<Place, Handed>,
-    /// In somebody's hand: the latest that NATS handed out.
+    /// The latest delivery of each message that a consumer holds.
     pub in_hand: HashMap<Place, Handed>,
-    /// How many deliveries the hand has dropped that NATS has yet to make.
+    /// How many deliveries the user has dropped that NATS has yet to make.
     pub dropped: HashMap<Place, u64>,
     /// Where a dead letter lies in the stream.
     pub dead: HashMap<Place, u64>,
@@ -66,7 +66,7 @@ impl Tracker {
         Ok(None)
     }
 
-    /// The latest that NATS handed out of a message; it is in nobody's hand afterwards.
+    /// Removes and returns the latest delivery of a message.
     pub fn give_up(&mut self, place: &Place) -> Option<Handed> {
         let in_hand = self.in_hand.remove(place);
         self.aside.remove(place).or(in_hand)

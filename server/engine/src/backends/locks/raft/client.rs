@@ -21,9 +21,10 @@ pub(super) struct RaftClient {
     session: String,
     /// The name that it asked for last and has not given back.
     name: Option<String>,
-    /// The name that it could not give back. Asked again, the nodes would hand out the old token, which a fence has seen.
+    /// The lock that it could not release. If it asked again, the nodes would return the old token, which a fence has
+    /// already seen.
     owed: Option<String>,
-    /// What it does, for the task that tells that it is alive.
+    /// The client's state, for its heartbeat task.
     presence: watch::Sender<Presence>,
     _alive: AbortOnDropHandle<()>,
 }
@@ -47,19 +48,19 @@ impl RaftClient {
     }
 }
 
-/// Tells that the client is alive, while it goes on and wants anything.
+/// Sends heartbeats while the client is running and holds or awaits a lock.
 async fn stay_alive(cluster: Arc<Cluster>, client: String, mut presence: watch::Receiver<Presence>) {
     let deed = Deed::StayAlive { client };
     loop {
         let is_heard = |presence: &Presence| presence.wants && presence.goes_on;
         let Ok(now) = presence.wait_for(is_heard).await.map(|presence| *presence) else { return };
-        // A node that reaches no majority hears it in vain; so it is told again.
+        // A node without a majority cannot record the heartbeat; the next one may succeed.
         let _ = cluster.propose(now.node, &deed).await;
         tokio::time::sleep(cluster.lease / SIGNS).await;
     }
 }
 
-/// Whoever is gone is not heard of any more.
+/// A dropped client sends no more heartbeats.
 impl Drop for RaftClient {
     fn drop(&mut self) {
         self.cluster.forget(&self.session);

@@ -15,19 +15,19 @@ use super::table::{Answer, Command, Deed};
 use super::{NODES, Node};
 use crate::backends::store::PortError;
 
-/// How often a leader tells the others that it leads.
+/// The interval of the leader's heartbeats.
 const HEARTBEAT_MS: u64 = 50;
 /// A node that hears of no leader for so long, at least and at most, wants to lead itself.
 const ELECTION_MS: [u64; 2] = [200, 400];
 /// After so many commands a node makes a snapshot of its table.
 const SNAPSHOT_EVERY: u64 = 1_000;
-/// How many commands that a snapshot holds stay in the log: whoever was away for no longer needs no snapshot.
+/// How many commands stay in the log after a snapshot. A node that missed no more than these needs no snapshot.
 const LOG_KEPT: u64 = 500;
 /// How long one try to have a command committed may take.
 const TRY_MAX: Duration = Duration::from_millis(500);
 /// How long a node tries before it says that it reaches no majority: much longer than an election lasts.
 const ANSWER_MAX: Duration = Duration::from_secs(5);
-/// How long it waits before it tries again, while nobody leads.
+/// The pause between attempts while there is no leader.
 const TRY_AGAIN: Duration = Duration::from_millis(10);
 /// How long a majority may take to choose a leader and to let leases end.
 const SETTLE_MAX: Duration = Duration::from_secs(60);
@@ -66,7 +66,7 @@ pub(super) struct NoMajority;
 /// What came of one try.
 enum Tried {
     Answered(Answer),
-    /// Nobody leads, or nobody knows, or it took too long.
+    /// There is no known leader, or the request timed out.
     NotNow,
 }
 
@@ -157,7 +157,7 @@ impl Cluster {
         let trying = async {
             match self.commit(node, deed, handed).await {
                 Ok(answer) => Tried::Answered(answer),
-                // What openraft answers everybody who asks another than the leader, with the leader if it knows one.
+                // openraft's answer from a node that is not the leader, with the leader if it is known.
                 Err(Some(leader)) if leader != node => {
                     let passed_on =
                         self.wires.call([node, leader], async |_| self.commit(leader, deed, handed).await);
@@ -195,8 +195,8 @@ impl Cluster {
         })
     }
 
-    /// Waits until all nodes that are together follow one leader, and nobody stands in line whom they do not hear of.
-    /// Returns at once when they are no majority.
+    /// Waits until all connected nodes follow one leader, and no silent client is queued. Returns at once if they are
+    /// not a majority.
     pub(super) async fn settle(&self) -> Result<BTreeMap<String, String>, PortError> {
         let together = self.wires.together();
         if together.len() < MAJORITY {
@@ -236,7 +236,7 @@ impl Cluster {
     }
 }
 
-/// A run that is stopped while it is set up never comes to its end, so its nodes are ended when nobody has them any more.
+/// A run that is cancelled during setup is never torn down, so its nodes stop when this is dropped.
 impl Drop for Cluster {
     fn drop(&mut self) {
         let nodes = std::mem::take(&mut self.nodes);

@@ -1,7 +1,7 @@
 //! Defines the replicated state: a queue of clients for each lock, the first of which holds it.
 //!
-//! It is changed by the log's commands alone, so it is the same on every node that has applied as many of them. Time is
-//! part of a command, told by the node that proposed it; nobody looks at a clock here.
+//! Only the log's commands change it, so it is the same on every node that has applied as many. Time is a field of the
+//! command, set by the proposing node; this code reads no clock.
 
 use std::collections::BTreeMap;
 
@@ -41,11 +41,11 @@ pub(super) enum Deed {
 pub(super) enum Answer {
     /// The client has the name, with this token.
     Granted(i64),
-    /// Somebody else is in front.
+    /// Another client is ahead in the queue.
     InLine,
     /// Whether the client was still in line.
     GivenBack(bool),
-    /// Everybody who stands in any line.
+    /// All clients in any queue.
     Askers(Vec<String>),
     /// There is no room for so many.
     Full,
@@ -101,8 +101,8 @@ impl Table {
         }
     }
 
-    /// Takes everybody out who has not been heard of for a lease. Under a new leader each lease begins anew, because
-    /// while there was none nobody could be heard of.
+    /// Removes the clients that have been silent for a lease. A new leader restarts every lease, because no heartbeat
+    /// could be recorded without a leader.
     fn let_time_pass(&mut self, term: u64, command: &Command) {
         self.now_ms = self.now_ms.max(command.now_ms);
         let (now_ms, is_new) = (self.now_ms, term != self.term);

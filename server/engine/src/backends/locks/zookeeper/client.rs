@@ -17,8 +17,8 @@ const PREFIX: &str = "ask-";
 const COMMANDS_MAX: usize = 1;
 /// A session that has ended is replaced so often before the service counts as lost.
 const SESSIONS_MAX: usize = 3;
-/// A client that has lost its server tries again for so long: longer than servers take to agree on a new leader, and not so
-/// long that whoever watches takes the run for dead.
+/// How long a client retries after it loses its server: longer than a leader election, but not so long that the run
+/// seems to hang.
 const SILENCE_MAX: Duration = Duration::from_secs(12);
 /// How long it waits before it tries again.
 const CONNECT_AGAIN: Duration = Duration::from_millis(100);
@@ -81,7 +81,7 @@ impl ZooKeeperClient {
             loop {
                 match self.observer.check_stat(node).await {
                     Ok(None) => return Ok(()),
-                    // Between two leaders nobody answers.
+                    // No server answers during a leader election.
                     Ok(Some(_)) => tokio::time::sleep(LOOK_EVERY).await,
                     Err(error) if is_unheard(&error) => tokio::time::sleep(LOOK_EVERY).await,
                     Err(error) => return Err(lost(error)),
@@ -227,8 +227,8 @@ async fn heard<T>(asked: impl Future<Output = Result<T, PortError>>) -> Result<T
     })
 }
 
-/// Whether a request went unanswered, so that nobody knows if it was carried out. The client has no name of its own for
-/// a server that was silent for too long or a socket that failed; after a standstill that can be the first it notices.
+/// Whether a request went unanswered, so that its outcome is unknown. The client has no specific error for a silent
+/// server or a failed socket, which can be the first thing that it notices after a process pause.
 fn is_unheard(error: &ClientError) -> bool {
     matches!(error, ClientError::ConnectionLoss | ClientError::Timeout | ClientError::Custom(_))
 }

@@ -25,7 +25,7 @@ pub(super) struct PostgresCable {
 }
 
 impl Cable for PostgresCable {
-    /// The server would notice in its own time, and one that waits for a lock only later; it is told.
+    /// Also terminates the backends: the server would notice only later, especially one that waits for a lock.
     fn cut(&self) -> BoxFuture<'_, Result<(), PortError>> {
         Box::pin(async move {
             self.proxy.set(Mode::Cut);

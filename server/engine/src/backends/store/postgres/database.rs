@@ -17,9 +17,9 @@ const MARK_SCHEMA: &str = "interleave";
 const MARK: &str = "Interleave's mark: runs may make and drop schemas in this database.";
 /// Every run's schema begins with this.
 pub(super) const RUN_PREFIX: &str = "interleave_run_";
-/// What a server may be set to end by its own clock. Whoever decides who moves next, or stops a live run, may take minutes; and
-/// a run whose owner's connection was ended would be taken for a leftover. A server before version 14 does not know the second
-/// and turns us away, which is as well: it lacks what the watch reads (`pg_locks.waitstart`).
+/// The server's timeouts, which are turned off. In manual mode or during a pause, the user may take minutes, and a run
+/// that lost its owner connection would be swept as a leftover. A server before version 14 rejects the second setting,
+/// and also lacks `pg_locks.waitstart`, which the lock watch reads.
 const TIMEOUTS: [&str; 4] =
     ["idle_in_transaction_session_timeout", "idle_session_timeout", "statement_timeout", "lock_timeout"];
 /// One more, and the version with which it came.
@@ -33,7 +33,7 @@ const CONNECTIONS_MAX: u32 = 200;
 /// Connections of a run beside its actors': owner, watch, and one that sets up and reads.
 const CONNECTIONS_BESIDE: u32 = 3;
 
-/// Runs by hand may have this part of the connections, one in so many: they keep them for as long as people take.
+/// Manual runs may use one in this many connections, because they hold them for as long as the user takes.
 const BY_HAND_PART: u32 = 2;
 
 /// A PostgreSQL database that was found to be ours.
@@ -44,9 +44,9 @@ pub struct Database {
     connections: Arc<Semaphore>,
     connections_max: u32,
     idle: Arc<Idle>,
-    /// Held by whoever asks whether the server answers: there is one connection for that.
+    /// Held during a health check, for which one connection is reserved.
     asks: Arc<Mutex<()>>,
-    /// Those that runs by hand may have.
+    /// The connections that manual runs may use.
     by_hand: Arc<Semaphore>,
     by_hand_max: u32,
     /// The replication slots that runs may have, or why they have none.
@@ -149,17 +149,17 @@ impl Database {
         self.slots.as_ref().ok()?.free.clone().acquire_owned().await.ok()
     }
 
-    /// The same, of the part that all runs by hand have together.
+    /// The same, from the share of all manual runs.
     pub async fn reserve_by_hand(&self, connections: u64) -> Option<OwnedSemaphorePermit> {
         take(&self.by_hand, self.by_hand_max, connections).await
     }
 
-    /// A place for connections that are not for everybody yet.
+    /// An empty pool, for connections that other runs may not use yet.
     pub(super) fn nothing_idle(&self) -> Idle {
         Idle::new(self.connections.clone())
     }
 
-    /// Keeps for everybody what was kept for a run.
+    /// Moves a run's idle connections to the shared pool.
     pub(super) fn take_back(&self, left: &Idle) {
         self.idle.take_over(left);
     }
@@ -226,9 +226,9 @@ pub(super) async fn drop_schema(connection: &mut PgConnection, schema: &str) -> 
     sqlx::raw_sql(AssertSqlSafe(text)).execute(connection).await.map(drop)
 }
 
-/// Whether the server heard what we said at the start. A pooler hands out sessions that others have begun, and may change them
-/// between two statements: a run would lose its schema, and write to whatever table has the name. Nothing is prepared here,
-/// because such a session may have the statement's name already.
+/// Whether the server received our startup parameters. A pooler lends sessions that others have started, and may
+/// switch them between two statements: a run would lose its schema, and write to any table of that name. Nothing is
+/// prepared here, because such a session may already have the statement's name.
 async fn is_our_own_session(connection: &mut PgConnection) -> Result<bool, sqlx::Error> {
     let text = "select 1 from pg_settings where name = 'lock_timeout' and source = 'client'";
     Ok(!sqlx::raw_sql(text).fetch_all(connection).await?.is_empty())

@@ -10,7 +10,7 @@ const ENDED: [&str; 3] = ["57P01", "57P02", "57P03"];
 /// The server, the role or the database has as many connections as it may.
 pub(super) const TOO_MANY_CONNECTIONS: &str = "53300";
 
-/// What some errors mean to whoever runs the server.
+/// What some errors mean for the server's administrator.
 const SAYINGS: [(&str, &str); 5] = [
     (TOO_MANY_CONNECTIONS, ". Close other connections to it, or ask for fewer actors."),
     ("25006", ". It takes no writes: make it writable again, or name another with --engine."),

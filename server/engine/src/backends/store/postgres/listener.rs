@@ -6,7 +6,7 @@ use sqlx::postgres::{PgConnectOptions, PgListener, PgPoolOptions};
 use super::errors::lost;
 use crate::backends::store::{Listener, PortError};
 
-/// A server sends what it has to tell with the answer to a query, or just after it: two answers, and it was told.
+/// A server sends pending notifications with a query's answer or just after it, so two queries receive them all.
 const QUERIES: usize = 2;
 
 /// One listener, on a connection of its own.

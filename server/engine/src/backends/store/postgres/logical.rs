@@ -106,7 +106,7 @@ pub(super) async fn drop_database(connection: &mut PgConnection, name: &str) -> 
                 end_backend(connection, reader).await?;
             }
             let slot: String = slot.try_get("name").map_err(lost)?;
-            // Somebody else may be dropping it, or its reader may not be gone yet: another look tells.
+            // Another process may be dropping it, or its reader may not have exited yet; the next check shows that.
             let dropped = sqlx::query("select pg_drop_replication_slot($1)")
                 .bind(&slot)
                 .execute(&mut *connection)

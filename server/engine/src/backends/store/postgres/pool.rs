@@ -51,7 +51,7 @@ impl Idle {
         }
     }
 
-    /// Closes what is kept beyond the free permits: somebody else is about to connect.
+    /// Closes the idle connections beyond the free permits, because a run is about to connect.
     pub fn make_room(&self) {
         let most = self.free.available_permits();
         self.kept().truncate(most);
@@ -80,13 +80,13 @@ impl Idle {
     }
 }
 
-/// Forgets every setting, statement and lock of whoever had it before.
+/// Discards the previous user's settings, statements and locks.
 async fn renew(connection: &mut PgConnection) -> Result<(), sqlx::Error> {
     connection.clear_cached_statements().await?;
     sqlx::raw_sql("discard all").execute(connection).await.map(drop)
 }
 
-/// A connection in somebody's hands. Dropped at rest it is kept for others, else it is closed.
+/// A borrowed connection. When dropped, it returns to the pool if it is idle, and is closed otherwise.
 #[derive(Debug)]
 pub(super) struct Lent {
     /// There until it is dropped.
@@ -96,13 +96,14 @@ pub(super) struct Lent {
 }
 
 impl Lent {
-    /// One that nobody else could use: it leads to a run's own database, or through its cable.
+    /// A connection that cannot be pooled: it leads to a run's own database, or through its proxy.
     pub async fn alone(options: &PgConnectOptions) -> Result<Self, sqlx::Error> {
         let connection = PgConnection::connect_with(options).await?;
         Ok(Self { connection: Some(connection), is_at_rest: false, home: None })
     }
 
-    /// Says that the last statement was answered and no transaction is open. Whoever uses it again takes that back.
+    /// Marks the connection as idle: the last statement was answered, and no transaction is open. Any use clears the
+    /// mark.
     pub fn rest(&mut self) {
         self.is_at_rest = true;
     }

@@ -112,7 +112,7 @@ async fn serve(listener: UnixListener, server: Server, mode: watch::Receiver<Mod
         tokio::select! {
             taken = listener.accept() => match taken {
                 Ok((client, _)) => drop(connections.spawn(carry(client, server.clone(), mode.clone()))),
-                // Too many open files, for instance; whoever asked tries again.
+                // For example, too many open files. The client retries.
                 Err(_) => tokio::time::sleep(AFTER_AN_ERROR).await,
             },
             Some(_) = connections.join_next(), if !connections.is_empty() => {}

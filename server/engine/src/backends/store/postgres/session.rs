@@ -231,7 +231,7 @@ impl PostgresSession {
         }
     }
 
-    /// The server tells an error before it lets go of what the transaction held; it is ready again afterwards.
+    /// The server reports an error before it releases the transaction's locks; it is ready again afterwards.
     async fn settled(&mut self, error: PortError) -> PortError {
         if !matches!(error, PortError::Refused { .. }) {
             return error;

@@ -1,7 +1,8 @@
 //! Reads and advances a run's replication slot through SQL functions on the reader's connection.
 //!
-//! Slot and publication bear the name of the run's schema, so that the statements are the same in every run. Where in the
-//! log a transaction ends differs from run to run: it is bound as a value and told beside the statement, never in it.
+//! The slot and the publication are named after the run's schema, so the statements are the same in every run. A
+//! transaction's position in the log differs between runs, so it is a bound value, and is recorded beside the
+//! statement.
 
 use std::collections::{BTreeMap, HashMap};
 
@@ -14,12 +15,12 @@ use super::pgoutput::{self, Lsn};
 use super::session::query;
 use crate::backends::store::{Answer, Logged, OfSlot, PortError, Table, counter_sql};
 
-/// Making a slot waits for every transaction that is open in the whole cluster; nobody waits for longer than this.
+/// The longest wait for a slot. Creating one waits for every open transaction in the cluster.
 pub(super) const PATIENCE: &str = "20s";
-/// How often in a row transactions of no interest are passed over: servers before version 15 tell of each.
+/// How many irrelevant transactions in a row are skipped. Servers before version 15 report each one.
 const PASSES_MAX: usize = 64;
-/// After so many looks in a row that found nothing the slot is moved all the same. The server reads the log from the slot
-/// on at each look, and the log is the whole cluster's: what nobody confirms is read again and again.
+/// After this many empty polls, the slot is advanced anyway. Each poll reads the whole cluster's log from the slot's
+/// position, so unconfirmed parts are read again and again.
 const LOOKS_IN_VAIN_MAX: u32 = 8;
 
 const MAKE: &str = "select slot_name from pg_create_logical_replication_slot(current_schema(), 'pgoutput')";
@@ -195,7 +196,7 @@ async fn clear_away(connection: &mut PgConnection, error: PortError) -> PortErro
     PortError::Refused { refusal, code, message, may_wait, sql }
 }
 
-/// Tells how much of the log is kept by now, beside what was found behind a slot that did not move.
+/// Adds the size of the retained log to the result of a poll that did not advance the slot.
 async fn tell_kept(connection: &mut PgConnection, mut found: Answer) -> Result<Answer, PortError> {
     let asked = counter_sql::plain(KEPT);
     for row in fetch(connection, &asked).await? {
@@ -205,13 +206,13 @@ async fn tell_kept(connection: &mut PgConnection, mut found: Answer) -> Result<A
     Ok(found)
 }
 
-/// How many bytes of the log a statement found to be kept, as it is told beside it.
+/// How many bytes of the log a statement found to be retained.
 fn kept(row: &PgRow) -> Result<Option<(String, String)>, PortError> {
     let kept: Option<i64> = row.try_get("kept").map_err(lost)?;
     Ok(kept.map(|kept| ("kept_bytes_of_log".to_owned(), kept.to_string())))
 }
 
-/// Moves the slot, if it does not stand there or farther. What ran is told without the place.
+/// Advances the slot, unless it is already there or further. The SQL is recorded without the position.
 async fn advance(
     connection: &mut PgConnection,
     end: &str,

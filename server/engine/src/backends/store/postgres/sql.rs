@@ -17,8 +17,8 @@ pub(super) fn set_up(layout: &Layout) -> Vec<Sql> {
     made.map(|text| plain(&text)).chain(layout.rows.iter().map(insert_row)).collect()
 }
 
-/// The tables of counters. `previous_op` keeps, by the engine's own hand, which write the latest one replaced.
-/// Autovacuum stays away, so that it does not take part in a run.
+/// The tables of counters. In `previous_op`, the database itself records which write the latest one replaced.
+/// Autovacuum is off, so that it does not take part in a run.
 fn tables_of(counters: &Counters, never_below_zero: bool) -> Vec<String> {
     let Counters { table, key, group, amount, records, record_key, taken } = counters;
     let check = if never_below_zero { format!(" check ({amount} >= 0)") } else { String::new() };
@@ -99,8 +99,8 @@ pub(super) fn all_records(counters: &Counters) -> Sql {
     ))
 }
 
-/// The first unit that is not sold. Whoever waited for a unit that was sold meanwhile does not get it: PostgreSQL looks
-/// at the condition again (<https://www.postgresql.org/docs/15/transaction-iso.html#XACT-READ-COMMITTED>).
+/// The first unsold unit. A transaction that waited for a unit that was sold meanwhile does not get it, because
+/// PostgreSQL rechecks the condition (<https://www.postgresql.org/docs/15/transaction-iso.html#XACT-READ-COMMITTED>).
 pub(super) fn find(product: &str, after: Option<&str>, locking: Locking) -> Sql {
     let later = if after.is_some() { " and sku > $2" } else { "" };
     let lock = row_lock(locking);

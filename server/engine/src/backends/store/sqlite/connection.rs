@@ -1,8 +1,8 @@
 //! Wraps one connection to a run's file.
 //!
-//! A statement takes some microseconds, less than the way to another thread and back, so it is asked on the spot. One that
-//! finds the write lock taken asks again when somebody lets go of it. SQLite itself would sleep for ever longer times, up to a
-//! tenth of a second (<https://sqlite.org/c3ref/busy_timeout.html>), while the lock may long be free.
+//! A statement takes microseconds, less than a round trip to another thread, so it runs inline. One that finds the
+//! write lock taken retries when the lock is released. SQLite itself would sleep for ever longer times, up to 100 ms
+//! (<https://sqlite.org/c3ref/busy_timeout.html>), while the lock may long be free.
 
 use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -19,7 +19,7 @@ use crate::backends::store::PortError;
 
 /// So many statements of a connection stay prepared; no strategy has more.
 const PREPARED_MAX: usize = 64;
-/// A connection, open for as long as somebody has it.
+/// A connection, open until it is dropped.
 pub(super) struct Link {
     connection: Mutex<Connection>,
     patience: Duration,
@@ -86,9 +86,9 @@ impl Link {
 
     /// Runs a statement, and returns all its rows. Where it `may_wait`, it asks again until the lock that it needs is free.
     pub async fn fetch(&self, sql: &Sql, may_wait: bool) -> Result<Vec<Row>> {
-        // Everybody else gets a turn between two statements, as if each had gone to a server. It is given before, so that what
-        // was answered is written down at once. While this one has the lock others could do little with their turn, and each
-        // wakes a thread that sleeps.
+        // Yields between two statements, as a round trip to a server would. It yields first, so that the answer is
+        // recorded at once. While this connection holds the lock, others could do little, and each yield wakes a
+        // sleeping thread.
         if !self.has_lock.load(Ordering::Relaxed) {
             yield_now().await;
         }
@@ -109,7 +109,7 @@ impl Link {
     fn ask(&self, sql: &Sql) -> Result<Vec<Row>> {
         let connection = self.connection.lock().unwrap_or_else(PoisonError::into_inner);
         let found = rows(&connection, sql);
-        // Whoever only waited had nothing to let go of.
+        // A connection that only waited has nothing to release.
         if connection.is_autocommit() && !found.as_ref().is_err_and(is_busy) {
             self.has_lock.store(false, Ordering::Relaxed);
             self.place.write_lock.leave(self.place.actor);
@@ -170,7 +170,8 @@ fn value(found: ValueRef<'_>, column: usize) -> Result<Value> {
     })
 }
 
-/// Whether somebody else has the write lock. A snapshot that has grown old is busy too, and waiting does not help it.
+/// Whether another connection holds the write lock. A stale snapshot is also reported as busy, but waiting does not
+/// help it.
 fn is_busy(error: &Error) -> bool {
     code(error) == Some(ffi::SQLITE_BUSY) || is_shared_busy(error)
 }

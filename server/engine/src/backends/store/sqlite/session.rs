@@ -38,7 +38,7 @@ impl SqliteSession {
             Statement::Begin { isolation } => self.begin(begin(*isolation)).await,
             Statement::Commit => self.end(sql::COMMIT).await,
             Statement::Rollback => self.end(sql::ROLLBACK).await,
-            // There are no row locks here: whoever wants to write a row has locked the whole database already.
+            // SQLite has no row locks: a writer has already locked the whole database.
             Statement::Read { row, locking: Locking::None | Locking::Wait } => {
                 self.read(sql::read(row)).await
             }
@@ -241,7 +241,8 @@ impl SqliteSession {
         Ok(Answer { sql, records, effect, ..Answer::default() })
     }
 
-    /// Whoever has read holds a snapshot, and is refused where others wait; on a shared cache nobody holds one.
+    /// A transaction that has read holds a snapshot, and fails instead of waiting. With a shared cache there are no
+    /// snapshots.
     fn may_wait(&self) -> bool {
         self.shares_cache || !self.open || !self.has_read
     }

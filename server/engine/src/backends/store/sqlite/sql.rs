@@ -15,7 +15,7 @@ pub(super) fn set_up(layout: &Layout) -> Vec<Sql> {
     made.map(|text| plain(&text)).chain(layout.rows.iter().map(insert_row)).collect()
 }
 
-/// The tables of counters. `previous_op` keeps, by the engine's own hand, which write the latest one replaced.
+/// The tables of counters. In `previous_op`, the database itself records which write the latest one replaced.
 fn tables_of(counters: &Counters, never_below_zero: bool) -> Vec<String> {
     let Counters { table, key, group, amount, records, record_key, taken } = counters;
     let check = if never_below_zero { format!(" check ({amount} >= 0)") } else { String::new() };

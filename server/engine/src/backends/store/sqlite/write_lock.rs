@@ -10,9 +10,9 @@ use tokio::time::timeout;
 
 use crate::backends::store::{LockWatch, PortError, Waiting};
 
-/// Whoever opens the file from outside tells nobody when the lock is free: then a statement looks again after so long.
+/// Another process does not announce when it releases the lock, so a statement retries after this long.
 const LOOK_AGAIN: Duration = Duration::from_millis(5);
-/// The same where one of the run's own actors has it, who tells.
+/// The same if one of the run's actors holds the lock, and will announce its release.
 const LOOK_AT_HOLDER_AGAIN: Duration = Duration::from_millis(100);
 
 /// Shared by all connections to a file.
@@ -54,14 +54,14 @@ impl WriteLock {
         let _ = timeout(at_most, self.freed.notified()).await;
     }
 
-    /// From now on an actor waits, until nobody has what this returns.
+    /// Registers an actor as waiting until the result is dropped.
     pub fn queue(&self, actor: usize) -> InLine<'_> {
         self.lock().waiting.insert(actor, Instant::now());
         InLine { write_lock: self, actor }
     }
 }
 
-/// Somebody who waits.
+/// A waiting actor.
 pub(super) struct InLine<'a> {
     write_lock: &'a WriteLock,
     actor: usize,
@@ -80,7 +80,7 @@ impl LockWatch for WriteLockWatch {
     fn waiting(&mut self) -> BoxFuture<'_, Result<Vec<Waiting>, PortError>> {
         let inside = self.0.lock();
         let for_us = |since: &Instant| u64::try_from(since.elapsed().as_micros()).unwrap_or(u64::MAX);
-        // Where nobody is known to have it, it is free again, or somebody from outside has it.
+        // Without a known holder, the lock is free again, or another process holds it.
         let waits = inside.waiting.iter().filter_map(|(&actor, since)| {
             Some(Waiting { actor, by: vec![inside.holder?], for_us: for_us(since) })
         });
