@@ -40,7 +40,7 @@ impl Halt {
         match self {
             Self::Refused(refusal) => Error::new(format!("the engine refused: {refusal:?}")),
             Self::Lost(reason) => Error::new(format!("the connection was lost: {reason}")),
-            Self::Crashed => Error::new("the process died where nobody starts it again"),
+            Self::Crashed => Error::new("an actor crashed that is never restarted"),
             Self::Broken(error) => error,
         }
     }

@@ -103,7 +103,7 @@ impl Tools {
         let is_lost = self.loses_confirmation(&message, &step);
         let place = match self.messages.network.publish(&message, now_us, late_us.unwrap_or_default()).await {
             Ok(place) => Ok(place),
-            Err(Refused::Full) => return Err(Halt::Broken(Error::new("the broker keeps no more messages"))),
+            Err(Refused::Full) => return Err(Halt::Broken(Error::new("the broker is full"))),
             Err(Refused::Lost(error)) => return Err(Halt::silent(error)),
             Err(refused) => Err(refused),
         };
@@ -360,7 +360,7 @@ impl Tools {
         let place = match published {
             Ok(place) => place,
             Err(Refused::Lost(error)) => return Err(Halt::silent(error)),
-            Err(Refused::Full) => return Err(Halt::Broken(Error::new("the broker keeps no more messages"))),
+            Err(Refused::Full) => return Err(Halt::Broken(Error::new("the broker is full"))),
             Err(Refused::Known) => {
                 draft.event = Event::KnownAlready { message: message.id };
                 return self.tell(draft).await.map(|()| true);

@@ -76,7 +76,7 @@ impl Tools {
     async fn hear_for(&mut self, at_most_us: u64) -> Result<Heard, Halt> {
         let until_us = self.now_us + at_most_us * self.turn.stretch();
         let Some(mut listener) = self.database.listener.take() else {
-            return Err(Halt::Broken(Error::new("nobody listens here")));
+            return Err(Halt::Broken(Error::new("this actor has no listener")));
         };
         let heard = loop {
             if listener.heard().await.map_err(Halt::of)? {

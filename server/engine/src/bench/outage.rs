@@ -90,7 +90,9 @@ impl Tools {
                 Ok(false) => {
                     failures += u32::from(self.outages.down(Port::Database).is_none());
                     if failures >= FAILURES_MAX {
-                        return Err(Error::new("the database takes no connection, and no outage is on"));
+                        return Err(Error::new(
+                            "the database refuses connections, though no outage was injected",
+                        ));
                     }
                     self.turn.sleep(wait_us * self.turn.stretch()).await?;
                     wait_us = (wait_us * 2).min(AGAIN_MAX_US);
@@ -108,7 +110,7 @@ impl Tools {
                 Err(halt) => return Err(halt.into_error()),
             }
         }
-        Err(Error::new(format!("the database took no connection in {TRIES_MAX} tries")))
+        Err(Error::new(format!("the database refused {TRIES_MAX} attempts to connect")))
     }
 
     async fn connect(&mut self) -> Result<bool, Halt> {

@@ -381,7 +381,7 @@ impl Tools {
         if self.knows_request().await? {
             return Ok(false);
         }
-        Err(Halt::Broken(Error::new("a key that stands there already is not there")))
+        Err(Halt::Broken(Error::new("a key that caused a conflict was not found")))
     }
 
     /// Checks whether the current request was carried out before.

@@ -82,7 +82,7 @@ impl Lab {
         let mut open = self.lock_open();
         if open.len() >= RUNS_OPEN_MAX + if rank == Rank::First { FIRST_OPEN_MAX } else { 0 } {
             let sentence = format!(
-                "{} runs go on or wait, the most that are taken; try again when one is over.",
+                "{} runs are active or queued, which is the limit; try again when one has finished.",
                 open.len()
             );
             return Err(StartError::Full(sentence));

@@ -66,7 +66,7 @@ impl Lab {
         let no_hand = |why: &str| Err(HandRefusal::NoHand(why.to_owned()));
         match self.run(id).await {
             Ok(Some(_)) if hand.offer().is_none() => {
-                no_hand("The run has not come to its first move: it waits for its turn, or is set up.")
+                no_hand("The run has not started yet: it is queued or being set up.")
             }
             Ok(Some(_)) => Ok(hand),
             _ => Err(HandRefusal::Over),

@@ -26,16 +26,17 @@ use crate::strategies::{Beside, Strategy};
 use crate::{Config, OpenError, StartError};
 
 /// What to do about a PostgreSQL that was not named.
-const POSTGRES_MISSING: &str = "PostgreSQL is not here: start the program with --engine postgres=URL.";
+const POSTGRES_MISSING: &str = "PostgreSQL is not configured: start the program with --engine postgres=URL.";
 /// What to do about a NATS that was not named.
-const NATS_MISSING: &str = "NATS is not here: start the program with --engine nats=nats://HOST:PORT.";
+const NATS_MISSING: &str = "NATS is not configured: start the program with --engine nats=nats://HOST:PORT.";
 /// The NATS ack timeout in a scheduled run. Its clock keeps running while the run's is stopped, so this only decides
 /// how long a redelivery takes.
 const ACK_WAIT: Duration = Duration::from_millis(250);
 /// How long a new system waits for connections that runs are using.
 const CONNECTIONS_WAIT_MAX: Duration = Duration::from_secs(2);
 /// What to do about a ZooKeeper that was not named.
-const ZOOKEEPER_MISSING: &str = "ZooKeeper is not here: start the program with --engine zookeeper=HOST:PORT.";
+const ZOOKEEPER_MISSING: &str =
+    "ZooKeeper is not configured: start the program with --engine zookeeper=HOST:PORT.";
 /// The field of a spec that names the database.
 pub(super) const STORE: &str = "engine.store";
 /// The folder of run databases inside the data folder.
@@ -130,7 +131,7 @@ impl Provisioner {
         let is_by_hand = spec.schedule.is_by_hand();
         let (wanted, most) = (connections(spec), u64::from(database.connections_of_actors_max(is_by_hand)));
         if wanted > most {
-            let kind = if is_by_hand { "a run by hand" } else { "a run" };
+            let kind = if is_by_hand { "a manual run" } else { "a run" };
             let sentence = format!(
                 "The actors of this run need {wanted} of PostgreSQL's connections, and {kind} can have {most} here. \
                  Ask for fewer actors, or raise max_connections, or the limit of the role or the database."
@@ -341,7 +342,7 @@ pub(super) fn lock_folder(folder: &Path) -> Result<std::fs::File, OpenError> {
 
 fn unusable(folder: &Path, error: &std::io::Error) -> OpenError {
     OpenError::Data(format!(
-        "The data folder {} cannot be used ({error}); choose another with --data or correct its rights.",
+        "The data folder {} cannot be used ({error}); choose another with --data or correct its permissions.",
         folder.display()
     ))
 }

@@ -83,7 +83,7 @@ impl Run {
             frozen = self.ground.until_frozen() => Err(Error::new(frozen.into_sentence())),
             () = self.cancel.cancelled() => Err(Error::new(why_cancelled())),
             () = tokio::time::sleep(most) => {
-                Err(Error::new(format!("the run took longer than {} s, the most that a run may take", most.as_secs())))
+                Err(Error::new(format!("the run exceeded its time limit of {} s", most.as_secs())))
             }
         };
         // Before anything else can fail: the run's database goes, whatever became of the run.
@@ -213,7 +213,7 @@ impl Run {
             let bench = bench.telling_lines_of(strategy.source_path);
             let strategy = match actor.role {
                 Role::Outsider(_) => strategies::outsider(strategy)
-                    .ok_or_else(|| Error::new("nobody writes without the protection of this strategy"))?,
+                    .ok_or_else(|| Error::new("this strategy has no unprotected writer"))?,
                 _ => strategy,
             };
             tasks.spawn((scenario.live)(bench, strategy, actor.clone()));
@@ -228,8 +228,7 @@ impl Run {
             clock.end().await?;
             return Ok(self.recorder.elapsed_us());
         };
-        let listener =
-            listener.ok_or_else(|| Error::new("a scheduled run has one director, and this is a second"))?;
+        let listener = listener.ok_or_else(|| Error::new("the run's scheduler was started twice"))?;
         let recorder = self.recorder.clone();
         let plan = Plan { spec: self.spec.clone(), chooser, outages };
         let director =
@@ -368,7 +367,7 @@ async fn direct(tasks: &mut JoinSet<Result<(), Error>>, director: Director) -> R
 
 async fn join(tasks: &mut JoinSet<Result<(), Error>>) -> Result<(), Error> {
     while let Some(ended) = tasks.join_next().await {
-        ended.map_err(|error| Error::new(format!("an actor's task ended badly: {error}")))??;
+        ended.map_err(|error| Error::new(format!("an actor's task failed: {error}")))??;
     }
     Ok(())
 }

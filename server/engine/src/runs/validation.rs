@@ -36,8 +36,10 @@ pub(super) fn meets_somebody(spec: &Spec) -> Result<(), StartError> {
         if hardship.at.step != EVENT && is_nobody(name) {
             let names: Vec<&str> = actors.iter().map(|actor| actor.name.as_str()).collect();
             let field = format!("hardships[{place}].at");
-            let message =
-                format!("{field} is about {name}, who takes no part; there are {}.", names.join(", "));
+            let message = format!(
+                "{field} names {name}, which is not an actor of this run; the actors are {}.",
+                names.join(", ")
+            );
             return Err(StartError::BadSpec(Fault { field, message }));
         }
     }

@@ -59,7 +59,7 @@ pub enum HandRefusal {
     #[error("{0}")]
     NotNow(String),
     /// Another move was sent under the same id.
-    #[error("The move_id {0} was used for another move of this run; draw a new one for each move.")]
+    #[error("The move_id {0} was used for another move of this run; use a new one for each move.")]
     IdTaken(String),
     /// The run is over.
     #[error("The run is over; take over from one of its moments to go on.")]
@@ -159,7 +159,7 @@ impl Hand {
         let (reply, answer) = oneshot::channel();
         self.moves.try_send(Asked { asked, reply }).map_err(|error| match error {
             mpsc::error::TrySendError::Full(_) => {
-                HandRefusal::NotNow(format!("{MOVES_MAX} moves wait already; wait for their answers."))
+                HandRefusal::NotNow(format!("{MOVES_MAX} moves are already pending; wait for their answers."))
             }
             mpsc::error::TrySendError::Closed(_) => HandRefusal::Over,
         })?;

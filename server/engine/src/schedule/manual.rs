@@ -19,8 +19,8 @@ use crate::backends::broker::tray::TrayRefused;
 /// The label of a choice that only advanced the clock to an actor's wake-up.
 pub(super) const WAKE: &str = "wake";
 /// Why the user cannot inject a fault here.
-const NOT_LIVE: &str = "A hand cuts something off, lets an actor crash or sets a load in a live run only: what happens in \
-                        this one follows from its spec, so ask for it there.";
+const NOT_LIVE: &str = "Only a live run accepts an outage, a crash or a load while it runs. This run follows its spec, \
+                        so add the fault there.";
 
 /// When the scheduler waits for the user.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -76,12 +76,14 @@ impl Director {
                     return Ok(Decided::Again);
                 }
                 Ok(None) if is_by_hand => {
-                    return Err(Error::new("a run by hand has nobody who moves it here"));
+                    return Err(Error::new(
+                        "a manual run needs a user to step it, and this command has none",
+                    ));
                 }
                 Err(_) if is_by_hand => {
                     let waited = at_most.as_secs();
                     return Err(Error::new(format!(
-                        "nobody made a move for {waited} s, the most that a run by hand waits"
+                        "no move was made for {waited} s, the idle limit of a manual run"
                     )));
                 }
                 Ok(None) | Err(_) => {
@@ -158,8 +160,8 @@ impl Director {
             return Ok(());
         }
         Err(HandRefusal::NoHand(
-            "The order of this run follows from its spec, so nobody is chosen by hand: step it, resume it, or take \
-             over from one of its moments in a run by hand."
+            "This run's interleaving follows from its spec, so you cannot choose an actor. Step it, resume it, or \
+             take over from one of its steps in manual mode."
                 .into(),
         ))
     }
@@ -180,7 +182,7 @@ impl Director {
             Stand::Waits { lock, by, .. } => format!("{name} waits for {lock}, held by {}.", by.join(", ")),
             Stand::Queued { lock, behind, .. } => format!("{name} is queued behind {behind} for {lock}."),
             Stand::Done => format!("{name} is done."),
-            _ => format!("{name} has nothing to do until somebody else has done something."),
+            _ => format!("{name} is idle until another actor gives it work."),
         };
         Err(HandRefusal::NotNow(why))
     }
@@ -239,7 +241,7 @@ impl Director {
                 self.listener.answer(Err(HandRefusal::NotNow(NOT_LIVE.into())));
             }
             Deed::Choose { .. } | Deed::Tray(_) | Deed::Step => {
-                let why = "The schedule goes on by itself; pause it first.";
+                let why = "The run is not paused; pause it first.";
                 self.listener.answer(Err(HandRefusal::NotNow(why.into())));
             }
         }

@@ -37,7 +37,7 @@ impl Director {
             if let Place::Parked(_) = self.actors[next].place {
                 foreign_waits += 1;
                 if foreign_waits > FOREIGN_WAITS_MAX {
-                    return Err(Error::new("a lock stays taken that nobody in the run holds"));
+                    return Err(Error::new("a lock is held by a session outside the run"));
                 }
                 tokio::time::sleep(LISTEN).await;
             }
@@ -110,7 +110,7 @@ impl Director {
                 sightings = 0;
                 if Instant::now() > deadline {
                     return Err(Error::new(format!(
-                        "a move did not settle within {} s",
+                        "the database neither answered a step nor reported a lock wait within {} s",
                         SETTLE_MAX.as_secs()
                     )));
                 }

@@ -87,7 +87,7 @@ impl Lab {
         let card = catalog.scenario(&calm.lab, &calm.scenario);
         if !card.is_some_and(|card| card.may_crash()) {
             let message = format!(
-                "scenario is {:?}, in which nobody crashes, so it has no matrix; {} have one.",
+                "scenario is {:?}, which has no crashes, so it has no matrix; {} have one.",
                 calm.scenario,
                 with_crashes(&catalog)
             );
@@ -95,7 +95,7 @@ impl Lab {
         }
         if calm.hardships.len() >= HARDSHIPS_MAX {
             let message = format!(
-                "hardships are {HARDSHIPS_MAX}, the most that a spec has, so a crash has no room; leave one out."
+                "hardships has {HARDSHIPS_MAX} faults, which is the limit, so no crash can be added; remove one."
             );
             return Err(MatrixError::unfit("hardships", message));
         }
@@ -110,7 +110,7 @@ fn with_crashes(catalog: &lab::catalog::Catalog) -> String {
 }
 
 fn none_of(actor: Option<&str>) -> MatrixError {
-    let who = actor.map_or_else(|| "anybody".to_owned(), |actor| format!("\"{actor}\""));
+    let who = actor.map_or_else(|| "any actor".to_owned(), |actor| format!("\"{actor}\""));
     MatrixError::unfit("actor", format!("There is no step of {who} in this run, so no crash point."))
 }
 

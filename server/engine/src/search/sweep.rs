@@ -39,7 +39,7 @@ impl Lab {
 
 fn unfit(scenario: &str) -> MatrixError {
     let message = format!(
-        "scenario is {scenario:?}, in which no knob says how many are at work at the same time, with enough for all of them to do; stock and order-status have one."
+        "scenario is {scenario:?}, which has no setting for the number of concurrent workers; use stock or order-status."
     );
     MatrixError::Unfit(Faults(vec![Fault { field: "scenario".into(), message }]))
 }

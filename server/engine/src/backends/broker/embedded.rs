@@ -39,7 +39,7 @@ impl Embedded {
 
     fn redrive_now(&self, letter: &DeadLetter, now_us: u64) -> Result<Place, PortError> {
         let mut ledger = self.ledger();
-        let full = || PortError::Broken("the broker keeps no more messages".into());
+        let full = || PortError::Broken("the broker is full".into());
         let place = ledger.next_place(letter.place.partition).ok_or_else(full)?;
         ledger.redrive(letter, place, now_us);
         Ok(place)

@@ -177,7 +177,7 @@ fn lost(error: ClientError) -> PortError {
     let remedy = match error {
         ClientError::AuthFailed | ClientError::NoAuth => {
             format!(
-                "; this program does not log in: let anybody connect, and make and change nodes under {ROOT}"
+                "; Interleave does not log in, so allow anonymous clients to create and change nodes under {ROOT}"
             )
         }
         _ => String::new(),

@@ -53,7 +53,7 @@ impl Crashes {
         };
         let doomed = mark.compare_exchange(LIVES, IS_DOOMED, Ordering::Relaxed, Ordering::Relaxed);
         match doomed {
-            Err(IS_DONE) => Err(format!("{name} is done, and takes no step before which it could crash.")),
+            Err(IS_DONE) => Err(format!("{name} has finished, so it cannot crash.")),
             _ => Ok(()),
         }
     }

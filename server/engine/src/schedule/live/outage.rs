@@ -249,7 +249,7 @@ impl OutageClock {
     fn go_at(&self, pace: Pace) -> Result<(), HandRefusal> {
         if pace.stretch() > self.pace.stretch() {
             return Err(HandRefusal::NotNow(format!(
-                "This run was started at the pace {}, and its time-outs were made for that; it goes no slower.",
+                "This run was started at the pace {}, and its timeouts depend on that; it cannot go slower.",
                 self.pace.name()
             )));
         }
@@ -266,7 +266,7 @@ impl OutageClock {
 
     fn doom(&self, actor: &str) -> Result<(), HandRefusal> {
         if self.may_crash.is_empty() {
-            return Err(HandRefusal::NotNow("Nobody crashes in this scenario.".into()));
+            return Err(HandRefusal::NotNow("This scenario has no crashes.".into()));
         }
         self.crashes.doom(actor).map_err(HandRefusal::NotNow)
     }
@@ -275,7 +275,7 @@ impl OutageClock {
         if !self.may_cut.contains(&port) {
             let why = match port {
                 Port::Database => {
-                    "This run has no connection to cut: that takes PostgreSQL, and the lab on duplicates, the outbox or the whole way. SQLite is a file in this process."
+                    "This run has no connection to cut: that needs PostgreSQL, in the duplicates, outbox or end-to-end lab. SQLite is a file in this process."
                 }
                 Port::Broker => "This run has no broker.",
                 Port::Node1 | Port::Node2 | Port::Node3 => {
@@ -287,7 +287,7 @@ impl OutageClock {
         if port != Port::Database && manner == Manner::Stall {
             let what = if port == Port::Broker { "before the broker" } else { "between the nodes" };
             return Err(HandRefusal::NotNow(format!(
-                "The simulated network {what} knows no stall; inject it with the manner cut."
+                "The simulated network {what} cannot stall; use the manner cut."
             )));
         }
         Ok(())

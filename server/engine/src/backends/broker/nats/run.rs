@@ -208,7 +208,7 @@ impl NatsRun {
                 return Ok(None);
             }
             if Instant::now() > until {
-                return Err(self.nats.lost(format!("a message that it keeps was not handed out: {reason}")));
+                return Err(self.nats.lost(format!("a stored message was not delivered: {reason}")));
             }
             match partition.next(&mut turn).await {
                 Ok(Some(handed)) => {
@@ -250,7 +250,7 @@ impl NatsRun {
                     }
                 }
             };
-            let unanswerable = || PortError::Broken("NATS wants no answer".into());
+            let unanswerable = || PortError::Broken("a NATS message has no reply subject".into());
             replies.push(handed.message.reply.ok_or_else(unanswerable)?);
         }
         let Some((last, others)) = replies.split_last() else { return Ok(()) };
@@ -286,7 +286,7 @@ impl NatsRun {
 
     pub(super) async fn publish_anew(&self, letter: &DeadLetter, now_us: u64) -> Result<Place, PortError> {
         let _turn = self.publishing.lock().await;
-        let full = || PortError::Broken("the broker keeps no more messages".into());
+        let full = || PortError::Broken("the broker is full".into());
         let place = self.tracker().ledger.next_place(letter.place.partition).ok_or_else(full)?;
         let kept = self.send_to(place, place, &letter.message).await?;
         let buried = self.tracker().dead.remove(&letter.place);
@@ -317,8 +317,10 @@ impl NatsRun {
                 return Ok(());
             }
             if Instant::now() > until {
-                let sentence =
-                    format!("NATS at {} still has {told} messages open, and {known} are", self.nats.address);
+                let sentence = format!(
+                    "NATS at {} reports {told} unfinished messages, but the run has {known}",
+                    self.nats.address
+                );
                 return Err(PortError::Lost(sentence));
             }
             tokio::time::sleep(AGAIN).await;
@@ -328,5 +330,5 @@ impl NatsRun {
 
 fn read(payload: &[u8]) -> Result<Message, PortError> {
     serde_json::from_slice(payload)
-        .map_err(|error| PortError::Broken(format!("NATS gave back no message: {error}")))
+        .map_err(|error| PortError::Broken(format!("NATS returned an unreadable message: {error}")))
 }

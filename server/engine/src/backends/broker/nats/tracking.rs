@@ -58,7 +58,9 @@ impl Tracker {
     pub fn lay_aside(&mut self, handed: Handed) -> Result<Option<Handed>, PortError> {
         let info = handed.info().map_err(|error| PortError::Broken(format!("NATS: {error}")))?;
         let place = self.places.get(&info.stream_sequence).copied();
-        let place = place.ok_or_else(|| PortError::Broken("NATS handed out a foreign message".into()))?;
+        let place = place.ok_or_else(|| {
+            PortError::Broken("NATS delivered a message that this run did not publish".into())
+        })?;
         if self.ledger.is_done(place) {
             return Ok(Some(handed));
         }

@@ -324,5 +324,5 @@ pub(super) async fn end_backend(connection: &mut PgConnection, pid: i32) -> Resu
         }
         tokio::time::sleep(LOOK_EVERY).await;
     }
-    Err(PortError::Broken(format!("the server does not end backend {pid}")))
+    Err(PortError::Broken(format!("PostgreSQL did not terminate backend {pid}")))
 }

@@ -13,10 +13,10 @@ pub(super) const TOO_MANY_CONNECTIONS: &str = "53300";
 /// What some errors mean for the server's administrator.
 const SAYINGS: [(&str, &str); 5] = [
     (TOO_MANY_CONNECTIONS, ". Close other connections to it, or ask for fewer actors."),
-    ("25006", ". It takes no writes: make it writable again, or name another with --engine."),
+    ("25006", ". The database is read-only: make it writable, or name another with --engine."),
     ("42P01", ". The run's tables are gone: they were dropped, or the database came back without them."),
     ("3F000", ". The run's schema is gone: it was dropped, or the database came back without it."),
-    ("42501", ". Grant the role that --engine names what it lacks."),
+    ("42501", ". Grant the missing privilege to the role in --engine."),
 ];
 
 /// How sqlx reports a connection that was closed before the server answered its request for TLS.

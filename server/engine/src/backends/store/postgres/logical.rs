@@ -45,7 +45,7 @@ pub(super) async fn slots(options: &PgConnectOptions) -> Result<Result<Slots, St
     }
     if !row.try_get::<bool, _>("makes_databases")? {
         return Ok(Err(format!(
-            "the role {role} may not make databases, and a run that reads the log has one of its own; allow it with \
+            "the role {role} may not create databases, and change data capture needs one for each run; allow it with \
              `alter role {role} createdb`"
         )));
     }
@@ -118,7 +118,9 @@ pub(super) async fn drop_database(connection: &mut PgConnection, name: &str) -> 
         }
     }
     if !are_gone {
-        return Err(PortError::Broken(format!("the slot of the database {name} is not given free")));
+        return Err(PortError::Broken(format!(
+            "the replication slot of the database {name} is still in use"
+        )));
     }
     let text = format!("drop database if exists {name} with (force)");
     sqlx::raw_sql(AssertSqlSafe(text)).execute(connection).await.map(drop).map_err(lost)

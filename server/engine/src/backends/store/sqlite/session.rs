@@ -46,7 +46,7 @@ impl SqliteSession {
                 self.find(sql::find(&product.key, after.as_deref())).await
             }
             Statement::Notify | Statement::Slot(_) => {
-                Err(PortError::Broken("SQLite notifies nobody, and keeps no log for others".into()))
+                Err(PortError::Broken("SQLite has no notifications and no logical decoding".into()))
             }
             Statement::Write { row, amount, guard, sale } => {
                 let update = sql::write(row, *amount, *guard, &sale.operation);
