@@ -8,6 +8,7 @@ use lab::event::Port;
 use lab::hand::{CutMove, NETWORK, TrayMove};
 use lab::names::{COMMIT, RELAY, WAREHOUSE};
 use lab::schedule::Choice;
+use lab::spec::{Hardship, HardshipKind};
 
 use super::actor_state::{Actor, Place};
 use super::director::Director;
@@ -50,6 +51,48 @@ pub(super) enum Fit {
 }
 
 impl Director {
+    /// The publisher that must move before a consumer can take the chosen `receive` step, if the list does not name it.
+    /// A journal's own list names every actor that moved, so it is followed as it is.
+    pub(super) fn publisher_before(&mut self, choice: &Choice) -> Option<usize> {
+        let consumer = self.actors.iter().find(|actor| actor.name == choice.actor)?;
+        let is_idle = matches!(consumer.place, Place::Resting(_)) && consumer.wakes_at().is_none();
+        if choice.label != RECEIVE || !is_idle || consumer.has_taken(choice) || self.detour.sent >= PASSED_MAX
+        {
+            return None;
+        }
+        let publishes = |actor: &Actor| {
+            actor.may_move()
+                && actor.step.starts_with(PUBLISH)
+                && !actor.is_unreached
+                && !self.chooser.knows(&actor.name)
+        };
+        let publisher = self.actors.iter().position(publishes)?;
+        self.detour.sent += 1;
+        Some(publisher)
+    }
+
+    /// Lets actors that the list does not name run while the chosen one, on its way to a later step, is paused or sleeps
+    /// before its pause. Returns the actor that moves, or `Some(None)` if the clock must advance first. A journal's own
+    /// list names every step, so its actors are never on their way.
+    pub(super) fn mover_during_pause(&self, choice: &Choice) -> Option<Option<usize>> {
+        let chosen = self.actors.iter().find(|actor| actor.name == choice.actor)?;
+        let Place::Asleep { is_silent, .. } = chosen.place else { return None };
+        let is_ahead = |fault: &Hardship| {
+            let at = fault.at.to_string().parse::<Choice>();
+            fault.kind == HardshipKind::Pause
+                && at.is_ok_and(|at| at.actor == choice.actor && !chosen.has_taken(&at))
+        };
+        if self.detour.passed == 0 || !(is_silent || self.spec.hardships.iter().any(is_ahead)) {
+            return None;
+        }
+        let mut unnamed =
+            self.actors.iter().enumerate().filter(|(_, actor)| !self.chooser.knows(&actor.name));
+        match unnamed.clone().find(|(_, actor)| actor.may_move()) {
+            Some((number, _)) => Some(Some(number)),
+            None => unnamed.any(|(_, actor)| actor.wakes_at().is_some()).then_some(None),
+        }
+    }
+
     /// Whether a choice names a step that its actor will not reach by waiting: a consumer has no message for it, or
     /// the actor was refused before its first read or write. Advancing the clock would block the actors that could
     /// move until their leases and deadlines expire, and the strategy would be blamed.

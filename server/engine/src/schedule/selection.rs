@@ -68,6 +68,11 @@ impl Director {
         if let Some(relay) = self.relay_before(&choice).await? {
             return Ok(Chosen::Mover(Some(relay)));
         }
+        if let Some(mover) =
+            self.publisher_before(&choice).map(Some).or_else(|| self.mover_during_pause(&choice))
+        {
+            return Ok(Chosen::Mover(mover));
+        }
         let followed = match choice.actor.as_str() {
             NETWORK if let Some(made) = CutMove::of(&choice) => {
                 self.follow_cut(made).await?.map(|()| Chosen::Passed)

@@ -2,8 +2,9 @@
 
 use lab::event::{Entry, Event, LeaseReleased};
 use lab::{canon, schedule};
+use serde_json::{Value, json};
 
-use crate::harness::{open_lab, run_at, verdict};
+use crate::harness::{open_lab, run, run_at, spec, verdict};
 
 /// The journal of a run with this list. Its own list, which names every step, gives it back.
 async fn played(address: &str, choices: &str) -> Vec<Entry> {
@@ -39,4 +40,44 @@ async fn no_message_comes_again_because_a_step_was_waited_for_that_the_strategy_
         let entries = played(&address, &format!("{handed},{then}")).await;
         assert_eq!(verdict(&entries).price.redeliveries, 0, "{strategy}");
     }
+}
+
+/// Runs a spec, and checks that the journal's own list of choices gives the same journal.
+async fn run_and_replay(store: &str, fields: Value) -> Vec<Entry> {
+    let (lab, _folder) = open_lab().await;
+    let asked = spec(&lab, store, fields);
+    let entries = run(&lab, asked.clone()).await.to_vec();
+    let again = crate::by_hand::recorded(&lab, &asked, &entries).await;
+    assert_eq!(canon::form(&entries[1..]), canon::form(&again[1..]));
+    entries
+}
+
+#[tokio::test]
+async fn a_publish_that_the_list_does_not_name_is_taken_on_the_way() {
+    let choices = ["consumer-1/receive#1", "consumer-2/receive#1", "consumer-1/look#1", "consumer-2/look#1"];
+    let fields = json!({
+        "lab": "duplicates", "strategy": "inbox-select-first", "workload": { "consumers": 2 },
+        "schedule": { "kind": "recorded", "choices": choices },
+        "hardships": [{ "kind": "double-message", "at": "payment-1/event#1" }],
+    });
+    let entries = run_and_replay("postgres", fields).await;
+    assert!(!entries.iter().any(|entry| matches!(entry.event, Event::Departed { .. })));
+    let broken = verdict(&entries).broken();
+    assert!(broken.iter().any(|(invariant, _)| invariant == "no-double-charge"), "{broken:?}");
+}
+
+#[tokio::test]
+async fn other_actors_run_during_the_pause_of_one_whose_step_never_comes() {
+    let fields = json!({
+        "strategy": "distributed-lock-fenced", "workload": { "buyers": 3, "quantity": 3 },
+        "schedule": { "kind": "recorded", "choices": ["buyer-1/acquire#1", "buyer-1/read#1"] },
+        "hardships": [{ "kind": "pause", "at": "buyer-1/write#1" }],
+    });
+    let entries = run_and_replay("sqlite", fields).await;
+    let mut of_paused = entries.iter().filter(|entry| entry.actor.as_deref() == Some("buyer-1"));
+    assert!(of_paused.any(|entry| matches!(entry.event, Event::Fenced { .. })), "its late write is refused");
+    let is_skipped =
+        |event: &Event| matches!(event, Event::Departed { choice, .. } if choice == "buyer-1/read#1");
+    assert!(entries.iter().any(|entry| is_skipped(&entry.event)));
+    assert!(verdict(&entries).holds());
 }
