@@ -210,7 +210,7 @@ fn counted(count: usize, one: &str) -> String {
 }
 
 /// What a verdict needs.
-const FINAL_READ: &str = "a journal that goes on to its final read";
+const FINAL_READ: &str = "a journal that includes the final read";
 
 fn undecided(name: &str, expected: &str, why: String) -> Judgement {
     Judgement {

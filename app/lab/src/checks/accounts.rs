@@ -66,7 +66,7 @@ pub(super) fn evidence_of<'a>(
     let start = format!("At the start {}.", held(|account| account.start));
     let mut pieces = vec![Evidence { seq: first.seq, sentence: start }];
     pieces.extend(writes.map(told));
-    let sentence = format!("In the end {}; {conclusion}.", held(|account| account.end));
+    let sentence = format!("At the end {}; {conclusion}.", held(|account| account.end));
     pieces.push(Evidence { seq: history.final_seq(), sentence });
     pieces
 }

@@ -217,7 +217,7 @@ pub(super) fn payments(mail: &Mail) -> Vec<Payment<'_>> {
 
 /// Who asked for a payment, and for how much.
 pub(super) fn asked_for(asked: &Published) -> Evidence {
-    let sentence = format!("{} is asked for: {} cents.", asked.message.id, asked.message.number("amount"));
+    let sentence = format!("{} requests {} cents.", asked.message.id, asked.message.number("amount"));
     Evidence { seq: asked.seq, sentence }
 }
 
@@ -268,12 +268,12 @@ fn passed_over(mail: &Mail, id: &str) -> Option<Vec<Evidence>> {
     let early = mail.troubles_of(id).find(|trouble| trouble.is_early_ack && trouble.seq < first.seq);
     let of_it = |trouble: &&Trouble| trouble.actor == first.actor && trouble.seq > first.seq;
     let troubles = early.into_iter().chain(mail.troubles_of(id).find(of_it));
-    let sentence = format!("{} remembers {id} as {}.", first.actor, first.row);
+    let sentence = format!("{} records {id} as {}.", first.actor, first.row);
     let mut pieces = vec![Evidence { seq: first.seq, sentence }];
     pieces.extend(troubles.map(Trouble::evidence));
     pieces.extend(again.map(|again| Evidence {
         seq: again.seq,
-        sentence: format!("{} finds {id} remembered, and passes it over.", again.actor),
+        sentence: format!("{} finds {id} already recorded and skips it.", again.actor),
     }));
     Some(pieces)
 }

@@ -42,11 +42,11 @@ pub(super) fn finding(history: &History, expected: &str, breaks: Breaks) -> Find
     let broken: Vec<_> =
         all.iter().filter(|(_, checkout)| !checkout.needs_a_person() && breaks(checkout)).collect();
     let mut found = match broken.first() {
-        Some((asked, first)) => format!("{}: {}", asked.id, told(first)),
-        None => format!("no breach in {}", counted(all.len() - waiting, "order")),
+        Some((asked, first)) => format!("{} is {}", asked.id, told(first)),
+        None => format!("no violation in {}", counted(all.len() - waiting, "order")),
     };
     if waiting > 0 {
-        found += &format!("; {} not resolved: {NEEDS_A_PERSON}", counted(waiting, "order"));
+        found += &format!("; {} marked for manual repair", counted(waiting, "order"));
     }
     Finding {
         expected: expected.to_owned(),
@@ -84,12 +84,12 @@ fn checkouts(history: &History) -> Vec<(&Operation, Checkout<'_>)> {
 
 fn told(checkout: &Checkout<'_>) -> String {
     let word = |is: bool, yes: &'static str, no: &'static str| if is { yes } else { no };
-    let status = if checkout.status.is_empty() { "never concluded" } else { checkout.status };
+    let status = if checkout.status.is_empty() { "unfinished" } else { checkout.status };
     format!(
-        "{status}, {}, {}, {}",
-        word(checkout.is_kept, "goods kept", "no goods kept"),
+        "{status} ({}, {}, {})",
+        word(checkout.is_kept, "reserved", "not reserved"),
         word(checkout.is_paid, "paid", "not paid"),
-        word(checkout.is_sent, "parcel sent", "no parcel sent")
+        word(checkout.is_sent, "shipped", "not shipped")
     )
 }
 
@@ -114,10 +114,10 @@ fn evidence(history: &History, asked: &Operation, checkout: &Checkout<'_>) -> Ve
     let mut between: Vec<(Weight, Evidence)> = writes.chain(mishaps).collect();
     between.sort_by_key(|(weight, piece)| (*weight, std::cmp::Reverse(piece.seq)));
     between.truncate(ROOM);
-    let sentence = format!("{} is asked for {}.", asked.actor, asked.id);
+    let sentence = format!("{} begins {}.", asked.actor, asked.id);
     let mut pieces = vec![Evidence { seq: asked.began_seq, sentence }];
     pieces.extend(between.into_iter().map(|(_, piece)| piece));
-    let sentence = format!("In the end {}: {}.", asked.id, told(checkout));
+    let sentence = format!("At the end {} is {}.", asked.id, told(checkout));
     pieces.push(Evidence { seq: history.seq_of(ORDERS, &asked.id), sentence });
     pieces
 }

@@ -162,7 +162,7 @@ impl Dependencies {
             Some(vec![
                 piece(wrote, format!("{} writes {}.", writer.name, told(seen))),
                 piece(seq, format!("{} reads {}.", reader.name, told(seen))),
-                piece(end, format!("{} is rolled back: this never was.", writer.name)),
+                piece(end, format!("{} rolls back.", writer.name)),
             ])
         })
     }
@@ -184,7 +184,7 @@ impl Dependencies {
                         format!("{} writes {}.", writer.name, told(seen)),
                     ),
                     piece(seq, format!("{} reads {}.", reader.name, told(seen))),
-                    piece(last_seq, format!("{} means {} in the end.", writer.name, told(last))),
+                    piece(last_seq, format!("{} later writes {}.", writer.name, told(last))),
                 ]
             })
         })
@@ -206,7 +206,7 @@ impl Dependencies {
                     if let Some((seq, wrote)) = missed.filter(|_| later_seq > first_seq) {
                         return Some(vec![
                             piece(seq, format!("{} writes {}.", writer.name, told(wrote))),
-                            piece(*first_seq, format!("{} sees {}, by it.", reader.name, told(first))),
+                            piece(*first_seq, format!("{} sees that write: {}.", reader.name, told(first))),
                             piece(*later_seq, format!("{} then sees {}.", reader.name, told(later))),
                         ]);
                     }
@@ -280,7 +280,7 @@ fn between(first: &Transaction, second: &Transaction, mut add: impl FnMut(Kind, 
         let replaced =
             second.writes().find(|(_, other)| other.row == wrote.row && other.version > wrote.version);
         if let Some((seq, other)) = replaced {
-            add(Kind::Replaced, &wrote.row, say(seq, "replaces it by", other));
+            add(Kind::Replaced, &wrote.row, say(seq, "overwrites it, writing", other));
         }
         let read = second.reads().find(|(_, seen)| {
             seen.row == wrote.row && seen.by == first.name && seen.version == wrote.version
@@ -302,9 +302,9 @@ fn between(first: &Transaction, second: &Transaction, mut add: impl FnMut(Kind, 
             let saw = match (&deed.what, kind) {
                 (What::Read(seen), _) => format!("{} reads {}.", first.name, told(seen)),
                 (_, Kind::ReadBefore) => {
-                    format!("{} looks, and sees {} as it was before.", first.name, wrote.row)
+                    format!("{} queries and sees the old value of {}.", first.name, wrote.row)
                 }
-                _ => format!("{} looks, and does not see {}.", first.name, told(wrote)),
+                _ => format!("{} queries and does not see {}.", first.name, told(wrote)),
             };
             let wrote_it = format!("{} writes {}.", second.name, told(wrote));
             add(kind, &wrote.row, [piece(deed.seq, saw), piece(seq, wrote_it)]);
@@ -343,11 +343,16 @@ fn path(edges: &[Edge], from: usize, to: usize, allowed: &impl Fn(&Edge) -> bool
     None
 }
 
-/// What a check of an anomaly finds.
-pub(super) fn finding(history: &History, anomaly: &str, shown: Option<Vec<Evidence>>) -> Finding {
+/// The finding on an anomaly; `meaning` describes it where it occurred.
+pub(super) fn finding(
+    history: &History,
+    anomaly: &str,
+    meaning: &str,
+    shown: Option<Vec<Evidence>>,
+) -> Finding {
     Finding {
         expected: format!("no {anomaly}"),
-        found: if shown.is_some() { anomaly.to_owned() } else { format!("no {anomaly}") },
+        found: if shown.is_some() { meaning.to_owned() } else { format!("no {anomaly}") },
         count: u64::from(shown.is_some()),
         evidence: shown.map(|pieces| and_the_end(history, pieces)).unwrap_or_default(),
     }
@@ -365,7 +370,7 @@ fn and_the_end(history: &History, mut pieces: Vec<Evidence>) -> Vec<Evidence> {
     let held: Vec<String> =
         rows.iter().map(|(row, (_, counter))| format!("{row} holds {}", counter.amount)).collect();
     if history.final_seq.is_some() {
-        pieces.push(piece(history.final_seq(), format!("In the end {}.", held.join(", "))));
+        pieces.push(piece(history.final_seq(), format!("At the end {}.", held.join(", "))));
     }
     pieces
 }

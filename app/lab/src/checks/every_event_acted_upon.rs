@@ -14,9 +14,9 @@ use crate::spec::names::{DEAD_LETTERS, EVENT, PROGRESS, SHIPMENTS};
 /// The check.
 pub const CHECK: Check = Check {
     name: "every-event-acted-upon",
-    title: "Every event acted upon",
-    breach: "left aside",
-    rule: "For each event at the broker there is a shipment in the end, or it lies with the dead letters.",
+    title: "Every event processed",
+    breach: "skipped event",
+    rule: "At the end, each published event has a shipment or is in the dead-letter queue.",
     judge,
 };
 
@@ -31,16 +31,16 @@ fn judge(history: &History) -> Finding {
     let missing: Vec<&Published> = mail.published.iter().filter(is_missing).collect();
     let put_aside = dead.difference(&acted).count();
     let found = match missing.first() {
-        None if put_aside == 0 => format!("{}, none left aside", counted(mail.published.len(), "event")),
+        None if put_aside == 0 => format!("{}, none skipped", counted(mail.published.len(), "event")),
         None => format!(
-            "{}, none left aside but {}",
+            "{}, none skipped except {}",
             counted(mail.published.len(), "event"),
             counted(put_aside, "dead letter")
         ),
-        Some(published) => format!("nobody acted upon {}", published.message.id),
+        Some(published) => format!("{} was never processed", published.message.id),
     };
     Finding {
-        expected: "every event acted upon".into(),
+        expected: "every event processed".into(),
         found,
         count: missing.len() as u64,
         evidence: missing.first().map(|published| evidence(history, published)).unwrap_or_default(),
@@ -65,16 +65,15 @@ fn evidence(history: &History, published: &Published) -> Vec<Evidence> {
     let late = stuck.or_else(|| mail.passage.detour(handed?.seq));
     pieces.extend(late.or_else(|| broken_off(mail, handed?)));
     pieces.extend(handed.map(|delivery| {
-        let sentence = format!("{} is handed {id}.", delivery.actor);
+        let sentence = format!("{} receives {id}.", delivery.actor);
         Evidence { seq: delivery.seq, sentence }
     }));
     pieces.extend(aside.map(Trouble::evidence));
     if let Some(stored) = left_aside {
-        let sentence =
-            format!("{} knows of that version or a later one, and leaves {id} aside.", stored.actor);
+        let sentence = format!("{} skips {id} as stale.", stored.actor);
         pieces.push(Evidence { seq: stored.seq, sentence });
     }
-    let sentence = format!("In the end there is no shipment for {id}.");
+    let sentence = format!("At the end there is no shipment for {id}.");
     pieces.push(Evidence { seq: history.final_seq(), sentence });
     pieces
 }

@@ -20,8 +20,8 @@ const WRITES_SHOWN: usize = 3;
 pub const CHECK: Check = Check {
     name: "every-request-answered",
     title: "Every request answered",
-    breach: "wrong or no answer",
-    rule: "Every operation ends as done, too little left or gave up, and the record agrees: done has a sale or a posting, made once, the others have none. Where the process died, the record says what was done.",
+    breach: "wrong or no response",
+    rule: "Every operation ends with a response that matches the database: a success has exactly one sale or posting, and a refusal has none. After a crash, the database decides.",
     judge,
 };
 
@@ -29,10 +29,13 @@ fn judge(history: &History) -> Finding {
     // Before quiescence an open operation proves nothing.
     let breaches = if history.final_seq.is_some() { breaches(history) } else { Vec::new() };
     Finding {
-        expected: "an answer to every request, true to the record".into(),
-        found: match breaches.len() {
-            0 => answered(history),
-            count => format!("{count} of {} requests were not answered truly", history.operations.len()),
+        expected: "a response to every request that matches the database".into(),
+        found: match breaches.first().and_then(|evidence| evidence.last()) {
+            None => answered(history),
+            Some(damage) => {
+                let damage = damage.sentence.trim_start_matches("At the end ").trim_end_matches('.');
+                format!("{damage} ({} of {} requests)", breaches.len(), history.operations.len())
+            }
         },
         count: breaches.len() as u64,
         evidence: breaches.into_iter().next().unwrap_or_default(),
@@ -43,8 +46,8 @@ fn judge(history: &History) -> Finding {
 fn answered(history: &History) -> String {
     let is_unknown = |operation: &&Operation| matches!(operation.ended, Some((_, Outcome::Unknown(_))));
     let (all, unknown) = (history.operations.len(), history.operations.iter().filter(is_unknown).count());
-    let told = format!("{} of {all} requests were answered, and the record agrees", all - unknown);
-    if unknown == 0 { told } else { format!("{told}; of {unknown} whose process died the record tells") }
+    let told = format!("{} of {all} requests were answered, and the database agrees", all - unknown);
+    if unknown == 0 { told } else { format!("{told}; for {unknown} that crashed, the database decides") }
 }
 
 fn breaches(history: &History) -> Vec<Vec<Evidence>> {
@@ -75,7 +78,7 @@ fn again(history: &History, operation: &Operation, others: usize) -> Option<Vec<
         seq: write.seq,
         sentence: format!("{} carried it out, as {}.", write.actor, write.operation),
     }));
-    let sentence = format!("In the end {} is on record {} times.", operation.id, others + 1);
+    let sentence = format!("At the end {} is recorded {} times.", operation.id, others + 1);
     pieces.push(Evidence { seq: history.final_seq(), sentence });
     Some(pieces)
 }
@@ -88,19 +91,21 @@ fn breach(history: &History, operation: &Operation, on_record: Option<&str>) -> 
     let asked = Asked::of(Some(&operation.id));
     let record = if asked == Asked::Transfer { "posting" } else { "sale" };
     let told = |seq: u64, outcome: &Outcome| {
-        let sentence = format!("{} was told \"{}\".", operation.id, outcome.words(asked));
+        let sentence = format!("{} got the response \"{}\".", operation.id, outcome.words(asked));
         Evidence { seq, sentence }
     };
     let end = history.final_seq();
     let (told, seq, sentence) = match (&operation.ended, on_record) {
-        (None, _) => (None, end, format!("The run is over and {} was never answered.", operation.id)),
-        (Some((seq, outcome @ Outcome::Done)), None) => {
-            (Some(told(*seq, outcome)), end, format!("In the end there is no {record} of {}.", operation.id))
-        }
+        (None, _) => (None, end, format!("At the end {} has no response.", operation.id)),
+        (Some((seq, outcome @ Outcome::Done)), None) => (
+            Some(told(*seq, outcome)),
+            end,
+            format!("At the end {} has no {record} despite its success.", operation.id),
+        ),
         (Some((seq, outcome @ Outcome::Refused(_))), Some(first)) => {
             // The final read has pages, and this is on one of them.
             let page = history.sales.iter().find(|(_, other)| other.operation == first);
-            let sentence = format!("In the end there is a {record} of {}.", operation.id);
+            let sentence = format!("At the end {} has a {record} despite its refusal.", operation.id);
             (Some(told(*seq, outcome)), page.map_or(end, |(page, _)| *page), sentence)
         }
         _ => return None,
@@ -118,9 +123,6 @@ fn handed_twice(history: &History, operation: &Operation) -> Vec<Evidence> {
     let Some((again, write)) = again.and_then(|again| Some((again, write()?))) else { return Vec::new() };
     vec![
         Evidence { seq: write.seq, sentence: format!("{} carries it out.", write.actor) },
-        Evidence {
-            seq: again.seq,
-            sentence: format!("{} is handed {} once more.", again.actor, operation.id),
-        },
+        Evidence { seq: again.seq, sentence: format!("{} receives {} again.", again.actor, operation.id) },
     ]
 }

@@ -14,7 +14,7 @@ pub const CHECK: Check = Check {
     name: "final-view-correct",
     title: "Final view correct",
     breach: "wrong view",
-    rule: "In the end each order's row in the view has the status and the version of the latest event, and has counted every event once.",
+    rule: "At the end, each order's row in the view has the status and version of its latest event, and has counted every event once.",
     judge,
 };
 
@@ -30,14 +30,32 @@ fn judge(history: &History) -> Finding {
         latest.values().filter(|_| history.final_seq.is_some()).filter(is_wrong).collect();
     wrong.sort_unstable_by_key(|source| &source.last.message.key);
     let found = match wrong.first() {
-        None => format!("{} shown, each as it is", counted(latest.len(), "order")),
+        None => format!("{} shown correctly", counted(latest.len(), "order")),
         Some(source) => {
             let key = &source.last.message.key;
-            format!("{key} is shown as {}", words(views.get(key.as_str()).copied()))
+            let latest = &source.last.message;
+            match views.get(key.as_str()) {
+                None => format!("{key} is missing from the view"),
+                Some(view) if view.text("status") != latest.text("status") => {
+                    format!("{key} shows {} instead of {}", view.text("status"), latest.text("status"))
+                }
+                Some(view) if view.number("steps") != source.events => {
+                    format!(
+                        "{key} has an event count of {} instead of {}",
+                        view.number("steps"),
+                        source.events
+                    )
+                }
+                Some(view) => format!(
+                    "{key} shows version {} instead of {}",
+                    view.number("version"),
+                    latest.source_version()
+                ),
+            }
         }
     };
     let expected = match wrong.first() {
-        None => "every order shown as it is".into(),
+        None => "every order shown correctly".into(),
         Some(source) => format!(
             "{} shown as {}, version {}, with {} counted",
             source.last.message.key,
@@ -110,7 +128,7 @@ fn evidence(history: &History, source: &Source<'_>, view: Option<&Record>) -> Ve
         message.source_version()
     );
     let mut pieces = vec![Evidence { seq: source.last.seq, sentence }];
-    let sentence = format!("In the end {} is shown as {}.", message.key, words(view));
+    let sentence = format!("At the end {} is shown as {}.", message.key, words(view));
     let damage = Evidence { seq: history.seq_of(VIEW, &message.key), sentence };
     // What nobody was handed cannot have been written too late, nor anything else in its place.
     if let Some(blocked) = mail.blocked(source.last) {
@@ -156,7 +174,7 @@ fn evidence(history: &History, source: &Source<'_>, view: Option<&Record>) -> Ve
     }
     for stored in decisive.into_iter().chain(before) {
         pieces.extend(mail.delivery_before(stored).map(|delivery| {
-            let sentence = format!("{} is handed {}.", delivery.actor, delivery.message);
+            let sentence = format!("{} receives {}.", delivery.actor, delivery.message);
             Evidence { seq: delivery.seq, sentence }
         }));
     }
@@ -167,8 +185,8 @@ fn evidence(history: &History, source: &Source<'_>, view: Option<&Record>) -> Ve
 fn told(stored: &Stored) -> Evidence {
     let Stored { seq, actor, operation, .. } = stored;
     let sentence = match stored.effect {
-        Effect::Unchanged => format!("{actor} leaves the row as it is for {operation}."),
-        _ => format!("{actor} writes {operation} into the view."),
+        Effect::Unchanged => format!("{actor} does not apply {operation}."),
+        _ => format!("{actor} applies {operation} to the view."),
     };
     Evidence { seq: *seq, sentence }
 }
@@ -223,7 +241,7 @@ fn overtaken(mail: &Mail, latest: &Message, decisive: &Stored) -> Vec<Evidence> 
     let handed = mail.deliveries.iter().rev().find(is_it);
     let why = handed.and_then(|handed| mail.passage.detour(handed.seq));
     let in_hand = handed.filter(|handed| handed.seq < decisive.seq).map(|handed| {
-        let sentence = format!("{} is handed {id}.", handed.actor);
+        let sentence = format!("{} receives {id}.", handed.actor);
         Evidence { seq: handed.seq, sentence }
     });
     std::iter::once(late).chain(why.or(in_hand)).collect()

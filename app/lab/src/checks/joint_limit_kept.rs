@@ -15,9 +15,9 @@ use crate::journal::verdict::Evidence;
 /// The check.
 pub const CHECK: Check = Check {
     name: "joint-limit-kept",
-    title: "Joint limit kept",
-    breach: "limit broken",
-    rule: "The accounts of one person add up to at least 0 after every committed transfer (where the order of commits is known), and by the postings on record in the end.",
+    title: "Joint limit respected",
+    breach: "joint limit exceeded",
+    rule: "One person's accounts sum to at least 0 after every committed transfer (where the commit order is known), and by their recorded postings at the end.",
     judge,
 };
 
@@ -40,7 +40,7 @@ fn judge(history: &History) -> Finding {
     let below: Vec<(&Vec<Account<'_>>, Option<Dip<'_>>)> = below.collect();
     let (found, evidence) = match below.first() {
         Some((accounts, Some(dip))) => (
-            format!("{} had {} together on the way", keys(accounts), dip.sum),
+            format!("{} held {} together during the run", keys(accounts), dip.sum),
             on_the_way(history, accounts, dip),
         ),
         Some((accounts, None)) => {
@@ -52,14 +52,14 @@ fn judge(history: &History) -> Finding {
                 " by their postings"
             };
             (
-                format!("{} have {sum} together{by}", keys(accounts)),
+                format!("{} hold {sum} together{by}", keys(accounts)),
                 evidence(history, accounts, &format!("together {sum}{by}")),
             )
         }
         None => (format!("{} never below 0 together", counted(joint.len(), "pair")), Vec::new()),
     };
     Finding {
-        expected: "at least 0 in the accounts of one person together".into(),
+        expected: "at least 0 in one person's accounts together".into(),
         found,
         count: below.len() as u64,
         evidence,

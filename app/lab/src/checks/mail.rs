@@ -215,22 +215,22 @@ impl Mail {
             Event::Crashed => self.crashed(entry),
             Event::CutOff(cut) => self.cut_off(entry, cut),
             Event::Unreachable { port } => {
-                self.trouble(entry, format!("{} does not reach the {port}.", actor()));
+                self.trouble(entry, format!("{} cannot reach the {port}.", actor()));
             }
             Event::Acked { message } => {
                 self.traces.acked(message, entry.at_us);
                 if is_early {
-                    self.trouble(entry, format!("{} acknowledges {message} before it handles it.", actor()));
+                    self.trouble(entry, format!("{} acknowledges {message} before processing it.", actor()));
                 }
             }
             Event::AckLost { message } => {
-                self.trouble(entry, format!("{} acknowledges {message}, and the answer is lost.", actor()));
+                self.trouble(entry, format!("{}'s acknowledgement of {message} is lost.", actor()));
             }
             Event::ConfirmLost { message } => {
                 self.trouble_of(
                     entry,
                     message,
-                    format!("{} does not learn that the broker has {message}.", actor()),
+                    format!("{} gets no confirmation for {message} from the broker.", actor()),
                 );
             }
             Event::Tray(moved) => self.on_the_way(entry, moved),
@@ -244,7 +244,7 @@ impl Mail {
                 self.trouble(entry, format!("{}'s call is refused with {status}.", actor()));
             }
             Event::NoAnswer(NoAnswer { reason, .. }) => {
-                self.trouble(entry, format!("{} gets no answer to its call: {reason}.", actor()));
+                self.trouble(entry, format!("{} gets no response: {reason}.", actor()));
             }
             Event::DeadLettered(_) | Event::Stuck(_) | Event::Redriven(_) => self.put_aside(entry),
             Event::FinalRead { records, .. } | Event::ServiceRead { records, .. } => {

@@ -16,7 +16,7 @@ pub const CHECK: Check = Check {
     name: "money-conserved",
     title: "Money conserved",
     breach: "money not conserved",
-    rule: "Each account holds what it held at the start less what the postings on record took from it, and the postings of each transfer add up to nothing.",
+    rule: "Each balance equals its initial amount plus its recorded postings, and the postings of each transfer sum to zero.",
     judge,
 };
 
@@ -32,13 +32,18 @@ fn judge(history: &History) -> Finding {
     let (start, end) = (total(|account| account.start), total(|account| account.end));
     let found = match (astray.first(), half.first()) {
         (Some(account), _) => {
-            format!("{} holds {}, and by its postings {}", account.row.key, account.end, account.by_record)
+            format!(
+                "{} holds {}, but its postings add up to {}",
+                account.row.key, account.end, account.by_record
+            )
         }
-        (None, Some((operation, _))) => format!("{operation} is on record with one side alone: {end} in all"),
-        (None, None) => format!("{end} in all, as the postings say"),
+        (None, Some((operation, _))) => {
+            format!("only one side of {operation} was written, so the total is {end} instead of {start}")
+        }
+        (None, None) => format!("{end} in total, matching the postings"),
     };
     Finding {
-        expected: format!("{start} in all, and in each account what its postings say"),
+        expected: format!("{start} in total, with each balance matching its postings"),
         found,
         count: (astray.len() + half.len()) as u64,
         evidence: match (astray.first(), half.first()) {
@@ -78,7 +83,8 @@ fn unbalanced(history: &History) -> Vec<(&str, i64)> {
 fn half_way(history: &History, operation: &str, accounts: &[Account<'_>]) -> Vec<Evidence> {
     let mut pieces = Vec::new();
     if let Some(asked) = history.operation(operation) {
-        let sentence = format!("{} is asked to move {} from {}.", asked.actor, asked.quantity, asked.row.key);
+        let sentence =
+            format!("{} begins a transfer of {} from {}.", asked.actor, asked.quantity, asked.row.key);
         pieces.push(Evidence { seq: asked.began_seq, sentence });
     }
     for write in history.writes.iter().filter(|write| write.operation == operation) {
@@ -88,7 +94,7 @@ fn half_way(history: &History, operation: &str, accounts: &[Account<'_>]) -> Vec
     let troubles = history.mail.troubles_of(operation);
     pieces.extend(troubles.map(Trouble::evidence));
     let total = super::total(accounts.iter().map(|account| account.end));
-    let sentence = format!("In the end {} hold {total} in all.", counted(accounts.len(), "account"));
+    let sentence = format!("At the end {} hold {total} in total.", counted(accounts.len(), "account"));
     pieces.push(Evidence { seq: history.final_seq(), sentence });
     pieces
 }

@@ -9,11 +9,11 @@ pub const CHECK: Check = Check {
     name: "no-aborted-read",
     title: "No aborted read (G1a)",
     breach: "aborted read",
-    rule: "No committed transaction read a value that a transaction wrote which was rolled back.",
+    rule: "No committed transaction read a value that was rolled back.",
     judge,
 };
 
 fn judge(history: &History) -> Finding {
     let shown = history.dependencies.aborted_read();
-    finding(history, "aborted read", shown)
+    finding(history, "aborted read", "a transaction read a value that was rolled back", shown)
 }

@@ -13,9 +13,9 @@ use crate::journal::event::RowRef;
 /// The check.
 pub const CHECK: Check = Check {
     name: "no-account-below-zero",
-    title: "No lone account below zero",
-    breach: "below zero",
-    rule: "The only account of a person holds at least 0 after every committed write, and by the postings on record in the end.",
+    title: "No overdraft",
+    breach: "overdraft",
+    rule: "A person's only account is at least 0 after every committed write, and by its recorded postings at the end.",
     judge,
 };
 
@@ -27,9 +27,9 @@ fn judge(history: &History) -> Finding {
         history.writes.iter().filter(|write| write.now.amount < 0).map(|write| &write.row).collect();
     let was_below = |account: &&Account<'_>| account.by_record < 0 || overdrawn.contains(account.row);
     let below: Vec<Account<'_>> = only.iter().filter(was_below).copied().collect();
-    let conclusion = |account: &Account<'_>| format!("by its postings {}", account.by_record);
+    let conclusion = |account: &Account<'_>| format!("and its postings add up to {}", account.by_record);
     Finding {
-        expected: "at least 0 in each account that stands alone".into(),
+        expected: "at least 0 in each person's only account".into(),
         found: match below.first() {
             Some(account) => format!("{} holds {}, {}", account.row.key, account.end, conclusion(account)),
             None => format!("{} never below 0", counted(only.len(), "account")),

@@ -8,12 +8,17 @@ use super::{Check, Finding};
 pub const CHECK: Check = Check {
     name: "no-anti-dependency-cycle",
     title: "No anti-dependency cycle (G2)",
-    breach: "cycle",
-    rule: "No cycle of committed transactions in which one read something before another one changed it.",
+    breach: "dependency cycle",
+    rule: "No cycle of committed transactions in which one read data before another changed it.",
     judge,
 };
 
 fn judge(history: &History) -> Finding {
     let shown = history.dependencies.cycle(|edge| edge.kind.is_anti(), |_| true);
-    finding(history, "cycle of reads and writes", shown.map(told_cycle))
+    finding(
+        history,
+        "cycle of reads and writes",
+        "the transactions fit no serial order",
+        shown.map(told_cycle),
+    )
 }

@@ -9,11 +9,16 @@ pub const CHECK: Check = Check {
     name: "no-circular-flow",
     title: "No circular information flow (G1c)",
     breach: "circular flow",
-    rule: "No cycle of committed transactions that read or replaced each other's writes.",
+    rule: "No cycle of committed transactions that read or overwrote each other's writes.",
     judge,
 };
 
 fn judge(history: &History) -> Finding {
     let shown = history.dependencies.cycle(|edge| edge.kind == Kind::Read, |edge| !edge.kind.is_anti());
-    finding(history, "circular information flow", shown.map(told_cycle))
+    finding(
+        history,
+        "circular information flow",
+        "transactions each depend on the other's write",
+        shown.map(told_cycle),
+    )
 }

@@ -9,12 +9,12 @@ pub const CHECK: Check = Check {
     name: "no-dirty-write",
     title: "No dirty write (G0)",
     breach: "dirty write",
-    rule: "No cycle of committed transactions that replaced each other's writes.",
+    rule: "No cycle of committed transactions that overwrote each other's writes.",
     judge,
 };
 
 fn judge(history: &History) -> Finding {
     let shown =
         history.dependencies.cycle(|edge| edge.kind == Kind::Replaced, |edge| edge.kind == Kind::Replaced);
-    finding(history, "dirty write", shown.map(told_cycle))
+    finding(history, "dirty write", "transactions overwrote each other's writes", shown.map(told_cycle))
 }

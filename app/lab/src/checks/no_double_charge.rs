@@ -14,8 +14,8 @@ const CHARGES_SHOWN: usize = 2;
 pub const CHECK: Check = Check {
     name: "no-double-charge",
     title: "No double charge",
-    breach: "charged twice",
-    rule: "In the end the ledgers hold at most one charge for each message that asked for one, and for no payment more than was asked for.",
+    breach: "double charge",
+    rule: "At the end, each payment message has at most one charge, and no payment is charged more than was requested.",
     judge,
 };
 
@@ -39,7 +39,7 @@ fn told(payment: &Payment<'_>) -> String {
     let charged = payment.charged();
     match payment.charges() {
         1 => format!("{name} was charged {charged} cents instead of {due}"),
-        charges => format!("{name} was charged {charges} times: {charged} cents instead of {due}"),
+        charges => format!("{name} was charged {charges} times, {charged} cents instead of {due}"),
     }
 }
 
@@ -59,7 +59,7 @@ fn evidence(history: &History, payment: &Payment<'_>) -> Vec<Evidence> {
         pieces.extend(broken_off.take(CHARGES_SHOWN).map(Trouble::evidence));
     }
     pieces.truncate(EVIDENCE_MAX - 1);
-    pieces.push(payment.at_the_end(history, format!("In the end {}.", told(payment))));
+    pieces.push(payment.at_the_end(history, format!("At the end {}.", told(payment))));
     pieces
 }
 

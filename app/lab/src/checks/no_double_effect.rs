@@ -13,9 +13,9 @@ use crate::spec::names::{EVENT, SHIPMENTS};
 /// The check.
 pub const CHECK: Check = Check {
     name: "no-double-effect",
-    title: "No double effect",
-    breach: "doubled",
-    rule: "For each event there is at most one shipment in the end.",
+    title: "No duplicate effect",
+    breach: "duplicate effect",
+    rule: "At the end, each event has at most one shipment.",
     judge,
 };
 
@@ -36,7 +36,7 @@ fn judge(history: &History) -> Finding {
     let sent: u64 = mail.published.iter().map(|published| 1 + published.again.len() as u64).sum();
     let found = match twice.first() {
         None => format!(
-            "{}, published {} and delivered {}, none acted upon more than once",
+            "{}, published {} and delivered {}, none processed more than once",
             counted(mail.published.len(), "event"),
             counted(usize::try_from(sent).unwrap_or(usize::MAX), "time"),
             counted(mail.deliveries.len(), "time")
@@ -76,7 +76,7 @@ fn evidence(history: &History, published: &Published, shipments: usize) -> Vec<E
     }
     pieces.sort_by_key(|piece| piece.seq);
     if history.final_seq.is_some() {
-        let sentence = format!("In the end there are {shipments} shipments for {id}.");
+        let sentence = format!("At the end there are {shipments} shipments for {id}.");
         let row = history.mail.table(SHIPMENTS).find(|row| row.text(EVENT) == *id);
         let seq = row.map_or_else(|| history.final_seq(), |row| history.seq_of(SHIPMENTS, &row.row.key));
         pieces.push(Evidence { seq, sentence });

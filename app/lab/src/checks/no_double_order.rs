@@ -12,9 +12,9 @@ use crate::spec::names::{ORDERS, TAKEN_UP_AGAIN};
 /// The check.
 pub const CHECK: Check = Check {
     name: "no-double-order",
-    title: "No double order",
-    breach: "ordered twice",
-    rule: "What a customer asks for once stands at most once in the orders, however often the request was sent.",
+    title: "No duplicate order",
+    breach: "duplicate order",
+    rule: "A customer's request is carried out at most once, however often it is retried.",
     judge,
 };
 
@@ -72,8 +72,8 @@ fn evidence(history: &History, wish: &str, all: &[Happened<'_>]) -> Vec<Evidence
     let mail = &history.mail;
     let writes: Vec<&Stored> = all.iter().filter_map(|happened| happened.stored).take(2).collect();
     let calls = answered(mail, wish, &writes);
-    let asks = calls.iter().zip(["asks", "asks again"]).map(|(call, how)| {
-        let sentence = format!("{} {how} for {wish}, with the key {}.", call.actor, key_of(call));
+    let asks = calls.iter().zip(["sends the request", "retries the request"]).map(|(call, how)| {
+        let sentence = format!("{} {how} for {wish}, with key {}.", call.actor, key_of(call));
         Evidence { seq: call.seq, sentence }
     });
     // Why the first answer did not come, or only that it did not: whatever came first.

@@ -22,8 +22,8 @@ const WHOLE: &str = "steps";
 pub const CHECK: Check = Check {
     name: "no-event-lost",
     title: "No event lost",
-    breach: "event lost",
-    rule: "Where orders are placed: every committed change of an order has its event at the broker, or visibly parked in the outbox. Where a view is kept: every published event was applied, superseded by an applied newer document of its order, or lies with the dead letters.",
+    breach: "lost event",
+    rule: "Every committed change to an order has its event at the broker or parked in the outbox. With a view, every published event is applied, superseded by a newer full-state event, or in the dead-letter queue.",
     judge,
 };
 
@@ -33,7 +33,7 @@ fn judge(history: &History) -> Finding {
     let unsent = if quiet { unsent(mail) } else { Vec::new() };
     let lost = if quiet && mail.keeps_view { untold(mail) } else { Vec::new() };
     let found = match (unsent.first(), lost.first()) {
-        (Some(happened), _) => format!("{} happened, and nobody was told", happened.id),
+        (Some(happened), _) => format!("{} was committed but never published", happened.id),
         (None, Some(published)) => format!("{} never reached the view", published.message.id),
         (None, None) => format!("{}, none lost{}", counted(mail.published.len(), "event"), dead_words(mail)),
     };
@@ -43,7 +43,7 @@ fn judge(history: &History) -> Finding {
         (None, None) => Vec::new(),
     };
     Finding {
-        expected: "every event gets where it must".into(),
+        expected: "every event reaches its destination".into(),
         found,
         count: (unsent.len() + lost.len()) as u64,
         evidence,
@@ -122,7 +122,7 @@ fn unsent_evidence(history: &History, happened: &Happened<'_>) -> Vec<Evidence> 
         Evidence { seq: published.seq, sentence }
     });
     pieces.extend(sent);
-    let sentence = format!("In the end {key} is in the table, and {id} was never published.");
+    let sentence = format!("At the end {key} is in the table, and {id} was never published.");
     pieces.push(Evidence { seq: history.seq_of(ORDERS, key), sentence });
     pieces
 }
@@ -135,10 +135,9 @@ fn kept_from_sending(history: &History, stored: &Stored) -> Vec<Evidence> {
     troubles.dedup_by(|later, first| later.is_unreached && first.is_unreached);
     let operation = history.operations.iter().find(|operation| operation.id == stored.operation);
     let gave_up = match operation.and_then(|operation| operation.ended.as_ref()) {
-        Some((seq, Outcome::Refused(Reason::GaveUp))) => Some(Evidence {
-            seq: *seq,
-            sentence: format!("{} has no attempt left, and gives up.", stored.actor),
-        }),
+        Some((seq, Outcome::Refused(Reason::GaveUp))) => {
+            Some(Evidence { seq: *seq, sentence: format!("{} runs out of attempts.", stored.actor) })
+        }
         _ => None,
     };
     troubles.into_iter().map(Trouble::evidence).chain(gave_up).take(3).collect()
@@ -187,7 +186,7 @@ fn lost_evidence(history: &History, published: &Published) -> Vec<Evidence> {
     let late = mail.found_late(id).filter(|_| left.is_none());
     let turned_away = left.map(|left| left.seq).or(late.as_ref().map(|late| late.seq));
     if let Some(stored) = left {
-        let sentence = format!("{} leaves the row as it is for {id}.", stored.actor);
+        let sentence = format!("{} does not apply {id}.", stored.actor);
         pieces.push(Evidence { seq: stored.seq, sentence });
         pieces.extend(ahead(mail, &published.message, stored.seq).filter(|_| !has_gap));
     }
@@ -205,7 +204,7 @@ fn lost_evidence(history: &History, published: &Published) -> Vec<Evidence> {
     let is_it = |delivery: &&Delivery| delivery.message == *id && is_before(delivery.seq);
     let handed = || mail.deliveries.iter().rev().find(is_it);
     if let Some(delivery) = left.and_then(|left| mail.delivery_before(left)).or_else(handed) {
-        let sentence = format!("{} is handed {id}.", delivery.actor);
+        let sentence = format!("{} receives {id}.", delivery.actor);
         pieces.push(Evidence { seq: delivery.seq, sentence });
         let stuck = last.and_then(|trouble| mail.passage.detour(trouble.seq));
         pieces.extend(stuck.or_else(|| mail.passage.detour(delivery.seq)).filter(|_| !has_gap));
@@ -215,7 +214,7 @@ fn lost_evidence(history: &History, published: &Published) -> Vec<Evidence> {
     }
     pieces.extend(last.filter(|_| !has_gap).and_then(|last| mail.dropped_before(last)));
     pieces.extend(last.filter(|_| !has_gap).map(Trouble::evidence));
-    let sentence = format!("In the end nothing of {id} is in the view of {}.", published.message.key);
+    let sentence = format!("At the end {id} is missing from the view of {}.", published.message.key);
     pieces.push(Evidence { seq: history.seq_of(VIEW, &published.message.key), sentence });
     pieces
 }

@@ -9,11 +9,11 @@ pub const CHECK: Check = Check {
     name: "no-intermediate-read",
     title: "No intermediate read (G1b)",
     breach: "intermediate read",
-    rule: "No committed transaction read a value that its writer itself replaced.",
+    rule: "No committed transaction read a value that its writer later replaced.",
     judge,
 };
 
 fn judge(history: &History) -> Finding {
     let shown = history.dependencies.intermediate_read();
-    finding(history, "intermediate read", shown)
+    finding(history, "intermediate read", "a transaction read a value that its writer later replaced", shown)
 }

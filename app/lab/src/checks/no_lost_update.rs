@@ -7,14 +7,14 @@ use super::history::{History, Write};
 use super::{Check, Finding, counted};
 use crate::journal::event::Counter;
 use crate::journal::verdict::Evidence;
-use crate::spec::names::SETUP;
+use crate::spec::names::{SETUP, STOCK};
 
 /// The check.
 pub const CHECK: Check = Check {
     name: "no-lost-update",
     title: "No lost update",
     breach: "lost update",
-    rule: "No write replaces one that its writer had not seen. Each write leaves its stamp in the row; the stamp that it replaces is the one that its writer had read, or its statement computed from the row itself.",
+    rule: "No write overwrites a write that it has not read. Each write stamps the row, and the stamp that it replaces must be the one that it read, unless the statement computes from the current row.",
     judge,
 };
 
@@ -23,17 +23,31 @@ fn judge(history: &History) -> Finding {
         history.writes.iter().filter(|write| write.had_seen() != write.overwrote).collect();
     let found = match lost.len() {
         0 => {
-            format!("{}, and none replaced a write unseen", counted(history.writes.len(), "committed write"))
+            format!("{}, none lost", counted(history.writes.len(), "committed write"))
         }
-        1 => "1 write was replaced by somebody who had not seen it".into(),
-        many => format!("{many} writes were replaced by somebody who had not seen them"),
+        1 => damage(history, lost[0]).unwrap_or_else(|| "1 write was overwritten".into()),
+        many => {
+            let damage = damage(history, lost[0]).map(|damage| format!("; {damage}")).unwrap_or_default();
+            format!("{many} writes were overwritten{damage}")
+        }
     };
     Finding {
-        expected: "no write replaces another one unseen".into(),
+        expected: "no write overwrites one that it has not read".into(),
         found,
         count: lost.len() as u64,
         evidence: lost.first().map(|write| evidence(history, write)).unwrap_or_default(),
     }
+}
+
+/// The sales of the write's product beside the change of its stock, if the two disagree.
+fn damage(history: &History, write: &Write) -> Option<String> {
+    let row = Some(&write.row).filter(|row| row.table == STOCK)?;
+    let (start, end) = (history.setup.get(row)?.1.amount, history.final_rows.get(row)?.1.amount);
+    let sold = super::total(
+        history.sales.iter().filter(|(_, sale)| sale.key == row.key).map(|(_, sale)| sale.quantity),
+    );
+    (start.saturating_sub(end) != sold)
+        .then(|| format!("{sold} sold, but the stock went from {start} to {end}"))
 }
 
 fn evidence(history: &History, loser: &Write) -> Vec<Evidence> {
@@ -45,7 +59,7 @@ fn evidence(history: &History, loser: &Write) -> Vec<Evidence> {
         // A statement is shown the rows as they were when it began, however long it has to wait.
         let waited = loser.read.as_ref().filter(|read| read.waited > 0 && victim.seq < read.seq);
         if let Some(read) = waited {
-            let sentence = format!("{} has to wait inside the statement that reads.", loser.actor);
+            let sentence = format!("{} waits for a lock inside its read statement.", loser.actor);
             pieces.push(Evidence { seq: read.waited, sentence });
         }
         let sentence = format!(
@@ -55,7 +69,7 @@ fn evidence(history: &History, loser: &Write) -> Vec<Evidence> {
         pieces.push(Evidence { seq: victim.seq, sentence });
     }
     let sentence = format!(
-        "{} wrote {}: {} left, and replaced the write stamped {}, which it had never read.",
+        "{} wrote {}: {} left, overwriting the write stamped {}, which it had not read.",
         loser.actor, loser.row, loser.now.amount, loser.overwrote
     );
     pieces.push(Evidence { seq: loser.seq, sentence });
@@ -78,6 +92,6 @@ fn final_read(history: &History, loser: &Write) -> Option<Evidence> {
     let (seq, counter) = history.final_rows.get(&loser.row)?;
     let sold: i64 =
         super::total(history.sales.iter().filter(|(_, s)| s.key == loser.row.key).map(|(_, s)| s.quantity));
-    let sentence = format!("In the end {} says {} left, and {sold} sold.", loser.row, counter.amount);
+    let sentence = format!("At the end {} has {} left, with {sold} sold.", loser.row, counter.amount);
     Some(Evidence { seq: *seq, sentence })
 }

@@ -18,5 +18,10 @@ fn judge(history: &History) -> Finding {
     let rows = dependencies.cycle(|edge| edge.kind == Kind::ReadBefore, |edge| edge.kind == Kind::Replaced);
     // Both on the same row: else it is read skew.
     let shown = rows.filter(|cycle| cycle.iter().all(|edge| edge.row == cycle[0].row));
-    finding(history, "lost update", shown.map(told_cycle))
+    finding(
+        history,
+        "lost update",
+        "a transaction overwrote a change made after its read",
+        shown.map(told_cycle),
+    )
 }

@@ -12,8 +12,8 @@ const SHOWN: usize = 2;
 pub const CHECK: Check = Check {
     name: "no-missing-charge",
     title: "No missing charge",
-    breach: "not charged",
-    rule: "When everything is quiet, the ledgers hold no less for each payment than was asked for.",
+    breach: "missing charge",
+    rule: "At the end, each payment is charged at least the requested amount.",
     judge,
 };
 
@@ -37,7 +37,7 @@ fn told(payment: &Payment<'_>) -> String {
     let Payment { name, due, .. } = payment;
     match payment.charges() {
         0 => format!("{name} was never charged"),
-        _ => format!("{name} was charged {} cents of {due}", payment.charged()),
+        _ => format!("{name} was charged {} cents instead of {due}", payment.charged()),
     }
 }
 
@@ -54,6 +54,6 @@ fn evidence(history: &History, payment: &Payment<'_>) -> Vec<Evidence> {
         pieces
     });
     pieces.truncate(EVIDENCE_MAX - 1);
-    pieces.push(Evidence { seq: history.final_seq(), sentence: format!("In the end {}.", told(payment)) });
+    pieces.push(Evidence { seq: history.final_seq(), sentence: format!("At the end {}.", told(payment)) });
     pieces
 }

@@ -8,14 +8,14 @@ use crate::spec::names::CONFIRMED;
 /// The check.
 pub const CHECK: Check = Check {
     name: "no-order-half-way",
-    title: "No order half way",
-    breach: "half way",
-    rule: "When everybody is done, an order is confirmed with goods, payment and parcel, or none of the three stands; or it is on record that it needs a person.",
+    title: "No incomplete order",
+    breach: "incomplete order",
+    rule: "At the end, an order is confirmed with its reservation, payment and parcel, or has none of the three, or is marked for manual repair.",
     judge,
 };
 
 fn judge(history: &History) -> Finding {
-    finding(history, "each order whole, or nothing left of it", breaks)
+    finding(history, "each order complete or fully undone", breaks)
 }
 
 /// What was done fits neither an order that was delivered nor one that came to nothing.

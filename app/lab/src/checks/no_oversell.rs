@@ -19,7 +19,7 @@ pub const CHECK: Check = Check {
     name: "no-oversell",
     title: "No oversell",
     breach: "oversold",
-    rule: "No more is sold than was there at the start: all committed sales together, for each product, or for each unit that is a row of its own. What counts is by how many units it was too much.",
+    rule: "Committed sales never exceed the initial stock, for each product or for each unit that has its own row. The count is the number of units oversold.",
     judge,
 };
 
@@ -38,9 +38,10 @@ fn judge(history: &History) -> Finding {
         .collect();
     let excess = super::total(over.iter().map(|(key, _, stock)| units(key).saturating_sub(*stock)));
     let (expected, found) = match over.first() {
-        Some(&(key, _, stock)) => {
-            (format!("at most {stock} of {key} sold"), format!("{} of {key} sold", units(key)))
-        }
+        Some(&(key, _, stock)) => (
+            format!("at most {stock} of {key} sold"),
+            format!("{} of {key} sold, with {stock} in stock", units(key)),
+        ),
         None => {
             let total = super::total(stocks.values().map(|(_, stock)| *stock));
             (format!("at most {total} sold"), format!("{} sold", super::total(sold.values().copied())))
@@ -93,7 +94,7 @@ fn evidence(history: &History, key: &str, setup_seq: u64, stock: i64) -> Vec<Evi
     let of_key = || history.sales.iter().filter(|(_, sale)| sale.key == key);
     let sold = super::total(of_key().map(|(_, sale)| sale.quantity));
     let sentence = format!(
-        "In the end {} sales are on record, {sold} of {key}: {} too many.",
+        "At the end {} sales are recorded, {sold} of {key}: {} too many.",
         of_key().count(),
         sold.saturating_sub(stock)
     );

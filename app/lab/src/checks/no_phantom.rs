@@ -12,8 +12,8 @@ use crate::spec::names::ORDERS;
 pub const CHECK: Check = Check {
     name: "no-phantom",
     title: "No phantom event",
-    breach: "phantom",
-    rule: "Every event at the broker tells of something that was committed: the table of orders has it, or had it.",
+    breach: "phantom event",
+    rule: "Every published event describes a change that was committed to the orders table.",
     judge,
 };
 
@@ -27,11 +27,11 @@ fn judge(history: &History) -> Finding {
         .collect();
     let found = match phantoms.first() {
         None if mail.published.is_empty() => "no event was published".into(),
-        None => format!("{0} of {0} events tell of what really happened", mail.published.len()),
-        Some(published) => format!("{} was announced, and did not happen", published.message.id),
+        None => format!("{0} of {0} events describe a committed change", mail.published.len()),
+        Some(published) => format!("{} was published but never committed", published.message.id),
     };
     Finding {
-        expected: "no event of what never happened".into(),
+        expected: "no event without a committed change".into(),
         found,
         count: phantoms.len() as u64,
         evidence: phantoms.first().map(|published| evidence(history, published)).unwrap_or_default(),
@@ -54,14 +54,14 @@ fn evidence(history: &History, published: &Published) -> Vec<Evidence> {
         pieces.extend(mail.announced.undone(&published.message.id));
     }
     if let Some(delivery) = mail.deliveries.iter().find(|delivery| delivery.message == published.message.id) {
-        let sentence = format!("{} is handed {}.", delivery.actor, delivery.message);
+        let sentence = format!("{} receives {}.", delivery.actor, delivery.message);
         pieces.push(Evidence { seq: delivery.seq, sentence });
     }
     let is_there = mail.table(ORDERS).any(|order| order.row.key == *key);
     let sentence = if is_there {
-        format!("In the end {key} is in the table, and nothing of {} is.", published.message.id)
+        format!("At the end {key} is in the table without the change {}.", published.message.id)
     } else {
-        format!("In the end there is no order {key}.")
+        format!("At the end there is no order {key}.")
     };
     pieces.push(Evidence { seq: history.seq_of(ORDERS, key), sentence });
     pieces

@@ -8,13 +8,18 @@ use super::{Check, Finding};
 pub const CHECK: Check = Check {
     name: "no-predicate-phantom",
     title: "No phantom read (PMP)",
-    breach: "predicate phantom",
-    rule: "No cycle of committed transactions with one condition that was asked about before it changed, and besides only reads and replacements.",
+    breach: "phantom read",
+    rule: "No cycle of committed transactions in which one query by predicate missed a later change, and all other edges are reads or overwrites.",
     judge,
 };
 
 fn judge(history: &History) -> Finding {
     let shown =
         history.dependencies.cycle(|edge| edge.kind == Kind::LookedBefore, |edge| !edge.kind.is_anti());
-    finding(history, "phantom", shown.map(told_cycle))
+    finding(
+        history,
+        "phantom read",
+        "a query missed a transaction's rows, but other steps depend on that transaction",
+        shown.map(told_cycle),
+    )
 }

@@ -9,11 +9,16 @@ pub const CHECK: Check = Check {
     name: "no-read-skew",
     title: "No read skew (G-single)",
     breach: "read skew",
-    rule: "No cycle of committed transactions with one outdated read. A lost update counts, too.",
+    rule: "No cycle of committed transactions with exactly one stale read. This includes a lost update.",
     judge,
 };
 
 fn judge(history: &History) -> Finding {
     let shown = history.dependencies.cycle(|edge| edge.kind.is_anti(), |edge| !edge.kind.is_anti());
-    finding(history, "cycle with one read that came before somebody else's write", shown.map(told_cycle))
+    finding(
+        history,
+        "read skew",
+        "a transaction used data from both before and after another one",
+        shown.map(told_cycle),
+    )
 }

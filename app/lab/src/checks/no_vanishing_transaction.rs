@@ -8,12 +8,17 @@ use super::{Check, Finding};
 pub const CHECK: Check = Check {
     name: "no-vanishing-transaction",
     title: "No transaction vanishes (OTV)",
-    breach: "vanished",
-    rule: "Whoever saw one write of a transaction never sees, later on, a row as it was before another write of it.",
+    breach: "vanished transaction",
+    rule: "After seeing one write of a transaction, a reader never misses another write of it.",
     judge,
 };
 
 fn judge(history: &History) -> Finding {
     let shown = history.dependencies.vanished();
-    finding(history, "transaction that vanishes", shown)
+    finding(
+        history,
+        "vanishing transaction",
+        "a reader saw one write of a transaction and then missed another",
+        shown,
+    )
 }

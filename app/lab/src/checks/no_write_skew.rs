@@ -17,5 +17,10 @@ fn judge(history: &History) -> Finding {
     let shown = history
         .dependencies
         .cycle_of_two(|edge| edge.kind == Kind::ReadBefore, |edge| edge.kind != Kind::LookedBefore);
-    finding(history, "cycle with two rows that were read before they changed", shown.map(told_cycle))
+    finding(
+        history,
+        "write skew",
+        "two transactions each read a row that another then changed",
+        shown.map(told_cycle),
+    )
 }

@@ -15,8 +15,8 @@ use crate::journal::verdict::Evidence;
 pub const CHECK: Check = Check {
     name: "no-wrong-refusal",
     title: "No wrong refusal",
-    breach: "wrongly refused",
-    rule: "Nobody is told \"sold out\" while the units asked for were left, counted by committed sales: at the refusal, or, in a live run, whose order the journal does not tell, in the end.",
+    breach: "wrong refusal",
+    rule: "No buyer is refused as \"sold out\" while enough units are left, counting committed sales. A scheduled run is checked at the refusal, a live run at the end.",
     judge,
 };
 
@@ -75,8 +75,10 @@ fn left_for(history: &History, sold: &HashMap<&str, i64>, operation: &Operation)
 fn evidence(history: &History, operation: &Operation, seq: u64, left: i64) -> Vec<Evidence> {
     let sentence = format!("{} asks for {} of {}.", operation.actor, operation.quantity, operation.row.key);
     let mut pieces = vec![Evidence { seq: operation.began_seq, sentence }];
-    let sentence =
-        format!("{} is told \"sold out\", while {left} of {} were left.", operation.actor, operation.row.key);
+    let sentence = format!(
+        "{} is refused as \"sold out\" while {left} of {} were left.",
+        operation.actor, operation.row.key
+    );
     pieces.push(Evidence { seq, sentence });
     if let Some((_, seq, _)) = history.rows_of(&operation.row).next() {
         pieces.push(Evidence { seq, sentence: format!("The stock of {} at the start.", operation.row.key) });

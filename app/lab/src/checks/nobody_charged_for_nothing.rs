@@ -7,9 +7,9 @@ use super::{Check, Finding};
 /// The check.
 pub const CHECK: Check = Check {
     name: "nobody-charged-for-nothing",
-    title: "Nobody charged for nothing",
-    breach: "charged for nothing",
-    rule: "When everybody is done, each payment that stands has a parcel that was sent; or it is on record that it needs a person.",
+    title: "No charge without shipment",
+    breach: "paid, not shipped",
+    rule: "At the end, every payment has a shipped parcel, unless the order is marked for manual repair.",
     judge,
 };
 

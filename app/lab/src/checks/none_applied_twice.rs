@@ -9,9 +9,9 @@ use crate::spec::names::VIEW;
 /// The check.
 pub const CHECK: Check = Check {
     name: "none-applied-twice",
-    title: "None applied twice",
-    breach: "applied twice",
-    rule: "Each event has changed the view at most once.",
+    title: "No event applied twice",
+    breach: "duplicate update",
+    rule: "Each event changes the view at most once.",
     judge,
 };
 

@@ -7,14 +7,14 @@ use super::{Check, Finding};
 /// The check.
 pub const CHECK: Check = Check {
     name: "nothing-kept-unpaid",
-    title: "Nothing kept unpaid",
-    breach: "kept unpaid",
-    rule: "When everybody is done, whatever is kept or sent for an order is paid; or it is on record that it needs a person.",
+    title: "No unpaid goods",
+    breach: "unpaid goods",
+    rule: "At the end, all reserved or shipped goods are paid for, unless the order is marked for manual repair.",
     judge,
 };
 
 fn judge(history: &History) -> Finding {
-    finding(history, "nothing kept or sent that was not paid", breaks)
+    finding(history, "no goods reserved or shipped without payment", breaks)
 }
 
 pub(crate) fn breaks(order: &Checkout<'_>) -> bool {

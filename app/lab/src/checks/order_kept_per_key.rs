@@ -16,13 +16,13 @@ use crate::spec::names::EVENT;
 /// The check.
 pub const CHECK: Check = Check {
     name: "order-kept-per-key",
-    title: "Order kept per key",
+    title: "In order per key",
     breach: "out of order",
-    rule: "Whoever acts upon an event of an order has not acted upon a later event of the same order before.",
+    rule: "No event of an order is processed after a later event of the same order.",
     judge,
 };
 
-/// An event that was acted upon after a later one of its key.
+/// An event that was processed after a later one of its key.
 struct Overtaken<'a> {
     late: &'a Stored,
     revision: i64,
@@ -34,13 +34,13 @@ fn judge(history: &History) -> Finding {
     let acts = acts(history);
     let (overtaken, acted) = (overtaken(&history.mail, &acts), acts.len());
     let found = match overtaken.first() {
-        None => format!("events acted upon {}, none after a later one of its key", counted(acted, "time")),
+        None => format!("events processed {}, all in order per key", counted(acted, "time")),
         Some(first) => {
-            format!("{} was acted upon after {}", first.late.text(EVENT), first.newer.text(EVENT))
+            format!("{} was processed after {}", first.late.text(EVENT), first.newer.text(EVENT))
         }
     };
     Finding {
-        expected: "the events of each key in their order".into(),
+        expected: "the events of each key in order".into(),
         found,
         count: overtaken.len() as u64,
         evidence: overtaken.first().map(|first| evidence(&history.mail, &acts, first)).unwrap_or_default(),
@@ -69,7 +69,7 @@ fn overtaken<'a>(mail: &'a Mail, acts: &[&'a Stored]) -> Vec<Overtaken<'a>> {
 fn evidence(mail: &Mail, acts: &[&Stored], overtaken: &Overtaken<'_>) -> Vec<Evidence> {
     let Overtaken { late, revision, newer, newer_revision } = overtaken;
     let acted = |stored: &Stored, revision: &i64| {
-        let sentence = format!("{} acts upon {}, revision {revision}.", stored.actor, stored.text(EVENT));
+        let sentence = format!("{} processes {}, revision {revision}.", stored.actor, stored.text(EVENT));
         Evidence { seq: stored.seq, sentence }
     };
     let mut pieces = vec![acted(newer, newer_revision)];
@@ -95,7 +95,7 @@ fn evidence(mail: &Mail, acts: &[&Stored], overtaken: &Overtaken<'_>) -> Vec<Evi
 /// That an event had been acted upon before, and how it came once more.
 fn once_more(mail: &Mail, first: &Stored, late: &Stored, revision: i64) -> Vec<Evidence> {
     let sentence =
-        format!("{} acts upon {}, revision {revision}, for the first time.", first.actor, first.text(EVENT));
+        format!("{} processes {}, revision {revision}, for the first time.", first.actor, first.text(EVENT));
     let mut pieces = vec![Evidence { seq: first.seq, sentence }];
     let again = mail.came_again(&late.operation, first.seq, late.seq);
     // Without the first publication a second one cannot be told from it.

@@ -10,13 +10,13 @@ use crate::spec::names::{OUTBOX, PARKED};
 pub const CHECK: Check = Check {
     name: "outbox-drained",
     title: "Outbox drained",
-    breach: "not drained",
-    rule: "When everything is quiet, the event of every row of the outbox has reached the broker.",
+    breach: "unsent rows",
+    rule: "At the end, the event of every outbox row has reached the broker.",
     judge,
 };
 
 /// What is found where there was nothing to drain, as under a strategy that has no outbox.
-pub const NO_ROW: &str = "no row was ever put into the outbox";
+pub const NO_ROW: &str = "the outbox was never used";
 
 fn judge(history: &History) -> Finding {
     let rows: Vec<&Record> = history.mail.table(OUTBOX).collect();
@@ -31,11 +31,11 @@ fn judge(history: &History) -> Finding {
         (all, open) => {
             let parked = rows.iter().filter(|row| row.text("state") == PARKED).count();
             let parked = if parked > 0 { format!(", {parked} of them parked") } else { String::new() };
-            format!("{open} of {all} rows wait to be sent{parked}")
+            format!("{open} of {all} outbox rows were never published{parked}")
         }
     };
     Finding {
-        expected: "no row that waits".into(),
+        expected: "no unsent row".into(),
         found,
         count: waiting.len() as u64,
         evidence: waiting.first().map(|row| evidence(history, row)).unwrap_or_default(),
@@ -64,7 +64,7 @@ fn evidence(history: &History, row: &Record) -> Vec<Evidence> {
     if let Some(put) = put.filter(|put| pieces.iter().all(|piece| piece.seq == put.seq)) {
         pieces.push(Evidence { seq: put.committed, sentence: format!("{} commits it.", put.actor) });
     }
-    let sentence = format!("In the end {} is in the outbox, and was never published.", row.row.key);
+    let sentence = format!("At the end {} is in the outbox, and was never published.", row.row.key);
     pieces.push(Evidence { seq: history.seq_of(OUTBOX, &row.row.key), sentence });
     pieces
 }

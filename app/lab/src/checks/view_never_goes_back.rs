@@ -17,8 +17,8 @@ use crate::spec::names::VIEW;
 pub const CHECK: Check = Check {
     name: "view-never-goes-back",
     title: "The view never goes back",
-    breach: "went back",
-    rule: "No transaction leaves a row of the view at a lower version than it found there. Where a source began to number anew, the events count, not their numbers.",
+    breach: "stale overwrite",
+    rule: "No transaction leaves a row of the view at a lower version than it found. If the source restarted its numbering, the real order of events counts.",
     judge,
 };
 
@@ -82,13 +82,15 @@ fn judge(history: &History) -> Finding {
             let own = Change { first: change.first, last: change.first };
             let lower = if own.goes_back(history) { change.first } else { change.last };
             let found = match newer(&history.mail, change.first).filter(|_| history.mail.begins_anew) {
-                Some(newer) => format!("went from {} back to {}", newer.operation, change.last.operation),
+                Some(newer) => {
+                    format!("the view went from {} back to {}", newer.operation, change.last.operation)
+                }
                 None => format!("{} went from version {from} back to {to}", change.last.row.key),
             };
             (found, evidence(history, lower))
         }
     };
-    Finding { expected: "versions that only rise".into(), found, count, evidence }
+    Finding { expected: "versions that only increase".into(), found, count, evidence }
 }
 
 /// The writes of each transaction to each row as one.
@@ -134,7 +136,7 @@ fn evidence(history: &History, stored: &Stored) -> Vec<Evidence> {
     pieces.extend(newer.and_then(|newer| stored.look_before(newer)));
     pieces.extend(mail.detour(stored));
     if let Some(delivery) = delivery {
-        let sentence = format!("{} is handed {}.", delivery.actor, delivery.message);
+        let sentence = format!("{} receives {}.", delivery.actor, delivery.message);
         pieces.push(Evidence { seq: delivery.seq, sentence });
     }
     // Out of one partition they come in order, as a rule: that they did not is the reason, then.
@@ -145,7 +147,7 @@ fn evidence(history: &History, stored: &Stored) -> Vec<Evidence> {
     let of_newer = newer.and_then(|newer| mail.delivery_before(newer));
     let of_newer = of_newer.filter(|of_newer| is_apart(of_newer) || overtook(of_newer));
     pieces.extend(of_newer.map(|Delivery { seq, actor, message, partition, .. }| {
-        let sentence = format!("{actor} is handed {message}, out of partition {partition}.");
+        let sentence = format!("{actor} receives {message} from partition {partition}.");
         Evidence { seq: *seq, sentence }
     }));
     let sentence =

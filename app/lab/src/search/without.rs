@@ -49,11 +49,11 @@ fn changed(before: &Verdict, now: &Verdict, catalog: &Catalog) -> String {
     };
     let (new, gone, both) =
         (named(&now, &before, false), named(&before, &now, false), named(&now, &before, true));
-    let told = [(new, "held there"), (gone, "broke there, and not here"), (both, "broke there, too")];
+    let told = [(new, "held there"), (gone, "broke there but not here"), (both, "also broke there")];
     let told: Vec<String> = told
         .into_iter()
         .filter(|(titles, _)| !titles.is_empty())
         .map(|(titles, what)| format!("{titles} {what}."))
         .collect();
-    if told.is_empty() { "Everything held there, too.".to_owned() } else { told.join(" ") }
+    if told.is_empty() { "Every invariant held there too.".to_owned() } else { told.join(" ") }
 }

@@ -94,11 +94,11 @@ pub const COMMIT: &str = "commit";
 /// another sale.
 pub const TAKEN_UP_AGAIN: &str = "~";
 /// The label of a standstill, and of the mark by which a live run announces one.
-pub const STANDS_STILL: &str = "stands still";
+pub const STANDS_STILL: &str = "paused";
 /// The label of the mark where a machine is gone and the database has not noticed.
-pub const UNNOTICED: &str = "gone without a word";
+pub const UNNOTICED: &str = "machine down";
 /// Why an invariant held that is known to break, where another order of the same steps is not what it takes.
-pub const TAKES_MORE: &str = "not all that it takes came together";
+pub const TAKES_MORE: &str = "the conditions to break it were not met";
 
 /// The request that an operation carries out: itself, unless it was written for a later delivery of the request.
 pub fn request_of(operation: &str) -> &str {

@@ -8,7 +8,7 @@ use crate::spec::Spec;
 use crate::spec::catalog::{Promise, PromiseValue, ScenarioCard};
 
 /// What a cell says that no proof is on file for.
-pub const NOT_PROVEN: &str = "declared, not yet proven at length";
+pub const NOT_PROVEN: &str = "declared, not yet tested";
 
 /// The file.
 #[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
@@ -94,11 +94,12 @@ impl Proof {
         let Self { seeds, engine_version, date, .. } = self;
         let mut ways = match (self.proved, self.value) {
             (false, _) => vec!["contradicted".to_owned()],
-            (true, PromiseValue::Breaks) => vec!["shown by its witness".to_owned()],
+            (true, PromiseValue::Breaks) => vec!["shown by a counterexample".to_owned()],
             (true, _) => vec![format!("tested with {seeds} seeds")],
         };
         if self.proved {
-            let orders = self.orders.map(|orders| format!("in all {orders} orders of the smallest run"));
+            let orders =
+                self.orders.map(|orders| format!("in all {orders} interleavings of the smallest run"));
             let through_nats = self.through_nats.map(|runs| match self.value {
                 PromiseValue::Breaks => "through NATS as well".to_owned(),
                 _ => format!("{runs} of them through NATS as well"),

@@ -80,7 +80,7 @@ impl Mail {
     pub(super) fn ended_in_vain(&mut self, entry: &Entry, actor: &str) {
         self.open.remove(actor);
         if matches!(entry.event, Event::EngineRefused { refusal: Refusal::SlotGone, .. }) {
-            let words = format!("{actor} finds no slot: what was committed before was kept for nobody.");
+            let words = format!("{actor} finds no replication slot, so earlier commits were not captured.");
             self.trouble(entry, words);
         }
     }
@@ -88,7 +88,8 @@ impl Mail {
     pub(super) fn crashed(&mut self, entry: &Entry) {
         let actor = entry.actor.as_deref().unwrap_or_default();
         self.open.remove(actor);
-        self.trouble(entry, format!("{actor} crashes before its {}.", step_of(entry)));
+        let during = entry.operation.as_ref().map(|id| format!(" for {id}")).unwrap_or_default();
+        self.trouble(entry, format!("{actor} crashes before its {} step{during}.", step_of(entry)));
     }
 
     /// What was open is rolled back, unless the connection broke off at the commit itself: then nobody knows yet.
@@ -98,25 +99,24 @@ impl Mail {
         let open = self.open.remove(actor).filter(|_| step == COMMIT);
         let written = open.into_iter().flatten();
         self.unanswered.extend(written.map(|stored| Stored { committed: entry.seq, ..stored }));
-        self.trouble(entry, format!("{actor}'s connection to the {port} is cut at its {step}."));
+        self.trouble(entry, format!("{actor}'s connection to the {port} is lost at its {step} step."));
     }
 
     /// The broker put a message aside, or took it up again.
     pub(super) fn put_aside(&mut self, entry: &Entry) {
         let (message, words) = match &entry.event {
-            Event::DeadLettered(DeadLettered { message, deliveries, reason, .. }) => (
-                message,
-                format!("{message} goes to the dead letters after delivery {deliveries}: {reason}."),
-            ),
+            Event::DeadLettered(DeadLettered { message, deliveries, reason, .. }) => {
+                (message, format!("{message} is dead-lettered after delivery {deliveries}: {reason}."))
+            }
             Event::Stuck(Stuck { message, behind: 0, deliveries, .. }) => {
-                (message, format!("{message} was handed out {deliveries} times, and nobody could handle it."))
+                (message, format!("{message} fails on all {deliveries} deliveries."))
             }
             Event::Stuck(Stuck { message, partition, behind, .. }) => (
                 message,
                 format!("{message} is stuck in partition {partition}, and {behind} wait behind it."),
             ),
             Event::Redriven(Redriven { message, .. }) => {
-                (message, format!("{message} is redriven from the dead letters."))
+                (message, format!("{message} is redriven from the dead-letter queue."))
             }
             _ => return,
         };

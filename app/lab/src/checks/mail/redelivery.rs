@@ -55,9 +55,8 @@ impl Mail {
                     && (trouble.operation == id || trouble.is_break)
         };
         let mishap = self.troubles.iter().find(of_it);
-        let copy_words =
-            |(seq, actor)| Evidence { seq, sentence: format!("{actor} publishes {id} once more.") };
-        let sentence = format!("{} is handed {id}, delivery {}.", now.actor, now.number);
+        let copy_words = |(seq, actor)| Evidence { seq, sentence: format!("{actor} publishes {id} again.") };
+        let sentence = format!("{} receives {id}, delivery {}.", now.actor, now.number);
         Again {
             mishap: mishap.map(Trouble::evidence),
             copy: copy.map(copy_words),
@@ -147,7 +146,7 @@ impl Mail {
                     && (published.seq..*seq).contains(&newer.seq)
             };
             let is_it = *actor == published.actor;
-            let sentence = format!("{actor} publishes {id} once more, behind a newer event.");
+            let sentence = format!("{actor} publishes {id} again, after a newer event.");
             (is_it && self.published.iter().any(is_between)).then_some(Evidence { seq: *seq, sentence })
         };
         let on_the_way = hops().find_map(|handed| self.passage.detour(handed.seq)).or_else(of_publisher);
@@ -209,7 +208,7 @@ impl Mail {
         };
         let sentence = format!("{} puts {} into the buffer.", wait.actor, jump.operation);
         let wait = Evidence { seq: wait.seq, sentence };
-        let sentence = format!("{} writes {} into the view all the same.", jump.actor, jump.operation);
+        let sentence = format!("{} applies {} despite the gap.", jump.actor, jump.operation);
         vec![wait, Evidence { seq: jump.seq, sentence }]
     }
 
@@ -230,7 +229,7 @@ impl Mail {
     /// That whoever had a message in hand found the view at its version already, or at a later one.
     pub fn found_late(&self, id: &str) -> Option<Evidence> {
         let (seq, version) = self.late.get(id)?;
-        Some(Evidence { seq: *seq, sentence: format!("The view is found at version {version} already.") })
+        Some(Evidence { seq: *seq, sentence: format!("The view is already at version {version}.") })
     }
 
     /// The write with which an event was turned away from the view for good: nobody gave it back or sent it once more after

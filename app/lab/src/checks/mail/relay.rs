@@ -83,9 +83,9 @@ impl Relays {
     fn see_slot(&mut self, entry: &Entry) {
         let Some(slot) = Slot::of(entry) else { return };
         let does = match slot {
-            Slot::Made => "makes a slot: what was committed before is kept for nobody",
-            Slot::Dropped => "drops the slot",
-            Slot::Missed => "finds no slot: what was committed before was kept for nobody",
+            Slot::Made => "creates a replication slot, which only captures later commits",
+            Slot::Dropped => "drops the replication slot",
+            Slot::Missed => "finds no replication slot, so earlier commits were not captured",
         };
         let sentence = format!("{} {does}.", entry.actor.as_deref().unwrap_or_default());
         self.slots.push((slot, Evidence { seq: entry.seq, sentence }));
@@ -167,7 +167,7 @@ impl Mail {
             stored.row == *row && stored.text("state") == WAITS && stored.seq > parked.max(self.relays.looked)
         };
         let mended = self.stored.iter().find(is_it)?;
-        let sentence = format!("{} mends {}, and no relay looks after that.", mended.actor, row.key);
+        let sentence = format!("{} repairs {}, but no relay polls after that.", mended.actor, row.key);
         Some(Evidence { seq: mended.seq, sentence })
     }
 

@@ -74,7 +74,7 @@ impl Passage {
         };
         match &entry.event {
             Event::Nacked { message, reason, .. } => {
-                self.delay(remark(message, format!("{actor} gives {message} back: {reason}.")));
+                self.delay(remark(message, format!("{actor} rejects {message}: {reason}.")));
             }
             Event::Tray(moved) => self.moved(moved, entry.at_us, remark),
             Event::Delivered { message, .. } => self.delivered(&message.id, entry),
@@ -82,7 +82,7 @@ impl Passage {
             Event::Redriven(Redriven { message, .. }) => {
                 // Whatever became of it before, it would lie there still.
                 self.away.remove(message);
-                self.delay(remark(message, format!("{message} is redriven from the dead letters.")));
+                self.delay(remark(message, format!("{message} is redriven from the dead-letter queue.")));
             }
             Event::Published { message, .. }
                 if entry.step.as_deref().is_some_and(|step| step.starts_with(RETRY_STEP)) =>
@@ -91,11 +91,11 @@ impl Passage {
                 self.delay(remark(&message.id, words));
             }
             Event::Pruned(Pruned { table, rows, .. }) => {
-                let words = |id: &str| format!("{actor} removes {id} from the {table}: it is too old.");
+                let words = |id: &str| format!("{actor} deletes the expired id {id} from the {table}.");
                 self.lapses.extend(rows.iter().map(|id| remark(id, words(id))));
             }
             Event::Looked { row, found: None } => {
-                let words = format!("{actor} looks for {} in the {}, and finds nothing.", row.key, row.table);
+                let words = format!("{actor} does not find {} in the {}.", row.key, row.table);
                 self.looks.push(remark(&row.key, words));
             }
             Event::Looked { row, found: Some(_) } if SERVICES.contains(&row.table.as_str()) => {
@@ -103,7 +103,7 @@ impl Passage {
                 self.rereads.push(remark(message, format!("{actor} reads {row} before it writes.")));
             }
             Event::Recalled { message, known: false } => {
-                self.lapses.push(remark(message, format!("{actor} does not have {message} in its memory.")));
+                self.lapses.push(remark(message, format!("{actor} does not find {message} in its cache.")));
             }
             Event::Called { request, to: None } => {
                 let is_repeated = request.key.as_ref().is_some_and(|key| !self.keys.insert(key.clone()));
@@ -113,7 +113,7 @@ impl Passage {
                 if self.is_repeated.get(actor) == Some(&true) =>
             {
                 let message = entry.operation.as_deref().unwrap_or_default();
-                let words = "The provider takes the key for a new one, and charges anew.".to_owned();
+                let words = "The provider no longer knows the key and charges again.".to_owned();
                 self.lapses.push(remark(message, words));
             }
             _ => {}
@@ -131,11 +131,11 @@ impl Passage {
             }
             (TrayAct::Release, _) => self.released(message),
             (TrayAct::Put, Some(passed)) => {
-                let late = remark(passed, format!("{message} is put in front of {passed} on its way."));
+                let late = remark(passed, format!("{message} is moved ahead of {passed} in flight."));
                 self.passing.push(Passing { first: message.clone(), came_from: None, late });
             }
             (TrayAct::Put, None) => {
-                let late = remark(message, format!("{message} is put behind all others on its way."));
+                let late = remark(message, format!("{message} is moved to the back in flight."));
                 self.by_hand.insert(late.seq);
                 self.delay(late);
             }
@@ -251,8 +251,8 @@ impl Passage {
 pub(super) fn on_the_way(moved: &Tray) -> Option<String> {
     let message = &moved.message;
     Some(match moved.act {
-        TrayAct::Hold => format!("The network holds {message} back."),
-        TrayAct::Drop => format!("The network loses {message} on its way."),
+        TrayAct::Hold => format!("The network delays {message}."),
+        TrayAct::Drop => format!("The network drops a delivery of {message}."),
         TrayAct::Double => format!("The network delivers {message} twice."),
         TrayAct::Release | TrayAct::Put | TrayAct::LoseAck | TrayAct::Redrive => return None,
     })

@@ -33,7 +33,7 @@ impl Announced {
                 self.open.remove(actor);
                 return;
             }
-            Event::EngineRefused { .. } => format!("The engine refuses {actor}."),
+            Event::EngineRefused { .. } => format!("The database refuses {actor}'s statement."),
             Event::RolledBack => format!("{actor} rolls back."),
             _ => return,
         };

@@ -96,7 +96,7 @@ impl std::fmt::Display for Lock {
             Self::Unit { of } => write!(f, "the row lock of a unit of {of}"),
             Self::Database => f.write_str("the database's write lock"),
             Self::Advisory { name } => write!(f, "the advisory lock {name}"),
-            Self::OpenTransactions => f.write_str("the end of the transactions that are open"),
+            Self::OpenTransactions => f.write_str("the open transactions to end"),
         }
     }
 }
@@ -248,11 +248,11 @@ impl Outcome {
                 Asked::Transfer => "moved",
             },
             Self::Refused(Reason::SoldOut) => "sold out",
-            Self::Refused(Reason::NotCovered) => "not covered",
+            Self::Refused(Reason::NotCovered) => "insufficient funds",
             Self::Refused(Reason::Declined) => "not placed",
             Self::Refused(Reason::GaveUp) => "gave up",
-            Self::Refused(Reason::EngineRefused) => "turned away",
-            Self::Refused(Reason::NotThere) => "not there",
+            Self::Refused(Reason::EngineRefused) => "aborted",
+            Self::Refused(Reason::NotThere) => "not found",
             Self::Unknown(_) => "unknown",
         }
     }

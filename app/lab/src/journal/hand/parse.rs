@@ -63,7 +63,7 @@ impl Reader {
         for key in keys {
             self.fault(
                 &key,
-                format!("{key} is not a known field of such a move; it has {}.", known.join(", ")),
+                format!("{key} is not a field of this kind of move; its fields are {}.", known.join(", ")),
             );
         }
     }
@@ -172,7 +172,7 @@ impl Reader {
         let puts = act == Some(TrayAct::Put);
         let before = if puts && self.map.contains_key("before") { Some(self.card("before")?) } else { None };
         if !puts && self.map.contains_key("before") {
-            self.fault("before", "before belongs to the act \"put\" alone.".into());
+            self.fault("before", "before is only valid with the act \"put\".".into());
         }
         Some(TrayMove { act: act?, card: card?, before })
     }
@@ -183,7 +183,7 @@ impl Reader {
         if name.is_none() {
             let shown = self.shown(key);
             let message = format!(
-                "{key} is {shown}; it must be the name of a card in the offer, such as \"order-1.paid\"."
+                "{key} is {shown}; it must be the name of an in-flight message in the offer, such as \"order-1.paid\"."
             );
             self.fault(key, message);
         }

@@ -74,16 +74,16 @@ impl Stage {
             return (Doing::Stands, STANDS_STILL.into());
         }
         if self.lanes[lane].last_kind == Some(MarkKind::Stall) && self.lanes[lane].last_seq == self.seq {
-            return (Doing::Stands, "stood still, and goes on".into());
+            return (Doing::Stands, "resumes after a pause".into());
         }
         if self.lanes[lane].last_kind == Some(MarkKind::Call) {
-            return (Doing::Waits, "waits for an answer".into());
+            return (Doing::Waits, "waits for a response".into());
         }
         let open = |wanted: &[SpanKind]| self.ongoing(lane, wanted);
         if let Some(span) = open(&[SpanKind::Wait, SpanKind::Pause]) {
             // Nobody tells it that the lease is free.
             let is_in_vain = self.leases.answered(span.seq) && !self.waits.has(&self.lanes[lane].name);
-            return (Doing::Waits, if is_in_vain { "waits to ask again" } else { &span.label }.to_owned());
+            return (Doing::Waits, if is_in_vain { "waits to retry" } else { &span.label }.to_owned());
         }
         let work = open(&[SpanKind::Operation])
             .or_else(|| self.leases.believed(lane).and(open(&[SpanKind::Lease])))
@@ -92,8 +92,8 @@ impl Stage {
             (Some(_), work) => (Doing::InTransaction, work.unwrap_or_default()),
             (None, Some(work)) => (Doing::Works, work),
             (None, None) => match self.lanes[lane].last_kind.filter(|_| !self.is_over) {
-                Some(MarkKind::Unreached) => (Doing::Waits, "got no answer".into()),
-                Some(MarkKind::Ack) if self.acks_first => (Doing::Works, "what it has acknowledged".into()),
+                Some(MarkKind::Unreached) => (Doing::Waits, "got no response".into()),
+                Some(MarkKind::Ack) if self.acks_first => (Doing::Works, "an acknowledged message".into()),
                 _ => (Doing::Nothing, String::new()),
             },
         }

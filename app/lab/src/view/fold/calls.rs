@@ -48,14 +48,14 @@ impl Stage {
                 {
                     self.see_charge(called, entry);
                 }
-                self.mark(lane, None, entry, MarkKind::Lost, "no answer");
+                self.mark(lane, None, entry, MarkKind::Lost, "no response");
             }
             Event::Recalled { known, .. } => {
                 let label = if *known { "known" } else { "not known" };
                 self.mark(lane, None, entry, MarkKind::Read, label);
             }
             Event::Memorised { .. } => {
-                self.mark(lane, None, entry, MarkKind::Note, "keeps in mind");
+                self.mark(lane, None, entry, MarkKind::Note, "caches the id");
             }
             Event::Pruned(Pruned { table, rows, committed }) => {
                 let table = self.lane_of(table);
@@ -66,8 +66,8 @@ impl Stage {
                     self.waiting.entry(lane).or_default().push((table, change));
                 }
                 match rows.len() {
-                    0 => self.mark(lane, None, entry, MarkKind::Idle, "nothing to forget"),
-                    gone => self.mark(lane, Some(table), entry, MarkKind::Write, &format!("forgets {gone}")),
+                    0 => self.mark(lane, None, entry, MarkKind::Idle, "nothing expired"),
+                    gone => self.mark(lane, Some(table), entry, MarkKind::Write, &format!("deletes {gone}")),
                 };
             }
             _ => return false,

@@ -240,19 +240,19 @@ pub(super) fn shape(event: &Event) -> Option<(MarkKind, String, Option<String>)>
         Event::LeaseRefused { no_majority: Some(_), .. } => (MarkKind::Unreached, "no majority".into(), None),
         Event::LeaseRefused { .. } => (MarkKind::Wait, "waits".into(), None),
         Event::LeaseReleased(LeaseReleased { was_held: true, .. }) => {
-            (MarkKind::Begin, "lease given back".into(), None)
+            (MarkKind::Begin, "lease released".into(), None)
         }
         Event::LeaseReleased(LeaseReleased { no_majority: Some(_), .. }) => {
             (MarkKind::Unreached, "no majority".into(), None)
         }
-        Event::LeaseReleased(_) => (MarkKind::Note, "the lease was gone".into(), None),
+        Event::LeaseReleased(_) => (MarkKind::Note, "lease had expired".into(), None),
         Event::FenceRaised(FenceRaised { row, found: Some(found), .. }) => {
             (MarkKind::Read, found.amount.to_string(), Some(row.to_string()))
         }
         Event::FenceRaised(FenceRaised { row, token, found: None }) | Event::Fenced { row, token } => {
             (MarkKind::Conflict, format!("token {token} is too old"), Some(row.to_string()))
         }
-        Event::Paused { .. } => (MarkKind::Stall, "stood still".into(), None),
+        Event::Paused { .. } => (MarkKind::Stall, "pause ends".into(), None),
         _ => return None,
     })
 }

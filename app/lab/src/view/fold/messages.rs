@@ -75,7 +75,7 @@ impl Stage {
                 self.mark(lane, None, entry, MarkKind::Lost, "confirmation lost");
             }
             Event::KnownAlready { .. } => {
-                self.mark(lane, None, entry, MarkKind::Insufficient, "known already");
+                self.mark(lane, None, entry, MarkKind::Insufficient, "duplicate");
             }
             Event::Unreachable { port } => {
                 self.mark(lane, None, entry, MarkKind::Unreached, &format!("no {port}"));
@@ -177,7 +177,7 @@ impl Stage {
             Event::Nacked { message, .. } => {
                 let queue = self.in_hand.get(&lane).map(|(queue, _)| *queue);
                 let queue = queue.or_else(|| self.queues.get(message).copied());
-                self.mark(lane, queue, entry, MarkKind::Nack, "given back");
+                self.mark(lane, queue, entry, MarkKind::Nack, "nack");
             }
             Event::DeadLettered(DeadLettered { message, .. }) => {
                 self.leave(lane, message, entry);
@@ -229,9 +229,9 @@ impl Stage {
             TrayAct::Drop => (MarkKind::Lost, "dropped"),
             TrayAct::Double => (MarkKind::Note, "doubled"),
             TrayAct::Hold => (MarkKind::Note, "held"),
-            TrayAct::Release => (MarkKind::Note, "let go"),
+            TrayAct::Release => (MarkKind::Note, "released"),
             TrayAct::Put => (MarkKind::Note, "moved"),
-            TrayAct::LoseAck => (MarkKind::Note, "ack is to be lost"),
+            TrayAct::LoseAck => (MarkKind::Note, "ack will be lost"),
             // That is an entry of its own sort.
             TrayAct::Redrive => return,
         };

@@ -14,9 +14,9 @@ impl Stage {
             (Some(Value::Integer(version)), Some(Value::Integer(previous))) if version < previous
         );
         let (kind, label) = match effect {
-            Effect::Unchanged => (MarkKind::Insufficient, "left as it is".to_owned()),
+            Effect::Unchanged => (MarkKind::Insufficient, "unchanged".to_owned()),
             _ if went_back => (MarkKind::BlindWrite, version_label(now)),
-            Effect::Removed => (MarkKind::Write, "taken out".to_owned()),
+            Effect::Removed => (MarkKind::Write, "deleted".to_owned()),
             Effect::Updated if is_sent => (MarkKind::Write, SENT.to_owned()),
             _ => (MarkKind::Write, checkouts::label(&row.table, now, true)),
         };

@@ -83,7 +83,7 @@ pub(super) fn shape(entry: &Entry) -> Option<(MarkKind, String, Option<String>)>
         Event::Vanished => (MarkKind::Note, UNNOTICED.into(), None),
         Event::CrashLooped { .. } => (MarkKind::Note, "crash loop".into(), None),
         Event::Note { text } => (MarkKind::Note, text.clone(), None),
-        Event::Departed { .. } => (MarkKind::Note, "passed over".into(), None),
+        Event::Departed { .. } => (MarkKind::Note, "choice skipped".into(), None),
         _ => return leases::shape(&entry.event),
     })
 }
