@@ -1,35 +1,37 @@
 //! Explains a run: what the strategy guarantees, what happened and why, and what to try next.
 //!
-//! The explanation uses only the journal, the verdict and the catalog. Each sentence is filled from the
-//! entries that it cites: `[7]` in its text stands for entry 7, and every name and number beside it occurs in
-//! a cited entry. Totals over the whole run are also listed in `counts`, so that they can be verified.
+//! The explanation uses only the journal, the verdict and the catalog. `[7]` in a sentence cites entry 7. Every name
+//! and number comes from a cited entry or from the verdict, and totals are also listed in `counts`.
 //!
-//! `builder` makes one pass over the journal, in which `observations` and the other trackers keep counts and
-//! first examples. Then `guarantees` compares the catalog with the verdict, `cause` explains each broken
-//! invariant, `invariant_held` explains those that held, `caveat` adds what went wrong regardless, and
-//! `suggestions` proposes the next runs.
+//! `builder` makes one pass over the journal. `excerpt` keeps the entries around the evidence, from which `cause`
+//! explains each broken invariant. `observations` and its trackers keep counts and first examples, from which
+//! `invariant_held`, `caveat` and `notes` explain a run that held. `guarantees` compares the catalog with the
+//! verdict, and `suggestions` proposes the next runs.
 
 mod blocked_log;
 mod builder;
 mod cause;
 mod caveat;
+mod clause;
 mod crash_rollbacks;
 mod delayed_messages;
 mod delivery_order;
 mod delivery_tracker;
+mod excerpt;
 mod guarantees;
 mod intermediate_state;
 mod invariant_held;
 mod key_affinity;
+mod late_commit;
 mod leases;
 mod missed_notification;
+mod notes;
 mod observations;
-mod outbox_claims;
 mod overlap;
 mod parked_rows;
 mod partial_commits;
 mod phrases;
-mod repeat_delivery;
+
 mod saga;
 mod serialized_requests;
 mod skipped_writes;
@@ -94,6 +96,11 @@ pub struct Pledge {
 }
 
 impl Pledge {
+    /// The text without the list of assumptions.
+    pub fn summary(&self) -> &str {
+        self.text.split(guarantees::ASSUMPTIONS).next().unwrap_or_default()
+    }
+
     /// Whether it held, though a run is on record in which it does not.
     pub fn is_known_to_break(&self) -> bool {
         self.outcome == Kept::HeldThisTime && self.text.starts_with(guarantees::KNOWN_TO_BREAK)
@@ -321,6 +328,10 @@ impl Sentence {
             }
         }
         Self { kind, text, entries, about, counts: Vec::new(), saved: None }
+    }
+
+    fn words(&self) -> usize {
+        self.text.split_whitespace().filter(|word| !word.starts_with('[')).count()
     }
 
     fn counting(mut self, of: Counted, times: u64) -> Self {

@@ -1,107 +1,59 @@
 //! Builds an explanation: one pass over the journal, then the sentences.
 
-mod ack_timeouts;
-mod background;
-mod held_during_pause;
-mod inbox_rollback;
-mod lease_terms;
-mod lost_acks;
-mod outages;
-mod side_notes;
-mod stale_owners;
-mod unnoticed_faults;
-
-use std::collections::{BTreeMap, BTreeSet};
-
-use super::cause::{self, Joint, Proof};
-use super::caveat;
-use super::guarantees;
-use super::invariant_held;
+use super::cause::{self, Run};
+use super::excerpt::Excerpt;
 use super::observations::{OUTSIDER, Seen};
-use super::suggestions;
-use super::unresolved;
+use super::phrases::listed;
 use super::{Counted, Kind, SENTENCES_MAX, Sentence, Story};
-use crate::checks::view_never_goes_back;
+use super::{caveat, guarantees, invariant_held, notes, suggestions, unresolved};
 use crate::journal::choices::Choices;
 use crate::journal::event::{Entry, Event};
-use crate::journal::verdict::{Judgement, Ruling, Verdict};
-use crate::spec::catalog::{Catalog, Promise, PromiseValue};
-use crate::spec::names::is_always_answered;
-use crate::spec::{Hardship, HardshipKind, Selector, Spec};
-use background::Background;
-use held_during_pause::{Returned, Waited};
-use lost_acks::Losses;
-use stale_owners::RanOut;
-use unnoticed_faults::Lapses;
+use crate::journal::verdict::{Ruling, Verdict};
+use crate::spec::catalog::Catalog;
+use crate::spec::names::{COMMIT, is_always_answered};
+use crate::spec::{Hardship, HardshipKind, Selector, Spec, knobs};
 
 /// The entry that holds the spec.
-const HEADER: u64 = 1;
+pub(super) const HEADER: u64 = 1;
+/// Once an explanation has this many words, it takes only sentences that the reader must not miss.
+const WORDS_MAX: usize = 70;
 
-/// Gathers what a story needs, entry by entry. It keeps what the verdict cites, and a first example of each thing that it
-/// counts: a long journal need not be held.
+/// Builds a [`Story`] entry by entry, so that a long journal need not be held in memory.
 pub struct Teller<'a> {
     spec: &'a Spec,
     verdict: &'a Verdict,
     catalog: &'a Catalog,
-    /// The entries that the verdict cites.
-    wanted: BTreeSet<u64>,
-    cited: BTreeMap<u64, Entry>,
+    excerpt: Excerpt,
     seen: Seen,
     choices: Choices,
-    /// The run time of the latest entry.
-    end_us: u64,
-    /// That of the first delivery.
-    first_handed_us: Option<u64>,
-    /// The hardships that the spec asks for and nobody has come to.
+    /// The faults of the spec whose step or message has not been reached.
     awaited: Vec<&'a Hardship>,
-    /// The standstills of those whom others waited for, each with what came of it.
-    waited_for: Vec<Waited>,
-    /// What was handed out again, and to whom.
-    returned: Returned,
-    /// Why an answer of the broker got lost, and what came of that.
-    losses: Losses,
-    /// What lay behind a breach.
-    background: Background,
-    /// What those whom the verdict cites did not know.
-    lapses: Lapses,
 }
 
 impl<'a> Teller<'a> {
-    /// Before the first entry.
+    /// Starts before the first entry.
     pub fn new(spec: &'a Spec, verdict: &'a Verdict, catalog: &'a Catalog) -> Self {
-        let evidence = verdict.judgements.iter().flat_map(|judgement| &judgement.evidence);
         Self {
             spec,
             verdict,
             catalog,
-            wanted: evidence.map(|piece| piece.seq).collect(),
-            cited: BTreeMap::new(),
+            excerpt: Excerpt::new(verdict),
             seen: Seen::default(),
             choices: Choices::for_an_address(),
-            end_us: 0,
-            first_handed_us: None,
             awaited: spec.hardships.iter().collect(),
-            waited_for: Vec::new(),
-            returned: Returned::default(),
-            losses: Losses::default(),
-            background: Background::default(),
-            lapses: Lapses::default(),
         }
     }
 
-    /// Takes one entry into account.
+    /// Takes the next entry.
     pub fn see(&mut self, entry: &Entry) {
         self.seen.see(entry);
         self.choices.see(entry);
-        self.end_us = entry.at_us;
-        if matches!(entry.event, Event::Delivered { .. }) {
-            self.first_handed_us.get_or_insert(entry.at_us);
-        }
+        self.excerpt.see(entry);
         if let (Some(actor), Some(step)) = (&entry.actor, &entry.step) {
             let may_strike = |hardship: &Hardship| match hardship.kind {
-                // Only what is published can be made unreadable.
+                // Only a published message can be made unreadable.
                 HardshipKind::Poison => matches!(entry.event, Event::Published { .. }),
-                // Whoever reads that it has committed has got the answer.
+                // A recorded commit means that its response arrived.
                 HardshipKind::LostAnswer => {
                     !matches!(entry.event, Event::Committed) && !is_always_answered(actor, &hardship.at.step)
                 }
@@ -112,24 +64,56 @@ impl<'a> Teller<'a> {
         if let Event::Published { message, .. } = &entry.event {
             self.awaited.retain(|hardship| !hardship.at.names(message));
         }
-        self.returned.see(entry);
-        self.losses.see(entry, |seq| self.wanted.contains(&seq));
-        let is_cited = self.wanted.contains(&entry.seq);
-        self.background.see(entry, is_cited);
-        if !self.seen.caveats.leases.is_too_short(entry) {
-            self.lapses.see(entry, is_cited, &self.seen.consumers);
-            self.waited_for.extend(self.waited_in_vain(entry));
-        }
-        if is_cited {
-            self.cited.insert(entry.seq, entry.clone());
-        }
     }
 
-    /// The story of all that was seen.
+    /// Explains the entries seen so far.
     pub fn story(mut self) -> Story {
+        self.forget_irrelevant();
+        let (spec, catalog, seen) = (self.spec, self.catalog, &self.seen);
+        let outsider = seen.outsider.as_ref().map(|(outsider, _)| outsider);
+        let mut why = cause::sentences(Run { spec, catalog, excerpt: &self.excerpt, outsider }, self.verdict);
+        let held = self.ruled(Ruling::Holds);
+        let mut optional = notes::sentences(spec, catalog, seen, &held, self.verdict.holds());
+        if self.verdict.holds() {
+            why.extend(caveat::sentences(
+                spec,
+                catalog.strategy(&spec.scenario, &spec.strategy),
+                seen,
+                &held,
+            ));
+            let said: Vec<u64> =
+                why.iter().chain(&optional).flat_map(|sentence| sentence.entries.clone()).collect();
+            optional.splice(0..0, invariant_held::sentences(spec, catalog, seen, &held, &said));
+            optional.sort_by_key(|sentence| sentence.kind == Kind::Untested);
+        } else {
+            why.extend(unresolved::sentence(Kind::Trouble, seen, &[]));
+            why.extend(self.undecided());
+        }
+
+        let last = self.never_struck();
+        let room = SENTENCES_MAX - last.iter().len();
+        // Every broken invariant is explained, however many there are.
+        why.truncate(room.max(why.iter().filter(|sentence| sentence.kind == Kind::Cause).count()));
+        for sentence in optional {
+            let is_first_protection =
+                sentence.kind == Kind::Protection && why.iter().all(|other| other.kind != Kind::Protection);
+            let is_needed =
+                is_first_protection || sentence.counts.iter().any(|count| count.of == Counted::GaveUp);
+            if why.len() < room && (is_needed || why.iter().map(Sentence::words).sum::<usize>() < WORDS_MAX) {
+                why.push(sentence);
+            }
+        }
+        why.extend(last.filter(|_| why.len() < SENTENCES_MAX));
+        let promise = guarantees::pledges(spec, self.verdict, catalog, seen, &self.excerpt);
+        let next = suggestions::steps(spec, self.verdict, catalog, seen, self.choices.list(), &why);
+        Story { promise, why, next }
+    }
+
+    /// Drops observations that mean nothing under the run's strategy.
+    fn forget_irrelevant(&mut self) {
         if !self.catalog.is_partitioned(self.spec) {
-            // Where the number of consumers is nobody's choice, the one that there is reads in order.
-            if self.spec.workload.contains_key(crate::spec::knobs::CONSUMERS) {
+            // A scenario without this parameter has one consumer, which reads in order.
+            if self.spec.workload.contains_key(knobs::CONSUMERS) {
                 self.seen.forget(Counted::WaitedBehind);
             }
             self.seen.forget(Counted::OneConsumer);
@@ -138,179 +122,59 @@ impl<'a> Teller<'a> {
         if card.is_some_and(|card| card.unused.iter().any(|knob| knob == OUTSIDER)) {
             self.seen.outsider = None;
         }
-        // That one row waited is no protection where another one of them went ahead.
-        if !self.background.claims.passed_over.is_empty() {
-            self.seen.forget(Counted::HeldInOutbox);
-        }
-        let ran_out = self.ran_out();
-        let mut why = self.causes(ran_out.as_ref());
-        let told_causes = why.len();
-        let causes: BTreeSet<u64> = why.iter().flat_map(|cause| cause.entries.clone()).collect();
-        // A lost lease says already how somebody stood still.
-        let (holder, ran_out) = ran_out.map(|lease| (lease.holder, lease.told)).unzip();
-        let cut = self.cut_node(ran_out.as_ref());
-        let stood = self.standstills(holder.as_ref());
-        let kept: Vec<&str> =
-            self.ruled(Ruling::Holds).map(|judgement| judgement.invariant.as_str()).collect();
-        let broken: Vec<&str> =
-            self.ruled(Ruling::Broken).map(|judgement| judgement.invariant.as_str()).collect();
-        let all_hold = self.verdict.holds();
-        if all_hold {
-            why.extend(caveat::sentences(self.spec, card, &self.seen, &kept));
-        }
-        let outlived = self.seen.caveats.leases.outlived(self.spec.is_scheduled()).filter(|_| all_hold);
-        // What has a sentence of its own is not told again among the trouble.
-        let told = [
-            (!stood.is_empty(), Counted::Standstills),
-            (cut.is_some(), Counted::Outages),
-            (outlived.is_some() && self.seen.times(Counted::Crashes) == 1, Counted::Crashes),
-            (all_hold && caveat::thrown_away(&self.seen).is_some(), Counted::TurnedAway),
-        ];
-        let told: Vec<Counted> = told.into_iter().filter(|(is_told, _)| *is_told).map(|(_, of)| of).collect();
-        why.extend(stood.into_iter().chain(self.rebalance()).chain(cut).chain(ran_out));
-        why.extend(outlived.and_then(|text| self.where_it_matters(text)));
-        why.extend(self.outage().into_iter().chain(self.sent_again()));
-        why.extend(self.background().chain(self.unheard()));
-        why.extend(self.held_up().or_else(|| self.mended()));
-        why.extend(self.half_done());
-        // Where all holds it is the first caveat; else a breach comes first.
-        why.extend(unresolved::sentence(Kind::Trouble, &self.seen, &[]).filter(|_| !all_hold));
-        why.extend(self.idle());
-        why.extend(self.undecided());
-        // Every broken invariant is told, however many there are.
-        why.truncate(SENTENCES_MAX.max(told_causes));
-        let never_came = self
-            .never_came()
-            .filter(|_| self.seen.cut.is_none())
-            .or_else(|| self.struck_instead())
-            .or_else(|| self.departed());
-        let mut held = invariant_held::sentences(self.spec, &kept, &broken, &self.seen, self.catalog, &told);
-        // What broke an invariant is no protection.
-        let did_harm = |told: &Sentence| told.entries.last().is_some_and(|last| causes.contains(last));
-        held.retain(|told| told.kind != Kind::Protection || !did_harm(told));
-        let room = SENTENCES_MAX.saturating_sub(why.len() + never_came.iter().len());
-        why.extend(held.into_iter().take(room));
-        why.extend(never_came);
-        let promise = guarantees::pledges(self.spec, self.verdict, self.catalog, &self.seen, &self.cited);
-        let choices = std::mem::take(&mut self.choices).list();
-        let next = suggestions::steps(self.spec, self.verdict, self.catalog, &self.seen, choices, &why);
-        Story { promise, why, next }
     }
 
-    /// One sentence for each broken invariant; invariants that the same entries break share one.
-    fn causes(&self, ran_out: Option<&RanOut>) -> Vec<Sentence> {
-        let mut causes: Vec<(Vec<u64>, Sentence)> = Vec::new();
-        for judgement in self.ruled(Ruling::Broken) {
-            let seqs: Vec<u64> = judgement.evidence.iter().map(|piece| piece.seq).collect();
-            let entries: Vec<&Entry> = seqs.iter().filter_map(|seq| self.cited.get(seq)).collect();
-            // It is told once, in the sentence that everybody reads.
-            let by_lease = || Some(ran_out.filter(|_| self.is_among_holders(judgement))?.in_short.clone());
-            let by = if causes.is_empty() {
-                self.by_outsider(judgement, &entries).or_else(by_lease)
-            } else {
-                None
-            };
-            let proof = Proof { judgement, entries, overlaps: self.seen.times(Counted::Overlaps) };
-            let besides = self.scripted_held().filter(|_| causes.is_empty()).unwrap_or_default();
-            let text = besides + &cause::of(&proof) + &by.unwrap_or_default();
-            if let Some((_, told)) = causes.iter_mut().find(|(other, _)| *other == seqs)
-                && let Some(joint) = cause::joint(judgement)
-            {
-                let mut about = std::mem::take(&mut told.about);
-                about.push(judgement.invariant.clone());
-                let text = if joint == Joint::Later { text } else { std::mem::take(&mut told.text) };
-                *told = Sentence::new(Kind::Cause, text, about);
-                continue;
-            }
-            let told = Sentence::new(Kind::Cause, text, vec![judgement.invariant.clone()]);
-            let told = match proof.losses() {
-                Some(times) => told.counting(Counted::Overlaps, times),
-                None => told,
-            };
-            causes.push((seqs, told));
-        }
-        causes.into_iter().map(|(_, told)| told).collect()
-    }
-
-    /// That the anomaly did not come for which the script was written: whoever asked for it would take another one for it.
-    fn scripted_held(&self) -> Option<String> {
-        let place = usize::try_from(self.spec.knob(crate::spec::knobs::ANOMALY)).ok()?.checked_sub(1)?;
-        let name = self.catalog.scenario(&self.spec.lab, &self.spec.scenario)?.invariants.get(place)?;
-        let title = guarantees::title(self.catalog, name);
-        let held = self.verdict.on(name)?.ruling == Ruling::Holds;
-        held.then(|| format!("\u{201c}{title}\u{201d} held, but the same steps show another anomaly. "))
-    }
-
-    /// That somebody who takes no part in the strategy had a hand in a breach, and whether the strategy relies on everybody: it
-    /// keeps all who take part from that, or is known to break by whoever does not.
-    fn by_outsider(&self, judgement: &Judgement, entries: &[&Entry]) -> Option<String> {
-        let (outsider, _) = self.seen.outsider.as_ref()?;
-        // What is put aside is so under any strategy, and a view goes back by its last write alone.
-        let is_deed = |entry: &&&Entry| !matches!(entry.event, Event::DeadLettered(_) | Event::Stuck(_));
-        let last_write = entries.iter().rfind(|entry| matches!(entry.event, Event::Stored { .. }));
-        let went_back = last_write.filter(|_| judgement.invariant == view_never_goes_back::CHECK.name);
-        if went_back.is_some_and(|write| write.actor.as_ref() != Some(outsider)) {
-            return None;
-        }
-        let did = entries.iter().filter(is_deed).rfind(|entry| entry.actor.as_ref() == Some(outsider))?;
-        let card = self.catalog.strategy(&self.spec.scenario, &self.spec.strategy)?;
-        let breaks_by_outsider =
-            |cell: &Promise| cell.witness.as_ref().is_some_and(|witness| witness.knob(OUTSIDER) > 0);
-        let relies = |cell: &Promise| {
-            cell.invariant == judgement.invariant
-                && cell.is_about(self.spec)
-                && (matches!(cell.value, PromiseValue::Holds | PromiseValue::Refused)
-                    || breaks_by_outsider(cell))
+    /// The faults that the spec asks for and the run never reached.
+    fn never_struck(&self) -> Option<Sentence> {
+        // The classic failure lists a fault for each strategy, so most of its faults are never reached.
+        let card = self.catalog.scenario(&self.spec.lab, &self.spec.scenario);
+        let is_classic =
+            |hardship: &Hardship| card.is_some_and(|card| card.classic.hardships.contains(hardship));
+        let missed = self.awaited.iter().filter(|hardship| !is_classic(hardship));
+        let places: Vec<String> =
+            missed.map(|fault| format!("{} at {}", fault.name(), fault.place())).collect();
+        let is_of_commit =
+            |fault: &&Hardship| fault.kind == HardshipKind::LostAnswer && fault.at.step == COMMIT;
+        let reason = if self.spec.engine.store == "sqlite" && self.awaited.iter().any(is_of_commit) {
+            " SQLite runs in this process, so the response to a commit cannot be lost."
+        } else {
+            ""
         };
-        let relying = if card.promises.iter().any(relies) { ", which relies on everybody" } else { "" };
-        // Under the classic failure's strategy nobody does otherwise than the outsider.
-        let classic = &self.catalog.scenario(&self.spec.lab, &self.spec.scenario)?.classic;
-        (!relying.is_empty() || classic.strategy != card.name)
-            .then(|| format!(" {outsider} takes no part in the strategy{relying} [{}].", did.seq))
+        let text = format!("Requested but never injected: {} [{HEADER}].{reason}", listed(&places));
+        let about = self.verdict.judgements.iter().map(|judgement| judgement.invariant.clone()).collect();
+        (!places.is_empty() && self.seen.cut.is_none()).then(|| Sentence::new(Kind::Untested, text, about))
     }
 
-    /// Trouble that is told where something broke, and always where somebody may have lost a lease by it.
-    fn where_it_matters(&self, text: String) -> Option<Sentence> {
-        let card = self.catalog.strategy(&self.spec.scenario, &self.spec.strategy);
-        let ruling = if self.verdict.is_broken() { Ruling::Broken } else { Ruling::Holds };
-        let is_told = ruling == Ruling::Broken || card.is_some_and(|card| card.leases);
-        let about: Vec<String> =
-            self.ruled(ruling).filter(|_| is_told).map(|judgement| judgement.invariant.clone()).collect();
-        (!about.is_empty()).then(|| Sentence::new(Kind::Trouble, text, about))
-    }
-
-    /// What the journal does not say, in one sentence for all of it.
+    /// The invariants that the journal cannot decide.
     fn undecided(&self) -> Option<Sentence> {
-        let open: Vec<&Judgement> = self.ruled(Ruling::Undecided).collect();
-        let names = open.iter().map(|judgement| judgement.invariant.as_str());
-        let titles = guarantees::titles(self.catalog, names, "are undecided");
-        let (seq, is_cut) = self.seen.end();
-        let cut = if is_cut { "was cut off" } else { "ends" };
-        let why = self
-            .seen
-            .cut
-            .as_ref()
-            .map_or_else(String::new, |(_, why)| format!(": {}", why.trim_end_matches('.')));
-        let text = format!(
-            "The journal {cut} before anybody looked what was left in the end [{seq}]{why}. So nobody can say of this run: {titles}."
-        );
-        let about = open.iter().map(|judgement| judgement.invariant.clone()).collect();
-        (!open.is_empty()).then(|| Sentence::new(Kind::Undecided, text, about))
+        let about = self.ruled(Ruling::Undecided);
+        let (seq, _) = self.seen.end();
+        let text = match &self.seen.cut {
+            Some((_, reason)) => {
+                format!("The run was interrupted [{seq}]: {}.", reason.trim_end_matches('.'))
+            }
+            None => format!("The journal ends early [{seq}]."),
+        };
+        let titles = guarantees::titles(self.catalog, about.iter().map(String::as_str));
+        let text = format!("{text} Undecided without the final read: {titles}.");
+        (!about.is_empty()).then(|| Sentence::new(Kind::Undecided, text, about))
     }
 
-    fn ruled(&self, ruling: Ruling) -> impl Iterator<Item = &'a Judgement> {
-        self.verdict.judgements.iter().filter(move |judgement| judgement.ruling == ruling)
+    /// The names of the invariants with this ruling.
+    fn ruled(&self, ruling: Ruling) -> Vec<String> {
+        let ruled = self.verdict.judgements.iter().filter(|judgement| judgement.ruling == ruling);
+        ruled.map(|judgement| judgement.invariant.clone()).collect()
     }
 }
 
-/// Whether a step of an actor is this place.
+/// Whether a selector names this step of this actor.
 fn is_at(place: &Selector, actor: &str, step: &str) -> bool {
     let label = step.split_once('#');
     let is_step = label.is_some_and(|(label, nth)| label == place.step && nth.parse() == Ok(place.nth));
     place.actor == actor && is_step
 }
 
-/// The story of a whole journal; nothing if it has no header. A verdict that is not written in it is found anew.
+/// Explains a whole journal; `None` if it has no header. A journal without a verdict is judged first.
 pub fn tell(entries: &[Entry], catalog: &Catalog) -> Option<Story> {
     let Event::Header(header) = &entries.first()?.event else { return None };
     let written = entries.iter().rev().find_map(|entry| match &entry.event {

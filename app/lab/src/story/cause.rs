@@ -1,159 +1,120 @@
-//! Explains a broken invariant from its evidence, with one sentence form for each invariant.
+//! Explains each broken invariant: what went wrong, with its numbers, and the steps that led there.
+//!
+//! `steps` selects the entries, `repeats` traces why a message came twice, `context` words each step, and `remarks`
+//! names a mechanism where the journal proves it. The steps are listed in order, without any further claim.
 
-mod accounts;
-mod charges;
-mod checkouts;
-mod cycles;
-mod phantom;
-mod publishing;
-mod requests;
-mod view;
-mod writes;
+mod context;
+mod remarks;
+mod repeats;
+mod steps;
 
-use super::phrases;
-use crate::checks::no_lost_update;
-use crate::journal::event::{Entry, Event};
-use crate::journal::verdict::Judgement;
-pub(super) use view::compares_stamps;
+use super::clause::Clause;
+use super::excerpt::Excerpt;
+use super::phrases::{capitalised, listed};
+use super::{Kind, Sentence};
+use crate::checks;
+use crate::journal::event::{Entry, Event, Text};
+use crate::journal::verdict::{Judgement, Ruling, Verdict};
+use crate::spec::Spec;
+use crate::spec::catalog::Catalog;
 
-/// A judgement with the entries that it cites, in order.
-pub(super) struct Proof<'a> {
-    pub judgement: &'a Judgement,
-    pub entries: Vec<&'a Entry>,
-    /// How often an attempt to write met somebody else's write, over the whole run.
-    pub overlaps: u64,
+/// Once the causes have this many words, further invariants get a headline only.
+const WORDS_MAX: usize = 70;
+/// The most clauses of one subject that share a sentence.
+const JOINED_MAX: usize = 3;
+
+/// What a cause is traced from.
+#[derive(Clone, Copy)]
+pub(super) struct Run<'a> {
+    pub spec: &'a Spec,
+    pub catalog: &'a Catalog,
+    pub excerpt: &'a Excerpt,
+    /// The actor that bypassed the strategy, if one did.
+    pub outsider: Option<&'a Text>,
 }
 
-/// Fills a form; nothing if the entries that it needs are not among the evidence.
-type Form = fn(&Proof<'_>) -> Option<String>;
-
-/// By invariant, how its breach is told.
-const FORMS: [(&str, Form); 32] = [
-    ("no-lost-update", writes::lost_update),
-    ("no-oversell", writes::oversell),
-    ("no-wrong-refusal", requests::wrong_refusal),
-    ("money-conserved", accounts::not_conserved),
-    ("no-account-below-zero", accounts::below_zero),
-    ("joint-limit-kept", accounts::joint_limit),
-    ("every-request-answered", requests::not_answered),
-    ("no-order-half-way", checkouts::half_way),
-    ("nothing-kept-unpaid", checkouts::kept_unpaid),
-    ("nobody-charged-for-nothing", checkouts::charged_for_nothing),
-    ("no-dirty-write", cycles::told),
-    ("no-aborted-read", cycles::told),
-    ("no-intermediate-read", cycles::told),
-    ("no-circular-flow", cycles::told),
-    ("no-vanishing-transaction", cycles::told),
-    ("no-predicate-phantom", cycles::told),
-    ("no-lost-write", cycles::told),
-    ("no-read-skew", cycles::told),
-    ("no-write-skew", cycles::told),
-    ("no-anti-dependency-cycle", cycles::told),
-    ("final-view-correct", view::wrong_in_the_end),
-    ("view-never-goes-back", view::went_back),
-    ("no-event-lost", publishing::lost),
-    ("none-applied-twice", view::applied_twice),
-    ("no-double-charge", charges::doubled),
-    ("no-missing-charge", charges::missing),
-    ("no-phantom", phantom::told),
-    ("outbox-drained", publishing::not_drained),
-    ("order-kept-per-key", publishing::out_of_order),
-    ("no-double-effect", publishing::acted_twice),
-    ("no-double-order", requests::ordered_twice),
-    ("every-event-acted-upon", publishing::left_aside),
-];
-
-/// Why a broken invariant broke.
-pub(super) fn of(proof: &Proof<'_>) -> String {
-    let name = &proof.judgement.invariant;
-    let form = FORMS.iter().find(|(invariant, _)| invariant == name).map(|(_, form)| form);
-    form.and_then(|form| form(proof)).unwrap_or_else(|| plain(proof))
+/// One step of a cause.
+struct Link<'a> {
+    entry: &'a Entry,
+    clause: Clause,
+    /// Where it is listed: twice its `seq`, or an odd number to place it after another entry.
+    position: u64,
 }
 
-/// Which of two sentences about the same entries stays.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Joint {
-    /// The first: an anomaly that the same cycle shows is the narrower one.
-    Earlier,
-    /// The second: it says what of the order stands.
-    Later,
-}
-
-/// Whether a breach is told together with another one that the same entries show.
-pub(super) fn joint(judgement: &Judgement) -> Option<Joint> {
-    match judgement.invariant.as_str() {
-        name if cycles::conclusion(name).is_some() => Some(Joint::Earlier),
-        "nothing-kept-unpaid" | "nobody-charged-for-nothing" => Some(Joint::Later),
-        _ => None,
-    }
-}
-
-/// The evidence as it is, one after the other: for evidence that no form knows.
-fn plain(proof: &Proof<'_>) -> String {
-    let pieces = proof.judgement.evidence.iter().map(|piece| {
-        let sentence = piece.sentence.trim_end_matches('.');
-        format!("{sentence} [{}].", piece.seq)
-    });
-    pieces.collect::<Vec<_>>().join(" ")
-}
-
-impl Proof<'_> {
-    /// How often a write was lost, if it was more than once and each such attempt lost one.
-    pub fn losses(&self) -> Option<u64> {
-        let is_it = self.judgement.invariant == no_lost_update::CHECK.name && self.judgement.count > 1;
-        (is_it && self.judgement.count == self.overlaps).then_some(self.overlaps)
-    }
-
-    /// The first entry that is so.
-    fn first(&self, is: impl Fn(&Entry) -> bool) -> Option<&Entry> {
-        self.entries.iter().copied().find(|entry| is(entry))
-    }
-
-    /// The last entry that is so.
-    fn last(&self, is: impl Fn(&Entry) -> bool) -> Option<&Entry> {
-        self.entries.iter().copied().rfind(|entry| is(entry))
-    }
-
-    /// All entries that are so, in order.
-    fn all(&self, is: impl Fn(&Entry) -> bool) -> Vec<&Entry> {
-        self.entries.iter().copied().filter(|entry| is(entry)).collect()
-    }
-
-    /// The writes of counters, in order.
-    fn writes(&self) -> Vec<&Entry> {
-        self.all(|entry| phrases::wrote(entry).is_some())
-    }
-
-    /// What went wrong on the way, in order.
-    fn mishaps(&self) -> Vec<String> {
-        self.told(phrases::mishap_words)
-    }
-
-    /// What these words say of the entries, in order. What came several times is told once, with the mark of each time.
-    fn told(&self, words: impl Fn(&Entry) -> Option<String>) -> Vec<String> {
-        let mut told: Vec<(String, Vec<String>)> = Vec::new();
-        for (entry, words) in self.entries.iter().filter_map(|entry| Some((entry, words(entry)?))) {
-            let mark = format!("[{}]", entry.seq);
-            match told.last_mut().filter(|(before, _)| *before == words) {
-                Some((_, marks)) => marks.push(mark),
-                None => told.push((words, vec![mark])),
-            }
+/// One sentence for each broken invariant. Invariants with the same evidence share one.
+pub(super) fn sentences(run: Run<'_>, verdict: &Verdict) -> Vec<Sentence> {
+    let seqs = |judgement: &Judgement| judgement.evidence.iter().map(|piece| piece.seq).collect::<Vec<_>>();
+    let mut causes: Vec<(Vec<u64>, Sentence)> = Vec::new();
+    let mut notes = Vec::new();
+    for judgement in verdict.judgements.iter().filter(|judgement| judgement.ruling == Ruling::Broken) {
+        let cited = seqs(judgement);
+        if let Some((_, cause)) = causes.iter_mut().find(|(other, _)| *other == cited) {
+            cause.about.push(judgement.invariant.clone());
+            continue;
         }
-        told.into_iter().map(|(words, marks)| format!("{words} {}", phrases::listed(&marks))).collect()
+        let evidence: Vec<&Entry> = cited.iter().filter_map(|seq| run.excerpt.get(*seq)).collect();
+        let links = steps::select(run, &evidence);
+        let is_known =
+            |link: &&Link<'_>| causes.iter().any(|(_, cause)| cause.entries.contains(&link.entry.seq));
+        let is_new = 2 * links.iter().filter(is_known).count() < links.len();
+        let has_room = causes.iter().map(|(_, cause)| cause.words()).sum::<usize>() < WORDS_MAX;
+        let about = vec![judgement.invariant.clone()];
+        let mut parts = vec![headline(judgement, &evidence)];
+        if is_new && has_room {
+            let entries: Vec<&Entry> = links.iter().map(|link| link.entry).collect();
+            parts.extend(narrate(&links));
+            parts.extend(remarks::of(run, &judgement.invariant, &entries));
+            let note = remarks::lost_cache(run, &entries);
+            notes.extend(note.map(|text| Sentence::new(Kind::Trouble, text, about.clone())));
+        }
+        causes.push((cited, Sentence::new(Kind::Cause, parts.join(" "), about)));
     }
+    causes.into_iter().map(|(_, cause)| cause).chain(notes).collect()
+}
 
-    /// What was read when everybody was done.
-    fn end(&self) -> Option<&Entry> {
-        self.last(|entry| matches!(entry.event, Event::FinalRead { .. } | Event::ServiceRead { .. }))
-    }
+/// `Double charge: payment-1 was charged 2 times, 2000 cents instead of 1000 [12].`
+fn headline(judgement: &Judgement, evidence: &[&Entry]) -> String {
+    let check = checks::ALL.iter().find(|check| check.name == judgement.invariant);
+    let mut name = check.map_or(judgement.invariant.as_str(), |check| check.breach).chars();
+    let name: String = name.next().map(|first| first.to_ascii_uppercase()).into_iter().chain(name).collect();
+    let end = evidence
+        .iter()
+        .rfind(|entry| matches!(entry.event, Event::FinalRead { .. } | Event::ServiceRead { .. }));
+    let seq = end.map(|end| end.seq).or(judgement.evidence.last().map(|piece| piece.seq));
+    let citation = seq.map(|seq| format!(" [{seq}]")).unwrap_or_default();
+    format!("{name}: {}{citation}.", judgement.found)
+}
 
-    /// The same as a mark for the end of a sentence; nothing if it is not among the evidence.
-    fn at_the_end(&self) -> String {
-        self.end().map_or_else(String::new, |entry| format!(" [{}]", entry.seq))
+/// Lists the steps as sentences. Neighbours share a sentence if they have the same subject or the same predicate.
+fn narrate(links: &[Link<'_>]) -> Vec<String> {
+    let mut sentences = Vec::new();
+    let mut rest = links;
+    while let [first, others @ ..] = rest {
+        let Clause { subject, predicate } = &first.clause;
+        let twin = others
+            .first()
+            .filter(|next| next.clause.predicate == *predicate && next.clause.subject != *subject);
+        let (text, taken) = if let Some(twin) = twin {
+            let (other, seqs) = (&twin.clause.subject, [first.entry.seq, twin.entry.seq]);
+            let both = match predicate.strip_prefix("did not find") {
+                Some(rest) => format!("Neither {subject} nor {other} found{rest}"),
+                None => format!("{subject} and {other} both {predicate}"),
+            };
+            (format!("{both} [{}] [{}].", seqs[0], seqs[1]), 2)
+        } else {
+            let own = rest.iter().take(JOINED_MAX).take_while(|link| link.clause.subject == *subject);
+            let own: Vec<String> =
+                own.map(|link| format!("{} [{}]", link.clause.predicate, link.entry.seq)).collect();
+            let text = match own.as_slice() {
+                [one, next] if one.split(' ').next() == next.split(' ').next() => {
+                    format!("{one}, then {next}")
+                }
+                _ => listed(&own),
+            };
+            (format!("{subject} {text}."), own.len())
+        };
+        sentences.push(capitalised(&text));
+        rest = &rest[taken..];
     }
-
-    /// The rows as they were before anybody moved.
-    fn setup(&self) -> Option<&Entry> {
-        self.first(|entry| matches!(entry.event, Event::Setup { .. }))
-    }
+    sentences
 }

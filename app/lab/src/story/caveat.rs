@@ -6,11 +6,10 @@ use std::collections::BTreeMap;
 
 use hashbrown::HashSet;
 
-use super::cause::compares_stamps;
 use super::delivery_order::Post;
 use super::leases::Leases;
 use super::observations::Seen;
-use super::phrases::{operation, who};
+use super::phrases::{compares_stamps, operation, who};
 use super::unresolved::{self, Standing};
 use super::{Counted, Kind, Sentence};
 use crate::checks::{final_view_correct, no_event_lost};
@@ -104,11 +103,12 @@ pub(super) fn sentences(
     spec: &Spec,
     card: Option<&StrategyCard>,
     seen: &Seen,
-    kept: &[&str],
+    kept: &[String],
 ) -> Vec<Sentence> {
     // Where a view is kept and no event is lost, one that nobody applied was superseded, or lies with the dead letters.
-    let is_covered =
-        [final_view_correct::CHECK.name, no_event_lost::CHECK.name].iter().all(|name| kept.contains(name));
+    let is_covered = [final_view_correct::CHECK.name, no_event_lost::CHECK.name]
+        .iter()
+        .all(|name| kept.iter().any(|held| held == name));
     let covered =
         [dropped(seen), turned_away(seen), never_handled(seen)].into_iter().flatten().filter(|_| is_covered);
     // Whoever is alone needs no luck.
@@ -119,10 +119,14 @@ pub(super) fn sentences(
         .filter(|_| seen.any(&[Counted::AtOnce]))
         .or_else(|| deposed(seen).filter(|_| spec.is_scheduled()))
         .filter(|_| card.is_some_and(breaks_by_standstill));
-    let about: Vec<String> = kept.iter().map(|name| (*name).to_owned()).collect();
-    let texts = covered.chain(overrun).chain(crash_loop(seen)).chain(dead_letter(seen));
-    let others = texts.map(|text| Sentence::new(Kind::Caveat, text, about.clone()));
-    unresolved::sentence(Kind::Caveat, seen, &about).into_iter().chain(others).collect()
+
+    let texts = covered
+        .chain(overrun)
+        .chain(crash_loop(seen))
+        .chain(dead_letter(seen))
+        .chain(unprotected_writer(seen));
+    let others = texts.map(|text| Sentence::new(Kind::Caveat, text, kept.to_vec()));
+    unresolved::sentence(Kind::Caveat, seen, kept).into_iter().chain(others).collect()
 }
 
 /// Whether a lease or a partition that is lost is a danger to a strategy: a fence makes it none.
@@ -133,13 +137,13 @@ fn breaks_by_standstill(card: &StrategyCard) -> bool {
 }
 
 /// Why an event that nobody applied counts as no loss.
-const COVERED: &str = "No invariant broke only because a later event of that order carried all of its state.";
+const COVERED: &str = "Nothing broke only because a later event carried the full state.";
 
 fn dropped(seen: &Seen) -> Option<String> {
     let [ack, crash] =
         seen.caveats.dropped.iter().find(|[ack, _]| seen.mishaps.is_nowhere(operation(ack)))?;
     Some(format!(
-        "{} acknowledged {} [{}] and crashed before it had applied it [{}], and nobody ever did. {COVERED}",
+        "{} acknowledged {} [{}] and crashed before applying it [{}]. {COVERED}",
         who(ack),
         operation(ack),
         ack.seq,
@@ -151,20 +155,20 @@ fn never_handled(seen: &Seen) -> Option<String> {
     let entry = seen.sight(Counted::Stuck)?.first.last()?;
     let Event::Stuck(stuck) = &entry.event else { return None };
     let message = Some(&stuck.message).filter(|message| seen.mishaps.is_nowhere(message))?;
-    Some(format!("Nobody ever applied {message} [{}]. {COVERED}", entry.seq))
+    Some(format!("{message} was never applied [{}]. {COVERED}", entry.seq))
 }
 
 /// The first event that was taken for an old one, if nobody applied it later: what the view showed, and that it was left so.
-pub(super) fn thrown_away(seen: &Seen) -> Option<[&Entry; 2]> {
+fn thrown_away(seen: &Seen) -> Option<[&Entry; 2]> {
     let [shown, left] = seen.sight(Counted::TurnedAway)?.first.as_slice() else { return None };
     seen.mishaps.is_nowhere(operation(left)).then_some([shown, left])
 }
 
 fn turned_away(seen: &Seen) -> Option<String> {
     let [shown, left] = thrown_away(seen)?;
-    let why = if compares_stamps(left) { ", because its time stamp was no later" } else { "" };
+    let why = if compares_stamps(left) { " by its timestamp" } else { "" };
     Some(format!(
-        "{} threw {} away [{}]{why}, though it is newer than {}, which the view showed [{}]. {COVERED}",
+        "{} discarded {}{why} [{}], although it is newer than {} [{}]. {COVERED}",
         who(left),
         operation(left),
         left.seq,
@@ -176,7 +180,7 @@ fn turned_away(seen: &Seen) -> Option<String> {
 fn deposed(seen: &Seen) -> Option<String> {
     let [moved, write] = seen.caveats.deposed.as_ref()?;
     Some(format!(
-        "{} wrote [{}] after its partition had gone to {} [{}], and did not notice. That nothing broke was luck: for that time there were two writers.",
+        "{} wrote [{}] after its partition had moved to {} [{}]. There were two writers, and nothing broke only by luck.",
         who(write),
         write.seq,
         who(moved),
@@ -184,10 +188,18 @@ fn deposed(seen: &Seen) -> Option<String> {
     ))
 }
 
+fn unprotected_writer(seen: &Seen) -> Option<String> {
+    let (outsider, seq) = seen
+        .outsider
+        .as_ref()
+        .filter(|_| seen.any(&[Counted::AtOnce]) && !seen.any(&[Counted::Overlaps, Counted::Waits]))?;
+    Some(format!("{outsider} bypassed the strategy [{seq}], and happened to collide with no other write."))
+}
+
 fn crash_loop(seen: &Seen) -> Option<String> {
     let looped = seen.caveats.looped.as_ref()?;
     Some(format!(
-        "{} was in a crash loop: each time it had to start over, until the lab stopped killing it [{}]. Starting again is not enough: a relay must store what it has sent, and live long enough to do so.",
+        "{} was in a crash loop until the lab stopped killing it [{}]. A relay must live long enough to record its progress.",
         who(looped),
         looped.seq
     ))
@@ -203,6 +215,6 @@ fn dead_letter(seen: &Seen) -> Option<String> {
     };
     let (message, seq) = seen.mishaps.left_letters().filter(is_open).min_by_key(|(_, seq)| *seq)?;
     Some(format!(
-        "{message} went to the dead letters [{seq}] and is still there: no invariant counts it as lost, and it waits for a person."
+        "{message} is still in the dead-letter queue [{seq}]. It does not count as lost, but it needs an operator."
     ))
 }

@@ -15,8 +15,6 @@ use crate::story::delivery_tracker::Handed;
 /// Follows the deliveries.
 #[derive(Debug, Default)]
 pub(super) struct Post {
-    /// The first delivery of all.
-    pub first: Option<Entry>,
     /// How many there were, and to whom.
     pub count: u64,
     pub busy: BTreeSet<Text>,
@@ -54,9 +52,6 @@ impl Post {
         self.places.insert(message.id.clone(), (message.version, message.source_version()));
         self.count += 1;
         self.busy.extend(entry.actor.clone());
-        if self.first.is_none() {
-            self.first = Some(entry.clone());
-        }
         if is_again {
             return Some((Counted::Doubled, vec![entry.clone()]));
         }

@@ -2,8 +2,7 @@
 
 mod untested_conditions;
 
-use std::collections::BTreeMap;
-
+use super::excerpt::Excerpt;
 use super::observations::{OUTSIDER, Seen, role};
 use super::{Kept, Pledge};
 use crate::checks::mail::Slot;
@@ -14,19 +13,20 @@ use crate::journal::verdict::{Judgement, Ruling, Verdict};
 use crate::spec::catalog::{Catalog, Knob, Promise, PromiseValue, ScenarioCard, StrategyCard};
 use crate::spec::knobs;
 use crate::spec::knobs::ACKNOWLEDGED;
+use crate::spec::names::TAKES_MORE;
 use crate::spec::{Hardship, HardshipKind, Spec};
 pub(super) use untested_conditions::{is_remedy, is_tried_with_crashes};
 
 /// The most titles that one sentence lists.
 const TITLES_MAX: usize = 4;
 
-/// All promises about what the run was, each with its outcome; `cited` has the entries that the verdict cites.
+/// The guarantee for each invariant of the run, with its outcome.
 pub(super) fn pledges(
     spec: &Spec,
     verdict: &Verdict,
     catalog: &Catalog,
     seen: &Seen,
-    cited: &BTreeMap<u64, Entry>,
+    excerpt: &Excerpt,
 ) -> Vec<Pledge> {
     let card = catalog.strategy(&spec.scenario, &spec.strategy);
     let pledge = |judgement: &Judgement| {
@@ -37,9 +37,9 @@ pub(super) fn pledges(
         let cells: Vec<&Promise> = promises.iter().filter(is_here).collect();
         let scenario = catalog.scenario(&spec.lab, &spec.scenario);
         let evidence: Vec<&Entry> =
-            judgement.evidence.iter().filter_map(|piece| cited.get(&piece.seq)).collect();
+            judgement.evidence.iter().filter_map(|piece| excerpt.get(piece.seq)).collect();
         let asked = Circumstances { spec, seen, scenario, card };
-        let (outcome, text) = outcome(&asked, &cells, judgement, &evidence);
+        let (outcome, text) = outcome(&asked, &cells, judgement, &evidence, verdict.is_broken());
         let title = title(catalog, &judgement.invariant);
         Pledge { invariant: judgement.invariant.clone(), title, outcome, text }
     };
@@ -51,18 +51,13 @@ pub(super) fn title(catalog: &Catalog, invariant: &str) -> String {
     catalog.invariant(invariant).map_or_else(|| invariant.to_owned(), |card| card.title.clone())
 }
 
-/// Titles in a list: `"No lost update" and "No oversell"`. Where there are too many, `others` says what the rest have in common
-/// with them: `held`.
-pub(super) fn titles<'a>(
-    catalog: &Catalog,
-    invariants: impl Iterator<Item = &'a str>,
-    others: &str,
-) -> String {
+/// Lists the titles of invariants, and abbreviates a long list.
+pub(super) fn titles<'a>(catalog: &Catalog, invariants: impl Iterator<Item = &'a str>) -> String {
     let mut titles: Vec<String> =
         invariants.map(|name| format!("\u{201c}{}\u{201d}", title(catalog, name))).collect();
     if titles.len() > TITLES_MAX {
         titles.truncate(TITLES_MAX - 1);
-        titles.push(format!("all the others that {others}"));
+        titles.push("others".to_owned());
     }
     super::phrases::listed(&titles)
 }
@@ -80,128 +75,75 @@ pub(super) struct Circumstances<'a> {
     pub card: Option<&'a StrategyCard>,
 }
 
+/// How the text begins for an invariant that held without a guarantee.
+pub(super) const KNOWN_TO_BREAK: &str = "Known to break";
+/// What stands between the summary of a guarantee and its assumptions.
+pub(super) const ASSUMPTIONS: &str = " Assumptions: ";
+
+/// Compares the guarantee with the ruling.
+///
+/// A counterexample from the catalog is named as this run's cause only if the evidence shows it.
 fn outcome(
     asked: &Circumstances<'_>,
     cells: &[&Promise],
     judgement: &Judgement,
     evidence: &[&Entry],
+    is_run_broken: bool,
 ) -> (Kept, String) {
     let of = |value: PromiseValue| cells.iter().copied().find(|cell| cell.value == value);
     let keeps = of(PromiseValue::Holds).or_else(|| of(PromiseValue::Refused));
     let breaks = cells.iter().copied().filter(|cell| cell.value == PromiseValue::Breaks);
     let shown = |cell: &Promise| asked.shown(cell, evidence);
-    let met = breaks.clone().filter(|cell| asked.meets(cell) && shown(cell) != Some(false));
+    let met = breaks.filter(|cell| asked.meets(cell) && shown(cell) != Some(false));
     let met = met.max_by_key(|cell| (shown(cell), weight(cell)));
-    match judgement.ruling {
-        Ruling::Undecided => {
-            let promised = match (keeps, breaks.clone().next()) {
-                (Some(_), _) => "Promised to hold.",
-                (None, Some(_)) => "Known to break.",
-                (None, None) => "Nothing is promised.",
+    let known = met.or(of(PromiseValue::Breaks).filter(|_| keeps.is_none()));
+    match (judgement.ruling, known, keeps) {
+        (Ruling::Undecided, ..) => {
+            (Kept::Undecided, "Undecided: the journal does not show whether it held.".into())
+        }
+        (Ruling::Holds, Some(cell), _) => {
+            // Beside a violation, an example would be read as its cause.
+            let example = under(cell).replacen(':', ", for example:", 1);
+            let example = if is_run_broken { "" } else { &example };
+            let reason =
+                asked.why_it_held(cell, met.is_some()).map(|why| format!(": {why}")).unwrap_or_default();
+            (Kept::HeldThisTime, format!("{KNOWN_TO_BREAK}{example}. It held this time{reason}."))
+        }
+        (Ruling::Broken, Some(cell), _) => {
+            let how = if shown(cell) == Some(true) { under(cell) } else { String::new() };
+            (Kept::Broke, format!("{KNOWN_TO_BREAK} with this strategy{how}. It broke."))
+        }
+        (Ruling::Holds, None, None) => {
+            (Kept::NothingPromised, "No guarantee with these settings. It held.".into())
+        }
+        (Ruling::Broken, None, None) => {
+            (Kept::NothingPromised, "No guarantee with these settings. It broke.".into())
+        }
+        (ruling, None, Some(cell)) => {
+            let (kept, summary) = match (ruling, asked.departure(cell, evidence)) {
+                (Ruling::Broken, Some(reason)) => {
+                    (Kept::OutsideItsPremises, format!("Not guaranteed here: {reason}. It broke."))
+                }
+                (Ruling::Broken, None) => (Kept::Contradicted, CONTRADICTED.to_owned()),
+                (_, Some(reason)) => (Kept::HeldThisTime, format!("It held. Not guaranteed here: {reason}.")),
+                _ if cell.value == PromiseValue::Refused => {
+                    (Kept::Held, "Guaranteed: the database returns an error instead. It held.".to_owned())
+                }
+                _ => (Kept::Held, "Guaranteed, and it held.".to_owned()),
             };
-            (Kept::Undecided, format!("{promised} Whether it did, the journal does not say."))
+            (kept, format!("{summary}{ASSUMPTIONS}{}.", cell.premises))
         }
-        Ruling::Holds => held(asked, keeps, met, breaks.clone().next()),
-        Ruling::Broken => broken(asked, keeps, met, breaks.clone().next(), evidence),
     }
 }
 
-/// How it begins what is said of an invariant that held by luck.
-pub(super) const KNOWN_TO_BREAK: &str = "Known to break";
+const CONTRADICTED: &str = "Guaranteed, but it broke, and no assumption was seen to fail. Please report this bug with the run's journal.";
 
-fn held(
-    asked: &Circumstances<'_>,
-    keeps: Option<&Promise>,
-    met: Option<&Promise>,
-    breaks: Option<&Promise>,
-) -> (Kept, String) {
-    let is_put_aside = met.is_some_and(|cell| cell.invariant == no_event_lost::CHECK.name)
-        && asked.seen.mishaps.left_letter().is_some();
-    let why = match met.and_then(|cell| cell.witness.as_ref()) {
-        _ if met.or(breaks).is_some_and(|cell| asked.seen.caveats.standing.would_break(&cell.invariant)) => {
-            "an order that would break it needs a person, and is not judged"
-        }
-        Some(witness) if has_outage(witness) => "nobody's attempts ran out in the outage",
-        Some(witness) if !witness.hardships.is_empty() => "what came did no lasting harm",
-        Some(witness) if asked.takes_an_order_alone(witness) && is_put_aside => {
-            "an event that nobody handled lies with the dead letters, and that counts as no loss"
-        }
-        // Whoever died may have been on the way to it.
-        Some(witness) if asked.takes_an_order_alone(witness) && !asked.struck("crash") => {
-            "the steps came in an order that does no harm"
-        }
-        Some(witness) if asked.spec.knob(knobs::ANOMALY) != witness.knob(knobs::ANOMALY) => {
-            "this run follows the script of another anomaly"
-        }
-        Some(witness) if !asked.has_same_transfers(witness) => {
-            "to break it may take other transfers, or another order of the steps"
-        }
-        Some(_) => "chance and the order of the steps were kind",
-        None => crate::spec::names::TAKES_MORE,
-    };
-    let departure = keeps.and_then(|cell| asked.departure(cell, &[]));
-    match (keeps, met, breaks, departure) {
-        (_, Some(cell), ..) | (None, None, Some(cell), _) => {
-            (Kept::HeldThisTime, format!("{KNOWN_TO_BREAK}{}. It held this time: {why}.", under(cell)))
-        }
-        (Some(cell), _, _, Some(departure)) => {
-            let text =
-                format!("Promised to hold: {}. It held, though the promise was {departure}.", cell.premises);
-            (Kept::HeldThisTime, text)
-        }
-        (Some(cell), ..) if cell.value == PromiseValue::Refused => {
-            (Kept::Held, format!("The engine refuses rather than break it: {}. It held.", cell.premises))
-        }
-        (Some(cell), ..) => (Kept::Held, format!("Promised to hold: {}. It held.", cell.premises)),
-        (None, None, None, _) => (Kept::NothingPromised, "Nothing is promised here. It held.".to_owned()),
-    }
-}
-
-fn broken(
-    asked: &Circumstances<'_>,
-    keeps: Option<&Promise>,
-    met: Option<&Promise>,
-    breaks: Option<&Promise>,
-    evidence: &[&Entry],
-) -> (Kept, String) {
-    if let Some(cell) = met {
-        // With more trouble than the table's way has, it may have broken in another way.
-        let is_its_way = asked.shown(cell, evidence) == Some(true) || !asked.has_more_trouble(cell);
-        let by = if is_its_way { under(cell) } else { for_instance(cell) };
-        return (Kept::Broke, format!("Known to break{by}. It broke."));
-    }
-    let cell = match (keeps, breaks) {
-        (Some(cell), _) => cell,
-        // The table's own way was not seen to be this run's, so nothing is said of it but that it is the table's.
-        (None, Some(cell)) => {
-            let by = for_instance(cell);
-            return (Kept::Broke, format!("Not promised: this is known to break{by}. It broke."));
-        }
-        (None, None) => return (Kept::NothingPromised, "Nothing is promised here. It broke.".to_owned()),
-    };
-    let start = format!("Promised to hold: {}. It broke", cell.premises);
-    match asked.departure(cell, evidence) {
-        None => (
-            Kept::Contradicted,
-            format!(
-                "{start}, and no premise was seen to be violated: this contradicts the promise. It is a bug, and worth a report with this run's journal."
-            ),
-        ),
-        Some(departure) => (Kept::OutsideItsPremises, format!("{start}, but the promise was {departure}.")),
-    }
-}
-
-/// The premises after what they are of; one word, as in the table of anomalies, says no more than that it breaks.
+/// A colon and the cell's conditions; empty for a single word, as in the table of anomalies.
 pub(super) fn under(cell: &Promise) -> String {
     if cell.premises.contains(' ') { format!(": {}", cell.premises) } else { String::new() }
 }
 
-/// The same, as one way among others.
-fn for_instance(cell: &Promise) -> String {
-    under(cell).replacen(':', ", for instance by:", 1)
-}
-
-/// How much trouble a cell's witness needs: the more, the closer it describes a run that has it all.
+/// How much a counterexample needs. The more it needs, the closer it describes a run that has it all.
 fn weight(cell: &Promise) -> usize {
     cell.witness.as_ref().map_or(0, |witness| witness.hardships.len() * 2 + witness.workload.len())
 }
@@ -284,20 +226,26 @@ impl Circumstances<'_> {
         })
     }
 
-    /// Whether another order of the run's steps is all that a witness has: under another script no order might break anything,
-    /// and what comes by chance may never have come.
-    fn takes_an_order_alone(&self, witness: &Spec) -> bool {
-        let knobs = self.scenario.map_or(&[][..], |card| &card.knobs);
-        let is_by_chance = |knob: &Knob| knob.unit == "%" && witness.knob(&knob.name) != knob.default;
-        self.spec.knob(knobs::ANOMALY) == witness.knob(knobs::ANOMALY)
-            && self.has_same_transfers(witness)
-            && !knobs.iter().any(is_by_chance)
-    }
-
-    /// Whether money goes between the same accounts as in a witness.
-    fn has_same_transfers(&self, witness: &Spec) -> bool {
-        let knobs = self.scenario.map_or(&[][..], |card| &card.knobs);
-        !knobs.iter().any(picks_transfers) || self.spec.knob(knobs::ORDERS) == witness.knob(knobs::ORDERS)
+    /// Why an invariant held that is known to break; `None` unless the journal shows a reason.
+    fn why_it_held(&self, cell: &Promise, is_met: bool) -> Option<String> {
+        let stock = || self.seen.stock.values();
+        if cell.invariant == no_oversell::CHECK.name && stock().all(|(units, requested)| requested <= units) {
+            let (units, requested) = stock()
+                .fold((0_i64, 0_i64), |sum, one| (sum.0.saturating_add(one.0), sum.1.saturating_add(one.1)));
+            return Some(format!(
+                "{TAKES_MORE}, since the buyers asked for only {requested} of the {units} in stock"
+            ));
+        }
+        let reason = if self.seen.caveats.standing.would_break(&cell.invariant) {
+            "the order that would break it needs manual repair, so the check skips it"
+        } else if cell.invariant == no_event_lost::CHECK.name && self.seen.mishaps.left_letter().is_some() {
+            "an unprocessed event is in the dead-letter queue, which does not count as lost"
+        } else if is_met {
+            return None;
+        } else {
+            TAKES_MORE
+        };
+        Some(reason.to_owned())
     }
 
     /// Whether a hardship of this kind struck anybody.

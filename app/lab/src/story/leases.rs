@@ -6,12 +6,6 @@ use super::phrases::who;
 use crate::journal::event::{Entry, Event, LeaseReleased, Text};
 use crate::spec::knobs;
 
-/// Why it matters that somebody wrote without its lease.
-const LUCK: &str = "That nothing broke was luck: a lease that has run out keeps nobody away.";
-
-/// Why a lease seems to run out at once in a scheduled run.
-const OWN_CLOCK: &str = " The lock service counts that time by its own clock, while the run's stands still.";
-
 /// Follows who believes to have a lease, until there is an example of each.
 #[derive(Debug, Default)]
 pub(super) struct Leases {
@@ -21,7 +15,7 @@ pub(super) struct Leases {
     /// The outages of the lock service's nodes that go on.
     cuts: Vec<Entry>,
     /// The first two of them that went on at the same time: of three nodes no majority was left.
-    pub no_majority: Option<[Entry; 2]>,
+    no_majority: Option<[Entry; 2]>,
     /// By actor: the lease that it believes to have.
     held: BTreeMap<Text, Held>,
     /// The first write after the time of a lease was over: the grant, and the write.
@@ -108,13 +102,6 @@ impl Leases {
         }
     }
 
-    /// Whether an entry is a standstill that was too short to end the session of the lease that its actor believes to have.
-    pub fn is_too_short(&self, pause: &Entry) -> bool {
-        let held = pause.actor.as_ref().and_then(|actor| self.held.get(actor));
-        matches!(pause.event, Event::Paused { for_us } if for_us < self.lease_us)
-            && held.is_some_and(|held| until_us(&held.grant).is_none())
-    }
-
     fn wrote(&mut self, actor: &Text, write: &Entry) {
         let Some(held) = self.held.get_mut(actor) else { return };
         // In a live run an entry is written after its statement, and the lease may have run out in between.
@@ -131,38 +118,36 @@ impl Leases {
         }
     }
 
-    /// That somebody wrote when its lease was gone.
+    /// Describes a write after its lease had expired.
     pub fn overrun(&self) -> Option<String> {
-        if let Some([grant, write]) = &self.overrun {
-            let (actor, seq) = (who(write), write.seq);
-            return Some(format!(
-                "{actor} wrote [{seq}] after its lease had run out [{}], and did not notice. {LUCK}",
-                grant.seq
-            ));
-        }
-        let [write, answer] = self.given_up.as_ref().filter(|_| self.is_scheduled)?;
+        let by_session =
+            self.given_up.as_ref().filter(|_| self.is_scheduled).map(|[write, release]| (write, release));
+        let (write, proof) = self.overrun.as_ref().map(|[grant, write]| (write, grant)).or(by_session)?;
+        let (actor, seq) = (who(write), write.seq);
         Some(format!(
-            "{} wrote [{}] after the lock service had stopped hearing it and ended its lease, and learnt that something was wrong only when it came to give it back [{}]. {LUCK}",
-            who(write),
-            write.seq,
-            answer.seq
+            "{actor} wrote [{seq}] after its lease had expired [{}]. Nothing broke, but only by luck.",
+            proof.seq
         ))
     }
 
-    /// That nobody got a lease whose holder had died, until it had run out.
-    pub fn outlived(&self, is_scheduled: bool) -> Option<String> {
+    /// Describes the wait for the lease of a crashed holder.
+    pub fn outlived(&self) -> Option<String> {
         let [grant, crash, next] = self.died.as_slice() else { return None };
-        let clock = match until_us(grant) {
-            Some(until_us) if until_us <= crash.at_us => return None,
-            None if is_scheduled => OWN_CLOCK,
-            _ => "",
-        };
+        until_us(grant).is_none_or(|until_us| until_us > crash.at_us).then(|| {
+            let (holder, waiter) = (who(crash), who(next));
+            format!(
+                "{holder} crashed holding the lease [{}], so {waiter} got it only after it expired [{}].",
+                crash.seq, next.seq
+            )
+        })
+    }
+
+    /// Describes the loss of the lock service's majority.
+    pub fn no_majority(&self) -> Option<String> {
+        let [one, other] = self.no_majority.as_ref()?;
         Some(format!(
-            "{} crashed with its lease [{}], and nobody gave it back: it had to run out before {} was granted the next one [{}].{clock}",
-            who(crash),
-            crash.seq,
-            who(next),
-            next.seq
+            "Two lock service nodes were cut off at once [{}] [{}]. Without a majority, no lease is granted or expires.",
+            one.seq, other.seq
         ))
     }
 }
@@ -174,7 +159,7 @@ pub(super) fn name(grant: &Entry) -> Option<&Text> {
 }
 
 /// When a granted lease ends; nothing where it lasts as long as a session.
-pub(super) fn until_us(grant: &Entry) -> Option<u64> {
+fn until_us(grant: &Entry) -> Option<u64> {
     let Event::LeaseGranted { until_us, .. } = grant.event else { return None };
     until_us
 }

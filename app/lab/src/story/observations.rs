@@ -13,6 +13,7 @@ use super::delayed_messages::Queue;
 use super::delivery_order::Post;
 use super::intermediate_state::Glimpse;
 use super::key_affinity::Apart;
+use super::late_commit::LateCommit;
 use super::missed_notification::Notice;
 use super::overlap::Overlap;
 use super::parked_rows::Behind;
@@ -23,6 +24,7 @@ use super::serialized_requests::Turns;
 use super::skipped_writes::Looked;
 use super::snapshot::Snapshot;
 use super::version_gate::Gate;
+use crate::checks::mail::is_relay;
 use crate::journal::event::{Effect, Entry, Event, Header, Manner, Port, Refusal, Text};
 use crate::journal::hand::NETWORK;
 use faults::Mishaps;
@@ -69,13 +71,16 @@ pub(super) struct Seen {
     stranger: Text,
     /// Whether somebody who takes no part in the strategy wrote, or called the provider: who, and where.
     pub outsider: Option<(Text, u64)>,
-    /// The first whom the engine did not let put an id into the inbox, because somebody else had put it there since its
-    /// snapshot: its wait for that one, if it had to, and the refusal.
-    pub refused_insert: Vec<Entry>,
+    /// The first inbox insert that the database refused because another transaction had inserted the same id.
+    pub refused_insert: Option<Entry>,
+    /// The first send without an outbox that did not reach the broker, and the retry that did.
+    pub retried: Vec<Entry>,
+    /// An outbox row that committed late.
+    pub late_commit: LateCommit,
+    /// By product: the units in stock at the start, and the units requested.
+    pub stock: BTreeMap<Text, (i64, i64)>,
     /// Everybody who takes messages.
     pub consumers: Vec<String>,
-    /// Whether anybody had a lease.
-    pub has_leases: bool,
     /// Kinds of hardship that struck, by their names in a spec.
     pub struck: Vec<&'static str>,
     /// What somebody's process died or stood still as: `service`.
@@ -101,8 +106,6 @@ pub(super) struct Seen {
     pub was_tray_used: bool,
     /// The first dead letter that a hand sent again, and where.
     pub redriven_by_hand: Option<(Text, u64)>,
-    /// Whether any step was cut off, or did not reach what it needed.
-    pub has_failed_step: bool,
 }
 
 /// How often something was there, and the first time.
@@ -137,13 +140,12 @@ impl Seen {
         self.held_up.see(entry);
         self.answered(entry);
         self.redriven(entry);
-        if self.refused_insert.is_empty() && is_refused_insert(entry) {
-            let wait = entry.actor.as_ref().and_then(|actor| self.waiting.get(actor));
-            let wait = wait.filter(|wait| wait.step == entry.step);
-            self.refused_insert = wait.into_iter().chain([entry]).cloned().collect();
+        if self.refused_insert.is_none() && is_refused_insert(entry) {
+            self.refused_insert = Some(entry.clone());
         }
-        self.has_failed_step |=
-            matches!(entry.event, Event::CutOff(_) | Event::Unreachable { .. } | Event::AckLost { .. });
+        self.late_commit.see(entry);
+        self.demand(entry);
+        self.retry(entry);
         self.glimpse.see(entry);
         self.notice.see(entry);
         self.caveats.see(entry, &self.post);
@@ -158,7 +160,7 @@ impl Seen {
         }
         match &entry.event {
             Event::Departed { .. } => self.add(Counted::Departures, || vec![entry.clone()]),
-            Event::LeaseGranted { .. } => self.has_leases = true,
+
             // What the seed or the spec does to a message is no move.
             Event::Tray(_) => self.was_tray_used |= entry.choice().is_some(),
             Event::Interrupted { reason } => self.cut = Some((entry.seq, reason.clone())),
@@ -182,7 +184,39 @@ impl Seen {
         }
     }
 
-    /// What takes several entries to be seen.
+    fn retry(&mut self, entry: &Entry) {
+        let is_next = match (self.retried.as_slice(), &entry.event) {
+            ([], Event::Unreachable { port }) => {
+                port == Port::Broker.name() && step(entry) == "publish" && !is_relay(entry)
+            }
+            ([failure], Event::Published { .. }) => {
+                (&failure.actor, &failure.operation) == (&entry.actor, &entry.operation)
+            }
+            _ => false,
+        };
+        self.retried.extend(is_next.then(|| entry.clone()));
+    }
+
+    /// Adds up the stock and the demand for each product.
+    fn demand(&mut self, entry: &Entry) {
+        match &entry.event {
+            Event::Setup { rows } => {
+                for row in rows {
+                    let (stock, _) =
+                        self.stock.entry(row.unit_of.as_ref().unwrap_or(&row.row).key.clone()).or_default();
+                    *stock = stock.saturating_add(row.counter.amount);
+                }
+            }
+            Event::OperationBegan { row, quantity, .. } => {
+                if let Some((_, requested)) = self.stock.get_mut(&row.key) {
+                    *requested = requested.saturating_add(*quantity);
+                }
+            }
+            _ => {}
+        }
+    }
+
+    /// Feeds the trackers of patterns that span several entries.
     fn follow(&mut self, entry: &Entry) {
         let finds =
             self.overlap.see(entry).into_iter().chain(self.post.see(entry)).chain(self.queue.see(entry));
@@ -307,7 +341,7 @@ fn is_refused_insert(entry: &Entry) -> bool {
 }
 
 /// Who held the lock that somebody waited for, as far as the engine told.
-pub(super) fn holder(wait: &Entry) -> Option<&Text> {
+fn holder(wait: &Entry) -> Option<&Text> {
     match &wait.event {
         Event::Blocked { by, .. } => by.first(),
         _ => None,

@@ -20,42 +20,16 @@ pub(super) struct Overlap {
     /// The product of each row that is one unit of it.
     products: HashMap<RowRef, RowRef>,
     has_overlap: bool,
-    /// Whether two operations about one row were ever open at the same time: before that nobody looks for them at each write.
-    has_met: bool,
     /// Whose write the first overlap ended with, for as long as that is not committed.
     unsettled: Option<Text>,
     /// With what that write was taken back, if it was.
     pub undone: Option<Entry>,
-    /// The first look at a row and write of it with nobody's write between; one while somebody else wanted that row, if
-    /// there was any.
-    pub quiet: Option<Box<Quiet>>,
-}
-
-/// A look at a row and a write of it, with nobody's write between that stood.
-#[derive(Debug)]
-pub(super) struct Quiet {
-    /// The look.
-    pub look: Entry,
-    /// The write.
-    pub write: Entry,
-    /// The commit of the write, if it was no transaction of its own.
-    pub commit: Option<Entry>,
-    /// The lock by name that its transaction had taken before it looked.
-    pub lock: Option<Entry>,
-    /// Somebody else's write between, and with what it was taken back.
-    pub taken_back: Option<[Entry; 2]>,
-    /// The beginnings of its operation and of another one that was about this row and still open at the write.
-    pub rivals: Option<[Entry; 2]>,
-    /// Whether the write itself was taken back: then another one is the better example.
-    is_undone: bool,
 }
 
 /// What an actor has in hand.
 #[derive(Debug, Default)]
 struct Work {
     operation: Option<Text>,
-    /// The lock by name that its transaction has taken.
-    lock: Option<Entry>,
     looks: BTreeMap<RowRef, Look>,
 }
 
@@ -67,8 +41,6 @@ struct Look {
     locking: bool,
     /// What others have written there since. One that stands is enough.
     between: Vec<Between>,
-    /// A write of somebody else that was taken back since, and with what.
-    taken_back: Option<[Entry; 2]>,
 }
 
 /// Somebody else's write of a row that an actor had looked at.
@@ -118,12 +90,8 @@ impl Overlap {
                 found
             }
             Event::Wrote { row, committed, .. } => self.wrote(actor, entry, row, *committed),
-            Event::Locked { .. } => {
-                self.work(actor, entry).lock = Some(entry.clone());
-                Vec::new()
-            }
             Event::Committed => {
-                self.committed(actor, entry);
+                self.committed(actor);
                 Vec::new()
             }
             Event::OperationEnded { .. } => {
@@ -147,7 +115,7 @@ impl Overlap {
         let meets = |open: &&Entry| about(open).any(|other| Some(other) == to || other == row);
         let other = others.rev().find(meets);
         let found = other.map(|other| (Counted::AtOnce, vec![other.clone(), entry.clone()]));
-        self.has_met |= found.is_some();
+
         self.open.insert(actor.into(), entry.clone());
         self.works.remove(actor);
         for row in std::iter::once(row).chain(to) {
@@ -160,7 +128,7 @@ impl Overlap {
         let passed = self.passed_over(actor, row).filter(|_| locking);
         let found = passed.map(|held| (Counted::PassedOver, vec![held, entry.clone()]));
         let kept = (!self.has_overlap).then(|| entry.clone());
-        let look = Look { entry: kept, locking, between: Vec::new(), taken_back: None };
+        let look = Look { entry: kept, locking, between: Vec::new() };
         self.work(actor, entry).looks.insert(row.clone(), look);
         found
     }
@@ -203,7 +171,6 @@ impl Overlap {
     }
 
     fn wrote(&mut self, actor: &str, entry: &Entry, row: &RowRef, is_committed: bool) -> Vec<Find> {
-        self.keep_quiet(actor, entry, row);
         let found = self.tried(actor, entry, Some(row));
         if let Some(work) = self.works.get_mut(actor) {
             work.looks.remove(row);
@@ -219,57 +186,14 @@ impl Overlap {
         found
     }
 
-    /// Keeps the first write that had nobody's between itself and its look, and a better one than it if it was taken back or
-    /// nobody else wanted its row.
-    fn keep_quiet(&mut self, actor: &str, entry: &Entry, row: &RowRef) {
-        let kept = self.quiet.as_ref().filter(|quiet| !quiet.is_undone);
-        if kept.is_some_and(|quiet| quiet.rivals.is_some() || quiet.taken_back.is_some()) {
-            return;
-        }
-        let rivals = self.rivals(actor, row);
-        if kept.is_some() && rivals.is_none() {
-            return;
-        }
-        let Some(work) = self.works.get(actor) else { return };
-        if let Some(Look { entry: Some(look), between, taken_back, .. }) = work.looks.get(row)
-            && between.is_empty()
-        {
-            self.quiet = Some(Box::new(Quiet {
-                look: look.clone(),
-                write: entry.clone(),
-                commit: None,
-                lock: work.lock.clone(),
-                taken_back: taken_back.clone(),
-                rivals,
-                is_undone: false,
-            }));
-        }
-    }
-
-    /// The beginnings of an actor's operation and of the first other one that is open and about this row, in order.
-    fn rivals(&self, actor: &str, row: &RowRef) -> Option<[Entry; 2]> {
-        let own = self.open.get(actor).filter(|_| self.has_met)?;
-        let others = self.open.values().filter(|open| open.actor != own.actor);
-        let other = others.filter(|open| about(open).any(|of| of == row)).min_by_key(|open| open.seq)?;
-        let mut both = [own.clone(), other.clone()];
-        both.sort_by_key(|open| open.seq);
-        Some(both)
-    }
-
     /// What an actor has written stands.
-    fn committed(&mut self, actor: &str, entry: &Entry) {
+    fn committed(&mut self, actor: &str) {
         self.unsettled.take_if(|writer| *writer == actor);
-        if let Some(work) = self.works.get_mut(actor) {
-            work.lock = None;
-        }
         for look in self.works.values_mut().flat_map(|work| work.looks.values_mut()) {
             look.between
                 .iter_mut()
                 .filter(|write| write.actor == actor)
                 .for_each(|write| write.is_open = false);
-        }
-        if let Some(quiet) = self.open_quiet(actor) {
-            quiet.commit = Some(entry.clone());
         }
     }
 
@@ -279,22 +203,8 @@ impl Overlap {
             self.undone = Some(end.clone());
         }
         for look in self.works.values_mut().flat_map(|work| work.looks.values_mut()) {
-            let gone = look.between.extract_if(.., |write| write.is_open && write.actor == actor);
-            if let Some(write) = gone.filter_map(|gone| gone.write).last() {
-                look.taken_back = Some([write, end.clone()]);
-            }
+            look.between.retain(|write| !(write.is_open && write.actor == actor));
         }
-        if let Some(quiet) = self.open_quiet(actor) {
-            quiet.is_undone = true;
-        }
-    }
-
-    /// The example, if its write is this actor's and not committed.
-    fn open_quiet(&mut self, actor: &str) -> Option<&mut Quiet> {
-        let quiet = self.quiet.as_deref_mut()?;
-        let is_open = matches!(quiet.write.event, Event::Wrote { committed: false, .. });
-        let is_its = quiet.write.actor.as_deref() == Some(actor);
-        (is_its && is_open && quiet.commit.is_none() && !quiet.is_undone).then_some(quiet)
     }
 }
 

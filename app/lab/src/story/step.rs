@@ -1,18 +1,23 @@
 //! Describes in plain words a step that an actor did not reach, such as `ack`.
 
 /// Steps, and what is done in each. A name that means one thing to a relay and another to a saga is not here.
-const DEEDS: [(&str, &str); 13] = [
+const DEEDS: [(&str, &str); 18] = [
     ("ack", "acknowledge"),
+    ("answer", "read the response"),
+    ("apply", "apply the event"),
+    ("begin", "begin its transaction"),
+    ("call", "call the provider"),
     ("charge", "charge"),
     ("commit", "commit"),
     ("mark", "mark the row as sent"),
-    ("pay", "ask for the payment"),
+    ("pay", "take the payment"),
     ("publish", "publish"),
     ("read", "read"),
-    ("refund", "ask for the refund"),
-    ("remember", "remember the message"),
-    ("reserve", "ask for the goods"),
-    ("respond", "answer"),
+    ("receive", "receive a message"),
+    ("refund", "refund"),
+    ("remember", "record the message id"),
+    ("reserve", "reserve the goods"),
+    ("respond", "respond"),
     ("ship", "ship"),
     ("write", "write"),
 ];

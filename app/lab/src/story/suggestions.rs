@@ -6,9 +6,11 @@ mod isolation;
 mod same_schedule;
 mod stages;
 
+pub(super) use fixes::is_own;
+
 use super::guarantees::Circumstances;
 use super::observations::{OUTSIDER, Seen};
-use super::{Kind, STEPS_MAX, Sentence, Step};
+use super::{Counted, Kind, STEPS_MAX, Sentence, Step};
 use crate::journal::verdict::{Ruling, Verdict};
 use crate::spec::catalog::{Catalog, Knob, ScenarioCard};
 use crate::spec::knobs;
@@ -16,7 +18,9 @@ use crate::spec::query;
 use crate::spec::schedule::{Choice, Schedule};
 use crate::spec::{Hardship, HardshipKind, Spec};
 
-/// Servers refuse longer addresses, ours too.
+/// The strategy that prevents deadlocks by lock ordering.
+const KEY_ORDER: &str = "locks-on-all-read";
+/// Servers, including ours, refuse longer addresses.
 const ADDRESS_MAX: usize = 8_000;
 /// Knobs for how many are at work at the same time, and how many are worth trying.
 const CROWD_KNOBS: [(&str, u64); 7] = [
@@ -126,10 +130,20 @@ impl Asked<'_> {
         })
     }
 
-    /// What would put the strategy to the test, or harder than it was.
+    /// After a deadlock: the strategy that locks rows in key order, if the scenario has one.
+    fn lock_ordering(&self) -> Option<Step> {
+        let card = self.catalog.strategy(&self.spec.scenario, KEY_ORDER)?;
+        (self.circumstances.seen.any(&[Counted::Deadlocks]) && card.name != self.spec.strategy).then(|| {
+            let spec = Spec { strategy: card.name.clone(), ..self.again().0 };
+            let text = "Transactions that take their locks in the same order cannot deadlock each other.";
+            self.step("Lock the rows in key order".to_owned(), text.to_owned(), &spec)
+        })
+    }
+
+    /// Runs that test the strategy harder than this one did.
     fn harder(&self, is_untested: bool) -> Vec<Step> {
         let card = self.catalog.strategy(&self.spec.scenario, &self.spec.strategy);
-        let mut steps = Vec::new();
+        let mut steps: Vec<Step> = self.lock_ordering().into_iter().collect();
         if let Some((cell, witness)) = card.and_then(|card| card.shown_breach(self.spec)) {
             let title = super::guarantees::title(self.catalog, &cell.invariant);
             // What is different this time belongs on the button: else the same strategy seems to hold and to break alike.
@@ -141,7 +155,7 @@ impl Asked<'_> {
                     |premise| format!("See it break: {premise}"),
                 ),
                 format!(
-                    "The recorded run that breaks \u{201c}{title}\u{201d} under this very strategy{}.{elsewhere}",
+                    "A recorded run in which this strategy breaks \u{201c}{title}\u{201d}{}.{elsewhere}",
                     super::guarantees::under(cell)
                 ),
                 &witness,
@@ -172,7 +186,7 @@ impl Asked<'_> {
         ];
         let name = used.into_iter().flatten().find(|(own, other)| own != other).map(|(_, other)| other);
         let card = self.catalog.engines.iter().find(|engine| Some(&engine.name) == name);
-        let said = card.map(|card| format!(" It is played on another engine than this run: {}.", card.title));
+        let said = card.map(|card| format!(" It uses a different engine: {}.", card.title));
         (witness, said.unwrap_or_default())
     }
 
@@ -192,8 +206,11 @@ impl Asked<'_> {
         let other = self.catalog.strategy(&self.spec.scenario, &classic.strategy)?;
         (classic.strategy != self.spec.strategy && *self.spec != spec).then(|| {
             self.step(
-                "Give it the classic bad luck".to_owned(),
-                format!("The very order of steps and the trouble that break \u{201c}{}\u{201d}, under this strategy.", other.title),
+                "Replay the classic failure".to_owned(),
+                format!(
+                    "Run this strategy with the interleaving and faults that break \u{201c}{}\u{201d}.",
+                    other.title
+                ),
                 &spec,
             )
         })
@@ -203,10 +220,10 @@ impl Asked<'_> {
     fn crowd(&self) -> Option<Step> {
         let (knob, count) = self.turned_up(&CROWD_KNOBS)?;
         let spec = self.with(&knob.name, count);
-        let order = if spec.is_scheduled() { "in an order that the seed decides" } else { "live again" };
+        let order = if spec.is_scheduled() { "in a seeded interleaving" } else { "in a live run" };
         Some(self.step(
-            format!("More at the same time: {count} {}", knob.unit),
-            format!("The same workload with more who work at the same time, {order}."),
+            format!("More concurrency: {count} {}", knob.unit),
+            format!("The same workload with more concurrent actors, {order}."),
             &spec,
         ))
     }
@@ -221,8 +238,8 @@ impl Asked<'_> {
                 *consumers = (*consumers).max(2);
             }
             self.step(
-                "Add an outsider without the protection".to_owned(),
-                "One writer who takes no part in the protection. Most protections hold only if everybody takes part.".to_owned(),
+                "Add an unprotected writer".to_owned(),
+                "One writer bypasses the strategy. Most strategies work only if every writer follows them.".to_owned(),
                 &spec,
             )
         })
@@ -246,12 +263,14 @@ impl Asked<'_> {
         };
         if is_innocent || own.is_some_and(may_break) {
             let mut cures = alone.cures(broken);
-            cures.iter_mut().for_each(|cure| cure.title = format!("Without the outsider: {}", cure.title));
+            cures
+                .iter_mut()
+                .for_each(|cure| cure.title = format!("Without the unprotected writer: {}", cure.title));
             return cures;
         }
         vec![self.step(
-            "The same without the outsider".to_owned(),
-            "Everybody who is left takes part in the protection. One who does not breaks most other strategies, too."
+            "Remove the unprotected writer".to_owned(),
+            "Every writer must follow the strategy. One that bypasses it breaks most other strategies too."
                 .to_owned(),
             &alone.again().0,
         )]
@@ -262,7 +281,7 @@ impl Asked<'_> {
         let (knob, count) = self.turned_up(&TROUBLE_KNOBS)?;
         let text = knob.help.clone();
         Some(self.step(
-            format!("Turn up the trouble: {} at {count} {}", knob.label, knob.unit),
+            format!("Inject more faults: {} at {count} {}", knob.label, knob.unit),
             text,
             &self.with(&knob.name, count),
         ))
@@ -315,11 +334,16 @@ impl Asked<'_> {
         let spec = again.map_or_else(|| self.for_all(), |(spec, _)| spec);
         let address = query::compare_address(&spec, &names, self.catalog);
         let text = if may_miss || seen.was_cut_by_hand || seen.was_tray_used {
-            "The same rows and the same seed, one picture for each, moved by one clock. What a hand broke may not break again."
+            "Run each strategy with the same data and seed. Manually injected faults may not recur."
         } else {
-            "The same rows, the same seed and the same hardships, one picture for each, moved by one clock."
+            "Run each strategy with the same data, seed and faults."
         };
-        Step { title: "Put strategies side by side".to_owned(), text: text.to_owned(), address, spec: None }
+        Step {
+            title: "Compare strategies side by side".to_owned(),
+            text: text.to_owned(),
+            address,
+            spec: None,
+        }
     }
 
     fn step(&self, title: String, text: String, spec: &Spec) -> Step {

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::invariant_held::told;
+use super::invariant_held::counted;
 use super::observations::Seen;
 use super::phrases::{Stored, field, listed, stored};
 use super::{Counted, Kind, Sentence};
@@ -13,9 +13,9 @@ use crate::spec::names::{NEEDS_A_PERSON, ORDERS, PARCELS, PAYMENTS, RESERVATIONS
 
 /// The services' tables, each with what it means that its step stands.
 const SERVICES: [(&str, &str); 3] = [
-    (RESERVATIONS, "the goods are still kept"),
-    (PAYMENTS, "the money is still taken"),
-    (PARCELS, "the parcel is sent"),
+    (RESERVATIONS, "the goods are still reserved"),
+    (PAYMENTS, "the payment is still taken"),
+    (PARCELS, "the parcel was shipped"),
 ];
 
 /// The invariants that judge an order by what stands of it, each with its rule.
@@ -65,15 +65,16 @@ impl Standing {
     }
 }
 
-/// What nobody but a person can bring to an end.
+/// Describes the first order that needs manual repair.
 pub(super) fn sentence(kind: Kind, seen: &Seen, about: &[String]) -> Option<Sentence> {
-    told(kind, Counted::Unresolved, seen.sight(Counted::Unresolved)?, about, |entry| {
-        let order = &stored(entry)?.row.key;
-        let stands = seen.caveats.standing.of(order);
-        let though = if stands.is_empty() { String::new() } else { format!(", though {}", listed(&stands)) };
-        Some(format!(
-            "{order} is not resolved: a service could not be reached to cancel its part, and it is on record that it needs a person [{}]. No invariant judges it{though}",
-            entry.seq
-        ))
-    })
+    let sight = seen.sight(Counted::Unresolved)?;
+    let entry = sight.first.last()?;
+    let order = &stored(entry)?.row.key;
+    let stands = seen.caveats.standing.of(order);
+    let although = if stands.is_empty() { String::new() } else { format!(", although {}", listed(&stands)) };
+    let text = format!(
+        "{order} needs manual repair [{}]: a compensation could not reach its service. The checks skip it{although}",
+        entry.seq
+    );
+    Some(counted(kind, Counted::Unresolved, sight, &text, about))
 }

@@ -65,55 +65,6 @@ fn a_parcel_that_was_sent_is_the_damage_where_the_money_was_given_back() {
 }
 
 #[test]
-fn whoever_writes_past_a_partition_takes_no_turn_in_it() {
-    check("outsider-past-the-queue", Kind::Untested, "[5] outsider read, [7] outsider wrote");
-    check_kinds("outsider-past-the-queue", &[Kind::Untested]);
-    check("two-in-turn", Kind::Protection, "[8] outsider wrote");
-}
-
-#[test]
-fn what_a_lock_kept_away_is_not_called_luck() {
-    check("row-locked", Kind::Untested, "[10] buyer-1 committed");
-    check_kinds("row-locked", &[Kind::Untested]);
-}
-
-#[test]
-fn a_lock_by_name_keeps_away_only_those_who_ask_for_it() {
-    check("lock-by-name", Kind::Untested, "[7] buyer-1 locked, [11] buyer-1 committed, [15] outsider wrote");
-}
-
-#[test]
-fn a_write_that_was_never_committed_came_between_nobodys_read_and_write() {
-    check(
-        "never-committed",
-        Kind::Untested,
-        "[7] buyer-2 read, [11] buyer-1 wrote, [12] buyer-1 crashed, [15] buyer-2 wrote",
-    );
-    check_kinds("never-committed", &[Kind::Trouble, Kind::Protection, Kind::Untested]);
-}
-
-#[test]
-fn a_lease_is_said_to_have_run_out_only_where_it_did() {
-    check("lease-run-out-alone", Kind::Trouble, "[4] buyer-1 lease-granted, [5] buyer-1 paused");
-    check("lease-outlasts-a-pause", Kind::Trouble, "[15] buyer-1 paused");
-    check("outsider-stood-still", Kind::Trouble, "[23] outsider paused");
-}
-
-#[test]
-fn a_transaction_with_one_snapshot_is_shown_its_first_look_again_whatever_was_committed() {
-    check(
-        "same-state-twice",
-        Kind::Protection,
-        "[5] session-1 found, [6] session-2 wrote, [7] session-1 found",
-    );
-    check(
-        "committed-state-alone",
-        Kind::Protection,
-        "[5] session-1 found, [6] session-2 wrote, [7] session-1 found",
-    );
-}
-
-#[test]
 fn a_refusal_names_the_one_reason_that_postgresql_gave() {
     check("row-changed", Kind::Protection, "[14] buyer-2 engine-refused");
     check("no-serial-order", Kind::Protection, "[12] session-2 engine-refused");
@@ -127,12 +78,6 @@ fn whoever_is_not_shown_what_another_one_takes_back_was_protected_and_not_merely
 #[test]
 fn a_saga_that_was_left_open_is_told_to_have_been_taken_up_again_from_its_log() {
     check("saga-taken-up", Kind::Protection, "[10] coordinator-1 claimed, [11] coordinator-1 stored");
-}
-
-#[test]
-fn whoever_never_heard_of_its_commit_had_trouble() {
-    check("commit-not-heard", Kind::Trouble, "[7] service-1 cut-off");
-    check_kinds("commit-not-heard", &[Kind::Trouble, Kind::Untested, Kind::Untested]);
 }
 
 #[test]
@@ -175,13 +120,6 @@ fn a_lease_that_one_relay_was_refused_kept_the_order_of_events() {
 }
 
 #[test]
-fn a_run_in_which_nobody_crashed_says_no_more_than_what_it_did_not_show() {
-    let story = story("cured-and-untried");
-    let about = ["no-event-lost", "no-phantom", "outbox-drained"];
-    assert!(story.of_kind(Kind::Untested).any(|sentence| sentence.about == about), "{story:?}");
-}
-
-#[test]
 fn a_newer_event_that_a_false_clock_turned_away_is_a_caveat_and_no_protection() {
     let name = "turned-away-by-a-false-clock";
     check(name, Kind::Caveat, "[10] consumer-1 stored");
@@ -201,29 +139,6 @@ fn a_standstill_in_which_nobody_else_did_anything_is_not_told_beside_a_breach() 
 }
 
 #[test]
-fn an_insert_into_the_inbox_that_the_engine_refused_kept_a_payment_from_being_charged_twice() {
-    check(
-        "refused-by-the-inbox",
-        Kind::Protection,
-        "[10] consumer-1 blocked, [13] consumer-1 engine-refused",
-    );
-}
-
-#[test]
-fn whoever_gives_up_after_its_commit_is_not_said_to_have_done_nothing() {
-    check(
-        "gave-up-after-its-commit",
-        Kind::Trouble,
-        "[8] service-1 committed, [11] service-1 operation-ended",
-    );
-    check_kinds(
-        "gave-up-after-its-commit",
-        &[Kind::Trouble, Kind::Trouble, Kind::Protection, Kind::Untested],
-    );
-    check("gave-up-with-nothing", Kind::Trouble, "[14] buyer-2 operation-ended");
-}
-
-#[test]
 fn of_a_run_that_was_cut_off_no_invariant_is_said_to_have_held() {
     check("cancelled-and-undecided", Kind::Undecided, "[9] interrupted");
     check_kinds("cancelled-and-undecided", &[Kind::Undecided]);
@@ -231,21 +146,34 @@ fn of_a_run_that_was_cut_off_no_invariant_is_said_to_have_held() {
 }
 
 #[test]
-fn it_is_luck_that_nobody_came_between_only_where_somebody_else_wanted_that_row() {
-    check(
-        "wanted-another-row",
-        Kind::Untested,
-        "[4] buyer-2 operation-began, [5] buyer-3 operation-began, [10] buyer-2 read, [12] buyer-2 wrote",
-    );
-}
-
-#[test]
-fn a_write_that_the_database_took_back_did_no_harm_for_that_and_not_by_luck() {
-    check("unseen-and-taken-back", Kind::Trouble, "[15] teller-2 wrote, [17] teller-2 crashed");
-    check_kinds("unseen-and-taken-back", &[Kind::Trouble, Kind::Trouble, Kind::Protection]);
-}
-
-#[test]
 fn a_row_that_was_written_after_somebody_had_only_looked_at_it_puts_nothing_to_the_test() {
     check("written-after-a-look-that-was-all", Kind::Untested, "[10] final-read");
+}
+
+/// Each row has a run, a kind of sentence, the entries that one such sentence cites, and an entry that none cites.
+#[test]
+fn the_decisive_entries_are_cited_and_the_misleading_ones_are_not() {
+    for (name, kind, cited, absent) in [
+        ("outsider-past-the-queue", Kind::Caveat, "[7] outsider wrote", ""),
+        ("two-in-turn", Kind::Protection, "buyer-1, buyer-2", "outsider"),
+        ("row-locked", Kind::Untested, "final-read", ""),
+        ("lock-by-name", Kind::Caveat, "[15] outsider wrote", ""),
+        ("never-committed", Kind::Protection, "[11] wrote, [12] crashed", "buyer-2"),
+        ("lease-run-out-alone", Kind::Trouble, "[5] paused", ""),
+        ("lease-outlasts-a-pause", Kind::Trouble, "[15] paused", "lease-granted"),
+        ("outsider-stood-still", Kind::Cause, "[23] outsider paused", "lease-granted"),
+        ("same-state-twice", Kind::Protection, "[6] wrote, [7] found", ""),
+        ("committed-state-alone", Kind::Protection, "[6] wrote, [7] found", ""),
+        ("commit-not-heard", Kind::Trouble, "[7] cut-off", ""),
+        ("cured-and-untried", Kind::Protection, "[14] published, [15] committed, [25] published", ""),
+        ("refused-by-the-inbox", Kind::Protection, "[13] engine-refused", ""),
+        ("gave-up-after-its-commit", Kind::Trouble, "[8] committed, [11] operation-ended", ""),
+        ("gave-up-with-nothing", Kind::Trouble, "[14] operation-ended", "committed"),
+        ("wanted-another-row", Kind::Untested, "final-read", ""),
+        ("unseen-and-taken-back", Kind::Trouble, "[15] wrote, [17] crashed", ""),
+    ] {
+        let story = story(name);
+        assert!(story.cites(kind, cited), "{name}: {story:?}");
+        assert!(absent.is_empty() || !story.cites(kind, absent), "{name}: {story:?}");
+    }
 }

@@ -30,9 +30,10 @@ fn wording() {
 fn a_crash_is_named_as_the_cause_only_where_it_struck_at_the_step_that_does_harm() {
     let (there, elsewhere) =
         (story("crash-before-the-acknowledgement"), story("crash-before-the-first-message"));
+    assert!(there.cites(Kind::Cause, "crashed") && !elsewhere.cites(Kind::Cause, "crashed"));
     let (there, elsewhere) = (there.pledge("no-double-charge"), elsewhere.pledge("no-double-charge"));
     assert_eq!((there.outcome, elsewhere.outcome), (Kept::Broke, Kept::Broke));
-    assert_ne!(there.text, elsewhere.text);
+    assert!(!elsewhere.text.contains("crash"), "{}", elsewhere.text);
 }
 
 #[test]

@@ -73,7 +73,7 @@ async fn a_standstill_before_the_grant_is_not_blamed_for_the_lease_that_thinking
     let trouble = "lease_ms=40&think_ms=100&quantity=3&pause=buyer-1/acquire#1@5,buyer-2/acquire#1@5&seed=1";
     let (_, story) =
         stories.at(&format!("concurrency?strategy=distributed-lock&schedule=seeded&{trouble}")).await;
-    assert!(story.cites(Kind::Trouble, "lease-granted"), "{story:?}");
+    assert!(story.cites(Kind::Cause, "lease-granted") && !story.cites_anywhere("paused"), "{story:?}");
     insta::assert_snapshot!(stories);
 }
 

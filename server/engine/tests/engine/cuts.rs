@@ -88,7 +88,7 @@ async fn of_two_outages_the_one_is_told_that_did_the_harm() {
     let mut stories = Transcript::new().await;
     let cuts = "cut-database=consumer-1/remember#1,consumer-1/charge#2";
     let address = format!("duplicates?strategy=dedup-then-effect&payments=3&engine.store=postgres&{cuts}");
-    stories.check(&address, Kind::Trouble, "[19]").await;
+    stories.check(&address, Kind::Cause, "[19]").await;
     insta::assert_snapshot!(stories);
 }
 

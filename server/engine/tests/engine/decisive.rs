@@ -146,7 +146,7 @@ async fn a_snapshot_hides_what_was_written_before_the_first_look_and_committed_a
         "concurrency?scenario=anomalies&strategy=repeatable-read&anomaly=pmp&engine.store=postgres&seed=11";
 
     let (holds, story) = stories.at(address).await;
-    assert!(holds && story.cites(Kind::Protection, "[6] session-1, [7] session-2 committed"), "{story:?}");
+    assert!(holds && story.cites(Kind::Protection, "[4] session-2 wrote, [8] session-1 found"), "{story:?}");
     insta::assert_snapshot!(stories);
 }
 
@@ -215,7 +215,7 @@ async fn only_whoever_was_called_keeps_an_answer_away_by_standing_still() {
     let trouble =
         "customers=2&changes=1&services=2&consumers=1&pauses=10&lost_acks=40&crashes=8&rebalance=1&seed=44";
     let (holds, story) = stories.at(&format!("whole?{stages}&{trouble}")).await;
-    assert!(!holds && !story.cites(Kind::Trouble, "paused, no-answer"), "{story:?}");
+    assert!(!holds && !story.cites_anywhere("paused, no-answer"), "{story:?}");
     insta::assert_snapshot!(stories);
 }
 
@@ -253,7 +253,7 @@ async fn a_read_of_what_is_not_committed_is_called_so() {
     let mut stories = Transcript::new().await;
     let (_, story) =
         stories.at("concurrency?scenario=anomalies&strategy=read-uncommitted&anomaly=otv&seed=11").await;
-    assert!(story.has(Kind::Trouble), "{story:?}");
+    assert!(story.has(Kind::Cause) && !story.has(Kind::Protection), "{story:?}");
     insta::assert_snapshot!(stories);
 }
 

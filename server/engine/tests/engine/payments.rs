@@ -4,7 +4,6 @@ use engine::provider::{Account, Circumstances};
 use lab::canon;
 use lab::event::{Entry, Event, Fields, Lock, Refusal, Request, Text, Value};
 use lab::spec::Spec;
-use lab::story::Kind;
 use lab::verdict::Ruling;
 use serde_json::json;
 use std::time::Duration;
@@ -192,7 +191,7 @@ async fn a_rollback_takes_the_id_out_of_the_inbox_and_leaves_the_call() {
     ] {
         let (holds, story) = stories.at(&format!("duplicates?strategy=inbox&effect=1&{trouble}")).await;
         assert!(!holds);
-        assert!(story.has(Kind::Trouble) || !is_taken_back, "{story:?}");
+        assert_eq!(story.why[0].text.contains("rollback"), is_taken_back, "{story:?}");
     }
     insta::assert_snapshot!(stories);
 }

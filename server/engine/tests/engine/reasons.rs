@@ -39,7 +39,7 @@ async fn a_write_after_a_cut_that_met_nobody_is_luck() {
 async fn a_cut_is_compared_among_those_who_ask_the_lock_service() {
     let mut stories = Transcript::new().await;
     let (holds, story) = stories.at(&format!("{RAFT}&cut-node=buyer-1/read#1")).await;
-    assert!(!holds && story.cites(Kind::Trouble, "buyer-2, lease-granted"), "{story:?}");
+    assert!(!holds && story.cites(Kind::Cause, "buyer-2, lease-granted"), "{story:?}");
     let compared = &story.next.last().expect("a comparison").address;
     assert!(compared.contains("cut-node=") && !compared.contains("unprotected"), "{compared}");
     insta::assert_snapshot!(stories);
@@ -60,7 +60,7 @@ async fn of_several_leases_that_ran_out_the_one_between_those_who_met_is_named()
         .at("concurrency?strategy=distributed-lock&buyers=3&quantity=3&lease_ms=20&think_ms=100&seed=1")
         .await;
     assert!(story.cites(Kind::Cause, "buyer-2") && story.cites(Kind::Cause, "buyer-3"));
-    assert!(story.cites(Kind::Trouble, "buyer-3, buyer-2, lease-granted"), "{story:?}");
+    assert!(story.cites(Kind::Cause, "buyer-3, buyer-2, lease-granted"), "{story:?}");
     insta::assert_snapshot!(stories);
 }
 
@@ -87,7 +87,7 @@ async fn a_request_that_was_carried_out_twice_is_told_with_the_crash_that_brough
     let mut stories = Transcript::new().await;
     let (_, story) =
         stories.at("concurrency?strategy=single-writer&buyers=3&quantity=3&crashes=20&seed=1").await;
-    assert!(story.has(Kind::Trouble), "{story:?}");
+    assert!(story.cites(Kind::Cause, "consumer-1 crashed, delivered"), "{story:?}");
     insta::assert_snapshot!(stories);
 }
 
@@ -95,7 +95,7 @@ async fn a_request_that_was_carried_out_twice_is_told_with_the_crash_that_brough
 async fn an_order_in_two_partitions_is_told_with_what_put_it_there() {
     let mut stories = Transcript::new().await;
     let (_, story) = stories.at("messages?strategy=partitioned&steps=5&orders=3&wrong_key=50&seed=2").await;
-    assert!(story.cites(Kind::Trouble, "published"), "{story:?}");
+    assert!(story.why[0].text.contains("different partitions"), "{story:?}");
     insta::assert_snapshot!(stories);
 }
 
@@ -104,7 +104,7 @@ async fn an_outage_that_hindered_nobody_is_not_blamed() {
     let mut stories = Transcript::new().await;
     let stall = "database_ms=20&database_at_ms=100&database_manner=1&engine.store=postgres";
     let (holds, story) = stories.at(&format!("duplicates?strategy=none&lost_acks=60&seed=1&{stall}")).await;
-    assert!(!holds && !story.cites(Kind::Trouble, "outage-began"), "{story:?}");
+    assert!(!holds && !story.cites_anywhere("outage-began"), "{story:?}");
     insta::assert_snapshot!(stories);
 }
 
@@ -112,7 +112,7 @@ async fn an_outage_that_hindered_nobody_is_not_blamed() {
 async fn a_short_standstill_is_not_blamed_for_the_lease_that_a_cut_took() {
     let mut stories = Transcript::new().await;
     let (_, story) = stories.at(&format!("{RAFT}&pause=buyer-1/read#1@1&cut-node=buyer-1/read#1")).await;
-    assert!(story.has(Kind::Trouble) && !story.cites(Kind::Trouble, "paused"), "{story:?}");
+    assert!(story.cites(Kind::Cause, "outage-began") && !story.cites_anywhere("paused"), "{story:?}");
     insta::assert_snapshot!(stories);
 }
 
@@ -154,7 +154,7 @@ async fn a_dead_letter_that_came_back_too_late_is_told_as_a_choice_between_two_b
     let (_, story) = stories
         .at("whole?strategy=every-stage&changes=1&poisoned=40&deliveries_max=2&redrive=1&seed=5")
         .await;
-    assert!(story.has(Kind::Trouble), "{story:?}");
+    assert!(story.cites(Kind::Cause, "dead-lettered, redriven"), "{story:?}");
     insta::assert_snapshot!(stories);
 }
 
@@ -226,7 +226,7 @@ async fn one_relay_that_passes_over_its_own_claim_is_told_so() {
     let mut stories = Transcript::new().await;
     let address = "outbox?strategy=outbox-competing-leases&changes=3&schedule=seeded&seed=1";
     let (holds, story) = stories.at(&format!("{address}&crash=relay/publish#1")).await;
-    assert!(!holds && story.has(Kind::Trouble), "{story:?}");
+    assert!(!holds && story.cites(Kind::Cause, "relay claimed, relay crashed"), "{story:?}");
     let (holds, story) = stories.at(&format!("{address}&poison=1")).await;
     assert!(!holds, "{story:?}");
     insta::assert_snapshot!(stories);
@@ -240,7 +240,7 @@ async fn a_row_that_two_relays_sent_had_a_claim_that_ran_out() {
          &choices=service-1/begin#1,service-1/order#1,service-1/outbox#1,service-1/commit#1,relay-1/claim#1",
     )
     .await;
-    assert!(!holds && story.cites(Kind::Trouble, "relay-2"), "{story:?}");
+    assert!(!holds && story.cites(Kind::Cause, "relay-2"), "{story:?}");
     insta::assert_snapshot!(stories);
 }
 
@@ -259,7 +259,7 @@ async fn what_every_witness_of_a_second_hop_or_of_an_early_event_shows_is_named(
     let mut stories = Transcript::new().await;
     let catalog = stories.lab.catalog();
     for (premises, kind) in [
-        ("a hop in between", Kind::Trouble),
+        ("a hop in between", Kind::Cause),
         ("further ahead than the buffer", Kind::Cause),
         ("fewer attempts than", Kind::Cause),
     ] {

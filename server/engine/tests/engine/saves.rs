@@ -17,7 +17,7 @@ async fn the_cure_of_a_classic_failure_has_its_sign_at_an_entry_that_is_cited_an
     let catalog = lab.catalog();
     let mut labels = Vec::new();
     for (scenario, sign) in [
-        ("stock", Counted::Conflicts),
+        ("stock", Counted::Overlaps),
         ("payments", Counted::KnownToInbox),
         ("shop", Counted::KnownToProvider),
     ] {

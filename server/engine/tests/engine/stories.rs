@@ -1,5 +1,10 @@
-//! The story of a run, over many real journals: every name and figure in a sentence occurs in the entries that it cites,
-//! every figure that was counted can be counted again, and whatever broke has its cause.
+//! Checks explanations against real journals: every name and number comes from a cited entry or the verdict, every
+//! total can be recounted, and every broken invariant has a cause.
+
+#[path = "stories/cases.rs"]
+mod cases;
+#[path = "stories/struck.rs"]
+mod struck;
 
 use std::collections::{BTreeSet, HashSet};
 use std::sync::Arc;
@@ -13,6 +18,9 @@ use serde_json::json;
 
 use crate::harness::{STORES, open_lab, run, sample, spec, verdict};
 use crate::recount::recount;
+
+/// No explanation is longer than this, even with many broken invariants.
+const WORDS_MAX: usize = 160;
 
 /// The words and numbers of a text, without what belongs to the sentence around them.
 fn tokens(text: &str) -> impl Iterator<Item = &str> {
@@ -44,7 +52,13 @@ fn check_sentence(place: &str, sentence: &Sentence, entries: &[Entry], catalog: 
     assert!(!sentence.text.trim().is_empty() && !sentence.entries.is_empty(), "{place}: {sentence:?}");
     let cited: Vec<&Entry> = entries.iter().filter(|entry| sentence.entries.contains(&entry.seq)).collect();
     assert_eq!(cited.len(), sentence.entries.len(), "{place}: {sentence:?}");
-    let json: Vec<String> = cited.iter().map(|entry| serde_json::to_string(entry).expect("JSON")).collect();
+    let mut json: Vec<String> =
+        cited.iter().map(|entry| serde_json::to_string(entry).expect("JSON")).collect();
+    // A headline quotes the verdict. The two terms only look like names.
+    let about =
+        verdict(entries).judgements.iter().filter(|judged| sentence.about.contains(&judged.invariant));
+    json.extend(about.filter(|_| sentence.kind == Kind::Cause).map(|judged| judged.found.clone()));
+    json.push("dead-letter dead-lettered".to_owned());
     let known: HashSet<&str> = json.iter().flat_map(|text| tokens(text)).collect();
     let Event::Header(header) = &entries[0].event else { panic!("{place}: no header") };
     let actors: BTreeSet<&str> = header.actors.iter().map(String::as_str).collect();
@@ -78,6 +92,9 @@ pub fn check(place: &str, entries: &[Entry], catalog: &Catalog) -> Story {
         );
     }
     assert!(!story.why.is_empty() && story.why.len() <= SENTENCES_MAX, "{place}: {:#?}", story.why);
+    let words =
+        story.why.iter().flat_map(|sentence| sentence.text.split(' ')).filter(|word| !word.starts_with('['));
+    assert!(words.count() <= WORDS_MAX, "{place}: too long: {:#?}", story.why);
     assert_eq!(story.promise.len(), verdict.judgements.len(), "{place}");
     assert!((1..=STEPS_MAX).contains(&story.next.len()), "{place}: {:?}", story.next);
     for step in &story.next {

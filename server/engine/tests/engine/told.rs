@@ -154,7 +154,7 @@ async fn a_partition_that_kept_the_second_consumer_away_is_told_as_the_cure() {
     let mut stories = Transcript::new().await;
     let story = stories.of_spec(classic_under(&stories, "partitioned")).await;
     assert_eq!(story.why[0].kind, Kind::Protection, "{story:?}");
-    assert!(story.cites_anywhere("consumer-2"), "{story:?}");
+    assert!(story.cites(Kind::Protection, "consumer-1 delivered"), "{story:?}");
     insta::assert_snapshot!(stories);
 }
 
@@ -221,7 +221,7 @@ async fn what_made_a_repeated_call_or_a_second_delivery_harmless_is_named() {
     let crash = json!([{ "kind": "crash", "at": "consumer-1/ack#1" }]);
     let story =
         stories.of(json!({ "lab": "duplicates", "strategy": "version-gate", "hardships": crash })).await;
-    assert!(story.cites_anywhere("header, payment-1"), "{story:?}");
+    assert!(story.cites(Kind::Protection, "consumer-1 stored"), "{story:?}");
     insta::assert_snapshot!(stories);
 }
 

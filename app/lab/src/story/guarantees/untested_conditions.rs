@@ -1,13 +1,14 @@
 //! Finds the conditions of a run under which a guarantee was never tested.
 
 use super::{Circumstances, set};
-use crate::journal::event::{Entry, Event, Text};
+use crate::journal::event::{Entry, Event, Text, UNREADABLE};
 use crate::spec::catalog::{Knob, Promise, StrategyCard};
 use crate::spec::knobs;
 use crate::spec::{DATABASE_OUTAGE_KNOB, Spec};
 use crate::story::Counted;
 use crate::story::observations::OUTSIDER;
-use crate::story::phrases::{listed, unread};
+use crate::story::phrases::listed;
+use crate::story::suggestions::is_own;
 
 /// Knobs whose value is no trouble, though their unit is one of time: a time to think, and when an outage begins that
 /// another knob may leave out.
@@ -46,52 +47,57 @@ const DRAWN: [(&str, &str); 11] = [
 ];
 
 impl<'a> Circumstances<'a> {
-    /// How the run differs from all that the promise was tried with, after "the promise was"; `None` if it does not.
-    /// `evidence` is that of a breach.
+    /// Why the guarantee does not cover this run; `None` if it does. `evidence` is that of a violation.
     pub(super) fn departure(&self, cell: &Promise, evidence: &[&Entry]) -> Option<String> {
+        let tried = |knob: &Knob| cell.trial.as_ref().map_or(knob.default, |trial| trial.knob(&knob.name));
+        let knobs = self.strange_knobs(cell).filter(|knob| self.came(knob)).chain(self.other_choices(cell));
+        let (own, others): (Vec<&Knob>, Vec<&Knob>) =
+            knobs.partition(|knob| is_own(&knob.name, tried(knob)) && !is_remedy(&knob.name));
         let missing = self.missing(cell);
-        // What nobody could read gets stuck whoever else is there.
-        let is_unread = missing.is_some() && evidence.iter().any(|entry| unread(entry).is_some());
-        let mut strange = self.strangers(cell);
-        if let Some((stranger, seq)) = self.seen.outsider.as_ref().filter(|_| !is_unread) {
-            let outsider = format!(
-                "somebody who takes no part in the protection (\u{201c}{stranger}\u{201d}, entry {seq})"
+        let is_unreadable =
+            |entry: &&Entry| matches!(&entry.event, Event::Nacked { reason, .. } if reason == UNREADABLE);
+        // An unreadable message gets stuck with or without an unprotected writer.
+        let outsider =
+            self.seen.outsider.as_ref().filter(|_| missing.is_none() || !evidence.iter().any(is_unreadable));
+        let need = |knob: &&Knob| match (knob.name.as_str(), tried(knob)) {
+            ("keeps_inbox", 1) => "an inbox".to_owned(),
+            (_, value) => set(knob, value),
+        };
+        let mut needs: Vec<String> = own.iter().map(need).chain(missing).collect();
+        needs.extend(outsider.map(|(name, _)| format!("{name} to follow the strategy")));
+        let mut untested: Vec<String> =
+            others.iter().map(|knob| set(knob, self.spec.knob(&knob.name))).collect();
+        untested.extend(self.strange_events(cell));
+        // With no other cause, the interleaving kept a consumer busy beyond the ack timeout.
+        if own.is_empty() && untested.is_empty() {
+            untested.extend(
+                self.handed_again(cell)
+                    .map(|(message, seq)| format!("a redelivery ({message}, entry {seq})")),
             );
-            // Where it has no part in the evidence, whatever else is strange may be the reason as well.
-            if evidence.iter().any(|entry| entry.actor.as_ref() == Some(stranger)) {
-                return Some(format!("never tried with {outsider}"));
-            }
-            strange.push(outsider);
         }
-        let never = (!strange.is_empty()).then(|| format!("never tried with {}", listed(&strange)));
-        match (never, missing) {
-            (Some(never), Some(missing)) => Some(format!("{never}, and {missing}")),
-            (never, missing) => never.or(missing),
-        }
+        let parts = [("it needs", needs), ("it was not tested with", untested)];
+        let parts = parts.iter().filter(|(_, list)| !list.is_empty());
+        let parts: Vec<String> = parts.map(|(verb, list)| format!("{verb} {}", listed(list))).collect();
+        (!parts.is_empty()).then(|| parts.join("; "))
     }
 
-    /// What the run had that the promise was never tried with, but for an outsider.
-    fn strangers(&self, cell: &Promise) -> Vec<String> {
-        let knobs = self.strange_knobs(cell).filter(|knob| self.came(knob)).chain(self.other_choices(cell));
-        let mut found: Vec<String> = knobs.map(|knob| set(knob, self.spec.knob(&knob.name))).collect();
-        // What was asked for and never struck is no reason for anything.
+    /// The faults of the run with which the guarantee was never tested.
+    fn strange_events(&self, cell: &Promise) -> Vec<String> {
         let mut kinds: Vec<&str> = self.strange_hardships(cell).filter(|kind| self.struck(kind)).collect();
         kinds.dedup();
-        found.extend(kinds.into_iter().map(|kind| format!("the hardship \u{201c}{kind}\u{201d}")));
-        found.extend(self.strange_letter(cell).map(|(message, seq)| {
-            format!("a message that was put aside and that nobody sent again (\u{201c}{message}\u{201d}, entry {seq})")
-        }));
-        found.extend(self.strange_redrive(cell).into_iter().chain(self.kept_waiting()));
-        // It counts as a crash, like the outages that a spec asks for.
+        let mut found: Vec<String> =
+            kinds.into_iter().map(|kind| format!("the fault \u{201c}{kind}\u{201d}")).collect();
+        let letter = self.strange_letter(cell);
         found.extend(
-            (self.seen.was_cut_by_hand && !is_tried_with_crashes(cell))
-                .then(|| "an outage by hand".to_owned()),
+            letter.map(|(message, seq)| {
+                format!("a dead letter that is never redriven ({message}, entry {seq})")
+            }),
         );
-        // Where nothing brought that about, an order of steps did: it held somebody for longer than the broker waits.
-        let again = found.is_empty().then(|| self.handed_again(cell)).flatten();
-        found.extend(again.map(|(message, seq)| {
-            format!("a message that was handed out again (\u{201c}{message}\u{201d}, entry {seq})")
-        }));
+        found.extend(self.strange_redrive(cell).into_iter().chain(self.kept_waiting()));
+        // A manual outage counts as a crash, like the outages in a spec.
+        found.extend(
+            (self.seen.was_cut_by_hand && !is_tried_with_crashes(cell)).then(|| "a manual outage".to_owned()),
+        );
         found
     }
 
@@ -99,9 +105,7 @@ impl<'a> Circumstances<'a> {
     fn strange_redrive(self, cell: &Promise) -> Option<String> {
         let was_tried = cell.trial.as_ref().is_some_and(|trial| trial.knob(knobs::REDRIVE) > 0);
         let (message, seq) = self.seen.redriven_by_hand.as_ref().filter(|_| !was_tried)?;
-        Some(format!(
-            "a dead letter that was sent again, behind all others (\u{201c}{message}\u{201d}, entry {seq})"
-        ))
+        Some(format!("a redriven dead letter ({message}, entry {seq})"))
     }
 
     /// A message that everybody could read and that the lab gave up: a hand can keep the one before it away for any time.
@@ -111,7 +115,7 @@ impl<'a> Circumstances<'a> {
         let entry = sight.first.last()?;
         let Event::Stuck(stuck) = &entry.event else { return None };
         Some(format!(
-            "a message that was given back until the lab handed it out no more (\u{201c}{}\u{201d}, entry {})",
+            "a message that was requeued until the lab stopped it ({}, entry {})",
             stuck.message, entry.seq
         ))
     }
@@ -129,15 +133,12 @@ impl<'a> Circumstances<'a> {
         let missing: Vec<&Knob> = self.missing_remedies(cell).filter(|_| self.struck(POISON)).collect();
         let lacks = |name: &str| missing.iter().any(|knob| knob.name == name);
         let remedy = match (lacks(knobs::DELIVERIES_MAX), lacks(knobs::REDRIVE)) {
-            (true, true) => "put aside and sent again later",
-            (true, false) => "put aside",
-            (false, true) => "sent again later",
+            (true, true) => "a dead-letter queue and a redrive",
+            (true, false) => "a dead-letter queue",
+            (false, true) => "a redrive",
             (false, false) => return None,
         };
-        let labels: Vec<String> =
-            missing.iter().map(|knob| format!("\u{201c}{}\u{201d}", knob.label)).collect();
-        let are = if labels.len() == 1 { "is" } else { "are" };
-        Some(format!("only tried where unreadable messages are {remedy}. Here {} {are} off", listed(&labels)))
+        Some(format!("{remedy} for unreadable messages"))
     }
 
     /// Settings of the run that mean trouble, and with which the promise was never tried.
@@ -193,30 +194,6 @@ impl<'a> Circumstances<'a> {
                 && !self.is_unused(&knob.name)
                 && self.came(knob)
         })
-    }
-
-    /// Whether trouble came that the witness of a cell has not.
-    pub(super) fn has_more_trouble(self, cell: &Promise) -> bool {
-        let Some(witness) = &cell.witness else { return false };
-        let is_listed = |knob: &Knob| {
-            let is_drawn_by = |kind: &str| DRAWN.contains(&(kind, knob.name.as_str()));
-            witness.hardships.iter().any(|hardship| is_drawn_by(hardship.name()))
-        };
-        let is_other = |knob: &Knob| match witness.knob(&knob.name) {
-            needed if needed == knob.default => !is_listed(knob),
-            // What always strikes there may never have struck here.
-            needed => {
-                knob.unit == "%"
-                    && self.spec.knob(&knob.name) < needed
-                    && !DRAWN.iter().any(|(_, drawn)| *drawn == knob.name)
-            }
-        };
-        let has = |kind: &str| {
-            witness.hardships.iter().any(|hardship| hardship.name() == kind)
-                || DRAWN.iter().any(|(drawn, knob)| *drawn == kind && witness.knob(knob) > 0)
-        };
-        let mut named = self.spec.hardships.iter().map(|hardship| hardship.name());
-        self.troubles().any(is_other) || named.any(|kind| self.struck(kind) && !has(kind))
     }
 
     /// Whether what a knob may bring has come: a chance that never came true is no trouble.

@@ -38,7 +38,7 @@ impl Asked<'_> {
             // Its steps are those of the run, so whatever struck there strikes here.
             let same = if same == Same::Order { Same::Luck } else { same };
             let title = format!("More attempts: {}, {}", set(knob, ENOUGH), self.words(same));
-            let text = "What fails once is often handled when it comes again. Here nothing is put aside before that.";
+            let text = "Allow more deliveries before a message is dead-lettered, so that a temporary failure can pass.";
             self.step(title, text.to_owned(), &spec)
         })
     }

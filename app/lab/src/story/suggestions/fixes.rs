@@ -60,7 +60,7 @@ struct Cure<'a> {
 }
 
 /// Whether a setting protects, and is no trouble.
-pub(super) fn is_own(knob: &str, value: u64) -> bool {
+pub(in crate::story) fn is_own(knob: &str, value: u64) -> bool {
     OWN_KNOBS.contains(&knob) || OWN_VALUE == (knob, value)
 }
 
@@ -241,39 +241,37 @@ impl Asked<'_> {
         let mut text = cure.card.idea.clone();
         let own = self.catalog.strategy(&self.spec.scenario, &self.spec.strategy);
         if let Some(own) = own.filter(|_| !cure.given_up.is_empty()) {
-            let given_up = titles(self.catalog, cure.given_up.iter().copied(), "break under it");
-            text += &format!(" But it can break {given_up}, which \u{201c}{}\u{201d} keeps.", own.title);
+            let given_up = titles(self.catalog, cure.given_up.iter().copied());
+            text += &format!(" But it can break {given_up}, which \u{201c}{}\u{201d} guarantees.", own.title);
         }
         if cure.card.name != self.spec.strategy
             && self.circumstances.struck("poison")
             && cure.settings.iter().any(|(knob, _)| knob.name == knobs::POISONED)
         {
-            text += " No strategy reads what cannot be read: to take that away may be all that helps here.";
+            text += " No strategy can process an unreadable message, so this run has none.";
         }
         let is_cut_again = self.circumstances.seen.was_cut_by_hand
             && CutMove::is_in(cure.spec.schedule.choices())
             && !self.circumstances.seen.was_stalled_by_hand;
         if is_cut_again {
-            text += " What a hand cut off is cut off again, between the same moves.";
+            text += " The manual outage is repeated between the same steps.";
         } else if self.circumstances.seen.was_cut_by_hand {
-            text +=
-                " The outage that a hand made is not repeated: without one, nothing may be put to the test.";
+            text += " The manual outage is not repeated, so the fix may go untested.";
         }
         if self.circumstances.seen.was_tray_used && !has_tray_moves(&cure.spec) {
-            text +=
-                " What a hand did to messages is not repeated: without it, nothing may be put to the test.";
+            text += " Manual actions on messages are not repeated, so the fix may go untested.";
         } else if self.circumstances.seen.was_tray_used && cure.card.name != self.spec.strategy {
-            text += " What a hand did to a message is done again if that message is on its way just then; else it is passed over.";
+            text +=
+                " A manual action on a message is repeated only if that message is in flight at that point.";
         }
         if self.crashes_instead(&cure.spec) {
             text += " It has no commit to lose, so its consumer crashes before the acknowledgement instead.";
         }
         if self.is_spared_in(&cure.spec) {
-            text +=
-                " Nobody crashes or stands still in that run, so it may put less to the test than this one.";
+            text += " That run has no crash or pause, so it may be an easier test.";
         }
         let title =
-            if is_cut_again { title + ", through the same outage" } else { self.titled(&title, cure.same) };
+            if is_cut_again { title + ", with the same outage" } else { self.titled(&title, cure.same) };
         let mut step = self.step(title, text, &cure.spec);
         // A button has no room for a warning.
         step.spec = step.spec.filter(|_| cure.given_up.is_empty());

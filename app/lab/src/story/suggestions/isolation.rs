@@ -21,8 +21,10 @@ impl Asked<'_> {
         let card = self.catalog.strategies_of(&self.spec.scenario).find(is_enough)?;
         let (again, same) = self.again();
         let kept = title(self.catalog, anomaly.first()?);
-        let text =
-            format!("The weakest level of this database that keeps \u{201c}{kept}\u{201d}. {}", card.idea);
+        let text = format!(
+            "The weakest isolation level of this database that guarantees \u{201c}{kept}\u{201d}. {}",
+            card.idea
+        );
         let spec = Spec { strategy: card.name.clone(), ..again };
         Some(self.step(self.titled(&card.title, same), text, &spec))
     }

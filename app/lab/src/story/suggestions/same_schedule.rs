@@ -237,10 +237,9 @@ impl Asked<'_> {
             && !DRAWN_KNOBS.into_iter().chain([knobs::RELAY_KILLED_MS]).any(is_set)
     }
 
-    /// A strategy's title with what is the same. Where the title has a comma, its end would else be read with what follows.
+    /// A strategy's title, followed by what the suggested run shares with this one.
     pub(super) fn titled(&self, title: &str, same: Same) -> String {
-        let comma = if title.contains(',') || same == Same::Askers { "," } else { "" };
-        format!("{title}{comma} {}", self.words(same))
+        format!("{title}, {}", self.words(same))
     }
 
     /// What is the same, in words.
@@ -248,10 +247,10 @@ impl Asked<'_> {
         let knob = |name: &str| self.scenario.knobs.iter().find(|knob| knob.name == name);
         let crowd = CROWD_KNOBS.iter().find_map(|(name, _)| knob(name));
         match (same, crowd) {
-            (Same::Luck, _) => "on the same bad luck".to_owned(),
-            (Same::Order, _) => "in the same order".to_owned(),
+            (Same::Luck, _) => "on the same schedule".to_owned(),
+            (Same::Order, _) => "with the same interleaving".to_owned(),
             (Same::Askers, Some(crowd)) => format!("with the same {}", crowd.unit),
-            (Same::Seed | Same::Askers, _) => "on the same seed".to_owned(),
+            (Same::Seed | Same::Askers, _) => "with the same seed".to_owned(),
         }
     }
 

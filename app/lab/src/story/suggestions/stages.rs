@@ -27,7 +27,7 @@ impl Asked<'_> {
                 let mut spec = again.clone();
                 spec.workload.insert(knob.name.clone(), value);
                 (value != self.spec.knob(&knob.name) && self.is_mended(card, &spec, broken)).then(|| {
-                    let title = format!("One thing otherwise: {}, {}", set(knob, value), self.words(same));
+                    let title = format!("Change one setting: {}, {}", set(knob, value), self.words(same));
                     self.step(title, knob.help.clone(), &spec)
                 })
             },

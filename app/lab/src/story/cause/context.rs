@@ -1,0 +1,91 @@
+//! Words a step of a cause with what the entries around it add, such as "again" or "overwrote".
+
+use super::steps::previous_write;
+use super::{Run, repeats};
+use crate::journal::event::{Effect, Entry, Event};
+use crate::spec::names::{OUTBOX, VIEW, WAITS};
+use crate::story::clause::{Clause, name};
+use crate::story::phrases::{compares_stamps, field, message, number, operation, stored, who, wrote};
+
+/// An entry's clause, with what the other steps add to it.
+pub(super) fn in_context(run: Run<'_>, entry: &Entry, steps: &[&Entry]) -> Option<Clause> {
+    let actor = who(entry);
+    if let (Some(write), Some(lost)) = (wrote(entry), run.excerpt.overwritten_by(entry))
+        && steps.iter().any(|step| step.seq == lost.seq)
+    {
+        let (other, row) = (who(lost), name(write.row));
+        return Some(Clause::new(
+            actor,
+            format!("overwrote {other}'s write, setting {row} to {}", write.amount),
+        ));
+    }
+    let earlier = || steps.iter().filter(|step| step.seq < entry.seq);
+    let id = operation(entry);
+    let mut clause = Clause::of(entry, run.spec);
+    let suffix = match &entry.event {
+        // The checks cite these three only if the key had expired, the ack came first, or the relays had stopped.
+        Event::CallAnswered { status: 201, replayed: false, .. } => {
+            return Some(Clause::new("the provider", "no longer knew the key and charged again"));
+        }
+        Event::Acked { .. } => " before processing it".to_owned(),
+        Event::Stored { row, effect: Effect::Updated, now, .. }
+            if row.table == OUTBOX && field(now, "state").as_deref() == Some(WAITS) =>
+        {
+            " after the relay's last poll".to_owned()
+        }
+        Event::Stored { row, effect: Effect::Unchanged, .. } if row.table == VIEW => {
+            why_not_applied(run, entry).unwrap_or_default().to_owned()
+        }
+        Event::Looked { row, found: Some(found) } if row.table == VIEW && is_skipped(run, entry) => {
+            let version = number(found, "version")?;
+            return Some(Clause::new(
+                actor,
+                format!("skipped {id} because the view was at version {version}"),
+            ));
+        }
+        Event::Paused { .. } if !id.is_empty() && earlier().all(|step| step.actor != entry.actor) => {
+            format!(" while handling {id}")
+        }
+        Event::Published { .. } if is_republished(run, entry) => " again".to_owned(),
+        event
+            if repeats::is_effect(entry) && wrote(entry).is_none()
+                || matches!(event, Event::Called { .. }) =>
+        {
+            let own = &clause.as_ref()?.predicate;
+            let is_repeat =
+                earlier().filter_map(|step| Clause::of(step, run.spec)).any(|it| it.predicate == *own);
+            if is_repeat { " again" } else { "" }.to_owned()
+        }
+        _ => String::new(),
+    };
+    clause.as_mut()?.predicate += &suffix;
+    clause
+}
+
+/// Why a write that compares versions left the view unchanged. Only a scheduled run shows what the view held.
+fn why_not_applied<'a>(run: Run<'a>, write: &'a Entry) -> Option<&'static str> {
+    let version = message(run.excerpt.delivery_for(write)?)?.source_version();
+    let shown = previous_write(run, write).and_then(|before| number(stored(before)?.now, "version"));
+    let shown = shown.unwrap_or_default().unsigned_abs();
+    let reason = match version.checked_sub(shown) {
+        None | Some(0) => " because its version was not higher",
+        Some(1) => return None,
+        Some(_) => " because an earlier version was missing",
+    };
+    (run.spec.is_scheduled() && !compares_stamps(write)).then_some(reason)
+}
+
+/// Whether a consumer acknowledged its message right after this read, without writing.
+fn is_skipped(run: Run<'_>, look: &Entry) -> bool {
+    let mut later = run.excerpt.between(look.seq, u64::MAX);
+    let next = later.find(|entry| entry.actor == look.actor && entry.step.is_some());
+    next.is_some_and(|next| matches!(next.event, Event::Acked { .. } | Event::AckLost { .. }))
+}
+
+/// Whether the same actor had published this message before.
+pub(super) fn is_republished(run: Run<'_>, copy: &Entry) -> bool {
+    let id = |entry| message(entry).map(|message| &message.id);
+    run.excerpt
+        .own_before(copy)
+        .any(|first| matches!(first.event, Event::Published { .. }) && id(first) == id(copy))
+}

@@ -1,0 +1,264 @@
+//! Selects the steps of a cause: the evidence, without unrelated faults, plus the faults that struck its operations.
+
+use super::context::{in_context, is_republished};
+use super::{Link, Run, repeats};
+use crate::checks::mail::is_relay;
+use crate::journal::event::{Effect, Entry, Event, Outcome, Port};
+use crate::spec::names::{ORDERS, PUBLISHER, VIEW, request_of};
+use crate::story::clause::Clause;
+use crate::story::leases;
+use crate::story::phrases::{message, operation, stored, who, wrote};
+
+/// Routine steps are left out until no more than this many remain.
+const LINKS_MAX: usize = 4;
+/// Steps that add nothing are left out until this many remain.
+const LINKS_MIN: usize = 2;
+
+/// The steps that led to a violation, in order.
+pub(super) fn select<'a>(run: Run<'a>, evidence: &[&'a Entry]) -> Vec<Link<'a>> {
+    let mut entries: Vec<&Entry> =
+        evidence.iter().copied().filter(|entry| is_related(entry, evidence)).collect();
+    let mut special: Vec<(&Entry, Clause)> = Vec::new();
+    // An event that an unprotected writer never sent has nothing to do with the events of other writers.
+    let is_outsider = |entry: &&Entry| entry.actor.as_ref() == run.outsider && run.outsider.is_some();
+    if entries
+        .iter()
+        .rfind(|entry| entry.actor.is_some())
+        .is_some_and(|last| is_outsider(last) && stored(last).is_some_and(|it| it.row.table == ORDERS))
+    {
+        entries.retain(is_outsider);
+    }
+    add_races(run, &mut entries);
+    if let Some([first, second]) = repeats::pair(&entries) {
+        let repeat = repeats::trace(run, first, second);
+        entries.extend(repeat.entries);
+        special.extend(repeat.clauses);
+    }
+    special.extend(expired_lease(run, &mut entries));
+    special.extend(held_claim(run, &mut entries));
+    let implied: Vec<&Entry> = entries.iter().filter_map(|entry| implied_by(run, entry, &entries)).collect();
+    entries.extend(implied);
+    let rebalances: Vec<&Entry> =
+        entries.iter().filter_map(|entry| lost_partition(run, entry, &entries)).collect();
+    entries.extend(rebalances);
+    entries.extend(entries.iter().find_map(|entry| outage_behind(run, entry)));
+    entries.extend(special.iter().map(|(entry, _)| *entry));
+    let pauses: Vec<&Entry> =
+        run.excerpt.all().filter(|pause| is_decisive_pause(run, pause, &entries)).collect();
+    if !entries.iter().any(|entry| matches!(entry.event, Event::Paused { .. })) {
+        entries.extend(pauses.first());
+    }
+    entries.sort_by_key(|entry| entry.seq);
+    entries.dedup_by_key(|entry| entry.seq);
+
+    let link = |entry: &&'a Entry| {
+        let own = special.iter().find(|(other, _)| other.seq == entry.seq).map(|(_, clause)| clause.clone());
+        let clause = own.or_else(|| in_context(run, entry, &entries))?;
+        Some(Link { entry, clause, position: position(run, entry) })
+    };
+    let mut links: Vec<Link<'a>> = entries.iter().filter_map(link).collect();
+    while links.len() > LINKS_MIN {
+        let routine =
+            links.iter().enumerate().filter_map(|(place, link)| Some((routine(run, link, &links)?, place)));
+        let Some((_, place)) = routine.min().filter(|(rank, _)| *rank == 0 || links.len() > LINKS_MAX) else {
+            break;
+        };
+        links.remove(place);
+    }
+    links.sort_by_key(|link| link.position);
+    links
+}
+
+/// Whether a piece of evidence belongs in the cause.
+///
+/// A crash or a lost connection belongs only if it struck one of the cited operations. A relay is an exception,
+/// because every unsent row depends on it.
+fn is_related(entry: &Entry, evidence: &[&Entry]) -> bool {
+    let is_break = |entry: &Entry| matches!(entry.event, Event::Crashed | Event::CutOff(_));
+    let request = request_of(operation(entry));
+    let is_struck = |other: &&Entry| {
+        !is_break(other)
+            && (request_of(operation(other)) == request || message(other).is_some_and(|it| it.id == request))
+    };
+    !is_break(entry) || is_relay(entry) || !request.is_empty() && evidence.iter().any(is_struck)
+}
+
+/// Completes a race: the write that was overwritten or that made an event look stale, and the reads before it.
+fn add_races<'a>(run: Run<'a>, entries: &mut Vec<&'a Entry>) {
+    let writes: Vec<&Entry> = entries.iter().copied().filter(|entry| wrote(entry).is_some()).collect();
+    let has_reads =
+        entries.iter().any(|entry| matches!(entry.event, Event::Read { .. } | Event::Found { .. }));
+    let lost = writes.iter().find_map(|write| Some([run.excerpt.overwritten_by(write)?, *write]));
+    if let Some(pair) = lost.filter(|_| !has_reads) {
+        entries.retain(|entry| wrote(entry).is_none());
+        entries.extend(pair);
+        entries.extend(pair.into_iter().filter_map(|write| run.excerpt.read_for(write)));
+    } else if let [.., one, other] = writes[..]
+        && !has_reads
+        && one.actor != other.actor
+        && let (Some(first), Some(second)) = (run.excerpt.read_for(one), run.excerpt.read_for(other))
+        && second.seq < one.seq
+    {
+        entries.extend([first, second]);
+    }
+    let is_view = |entry: &&Entry| stored(entry).is_some_and(|record| record.row.table == VIEW);
+    if let [skipped] = entries.iter().copied().filter(is_view).collect::<Vec<_>>()[..]
+        && stored(skipped).is_some_and(|record| record.effect == Effect::Unchanged)
+    {
+        entries.extend(previous_write(run, skipped));
+    }
+}
+
+/// The last write that changed the same record before this entry.
+pub(super) fn previous_write<'a>(run: Run<'a>, entry: &'a Entry) -> Option<&'a Entry> {
+    let row = stored(entry)?.row;
+    let mut earlier = run.excerpt.before(entry);
+    earlier.find(|other| stored(other).is_some_and(|it| it.row == row && it.effect != Effect::Unchanged))
+}
+
+/// The grant that took a lease from one of two writers before it committed. Adds the pause or outage that cost it.
+fn expired_lease<'a>(run: Run<'a>, entries: &mut Vec<&'a Entry>) -> Option<(&'a Entry, Clause)> {
+    let grant_for = |write: &'a Entry| {
+        let mut own = run.excerpt.own_before(write);
+        let last =
+            own.find(|entry| matches!(entry.event, Event::LeaseGranted { .. } | Event::LeaseReleased(_)));
+        last.filter(|entry| leases::name(entry).is_some())
+    };
+    let writes: Vec<&Entry> = entries.iter().copied().filter(|entry| wrote(entry).is_some()).collect();
+    // A lease does not exclude a writer that never asked for it.
+    let grants: Vec<&Entry> = writes.iter().map(|write| grant_for(write)).collect::<Option<_>>()?;
+    let (grant, write) = grants.iter().copied().zip(writes).min_by_key(|(grant, _)| grant.seq)?;
+    let is_end = |entry: &&Entry| {
+        entry.actor == write.actor
+            && matches!(entry.event, Event::Committed | Event::Wrote { committed: true, .. })
+    };
+    let end = run.excerpt.between(write.seq.saturating_sub(1), u64::MAX).find(is_end)?;
+    let next =
+        run.excerpt.between(grant.seq, end.seq).find(|next| leases::name(next) == leases::name(grant))?;
+    let mut meanwhile = run.excerpt.between(grant.seq, next.seq);
+    let cut = meanwhile
+        .find(|entry| matches!(&entry.event, Event::OutageBegan(outage) if outage.port.node().is_some()));
+    let outlasts_it = |pause: &&Entry| match (&pause.event, &grant.event) {
+        (Event::Paused { for_us }, Event::LeaseGranted { until_us: Some(end), .. }) => {
+            (pause.at_us.saturating_sub(*for_us)..=pause.at_us).contains(end)
+        }
+        _ => is_during(pause, next),
+    };
+    let pause =
+        run.excerpt.between(grant.seq, end.seq).filter(|own| own.actor == write.actor).find(outlasts_it);
+    entries.extend(pause.or(cut));
+    Some((next, Clause::new(who(next), format!("acquired the lease after {}'s had expired", who(write)))))
+}
+
+/// The rebalance that took a consumer's partition before this write, if another actor took a step in between.
+fn lost_partition<'a>(run: Run<'a>, write: &'a Entry, steps: &[&Entry]) -> Option<&'a Entry> {
+    let delivery = run.excerpt.delivery_for(write).filter(|_| repeats::is_effect(write))?;
+    let Event::Delivered { partition, .. } = delivery.event else { return None };
+    run.excerpt.between(delivery.seq, write.seq).find(|entry| {
+        matches!(&entry.event, Event::Rebalanced(change) if change.from == who(write) && change.partition == partition)
+    }).filter(|moved| steps.iter().any(|step| step.actor != write.actor && (moved.seq..write.seq).contains(&step.seq)))
+}
+
+/// The claim on an outbox row that a relay published only after another publication. Adds its holder's crash.
+fn held_claim<'a>(run: Run<'a>, entries: &mut Vec<&'a Entry>) -> Option<(&'a Entry, Clause)> {
+    let mut sent: Vec<&Entry> =
+        entries.iter().copied().filter(|entry| is_relay(entry) && message(entry).is_some()).collect();
+    sent.sort_by_key(|entry| entry.seq);
+    let (first, last) = (*sent.first()?, *sent.last()?);
+    let has = |claim: &Entry, copy: &Entry| matches!(&claim.event, Event::Claimed { rows, .. } if rows.iter().any(|row| row.row.key == operation(copy)));
+    let is_it = |claim: &&Entry| has(claim, last) && !(claim.actor == first.actor && has(claim, first));
+    let claim = run.excerpt.before(first).find(is_it).filter(|_| first.seq < last.seq)?;
+    let mut own = run.excerpt.between(claim.seq, first.seq).filter(|entry| entry.actor == claim.actor);
+    entries.extend(own.find(|entry| entry.event == Event::Crashed));
+    Some((claim, Clause::new(who(claim), format!("took {} from the outbox", operation(last)))))
+}
+
+/// The step that connects this one to the others: the redelivery after a lost ack, or the empty update before a success.
+fn implied_by<'a>(run: Run<'a>, entry: &'a Entry, steps: &[&Entry]) -> Option<&'a Entry> {
+    if entry.event == (Event::OperationEnded { outcome: Outcome::Done }) {
+        let mut own = run.excerpt.own_before(entry).take_while(|own| own.operation == entry.operation);
+        return own.find(|own| matches!(own.event, Event::Conflict { .. } | Event::Insufficient { .. }));
+    }
+    let delivery = run.excerpt.delivery_for(entry).filter(|_| repeats::is_effect(entry))?;
+    let is_lost =
+        |step: &&Entry| matches!(&step.event, Event::AckLost { message } if message == operation(entry));
+    steps.iter().any(|step| is_lost(step) && step.seq < delivery.seq).then_some(delivery)
+}
+
+/// The outage during which an acknowledgement, a confirmation, a connection or a response was lost.
+fn outage_behind<'a>(run: Run<'a>, loss: &'a Entry) -> Option<&'a Entry> {
+    let port = match &loss.event {
+        Event::AckLost { .. } | Event::ConfirmLost { .. } => Port::Broker,
+        Event::CutOff(cut) => cut.port,
+        Event::NoAnswer(call) if !call.answered => Port::Database,
+        _ => return None,
+    };
+    let latest = run.excerpt.before(loss).find(|entry| match &entry.event {
+        Event::OutageBegan(outage) => outage.port == port,
+        Event::OutageEnded(outage) => outage.port == port,
+        _ => false,
+    });
+    latest.filter(|entry| matches!(entry.event, Event::OutageBegan(_)))
+}
+
+/// Whether another actor did this during a pause. A pause is recorded when it ends.
+fn is_during(pause: &Entry, other: &Entry) -> bool {
+    let Event::Paused { for_us } = pause.event else { return false };
+    other.actor != pause.actor && other.seq < pause.seq && other.at_us.saturating_add(for_us) > pause.at_us
+}
+
+/// Whether a pause struck a cited operation midway, and another actor took one of the steps meanwhile.
+fn is_decisive_pause(run: Run<'_>, pause: &Entry, steps: &[&Entry]) -> bool {
+    let during = || steps.iter().filter(|step| is_during(pause, step));
+    if during().next().is_none() {
+        return false;
+    }
+    let is_same = |step: &Entry| request_of(operation(step)) == request_of(operation(pause));
+    let own = || steps.iter().filter(|step| step.actor == pause.actor && (is_relay(pause) || is_same(step)));
+    let timed_out = during().any(|step| match &step.event {
+        Event::NoAnswer(call) if !call.answered && is_same(step) => {
+            let call = run.excerpt.own_before(step).find(|call| matches!(call.event, Event::Called { .. }));
+            call.is_some_and(|call| matches!(&call.event, Event::Called { to, .. } if *to == pause.actor))
+        }
+        Event::Delivered { .. } => is_same(step) && run.excerpt.delivery_for(pause).is_some(),
+        Event::LeaseGranted { .. } => own().next().is_some(),
+        _ => false,
+    });
+    let had_begun = is_relay(pause)
+        || own().any(|step| step.seq < pause.seq)
+        || run.excerpt.delivery_for(pause).is_some();
+    timed_out || had_begun && own().any(|step| step.seq > pause.seq)
+}
+
+/// Lists a pause where it began, and an overwrite after the write that it replaced.
+fn position(run: Run<'_>, entry: &Entry) -> u64 {
+    let after = match entry.event {
+        Event::Paused { .. } => run.excerpt.own_before(entry).find(|own| !own.is_announcement()),
+        _ => run.excerpt.overwritten_by(entry).filter(|lost| lost.seq > entry.seq),
+    };
+    after.map_or(entry.seq.saturating_mul(2), |after| after.seq.saturating_mul(2).saturating_add(1))
+}
+
+/// The rank of a step that may be left out: 0 if it adds nothing. `None` for a step that is needed.
+fn routine(run: Run<'_>, link: &Link<'_>, links: &[Link<'_>]) -> Option<u8> {
+    let entry = link.entry;
+    let publications =
+        links.iter().filter(|link| matches!(link.entry.event, Event::Published { .. })).count();
+    match &entry.event {
+        Event::Published { .. } if is_republished(run, entry) => None,
+        Event::Published { .. } if who(entry) == PUBLISHER => Some(0),
+        // Two publications show their order, and a relay's shows how far it got.
+        Event::Published { .. } if publications == 1 && !is_relay(entry) => {
+            links.iter().any(|other| repeats::is_effect(other.entry)).then_some(2)
+        }
+        Event::OperationBegan { .. } => Some(1),
+        Event::Stored { row, .. } if row.table == ORDERS && publications > 1 => Some(2),
+        Event::Delivered { delivery: 1, .. } | Event::Delivered { doubled: true, .. } => {
+            let next = links.iter().map(|link| link.entry).find(|next| next.seq > entry.seq);
+            let is_implied =
+                next.is_some_and(|next| next.actor == entry.actor && next.operation == entry.operation);
+            Some(if is_implied { 0 } else { 3 })
+        }
+        _ => None,
+    }
+}

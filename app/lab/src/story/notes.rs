@@ -1,0 +1,114 @@
+//! Reports side effects that break no invariant: stalled relays, idle consumers and visible intermediate states.
+
+use super::builder::HEADER;
+use super::observations::Seen;
+use super::phrases::{listed, operation, stored, who};
+use super::{Counted, Kind, Sentence};
+use crate::journal::event::Event;
+use crate::spec::catalog::Catalog;
+use crate::spec::{Spec, knobs};
+
+/// This many deliveries per consumer are enough to keep all of them busy.
+const BUSY_DELIVERIES: u64 = 3;
+/// A fix often skips a few recorded choices; more than this many are worth a sentence.
+const DEPARTURES_MAX: u64 = 10;
+
+/// The notes on a run, the most important first.
+pub(super) fn sentences(
+    spec: &Spec,
+    catalog: &Catalog,
+    seen: &Seen,
+    about: &[String],
+    all_held: bool,
+) -> Vec<Sentence> {
+    let texts = [
+        other_anomaly(spec, catalog, seen, about).filter(|_| !all_held),
+        missed_notification(seen),
+        blocked_log(seen).or_else(|| repaired_row(seen)),
+        seen.caveats.leases.no_majority().filter(|_| all_held),
+        seen.caveats.leases.outlived().filter(|_| all_held),
+        intermediate_state(seen).filter(|_| spec.is_scheduled()),
+        idle_consumers(spec, seen).filter(|_| all_held && catalog.is_partitioned(spec)),
+    ];
+    let notes = texts.into_iter().flatten().map(|text| Sentence::new(Kind::Trouble, text, about.to_vec()));
+    notes.chain(departures(seen, about)).collect()
+}
+
+/// The anomaly that the script aims at did not occur, so the one that did must not be taken for it.
+fn other_anomaly(spec: &Spec, catalog: &Catalog, seen: &Seen, held: &[String]) -> Option<String> {
+    let place = usize::try_from(spec.knob(knobs::ANOMALY)).ok()?.checked_sub(1)?;
+    let name = catalog
+        .scenario(&spec.lab, &spec.scenario)?
+        .invariants
+        .get(place)
+        .filter(|name| held.contains(name))?;
+    let title = super::guarantees::title(catalog, name);
+    Some(format!("\u{201c}{title}\u{201d}, which this script tests, held [{}].", seen.end().0))
+}
+
+fn missed_notification(seen: &Seen) -> Option<String> {
+    let [_, commit] = seen.notice.unheard.as_ref()?;
+    let (actor, seq) = (who(commit), commit.seq);
+    Some(format!("No relay was listening when {actor} committed [{seq}], and notifications are not stored."))
+}
+
+fn blocked_log(seen: &Seen) -> Option<String> {
+    let [parked, repaired, sent] = seen.held_up.found.as_ref()?;
+    Some(format!(
+        "{} was unreadable [{}]. The log is read in order, so {} waited too [{}], until the row was repaired [{}].",
+        stored(parked)?.row.key,
+        parked.seq,
+        operation(sent),
+        sent.seq,
+        repaired.seq
+    ))
+}
+
+fn repaired_row(seen: &Seen) -> Option<String> {
+    let [parked, repaired, sent] = seen.behind.mended.as_slice() else { return None };
+    let id = &stored(parked).filter(|_| !seen.any(&[Counted::HeldInOutbox]))?.row.key;
+    Some(format!(
+        "{id} was parked as unreadable [{}], stayed in the outbox until it was repaired [{}], and was then published [{}].",
+        parked.seq, repaired.seq, sent.seq
+    ))
+}
+
+fn intermediate_state(seen: &Seen) -> Option<String> {
+    let [there, missing, _] = seen.glimpse.found.as_slice() else { return None };
+    let (Event::Looked { row, .. }, Event::Looked { row: other, .. }) = (&there.event, &missing.event) else {
+        return None;
+    };
+    Some(format!(
+        "{} saw {} half done: in {} [{}] but not yet in {} [{}]. Each service commits separately.",
+        who(there),
+        row.key,
+        row.table,
+        there.seq,
+        other.table,
+        missing.seq
+    ))
+}
+
+fn idle_consumers(spec: &Spec, seen: &Seen) -> Option<String> {
+    let Seen { post, consumers, .. } = seen;
+    let idle: Vec<String> =
+        consumers.iter().filter(|actor| !post.busy.contains(actor.as_str())).cloned().collect();
+    let (end, was_interrupted) = seen.end();
+    let is_notable = !idle.is_empty() && post.count >= BUSY_DELIVERIES * consumers.len() as u64;
+    (is_notable && !was_interrupted && !seen.any(&[Counted::Rebalances])).then(|| {
+        // A consumer that joins late may have missed the messages instead.
+        let reason =
+            if spec.knob(knobs::JOINS_AT_MS) == 0 { ": each partition has one consumer" } else { "" };
+        format!("{} [{HEADER}] received no message [{end}]{reason}.", listed(&idle))
+    })
+}
+
+fn departures(seen: &Seen, about: &[String]) -> Option<Sentence> {
+    let sight = seen.sight(Counted::Departures).filter(|sight| sight.times > DEPARTURES_MAX)?;
+    let text = format!(
+        "A recorded choice was skipped {} times, first at [{}].",
+        sight.times,
+        sight.first.first()?.seq
+    );
+    Some(Sentence::new(Kind::Trouble, text, about.to_vec()).counting(Counted::Departures, sight.times))
+}

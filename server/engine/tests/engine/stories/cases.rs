@@ -1,0 +1,104 @@
+//! Tests runs that are easy to explain wrongly, one for each kind of mistake.
+
+use lab::event::Event;
+use lab::story::{Kept, Kind};
+use serde_json::{Value, json};
+
+use crate::harness::{run_at, verdict};
+use crate::told::transcript::Transcript;
+
+fn recorded(choices: &str) -> Value {
+    json!({ "kind": "recorded", "choices": choices.split(' ').collect::<Vec<_>>() })
+}
+
+#[tokio::test]
+async fn a_crash_during_another_message_is_not_blamed() {
+    let choices = "publisher/publish#1 publisher/publish#2 publisher/publish#3 consumer-1/receive#1 \
+                   consumer-2/receive#1 consumer-1/call#1 consumer-2/remember#1 consumer-1/remember#1 \
+                   consumer-2/commit#1 consumer-1/receive#2 consumer-1/commit#1";
+    let fields = json!({
+        "lab": "duplicates", "strategy": "inbox-select-first", "schedule": recorded(choices),
+        "workload": { "effect": 1, "consumers": 2, "payments": 3 },
+        "hardships": [{ "kind": "crash", "at": "consumer-1/commit#1" }],
+    });
+    let story = Transcript::new().await.of(fields).await;
+    assert!(story.entries.iter().any(|entry| entry.event == Event::Crashed));
+    assert!(story.cites(Kind::Cause, "consumer-1 engine-refused, rolled-back, delivered"), "{story:?}");
+    assert!(!story.cites_anywhere("crashed"), "{story:?}");
+    assert!(!story.pledge("no-double-charge").text.contains("crash"), "{story:?}");
+}
+
+#[tokio::test]
+async fn ample_stock_gets_the_credit_and_not_the_interleaving() {
+    let story = Transcript::new().await.of(json!({ "workload": { "quantity": 5 }, "seed": 3 })).await;
+    assert_eq!(story.pledge("no-lost-update").outcome, Kept::Broke);
+    assert!(story.pledge("no-oversell").text.contains("only 2 of the 5 in stock"), "{story:?}");
+}
+
+#[tokio::test]
+async fn a_lost_acknowledgement_is_called_that() {
+    let fields =
+        json!({ "lab": "duplicates", "hardships": [{ "kind": "lost-ack", "at": "payment-1/event#1" }] });
+    let story = Transcript::new().await.of(fields).await;
+    assert!(story.why[0].text.contains("acknowledgement of payment-1 was lost"), "{story:?}");
+    let evidence = &verdict(&story.entries).judgements[0].evidence;
+    assert!(evidence.iter().any(|piece| piece.sentence.contains("acknowledgement of payment-1 is lost")));
+}
+
+#[tokio::test]
+async fn an_unmet_assumption_says_what_the_guarantee_needs() {
+    let fields = json!({
+        "lab": "outbox", "strategy": "outbox-polling", "workload": { "keeps_inbox": 0, "lost_acks": 100 },
+    });
+    let story = Transcript::new().await.of(fields).await;
+    let pledge = story.pledge("no-double-effect");
+    assert_eq!(pledge.outcome, Kept::OutsideItsPremises);
+    assert!(pledge.summary().starts_with("Not guaranteed here: it needs an inbox."), "{story:?}");
+}
+
+#[tokio::test]
+async fn a_deadlock_is_named_and_lock_ordering_prevents_it() {
+    let mut stories = Transcript::new().await;
+    let fields = json!({
+        "scenario": "transfer", "strategy": "locks-request-order", "workload": { "orders": "crossing" },
+        "schedule": recorded("teller-1/read#1 teller-2/read#1 teller-1/read#2 teller-2/read#2"),
+    });
+    let story = stories.on("postgres", fields).await;
+    assert!(story.why[0].text.starts_with("Deadlock") && story.why[0].text.contains("40P01"), "{story:?}");
+    assert_eq!(story.fixes()[0], "locks-on-all-read");
+    let fixed = run_at(&stories.lab, &story.next[0].address).await;
+    assert!(verdict(&fixed).holds() && verdict(&fixed).price.refusals == 0);
+}
+
+#[tokio::test]
+async fn a_late_commit_that_was_sent_says_why() {
+    let choices = "service-1/outbox#1 service-2/outbox#1 service-2/commit#1 relay/claim#1 relay/publish#1 \
+                   service-1/commit#1";
+    let fields = json!({
+        "lab": "outbox", "strategy": "outbox-polling", "workload": { "services": 2 }, "schedule": recorded(choices),
+    });
+    let story = Transcript::new().await.on("postgres", fields).await;
+    assert!(story.cites(Kind::Protection, "service-1 committed, relay published"), "{story:?}");
+    assert!(story.why[0].text.contains("by state, not by id") && !story.has(Kind::Untested), "{story:?}");
+}
+
+#[tokio::test]
+async fn equal_timestamps_are_not_called_clock_skew() {
+    let fields = json!({
+        "lab": "messages", "strategy": "newest-timestamp", "workload": { "consumers": 1, "clock_skew_ms": 1 },
+        "schedule": recorded("publisher/publish#1 publisher/publish#2"),
+    });
+    let story = Transcript::new().await.of(fields).await;
+    assert!(story.why[0].text.contains("timestamps are equal"), "{story:?}");
+    assert!(story.promise.iter().all(|pledge| !pledge.text.contains("clocks")), "{story:?}");
+}
+
+#[tokio::test]
+async fn a_declined_transfer_is_not_sold_out() {
+    let story =
+        Transcript::new().await.of(json!({ "scenario": "transfer", "strategy": "locks-on-all-read" })).await;
+    assert!(verdict(&story.entries).price.sold_out > 0);
+    let stage = lab::fold::Stage::of(&story.entries);
+    assert!(stage.marks.iter().any(|mark| mark.label == "insufficient funds"));
+    assert!(!story.full_text().contains("sold"), "{story:?}");
+}
