@@ -15,6 +15,28 @@
 //! | [`journal`] | defines entries, verdicts and the messages of the API |
 //! | [`spec`] | defines what a run is asked to do, and the catalog of what may be asked |
 //!
+//! # Example
+//!
+//! Judge a journal that `interleave run --journal` wrote, and explain it with the catalog that
+//! `interleave catalog --json` prints:
+//!
+//! ```
+//! use lab::catalog::Catalog;
+//! use lab::event::Entry;
+//!
+//! # let journal = include_str!("../tests/golden/unprotected-sqlite.jsonl");
+//! # let catalog = include_str!("../tests/excerpts/promises.json");
+//! let entries: Vec<Entry> = journal.lines().map(serde_json::from_str).collect::<Result<_, _>>()?;
+//! let catalog: Catalog = serde_json::from_str(catalog)?;
+//!
+//! let verdict = lab::checks::judge(&entries);
+//! assert_eq!(verdict.broken()[0].0, "no-lost-update");
+//!
+//! let story = lab::story::tell(&entries, &catalog).expect("the journal has a header");
+//! assert!(story.why[0].text.starts_with("Lost update"));
+//! # Ok::<(), serde_json::Error>(())
+//! ```
+//!
 //! The re-exports below are short public paths for other crates. Code in this crate imports by the full path.
 
 pub mod checks;
