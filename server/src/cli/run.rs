@@ -19,12 +19,12 @@ use crate::{strict_json, text_file};
 
 /// The largest spec that is read: the longest recorded schedule fits.
 const SPEC_BYTES_MAX: usize = 16 * 1024 * 1024;
-/// The command line plays what follows from a spec, and a hand does not.
-const NO_HAND: &str = "schedule.kind is \"by-hand\", and the command line has no hand: start the run on a server and move \
-                       it there, or make the kind \"recorded\" with the choices that you mean.";
-/// Stdout has what was found.
-const NO_FILE: &str = "--journal names a file, not \"-\": what was found goes to stdout. `interleave judge -` reads a journal from stdin.";
-/// A run would write over what it was asked to play.
+/// Manual mode needs a server.
+const NO_HAND: &str = "schedule.kind is \"by-hand\", which needs manual stepping: start the run on a server, \
+                       or use the kind \"recorded\" with a list of choices.";
+/// Stdout carries the verdict.
+const NO_FILE: &str = "--journal names a file, not \"-\": the verdict goes to stdout. `interleave judge -` reads a journal from stdin.";
+/// The journal would overwrite the spec.
 const OWN_SPEC: &str = "--journal names the spec itself; name another file.";
 /// How often the count on a terminal is drawn.
 const TOLD_EVERY: Duration = Duration::from_millis(100);
@@ -55,7 +55,7 @@ pub(super) async fn run(arguments: RunArguments) -> Result<Exit, Failure> {
     witness.end()?;
     let entries = ended?;
     let Some(Event::Header(header)) = entries.first().map(|entry| &entry.event) else {
-        return Err(Failure::machine("The run wrote no journal; that is a fault of this program."));
+        return Err(Failure::machine("The run wrote no journal. This is a bug."));
     };
     let cut = entries.iter().find_map(|entry| match &entry.event {
         Event::Interrupted { reason } => Some(reason.as_str()),
@@ -66,7 +66,7 @@ pub(super) async fn run(arguments: RunArguments) -> Result<Exit, Failure> {
     report(header, &lab::checks::judge(&entries), beside, &arguments.verdict)
 }
 
-/// Whether the spec itself says how fast it is played: a page's default is for eyes, and nobody watches here.
+/// Whether the spec sets a pace. The default pace is for watching, which the command line does not need.
 fn names_pace(text: &str) -> bool {
     let spec = serde_json::from_str::<serde_json::Map<_, _>>(text);
     spec.is_ok_and(|spec| spec.keys().any(|key| key.eq_ignore_ascii_case("pace")))
@@ -84,9 +84,9 @@ pub(super) fn spec(path: &Path, text: &str, catalog: &Catalog) -> Result<Spec, F
     strict_json::spec(text, catalog).map_err(|faults| Failure::usage(format!("{}: {faults}", shown(path))))
 }
 
-/// Sees each entry as it comes: keeps it, and shows that the run goes on.
+/// Writes each entry to the journal file and shows progress.
 struct Witness {
-    /// The journal's file has each entry as soon as it is written: whoever kills a run has what was there.
+    /// Written line by line, so that a killed run leaves its entries.
     journal: Option<(PathBuf, LineWriter<File>)>,
     fault: Option<io::Error>,
     is_terminal: bool,
@@ -96,7 +96,7 @@ struct Witness {
 
 impl Witness {
     fn new(path: Option<PathBuf>) -> Result<Self, Failure> {
-        // What an earlier run left there stays until this one has begun: it may be refused yet.
+        // An existing file stays intact until the run begins, since the run may still be refused.
         let opened = |path: PathBuf| {
             if is_stdin(&path) {
                 return Err(Failure::usage(NO_FILE));
@@ -153,7 +153,7 @@ impl Witness {
     }
 }
 
-/// Takes away what an earlier run left. A pipe has nothing to take away.
+/// Truncates a regular file, and leaves a pipe alone.
 fn emptied(file: &File) -> io::Result<()> {
     if file.metadata()?.is_file() { file.set_len(0) } else { Ok(()) }
 }

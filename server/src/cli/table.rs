@@ -1,8 +1,9 @@
 //! Prints a verdict as a table or as JSON.
 
+use lab::checks::money_conserved;
 use lab::event::Header;
 use lab::price::Price;
-use lab::story::Story;
+use lab::story::{Kept, Pledge, Story};
 use lab::verdict::{Judgement, Ruling, Verdict};
 use serde_json::json;
 
@@ -13,15 +14,15 @@ use super::{say, say_to_programs, warn};
 
 /// What is known of a run beside its verdict.
 pub(super) struct Beside<'a> {
-    /// Why it did not come to its end, if it did not.
+    /// Why the run was interrupted, if it was.
     pub cut: Option<&'a str>,
-    /// Its story, where there is a catalog to tell it with.
+    /// Its explanation, if a catalog is available.
     pub story: Option<&'a Story>,
-    /// Of a journal that is judged again: whether the verdict in it says the same.
+    /// For a journal that is judged again: whether its recorded verdict agrees.
     pub written_agrees: Option<bool>,
 }
 
-/// Shows a verdict on stdout, and measures it.
+/// Prints a verdict, and returns the exit code for the expectation.
 pub(super) fn report(
     header: &Header,
     verdict: &Verdict,
@@ -48,53 +49,92 @@ pub(super) fn report(
         if let Some(reason) = cut {
             warn(&format!("The run was interrupted: {}.", reason.trim_end_matches('.')));
         }
-        let told = story.map(told).unwrap_or_default();
-        say(&(table(header, verdict, outcome) + &told));
+        // Without an explanation, the evidence is all there is to show.
+        let brief = story.filter(|_| !arguments.verbose);
+        let text = match brief {
+            Some(story) => summary(header, verdict, outcome) + &explanation(story, verdict),
+            None => table(header, verdict, outcome) + &story.map(details).unwrap_or_default(),
+        };
+        say(&text);
     }
     Ok(exit)
 }
 
-fn table(header: &Header, verdict: &Verdict, outcome: &str) -> String {
+fn title(header: &Header) -> String {
     let spec = &header.spec;
     let engine = header.engines.get("store").map_or(spec.engine.store.as_str(), String::as_str);
-    let mut text = format!(
+    format!(
         "{} / {} on {engine}, {}, seed {}\n\n",
         spec.scenario,
         spec.strategy,
         spec.schedule.kind(),
         spec.seed
-    );
-    let width =
-        verdict.judgements.iter().map(|judgement| judgement.invariant.len()).max().unwrap_or_default();
-    for judgement in &verdict.judgements {
-        text += &row(judgement, width);
-    }
-    text + "\n" + &price(&verdict.price, spec.is_scheduled()) + &format!("\nverdict: {outcome}\n")
+    )
 }
 
-/// The story below the table: `[7]` stands for entry 7.
-fn told(story: &Story) -> String {
-    let mut text = "\nWhat happened here\n".to_owned();
-    for sentence in &story.why {
-        text += &format!("  - {}\n", sentence.text);
+/// The rulings and the totals.
+fn summary(header: &Header, verdict: &Verdict, outcome: &str) -> String {
+    let row = |judgement: &Judgement| format!("  {:<9}  {}\n", ruling(judgement), judgement.invariant);
+    let rows: String = verdict.judgements.iter().map(row).collect();
+    format!("{}{rows}\n{}\nverdict: {outcome}\n", title(header), totals(header, &verdict.price))
+}
+
+/// The rulings with their evidence, and all metrics.
+fn table(header: &Header, verdict: &Verdict, outcome: &str) -> String {
+    let width =
+        verdict.judgements.iter().map(|judgement| judgement.invariant.len()).max().unwrap_or_default();
+    let rows: String = verdict.judgements.iter().map(|judgement| row(judgement, width)).collect();
+    let metrics = totals(header, &verdict.price) + &metrics(&verdict.price, header.spec.is_scheduled());
+    format!("{}{rows}\n{metrics}\nverdict: {outcome}\n", title(header))
+}
+
+fn what_happened(story: &Story) -> String {
+    let sentences: String = story.why.iter().map(|sentence| format!("  - {}\n", sentence.text)).collect();
+    format!("\nWhat happened ([n] is a journal entry)\n{sentences}")
+}
+
+/// What happened, what the reader must know about the guarantees, and the first run to try.
+fn explanation(story: &Story, verdict: &Verdict) -> String {
+    let mut text = what_happened(story);
+    let is_notable = |pledge: &&Pledge| {
+        matches!(pledge.outcome, Kept::OutsideItsPremises | Kept::Contradicted)
+            || verdict.holds() && pledge.is_known_to_break()
+    };
+    if let Some(pledge) = story.promise.iter().find(is_notable) {
+        text += &format!("  - {}: {}\n", pledge.title, pledge.summary());
     }
-    text += "\nWhat it promised\n";
+    if let Some(step) = story.next.first() {
+        let is_fix = verdict.is_broken() && step.address.starts_with("/labs/");
+        let (label, how) =
+            if is_fix { ("Fix", format!(" {}", step.text)) } else { ("Try next", String::new()) };
+        text += &format!("\n{label}: {}.{how}\n  In `interleave serve`: {}\n", step.title, step.address);
+    }
+    text + "\nAdd --verbose for evidence, metrics and guarantees.\n"
+}
+
+/// What happened, every guarantee and every run to try.
+fn details(story: &Story) -> String {
+    let mut text = what_happened(story) + "\nGuarantees\n";
     for pledge in &story.promise {
         text += &format!("  {}: {}\n", pledge.title, pledge.text);
     }
-    text += "\nTry next, in the lab that `interleave serve` opens\n";
+    text += "\nTry next, in `interleave serve`\n";
     for step in &story.next {
         text += &format!("  {}: {}\n    {}\n", step.title, step.text, step.address);
     }
     text
 }
 
-fn row(judgement: &Judgement, width: usize) -> String {
-    let ruling = match judgement.ruling {
+fn ruling(judgement: &Judgement) -> &'static str {
+    match judgement.ruling {
         Ruling::Holds => "holds",
         Ruling::Broken => "BROKEN",
         Ruling::Undecided => "undecided",
-    };
+    }
+}
+
+fn row(judgement: &Judgement, width: usize) -> String {
+    let ruling = ruling(judgement);
     let mut text = format!("  {ruling:<9}  {:<width$}  {}\n", judgement.invariant, judgement.found);
     if judgement.ruling != Ruling::Holds {
         text += &format!("  {:<9}  {:<width$}  expected: {}\n", "", "", judgement.expected);
@@ -105,13 +145,16 @@ fn row(judgement: &Judgement, width: usize) -> String {
     text
 }
 
-fn price(price: &Price, is_scheduled: bool) -> String {
+/// How many operations and messages there were.
+fn totals(header: &Header, price: &Price) -> String {
+    let moves_money = header.invariants.iter().any(|name| name == money_conserved::CHECK.name);
+    let refused = if moves_money { "declined for insufficient funds" } else { "sold out" };
     let mut lines = Vec::new();
     if price.operations > 0 {
         let operations = counted(price.operations, "operation", "operations");
         let rare = listed(&[
-            (price.replayed, "only answered again"),
-            (price.sold_out, "sold out"),
+            (price.replayed, "answered with a stored response"),
+            (price.sold_out, refused),
             (price.gave_up, "gave up"),
         ]);
         lines.push(format!("{operations}: {} done{rare}", price.done));
@@ -121,16 +164,21 @@ fn price(price: &Price, is_scheduled: bool) -> String {
             counted(price.published, "message", "messages"),
             counted(price.deliveries, "delivery", "deliveries"),
         );
-        let rare = listed(&[(price.redeliveries, "of them again")]);
+        let rare = listed(&[(price.redeliveries, "redelivered")]);
         lines.push(format!("{published} published, {deliveries}{rare}"));
     }
-    let waits = if is_scheduled { "waits" } else { "waits seen (a sample)" };
+    lines.into_iter().map(|line| format!("  {line}\n")).collect()
+}
+
+fn metrics(price: &Price, is_scheduled: bool) -> String {
+    let mut lines = Vec::new();
+    let waits = if is_scheduled { "waits" } else { "waits (sampled)" };
     lines.push(format!(
         "conflicts {}, refusals {}, retries {}, wasted statements {}, {waits} {}, crashes {}",
         price.conflicts, price.refusals, price.retries, price.wasted, price.waits, price.crashes
     ));
     lines.push(format!(
-        "{} ms in all, {} operations a second; half within {} ms, 95 of 100 within {} ms, 99 within {} ms",
+        "{} ms in total, {} operations/s; latency p50 {} ms, p95 {} ms, p99 {} ms",
         ms(price.elapsed_us),
         price.operations_per_second,
         ms(price.p50_us),
@@ -144,11 +192,33 @@ fn counted(count: u64, one: &str, many: &str) -> String {
     format!("{count} {}", if count == 1 { one } else { many })
 }
 
-/// What is seldom there is named only where it is.
+/// Lists the counts that are not zero.
 fn listed(counts: &[(u64, &str)]) -> String {
     counts.iter().filter(|(count, _)| *count > 0).map(|(count, what)| format!(", {count} {what}")).collect()
 }
 
 fn ms(us: u64) -> String {
     format!("{:.1}", us as f64 / 1_000.0)
+}
+
+#[cfg(test)]
+mod tests {
+    use lab::event::{Entry, Event};
+
+    use super::*;
+
+    fn header() -> Header {
+        let journal = include_str!("../../../app/lab/tests/golden/unprotected-sqlite.jsonl");
+        let entry: Entry = serde_json::from_str(journal.lines().next().unwrap()).unwrap();
+        let Event::Header(header) = entry.event else { panic!("a journal begins with its header") };
+        *header
+    }
+
+    #[test]
+    fn a_refused_purchase_is_sold_out_and_a_refused_transfer_is_declined() {
+        let price = Price { operations: 2, done: 1, sold_out: 1, ..Price::default() };
+        assert_eq!(totals(&header(), &price), "  2 operations: 1 done, 1 sold out\n");
+        let transfers = Header { invariants: vec![money_conserved::CHECK.name.into()], ..header() };
+        assert_eq!(totals(&transfers, &price), "  2 operations: 1 done, 1 declined for insufficient funds\n");
+    }
 }
