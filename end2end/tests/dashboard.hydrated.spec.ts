@@ -58,6 +58,7 @@ test('one click from home gives a running shop that fits the window and survives
   await isLive(lab.page);
   await expect.poll(() => numberIn(lab.at('tile-orders-value'))).toBeGreaterThan(0);
   expect(await lab.page.evaluate(() => [document.documentElement.scrollWidth, document.documentElement.scrollHeight])).toEqual([1440, 900]);
+  await expect(lab.page.getByText('needs JavaScript')).toBeHidden();
   const path = await systemPath(lab.page);
   await expect(lab.at('curl')).toContainText(`${path}/orders`);
 
@@ -86,7 +87,7 @@ for (const { trigger, key, off, anomaly, counter, sql, lesson } of JOURNEYS) {
     await lab.at('problems').locator(`[data-name="${anomaly}"]`).first().getByTestId('why').click();
     const why = lab.at('why-dialog');
     await expect(why.getByRole('img')).toBeVisible();
-    await expect(why.getByRole('list')).toContainText(sql);
+    await expect(why.locator('.is-culprit').first()).toContainText(sql);
     await expect(why.locator(`a[href="/lessons/${lesson}"]`)).toBeVisible();
     await lab.at(`why-fix-${key}`).click();
     await expect(why).toBeHidden();
@@ -144,6 +145,30 @@ test('a dropped feed comes back without a hole, and a gone shop is replaced with
   expect(await systemPath(lab.page)).not.toBe(path);
   await expect(lab.at('protection-dedup')).not.toBeChecked();
   await expect(lab.at('why')).toHaveCount(0);
+});
+
+test('a follower sees the same shop, tile and pause, also after a change of engine', async ({ lab, browser, server }) => {
+  await open(lab, 'orders_per_s=0&stock=hope');
+  await expect(lab.at('system-problem')).toContainText('stock=hope');
+  const context = await browser.newContext({ baseURL: server.url });
+  try {
+    const follower = await context.newPage();
+    await lab.at('dashboard-settings').click();
+    await lab.at('engine-store').selectOption('postgres');
+    await expect(lab.page).toHaveURL(/store=postgres/);
+    await lab.page.keyboard.press('Escape');
+    await follower.goto('/follow');
+    await expect(follower.getByTestId('dashboard')).toContainText(/PostgreSQL \d/);
+    await isLive(follower);
+    expect(await systemPath(follower)).toBe(await systemPath(lab.page));
+    await expect(follower.getByTestId('trigger-burst')).toBeDisabled();
+    await lab.at('tile-lag').click();
+    await lab.at('dashboard-pause').click();
+    await expect(follower.getByTestId('tile-lag')).toHaveAttribute('aria-pressed', 'true');
+    await expect(follower.getByTestId('system-status')).toContainText('paused');
+  } finally {
+    await context.close();
+  }
 });
 
 test('five guests oversell a flash sale, and do not with optimistic locking', async ({ browser }) => {

@@ -5,6 +5,7 @@ mod buy;
 mod chart;
 mod commands;
 mod dots;
+mod evidence;
 mod flow;
 mod head;
 mod history;

@@ -44,6 +44,7 @@ texts! {
     GONE = "This shop no longer exists. A shop ends when its server stops, or after ten minutes without a watcher.";
     START_AGAIN = "Start a new shop with the same settings";
     START_ON_DEFAULTS = "Use the built-in engines";
+    TEACHERS_SHOP = "Teacher's shop";
     START_OWN = "Start my own shop";
     WATCHING = "You are watching this shop. Only its owner can use the triggers and switches.";
     NO_TEACHER = "The teacher has not started a shop yet.";
@@ -122,9 +123,10 @@ pub fn one_of(protection: Protection) -> String {
 
 /// The label of a marker on the chart.
 pub fn marker(notice: &Notice) -> String {
-    match Protection::named(&notice.name).filter(|_| notice.kind == NoticeKind::Switch) {
-        Some(protection) => format!("Switch: {}", flow::protection(protection)),
-        None => super::capital(notice.name.replace(['-', '_'], " ")),
+    match notice.kind {
+        // For instance "Inbox off", or "Stock protection on: row lock".
+        NoticeKind::Switch => notice.text.split(':').next().unwrap_or_default().to_owned(),
+        _ => super::capital(notice.name.replace(['-', '_'], " ")),
     }
 }
 

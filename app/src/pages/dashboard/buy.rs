@@ -29,7 +29,7 @@ pub fn page(shop: Shop) -> AnyView {
     view! {
         <div class="dash-customer" data-testid=testids::DASHBOARD data-phase=text(move || shop.phase.with(Phase::name))>
             <div class="dash-head"><h1>{words::SHOP}</h1>{head::status(shop)}</div>
-            <noscript><p class="dash-banner">{NO_SCRIPT}</p></noscript>
+            <p class="dash-banner dash-no-script">{NO_SCRIPT}</p>
             {head::gone(shop, false)}
             <p class="quiet">{text(intro)}</p>
             {form(shop)}
@@ -93,7 +93,7 @@ pub fn form(shop: Shop) -> AnyView {
                 disabled=cfg!(feature = "ssr")
                 on:input=move |event| nickname.set(event_target_value(&event))
             />
-            {Button::changing(testids::BUY, label).class("button primary").enabled(can_buy).on_press(buy)}
+            {Button::changing(testids::BUY, label).primary().enabled(can_buy).on_press(buy)}
             <p role="status" data-testid=testids::RECEIPT data-tone=text(tone)>
                 {text(move || receipt().map(|receipt| receipt.sentence).unwrap_or_default())}
             </p>

@@ -4,7 +4,7 @@ use lab::system::{Action, Engines};
 use leptos::prelude::*;
 
 use super::api::TEACHER;
-use super::setup::{BUY_KEY, SYSTEM_KEY, Setup};
+use super::setup::{SYSTEM_KEY, Setup};
 use super::state::{Phase, Shop};
 use super::widgets::{self, Button};
 use super::{PAGE, buy, session, settings, testids};
@@ -18,9 +18,8 @@ pub fn head(shop: Shop) -> AnyView {
     let present =
         text(move || if shop.is_presenting.get() { words::STOP_PRESENTING } else { words::PRESENT });
     // A guest with a system of their own needs a way back.
-    let is_away =
-        move || session::is_shared() && shop.can_control() && shop.named_system.with(Option::is_none);
-    let to_teacher = || view! { <a class=QUIET href=format!("{PAGE}?{BUY_KEY}")>{words::sale::BUY_PAGE}</a> };
+    let is_away = move || shop.has_teacher.get() && shop.can_control();
+    let to_teacher = || view! { <a class=QUIET href=teacher_address()>{words::TEACHERS_SHOP}</a> };
     view! {
         <div class="dash-head">
             <h1>{words::HEADING}</h1>
@@ -82,7 +81,7 @@ pub fn banners(shop: Shop) -> AnyView {
         }
     };
     view! {
-        <noscript><p class="dash-banner">{words::NO_SCRIPT}</p></noscript>
+        <p class="dash-banner dash-no-script">{words::NO_SCRIPT}</p>
         {gone(shop, true)}
         {piece_when(is_guest, move || guest(shop))}
         {piece_when(move || shop.problem.with(Option::is_some), problem)}
@@ -97,7 +96,7 @@ pub fn gone(shop: Shop, offers_start: bool) -> AnyView {
         _ => None,
     };
     let banner = move || {
-        let start = Button::new(testids::START, words::START_AGAIN).class("button primary");
+        let start = Button::new(testids::START, words::START_AGAIN).primary();
         // The address may name an engine that this server does not have.
         let has_other_engine = move || shop.setup.with(|setup| setup.engine != Engines::default());
         let on_defaults = move || {

@@ -121,7 +121,7 @@ fn controls(shop: Shop) -> AnyView {
                 value=tickets.get_untracked()
                 on:input=move |event| tickets.set(event_target_value(&event))
             />
-            {Button::changing(testids::SALE_START, label).class("button primary").on_press(start)}
+            {Button::changing(testids::SALE_START, label).primary().on_press(start)}
             {Button::changing(testids::SALE_PROTECT, other_label).on_press(switch_and_start)}
             <a href=text(move || buy::address(shop)) target="_blank">{words::OPEN_BUY_PAGE}</a>
         </div>

@@ -108,6 +108,7 @@ async fn watch_teacher(shop: Shop) -> Result<(), Failure> {
         }
         if let Some((status, is_owner)) = found {
             turn += 1;
+            shop.has_teacher.set(!is_owner);
             follow(shop, status, is_owner).await;
             if shop.turn.get_value() != turn {
                 return Ok(());
@@ -125,8 +126,10 @@ async fn reuse_or_start(shop: Shop, request: &Request) -> Result<(), Failure> {
         Some(id) => find(&id).await?.filter(|(_, is_owner)| *is_owner),
         None => None,
     };
-    if found.is_none() && is_shared() {
-        found = find(TEACHER).await?;
+    if is_shared() {
+        let teachers = find(TEACHER).await?;
+        shop.has_teacher.set(teachers.as_ref().is_some_and(|(_, is_owner)| !is_owner));
+        found = found.or(teachers);
     }
     let status = match found {
         Some((_, false)) => return watch_teacher(shop).await,

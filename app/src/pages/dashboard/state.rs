@@ -52,6 +52,8 @@ pub struct Shop {
     pub turn: StoredValue<u64>,
     pub is_owner: RwSignal<bool>,
     pub is_follower: bool,
+    /// Whether this is a guest's browser, and the teacher had a system when the page last looked.
+    pub has_teacher: RwSignal<bool>,
     /// The settings in force; before there is a system, those of the address.
     pub setup: RwSignal<Setup>,
     pub versions: RwSignal<EngineNames>,
@@ -96,6 +98,7 @@ impl Shop {
             named_system: RwSignal::new(request.system.clone()),
             turn: StoredValue::default(),
             is_owner: RwSignal::new(true),
+            has_teacher: RwSignal::default(),
             is_follower: following::follows(),
             setup: RwSignal::new(request.setup.clone()),
             versions: RwSignal::default(),

@@ -55,13 +55,17 @@ pub fn tips(shop: Shop) -> AnyView {
     };
     let is_shown = move || {
         let has_system = shop.phase.get() == Phase::Starting || shop.can_control();
-        done.get() < EXPERIMENTS.len() && has_system && !shop.is_follower && !shop.wants_sale.get()
+        done.get() < EXPERIMENTS.len()
+            && has_system
+            && !shop.is_follower
+            && !shop.wants_sale.get()
+            && shop.sale.with(Option::is_none)
     };
     let banner = move || {
         view! {
             <aside class="dash-banner dash-tip" aria-label=words::SUGGESTION data-testid=testids::TIP>
                 <p aria-live="polite"><b>{text(move || words::tip_number(done.get() + 1))}</b>" "{text(sentence)}</p>
-                {Button::changing(testids::TIP_ACTION, text(label)).class("button primary").for_owner(shop).on_press(proceed)}
+                {Button::changing(testids::TIP_ACTION, text(label)).primary().for_owner(shop).on_press(proceed)}
                 {Button::new(testids::TIP_DISMISS, crate::words::dashboard::DISMISS)
                     .class("button quiet-button")
                     .on_press(move || go_to(EXPERIMENTS.len()))}

@@ -13,6 +13,7 @@ use crate::words::dashboard as words;
 /// A button. While it is disabled it keeps the focus and does nothing.
 pub struct Button {
     class: &'static str,
+    is_primary: bool,
     testid: String,
     label: Live<String>,
     is_enabled: Live<bool>,
@@ -24,7 +25,18 @@ impl Button {
     }
 
     pub fn changing(testid: &str, label: Live<String>) -> Self {
-        Self { class: "button", testid: testid.to_owned(), label, is_enabled: flag(|| true) }
+        Self {
+            class: "button",
+            is_primary: false,
+            testid: testid.to_owned(),
+            label,
+            is_enabled: flag(|| true),
+        }
+    }
+
+    /// Makes it the main button of its panel.
+    pub fn primary(self) -> Self {
+        Self { is_primary: true, ..self }
     }
 
     pub fn class(self, class: &'static str) -> Self {
@@ -45,7 +57,7 @@ impl Button {
     }
 
     fn build(self, mut act: Press) -> AnyView {
-        let Self { class, testid, label, is_enabled } = self;
+        let Self { class, is_primary, testid, label, is_enabled } = self;
         let is_still_enabled = Arc::clone(&is_enabled);
         let on_click: Press = Box::new(move |event| {
             if untrack(|| is_still_enabled()) {
@@ -53,7 +65,7 @@ impl Button {
             }
         });
         let disabled = attribute(move || (!is_enabled()).then_some("true"));
-        view! { <button type="button" class=class data-testid=testid aria-disabled=disabled on:click=on_click>{label}</button> }
+        view! { <button type="button" class=class class:primary=is_primary data-testid=testid aria-disabled=disabled on:click=on_click>{label}</button> }
             .into_any()
     }
 }

@@ -17,7 +17,7 @@ texts! {
     TABLES = "Tables: press one to see its newest rows";
     DIRECT = "publish after commit";
 
-    REQUESTS_PER_S = "requests/s";
+    REQUESTS_PER_S = "served/s";
     EVENTS_PER_S = "events/s";
     ORDERS = "orders";
     UNSENT = "unsent";
@@ -58,7 +58,7 @@ pub fn protections_on(on: usize) -> String {
 /// A switch's label.
 pub const fn protection(protection: Protection) -> &'static str {
     match protection {
-        Protection::Stock => "Stock locking",
+        Protection::Stock => "Stock protection",
         Protection::Requests => "Idempotency key",
         Protection::Publishing => "Outbox",
         Protection::Routing => "Partition by key",
@@ -86,7 +86,7 @@ pub const fn about(protection: Protection) -> &'static str {
 /// A way to protect the stock.
 pub const fn stock(stock: Stock) -> &'static str {
     match stock {
-        Stock::None => "No stock locking",
+        Stock::None => "Stock unprotected",
         Stock::Optimistic => "Optimistic locking",
         Stock::RowLock => "Row lock",
         Stock::AtomicUpdate => "Atomic update",

@@ -13,7 +13,7 @@ texts! {
     WHY = "Why?";
     IS_ON = "It is on now";
     LANES = "The steps on a timeline";
-    STEPS = "The steps, with the SQL that ran";
+    STEPS = "All steps, with the SQL that ran";
     NO_ENTRIES = "The journal entries of this order are no longer in memory.";
     NEWEST_ONLY = "An alternative, used in the labs: ship only when the event has the newest version. The version check then drops duplicates too.";
 }
@@ -64,6 +64,17 @@ pub const fn cause(kind: AnomalyKind) -> &'static str {
     }
 }
 
+/// The sign at the step that caused it. The evidence of an oversell is one of its lost updates.
+pub const fn sign(kind: AnomalyKind) -> &'static str {
+    match kind {
+        AnomalyKind::LostUpdates | AnomalyKind::Oversold => "lost update",
+        AnomalyKind::DuplicateOrders => "duplicate order",
+        AnomalyKind::LostEvents => "event lost",
+        AnomalyKind::DoubleShipments => "shipped twice",
+        AnomalyKind::StaleViews => "stale view",
+    }
+}
+
 /// Names the protection that was missing.
 pub fn was_off(protection: Protection) -> String {
     format!("{} was off.", flow::protection(protection))
@@ -72,9 +83,10 @@ pub fn was_off(protection: Protection) -> String {
 /// What the protection would have done.
 pub fn remedy(protection: Protection) -> String {
     let about = flow::about(protection);
+    let (first, rest) = about.split_at(1);
     match protection {
-        Protection::Routing => format!("{about} It does not prevent a reorder behind the broker."),
-        _ => about.to_owned(),
+        Protection::Stock => about.to_owned(),
+        _ => format!("With it, {}{rest}", first.to_lowercase()),
     }
 }
 

@@ -3,7 +3,7 @@
 use lab::system::Latency;
 
 use super::{number, texts};
-use crate::words::units::{count, duration};
+use crate::words::units::count;
 
 texts! {
     TITLE = "Metrics: press one to chart it";
@@ -47,7 +47,7 @@ pub const OUTBOX: Names = names("Outbox depth", "Unsent rows in the outbox", "",
 /// The broker's backlog.
 pub const LAG: Names = names("Consumer lag", "Messages in the broker", "not acknowledged", "dead letters");
 /// Latency.
-pub const LATENCY: Names = names("Latency p95", "Order latency in ms", "p95", "p50");
+pub const LATENCY: Names = names("Latency p95, ms", "Order latency in ms", "p95", "p50");
 
 /// A counter's total, beside its rate.
 pub fn total(total: u64) -> String {
@@ -69,7 +69,8 @@ pub fn latency(Latency { p50_us, p95_us }: Latency) -> (String, String) {
     if p95_us == 0 {
         return ("\u{2013}".to_owned(), String::new());
     }
-    (duration(p95_us), format!("p50 {}", duration(p50_us)))
+    let ms = |us: u64| if us < 9_950 { format!("{:.1}", us as f64 / 1e3) } else { number(us as f64 / 1e3) };
+    (ms(p95_us), format!("p50 {}", ms(p50_us)))
 }
 
 /// A mark on the time axis.

@@ -18,7 +18,6 @@ texts! {
     HOLDERS = "Ticket holders";
     FREE = "free";
     ANONYMOUS = "anonymous";
-    BUY_PAGE = "Buy page";
     OPEN_BUY_PAGE = "Open the Buy page";
 
     SHOP = "Shop";

@@ -73,7 +73,7 @@ const _: () = assert!(BURST_CLIENTS_DEFAULT == 16);
 pub fn help(action: &Action) -> &'static str {
     match action {
         Action::Burst { .. } => {
-            "Burst: 16 customers order one product at the same moment. Protection: stock locking."
+            "Burst: 16 customers order one product at the same moment. Protection: a lock, or an atomic update."
         }
         Action::LoseResponse {} => {
             "Lose response: the simulated network drops a response, and the customer retries. Protection: idempotency key."
