@@ -58,6 +58,7 @@ test('one click from home gives a running shop that fits the window and survives
   await isLive(lab.page);
   await expect.poll(() => numberIn(lab.at('tile-orders-value'))).toBeGreaterThan(0);
   expect(await lab.page.evaluate(() => [document.documentElement.scrollWidth, document.documentElement.scrollHeight])).toEqual([1440, 900]);
+  await expect(lab.at('theme-toggle')).toBeInViewport();
   await expect(lab.page.getByText('needs JavaScript')).toBeHidden();
   const path = await systemPath(lab.page);
   await expect(lab.at('curl')).toContainText(`${path}/orders`);
