@@ -26,6 +26,7 @@ const FAST: Record<string, string[]> = {
   'live.hydrated': ['each entry is told as it comes', 'an address from elsewhere', 'relay of a live run crash', 'a slider sets the load'],
   'raft.hydrated': ['a holder whose node is cut off'],
   'replay.hydrated': ['the scrubber and the steps', 'by keys alone', 'the map shows the same moment', 'what if'],
+  'simple.hydrated': ['after Break it', 'one click away', 'Show everything', 'a fault is picked', 'two clicks from home'],
   'story.hydrated': ['names both buyers', 'what to try next'],
   'tables.hydrated': ['the tables of any moment'],
   'talk.hydrated': ['when another run is started', 'asks the room before its run'],

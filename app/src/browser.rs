@@ -10,9 +10,11 @@ use web_sys::{HtmlDialogElement, HtmlElement};
 
 use crate::draft::PRESENTED;
 
+mod detail;
 mod focus;
 mod storage;
 
+pub use detail::{is_simple, show_everything};
 pub use focus::{focus, focused, hand_focus_to, is_typing, let_go_of_button};
 pub use storage::{Kept, keep, keep_in_tab, kept, kept_in_tab, remember};
 

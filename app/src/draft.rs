@@ -11,7 +11,7 @@ use lab::schedule::Schedule;
 use lab::spec::{Engines, Fault, Faults, Hardship, Pace, SEED_DEFAULT, Spec};
 
 /// Keys in the query that belong to the page, not to the spec.
-pub const PAGE_KEYS: [&str; 10] = [
+pub const PAGE_KEYS: [&str; 12] = [
     RUN_KEY,
     START_KEY,
     PRESENT_KEY,
@@ -22,6 +22,8 @@ pub const PAGE_KEYS: [&str; 10] = [
     "strategies",
     "runs",
     CHALLENGE_KEY,
+    SECTION_KEY,
+    DETAIL_KEY,
 ];
 
 /// In the address of a workbench that shows a run: its id.
@@ -40,6 +42,10 @@ pub const PICTURE_KEY: &str = "picture";
 pub const PRESENTED: &str = "?present=1";
 /// In the address of a workbench where a challenge is to be solved: its name.
 pub const CHALLENGE_KEY: &str = "challenge";
+/// Names the section of the simple screen that is open at first.
+pub const SECTION_KEY: &str = "section";
+/// `all` shows the complete page and `simple` the simple screen; `theme.js` reads it.
+pub const DETAIL_KEY: &str = "detail";
 
 /// Wrong values are taken out of a query at most this often before all of it is given up: a value may be wrong only
 /// beside another one.

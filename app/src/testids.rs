@@ -17,6 +17,37 @@ pub const PRESENT: &str = "present";
 pub const HEADLINE: &str = "headline";
 /// Opens the fields of the workbench on a phone.
 pub const SETTINGS: &str = "settings";
+/// Switches between the simple screen and the complete page.
+pub const SHOW_EVERYTHING: &str = "show-everything";
+/// A tab of the simple screen: `section-explanation`, `-checks`, `-metrics`, `-steps`, `-tables`, `-strategy`,
+/// `-crash-points` and `-interleavings`.
+pub const SECTION: &str = "section";
+/// Opens a group of settings: `group-workload`, `-design`, `-retries`, `-faults`, `-random-faults` and `-execution`.
+pub const GROUP: &str = "group";
+/// The statements that decided the run, beside the diagram.
+pub const KEY_SQL: &str = "key-sql";
+/// The tiles of a live run. Each is `live-NAME`, and its number is `live-NAME-value`.
+pub const LIVE_METRICS: &str = "live-metrics";
+/// The list of kinds of fault.
+pub const PICK_FAULT: &str = "pick-fault";
+/// The list of steps or messages at which that fault can be injected.
+pub const PICK_PLACE: &str = "pick-place";
+/// Adds the picked fault to the form.
+pub const ADD_FAULT: &str = "add-fault";
+/// The faults in the form.
+pub const CHOSEN_FAULTS: &str = "chosen-faults";
+/// Shows the text fields for faults on the simple screen.
+pub const FAULTS_AS_TEXT: &str = "faults-as-text";
+/// Shows how each guarantee was tested.
+pub const HOW_TESTED: &str = "how-tested";
+/// On the home page: starts a run in which two messages can be reordered.
+pub const PLAY_REORDER: &str = "play-reorder";
+/// On the home page: the link to the comparison of strategies.
+pub const TO_COMPARISON: &str = "to-comparison";
+/// On the home page: the link to the table of crash points.
+pub const TO_CRASH_POINTS: &str = "to-crash-points";
+/// On the home page: the link to all interleavings.
+pub const TO_INTERLEAVINGS: &str = "to-interleavings";
 /// The button that starts a run.
 pub const RUN: &str = "run";
 /// The button that stops the run that goes on.

@@ -20,17 +20,17 @@ test.describe('home', () => {
     await lab.page.goto('/');
     const card = lab.at('lab-concurrency');
     await expect(card.getByTestId('play-classic')).toHaveText('Break it');
-    for (const way of [/the cure on the same bad luck/i, /you choose the order/i, /live with 16/i, /the workbench/i]) {
+    for (const way of [/replay with the fix/i, /step manually/i, /live with 16/i, /open the lab/i]) {
       await expect(card.getByRole('link', { name: way })).toHaveAttribute('href', /^\/labs\/concurrency/);
     }
   });
 
-  test('plays the failure of every lab live with a crowd', async ({ lab }) => {
+  test('has a live run for every lab', async ({ lab }) => {
     await lab.page.goto('/');
     const { labs } = await lab.api.catalog();
     for (const { name } of labs) {
       const crowd = lab.at(`lab-${name}`).getByTestId('play-crowd');
-      await expect(crowd).toHaveText(/^Live with (8|16) [a-z]+$/);
+      await expect(crowd).toHaveText(name === 'outbox' ? /fills and drains/ : /^Live with (8|16) [a-z]+$/);
       await expect(crowd, 'live is what needs no word').not.toHaveAttribute('href', /schedule=/);
     }
   });
@@ -50,7 +50,7 @@ test.describe('home', () => {
     await expect(async () => {
       await lab.page.goto('/');
       for (const { name } of labs) {
-        await expect(lab.at(`lab-${name}`).locator('figcaption')).toContainText('Broken', { timeout: 500 });
+        await expect(lab.at(`lab-${name}`).locator('figcaption')).toContainText(/run.*\. [A-Z](?!very invariant)/, { timeout: 500 });
       }
     }).toPass();
   });
@@ -60,7 +60,7 @@ test.describe('home', () => {
     await lab.page.goto('/');
     const card = lab.at('lab-concurrency');
     await expect(card.getByRole('img', { name: /2 actors.*1 row.*2 reads/ })).toBeVisible();
-    await expect(card.locator('figcaption')).toContainText('Broken');
+    await expect(card.locator('figcaption')).toContainText(WORDING.lostUpdate);
     await card.getByRole('link', { name: WORDING.latestRun }).click();
     await expect(lab.page).toHaveURL(new RegExp(`/runs/${run.id}$`));
   });

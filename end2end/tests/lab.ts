@@ -109,7 +109,7 @@ export class Lab {
   }
 }
 
-type Fixtures = { api: Api; lab: Lab };
+type Fixtures = { api: Api; lab: Lab; detail: 'all' | 'simple' };
 
 export const test = base.extend<Fixtures, { server: Server }>({
   server: [
@@ -121,6 +121,16 @@ export const test = base.extend<Fixtures, { server: Server }>({
     { scope: 'worker' },
   ],
   baseURL: async ({ server }, use) => use(server.url),
+  // Tests see the complete page of a lab, unless they ask for the simple screen that a new visitor gets.
+  detail: ['all', { option: true }],
+  context: async ({ context, detail }, use) => {
+    if (detail === 'all') {
+      await context.addInitScript(() => {
+        if (location.protocol.startsWith('http')) localStorage.setItem('detail', 'all');
+      });
+    }
+    await use(context);
+  },
   api: async ({ request }, use) => use(new Api(request)),
   lab: async ({ page, api, server, javaScriptEnabled }, use) => {
     const watch = new Watch(page, server.host);

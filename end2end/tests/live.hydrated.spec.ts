@@ -21,7 +21,7 @@ test('each entry is told as it comes, and the bar pauses the run itself and lets
   await lab.at('pace-instant').click();
   await lab.ends();
   await expect(lab.page.locator('.stage-hint')).toHaveText(
-    'The run is over, and this entry tells most of it. Press a mark to read what happened there, and the SQL that ran.',
+    'This is the decisive step of the run. Select a mark to see that step and its SQL.',
   );
 });
 

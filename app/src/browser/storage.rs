@@ -11,6 +11,8 @@ pub enum Kept {
     Lessons,
     /// The kinds of keys that were switched off.
     KeysOff,
+    /// The level of detail of the labs, which `theme.js` reads.
+    Detail,
 }
 
 impl Kept {
@@ -20,6 +22,7 @@ impl Kept {
             Self::Solved => "solved",
             Self::Lessons => "lessons",
             Self::KeysOff => "keys-off",
+            Self::Detail => "detail",
         }
     }
 }

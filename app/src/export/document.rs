@@ -238,7 +238,7 @@ mod tests {
         for entry in &entries {
             assert!(html.contains(&format!("id=\"entry-{}\"", entry.seq)), "{}", entry.seq);
         }
-        assert_eq!(html.matches("It had not seen that write.").count(), 1, "the write that loses another");
+        assert_eq!(html.matches("It had not read that write.").count(), 1, "the write that loses another");
         assert!(!html.contains("<script") && !html.contains("http://") && !html.contains("url("), "{html}");
     }
 }

@@ -1,5 +1,7 @@
 //! Renders the home page, with a card for each lab that shows a real run and plays its classic failure.
 
+mod shortcuts;
+
 use std::sync::Arc;
 
 use lab::catalog::{Catalog, LabCard, ScenarioCard};
@@ -8,6 +10,7 @@ use lab::schedule::Schedule;
 use lab::spec::{Engines, Pace, Spec};
 use leptos::prelude::*;
 
+use self::shortcuts::Shortcuts;
 use super::dashboard::PAGE as DASHBOARD;
 use super::frame::entitle;
 use super::lessons::PAGE as LESSONS;
@@ -27,6 +30,11 @@ use crate::words::{dashboard, home as words, summary};
 const PICTURE_WIDTH: f64 = 760.0;
 /// The same for a phone: its letters would else be as small as the screen is narrow.
 const NARROW_WIDTH: f64 = 340.0;
+/// The scenario whose live run shows the fix at work instead of the failure.
+const OUTBOX_SCENARIO: &str = "order-placed";
+/// The broker is down while most orders are placed, so the outbox fills for about five seconds and then drains.
+const OUTBOX_WORKLOAD: [(&str, u64); 4] =
+    [("services", 2), ("orders", 6), ("outage_ms", 600), ("mark_together", 1)];
 
 /// All labs. Without a picture the page is still whole, so a journal that cannot be read is no reason to fail.
 pub fn show(Parcel { catalog, shown, .. }: Parcel) -> AnyView {
@@ -48,7 +56,7 @@ pub fn show(Parcel { catalog, shown, .. }: Parcel) -> AnyView {
         .iter()
         .map(|(lab, ..)| view! { <li><a href=format!("#lab-{}", lab.name)>{lab.title.clone()}</a></li> });
     let index = index.each();
-    let mut cards = labs.into_iter().map(|(lab, scenario, others, shown)| {
+    let cards = labs.into_iter().map(|(lab, scenario, others, shown)| {
         view! { <LabSection lab scenario others shown shelf /> }.into_any()
     });
     view! {
@@ -60,16 +68,16 @@ pub fn show(Parcel { catalog, shown, .. }: Parcel) -> AnyView {
                     <a class="button primary" href=DASHBOARD data-testid=testids::OPEN_DASHBOARD>{dashboard::OPEN}</a>
                     <span class="quiet">{dashboard::INVITATION}</span>
                 </p>
-                <ul class="home-ways home-labs" aria-label=words::LABS>{index}</ul>
             </div>
             {first}
-            {cards.next()}
+            <Shortcuts shelf />
+            <ul class="home-ways home-labs" aria-label=words::LABS>{index}</ul>
+            {cards.each()}
             <ul class="home-ways">
                 <li><a href=LESSONS>{words::LESSONS}</a></li>
                 <li><a href=PAGE>{words::CHALLENGES}</a></li>
                 <li><a href=RUNS>{words::RUNS}</a></li>
             </ul>
-            {cards.each()}
         </div>
     }
     .into_any()
@@ -96,14 +104,7 @@ fn LabSection(
     let cured = Spec { strategy: scenario.cure.clone(), ..scenario.classic.clone() };
     let cure = cure.map(|card| way(format!("{}{}", words::CURE, card.title), cured, testids::PLAY_CURE));
     let by_hand = Spec { schedule: Schedule::ByHand { choices: Vec::new() }, ..scenario.classic.clone() };
-    let crowd = scenario.crowd.as_ref().map(|crowd| {
-        let mut spec = Spec { schedule: Schedule::Live, ..crowd.of(&scenario.classic) };
-        if scenario.messages {
-            // Who waits for messages waits long at a pace at which each step can be read.
-            spec.pace = Pace::Brisk;
-        }
-        way(format!("{}{}", words::LIVE_WITH, crowd.title), spec, testids::PLAY_CROWD)
-    });
+    let crowd = live_run(&scenario).map(|(words, spec)| way(words, spec, testids::PLAY_CROWD));
     let others =
         others.into_iter().map(|other| match shelf.with_value(|catalog| playable(catalog, &other.classic)) {
             Some(spec) => way(other.title, spec, testids::PLAY_OTHER).into_any(),
@@ -139,6 +140,24 @@ fn LabSection(
             <RunPicture shown shelf />
         </section>
     }
+}
+
+/// The live run on a scenario's card, with the text of its link.
+fn live_run(scenario: &ScenarioCard) -> Option<(String, Spec)> {
+    let crowd = scenario.crowd.as_ref()?;
+    let mut spec = Spec { schedule: Schedule::Live, ..crowd.of(&scenario.classic) };
+    if scenario.messages {
+        // At the slowest speed, waiting for messages takes too long.
+        spec.pace = Pace::Brisk;
+    }
+    if scenario.name != OUTBOX_SCENARIO {
+        return Some((format!("{}{}", words::LIVE_WITH, crowd.title), spec));
+    }
+    spec.workload.extend(OUTBOX_WORKLOAD.map(|(name, value)| (name.to_owned(), value)));
+    Some((
+        words::OUTBOX_LIVE.to_owned(),
+        Spec { strategy: scenario.cure.clone(), hardships: Vec::new(), ..spec },
+    ))
 }
 
 /// A run, or where this server has not got its database, the nearest to it on one that it has: the first strategy there.
@@ -202,7 +221,10 @@ fn RunPicture(shown: Option<Shown>, shelf: Shelf) -> impl IntoView {
         };
         still(class, draw)
     });
-    let verdict = run.verdict.map(|verdict| shelf.with_value(|catalog| summary::verdict(&verdict, catalog)));
+    let verdict = run.verdict.map(|verdict| {
+        let describe = if verdict.is_broken() { summary::breaches } else { summary::verdict };
+        shelf.with_value(|catalog| describe(&verdict, catalog))
+    });
     let source = if run.id.is_empty() {
         words::SAMPLE.into_any()
     } else {

@@ -1,10 +1,15 @@
 //! Lays out a run's panels for both the workbench and the run's own page.
 
+mod key_sql;
+mod live_metrics;
+
 use lab::catalog::StrategyCard;
 use lab::fold::Stage;
 use lab::wire::State;
 use leptos::prelude::*;
 
+use self::key_sql::KeySql;
+use self::live_metrics::LiveMetrics;
 use super::crash_points::{Asked, CrashPoints};
 use super::what_if::WhatIf;
 use crate::address;
@@ -100,8 +105,12 @@ pub fn Screen(
             </StageView>
             {piece_when(is_by_hand, move || view! { <HandPanel hand on_anew shelf /> })}
             {piece_when(move || !is_by_hand(), move || view! { <HandPanel hand on_anew shelf /> })}
-            {soon(has_run, move || view! { <OutboxPanel replay /> <TablesPanel replay /> }.into_any())}
-            {piece_when(had_waits, move || view! { <div class="panel"><WaitGraph replay /></div> })}
+            {soon(has_run, move || view! {
+                <div class="beside"><LiveMetrics replay /><KeySql replay /></div>
+                <OutboxPanel replay />
+                <TablesPanel replay />
+            }.into_any())}
+            {piece_when(had_waits, move || view! { <div class="waits-panel panel"><WaitGraph replay /></div> })}
             {children.map(|children| children())}
             {asked.is_some().then(crash_points)}
             {soon(has_run, move || view! {

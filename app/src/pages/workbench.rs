@@ -1,5 +1,6 @@
 //! Renders a lab's workbench, with the controls beside the run.
 
+use lab::verdict::Verdict;
 use leptos::prelude::*;
 
 use super::compare;
@@ -8,7 +9,7 @@ use super::lost::Lost;
 use super::screen::run_state;
 use crate::address::{self, Pairs};
 use crate::browser;
-use crate::draft::{CHALLENGE_KEY, Draft, PRESENT_KEY, RUN_KEY, START_KEY};
+use crate::draft::{CHALLENGE_KEY, DETAIL_KEY, Draft, PRESENT_KEY, RUN_KEY, SECTION_KEY, START_KEY};
 use crate::form::Form;
 use crate::later::{Later, WHOLE, later};
 use crate::live::{Each, attribute, flag, piece, piece_when, press, text};
@@ -26,11 +27,14 @@ mod crash_matrix;
 mod interleavings;
 mod results;
 mod search_panel;
+mod sections;
 mod settings;
 mod state;
 mod strategy_table;
 
 pub use self::results::{Played, tables};
+use self::sections::DetailSwitch;
+pub use self::sections::Section;
 use self::settings::SettingsSwitch;
 pub use self::state::Workbench;
 
@@ -64,7 +68,8 @@ fn WorkbenchBody(
     });
     replay.look_like(address::look(&pairs));
     let (draft, told) = shelf.with_value(|catalog| {
-        let pairs = if pairs.is_empty() { Draft::opening(&lab, catalog) } else { pairs };
+        let is_bare = pairs.iter().all(|(key, _)| key == DETAIL_KEY || key == SECTION_KEY);
+        let pairs = if is_bare { Draft::opening(&lab, catalog) } else { pairs };
         Draft::read(&lab, pairs, catalog)
     });
     let title =
@@ -96,17 +101,9 @@ fn WorkbenchBody(
             data-testid="workbench"
             data-run-state=text(move || run_state(replay))
             data-hand=attribute(move || workbench.hand.turn())
+            data-section=attribute(move || workbench.section.get().map(Section::name))
         >
-            <div class="page-head">
-                <h1>{title.clone()}</h1>
-                <a
-                    class="button"
-                    data-testid=testids::COMPARE
-                    href=attribute(move || workbench.to_compare().map(|spec| shelf.with_value(|catalog| compare::address_of(&spec, catalog))))
-                >
-                    {words::SIDE_BY_SIDE}
-                </a>
-            </div>
+            <Head workbench title=title.clone() is_challenge />
             {given}
             {tables}
             <form
@@ -122,12 +119,28 @@ fn WorkbenchBody(
             >
                 <OtherFaults form />
                 <SettingsSwitch form is_open=is_challenge />
-                <Controls form />
+                <Controls form replay />
                 <Predict guess=workbench.guess replay />
                 <RunBar workbench is_next_in_reach=!is_challenge />
                 {sent_along}
             </form>
             {later(Later::Played(Box::new(workbench), played), "screen")}
+        </div>
+    }
+}
+
+/// The lab's title, the link to the comparison, and the level of detail. A challenge always has the complete page.
+#[component]
+fn Head(workbench: Workbench, title: String, is_challenge: bool) -> impl IntoView {
+    let shelf = workbench.form.shelf;
+    let comparison = attribute(move || {
+        workbench.to_compare().map(|spec| shelf.with_value(|catalog| compare::address_of(&spec, catalog)))
+    });
+    view! {
+        <div class="page-head">
+            <h1>{title}</h1>
+            <a class="button" data-testid=testids::COMPARE href=comparison>{words::SIDE_BY_SIDE}</a>
+            {(!is_challenge).then(|| view! { <DetailSwitch /> })}
         </div>
     }
 }
@@ -164,13 +177,16 @@ pub fn OtherFaults(
 fn NextButton(workbench: Workbench, class: &'static str, testid: &'static str) -> impl IntoView {
     piece(move || {
         let (title, spec) = workbench.next().filter(|_| !workbench.is_busy())?;
+        let is_fix =
+            workbench.replay.verdict.with(|verdict| verdict.as_ref().is_some_and(Verdict::is_broken));
+        let label = if is_fix { words::APPLY_FIX } else { words::NEXT };
         let start = press(move || {
             browser::hand_focus_to(PICKED);
             workbench.start(spec.clone());
         });
         Some(view! {
             <button type="button" class=class data-testid=testid on:click=start>
-                <span>{words::next(&title)}</span>
+                <span><span class="next-label">{label}</span>{title}</span>
             </button>
         })
     })

@@ -9,6 +9,7 @@ use leptos::prelude::*;
 use super::Shelf;
 use super::story::Headline;
 use crate::browser;
+use crate::following;
 use crate::live::{effect, piece, press, text};
 use crate::replay::{Connection, Replay};
 use crate::testids;
@@ -29,11 +30,12 @@ pub fn ConnectionState(
         Connection::Lost | Connection::GivenUp | Connection::OtherVersion | Connection::Forgotten => "lost",
         Connection::Over => "over",
     });
+    let is_following = following::follows();
     let told = text(move || match replay.connection.get() {
         Connection::Idle => String::new(),
         Connection::Connecting => words::CONNECTING.to_owned(),
         Connection::Live if replay.is_over() => words::RECEIVING.to_owned(),
-        Connection::Live => going_on(replay).to_owned(),
+        Connection::Live => going_on(replay, is_following).to_owned(),
         Connection::Lost => {
             // Read again with each new entry: the number says from where the feed goes on.
             replay.count.track();
@@ -140,7 +142,7 @@ fn ShowNext(replay: Replay, shelf: Shelf) -> impl IntoView {
 }
 
 /// What a run does that is not over.
-fn going_on(replay: Replay) -> &'static str {
+fn going_on(replay: Replay, is_following: bool) -> &'static str {
     if replay.state.get() == Some(State::Queued) && replay.count.get() == 0 {
         return words::WAITS;
     }
@@ -151,7 +153,11 @@ fn going_on(replay: Replay) -> &'static str {
         true if replay.is_live() => words::PAUSED_BRIEFLY,
         true => words::PAUSED,
         false if replay.offer.with(|offer| offer.as_ref().is_some_and(|offer| offer.may_choose)) => {
-            words::YOUR_MOVE
+            if is_following {
+                words::PRESENTER_MOVES
+            } else {
+                words::YOUR_MOVE
+            }
         }
         false => words::LIVE,
     }

@@ -1,6 +1,8 @@
 //! Builds the form controls for every field of a spec from the catalog.
 
+mod faults;
 mod field;
+mod group;
 mod number;
 
 use lab::catalog::{EngineCard, StrategyCard};
@@ -9,13 +11,17 @@ use lab::schedule::Schedule;
 use lab::spec::Pace;
 use leptos::prelude::*;
 
+use self::faults::FaultFields;
 use self::field::{Pick, SelectField, TextField};
-use self::number::{KnobField, NumberField};
+use self::group::{Group, collapsible};
+use self::number::NumberField;
 use super::icon::{Icon, Sign};
+use crate::address;
 use crate::browser;
 use crate::draft::Draft;
 use crate::form::Form;
-use crate::live::{Each, piece, piece_when, press};
+use crate::live::{piece_when, press};
+use crate::replay::Replay;
 use crate::testids;
 use crate::words::controls as words;
 
@@ -24,29 +30,43 @@ use crate::words::controls as words;
 pub fn Controls(
     /// The form.
     form: Form,
+    /// The run on the screen. Faults can be injected at its steps.
+    replay: Replay,
 ) -> impl IntoView {
-    let knobs = Memo::new(move |_| form.knobs());
-    let knob_fields =
-        piece(move || knobs.get().into_iter().map(|knob| view! { <KnobField form knob /> }).each());
-    let retries = Memo::new(move |_| form.retries());
+    let parameters = move |group: Group, name: &'static str, title: &'static str| {
+        let is_open = RwSignal::new(group.is_in_address(form));
+        piece_when(
+            move || group.is_used(form),
+            move || collapsible(name, title, is_open, group.fields(form).into_any()),
+        )
+    };
+    let shows_retries = RwSignal::new(address::query().iter().any(|(key, _)| key.starts_with("retry.")));
+    let retries = move || {
+        collapsible("retries", words::RETRIES, shows_retries, view! { <RetryFields form /> }.into_any())
+    };
+    let execution = view! {
+        <StoreField form />
+        {piece_when(move || form.sends_messages(), move || view! { <BrokerField form /> })}
+        {piece_when(move || form.takes_leases(), move || view! { <LocksField form /> })}
+        <ScheduleField form />
+        <PaceField form />
+        <SeedField form />
+    };
+    // A page that opens without a run is there to set one up.
+    let shows_execution = RwSignal::new(replay.run.with_untracked(Option::is_none));
     view! {
-        <fieldset class="field-group">
+        <fieldset class="field-group main-fields">
             <legend>{words::HAPPENS}</legend>
             <ScenarioField form />
             <StrategyField form />
-            {knob_fields}
+            {Group::Main.fields(form)}
         </fieldset>
-        {piece_when(move || retries.get(), move || view! { <RetryFields form /> })}
-        <HardshipFields form />
-        <fieldset class="field-group">
-            <legend>{words::RUNS}</legend>
-            <StoreField form />
-            {piece_when(move || form.sends_messages(), move || view! { <BrokerField form /> })}
-            {piece_when(move || form.takes_leases(), move || view! { <LocksField form /> })}
-            <ScheduleField form />
-            <PaceField form />
-            <SeedField form />
-        </fieldset>
+        {parameters(Group::Workload, "workload", words::WORKLOAD)}
+        {parameters(Group::Design, "design", words::DESIGN)}
+        {piece_when(move || form.retries(), retries)}
+        <FaultFields form replay />
+        {parameters(Group::RandomFaults, "random-faults", words::RANDOM_FAULTS)}
+        {collapsible("execution", words::RUNS, shows_execution, execution.into_any())}
     }
 }
 
@@ -76,7 +96,7 @@ fn StrategyField(form: Form) -> impl IntoView {
             let pick = |card: &StrategyCard| {
                 let is_missing = card.is_missing_on(&store);
                 let words = if is_missing { words::not_on(&card.title, &store) } else { card.title.clone() };
-                Pick::of(&card.name, &words)
+                Pick { group: words::family(&card.name), ..Pick::of(&card.name, &words) }
             };
             catalog.strategies_of(&scenario).map(pick).collect::<Vec<_>>()
         })
@@ -94,77 +114,33 @@ fn StrategyField(form: Form) -> impl IntoView {
 fn RetryFields(form: Form) -> impl IntoView {
     let picks = || Policy::ALL.map(|policy| Pick::of(policy.name(), words::policy(policy))).to_vec();
     view! {
-        <fieldset class="field-group">
-            <legend>{words::RETRIES}</legend>
-            <SelectField
-                form
-                key="retry.policy"
-                testid="retry-policy"
-                label=words::POLICY[0]
-                help=words::POLICY[1]
-                picks=Signal::derive(picks)
-            />
-            <NumberField
-                form
-                key="retry.attempts_max"
-                testid="retry-attempts_max"
-                label=words::ATTEMPTS[0]
-                help=words::ATTEMPTS[1]
-                unit=""
-                range=(1, ATTEMPTS_MAX)
-            />
-            <NumberField
-                form
-                key="retry.base_ms"
-                testid="retry-base_ms"
-                label=words::BASE[0]
-                help=words::BASE[1]
-                unit=words::BASE_UNIT
-                range=(0, BASE_MS_MAX)
-            />
-        </fieldset>
+        <SelectField
+            form
+            key="retry.policy"
+            testid="retry-policy"
+            label=words::POLICY[0]
+            help=words::POLICY[1]
+            picks=Signal::derive(picks)
+        />
+        <NumberField
+            form
+            key="retry.attempts_max"
+            testid="retry-attempts_max"
+            label=words::ATTEMPTS[0]
+            help=words::ATTEMPTS[1]
+            unit=""
+            range=(1, ATTEMPTS_MAX)
+        />
+        <NumberField
+            form
+            key="retry.base_ms"
+            testid="retry-base_ms"
+            label=words::BASE[0]
+            help=words::BASE[1]
+            unit=words::BASE_UNIT
+            range=(0, BASE_MS_MAX)
+        />
     }
-}
-
-/// The kinds of hardship that a spec may list, each with its name for tests and its words.
-const HARDSHIPS: [(&str, &str, words::Field); 13] = [
-    ("crash", testids::CRASH, words::CRASH),
-    ("pause", testids::PAUSE, words::STANDSTILL),
-    ("lost-answer", testids::LOST_ANSWER, words::LOST_ANSWER),
-    ("late-answer", testids::LATE_ANSWER, words::LATE_ANSWER),
-    ("lost-confirm", testids::LOST_CONFIRM, words::LOST_CONFIRM),
-    ("poison", testids::POISON, words::POISON),
-    ("late-message", testids::MESSAGES[0], words::LATE_MESSAGE),
-    ("double-message", testids::MESSAGES[1], words::DOUBLE_MESSAGE),
-    ("lost-message", testids::MESSAGES[2], words::LOST_MESSAGE),
-    ("lost-ack", testids::MESSAGES[3], words::LOST_ACK),
-    ("cut-database", testids::CUT_DATABASE, words::CUT_DATABASE),
-    ("cut-broker", testids::CUT_BROKER, words::CUT_BROKER),
-    ("cut-node", testids::CUT_NODE, words::CUT_NODE),
-];
-
-/// Where hardships strike, kind by kind; a scenario has some of them.
-#[component]
-fn HardshipFields(form: Form) -> impl IntoView {
-    let has_any = Memo::new(move |_| HARDSHIPS.iter().any(|(kind, ..)| form.may_meet(kind)));
-    let field = move |(kind, testid, [label, help]): (&'static str, &'static str, words::Field)| {
-        piece_when(
-            move || form.may_meet(kind),
-            move || {
-                let help = Signal::derive(move || words::strikes(help, &form.strikes_at(kind)));
-                view! { <TextField form key=kind testid label help /> }
-            },
-        )
-    };
-    let fields = move || {
-        view! {
-            <fieldset class="field-group">
-                <legend>{words::HARDSHIPS}</legend>
-                {HARDSHIPS.into_iter().map(field).each()}
-            </fieldset>
-        }
-    };
-    view! { {piece_when(move || has_any.get(), fields)} }
 }
 
 /// The database.
@@ -229,6 +205,7 @@ fn EngineField(
         words: if card.available { card.title } else { words::not_here(&card.title) },
         value: card.name,
         is_off: !card.available,
+        group: "",
     };
     let told = cards()
         .into_iter()

@@ -160,6 +160,6 @@ mod tests {
         assert!(answer(Guess::Breaks, &verdict(Ruling::Broken), &[]).0.starts_with("You were right"));
         assert_eq!(answer(Guess::Breaks, &verdict(Ruling::Holds), &[]).1, None);
         assert!(answer(Guess::Holds, &verdict(Ruling::Undecided), &[]).0.starts_with("Undecided"));
-        assert!(answer(Guess::Unknown, &verdict(Ruling::Holds), &[]).0.starts_with("You did not know"));
+        assert!(answer(Guess::Unknown, &verdict(Ruling::Holds), &[]).0.starts_with("Result"));
     }
 }

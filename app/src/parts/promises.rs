@@ -5,7 +5,7 @@ use leptos::prelude::*;
 
 use super::Shelf;
 use super::icon::{Icon, Sign};
-use crate::live::{Each, piece};
+use crate::live::{Each, flag, piece, press, text};
 use crate::play::{Play, Starting};
 use crate::testids;
 use crate::words::promises as words;
@@ -49,8 +49,9 @@ pub fn Promises(
         rows.extend(alike(promises).into_iter().map(|alike| row(alike, shelf, starting)));
         view! { <tbody>{rows}</tbody> }
     });
+    let shows_tests = RwSignal::new(false);
     view! {
-        <div data-testid=testids::PROMISES>
+        <div class:hides-tests=flag(move || !shows_tests.get()) data-testid=testids::PROMISES>
             <p class="fault" role="alert">{piece(move || starting.problem.get())}</p>
             <div class="table-scroll" tabindex="0" role="group" aria-label=words::TABLE>
                 <table class="promises">
@@ -62,6 +63,15 @@ pub fn Promises(
                 </table>
             </div>
             <p class="quiet">{words::FOR_GRANTED}</p>
+            <button
+                type="button"
+                class="link-button on-request"
+                data-testid=testids::HOW_TESTED
+                aria-expanded=text(move || shows_tests.get().to_string())
+                on:click=press(move || shows_tests.update(|shows| *shows = !*shows))
+            >
+                {words::HOW_TESTED}
+            </button>
         </div>
     }
     .into_any()
@@ -138,7 +148,10 @@ fn on_engine(promise: Promise, shelf: Shelf, starting: Starting) -> AnyView {
     let testid = format!("see-{}-{}", promise.invariant, promise.engine);
     // How it was put to the test names the engine, with its version.
     let on = if promise.proof.is_empty() { engine.clone() } else { promise.proof };
-    let Some(spec) = promise.witness else { return view! { <li class="quiet">{on}</li> }.into_any() };
+    let Some(spec) = promise.witness else {
+        let tested = view! { <span class="how-tested">{on}</span><span class="engine-only">{engine}</span> };
+        return view! { <li class="quiet">{tested}</li> }.into_any();
+    };
     // A link says where it leads even where it is read without its line.
     let label = format!("{see}: {engine}");
     view! {
@@ -146,7 +159,7 @@ fn on_engine(promise: Promise, shelf: Shelf, starting: Starting) -> AnyView {
             <Play spec shelf starting class="promise-witness" testid>
                 {label}
             </Play>
-            {format!(" {on}")}
+            <span class="how-tested">{format!(" {on}")}</span>
         </li>
     }
     .into_any()

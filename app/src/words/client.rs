@@ -1,23 +1,23 @@
 //! Error messages for failed requests to the server.
 
-/// The title of what kept an answer from coming.
+/// The title of a network error.
 pub const NO_ANSWER: &str = "The server did not answer";
 
-/// What kept it from coming, and what to look at.
+/// A network error with its cause.
 pub fn no_answer(why: &str) -> String {
     let why = if why.is_empty() { String::new() } else { format!(" ({why})") };
     format!("The server did not answer{why}. Is it still running?")
 }
 
-/// An answer that says nothing but its status.
+/// An error response without a body.
 pub fn status(status: u16) -> String {
     format!("status {status}")
 }
 
-/// Where a page is rendered there is nobody to ask a server.
+/// The error for a request during server-side rendering.
 pub const NO_BROWSER: &str = "no browser";
 
-/// The same, and for what the server would be asked.
+/// The same error, naming the request.
 pub fn no_browser(for_what: &str) -> String {
     format!("no browser for {for_what}")
 }

@@ -1,46 +1,46 @@
 //! Texts for the view that marks each actor's line in a strategy's source.
 
-/// To those who cannot see it.
+/// The accessible name of the view.
 pub const TITLE: &str = "The strategy\u{2019}s code";
-/// In place of the code.
-pub const CHANGED: &str = "The code has changed since this run. Run it again to see who stands where.";
+/// Shown instead of the code.
+pub const CHANGED: &str = "The code has changed since this run. Run it again to see each actor's line.";
 
-/// Below it.
+/// The note below the code.
 pub fn about(seq: usize, looks_ahead: bool) -> String {
     if looks_ahead {
-        return "\u{201c}Next\u{201d} stands at the line that its actor will take when it is chosen, any other name at the line that it came to last. The marked line has just run.".to_owned();
+        return "\u{201c}Next\u{201d} marks the line that an actor runs when you choose it. Other names mark the last line reached. The highlighted line has just run.".to_owned();
     }
     format!(
-        "After entry {seq}: each name stands at the line that its actor came to last. Who is not named is outside this code."
+        "After entry {seq}: each name marks the last line that the actor reached. Other actors are outside this code."
     )
 }
 
-/// How many are not named at a line.
+/// The number of further actors at a line.
 pub fn more(others: usize) -> String {
     format!("+{others}")
 }
 
-/// Before a line.
+/// Marks the line that an actor runs next.
 pub fn next(actor: &str) -> String {
     format!("{actor} next")
 }
 
-/// Inside a line.
+/// Marks the line in which an actor is blocked.
 pub fn waits(actor: &str) -> String {
     format!("{actor} waits")
 }
 
-/// Before one of the steps of a line, which may have several.
+/// Marks the line at which an actor crashed.
 pub fn died(actor: &str) -> String {
-    format!("{actor} died here")
+    format!("{actor} crashed here")
 }
 
-/// The same.
+/// Marks the line at which an actor was paused.
 pub fn stood_still(actor: &str) -> String {
-    format!("{actor} stood still here")
+    format!("{actor} was paused here")
 }
 
-/// By the engine, or by the lock service.
+/// Marks the line that the database or the lock service refused.
 pub fn refused(actor: &str) -> String {
     format!("{actor} was refused")
 }

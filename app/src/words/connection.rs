@@ -1,51 +1,53 @@
 //! Texts for the connection status.
 
-/// Before the first answer.
+/// Shown until the server responds.
 pub const CONNECTING: &str = "Connecting";
-/// While entries come of a run that is over.
+/// Shown while the entries of a finished run load.
 pub const RECEIVING: &str = "Receiving";
-/// While entries come of a run that goes on.
+/// Shown while a run is in progress.
 pub const LIVE: &str = "Running";
-/// While it has not begun.
-pub const WAITS: &str = "Waiting for its turn";
-/// While it waits for a hand to choose.
-pub const YOUR_MOVE: &str = "Your move";
-/// While a live run stands still.
+/// Shown while the run is queued.
+pub const WAITS: &str = "Queued";
+/// Shown in manual mode while the run waits for the user.
+pub const YOUR_MOVE: &str = "Choose the next step";
+/// Shown while a live run is paused.
 pub const PAUSED_BRIEFLY: &str = "Paused";
-/// While a scheduled one does.
-pub const PAUSED: &str = "Paused: everybody waits before the next step, and the run\u{2019}s clock stands";
+/// Shown while a scheduled run is paused.
+pub const PAUSED: &str = "Paused: every actor waits before its next step, and the clock is stopped";
 
-/// The banner of a lost connection.
+/// The banner while the page reconnects.
 pub fn lost(last_seq: u64) -> String {
-    format!("Connection lost. Trying again from entry {}. Nothing is missed.", last_seq + 1)
+    format!("Connection lost. Reconnecting from entry {}. No entries are lost.", last_seq + 1)
 }
 
-/// When nobody tries any more.
-pub const GIVEN_UP: &str = "Connection lost. Reload the page to try again; nothing is missed.";
-/// When the server says what the page cannot read.
-pub const OTHER_VERSION: &str = "This page and its server are of different versions. Reload the page; if that does not help, start the server again.";
-/// When the run was deleted before all of it was here.
-pub const FORGOTTEN: &str = "The run was forgotten meanwhile. Its entries up to here are all that is left.";
-/// When a run that was cut off is here.
+/// The banner after the last attempt to reconnect.
+pub const GIVEN_UP: &str = "Connection lost. Reload the page to try again; no entries are lost.";
+/// The banner if the page cannot parse the server's messages.
+pub const OTHER_VERSION: &str = "This page and the server have different versions. Reload the page; if that does not help, restart the server.";
+/// The banner if the run was deleted while it loaded.
+pub const FORGOTTEN: &str = "The run was deleted from the server. Only the entries shown here remain.";
+/// The status of an interrupted run.
 pub fn cut(reason: &str) -> String {
-    // Why is an entry like the others.
-    let unkept = "its entries could not be kept; the server\u{2019}s disk may be full";
+    // The reason is an entry too, so it is missing if entries could not be written.
+    let unkept = "its entries could not be saved; the server\u{2019}s disk may be full";
     let reason = if reason.is_empty() { unkept } else { reason.trim_end_matches('.') };
-    format!("Cut off: {reason}. All entries up to there are here.")
+    format!("Interrupted: {reason}. All earlier entries are shown.")
 }
-/// The same where only its beginning is here.
-pub const CUT_LATER: &str = "Cut off: its last entries say why.";
-/// When a run is here.
-pub const OVER: &str = "All entries are here.";
+/// The status of an interrupted run that is only partly loaded.
+pub const CUT_LATER: &str = "Interrupted: the last entries give the reason.";
+/// The status of a fully loaded run.
+pub const OVER: &str = "All entries are loaded.";
 
-/// When a run is longer than what the page holds of it.
+/// Shown if only the start of a run is loaded.
 pub fn part(held: usize, all: u64) -> String {
-    format!("The first {held} of {all} entries are here. The verdict is about all of them.")
+    format!("The first {held} of {all} entries are loaded. The verdict covers all of them.")
 }
-/// Asks for the next entries.
+/// Loads the next entries.
 pub const MORE: &str = "Load more";
 
-/// When a run is here with its verdict: that is what the reader waits for.
+/// The status of a run that has a verdict.
 pub fn judged(verdict: &str) -> String {
     format!("{verdict}.")
 }
+/// Shown instead of [`YOUR_MOVE`] on a screen that follows the presenter.
+pub const PRESENTER_MOVES: &str = "Waiting for the presenter";

@@ -3,20 +3,20 @@
 use lab::retry::Policy;
 use lab::spec::Pace;
 
-/// The two values of a knob that is on or off.
+/// The value of a switch that is off.
 pub const NO: &str = "No";
-/// The other one.
+/// The value of a switch that is on.
 pub const YES: &str = "Yes";
-/// The group of what is played.
-pub const HAPPENS: &str = "What happens";
-/// The group of where and how it is played.
-pub const RUNS: &str = "How it runs";
-/// The group of retries.
-pub const RETRIES: &str = "After a conflict";
-/// The group of hardships.
-pub const HARDSHIPS: &str = "Hardships";
+/// The group of the main settings.
+pub const HAPPENS: &str = "Experiment";
+/// The group of engines, schedule, speed and seed.
+pub const RUNS: &str = "Engines and schedule";
+/// The group of retry settings.
+pub const RETRIES: &str = "Retries";
+/// The group of faults at named steps.
+pub const HARDSHIPS: &str = "Injected faults";
 
-/// A strategy that the chosen database cannot carry out.
+/// A strategy that the chosen database does not support.
 pub fn not_on(strategy: &str, store: &str) -> String {
     let engine = if store == "sqlite" { "SQLite" } else { "PostgreSQL" };
     format!("{strategy} (not on {engine})")
@@ -27,161 +27,219 @@ pub type Field = [&'static str; 2];
 
 /// The retry policy.
 pub const POLICY: Field = ["Retry policy", "How long to wait before the next attempt."];
-/// How often an attempt is made.
-pub const ATTEMPTS: Field = ["Attempts at most", "The first one counts."];
-/// The policy's own figure.
-pub const BASE: Field = ["Base wait", "What the policy starts from, in run time."];
-/// And its unit.
+/// The limit of attempts.
+pub const ATTEMPTS: Field = ["Maximum attempts", "Includes the first attempt."];
+/// The base delay of the policy.
+pub const BASE: Field = ["Base delay", "The first delay of the policy, in run time."];
+/// Its unit.
 pub const BASE_UNIT: &str = "ms";
 
-/// Stands for a step where a hardship can strike, in its line of help.
+/// The placeholder for an example step in a fault's help text.
 const AT: &str = "{at}";
 
-/// A hardship's line of help, with a step of the chosen scenario.
+/// A fault's help text, with an example from the chosen scenario.
 pub fn strikes(help: &str, at: &str) -> String {
     help.replace(AT, at)
 }
 
-/// Where somebody dies.
+/// The field for crashes.
 pub const CRASH: Field = [
-    super::CRASHES,
-    "One to a line: the actor's process dies before this step, as in {at}. With @3000 its machine is gone for 3 s, and PostgreSQL keeps its locks until it notices.",
+    "Crash before a step",
+    "One per line, such as {at}. The process crashes before this step. With @3000 its \
+    machine is unreachable for 3 s, and PostgreSQL keeps its locks until it notices.",
 ];
-/// Where somebody stands still.
+/// The field for process pauses.
 pub const STANDSTILL: Field = [
-    "Standstills",
-    "One to a line: the actor's process stands still before this step for two leases, as in {at}.",
+    "Pause before a step",
+    "One per line, such as {at}. The process pauses before this step for two lease periods.",
 ];
-/// Where an answer is lost.
+/// The field for lost responses.
 pub const LOST_ANSWER: Field = [
-    "Lost answers",
-    "One to a line: it is carried out and the answer is lost, as in {at}. A commit's answer is lost on PostgreSQL only.",
+    "Lose a response",
+    "One per line, such as {at}. The request succeeds, but its response is lost. The \
+    response to a commit can be lost only on PostgreSQL.",
 ];
-/// Where an answer comes too late.
+/// The field for late responses.
 pub const LATE_ANSWER: Field =
-    ["Late answers", "One to a line: the answer comes later than the broker waits, as in {at}."];
-/// Where a publisher does not learn that a message was taken.
+    ["Delay a response", "One per line, such as {at}. The response arrives after the broker's ack timeout."];
+/// The field for lost publisher confirms.
 pub const LOST_CONFIRM: Field = [
-    "Lost confirmations",
-    "One to a line: the broker takes it and the publisher does not learn so, as in {at}.",
+    "Lose a publisher confirm",
+    "One per line, such as {at}. The broker stores the message, but the publisher gets no confirm.",
 ];
-/// Where a message is published that cannot be read.
+/// The field for poison messages.
 pub const POISON: Field = [
-    "Poison",
-    "One to a line: what is published at {at}, or this message, as in order-1/event#2, cannot be read.",
+    "Poison a message",
+    "One per line: a publishing step, such as {at}, or a message, such as \
+    order-1/event#2. The consumer cannot parse the message.",
 ];
-/// Which message is late.
+/// The field for delayed messages.
 pub const LATE_MESSAGE: Field = [
-    "Late messages",
-    "One to a line: the simulated network holds it back for 60 ms, or as long as {at}@200 says.",
+    "Delay a message",
+    "One per line. The simulated network delays the message by 60 ms, or by the given time, as in {at}@200.",
 ];
-/// Which message comes twice.
+/// The field for duplicated messages.
 pub const DOUBLE_MESSAGE: Field =
-    ["Doubled messages", "One to a line: the network delivers it twice, as in {at}."];
-/// Which message is lost on its way.
+    ["Duplicate a message", "One per line, such as {at}. The network delivers the message twice."];
+/// The field for dropped deliveries.
 pub const LOST_MESSAGE: Field = [
-    "Lost messages",
-    "One to a line: its first delivery is lost, as in {at}, and it comes again after 500 ms.",
+    "Drop a delivery",
+    "One per line, such as {at}. The first delivery is lost, and the broker redelivers after 500 ms.",
 ];
-/// Which message's acknowledgement is lost.
+/// The field for dropped acks.
 pub const LOST_ACK: Field =
-    ["Lost acknowledgements", "One to a line: the first one of this message, as in {at}."];
-/// Where the database is cut off.
+    ["Drop an ack", "One per line, such as {at}. The first ack of this message is lost."];
+/// The field for database outages.
 pub const CUT_DATABASE: Field = [
-    "Database cut off",
-    "One to a line: before this step the connections to PostgreSQL are cut for 60 ms, as in {at}. They are real TCP \
-     connections. Not on SQLite, which is a file in this process.",
+    "Disconnect the database",
+    "One per line, such as {at}. Before this step, the real TCP connections to \
+    PostgreSQL are cut for 60 ms. Not available on SQLite, which runs in this process.",
 ];
-/// Where the broker is cut off.
+/// The field for broker outages.
 pub const CUT_BROKER: Field = [
-    "Broker cut off",
-    "One to a line: from this step on the simulated network lets nothing through for 60 ms, as in {at}.",
+    "Disconnect the broker",
+    "One per line, such as {at}. From this step on, the simulated network drops all traffic for 60 ms.",
 ];
-/// Where a node of the lock service is cut off.
+/// The field for network partitions of the lock service.
 pub const CUT_NODE: Field = [
-    "Node cut off",
-    "One to a line: before this step the node that the actor asks is cut off from the other two for three leases, as \
-     in {at}. Only on Raft, whose links are simulated.",
+    "Isolate a Raft node",
+    "One per line, such as {at}. Before this step, the actor's node is partitioned \
+    from the other two for three lease periods. The links are simulated.",
 ];
 
-/// The database's line of help.
+/// The help text of the database field.
 pub const DATABASE_HELP: &str = "Where the statements run.";
-/// The broker's.
-pub const BROKER_HELP: &str = "Who keeps the messages and hands them out. The network before each is simulated: the same seed hits the same messages. NATS hands out again by its own clock: only how long it takes may differ.";
-/// The lock service's.
-pub const LOCKS_HELP: &str = "Who grants the leases.";
+/// The help text of the broker field.
+pub const BROKER_HELP: &str = "Stores and delivers the messages. The network in front of it is simulated, so \
+    the same seed affects the same messages. NATS redelivers on its own clock, so its timing may vary.";
+/// The help text of the lock service field.
+pub const LOCKS_HELP: &str = "Grants the leases.";
 
-/// An engine that cannot be chosen here.
+/// An engine that this server does not have.
 pub fn not_here(engine: &str) -> String {
-    format!("{engine} (not here)")
+    format!("{engine} (not available)")
 }
 
-/// The moves of a recorded schedule.
+/// The field for a recorded interleaving.
 pub const CHOICES: Field = [
-    "Recorded choices",
-    "One to a line: actor/step#occurrence. By hand, they are played before you are asked.",
+    "Recorded steps",
+    "One per line: actor/step#occurrence. In manual mode, they run before your first choice.",
 ];
-/// The pace's line of help.
-pub const PACE_HELP: &str = "How long a step stays on screen; in a long run what was seen before goes by faster. It decides nothing, except in a live \
-     run: there the waits themselves are made longer, and whoever comes first may be another one.";
-/// What one seed does, and what not.
-pub const SEED_HELP: &str =
-    "Decides every draw of the run. In a live run the order still belongs to the moment.";
-/// The dice beside the seed.
-pub const ROLL_SEED: &str = "Roll a new seed";
+/// The help text of the speed field.
+pub const PACE_HELP: &str = "How long each step stays on screen. It does not change a scheduled run. In a \
+    live run it lengthens the waits, which can change the interleaving.";
+/// The help text of the seed field.
+pub const SEED_HELP: &str = "Random seed. Timing still varies in live runs.";
+/// The button beside the seed.
+pub const ROLL_SEED: &str = "Pick a random seed";
 
-/// The slider beside a number.
+/// The accessible name of the slider beside a number.
 pub fn slider(label: &str) -> String {
     format!("{label}, slider")
 }
 
-/// A number's help, with its range.
+/// A number's help text, with its range.
 pub fn range(help: &str, (min, max): (u64, u64), unit: &str) -> String {
     format!("{help} {min} to {max}{}{unit}.", if unit.is_empty() { "" } else { " " })
 }
 
-/// What a pace means.
+/// The label of a speed.
 pub fn pace(pace: Pace) -> &'static str {
     match pace {
-        Pace::Watch => "Slow: the eye can follow",
-        Pace::Brisk => "Brisk: a few steps a second",
-        Pace::Instant => "Instant: as fast as the engine answers",
+        Pace::Watch => "Slow: one step at a time",
+        Pace::Brisk => "Fast: a few steps per second",
+        Pace::Instant => "Instant: no added delay",
     }
 }
 
-/// What a kind of schedule means.
+/// The label of a kind of schedule.
 pub fn schedule(kind: &str) -> &'static str {
     match kind {
-        "live" => "Live: nobody decides, real concurrency",
-        "seeded" => "Seeded: one actor moves at a time, chosen by the seed",
-        "by-hand" => "By hand: you say who moves next",
-        _ => "Recorded: one actor moves at a time, as listed",
+        "live" => "Live: real concurrency",
+        "seeded" => "Seeded: a random interleaving",
+        "by-hand" => "Manual: you choose each step",
+        _ => "Recorded: a fixed interleaving",
     }
 }
 
-/// One line about a kind of schedule.
+/// The help text of a kind of schedule.
 pub fn schedule_help(kind: &str) -> String {
     let help = match kind {
         "by-hand" => {
             let minutes = lab::hand::IDLE_S_MAX / 60;
             return format!(
-                "A button for each actor takes its next step. The run ends after {minutes} minutes without a move."
+                "Each actor has a button that runs its next step. The run ends after {minutes} idle minutes."
             );
         }
-        "seeded" => "Who moves next follows from the seed. The run can be paused and stepped.",
-        "recorded" => "Who moves next is listed below.",
-        _ => "Who decides who moves next.",
+        "seeded" => "The seed picks one actor at a time. You can pause the run and step through it.",
+        "recorded" => "The actors take the steps listed below, one at a time.",
+        _ => "The actors run concurrently, without a scheduler.",
     };
     help.to_owned()
 }
 
-/// What a retry policy means.
+/// The label of a retry policy.
 pub fn policy(policy: Policy) -> &'static str {
     match policy {
         Policy::None => "None: one attempt only",
-        Policy::Immediate => "Immediate: again at once",
-        Policy::Fixed => "Fixed: the same wait each time",
-        Policy::Exponential => "Exponential: the wait doubles",
-        Policy::ExponentialJitter => "Exponential with full jitter: a draw up to the doubled wait",
+        Policy::Immediate => "Immediate: no delay",
+        Policy::Fixed => "Fixed: the same delay each time",
+        Policy::Exponential => "Exponential: the delay doubles",
+        Policy::ExponentialJitter => "Exponential with full jitter: a random delay up to that",
     }
+}
+/// The group of parameters for the size of a run.
+pub const WORKLOAD: &str = "Workload";
+/// The group of parameters for the behaviour of the application and its infrastructure.
+pub const DESIGN: &str = "Design options";
+/// The group of faults that occur at a rate or at a time.
+pub const RANDOM_FAULTS: &str = "Fault rates and outages";
+/// The label of the list of faults.
+pub const FAULT_KIND: &str = "Fault to inject";
+/// Adds the picked fault.
+pub const ADD_FAULT: &str = "Add fault";
+/// Shows the text fields for faults.
+pub const AS_TEXT: &str = "Edit as text";
+/// The list of places for a fault.
+pub const FAULT_PLACE: Field =
+    ["At step or message", "After a run, this lists every step that the run took."];
+
+/// A fault in the form.
+pub fn fault(kind: &str, place: &str) -> String {
+    format!("{kind}: {place}")
+}
+
+/// The accessible name of the button that removes a fault.
+pub fn remove(fault: &str) -> String {
+    format!("Remove \u{201c}{fault}\u{201d}")
+}
+
+/// The families of strategies, each with the prefixes of its members' names. The first match counts.
+const FAMILIES: [(&str, &[&str]); 20] = [
+    ("No protection", &["unprotected", "none", "no-", "arrival-order"]),
+    ("Single statement", &["relative-update", "check-constraint", "atomic-update"]),
+    ("Isolation levels", &["transaction-only", "read-", "repeatable-read", "serializable"]),
+    ("Pessimistic locking", &["row-lock", "counter-skip-locked", "advisory-lock", "locks-"]),
+    ("Optimistic locking", &["optimistic", "versions-"]),
+    ("Distributed locks", &["distributed-lock"]),
+    ("Custom", &["your-own", "stage-by-stage"]),
+    ("Single writer", &["single-writer"]),
+    ("One row per unit", &["units-"]),
+    ("Sagas", &["compensation-", "saga-"]),
+    ("Idempotent writes", &["natural", "version-gate"]),
+    ("Timestamps and versions", &["newest-timestamp", "version-"]),
+    ("Partitioning by key", &["partitioned"]),
+    ("Deduplication outside the transaction", &["memory-cache", "broker-window", "dedup-", "effect-"]),
+    ("Inbox", &["inbox"]),
+    ("Idempotency keys", &["idempotency-key"]),
+    ("Dual write", &["publish-"]),
+    ("Outbox with competing relays", &["outbox-competing"]),
+    ("Transactional outbox", &["outbox-"]),
+    ("Full protection", &["every-stage"]),
+];
+
+/// The heading under which a strategy is listed.
+pub fn family(strategy: &str) -> &'static str {
+    let is_member = |prefixes: &[&str]| prefixes.iter().any(|prefix| strategy.starts_with(prefix));
+    FAMILIES.iter().find(|(_, prefixes)| is_member(prefixes)).map_or("Other", |(family, _)| family)
 }

@@ -1,35 +1,35 @@
 //! Texts for a run that is exported as an HTML document.
 
-/// Which run it is, when it was asked for, and where it stands.
+/// The run's id, start time and state.
 pub fn run(id: &str, created: &str, state: &str) -> String {
-    format!("Run {id}, asked for at {created}, {state}.")
+    format!("Run {id}, started at {created}, {state}.")
 }
 
-/// Before the verdict in a few words.
+/// The label of the verdict.
 pub const VERDICT: &str = "Verdict: ";
 
-/// What was expected of an invariant, and what was found.
+/// An invariant's expected and actual values.
 pub fn found(expected: &str, found: &str) -> String {
     format!("Expected: {expected}. Found: {found}.")
 }
 
-/// Under the story's heading.
-pub const CITED: &str = "The numbers in the sentences are entries.";
-/// Over what was found of each.
-pub const INVARIANTS: &str = "The invariants";
-/// One of them, in its sentence.
+/// The note below the explanation's heading.
+pub const CITED: &str = "The numbers refer to journal entries.";
+/// The heading of the checks.
+pub const INVARIANTS: &str = "Invariants";
+/// A reference to an entry.
 pub fn cited(seq: u64) -> String {
     format!("(#{seq})")
 }
-/// Over the entries.
+/// The heading of the entries.
 pub const HAPPENED: &str = "What happened";
 
-/// Of a journal that is too long.
+/// The note for a journal that is too long to include.
 pub fn left_out(held: usize, left_out: usize) -> String {
-    format!("The document holds the first {held} entries; {left_out} more are in the journal alone.")
+    format!("This document has the first {held} entries; {left_out} more are only in the journal.")
 }
 
-/// The same below the picture, whose end would be taken for the run's.
+/// The same note below the diagram.
 pub fn picture_cut(held: usize, all: u64) -> String {
-    format!(" The picture shows the first {held} of {all} entries; the verdict is of all.")
+    format!(" The diagram shows the first {held} of {all} entries; the verdict covers all.")
 }

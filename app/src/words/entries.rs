@@ -1,16 +1,16 @@
 //! Texts for the list of entries.
 
-/// Over the list.
+/// The heading.
 pub const TITLE: &str = "Entries";
 
-/// The field that narrows it to one actor, and what leaves it whole.
+/// The label of the actor filter, and its default option.
 pub const ACTOR: [&str; 2] = ["Actor", "All"];
-/// The same for one kind of event.
+/// The label of the event filter, and its default option.
 pub const KIND: [&str; 2] = ["Event", "All"];
-/// The field that picks an entry by its number.
+/// The field that selects an entry by its number.
 pub const GO_TO: &str = "Go to entry";
 
-/// Which of a long list are there; the last of them is `last`. One that is narrowed was searched up to an entry.
+/// The visible range of a long list. A filtered list was searched up to the entry `searched`.
 pub fn window(first: usize, last: usize, all: usize, searched: Option<usize>) -> String {
     match (searched, all) {
         (None, _) => format!("Entries {first} to {last} of {all}"),

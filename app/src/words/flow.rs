@@ -12,21 +12,22 @@ use super::units::count;
 const RETRY: &str = "retry";
 /// The status of a new order.
 const PLACED: &str = "placed";
-/// What the next step in a saga's log begins with when there is none.
+/// The prefix of a saga's next step when it has none.
 const NOTHING: &str = "nothing";
 
-/// To those who cannot see it.
-pub const TITLE: &str = "Whose hands it went through";
-/// Before the choice of a subject, and what it says while none is chosen.
-pub const SUBJECT: [&str; 2] = ["Flow of", "Whatever the entry is about"];
-/// While entries come too fast.
-pub const TOO_FAST: &str = "The flow stands here when the run is paused or over.";
-/// While no entry is about what is to be shown.
-pub const EMPTY: &str = "Nobody has taken it up yet.";
-/// Below it.
-pub const ABOUT: &str = "Each box is what one actor did in one go. A fork: it was taken up more than once, or led to several events. Press a line to read all of it.";
+/// The accessible name of the view.
+pub const TITLE: &str = "The path through the system";
+/// The label of the choice of subject, and its default option.
+pub const SUBJECT: [&str; 2] = ["Flow of", "The selected entry"];
+/// Shown while entries arrive too fast.
+pub const TOO_FAST: &str = "The flow appears when the run is paused or finished.";
+/// Shown while the subject has no entries.
+pub const EMPTY: &str = "No actor has processed it yet.";
+/// The note below the view.
+pub const ABOUT: &str = "Each box is one unit of work by one actor. A fork means that it was processed \
+    more than once or caused several events. Select a line for details.";
 
-/// On the line between two boxes.
+/// The label on the line between two boxes.
 pub fn way(way: Way) -> &'static str {
     match way {
         Way::Request => "request",
@@ -37,17 +38,17 @@ pub fn way(way: Way) -> &'static str {
     }
 }
 
-/// Behind a write.
+/// The commit status of a write.
 pub fn fate(fate: Fate) -> &'static str {
     match fate {
         Fate::Open => "not committed yet",
         Fate::Committed => "",
         Fate::RolledBack => "rolled back",
-        Fate::Unknown => "committed or not",
+        Fate::Unknown => "commit outcome unknown",
     }
 }
 
-/// Beside a box's actor: the event that it is about, and which attempt it is.
+/// The event or the attempt that a box is about.
 pub fn occasion(hop: &Hop, subject: &str) -> String {
     let event = hop.about.strip_prefix(subject).and_then(|rest| rest.split_once('.')).map(|(_, event)| event);
     hop.first
@@ -55,12 +56,12 @@ pub fn occasion(hop: &Hop, subject: &str) -> String {
         .map_or_else(|| event.unwrap_or_default().to_owned(), |attempt| format!("attempt {attempt}"))
 }
 
-/// Behind a deed that was done several times in a row.
+/// Follows an action that was repeated.
 pub fn times(times: usize) -> String {
     if times > 1 { format!(" ({times} times)") } else { String::new() }
 }
 
-/// Behind the subject: how often it was handed on.
+/// The number of requests, publications and deliveries of the subject.
 pub fn sum(flow: &Flow) -> String {
     let mut counts = [0; 3];
     for deed in flow.deeds() {
@@ -77,51 +78,53 @@ pub fn sum(flow: &Flow) -> String {
     if flow.is_cut { format!("only its first {DEEDS_MAX} entries") } else { told }
 }
 
-/// An entry in a few words, where its box says who and about what; nothing for what only begins something or lets time pass.
+/// An entry in a few words, without its actor and subject. `None` for entries that only start something or let time
+/// pass.
 pub fn deed(entry: &Entry, hop: &Hop) -> Option<String> {
     let is_about_another =
         entry.operation.as_deref().is_some_and(|operation| request_of(operation) != request_of(hop.about));
     match &entry.actor {
         Some(other) if entry.actor != hop.first.actor => Some(format!("{other} {}", done(entry)?)),
-        // The step that it never came to is not one of this box.
+        // The step before which it crashed belongs to another box.
         _ if is_about_another && matches!(entry.event, Event::Crashed) => Some("crashes meanwhile".into()),
         _ => done(entry),
     }
 }
 
-fn done(entry: &Entry) -> Option<String> {
+/// What an entry's actor did, in a few words.
+pub fn done(entry: &Entry) -> Option<String> {
     Some(match &entry.event {
         Event::TransactionBegan { .. } | Event::Thought { .. } | Event::Departed { .. } => return None,
-        Event::OperationBegan { .. } => "takes it up".into(),
+        Event::OperationBegan { .. } => "starts it".into(),
         Event::Read { row, found: Some(found), .. } => format!("reads {}: {}", name(row), found.amount),
         Event::Wrote { row, now, .. } => format!("writes {}: {}", name(row), now.amount),
         Event::Conflict { row, .. } => format!("finds {} changed", row.key),
         Event::Stored { row, effect, now, .. } => stored(row, *effect, now),
         Event::Looked { row, found } => match found.as_ref().map(|found| found.get("state")) {
-            Some(Some(Value::Text(state))) => format!("looks into {}: {state}", row.table),
-            found => format!("looks into {}: {}there", row.table, if found.is_some() { "" } else { "not " }),
+            Some(Some(Value::Text(state))) => format!("checks {}: {state}", row.table),
+            found => format!("checks {}: {}found", row.table, if found.is_some() { "" } else { "not " }),
         },
         Event::Claimed { rows, .. } => claimed(rows)?,
         Event::Published { .. } if step(entry) == RETRY => "fails, and puts it on the retry topic".into(),
         Event::Published { .. } => "publishes it".into(),
-        Event::Redriven(_) => "publishes it anew".into(),
-        Event::DeadLettered(_) => "sees it go to the dead letters".into(),
-        Event::Delivered { delivery: 1, .. } => "is handed it".into(),
+        Event::Redriven(_) => "redrives it".into(),
+        Event::DeadLettered(_) => "dead-letters it".into(),
+        Event::Delivered { delivery: 1, .. } => "receives it".into(),
         Event::Delivered { delivery, .. } => format!("gets delivery {delivery}"),
-        Event::Nacked { .. } => "gives it back".into(),
+        Event::Nacked { .. } => "nacks it".into(),
         Event::Acked { .. } => "acknowledges".into(),
-        Event::AckLost { .. } => "its acknowledgement is lost".into(),
-        Event::ConfirmLost { .. } => "the confirmation is lost".into(),
+        Event::AckLost { .. } => "its ack is lost".into(),
+        Event::ConfirmLost { .. } => "the publisher confirm is lost".into(),
         Event::Called { request, .. } => {
             let key = request.key.as_ref().map_or_else(String::new, |key| format!(", key {key}"));
             format!("calls {request}{key}")
         }
         Event::Marked(marked) => format!("marks it as {}", marked.state),
         Event::CallAnswered { status, replayed, .. } => {
-            format!("is {} {status}", if *replayed { "given the kept answer," } else { "answered" })
+            format!("gets {} {status}", if *replayed { "the stored response," } else { "response" })
         }
-        Event::NoAnswer(call) if call.answered => "is answered, but the answer is lost".into(),
-        Event::NoAnswer(_) => "gets no answer".into(),
+        Event::NoAnswer(call) if call.answered => "its response is lost".into(),
+        Event::NoAnswer(_) => "gets no response".into(),
         Event::Crashed => format!("crashes before {}", step(entry)),
         _ => sentence::deed(entry).trim_end_matches('.').to_owned(),
     })
@@ -131,7 +134,7 @@ fn step(entry: &Entry) -> &str {
     entry.step.as_deref().and_then(|step| step.split('#').next()).unwrap_or_default()
 }
 
-/// A row by its key, unless that is a bare number, which would be read as an amount.
+/// A row's key, with its table if the key is a bare number that could be read as an amount.
 fn name(row: &RowRef) -> String {
     if row.table == TEST { row.to_string() } else { row.key.to_string() }
 }
@@ -139,7 +142,7 @@ fn name(row: &RowRef) -> String {
 fn claimed(rows: &[Record]) -> Option<String> {
     let found = rows.first()?;
     Some(match found.row.table.as_str() {
-        OUTBOX if found.text("claimed_by").is_empty() => "finds it waiting".into(),
+        OUTBOX if found.text("claimed_by").is_empty() => "finds it unsent".into(),
         OUTBOX => "claims it, under a lease".into(),
         SAGAS => "finds it open in the log".into(),
         table => format!("finds {} in {table}", count(rows.len() as u64, "row", "rows")),
@@ -151,9 +154,9 @@ fn stored(row: &RowRef, effect: Effect, now: &Fields) -> String {
     let next = now.get("next").filter(|next| !matches!(next, Value::Text(step) if step.starts_with(NOTHING)));
     let state = match next.or_else(|| now.get("state")).or_else(|| now.get("status")) {
         Some(Value::Text(state)) if state == WAITS && effect == Effect::Updated => {
-            return "mends its row".into();
+            return "repairs its row".into();
         }
-        // How each row begins says no more than the box does.
+        // A row's initial state adds nothing to the box.
         Some(Value::Text(state)) if [WAITS, PLACED].contains(&state.as_str()) && table != VIEW => {
             String::new()
         }

@@ -4,43 +4,63 @@ use super::NAME;
 
 /// The page's title, for its tab.
 pub fn titled() -> String {
-    format!("{NAME}: break data on purpose")
+    format!("{NAME}: see and fix data integrity bugs")
 }
 
-/// The product in one sentence.
-pub const PRODUCT: &str = "Break data on purpose, on a real database. See exactly how it happened. Then give the cure the same bad luck.";
-/// The product in one paragraph.
-pub const PRODUCT_MORE: &str = "Interleave starts real concurrent writers on real connections, writes down every step with the SQL that ran, and judges the outcome from that record alone. Every run has a seed and an address, so you can share it, watch it again, and try another strategy on it.";
-/// The list of labs, for those who listen.
-pub const LABS: &str = "The labs";
-/// To the lessons.
-pub const LESSONS: &str = "Learn it step by step: say what will happen, and see it happen";
-/// To the challenges.
-pub const CHALLENGES: &str = "Take the challenges: break it yourself, then keep it whole";
-/// To the list of runs.
-pub const RUNS: &str = "Find a run again: the latest ones, and those that were pinned";
+/// The heading.
+pub const PRODUCT: &str = "Break data on purpose, then fix it.";
+/// The introduction.
+pub const PRODUCT_MORE: &str = "Cause lost updates, reordered messages, duplicates and lost events on a real \
+    database. See the SQL behind each bug, then replay the same race with the fix.";
+/// The heading of the labs.
+pub const LABS: &str = "Labs";
+/// The link to the lessons.
+pub const LESSONS: &str = "Lessons: predict a run, then watch it";
+/// The link to the challenges.
+pub const CHALLENGES: &str = "Challenges: cause a bug, or prevent one";
+/// The link to the list of runs.
+pub const RUNS: &str = "Recent runs";
 
-/// The button that plays the classic failure.
+/// Plays a lab's typical failure.
 pub const BREAK_IT: &str = "Break it";
-/// The same, once it is pressed.
+/// The same button while the run starts.
 pub const STARTING: &str = "Starting";
-/// Beside the button.
-pub const CLASSIC: &str = "Plays the classic failure on a real database, slowly enough to follow.";
-/// Before the cure's title.
-pub const CURE: &str = "The cure on the same bad luck: ";
-/// Plays it by hand.
-pub const BY_HAND: &str = "You choose the order";
-/// Before how many are in a crowd, and who they are.
+/// The note beside the button.
+pub const CLASSIC: &str = "Plays the bug step by step.";
+/// Precedes the title of the fix.
+pub const CURE: &str = "Replay with the fix: ";
+/// Starts the run in manual mode.
+pub const BY_HAND: &str = "Step manually";
+/// Precedes the number of actors in a live run.
 pub const LIVE_WITH: &str = "Live with ";
-/// Over the lab's other scenarios.
-pub const OTHER_SITUATIONS: &str = "Other situations in this lab";
-/// To the lab.
-pub const WORKBENCH: &str = "The workbench";
+/// The heading of the lab's other scenarios.
+pub const OTHER_SITUATIONS: &str = "More scenarios";
+/// The link to the lab.
+pub const WORKBENCH: &str = "Open the lab";
 
-/// What stands beneath the picture of the server's own run.
-pub const SAMPLE: &str =
-    "A real run, played by this server when it started. Press the button, and watch your own.";
-/// What stands beneath the picture of somebody's run.
-pub const LATEST: &str = "The latest run of it.";
-/// Where a picture will be, once there is a run to draw.
-pub const NO_PICTURE: &str = "Press the button: the picture here will be your run.";
+/// The caption of a run that the server made at startup.
+pub const SAMPLE: &str = "A real run on this server.";
+/// The caption of a user's run.
+pub const LATEST: &str = "The latest run.";
+/// Shown until there is a run to draw.
+pub const NO_PICTURE: &str = "Press \u{201c}Break it\u{201d} to draw a run here.";
+/// Starts a live run with a broker outage.
+pub const OUTBOX_LIVE: &str = "Live: the outbox fills and drains";
+/// The accessible name of the shortcuts.
+pub const TOOLS: &str = "Things to try";
+
+/// A shortcut's title and description.
+pub type Shortcut = [&'static str; 2];
+
+/// Starts a manual run with two in-flight messages.
+pub const REORDER: Shortcut =
+    ["Reorder messages", "Swap two in-flight events and watch a read model go back in time."];
+/// The link to the comparison.
+pub const COMPARE: Shortcut =
+    ["Compare strategies", "Run several strategies on the same race, side by side."];
+/// The link to the table of crash points.
+pub const CRASH_POINTS: Shortcut =
+    ["Crash points", "Crash before every step and see which designs lose an event."];
+/// The link to all interleavings.
+pub const INTERLEAVINGS: Shortcut =
+    ["All interleavings", "Run two buyers in every possible order and count the failures."];

@@ -1,54 +1,53 @@
 //! Texts for the entry inspector.
 
-/// Over it.
+/// The heading.
 pub const TITLE: &str = "Inspector";
-/// Before anything was picked.
-pub const EMPTY: &str =
-    "Pick an entry in the list, or a mark on the stage, to see what it is and which SQL ran.";
-/// Before the number of the entry that is picked.
+/// Shown while nothing is selected.
+pub const EMPTY: &str = "Select a mark in the diagram or an entry in the list to see its details and SQL.";
+/// Precedes the selected entry's number.
 pub const ENTRY: &str = "Entry ";
-/// Before the number of an entry that a link leads to.
+/// Precedes the number in a link to an entry.
 pub const LINK: &str = "entry ";
-/// Before the entries that it follows from.
-pub const FOLLOWS: &str = "Follows from ";
-/// Before the write that an entry replaced, and before the one that replaced it.
-pub const REPLACED: [&str; 2] = ["Replaced what was written by ", "Was replaced by "];
-/// Before the entries that follow from it.
+/// Precedes the entry's causes.
+pub const FOLLOWS: &str = "Caused by ";
+/// Precedes the write that the entry overwrote, and the write that overwrote the entry.
+pub const REPLACED: [&str; 2] = ["Overwrote ", "Overwritten by "];
+/// Precedes the entry's effects.
 pub const LED_TO: &str = "Led to ";
-/// To the entry before this one of the same actor.
+/// Selects the actor's previous entry.
 pub fn earlier_by(actor: &str) -> String {
-    format!("Earlier by {actor}")
+    format!("Previous by {actor}")
 }
-/// To the one after it.
+/// Selects the actor's next entry.
 pub fn later_by(actor: &str) -> String {
-    format!("Later by {actor}")
+    format!("Next by {actor}")
 }
 
-/// Over what depends on the machine and the moment.
-pub const RAW: &str = "What two runs need not share";
-/// Where no statement was sent.
+/// Opens the values that depend on the machine and on timing.
+pub const RAW: &str = "Values that vary between runs";
+/// Shown for a step without SQL.
 pub const NO_SQL: &str = "No SQL ran in this step.";
 
-/// Of a statement that waits for a lock, and the entry of its answer if there is one.
+/// The note for a blocked statement, with the entry of its result if there is one.
 pub fn unanswered(answer: Option<u64>) -> String {
-    let when = answer.map(|seq| format!(": that is entry {seq}")).unwrap_or_default();
-    format!("The statement is sent and waits for its answer{when}.")
+    let when = answer.map(|seq| format!("; its result is entry {seq}")).unwrap_or_default();
+    format!("The statement was sent and is blocked{when}.")
 }
 
-/// Before a statement's values.
+/// Precedes a statement's parameters.
 pub const VALUES: &str = "Values ";
 
-/// A fact: who.
+/// The label of the actor.
 pub const ACTOR: &str = "Actor";
-/// A fact: which of its steps.
+/// The label of the step.
 pub const STEP: &str = "Step";
-/// A fact: for which operation.
+/// The label of the operation.
 pub const OPERATION: &str = "Operation";
-/// A fact: in which attempt.
+/// The label of the attempt.
 pub const ATTEMPT: &str = "Attempt";
-/// A fact: when the schedule let it.
-pub const BEGAN_AT: &str = "Began at";
-/// A fact: when it was over.
-pub const ENDED_AT: &str = "Ended at, run time";
-/// A fact: when it was over by the clock on the wall.
-pub const REAL_TIME: &str = "Real time";
+/// The label of the start time.
+pub const BEGAN_AT: &str = "Started at";
+/// The label of the end time.
+pub const ENDED_AT: &str = "Ended at (run time)";
+/// The label of the wall-clock time.
+pub const REAL_TIME: &str = "Wall-clock time";

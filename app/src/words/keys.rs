@@ -1,23 +1,23 @@
 //! Texts for the dialog that lists the keyboard shortcuts.
 
-/// Over it.
-pub const TITLE: &str = "Keys";
-/// Closes it.
+/// The heading.
+pub const TITLE: &str = "Keyboard shortcuts";
+/// Closes the dialog.
 pub const CLOSE: &str = "Close";
-/// Switches off all keys that are a letter, a digit or a sign.
-pub const LETTERS: &str = "Letter keys, with digits and ?";
-/// Each key, and what it does.
+/// Enables the shortcuts that are a letter, a digit or a sign.
+pub const LETTERS: &str = "Enable letter, digit and ? shortcuts";
+/// Each key and its action.
 pub const KEYS: [(&str, &str); 12] = [
     ("Enter or r", "Start a run (workbench)"),
-    ("1 to 9", "Choose who moves next, in a run by hand"),
+    ("1 to 9", "Choose the next actor (manual mode)"),
     ("Space", "Play or pause"),
-    ("Left, Right", "One entry back, one entry on"),
-    ("Shift and Left, Right", "To the entry before, after it of the same actor"),
-    ("Home, End", "To the first, to the last entry"),
-    ("v", "To the next conflict or violation"),
-    ("m", "Lanes, map, both, code, SQL, or flow"),
-    ("p", "Presentation: large type, stage and verdict only"),
-    ("n, b", "To the next, to the previous stop of a talk; after a vote, n shows who was right"),
-    ("Escape", "Leave the presentation, drop the selection"),
+    ("Left, Right", "Previous or next entry"),
+    ("Shift and Left, Right", "Previous or next entry of the same actor"),
+    ("Home, End", "First or last entry"),
+    ("v", "Next conflict or violation"),
+    ("m", "Switch the view: lanes, map, both, code, SQL, flow"),
+    ("p", "Presentation: large type, diagram and verdict only"),
+    ("n, b", "Next or previous stop of a talk; after a vote, n shows the result"),
+    ("Escape", "Leave the presentation, clear the selection"),
     ("?", "This list"),
 ];

@@ -2,71 +2,71 @@
 
 /// The page's title.
 pub const TITLE: &str = "Lessons";
-/// What it is about.
-pub const ABOUT: &str = "Fifteen subjects, one on top of the other. You say what will happen, then it happens: each picture is a run on a \
-    real database, started by your answer, and whether you were right is read off its record.";
-/// To the page of all of them.
+/// The introduction.
+pub const ABOUT: &str = "Fifteen topics, each building on the last. Predict what will happen, then watch \
+    it: your answer starts a run on a real database and is checked against that run's journal.";
+/// The link to the list.
 pub const ALL: &str = "All lessons";
-/// Begins a lesson.
-pub const BEGIN: &str = "Begin";
-/// Beside a lesson whose runs were all played.
+/// Starts a lesson.
+pub const BEGIN: &str = "Start";
+/// Marks a lesson whose runs were all played.
 pub const IS_DONE: &str = "Done";
-/// Begins one that is done.
-pub const AGAIN: &str = "Once more";
-/// Forgets what was done.
-pub const FORGET: &str = "Forget what I have done";
-/// No guess.
+/// Starts a finished lesson again.
+pub const AGAIN: &str = "Start again";
+/// Clears the stored progress.
+pub const FORGET: &str = "Reset my progress";
+/// Starts the run without a prediction.
 pub const UNKNOWN: &str = "I don\u{2019}t know: run it";
-/// Beneath the question, before it is answered.
+/// The hint below an unanswered question.
 pub const ANSWER_TO_RUN: &str = "Your answer starts the run.";
-/// The answers, for whoever hears them.
+/// The accessible name of the answers.
 pub const ANSWERS: &str = "What will happen? Your answer starts the run.";
-/// While the run is on its way.
-pub const STARTING: &str = "The run is being started.";
-/// While it goes on.
+/// Shown while the run starts.
+pub const STARTING: &str = "Starting the run.";
+/// Shown while the run plays.
 pub const WATCH: &str = "Watch it happen.";
-/// Shows the run to its end.
+/// Jumps to the end of the run.
 pub const SKIP: &str = "Show the end";
-/// What there is to read when the run is over.
+/// Opens the text that follows the run.
 pub const AFTER: &str = "What happened (after the run)";
-/// To the run's own page.
+/// The link to the run's page.
 pub const STEP_THROUGH: &str = "Step through this run";
-/// To the workbench with the run in its form.
-pub const WORKBENCH: &str = "Change it on the workbench";
-/// At the end.
-pub const ONWARD: &str = "Where to go on";
-/// Where the address names a lesson that is not here.
+/// The link to the workbench with the run's settings.
+pub const WORKBENCH: &str = "Change the settings";
+/// The heading of the links at the end.
+pub const ONWARD: &str = "Next steps";
+/// The heading for an unknown lesson.
 pub const NO_LESSON: &str = "No such lesson";
-/// The same, in a sentence.
-pub const NO_LESSON_WHY: &str = "There is no lesson of this name; the page of all lessons has them.";
-/// Over the first run of a lesson.
-pub const HOW: &str = "Every statement below runs on a real database, which is named above each question. The order of the steps and the troubles are fixed, so that it comes out the \
-    same for everybody. Time is virtual, the broker is a small log in this program, and lost answers and outages are simulated.";
+/// Its explanation.
+pub const NO_LESSON_WHY: &str = "There is no lesson with this name. See the list of all lessons.";
+/// The note above a lesson's first run.
+pub const HOW: &str = "Every statement below runs on the real database named above each question. The \
+    interleaving and the faults are fixed, so every run has the same result. Time is virtual, the broker is a \
+    small embedded log, and lost responses and outages are simulated.";
 
-/// Above a question: what will be played, and on which database.
+/// The strategy and the database of a question's run.
 pub fn played(strategy: &str, store: &str) -> String {
     format!("{strategy}, on {store}")
 }
 
-/// In place of the answers where the server lacks the run's database.
+/// Shown instead of the answers if the server lacks the run's database.
 pub fn lacks(store: &str) -> String {
     format!(
-        "This run needs {store}, which this server does not have. `./dev full` starts the lab with one of its own, and \
-         `--engine` names one that you have. What the run shows there can be read below."
+        "This run needs {store}, which this server does not have. Start one with `./dev full`, or connect your own with `--engine`. The result is described below."
     )
 }
 
-/// How many are done.
+/// The number of finished lessons.
 pub fn done_of(done: usize, all: usize) -> String {
     format!("{done} of {all} done")
 }
 
-/// Over a lesson.
+/// A lesson's position and lab.
 pub fn place(place: usize, all: usize, lab: &str) -> String {
     format!("Lesson {place} of {all}, {lab}")
 }
 
-/// What is said to an answer: `said` is the reader's, nothing for none; `right` is the true one.
+/// The feedback on an answer. `said` is the user's answer, if any; `right` is the correct one.
 pub fn answered(said: Option<&str>, right: &str) -> String {
     match said {
         None => format!("The answer is: {right}."),
@@ -77,20 +77,20 @@ pub fn answered(said: Option<&str>, right: &str) -> String {
     }
 }
 
-/// Where the run shows none of the answers.
-pub const UNDECIDED: &str = "The run came out otherwise than every answer. Step through it to see how.";
+/// Shown if the run matches none of the answers.
+pub const UNDECIDED: &str = "The run matches none of the answers. Step through it to see why.";
 
-/// To the next lesson.
+/// The link to the next lesson.
 pub fn next(title: &str) -> String {
     format!("Next: {title}")
 }
 
-/// To the challenge that comes after it.
+/// The link to the related challenge.
 pub fn challenge(title: &str) -> String {
     format!("Do it yourself: {title}")
 }
 
-/// To the lab's workbench.
+/// The link to the lab.
 pub fn lab(title: &str) -> String {
-    format!("The workbench: {title}")
+    format!("Open the lab: {title}")
 }

@@ -3,34 +3,34 @@
 use lab::event::Load;
 use lab::hand::LOAD_FULL;
 
-/// Before the sliders.
+/// The label of the sliders.
 pub const TITLE: &str = "Load";
-/// What they do.
+/// Their tooltip.
 pub const ABOUT: &str =
-    "For what share of their time they are at work. They rest between two operations or messages.";
+    "The share of time that the actors work. They are idle between two operations or messages.";
 
 /// All actors of a kind.
 pub fn who(actors: &str, count: u64) -> String {
     if count == 1 { actors.to_owned() } else { format!("{actors}s") }
 }
 
-/// Beside a slider.
+/// The value beside a slider.
 pub fn share(percent: u64) -> String {
     format!("{percent} %")
 }
 
-/// At the line in the picture where a load was set.
+/// The label in the diagram where the load changed.
 pub fn mark(load: &Load) -> String {
     format!("{} {}", who(&load.actors, load.count), share(load.percent))
 }
 
-/// The entry's sentence.
+/// Describes a change of load.
 pub fn set(load: &Load) -> String {
     let who = who(&load.actors, load.count);
     match load.percent {
-        LOAD_FULL => format!("The load of the {who} is set to 100 % by hand: no more rests."),
+        LOAD_FULL => format!("The load of the {who} is set to 100 % manually: no idle time."),
         percent => format!(
-            "The load of the {who} is set to {} by hand: the rest of the time is idle.",
+            "The load of the {who} is set to {} manually: the rest of the time is idle.",
             share(percent)
         ),
     }

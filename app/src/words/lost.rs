@@ -1,10 +1,10 @@
 //! Texts for the error pages.
 
-/// The picture.
+/// The text alternative of the illustration.
 pub const PICTURE: &str = "Two lanes; one of them breaks off.";
-/// The way on.
+/// The link to the home page.
 pub const ALL_LABS: &str = "All labs";
-/// An address that no route knows.
+/// The heading for an unknown address.
 pub const NO_PAGE: &str = "No such page";
-/// Why that may be.
-pub const NO_PAGE_WHY: &str = "This address leads nowhere. It may have been cut when it was copied.";
+/// Its explanation.
+pub const NO_PAGE_WHY: &str = "There is no page at this address. Check that the link was copied in full.";

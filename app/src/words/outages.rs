@@ -2,23 +2,25 @@
 
 use lab::event::{Manner, Port};
 
-/// Over the buttons.
-pub const TITLE: &str = "Break something";
-/// The buttons.
-pub const BUTTONS: &str = "Trouble in this run";
-/// Under the buttons.
-pub const ABOUT: &str = "A crash comes before the next step, if there is one, and who crashes starts again from what is stored. An outage is for this run alone, and lasts a minute at most, pauses aside. Connections to PostgreSQL are really cut; the networks before the broker and between the nodes of the lock service are simulated.";
+/// The heading.
+pub const TITLE: &str = "Inject a fault";
+/// The accessible name of the buttons.
+pub const BUTTONS: &str = "Faults for this run";
+/// The note below the buttons.
+pub const ABOUT: &str = "An actor crashes before its next step and restarts from stored state. An outage \
+    affects only this run and lasts at most a minute, not counting pauses. Connections to PostgreSQL are really \
+    cut; the networks of the broker and the lock service are simulated.";
 
-/// In place of a caption, while a crowd is at work and something cannot be reached.
+/// The caption during an outage in a busy live run.
 pub const GOES_ON: &str =
-    "An outage goes on: whoever needs what cannot be reached waits, or tries in vain, until it is over.";
+    "Outage in progress: actors that need the unreachable service wait or retry until it ends.";
 
-/// What may be cut off, to follow a verb.
+/// The service that can be disconnected, as the object of a verb.
 pub fn port(port: Port) -> String {
     port.node().map_or_else(|| format!("the {}", port.name()), |node| format!("node {node}"))
 }
 
-/// On the band of an outage.
+/// The label on an outage's band.
 pub fn is_down(port: &str, manner: Manner) -> String {
     match manner {
         Manner::Cut => format!("{port} cut off"),
@@ -26,27 +28,27 @@ pub fn is_down(port: &str, manner: Manner) -> String {
     }
 }
 
-/// Where an outage ends while another one goes on.
+/// The label where one outage ends while another continues.
 pub fn is_back(port: &str) -> String {
     format!("{port} is back")
 }
 
-/// The button that lets an actor crash, and the same until it has.
+/// The button that crashes an actor, before and after it is pressed.
 pub fn crash(actor: &str, is_doomed: bool) -> String {
     if is_doomed { format!("{actor} will crash") } else { format!("Crash {actor}") }
 }
 
-/// The button that ends an outage: no longer than the one that began it, or the others would move under the pointer.
+/// The button that ends an outage. It is as short as the one that starts it, so that other buttons do not move.
 pub fn lift(port: &str) -> String {
-    format!("Mend {port}")
+    format!("Heal {port}")
 }
 
-/// The button that cuts connections.
+/// The button that cuts the connections.
 pub fn cut(port: &str) -> String {
     format!("Cut {port}")
 }
 
-/// The button that lets nothing through connections.
+/// The button that blocks all traffic on the connections.
 pub fn stall(port: &str) -> String {
     format!("Stall {port}")
 }

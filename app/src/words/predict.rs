@@ -2,56 +2,56 @@
 
 /// The question.
 pub const QUESTION: &str = "What will happen?";
-/// The question while a run that is over stands on the screen.
+/// The question while a finished run is on the screen.
 pub const NEXT_QUESTION: &str = "What will happen in the next run?";
-/// The question and its buttons.
-pub const BUTTONS: &str = "What will happen? Say it before you run.";
-/// A guess: every invariant holds.
+/// The accessible name of the buttons.
+pub const BUTTONS: &str = "Predict the result before you run.";
+/// The prediction that every invariant holds.
 pub const HOLDS: &str = "It holds";
-/// A guess: something breaks.
+/// The prediction that an invariant breaks.
 pub const BREAKS: &str = "It breaks";
-/// No guess.
+/// No prediction.
 pub const UNKNOWN: &str = "Don't know";
 
-/// What happened, to follow a colon: something broke.
+/// The result if an invariant broke; follows a colon.
 pub fn it_broke(found: &str) -> String {
     format!("it broke: {found}.")
 }
 
-/// What happened, to follow a colon: everything held.
-pub const IT_HELD: &str = "every invariant held, in this run.";
-/// After that, where the promise table knows better.
+/// The result if every invariant held; follows a colon.
+pub const IT_HELD: &str = "every invariant held in this run.";
+/// Follows that result if the strategy has a counterexample.
 pub const KNOWN_TO_BREAK: &str =
-    " Do not count on it: this strategy is known to break, and the story says when.";
-/// What happened, to follow a colon: nobody knows.
-pub const NOBODY_CAN_TELL: &str = "the journal does not say enough, so nobody can tell.";
+    " Do not rely on it: this strategy is known to break, and the explanation says when.";
+/// The result if the checks are undecided; follows a colon.
+pub const NOBODY_CAN_TELL: &str = "the journal is not enough to decide.";
 
-/// To whom made no guess.
+/// The feedback without a prediction.
 pub fn did_not_know(happened: &str) -> String {
-    format!("You did not know: {happened}")
+    format!("Result: {happened}")
 }
 
-/// To whom made a guess that came true.
+/// The feedback on a correct prediction.
 pub fn was_right(happened: &str) -> String {
     format!("You were right: {happened}")
 }
 
-/// To whom made a guess that nobody can judge.
+/// The feedback on a prediction that cannot be checked.
 pub fn undecided(happened: &str) -> String {
     format!("Undecided: {happened}")
 }
 
-/// To whom said in vain that it holds.
+/// The feedback on a wrong prediction that it holds.
 pub fn said_holds(happened: &str) -> String {
     format!("You said that it holds, but {happened}")
 }
 
-/// To whom said in vain that it breaks.
+/// The feedback on a wrong prediction that it breaks.
 pub fn said_breaks(happened: &str) -> String {
     format!("You said that it breaks, but {happened}")
 }
 
-/// The entry that settles it.
+/// The entry that decides the result.
 pub fn settles(seq: u64, sentence: &str) -> String {
-    format!("Entry {seq} settles it: {sentence}")
+    format!("Entry {seq} decides it: {sentence}")
 }

@@ -5,60 +5,60 @@ use lab::spec::Pace;
 
 use super::units::{count, duration};
 
-/// Over it.
-pub const TITLE: &str = "Price";
-/// While the run goes on.
-pub const EMPTY: &str = "Counted when the run is over.";
+/// The heading.
+pub const TITLE: &str = "Metrics";
+/// Shown until the run has ended.
+pub const EMPTY: &str = "The totals appear when the run ends.";
 
-/// A figure: what was asked.
+/// The number of requested operations.
 pub const OPERATIONS: &str = "Operations";
-/// A figure: what was carried out.
-pub const DONE: &str = "Carried out";
-/// A figure: requests that were known already.
-pub const REPLAYED: &str = "Known, and only answered again";
-/// A figure: what was turned away because there was not enough.
-pub const SOLD_OUT: &str = "Too little left";
-/// A figure: whose attempts ran out.
-pub const GAVE_UP: &str = "Gave up, or declined";
-/// A figure: whose asker was told nothing.
-pub const UNKNOWN: &str = "Answer unknown";
-/// A figure: what was published.
+/// The number of completed operations.
+pub const DONE: &str = "Completed";
+/// The number of requests that got a stored response.
+pub const REPLAYED: &str = "Replayed responses";
+/// The number of operations rejected for lack of stock or money.
+pub const SOLD_OUT: &str = "Rejected: not enough left";
+/// The number of operations that ran out of attempts or were declined.
+pub const GAVE_UP: &str = "Gave up or declined";
+/// The number of operations whose caller got no response.
+pub const UNKNOWN: &str = "Outcome unknown";
+/// The number of published messages.
 pub const PUBLISHED: &str = "Messages published";
-/// A figure: what was handed to a consumer.
+/// The number of deliveries to consumers.
 pub const DELIVERIES: &str = "Deliveries";
-/// A figure: how much of that not for the first time.
-pub const REDELIVERIES: &str = "Of these, received before";
-/// A figure: the most messages that lay in one partition.
-pub const PARTITION_PEAK: &str = "Partition, deepest";
-/// A figure: the most rows that waited.
-pub const OUTBOX_PEAK: &str = "Outbox, deepest";
-/// A figure: the longest wait of a row.
-pub const OUTBOX_WAIT: &str = "Oldest unsent row";
-/// A figure: how often the provider was called.
+/// The number of repeated deliveries.
+pub const REDELIVERIES: &str = "Redeliveries";
+/// The most messages in one partition.
+pub const PARTITION_PEAK: &str = "Peak partition depth";
+/// The most unsent rows.
+pub const OUTBOX_PEAK: &str = "Peak outbox backlog";
+/// The longest time that a row was unsent.
+pub const OUTBOX_WAIT: &str = "Longest outbox wait";
+/// The number of calls to other services.
 pub const CALLS: &str = "Calls";
-/// A figure: the most ids that somebody remembered.
-pub const REMEMBERED: &str = "Ids remembered, at most";
-/// A figure: the ids that were removed again.
-pub const FORGOTTEN: &str = "Ids removed for their age";
-/// A figure: what the engine refused.
-pub const REFUSALS: &str = "Refusals by the engine";
-/// A figure: how much of the throughput was carried out.
-pub const DONE_RATE: &str = "Of that, done";
-/// A figure: within which time half of them were answered.
-pub const P50: &str = "Answered within, p50";
-/// A figure: the same for nineteen of twenty.
-pub const P95: &str = "p95";
-/// A figure: the same for ninety-nine of a hundred.
-pub const P99: &str = "p99";
+/// The most ids stored for deduplication.
+pub const REMEMBERED: &str = "Peak deduplication ids";
+/// The number of ids that expired.
+pub const FORGOTTEN: &str = "Expired ids";
+/// The number of statements that the database refused.
+pub const REFUSALS: &str = "Refused by the database";
+/// The throughput of completed operations.
+pub const DONE_RATE: &str = "Completed only";
+/// The median latency.
+pub const P50: &str = "p50 latency";
+/// The 95th percentile of the latency.
+pub const P95: &str = "p95 latency";
+/// The 99th percentile of the latency.
+pub const P99: &str = "p99 latency";
 
-/// A figure: what is carried out in a second.
+/// The label of the throughput.
 pub fn throughput(is_scheduled: bool) -> &'static str {
-    if is_scheduled { "Throughput, virtual" } else { "Throughput" }
+    if is_scheduled { "Throughput (virtual time)" } else { "Throughput" }
 }
 
-/// A figure: what leaves the outbox in a second.
+/// The label of the rate at which the outbox drains.
 pub fn drain(is_scheduled: bool) -> &'static str {
-    if is_scheduled { "Drain rate, virtual" } else { "Drain rate" }
+    if is_scheduled { "Drain rate (virtual time)" } else { "Drain rate" }
 }
 
 /// A number of messages.
@@ -71,45 +71,61 @@ pub fn rows(rows: u64) -> String {
     count(rows, "row", "rows")
 }
 
-/// How many operations in a second. In virtual time it compares strategies on one schedule; it is no speed of the engine.
+/// A rate of operations. In virtual time it compares strategies and does not measure the database.
 pub fn operations_per_second(rate: f64) -> String {
     if rate < 0.05 { "under 0.1 operations/s".to_owned() } else { format!("{rate:.1} operations/s") }
 }
 
-/// How many were carried out in a second: the throughput counts those who gave up, too.
+/// The rate of completed operations; the throughput also counts those that gave up.
 pub fn done_rate(price: &Price) -> String {
     operations_per_second(price.done as f64 * 1e6 / price.elapsed_us.max(1) as f64)
 }
 
-/// How many rows in a second.
+/// A rate of rows.
 pub fn rows_per_second(rate: f64) -> String {
     format!("{rate:.1} rows/s")
 }
 
-/// Of a live run only some waits are known.
-pub const WAITS_SEEN: &str = "Lock waits that were seen";
-/// Below the figures of a live run.
-pub const SAMPLED: &str = "In a live run the lab only looks now and then who waits for a lock: most short waits are not counted, though the durations hold them.";
+/// The label of lock waits in a live run, where they are sampled.
+pub const WAITS_SEEN: &str = "Lock waits (sampled)";
+/// The note below the metrics of a live run.
+pub const SAMPLED: &str =
+    "Lock waits are sampled in a live run: most short waits are not counted, but the latencies include them.";
 
-/// Below them where a hand set the load.
+/// The note if the user reduced the load.
 pub const SLOWED: &str =
-    "The load was turned down by hand in this run: its rates are no speed of the strategy.";
+    "The load was reduced manually in this run, so its rates do not measure the strategy.";
 
-/// Below the figures, where somebody gave up a message.
-pub const GAVE_UP_LATE: &str = "Who gave up may have committed before: unless that was taken back it stays, though it is not counted as carried out.";
+/// The note if an operation with messages gave up.
+pub const GAVE_UP_LATE: &str = "An operation that gave up may already have committed. Unless it was undone, its \
+    effect remains, but it does not count as completed.";
 
-/// What the durations are.
+/// Says which clock the durations use.
 pub fn time(is_scheduled: bool, pace: Pace) -> &'static str {
     match (is_scheduled, pace) {
-        (true, _) => "Durations are in virtual time: the schedule let one actor move at a time.",
+        (true, _) => "Durations are in virtual time: the scheduler ran one actor at a time.",
         (false, Pace::Instant) => "Durations are real time.",
         (false, _) => {
-            "Durations and rates are no speed of the engine: at this pace every wait is made longer, so that it can be seen. Run at the pace \u{201c}instant\u{201d} to measure."
+            "At this speed every wait is lengthened so that you can watch it. To measure the database, run at the speed \u{201c}Instant\u{201d}."
         }
     }
 }
 
-/// How long the oldest row of the outbox waited; a dash where nothing ever lay in one.
+/// The longest wait of an outbox row, or a dash if the outbox was never used.
 pub fn outbox_wait(price: &Price) -> String {
     if price.outbox_peak == 0 { "\u{2013}".to_owned() } else { duration(price.outbox_wait_us) }
+}
+/// The accessible name of a live run's tiles.
+pub const LIVE: &str = "Live metrics";
+/// The number of rows that wait in the outbox.
+pub const BACKLOG: &str = "Outbox backlog";
+
+/// The current rate on a tile.
+pub fn per_second(rate: f64) -> String {
+    if rate < 10.0 { format!("{rate:.1}/s") } else { format!("{rate:.0}/s") }
+}
+
+/// The highest backlog so far, on its tile.
+pub fn peak(rows: i64) -> String {
+    format!("peak {rows}")
 }

@@ -2,22 +2,23 @@
 
 use lab::catalog::PromiseValue;
 
-/// Where nothing is promised.
-pub const EMPTY: &str = "Nothing is promised here yet.";
-/// The table.
-pub const TABLE: &str = "Promises";
-/// The table in words.
-pub const CAPTION: &str = "What this strategy promises, per invariant, and on which engines";
-/// Below the table.
-pub const FOR_GRANTED: &str = "Whatever holds has two more premises: there is no outsider, and no message is acknowledged before it is handled.";
+/// Shown if the strategy has no guarantees here.
+pub const EMPTY: &str = "This strategy has no guarantees here.";
+/// The accessible name of the table.
+pub const TABLE: &str = "Guarantees";
+/// The table's caption.
+pub const CAPTION: &str = "The guarantees of this strategy, by invariant and database";
+/// The note below the table.
+pub const FOR_GRANTED: &str = "Every guarantee also assumes that there is no unprotected writer, and that no \
+    message is acknowledged before it is processed.";
 /// The columns.
-pub const COLUMNS: [&str; 3] = ["Invariant", "Promise", "Premises"];
-/// Plays a run that shows the promise.
+pub const COLUMNS: [&str; 3] = ["Invariant", "Guarantee", "Conditions"];
+/// Plays a run that demonstrates the guarantee.
 pub const SEE_IT: &str = "See it";
-/// Plays a run that shows how it breaks.
+/// Plays the counterexample.
 pub const SEE_IT_BREAK: &str = "See it break";
 
-/// The words for a promise.
+/// The label of a guarantee.
 pub fn promise(value: PromiseValue) -> &'static str {
     match value {
         PromiseValue::Holds => "holds",
@@ -27,10 +28,12 @@ pub fn promise(value: PromiseValue) -> &'static str {
     }
 }
 
-/// The words for a promise of which knobs are a premise too.
+/// The label of a guarantee that depends on parameters.
 pub fn promise_with_knobs(value: PromiseValue) -> &'static str {
     match value {
-        PromiseValue::NotOnThisEngine => "makes no sense here",
+        PromiseValue::NotOnThisEngine => "does not apply",
         other => promise(other),
     }
 }
+/// Shows how each guarantee was tested.
+pub const HOW_TESTED: &str = "How these were tested";

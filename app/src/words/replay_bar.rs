@@ -1,29 +1,29 @@
 //! Texts for the replay controls.
 
-/// The bar.
+/// The accessible name of the bar.
 pub const TITLE: &str = "Replay";
-/// Plays on.
+/// Starts or resumes the replay.
 pub const PLAY: &str = "Play";
-/// Plays what has happened so far, while the run waits for a hand.
+/// Replays the steps so far while a manual run waits.
 pub const AGAIN: &str = "Watch it again";
-/// One entry back.
-pub const BACK: &str = "One entry back";
-/// One entry on.
-pub const ON: &str = "One entry on";
-/// To the next trouble.
+/// Shows one entry fewer.
+pub const BACK: &str = "Previous entry";
+/// Shows one entry more.
+pub const ON: &str = "Next entry";
+/// Jumps to the next conflict or violation.
 pub const NEXT_TROUBLE: &str = "Next conflict or violation";
-/// What the marks above the slider mean.
-pub const MARKS: &str = "Bars: hardships. Lines: conflicts. Triangles: proof that an invariant broke.";
-/// The slider.
+/// Explains the marks above the slider.
+pub const MARKS: &str = "Bars: faults. Lines: conflicts. Triangles: evidence of a violation.";
+/// The accessible name of the slider.
 pub const SHOWN: &str = "Entries shown";
 
-/// How fast a run goes on.
-pub const PACES: &str = "Pace";
-/// The pace at which the eye can follow.
+/// The accessible name of the speed buttons.
+pub const PACES: &str = "Speed";
+/// One step at a time.
 pub const SLOW: &str = "Slow";
-/// A few steps a second.
-pub const BRISK: &str = "Brisk";
-/// As fast as the engine answers.
+/// A few steps per second.
+pub const BRISK: &str = "Fast";
+/// No added delay.
 pub const INSTANT: &str = "Instant";
 
 /// How many entries are shown.
@@ -31,24 +31,23 @@ pub fn place(shown: usize, all: usize) -> String {
     format!("{shown} of {all} entries")
 }
 
-/// The same while more come, and all are shown.
+/// The number of entries while more arrive.
 pub fn so_far(all: usize) -> String {
     format!("{all} entries so far")
 }
 
-/// Starts a run by hand from the moment that is shown.
-pub const TAKE_OVER: &str = "Take over from here";
+/// Starts a manual run from the current position.
+pub const TAKE_OVER: &str = "Step manually from here";
 
-/// What taking over does.
+/// Its tooltip.
 pub fn take_over(is_live: bool) -> &'static str {
     if is_live {
-        "A fresh run on a fresh database: the steps up to here in the order of their answers, as far as they can be \
-         repeated from a live run; then you say who moves next"
+        "Starts a new run on a fresh database, repeats the steps so far as closely as a live run allows, and lets you choose the next ones"
     } else {
-        "A fresh run on a fresh database: the moves up to here are replayed, then you say who moves next"
+        "Starts a new run on a fresh database, replays the steps so far, and lets you choose the next ones"
     }
 }
 
-/// Why nobody takes over after more moves than this.
+/// The error if the steps so far do not fit into an address.
 pub const TOO_MANY_MOVES: &str =
-    "There are too many moves before this moment to put them into an address; go to an earlier one.";
+    "There are too many steps before this point to fit into an address. Go to an earlier point.";

@@ -1,28 +1,28 @@
 //! Texts for the page of one run.
 
-/// Where there is no run.
+/// The heading for an unknown run.
 pub const NO_RUN: &str = "No such run";
-/// Why that may be.
+/// Its explanation.
 pub const NO_RUN_WHY: &str =
-    "There is no run at this address. It may have been forgotten, or it belongs to another server.";
-/// Where there may be one, but it could not be read.
+    "There is no run at this address. It may have been deleted, or it belongs to another server.";
+/// The heading if the run cannot be read.
 pub const UNREADABLE: &str = "The run could not be read";
-/// Before the moment at which it was asked for.
-pub const ASKED_AT: &str = "Asked for at ";
+/// Precedes the time at which the run was requested.
+pub const ASKED_AT: &str = "Started at ";
 
-/// To the form with this spec.
-pub const WORKBENCH: &str = "Open in the workbench with this spec";
-/// The run as a document.
-pub const SAVE: &str = "Save as one file";
+/// The link to the workbench with this run's settings.
+pub const WORKBENCH: &str = "Open these settings in the lab";
+/// Downloads the run as a document.
+pub const SAVE: &str = "Save as HTML";
 
-/// The run as steps for a shell.
+/// Downloads the run as a script for a database shell.
 pub fn steps(shell: &str) -> String {
-    format!("Steps to type into {shell}")
+    format!("Reproduce in {shell}")
 }
 
-/// Keeps the run.
+/// Pins the run.
 pub const PIN: &str = "Pin this run";
-/// Lets it go again.
-pub const PINNED: &str = "Pinned: kept when older runs go";
-/// What pinning does.
-pub const PIN_HELP: &str = "A pinned run stays when older runs make room for new ones";
+/// Unpins the run.
+pub const PINNED: &str = "Pinned: not deleted with older runs";
+/// The tooltip of both.
+pub const PIN_HELP: &str = "A pinned run is kept when older runs are deleted";

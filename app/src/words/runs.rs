@@ -2,10 +2,10 @@
 
 /// The page's title, and the link to it.
 pub const TITLE: &str = "Runs";
-/// What it is about.
-pub const ABOUT: &str = "The latest runs of this server, those that are pinned first. Each has a page of its own: a link to share, to step \
-    through, and to pin, so that it stays when older ones make room.";
-/// Where there is none.
+/// The introduction.
+pub const ABOUT: &str = "The latest runs on this server, pinned runs first. Each has its own page that \
+    you can share and step through. Pin a run to keep it when older runs are deleted.";
+/// Shown if there are no runs.
 pub const NONE: &str = "Nothing has been run yet.";
-/// Beside a run that is pinned.
+/// Marks a pinned run.
 pub const PINNED: &str = "Pinned";

@@ -20,17 +20,17 @@ use self::fields::told;
 use self::lease::leased;
 use super::units::{count, duration};
 
-/// How the names of operations begin, and those of the actors who carry them out.
+/// The prefixes of operation names, each with the prefix of its actor's name.
 const OPERATIONS: [(&str, &str); 3] =
     [("buyer-", "buyer-"), ("transfer-", "teller-"), ("transaction-", "session-")];
 
-/// A final read tells so many records one by one; of more it tells how many each table has.
+/// A final read lists up to this many records; with more, it gives the count for each table.
 const RECORDS_TOLD: usize = 4;
 
-/// After the sentence of a write that replaced one which it had not seen: its entry alone does not say so.
-const UNSEEN: &str = " It had not seen that write.";
+/// Follows the description of a write that overwrote an unread write, which the entry alone does not show.
+const UNSEEN: &str = " It had not read that write.";
 
-/// What an entry says, with what the picture of its run knows of it.
+/// Describes an entry, with what the run's diagram knows about it.
 pub fn on(stage: &Stage, entry: &Entry) -> String {
     let loses = matches!(entry.event, Event::Wrote { .. })
         && stage.mark_of(entry.seq).is_some_and(|mark| mark.kind == MarkKind::BlindWrite);
@@ -44,12 +44,12 @@ pub fn on(stage: &Stage, entry: &Entry) -> String {
         }
 }
 
-/// What an entry says, in one sentence without its actor's name at the front of the run's own entries.
+/// Describes an entry in one sentence.
 pub fn of(entry: &Entry) -> String {
     let who = entry.actor.as_deref().unwrap_or("the run");
     match &entry.event {
         Event::Header(header) if header.engines.is_empty() => {
-            "The run is asked for, and never begins.".into()
+            "The run was requested but never started.".into()
         }
         Event::Header(header) => {
             let engines: Vec<&str> = header.engines.values().map(String::as_str).collect();
@@ -59,43 +59,43 @@ pub fn of(entry: &Entry) -> String {
                 engines.join(", ")
             )
         }
-        Event::Setup { rows } if rows.is_empty() => "Before anybody moves, all tables are empty.".into(),
+        Event::Setup { rows } if rows.is_empty() => "At the start, all tables are empty.".into(),
         Event::Setup { rows } => {
             let rows: Vec<String> =
                 rows.iter().map(|row| format!("{} holds {}", row.row, row.counter.amount)).collect();
-            format!("Before anybody moves, {}.", rows.join(", "))
+            format!("At the start, {}.", rows.join(", "))
         }
         Event::FinalRead { rows, sales, records, more } => {
-            let rest = if *more { "; the next entry says more" } else { "" };
-            format!("When everybody is done, {}{rest}.", contents::told(rows, sales, records))
+            let rest = if *more { "; continued in the next entry" } else { "" };
+            format!("At the end, {}{rest}.", contents::told(rows, sales, records))
         }
         Event::ServiceRead { records, .. } => {
             let charges = if records.is_empty() { "no charges".to_owned() } else { tables(records) };
-            format!("When everybody is done, the provider's ledger says: {charges}.")
+            format!("At the end, the provider's ledger has: {charges}.")
         }
         Event::Verdict(verdict) if verdict.holds() => "The verdict: every invariant holds.".into(),
         Event::Verdict(verdict) if verdict.is_broken() => "The verdict: not every invariant holds.".into(),
-        Event::Verdict(_) => "The verdict: the journal does not say enough.".into(),
+        Event::Verdict(_) => "The verdict: the journal is not enough to decide.".into(),
         Event::LoadSet(load) => super::load::set(load),
-        Event::Interrupted { reason } => format!("The run was cut off: {reason}"),
+        Event::Interrupted { reason } => format!("The run was interrupted: {reason}"),
         Event::Deadlocked { actors } => {
-            format!("{} wait for each other: nothing can move.", actors.join(" and "))
+            format!("Deadlock: {} wait for each other.", actors.join(" and "))
         }
         event => outage::of(event).unwrap_or_else(|| format!("{who} {}", deed(entry))),
     }
 }
 
-/// What an actor did, to follow its name.
+/// What an actor did; follows its name.
 pub(super) fn deed(entry: &Entry) -> String {
     match &entry.event {
         Event::OperationBegan { row, to: None, .. } if row.table == ORDERS => {
-            format!("takes up {}.", row.key)
+            format!("starts {}.", row.key)
         }
-        Event::OperationBegan { row, quantity, to: None } => format!("asks for {quantity} of {row}."),
+        Event::OperationBegan { row, quantity, to: None } => format!("requests {quantity} of {row}."),
         Event::OperationBegan { row, quantity, to: Some(to) } => {
-            format!("is asked to move {quantity} from {row} to {to}.")
+            format!("starts a transfer of {quantity} from {row} to {to}.")
         }
-        // The usual mode says nothing.
+        // The default mode is not worth naming.
         Event::TransactionBegan { mode } if mode == "deferred" => "opens a transaction.".into(),
         Event::TransactionBegan { mode } => format!("opens a transaction ({mode})."),
         Event::Read { row, found, locking } => read(row, found.as_ref(), *locking),
@@ -103,8 +103,8 @@ pub(super) fn deed(entry: &Entry) -> String {
             let what = multiple_of.map_or("all rows".to_owned(), |number| format!("multiples of {number}"));
             let told: Vec<String> =
                 rows.iter().map(|row| format!("{} holds {}", row.row, row.counter.amount)).collect();
-            let told = if told.is_empty() { "nothing there".to_owned() } else { told.join(", ") };
-            format!("looks for {what}: {told}.")
+            let told = if told.is_empty() { "no rows".to_owned() } else { told.join(", ") };
+            format!("selects {what}: {told}.")
         }
         Event::Thought { for_us } => format!("thinks for {}.", duration(*for_us)),
         Event::Wrote { row, now, overwrote, committed, .. } => {
@@ -119,7 +119,7 @@ pub(super) fn deed(entry: &Entry) -> String {
         }
         Event::Conflict { row, expected, found, found_op } => {
             format!(
-                "finds {row} changed: wanted version {expected}, found {found} by {}. Nothing is written.",
+                "finds {row} changed: expected version {expected}, found {found} by {}. Nothing is written.",
                 whose(found_op)
             )
         }
@@ -127,15 +127,15 @@ pub(super) fn deed(entry: &Entry) -> String {
             format!("finds fewer than {wanted} of {row}. Nothing is written.")
         }
         Event::EngineRefused { code, .. } => {
-            format!("is refused by the engine: {} ({code}).", refusal::why(entry))
+            format!("is refused by the database: {} ({code}).", refusal::why(entry))
         }
         Event::Blocked { lock, by } if by.is_empty() => format!("waits for {lock}."),
         Event::Blocked { lock, by } => format!("waits for {lock}, behind {}.", by.join(", ")),
         Event::Queued { lock, behind } => {
-            format!("waits for {lock}, queued by the schedule behind {behind}.")
+            format!("waits for {lock}, queued by the scheduler behind {behind}.")
         }
         Event::RetryPlanned { next_attempt, wait_us } => {
-            format!("plans attempt {next_attempt} after {}.", duration(*wait_us))
+            format!("will retry in {} (attempt {next_attempt}).", duration(*wait_us))
         }
         Event::Locked { lock } => format!("takes {lock}."),
         Event::LeaseGranted { .. }
@@ -158,16 +158,16 @@ pub(super) fn deed(entry: &Entry) -> String {
 fn passed_over(choice: &str, reason: &str) -> String {
     let (actor, step) = choice.split_once('/').unwrap_or_default();
     let step = step.split_once('#').map_or(step, |(step, _)| step);
-    format!("passes over the recorded step \u{201c}{step}\u{201d} of {actor}: {reason}.")
+    format!("skips the recorded step \u{201c}{step}\u{201d} of {actor}: {reason}.")
 }
 
 fn moved(Rebalanced { partition, from, generation, joined, .. }: &Rebalanced) -> String {
     let why = if *joined { "joins, and takes" } else { "takes" };
-    let silent = if *joined { "" } else { ", who was silent too long" };
+    let silent = if *joined { "" } else { ", whose session timed out" };
     format!("{why} partition {partition} over from {from}{silent}: generation {generation}.")
 }
 
-/// Where a message was put. The broker counts on through all topics, and the pictures do not.
+/// Where a message was stored. The broker numbers partitions across all topics, and the diagrams do not.
 fn place(entry: &Entry, partition: u64) -> String {
     match entry.step.as_deref().and_then(|step| step.split('#').next()) {
         Some("retry") => "the retry topic".to_owned(),
@@ -176,61 +176,59 @@ fn place(entry: &Entry, partition: u64) -> String {
     }
 }
 
-/// Deeds that concern messages and records.
+/// Describes entries about messages and records.
 fn mailed(entry: &Entry) -> String {
     match &entry.event {
         Event::Published { message, partition, .. } => {
             let place = place(entry, *partition);
-            format!("publishes {}: {}. It lies in {place}.", message.id, fields::of_message(message))
+            format!("publishes {}: {}. It is stored in {place}.", message.id, fields::of_message(message))
         }
         Event::Delivered { message, doubled: true, .. } => {
-            format!("is handed the network's copy of {}.", message.id)
+            format!("receives a network duplicate of {}.", message.id)
         }
-        Event::Delivered { message, delivery: 1, .. } => format!("is handed {}.", message.id),
+        Event::Delivered { message, delivery: 1, .. } => format!("receives {}.", message.id),
         Event::Delivered { message, delivery, .. } => {
-            format!("is handed {}: the broker's delivery {delivery} of it.", message.id)
+            format!("receives {} (delivery {delivery}).", message.id)
         }
         Event::Acked { message } => format!("acknowledges {message}."),
         Event::AckLost { message } => {
-            format!("acknowledges {message}, but the acknowledgement is lost: it will be handed out again.")
+            format!("acknowledges {message}, but the ack is lost; the broker will redeliver it.")
         }
         Event::Nacked { message, reason, again_us } => {
-            format!("gives {message} back ({reason}): it comes again after {}.", duration(*again_us))
+            format!("nacks {message} ({reason}); the broker redelivers it after {}.", duration(*again_us))
         }
         Event::DeadLettered(DeadLettered { message, deliveries, reason, .. }) => {
             format!(
-                "sees {message} go to the dead letters after {}: {reason}.",
+                "sees {message} move to the dead-letter queue after {}: {reason}.",
                 count(*deliveries, "delivery", "deliveries")
             )
         }
         Event::Stuck(Stuck { message, partition, behind, .. }) => {
             let waiting = count(*behind, "message waits", "messages wait");
             format!(
-                "leaves {message} where it is, in partition {partition}: it would come for ever. {waiting} behind it."
+                "leaves {message} in partition {partition}, where it would be redelivered forever. {waiting} behind it."
             )
         }
         Event::Redriven(Redriven { message, partition, .. }) => {
-            format!(
-                "redrives {message} from the dead letters. It lies in partition {partition}, behind all others."
-            )
+            format!("redrives {message} from the dead-letter queue to the end of partition {partition}.")
         }
         Event::Rebalanced(change) => moved(change),
         Event::CutOff(cut) => {
-            format!("loses its connection to the {} before the answer comes.", cut.port.name())
+            format!("loses its connection to the {} before the response arrives.", cut.port.name())
         }
-        Event::Reconnected(to) => format!("has a new connection to the {}.", to.port.name()),
+        Event::Reconnected(to) => format!("reconnects to the {}.", to.port.name()),
         Event::Tray(moved) => super::hand::on_tray(moved),
-        Event::NothingThere => "looks for work: nothing there.".into(),
-        Event::Unreachable { port } => format!("does not reach the {port}."),
+        Event::NothingThere => "polls and finds nothing.".into(),
+        Event::Unreachable { port } => format!("cannot reach the {port}."),
         Event::Claimed { rows, leased } => super::outbox::given(rows, *leased),
         Event::Marked(Marked { state, rows }) => {
             format!("marks {} as {state}, in one statement.", count(rows.len() as u64, "row", "rows"))
         }
         Event::Looked { row, found: Some(found) } => match told(found) {
-            told if told.is_empty() => format!("looks for {row}: it is there."),
-            told => format!("looks for {row}, and finds {told}."),
+            told if told.is_empty() => format!("looks up {row}: found."),
+            told => format!("looks up {row} and finds {told}."),
         },
-        Event::Looked { row, found: None } => format!("looks for {row}: not there."),
+        Event::Looked { row, found: None } => format!("looks up {row}: not found."),
         Event::Called { .. }
         | Event::CallAnswered { .. }
         | Event::NoAnswer { .. }
@@ -244,17 +242,17 @@ fn mailed(entry: &Entry) -> String {
     }
 }
 
-/// The end of a process, and the start of the next one.
+/// Describes a crash or a restart.
 fn died(entry: &Entry) -> String {
     match &entry.event {
         Event::Vanished => {
-            "is gone without a word: the database hears nothing, and keeps its locks until it notices.".into()
+            "becomes unreachable without closing its connection; the database keeps its locks until it notices.".into()
         }
         Event::CrashLooped { reason } => {
             format!("is in a crash loop. {reason} The lab stops killing it, so that the run can end.")
         }
         Event::Crashed => crashed(entry),
-        Event::Restarted => "starts again, and knows only what is stored.".into(),
+        Event::Restarted => "restarts with only the stored state.".into(),
         other => other.name().into(),
     }
 }
@@ -264,40 +262,40 @@ fn crashed(entry: &Entry) -> String {
     let actor = entry.actor.as_deref().unwrap_or_default();
     let point = failure_point(actor, step).map_or("", |point| point.then);
     format!(
-        "crashes {}: what it had committed stays, and all else is gone.{point}",
+        "crashes {}: committed data stays, and everything else is lost.{point}",
         lab::step::before(step, "can")
     )
 }
 
 /// One of the four points at which delivery can fail between database and consumer.
 pub struct FailurePoint {
-    /// What it is called.
+    /// The point's name.
     pub name: &'static str,
-    /// What follows, as a sentence of its own.
+    /// The consequence, as a full sentence.
     pub then: &'static str,
 }
 
-/// Who calls services and delivers no message: a coordinator ships a parcel, where a consumer ships what it was told of.
+/// The prefix of actors that call services and deliver no messages, although they also have a `ship` step.
 const COORDINATOR: &str = "coordinator";
 
-/// The point at which delivery fails when this actor dies before this step.
+/// The point at which delivery fails if this actor crashes before this step.
 pub fn failure_point(actor: &str, step: &str) -> Option<FailurePoint> {
     if actor.starts_with(COORDINATOR) {
         return None;
     }
     let (name, then) = match step {
-        "publish" => ("the send", ""),
-        "mark" | "advance" => ("the send's acknowledgement", " The message will be sent again."),
+        "publish" => ("publish", ""),
+        "mark" | "advance" => ("publisher confirm", " The message will be published again."),
         "remember" | "ship" => {
-            ("the delivery", " Unless it was acknowledged before, the message comes again.")
+            ("delivery", " Unless it was already acknowledged, the message will be redelivered.")
         }
-        "ack" => ("the consumer's acknowledgement", " The message will be handed out again."),
+        "ack" => ("consumer ack", " The message will be redelivered."),
         _ => return None,
     };
     Some(FailurePoint { name, then })
 }
 
-/// Goods are left; money and plain values are just there.
+/// The suffix for an amount of stock; money and plain values have none.
 fn left(row: &RowRef) -> &'static str {
     if row.table == ACCOUNTS || row.table == TEST { "" } else { " left" }
 }
@@ -308,18 +306,18 @@ fn read(row: &RowRef, found: Option<&Counter>, locking: bool) -> String {
         Some(found) => {
             format!("{}{}{}", found.amount, left(row), writer("last written by", &found.last_op))
         }
-        None if locking => "it is not there, or somebody else has it locked".to_owned(),
-        None => "nothing there".to_owned(),
+        None if locking => "the row is missing or locked by another transaction".to_owned(),
+        None => "no such row".to_owned(),
     };
     format!("{how} {row}: {found}.")
 }
 
-/// Whose write it was; nothing where nobody has written yet.
+/// Names the writer of a row; empty for the initial value.
 fn writer(how: &str, operation: &str) -> String {
     if operation == SETUP { String::new() } else { format!(", {how} {}", whose(operation)) }
 }
 
-/// Whose operation it is, as far as its name tells: it has the number of its actor, and nobody has seen its own.
+/// The actor of an operation, if the operation's name reveals it.
 fn whose(operation: &str) -> String {
     let first = operation.split('.').next().unwrap_or_default();
     let mut named =
@@ -327,7 +325,7 @@ fn whose(operation: &str) -> String {
     named.next().unwrap_or_else(|| operation.to_owned())
 }
 
-/// Whether these are accounts, whose records are not called sales.
+/// Whether these rows are accounts, whose records are postings and not sales.
 fn accounts(rows: &[CounterRow]) -> bool {
     rows.first().is_some_and(|row| row.row.table == ACCOUNTS)
 }
@@ -338,7 +336,7 @@ fn stored(row: &RowRef, effect: Effect, now: &Fields, committed: bool) -> String
     let state = if let Some(Value::Text(state)) = now.get("state") { state.as_str() } else { "" };
     match (row.table.as_str(), effect, state) {
         (OUTBOX, Effect::Inserted, _) => {
-            return format!("puts {key} into the outbox: it is to be sent{when}.");
+            return format!("inserts {key} into the outbox{when}.");
         }
         (OUTBOX, Effect::Updated, SENT) => return format!("marks {key} in the outbox as sent{when}."),
         (OUTBOX, Effect::Removed, _) => return format!("removes {key} from the outbox{when}."),
@@ -350,42 +348,42 @@ fn stored(row: &RowRef, effect: Effect, now: &Fields, committed: bool) -> String
         (SAGAS, Effect::Inserted | Effect::Updated, OPEN)
             if let Some(Value::Text(next)) = now.get("next") =>
         {
-            return format!("writes into the log what comes next for {key}: {next}.");
+            return format!("logs the next step of {key}: {next}.");
         }
         (SAGAS, Effect::Inserted | Effect::Updated, _) => {
             return format!("closes {key} in the log: {state}.");
         }
         (INBOX, Effect::Inserted, _) => {
-            return format!("remembers in the inbox that it has handled {key}{when}.");
+            return format!("records {key} in the inbox{when}.");
         }
         (INBOX, Effect::Unchanged, _) => {
-            return format!("finds {key} in the inbox: it was remembered before.");
+            return format!("finds {key} in the inbox: it is a duplicate.");
         }
         _ => {}
     }
     match effect {
         Effect::Inserted => format!("writes {row}: {}{when}.", told(now)),
         Effect::Updated => format!("overwrites {row}: {}{when}.", told(now)),
-        Effect::Removed => format!("takes {row} out{when}."),
+        Effect::Removed => format!("deletes {row}{when}."),
         Effect::Unchanged => {
-            format!("changes nothing in {row}: its statement leaves what is there as it is.")
+            format!("leaves {row} unchanged: its statement affects no row.")
         }
     }
 }
 
-/// What the tables hold: row by row where there are few, else by their number.
+/// The tables' contents: each row if there are few, otherwise the counts.
 fn tables(records: &[Record]) -> String {
     if records.len() <= RECORDS_TOLD {
         let rows: Vec<String> =
             records.iter().map(|record| format!("{}: {}", record.row, told(&record.fields))).collect();
-        // Of some rows nothing but their being there is said.
+        // Some rows have no fields to list.
         return rows.join("; ").replace(": ;", ";").trim_end_matches(": ").to_owned();
     }
     // A final read lists table after table.
     let tables = records.chunk_by(|one, other| one.row.table == other.row.table);
     let counts: Vec<String> = tables
         .map(|rows| {
-            // A service keeps the row of what it has taken back.
+            // A service keeps the rows that it has cancelled.
             let undone = rows.iter().filter(|row| row.text("state") == CANCELLED).count();
             let undone = if undone > 0 { format!(" ({undone} {CANCELLED})") } else { String::new() };
             format!("{} has {}{undone}", rows[0].row.table, count(rows.len() as u64, "row", "rows"))

@@ -1,93 +1,92 @@
 //! Texts for a run that is exported as steps for database shells.
 
-/// The terminal in which the tables are made and read.
+/// The terminal that creates and reads the tables.
 pub const OBSERVER: &str = "observer";
 
-/// Which run it was.
+/// Identifies the run.
 pub fn run(program: &str, scenario: &str, strategy: &str, seed: u64, engine: &str) -> String {
     format!("Interleave {program}: {scenario} under {strategy}, seed {seed}, as it ran on {engine}.")
 }
 
-/// Which terminals are needed.
+/// Lists the terminals to open.
 pub fn terminals(actors: &str) -> String {
     format!("Terminals: {OBSERVER}, {actors}.")
 }
 
-/// How to open PostgreSQL's shells.
+/// How to open the shells for PostgreSQL.
 pub const OPEN_PSQL: &str =
-    "Open a psql for each of them on one empty scratch database, then type the steps in this order.";
-/// How to open SQLite's shells.
-pub const OPEN_SQLITE: &str = "Open a sqlite3 for each of them on one new file, and let each wait for locks: .timeout 600000, then type the steps in this order. For the error 517 this shell shows 5, its family.";
+    "Open one psql for each, all on the same empty scratch database. Then type the steps in this order.";
+/// How to open the shells for SQLite.
+pub const OPEN_SQLITE: &str = "Open one sqlite3 for each, all on the same new file, and make each wait for \
+    locks with .timeout 600000. Then type the steps in this order. The shell reports error 517 as 5, its primary \
+    code.";
 /// The first step on SQLite.
-pub const LOG_BESIDE: &str =
-    "the run's file had its log beside it, so that readers and the writer do not wait for each other.";
-/// About steps that wait.
-pub const WAITS: &str = "Where a step waits, its prompt comes back when a later step lets it.";
-/// About a circle of waits.
+pub const LOG_BESIDE: &str = "the run used WAL mode, so readers and the writer do not block each other.";
+/// The note about blocked steps.
+pub const WAITS: &str = "A blocked step returns to its prompt when a later step releases the lock.";
+/// The note about deadlocks.
 pub const CIRCLE: &str =
-    "Before the step that closes a circle wait two seconds: it shall be the one that gives way.";
-/// About a live run.
-pub const LIVE: &str = "This run was live: steps that stand one after the other here may have run at the same time. A shell may wait or answer otherwise than it says.";
+    "Wait two seconds before the step that completes a deadlock, so that it becomes the victim.";
+/// The note about live runs.
+pub const LIVE: &str = "This run was live, so consecutive steps may have run concurrently. A shell may \
+    block or respond differently than described.";
 
-/// The step that closes a circle of waits.
+/// Describes the step that completes a deadlock.
 pub fn closes_circle(told: &str) -> String {
-    format!("{told} Wait two seconds before this step, or another one gives way.")
+    format!("{told} Wait two seconds before this step, or another transaction becomes the deadlock victim.")
 }
 
-/// The head of a step.
+/// The heading of a step.
 pub fn step(number: usize, terminal: &str, words: &str) -> String {
     format!("Step {number} in {terminal}: {words}")
 }
 
-/// Of a step whose statement waits.
+/// Describes a blocked statement.
 pub fn waits(words: &str) -> String {
     format!("waits. {words}")
 }
 
-/// When its wait is over.
+/// Describes the end of a wait.
 pub fn comes_back(actor: &str, words: &str) -> String {
     format!("{actor}'s prompt comes back: {words}")
 }
 
-/// Before the end of a machine that went without a word.
+/// The instruction before the database notices an unreachable machine.
 pub fn noticed(actor: &str) -> String {
     format!(
-        "Leave the shell of {actor} untouched for a while: what it has locked stays locked, and whoever needs that waits. \
-         The next step stands for the moment at which the database notices."
+        "Leave the shell of {actor} idle for a while: it keeps its locks, and other transactions wait for them. The next step simulates the database noticing."
     )
 }
 
-/// Of an actor that starts again.
+/// Describes an actor's restart.
 pub fn new_shell(words: &str) -> String {
     format!("open a new shell. {words}")
 }
 
-/// Of a relay that begins to listen.
+/// Describes a relay that starts to listen.
 pub fn listens(words: &str) -> String {
     format!("{}. This shell shows a notification only after its next statement.", words.trim_end_matches('.'))
 }
 
-/// An invariant, how it is ruled, and what was found.
+/// An invariant with its ruling and finding.
 pub fn judged(invariant: &str, ruling: &str, found: &str) -> String {
     format!("{invariant} {ruling}: {found}.")
 }
 
 /// The last step.
-pub const CLEAN_UP: &str = "when you are done, everything goes.";
+pub const CLEAN_UP: &str = "when you are done, clean up.";
 
-/// Why there are no steps: how the run began is not known.
-pub const NO_HEADER: &str = "The journal has no header, so nobody knows how the run began.";
-/// Why there are no steps: how the tables were made is not known.
-pub const NO_TABLES: &str = "The journal was written by an older program and does not say how its tables were made; \
-    start the run again.";
-/// Why there are no steps: nothing was sent.
-pub const NOT_BEGUN: &str = "The run ended before its tables were made: there is nothing to type.";
-/// Why there are no steps: the run's connections shared what they had not committed.
-pub const ONE_PROGRAM: &str = "The connections of this run see what the others have not committed. SQLite allows that within one program only, \
-    and each shell is a program of its own.";
-/// Why there are no steps: a connection was cut.
-pub const CUT: &str = "A connection was cut in this run, and a statement whose answer was lost may have been carried out or not; \
-    nobody can type that.";
-/// Why there are no steps: the run read the database's log.
+/// The error for a journal without a header.
+pub const NO_HEADER: &str = "The journal has no header, so the run's setup is unknown.";
+/// The error for a journal without its table definitions.
+pub const NO_TABLES: &str = "The journal was written by an older version and does not include its table definitions; start the run again.";
+/// The error for a run that sent no SQL.
+pub const NOT_BEGUN: &str = "The run ended before its tables were created, so there is nothing to type.";
+/// The error for a run with dirty reads on SQLite.
+pub const ONE_PROGRAM: &str = "The connections of this run read each other's uncommitted data. SQLite allows \
+    that only within one process, and each shell is a separate process.";
+/// The error for a run in which a connection was cut.
+pub const CUT: &str = "A connection was cut in this run, so a statement may or may not have run. That cannot be reproduced in a shell.";
+/// The error for a run that uses change data capture.
 pub const READS_LOG: &str =
-    "This run reads the database's log through a slot of its own, which its steps do not make.";
+    "This run reads the database's log through a replication slot, which its steps do not create.";

@@ -1,12 +1,12 @@
 //! Texts for the description of a strategy.
 
-/// Over it.
-pub const TITLE: &str = "What the strategy does";
-/// How it works.
+/// The heading.
+pub const TITLE: &str = "About this strategy";
+/// The label of the idea.
 pub const IDEA: &str = "How it works";
-/// What it costs.
-pub const COSTS: &str = "What it costs";
-/// How it still fails.
-pub const FAILS: &str = "How it still fails";
-/// Before the path of its source.
-pub const SOURCE: &str = "The code that ran: ";
+/// The label of the cost.
+pub const COSTS: &str = "Cost";
+/// The label of the failure modes.
+pub const FAILS: &str = "How it can still fail";
+/// Precedes the path of the source file.
+pub const SOURCE: &str = "Source code: ";

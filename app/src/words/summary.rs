@@ -12,10 +12,10 @@ use super::controls;
 use super::units::count;
 use super::{BROKER, DATABASE, LOCK_SERVICE, ORDER, PACE, RETRIES, SCENARIO, SEED, STRATEGY};
 
-/// The first amounts among a scenario's knobs say how large it is.
+/// The number of parameters that describe the size of a run.
 const SIZE_KNOBS: usize = 4;
 
-/// How large a run is: of [`spec`], the lines with its first amounts.
+/// The lines of [`spec`] that give the size of the run.
 pub fn size(spec: &Spec, catalog: &Catalog) -> Vec<(String, String)> {
     let knobs = catalog.scenario(&spec.lab, &spec.scenario).map_or(&[][..], |card| &card.knobs);
     let counts = |knob: &&Knob| spec.knob(&knob.name) > 0 && !knob.unit.is_empty();
@@ -26,7 +26,7 @@ pub fn size(spec: &Spec, catalog: &Catalog) -> Vec<(String, String)> {
     lines
 }
 
-/// What one needs to know to say what will happen: of [`spec`], the database, the size, and all that is not as usual.
+/// The lines of [`spec`] that are needed to predict the run: the database, the size and all non-default settings.
 pub fn facts(spec: &Spec, catalog: &Catalog) -> Vec<(String, String)> {
     let knobs = catalog.scenario(&spec.lab, &spec.scenario).map_or(&[][..], |card| &card.knobs);
     let mut plain = Spec { hardships: Vec::new(), ..spec.clone() };
@@ -34,7 +34,7 @@ pub fn facts(spec: &Spec, catalog: &Catalog) -> Vec<(String, String)> {
         plain.workload.insert(knob.name.clone(), knob.default);
     }
     let (plain, size) = (self::spec(&plain, catalog), size(spec, catalog));
-    // A scenario with one knob has no usual value of it.
+    // A scenario's only parameter is always listed.
     let is_all = |label: &str| matches!(knobs, [only] if only.label == label);
     let mut facts = self::spec(spec, catalog);
     facts
@@ -42,7 +42,7 @@ pub fn facts(spec: &Spec, catalog: &Catalog) -> Vec<(String, String)> {
     facts
 }
 
-/// A spec as names and values, in the order in which a reader asks.
+/// A spec as labels and values, the most important first.
 pub fn spec(spec: &Spec, catalog: &Catalog) -> Vec<(String, String)> {
     let card = catalog.scenario(&spec.lab, &spec.scenario);
     let strategy = catalog.strategy(&spec.scenario, &spec.strategy);
@@ -81,18 +81,18 @@ pub fn spec(spec: &Spec, catalog: &Catalog) -> Vec<(String, String)> {
     }
     let kinds = [
         ("crash", "Crashes before"),
-        ("pause", "Stands still before"),
-        ("lost-answer", "Answer lost at"),
-        ("late-answer", "Answer late at"),
-        ("lost-confirm", "Confirmation lost at"),
+        ("pause", "Pauses before"),
+        ("lost-answer", "Response lost at"),
+        ("late-answer", "Response delayed at"),
+        ("lost-confirm", "Confirm lost at"),
         ("poison", "Poison published at"),
-        ("late-message", "Late message"),
-        ("double-message", "Doubled message"),
-        ("lost-message", "Message lost on its way"),
-        ("lost-ack", "Acknowledgement lost of"),
-        ("cut-database", "Database cut off before"),
-        ("cut-broker", "Broker cut off before"),
-        ("cut-node", "Its node cut off before"),
+        ("late-message", "Delayed message"),
+        ("double-message", "Duplicated message"),
+        ("lost-message", "Dropped delivery"),
+        ("lost-ack", "Dropped ack"),
+        ("cut-database", "Database disconnected before"),
+        ("cut-broker", "Broker disconnected before"),
+        ("cut-node", "Raft node isolated before"),
     ];
     for (kind, title) in kinds {
         let places = query::places(spec, kind);
@@ -110,7 +110,7 @@ fn yes_or_no(value: u64) -> String {
     if value > 0 { controls::YES } else { controls::NO }.to_owned()
 }
 
-/// A knob's value with its unit, which the catalog names in the plural.
+/// A parameter's value with its unit, which the catalog gives in the plural.
 fn amount(value: u64, unit: &str) -> String {
     let unit = if value == 1 && unit.len() > 2 { unit.strip_suffix('s').unwrap_or(unit) } else { unit };
     format!("{value} {unit}").trim().to_owned()
@@ -120,20 +120,20 @@ fn order(schedule: &Schedule) -> String {
     match schedule {
         Schedule::Live => "live".to_owned(),
         Schedule::Seeded => "chosen by the seed".to_owned(),
-        Schedule::ByHand { choices } if choices.is_empty() => "by hand".to_owned(),
+        Schedule::ByHand { choices } if choices.is_empty() => "manual".to_owned(),
         Schedule::ByHand { choices } => {
-            format!("by hand, after {}", count(choices.len() as u64, "recorded choice", "recorded choices"))
+            format!("manual, after {}", count(choices.len() as u64, "recorded step", "recorded steps"))
         }
         Schedule::Recorded { choices } => {
-            format!("recorded, {}", count(choices.len() as u64, "choice", "choices"))
+            format!("recorded, {}", count(choices.len() as u64, "step", "steps"))
         }
     }
 }
 
-/// What the stage shows, in one sentence, for those who cannot see it.
+/// The text alternative of the diagram.
 pub fn stage(stage: &Stage) -> String {
     if stage.lanes.is_empty() {
-        return "The stage is empty.".to_owned();
+        return "The diagram is empty.".to_owned();
     }
     let lanes = |kind| stage.lanes.iter().filter(|lane| lane.kind == kind).count() as u64;
     let marks = |kind| stage.count(kind);
@@ -147,24 +147,24 @@ pub fn stage(stage: &Stage) -> String {
     let blind = if has_messages {
         (MarkKind::BlindWrite, "write over a newer version", "writes over newer versions")
     } else {
-        (MarkKind::BlindWrite, "write over a write not seen", "writes over writes not seen")
+        (MarkKind::BlindWrite, "lost update", "lost updates")
     };
     let waits = if stage.leases.is_used {
         (MarkKind::Wait, "wait or refused lease", "waits or refused leases")
     } else {
-        (MarkKind::Wait, "wait seen", "waits seen")
+        (MarkKind::Wait, "observed wait", "observed waits")
     };
     let rare = [
         blind,
         (MarkKind::Publish, "message published", "messages published"),
         (MarkKind::Deliver, "delivery", "deliveries"),
         (MarkKind::Call, "call", "calls"),
-        (MarkKind::Nack, "message given back", "messages given back"),
-        (MarkKind::PutAside, "message stuck or put aside", "messages stuck or put aside"),
-        (MarkKind::Lost, "message or answer lost", "messages or answers lost"),
-        (MarkKind::Unreached, "try without an answer", "tries without an answer"),
+        (MarkKind::Nack, "nack", "nacks"),
+        (MarkKind::PutAside, "message stuck or dead-lettered", "messages stuck or dead-lettered"),
+        (MarkKind::Lost, "message or response lost", "messages or responses lost"),
+        (MarkKind::Unreached, "unanswered attempt", "unanswered attempts"),
         (MarkKind::Crash, "crash", "crashes"),
-        (MarkKind::Stall, "standstill", "standstills"),
+        (MarkKind::Stall, "process pause", "process pauses"),
         (MarkKind::Conflict, "conflict", "conflicts"),
         (MarkKind::Refused, "refusal", "refusals"),
         waits,
@@ -191,19 +191,19 @@ pub fn verdict(verdict: &Verdict, catalog: &Catalog) -> String {
     }
 }
 
-/// What went wrong, in a word or two for each broken invariant: `Lost update, oversold`.
+/// A word or two for each violated invariant: `Lost update, oversold`.
 pub fn breaches(verdict: &Verdict, catalog: &Catalog) -> String {
     let broken = verdict.judgements.iter().filter(|judgement| judgement.ruling == Ruling::Broken);
     let words = broken.filter_map(|judgement| Some(catalog.invariant(&judgement.invariant)?.breach.as_str()));
     super::capital(words.collect::<Vec<_>>().join(", "))
 }
 
-/// Where a run stands, in one word or two.
+/// A run's state.
 pub fn state(state: State) -> &'static str {
     match state {
-        State::Queued => "waits for its turn",
-        State::Running => "goes on",
+        State::Queued => "queued",
+        State::Running => "running",
         State::Finished => "finished",
-        State::Interrupted => "cut off",
+        State::Interrupted => "interrupted",
     }
 }

@@ -1,13 +1,22 @@
 //! Texts for the transcript of a run's SQL statements.
 
-/// To those who cannot see it.
-pub const TITLE: &str = "Who sent which SQL";
-/// Below it, while they come too fast.
-pub const TOO_FAST: &str = "The statements stand here when the run is paused or over.";
+/// The accessible name of the view.
+pub const TITLE: &str = "SQL by actor";
+/// Shown while statements arrive too fast.
+pub const TOO_FAST: &str = "The statements appear when the run is paused or finished.";
 
-/// Below it.
+/// The note below the view.
 pub fn about(first: usize, last: usize) -> String {
     format!(
-        "The actors\u{2019} SQL in entries {first} to {last}, in the order of their answers. Three dots stand for the lab\u{2019}s bookkeeping: press a statement to read all of it."
+        "The actors\u{2019} SQL in entries {first} to {last}, in order of completion. Three dots replace bookkeeping; select a statement to see all of it."
     )
+}
+/// The heading of the statements that decided a run.
+pub const KEY: &str = "The SQL that mattered";
+/// The heading of the latest statements while a run plays.
+pub const LATEST: &str = "Latest SQL";
+
+/// A step without SQL, written as an SQL comment.
+pub fn comment(step: &str) -> String {
+    format!("-- {step}")
 }

@@ -10,12 +10,12 @@ pub fn duration(us: u64) -> String {
     }
 }
 
-/// A count with its noun, in the right number.
+/// A count with its noun in singular or plural.
 pub fn count(count: u64, one: &str, many: &str) -> String {
     format!("{count} {}", if count == 1 { one } else { many })
 }
 
-/// A moment in milliseconds since 1970, as `2026-11-24 03:40 UTC`.
+/// Formats milliseconds since 1970 as `2026-11-24 03:40 UTC`.
 pub fn moment(ms: u64) -> String {
     let (days, minutes) = (ms / 86_400_000, ms / 60_000 % 1_440);
     let (year, month, day) = civil(days);

@@ -3,18 +3,18 @@
 use lab::event::Lock;
 use lab::fold::{Awaited, Wait};
 
-/// Over the graph.
-pub const TITLE: &str = "Who waits for whom";
-/// When nobody waits.
-pub const NOBODY: &str = "Nobody waits for a lock or a lease at this moment.";
+/// The heading.
+pub const TITLE: &str = "Wait-for graph";
+/// Shown if no actor is blocked.
+pub const NOBODY: &str = "No actor is waiting for a lock or a lease.";
 
-/// A circle of waits, and whether the engine has broken it.
+/// Describes a deadlock, and whether the database resolved it.
 pub fn deadlock(actors: &str, is_broken: bool) -> String {
-    let end = if is_broken { " The engine refused one of them to break it." } else { "" };
-    format!("Deadlock: {actors} wait in a circle.{end}")
+    let end = if is_broken { " The database aborted one of them." } else { "" };
+    format!("Deadlock: {actors} wait for each other.{end}")
 }
 
-/// What somebody waits for, short enough to stand on an arrow.
+/// The awaited lock or lease, short enough for an arrow's label.
 pub fn awaited(awaited: &Awaited) -> String {
     match awaited {
         Awaited::Lock(Lock::Row { row } | Lock::Key { row }) => row.to_string(),
@@ -31,7 +31,7 @@ pub fn wait(wait: &Wait) -> String {
     let Wait { waiter, holder, .. } = wait;
     match &wait.awaited {
         Some(awaited) if wait.is_queued => format!("{waiter} is queued behind {holder} for {awaited}."),
-        // PostgreSQL names those who wait in front, too.
+        // PostgreSQL also reports the waiters that are ahead in the queue.
         Some(Awaited::Lock(lock)) => format!("{waiter} waits for {lock}, behind {holder}."),
         Some(awaited) => format!("{waiter} waits for {awaited}, held by {holder}."),
         None => format!("{waiter} was refused: it would have waited for {holder}."),

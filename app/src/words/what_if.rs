@@ -2,29 +2,33 @@
 
 use lab::spec::{Hardship, HardshipKind};
 
-/// Before the links.
+/// Precedes the links.
 pub const WHAT_IF: &str = "What if";
-/// Behind them, where the run was live.
-pub const NOT_THE_SAME: &str = "The order of a live run is followed as far as it can be; what the clock decided, such as an outage, may fall elsewhere.";
-/// Behind them, where other trouble is set for a step of the same process.
-pub const MAY_SHIFT: &str = "Who starts again takes some steps twice, so the other trouble of this process may strike another of them.";
+/// The note for a live run.
+pub const NOT_THE_SAME: &str = "The interleaving of a live run is repeated as closely as possible. Timed events, \
+    such as outages, may hit other steps.";
+/// The note if the same process has other injected faults.
+pub const MAY_SHIFT: &str =
+    "A restarted process repeats some steps, so its other injected faults may hit a different step.";
 
-/// On a link: what would have happened there.
+/// The text of the link that injects this fault.
 pub fn had(hardship: &Hardship) -> &'static str {
     match hardship.kind {
         HardshipKind::Crash if hardship.for_ms.is_some() => {
-            "its machine had been gone for 3 s, from its last step on"
+            "its machine were unreachable for 3 s after its last step"
         }
-        HardshipKind::Crash => "the process had died just before this",
-        HardshipKind::Pause => "the process had stood still just before this",
-        HardshipKind::LostAnswer => "the answer had been lost",
-        HardshipKind::LateAnswer => "the answer had come late",
-        HardshipKind::LostConfirm => "the confirmation had been lost",
-        HardshipKind::Poison => "nobody could read it",
-        HardshipKind::LateMessage => "it had been slow on its way",
-        HardshipKind::DoubleMessage => "it had come twice",
-        HardshipKind::LostMessage => "it had been lost once",
-        HardshipKind::LostAck => "its acknowledgement had been lost",
-        HardshipKind::CutDatabase | HardshipKind::CutBroker | HardshipKind::CutNode => "it had been cut off",
+        HardshipKind::Crash => "the process crashed before this step",
+        HardshipKind::Pause => "the process paused before this step",
+        HardshipKind::LostAnswer => "the response were lost",
+        HardshipKind::LateAnswer => "the response were late",
+        HardshipKind::LostConfirm => "the confirm were lost",
+        HardshipKind::Poison => "it were a poison message",
+        HardshipKind::LateMessage => "it were delayed",
+        HardshipKind::DoubleMessage => "it were duplicated",
+        HardshipKind::LostMessage => "it were dropped once",
+        HardshipKind::LostAck => "its ack were lost",
+        HardshipKind::CutDatabase | HardshipKind::CutBroker | HardshipKind::CutNode => {
+            "the connection were cut"
+        }
     }
 }

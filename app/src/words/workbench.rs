@@ -1,29 +1,44 @@
 //! Texts for a lab's workbench.
 
-/// Where the address names a lab that is not here.
+/// The error for an unknown lab.
 pub const NO_LAB: &str = "There is no such lab here.";
-/// Where the address names a run that is not here.
+/// The error for an unknown run.
 pub const RUN_GONE: &str =
-    "The run that this link names is not on this server. Run makes a new one with these settings.";
-/// To several strategies on the same bad luck.
-pub const SIDE_BY_SIDE: &str = "Strategies side by side";
-/// The form.
+    "The run in this link is not on this server. Press Run to start a new one with these settings.";
+/// The link to the comparison.
+pub const SIDE_BY_SIDE: &str = "Compare strategies";
+/// The accessible name of the form.
 pub const FORM: &str = "What to run";
-/// On a phone: opens the fields.
+/// Opens the collapsed form.
 pub const SETTINGS: &str = "Settings";
-/// The button.
+/// Starts a run.
 pub const RUN: &str = "Run";
-/// Ends the run.
+/// Stops the run.
 pub const STOP: &str = "Stop";
-/// To the run's page.
-pub const OWN_PAGE: &str = "This run's own page";
+/// The link to the run's page.
+pub const OWN_PAGE: &str = "Share or export this run";
 
-/// The button that runs what the story would try next.
-pub fn next(title: &str) -> String {
-    format!("Next: {title}")
-}
-
-/// Before the list of other strategies.
-pub const SAME_MOVES: &str = "Same moves, other strategy";
-/// Plays the same moves under the strategy that is chosen.
-pub const PLAY_IT: &str = "Play it";
+/// The label of the list of other strategies.
+pub const SAME_MOVES: &str = "Same interleaving, another strategy";
+/// Replays the interleaving with the chosen strategy.
+pub const PLAY_IT: &str = "Replay";
+/// Precedes the suggested run after a violation.
+pub const APPLY_FIX: &str = "Apply the fix: ";
+/// Precedes the suggested run otherwise.
+pub const NEXT: &str = "Next: ";
+/// Switches to the complete page.
+pub const SHOW_EVERYTHING: &str = "Show everything";
+/// The accessible name of the tabs.
+pub const SECTIONS: &str = "Details";
+/// The tab of the explanation.
+pub const EXPLANATION: &str = "Explanation";
+/// The tab of the verdict.
+pub const CHECKS: &str = "Checks";
+/// The tab of the entries.
+pub const STEPS: &str = "Steps";
+/// The tab of the tables' contents.
+pub const TABLES: &str = "Tables";
+/// The tab of the crash points.
+pub const CRASH_POINTS: &str = "Crash points";
+/// The tab of all interleavings.
+pub const INTERLEAVINGS: &str = "All interleavings";

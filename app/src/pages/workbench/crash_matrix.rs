@@ -1,12 +1,15 @@
 //! Runs the form's spec with every crash point and every design, and shows the results as a matrix.
 
-use lab::catalog::{Catalog, Design};
+use std::collections::BTreeMap;
+
+use lab::catalog::{Catalog, Design, ScenarioCard};
 use lab::matrix::{Point, steps_by_actor};
 use lab::spec::Spec;
 use leptos::prelude::*;
 use leptos::task::spawn_local;
 
 use super::search_panel::{Column, TryPanel, Trying, outcome, settings, word};
+use super::sections::Section;
 use super::state::Workbench;
 use crate::client;
 use crate::live::piece;
@@ -14,35 +17,44 @@ use crate::testids;
 use crate::words::matrix as words;
 use crate::words::sentence::failure_point;
 
-/// The matrix's panel; nothing where crashes are not what the scenario is about.
+/// The matrix's panel. A scenario without designs has it only on request, with one column for the form's strategy.
 #[component]
 pub fn CrashMatrix(workbench: Workbench) -> impl IntoView {
     let form = workbench.form;
-    let scenario = Memo::new(move |_| form.value("scenario"));
+    // The scenario, and whether it has the panel.
+    let shown = Memo::new(move |before: Option<&(String, bool)>| {
+        let scenario = form.value("scenario");
+        let is_asked = workbench.section.get() == Some(Section::CrashPoints)
+            || before.is_some_and(|(before, is_shown)| *is_shown && *before == scenario);
+        let has_panel = |card: &ScenarioCard| !card.designs.is_empty() || is_asked && card.may_crash();
+        let is_shown =
+            form.shelf.with_value(|catalog| catalog.scenario(&form.lab(), &scenario).is_some_and(has_panel));
+        (scenario, is_shown)
+    });
     let trying = Trying::default();
     // The form may have changed since. Empty while there is no table.
     let tried_with = RwSignal::new(String::new());
     piece(move || {
-        let scenario = scenario.get();
+        let (_, is_shown) = shown.get();
         // What was tried in another scenario is no answer here.
         trying.columns.set(Vec::new());
         tried_with.set(String::new());
         trying.problem.set(None);
-        let designs = form.shelf.with_value(|catalog| designs(&scenario, catalog));
-        if designs.is_empty() {
+        if !is_shown {
             return ().into_any();
         }
-        let on_try = Callback::new(move |()| try_all(trying, workbench, designs.clone(), tried_with));
+        let on_try = Callback::new(move |()| try_all(trying, workbench, tried_with));
         let found = piece(move || trying.columns.with(|columns| table(columns, workbench, tried_with.get())))
             .into_any();
         let words = [words::TITLE, words::ABOUT, words::TRY];
-        view! { <TryPanel words testid=testids::TRY_CRASHES trying on_try found /> }.into_any()
+        view! { <TryPanel words testid=testids::TRY_CRASHES trying on_try found section=Section::CrashPoints open=workbench.section /> }.into_any()
     })
 }
 
 /// Tries design after design, and shows each as soon as it is tried.
-fn try_all(trying: Trying, workbench: Workbench, designs: Vec<Design>, tried_with: RwSignal<String>) {
+fn try_all(trying: Trying, workbench: Workbench, tried_with: RwSignal<String>) {
     let Some(mut spec) = trying.begin(workbench) else { return };
+    let designs = workbench.form.shelf.with_value(|catalog| designs(&spec, catalog));
     // What the form lets strike elsewhere would be blamed on the crash.
     spec.hardships.clear();
     tried_with.set(words::tried_with(&workbench.form.shelf.with_value(|catalog| {
@@ -81,9 +93,15 @@ fn watched(point: Point, form: &Spec) -> Point {
     Point { spec: Spec { pace: form.pace, ..point.spec }, ..point }
 }
 
-fn designs(scenario: &str, catalog: &Catalog) -> Vec<Design> {
-    let card = catalog.scenarios.iter().find(|card| card.name == scenario);
-    card.map(|card| card.designs.clone()).unwrap_or_default()
+/// The scenario's designs, or else the spec's own strategy.
+fn designs(spec: &Spec, catalog: &Catalog) -> Vec<Design> {
+    if let Some(card) = catalog.scenario(&spec.lab, &spec.scenario).filter(|card| !card.designs.is_empty()) {
+        return card.designs.clone();
+    }
+    let own = catalog.strategy(&spec.scenario, &spec.strategy);
+    own.map(|card| Design { title: card.title.clone(), strategy: card.name.clone(), knobs: BTreeMap::new() })
+        .into_iter()
+        .collect()
 }
 
 /// Pieces of the table, of one type for all of them.

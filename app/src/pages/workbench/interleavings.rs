@@ -8,6 +8,7 @@ use leptos::prelude::*;
 use leptos::task::spawn_local;
 
 use super::search_panel::{Column, TryPanel, Trying, outcome, settings};
+use super::sections::Section;
 use super::state::Workbench;
 use crate::client;
 use crate::live::piece;
@@ -24,7 +25,7 @@ pub fn EveryOrder(workbench: Workbench) -> impl IntoView {
     let on_try = Callback::new(move |()| try_all(trying, workbench));
     let found = piece(move || trying.columns.with(|columns| found(columns, workbench))).into_any();
     let words = [words::TITLE, words::ABOUT, words::TRY];
-    view! { <TryPanel words testid=testids::TRY_ORDERS trying on_try found /> }
+    view! { <TryPanel words testid=testids::TRY_ORDERS trying on_try found section=Section::Interleavings open=workbench.section /> }
 }
 
 fn try_all(trying: Trying, workbench: Workbench) {

@@ -8,6 +8,7 @@ use super::NextButton;
 use super::challenge_outcome::ChallengeOutcome;
 use super::crash_matrix::CrashMatrix;
 use super::interleavings::EveryOrder;
+use super::sections::Tabs;
 use super::state::Workbench;
 use super::strategy_table::Glance;
 use crate::form::Form;
@@ -59,6 +60,7 @@ impl Played {
                 <Answer said=workbench.said replay />
                 {(!is_challenge).then(|| view! { <Reached workbench /> })}
                 <NextSteps workbench is_challenge />
+                {(!is_challenge).then(|| view! { <Tabs workbench /> })}
             </Screen>
         }
         .into_any()

@@ -6,8 +6,9 @@ use lab::retry::Retry;
 use lab::spec::Spec;
 use leptos::prelude::*;
 
+use super::sections::Section;
 use super::state::Workbench;
-use crate::live::{piece, press, text};
+use crate::live::{flag, piece, press, text};
 use crate::parts::icon::{Icon, Sign};
 use crate::play::workbench_of;
 use crate::words::{BROKER, DATABASE, LOCK_SERVICE, RETRIES, SEED, matrix as words, summary};
@@ -98,10 +99,15 @@ pub fn TryPanel(
     on_try: Callback<()>,
     /// What was found.
     found: AnyView,
+    /// The section that this panel is.
+    section: Section,
+    /// The section that is open.
+    open: RwSignal<Option<Section>>,
 ) -> impl IntoView {
+    let is_open = Memo::new(move |_| open.get() == Some(section));
     let [title, about, label] = words;
     view! {
-        <details class="matrix glance panel">
+        <details class="matrix glance panel" id=section.name() open=flag(move || is_open.get())>
             <summary>{title}</summary>
             <p class="quiet">{about}</p>
             <button

@@ -1,13 +1,32 @@
-//! Collapses the form into a one-line summary on phones, so that the run stays in view.
+//! Collapses the form into one line on phones and on the simple screen, so that the run stays in view.
 
 use leptos::prelude::*;
+use web_sys::HtmlInputElement;
 
+use crate::browser;
 use crate::form::Form;
 use crate::live::text;
 use crate::testids;
 use crate::words::workbench as words;
 
-/// What is set, and whether the fields are shown (`workbench.css`). Where there is room they always are.
+/// The id of the checkbox.
+const SWITCH: &str = "shows-settings";
+/// From this window width on, the form stands beside the run (`workbench.css`).
+const BESIDE_PX: f64 = 992.0;
+
+/// Whether this is the simple screen in a window that has room for the form beside the run.
+pub fn fits() -> bool {
+    browser::is_simple() && browser::width() >= BESIDE_PX
+}
+
+/// Shows the fields.
+pub fn open() {
+    if let Some(switch) = browser::element::<HtmlInputElement>(SWITCH) {
+        switch.set_checked(true);
+    }
+}
+
+/// The chosen strategy, and a checkbox that shows the fields (`workbench.css`, `simple.css`).
 #[component]
 pub fn SettingsSwitch(
     /// The form.
@@ -23,7 +42,7 @@ pub fn SettingsSwitch(
     };
     view! {
         <label class="settings-switch" data-testid=testids::SETTINGS>
-            <input type="checkbox" autocomplete="off" checked=is_open />
+            <input type="checkbox" id=SWITCH autocomplete="off" checked=is_open />
             <span>{words::SETTINGS}</span>
             <span class="quiet">{text(strategy)}</span>
         </label>

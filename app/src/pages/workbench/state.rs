@@ -13,6 +13,8 @@ use lab::wire::State;
 use leptos::prelude::*;
 use leptos::task::spawn_local;
 
+use super::sections::Section;
+use super::settings;
 use crate::address;
 use crate::browser;
 use crate::client;
@@ -52,6 +54,8 @@ pub struct Workbench {
     pub guess: RwSignal<Option<Guess>>,
     /// What was said before the run on the screen.
     pub said: RwSignal<Option<Guess>>,
+    /// The section that is open on the simple screen.
+    pub section: RwSignal<Option<Section>>,
     is_starting: RwSignal<bool>,
     /// Whether Stop was pressed while a run was being started.
     is_stopped: StoredValue<bool>,
@@ -74,6 +78,7 @@ impl Workbench {
             problem: RwSignal::new(None),
             guess: RwSignal::new(None),
             said: RwSignal::new(None),
+            section: RwSignal::new(Section::in_address()),
             is_starting: RwSignal::new(false),
             is_stopped: StoredValue::new(false),
             instead: StoredValue::new(None),
@@ -349,6 +354,10 @@ impl Workbench {
                 browser::jump_to_stage();
             } else if is_sent && browser::came_from_here() {
                 workbench.run();
+            } else if settings::fits() {
+                // A user who sets up a run keeps the form, and sees the checks below the run.
+                settings::open();
+                workbench.section.update(|open| *open = open.or(Some(Section::Checks)));
             }
         });
     }

@@ -14,12 +14,14 @@ pub struct Pick {
     pub words: String,
     /// Whether it cannot be chosen here.
     pub is_off: bool,
+    /// The heading under which it is listed; empty for none.
+    pub group: &'static str,
 }
 
 impl Pick {
     /// A value that can be chosen.
     pub fn of(value: &str, words: &str) -> Self {
-        Self { value: value.to_owned(), words: words.to_owned(), is_off: false }
+        Self { value: value.to_owned(), words: words.to_owned(), is_off: false, group: "" }
     }
 }
 
@@ -92,12 +94,20 @@ pub fn SelectField(
         move |event| form.set(&key, &event_target_value(&event))
     };
     let options = piece(move || {
-        let options = picks.get().into_iter().map(|pick| {
+        let option = |pick: Pick| {
             let (mine, is_off) = (pick.value.clone(), pick.is_off);
             let is_chosen = flag(move || value.get() == mine);
             view! { <option value=pick.value selected=is_chosen disabled=is_off>{pick.words}</option> }
-        });
-        options.each()
+        };
+        let groups = grouped(picks.get());
+        if groups.len() < 2 {
+            return groups.into_iter().flatten().map(option).each();
+        }
+        let group = |picks: Vec<Pick>| {
+            let label = picks[0].group;
+            view! { <optgroup label=label>{picks.into_iter().map(option).each()}</optgroup> }
+        };
+        groups.into_iter().map(group).each()
     });
     view! {
         <Frame form key=key.clone() label help>
@@ -113,6 +123,18 @@ pub fn SelectField(
             </select>
         </Frame>
     }
+}
+
+/// The picks of each group, with the groups in the order of their first pick.
+fn grouped(picks: Vec<Pick>) -> Vec<Vec<Pick>> {
+    let mut groups: Vec<Vec<Pick>> = Vec::new();
+    for pick in picks {
+        match groups.iter_mut().find(|group| group[0].group == pick.group) {
+            Some(group) => group.push(pick),
+            None => groups.push(vec![pick]),
+        }
+    }
+    groups
 }
 
 /// A text of several lines.

@@ -80,6 +80,7 @@ pub(super) fn Caption(
         <div
             class="stage-told"
             class:is-proof=flag(is_proof)
+            class:is-at-rest=flag(move || is_at_rest() && hover.get().is_none())
             class:is-stepped=flag(move || replay.position.get().is_some() && !is_picked() && !is_proof())
             id=PICKED
             tabindex="0"
@@ -90,7 +91,7 @@ pub(super) fn Caption(
             <p class="stage-caption" class:is-silent=flag(move || seen.get().is_none())>{text(told)}</p>
             <div class:is-passing=flag(move || !is_picked()) data-testid=testids::STAGE_SQL>{sent}</div>
             // The caption is of one entry, and a map is of the end: there is room to say that, however low the window.
-            <p class="stage-hint quiet" class:is-needed=flag(move || is_at_rest() && replay.view.get() == View::Map)>{text(why_this)}{hint}</p>
+            <p class="stage-hint quiet" class:is-needed=flag(move || is_at_rest() && replay.view.get() == View::Map)><span class="why-this">{text(why_this)}</span>{hint}</p>
             <div class="ways-from">
                 {children()}
                 <ItsWay replay />

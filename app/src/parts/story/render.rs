@@ -177,7 +177,13 @@ fn marked(text: &str) -> AnyView {
                 let end = next[..taken].to_owned();
                 told.push(view! { <span class="cited">{cited(seq)}{end}</span> }.into_any());
             }
-            Err(text) => told.push(text[std::mem::take(&mut taken)..].to_owned().into_any()),
+            Err(text) => {
+                // The simple screen hides a button together with the space before it.
+                let text = &text[std::mem::take(&mut taken)..];
+                let before = text.strip_suffix(' ').filter(|_| parts.peek().is_some_and(Result::is_ok));
+                told.push(before.unwrap_or(text).to_owned().into_any());
+                told.extend(before.map(|_| view! { <span class="cite-gap">" "</span> }.into_any()));
+            }
         }
     }
     told.into_any()

@@ -5,7 +5,7 @@ use lab::event::{Entry, Event, NoAnswer, Pruned};
 use super::told;
 use crate::words::units::count;
 
-/// What an entry says, to follow its actor's name.
+/// Describes the entry; follows its actor's name.
 pub(super) fn of(entry: &Entry) -> String {
     match &entry.event {
         Event::Called { request, to } => {
@@ -17,27 +17,27 @@ pub(super) fn of(entry: &Entry) -> String {
             format!("calls {to}, {request} {key}: {}.", told(&request.body))
         }
         Event::CallAnswered { status, replayed: true, body } => {
-            format!("is given the kept answer to this key again, {status}: {}.", told(body))
+            format!("gets the stored response for this idempotency key, {status}: {}.", told(body))
         }
-        Event::CallAnswered { status, body, .. } => format!("is answered {status}: {}.", told(body)),
+        Event::CallAnswered { status, body, .. } => format!("gets response {status}: {}.", told(body)),
         Event::NoAnswer(NoAnswer { reason, answered }) => {
-            let lost = if *answered { " It was answered: the simulated network lost that." } else { "" };
-            format!("gets no answer: {reason}. Whether the request was carried out, it cannot know.{lost}")
+            let lost = if *answered { " The simulated network dropped the response." } else { "" };
+            format!("gets no response: {reason}. It cannot know whether the request succeeded.{lost}")
         }
         Event::ConfirmLost { message } => {
             format!(
-                "publishes {message}, but the confirmation is lost: whether the broker has it, it cannot know."
+                "publishes {message}, but the confirm is lost, so it cannot know whether the broker has it."
             )
         }
         Event::KnownAlready { message } => {
-            format!("publishes {message}: the broker knows the id and drops this copy.")
+            format!("publishes {message}: the broker recognises the id and drops the duplicate.")
         }
-        Event::Recalled { message, known: true } => format!("has {message} in its own memory."),
-        Event::Recalled { message, .. } => format!("does not have {message} in its own memory."),
-        Event::Memorised { message } => format!("keeps {message} in its own memory."),
+        Event::Recalled { message, known: true } => format!("finds {message} in its in-memory cache."),
+        Event::Recalled { message, .. } => format!("does not find {message} in its in-memory cache."),
+        Event::Memorised { message } => format!("adds {message} to its in-memory cache."),
         Event::Pruned(Pruned { table, rows, .. }) => {
             format!(
-                "removes {} from {table}, older than the ids are kept.",
+                "deletes {} from {table} after the retention period.",
                 count(rows.len() as u64, "row", "rows")
             )
         }

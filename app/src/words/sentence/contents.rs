@@ -15,15 +15,15 @@ pub(super) fn told(rows: &[CounterRow], sales: &[Sale], records: &[Record]) -> S
     let held = held.join(", ");
     match rows.first() {
         None if !sales.is_empty() => {
-            format!("{} on record", count(sales.len() as u64, "more is", "more are"))
+            format!("{} recorded", count(sales.len() as u64, "more is", "more are"))
         }
-        None if records.is_empty() => "nothing is written in the database".to_owned(),
+        None if records.is_empty() => "the database is empty".to_owned(),
         None => tables(records),
         Some(first) if first.row.table == TEST => held,
         Some(_) => {
             let [one, many] =
                 if accounts(rows) { ["posting is", "postings are"] } else { ["sale is", "sales are"] };
-            format!("{held}, and {} on record", count(sales.len() as u64, one, many))
+            format!("{held}, and {} recorded", count(sales.len() as u64, one, many))
         }
     }
 }

@@ -5,11 +5,11 @@ use lab::names::{SOURCE_VERSION, STAMP};
 
 use crate::words::units::duration;
 
-/// What a row keeps for the engine or for the checks, and says nothing to whoever reads along.
+/// Bookkeeping fields for the engine and the checks, which descriptions omit.
 const UNSAID: [&str; 7] =
     ["at_us", "claimed_by", "coordinator", "handled_by", "handled_us", "place", "since_us"];
 
-/// What a message says. An event with a time stamp may be ordered by that or by its version, so both are said.
+/// Describes a message. One with a timestamp can be ordered by time or by version, so both are given.
 pub(super) fn of_message(message: &Message) -> String {
     let mut body = message.body.clone();
     if body.get(STAMP).is_none() {
@@ -19,7 +19,7 @@ pub(super) fn of_message(message: &Message) -> String {
     format!("version {}, {}", message.source_version(), told(&body))
 }
 
-/// Values with their names. What a row held before is in its entry, not in its sentence.
+/// Lists fields with their values, without the row's previous values.
 pub(super) fn told(fields: &Fields) -> String {
     let is_said = |(name, value): &(&Text, &Value)| {
         // A delta that waits in a buffer has no number of steps.
@@ -35,7 +35,7 @@ pub(super) fn told(fields: &Fields) -> String {
         .map(|(name, value)| match value {
             Value::Text(key) if name == "routed_by" => format!("key {key}"),
             Value::Text(text) => format!("{name} {text}"),
-            Value::Integer(stamp) if name == STAMP => format!("stamped {}", duration(stamp.unsigned_abs())),
+            Value::Integer(stamp) if name == STAMP => format!("timestamp {}", duration(stamp.unsigned_abs())),
             _ if name == "poison" => "unreadable".to_owned(),
             value => format!("{name} {value}"),
         })

@@ -2,23 +2,23 @@
 
 use lab::event::{Entry, Event, Refusal};
 
-/// The reason, to follow a colon; nothing if this entry is no refusal.
+/// The reason, which follows a colon; empty if the entry is not a refusal.
 pub(super) fn why(entry: &Entry) -> &'static str {
     let Event::EngineRefused { refusal, .. } = &entry.event else { return "" };
     match refusal {
-        Refusal::Busy => "somebody else holds the lock",
-        Refusal::LockTimeout => "it waited for the lock until its time-out",
-        Refusal::StaleSnapshot => "its snapshot is older than the latest commit, of whatever row",
+        Refusal::Busy => "another transaction holds the lock",
+        Refusal::LockTimeout => "the lock wait timed out",
+        Refusal::StaleSnapshot => "its snapshot is older than the latest commit to any row",
         Refusal::Serialization => match entry.is_row_changed() {
             Some(true) => "the row changed since the snapshot",
-            Some(false) => "no serial order can be vouched for",
-            None => "the row changed since the snapshot, or no serial order can be vouched for",
+            Some(false) => "the transactions cannot be serialized",
+            None => "the row changed since the snapshot, or the transactions cannot be serialized",
         },
-        Refusal::Deadlock => "it waited in a circle and was chosen to give way",
-        Refusal::Constraint => "a rule of the table forbids the new value",
-        Refusal::Duplicate => "the row is there already",
+        Refusal::Deadlock => "it was chosen as the deadlock victim",
+        Refusal::Constraint => "the new value violates a constraint",
+        Refusal::Duplicate => "the row already exists",
         Refusal::TimedOut => "the statement was cancelled at the server",
-        Refusal::SlotGone => "there is no replication slot, and nobody keeps what was committed without one",
-        Refusal::SlotThere => "the replication slot is there already",
+        Refusal::SlotGone => "there is no replication slot, so committed changes are not retained",
+        Refusal::SlotThere => "the replication slot already exists",
     }
 }

@@ -2,63 +2,63 @@
 
 use super::lease;
 
-/// Under a map.
-pub const MAP_KEY: &str = "The rings and the bold arrow show the step that is told.";
-/// After it, where boxes are too small for words.
+/// The note below a map.
+pub const MAP_KEY: &str = "The rings and the bold arrow show the current step.";
+/// Follows that note if the boxes are too small for labels.
 pub const CROWD_KEY: &str =
-    " A tinted box is at work, a hatched one waits or stands still, and a plain one does nothing.";
-/// What the signs of messages in a partition's box mean.
-pub const MESSAGE_SIGNS: [&str; 2] = ["message that waits", "message in a consumer's hand, not acknowledged"];
-/// What the signs of rows in the outbox's box mean.
+    " A tinted box is working, a hatched box is blocked or paused, and a plain box is idle.";
+/// The legend of the messages in a partition's box.
+pub const MESSAGE_SIGNS: [&str; 2] = ["waiting message", "delivered message, not acknowledged"];
+/// The legend of the rows in the outbox's box.
 pub const ROW_SIGNS: [&str; 4] = [
-    "row to be sent",
-    "row that was sent, and may be sent again",
-    "row that the relay has done with",
-    "row that cannot be sent, or is held up by one",
+    "unsent row",
+    "published row, not yet marked as sent",
+    "row marked as sent",
+    "row that cannot be sent, or is blocked by one",
 ];
 
-/// The map: over those who ask.
-pub const ASKS: &str = "asks";
-/// The map: over those who carry out what is asked for.
-pub const SERVES: &str = "serves";
-/// The map: over what is stored.
+/// The heading of the clients.
+pub const ASKS: &str = "clients";
+/// The heading of the services.
+pub const SERVES: &str = "services";
+/// The heading of the tables.
 pub const DATABASE: &str = "database";
-/// Over the payment provider.
-pub const ELSEWHERE: &str = "outside";
-/// The map: over those who send.
-pub const SENDS: &str = "sends";
-/// The map: over where messages lie.
+/// The heading of the payment provider.
+pub const ELSEWHERE: &str = "external";
+/// The heading of the publishers.
+pub const SENDS: &str = "senders";
+/// The heading of the partitions.
 pub const BROKER: &str = "broker";
-/// The map: over those who get them.
-pub const HANDLES: &str = "handles";
-/// The map: of an actor that has nothing to do.
+/// The heading of the consumers.
+pub const HANDLES: &str = "consumers";
+/// The state of an actor without work.
 pub const IDLE: &str = "idle";
 
-/// In the box of somebody who works on an operation or a message, if it has a name. A line has room for so many letters.
+/// The state of an actor that works on an operation or a message. `letters` is the width of a line.
 pub fn at_work(about: &str, is_in_transaction: bool, letters: usize) -> String {
     const INSIDE: &str = "in a transaction";
     match (about.is_empty(), is_in_transaction) {
         (true, false) => String::new(),
         (true, true) => INSIDE.to_owned(),
-        (false, false) => format!("at work on {about}"),
+        (false, false) => format!("working on {about}"),
         (false, true) if letters < INSIDE.len() => format!("{about}, uncommitted"),
         (false, true) => format!("{about}, {INSIDE}"),
     }
 }
 
-/// In the box of a row that is not there.
+/// The content of a row that does not exist.
 pub const NO_ROW: &str = "no row";
 
-/// In the box of a row: what is committed, if anything, and what is not.
+/// A row's committed value, if any, and its uncommitted value.
 pub fn uncommitted(committed: Option<i64>, written: i64) -> String {
     let committed = committed.map_or_else(|| NO_ROW.to_owned(), |amount| amount.to_string());
     format!("{committed}; {written} not committed")
 }
 
-/// Over the lock service.
+/// The heading of the lock service.
 pub const LOCK_SERVICE: &str = "lock service";
 
-/// Its name, from that in a spec.
+/// The lock service's title, from its name in a spec.
 pub fn lock_service(name: &str) -> &'static str {
     match name {
         "raft" => "Raft",
@@ -67,7 +67,8 @@ pub fn lock_service(name: &str) -> &'static str {
     }
 }
 
-/// In its box: who has which token, whether that is in doubt, and the nodes that are cut off.
+/// The lock service's state: the holders with their tokens, whether a lease may have expired, and the partitioned
+/// nodes.
 pub fn leases(holders: &[(&str, u64)], is_in_doubt: bool, cut: &[u64]) -> String {
     let held = match holders {
         [] => "no lease is held".to_owned(),
@@ -82,17 +83,17 @@ pub fn leases(holders: &[(&str, u64)], is_in_doubt: bool, cut: &[u64]) -> String
     }
 }
 
-/// On the box of somebody who has not noticed that.
+/// Labels a holder that has not noticed that its lease expired.
 pub fn lease_gone(number: u64) -> String {
     format!("lease {number} is gone")
 }
 
-/// The same on a narrow box.
+/// The same label for a narrow box.
 pub fn short_lease_gone(number: u64) -> String {
     format!("L{number} gone")
 }
 
-/// The map: what an actor goes by, and what is true by now if that is old.
+/// The value that an actor has read, and the current value if that differs.
 pub fn has_read(amount: &str, now: Option<i64>) -> String {
     let version = if amount.starts_with('v') { "v" } else { "" };
     let now = now.map(|now| format!(", now {version}{now}")).unwrap_or_default();
@@ -103,37 +104,37 @@ pub fn has_read(amount: &str, now: Option<i64>) -> String {
     }
 }
 
-/// The map: what a row holds, by whom.
+/// A row's value, version and writer.
 pub fn row(amount: i64, version: i64, by: &str) -> String {
     format!("{amount}, version {version}, by {by}")
 }
 
-/// The map: how often a row was written.
+/// A row's version.
 pub fn version(version: i64) -> String {
     format!("version {version}")
 }
 
-/// The map: how much is in a table.
+/// The size of a table.
 pub fn in_it(counted: &str, amount: i64) -> String {
     format!("{counted}: {amount}")
 }
 
-/// The map: the messages of a partition.
+/// The waiting and the delivered messages of a partition.
 pub fn partition(waiting: usize, handed_out: usize) -> String {
     match (waiting, handed_out) {
         (0, 0) => "none waiting".to_owned(),
         (_, 0) => format!("{waiting} waiting"),
-        (0, _) => format!("{handed_out} handed out"),
+        (0, _) => format!("{handed_out} unacked"),
         _ => format!("{waiting} wait, {handed_out} out"),
     }
 }
 
-/// The map: for how long the oldest row of the outbox has waited.
+/// The age of the oldest unsent row.
 pub fn oldest(us: u64) -> String {
     format!("oldest {}", crate::words::units::duration(us))
 }
 
-/// The map: the rows of the outbox that the relay has not done with, as its lane counts them.
+/// The rows that the relay has not marked as sent.
 pub fn outbox(waiting: i64) -> String {
     format!("{waiting} waiting")
 }

@@ -1,0 +1,105 @@
+//! Shows the few statements that decided a run, or the latest ones while it plays.
+
+use lab::event::{Entry, Event};
+use lab::verdict::Ruling;
+use leptos::prelude::*;
+
+use crate::live::{Each, piece, text};
+use crate::parts::story::cited_in_headline;
+use crate::replay::Replay;
+use crate::sql::{Weight, shortened};
+use crate::testids;
+use crate::words::{flow, transcript as words};
+
+/// The panel lists at most this many steps.
+const ROWS_MAX: usize = 4;
+/// Earlier steps are left out once the list has this many words.
+const WORDS_MAX: usize = 48;
+/// How far back the latest statements are searched for.
+const RECENT_MAX: usize = 40;
+
+/// One step, and the actors that took it.
+#[derive(Debug, Clone, PartialEq)]
+struct Row {
+    actors: Vec<String>,
+    pieces: Vec<(Weight, String)>,
+}
+
+/// The panel.
+#[component]
+pub fn KeySql(replay: Replay) -> impl IntoView {
+    let is_at_end = move || replay.is_over() && replay.position.get().is_none();
+    let listed = Memo::new(move |_| {
+        replay.generation.track();
+        let shown = replay.shown();
+        // Nobody can read the statements of a live run as they pass.
+        let seqs = match (is_at_end(), replay.is_live()) {
+            (true, _) => decisive(replay),
+            (false, true) => Vec::new(),
+            (false, false) => {
+                (shown.saturating_sub(RECENT_MAX)..shown).map(|index| index as u64 + 1).collect()
+            }
+        };
+        replay.with_entries(|entries| {
+            rows(seqs.iter().filter_map(|seq| entries.get(seq.checked_sub(1)? as usize)))
+        })
+    });
+    let row = |Row { actors, pieces }: Row| {
+        let pieces =
+            pieces.into_iter().map(|(weight, piece)| view! { <span class=weight.class()>{piece}</span> });
+        view! { <li><b>{actors.join(", ")}</b> " " <code>{pieces.each()}</code></li> }
+    };
+    view! {
+        <section class="key-sql panel" aria-labelledby="key-sql-title" data-testid=testids::KEY_SQL>
+            <h2 id="key-sql-title">{text(move || if is_at_end() { words::KEY } else { words::LATEST })}</h2>
+            <ol>{piece(move || listed.get().into_iter().map(row).each())}</ol>
+        </section>
+    }
+}
+
+/// The entries that the explanation's first sentence cites, and the evidence of the first violation (tracked).
+fn decisive(replay: Replay) -> Vec<u64> {
+    let mut seqs = cited_in_headline(replay);
+    replay.verdict.with(|verdict| {
+        let mut judgements = verdict.iter().flat_map(|verdict| &verdict.judgements);
+        let broken = judgements.find(|judgement| judgement.ruling == Ruling::Broken);
+        seqs.extend(broken.iter().flat_map(|judgement| &judgement.evidence).map(|evidence| evidence.seq));
+    });
+    seqs.extend(replay.happens_now());
+    seqs.sort_unstable();
+    seqs.dedup();
+    seqs
+}
+
+/// The last of these steps that fit. Consecutive steps with the same SQL share a row.
+fn rows<'a>(entries: impl DoubleEndedIterator<Item = &'a Entry>) -> Vec<Row> {
+    let (mut rows, mut length) = (Vec::<Row>::new(), 0);
+    for entry in entries.rev() {
+        let (Some(actor), Some(pieces)) = (entry.actor.as_deref(), step(entry)) else { continue };
+        if let Some(row) = rows.last_mut().filter(|row| row.pieces == pieces) {
+            if row.actors.len() < ROWS_MAX && row.actors.iter().all(|known| known != actor) {
+                row.actors.insert(0, actor.to_owned());
+            }
+            continue;
+        }
+        let has_sql = rows.iter().any(|row| row.pieces.iter().any(|(weight, _)| *weight != Weight::Aside));
+        length += 1 + pieces.iter().map(|(_, piece)| piece.split_whitespace().count()).sum::<usize>();
+        if rows.len() == ROWS_MAX || length > WORDS_MAX && has_sql {
+            break;
+        }
+        rows.push(Row { actors: vec![actor.to_owned()], pieces });
+    }
+    rows.reverse();
+    rows
+}
+
+/// An entry's SQL. A crash or a lost message has none, and is written as an SQL comment.
+fn step(entry: &Entry) -> Option<Vec<(Weight, String)>> {
+    match entry.event {
+        _ if !entry.sql.is_empty() => Some(shortened(&entry.sql)),
+        Event::Crashed | Event::AckLost { .. } | Event::ConfirmLost { .. } | Event::NoAnswer(_) => {
+            Some(vec![(Weight::Aside, words::comment(&flow::done(entry)?))])
+        }
+        _ => None,
+    }
+}

@@ -1,0 +1,90 @@
+//! Sorts a scenario's parameters into named groups, which the simple screen shows collapsed.
+
+use leptos::prelude::*;
+
+use super::number::KnobField;
+use crate::address;
+use crate::form::Form;
+use crate::live::{Each, Piece, flag, piece, press, text};
+use crate::testids;
+
+/// Where a parameter's field is.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Group {
+    /// Always visible.
+    Main,
+    /// The size of the run.
+    Workload,
+    /// How the application, the broker or the relay behaves.
+    Design,
+    /// Faults that occur at a rate or at a time.
+    RandomFaults,
+}
+
+impl Group {
+    /// The group of a parameter. One that is not listed here is a design option.
+    pub fn of(name: &str) -> Self {
+        match name {
+            "anomaly" | "buyers" | "consumers" | "coordinators" | "customers" | "effect" | "handed_on"
+            | "no_row" | "orders" | "payments" | "quantity" | "queue" | "reading" | "receipt" | "request"
+            | "sequence" | "services" | "tellers" | "transaction" | "writing" => Self::Main,
+            "balance" | "changes" | "corrections" | "pairs" | "partitions" | "products" | "purchases"
+            | "relays" | "singles" | "steps" | "think_ms" | "transfers" => Self::Workload,
+            "clock_skew_ms" | "crashes" | "declined" | "doubled" | "failures" | "grows_at_ms"
+            | "held_back" | "joins_at_ms" | "late_answers" | "outsider" | "pauses" | "rebalance"
+            | "relay_killed_ms" | "sold_out" | "stuck" | "unanswered" | "unshippable" | "wrong_key" => {
+                Self::RandomFaults
+            }
+            _ if ["database_", "lost_", "outage_", "poison", "slot_"]
+                .iter()
+                .any(|start| name.starts_with(start)) =>
+            {
+                Self::RandomFaults
+            }
+            _ => Self::Design,
+        }
+    }
+
+    /// Whether the form has a field in this group (tracked).
+    pub fn is_used(self, form: Form) -> bool {
+        form.knobs().iter().any(|knob| Self::of(&knob.name) == self)
+    }
+
+    /// Whether the page's address sets one of its parameters.
+    pub fn is_in_address(self, form: Form) -> bool {
+        let knobs = untrack(|| form.knobs());
+        knobs.iter().any(|knob| Self::of(&knob.name) == self && address::said(&knob.name).is_some())
+    }
+
+    /// Its fields.
+    pub fn fields(self, form: Form) -> Piece {
+        let knobs = Memo::new(move |_| {
+            let mut knobs = form.knobs();
+            knobs.retain(|knob| Self::of(&knob.name) == self);
+            knobs
+        });
+        piece(move || knobs.get().into_iter().map(|knob| view! { <KnobField form knob /> }).each())
+    }
+}
+
+/// Fields under a title. On the simple screen the title is a button that shows or hides them.
+pub fn collapsible(name: &str, title: &'static str, is_open: RwSignal<bool>, fields: AnyView) -> AnyView {
+    view! {
+        <fieldset class="field-group" class:is-closed=flag(move || !is_open.get())>
+            <legend>
+                <span class="group-title">{title}</span>
+                <button
+                    type="button"
+                    class="group-toggle"
+                    data-testid=format!("{}-{name}", testids::GROUP)
+                    aria-expanded=text(move || is_open.get().to_string())
+                    on:click=press(move || is_open.update(|is_open| *is_open = !*is_open))
+                >
+                    {title}
+                </button>
+            </legend>
+            {fields}
+        </fieldset>
+    }
+    .into_any()
+}

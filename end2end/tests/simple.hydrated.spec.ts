@@ -1,0 +1,242 @@
+// The simple screen of a lab: what a first-time user sees, and how the rest is reached.
+import { AxeBuilder } from '@axe-core/playwright';
+import type { Page } from '@playwright/test';
+import { CLASSIC_ADDRESS, expect, test, type Lab } from './lab.js';
+import { cards, goesBack, swap } from './tray.js';
+
+test.use({ detail: 'simple' });
+
+const LABS = ['concurrency', 'messages', 'duplicates', 'outbox', 'whole'];
+const WORDS_IN_VIEW_MAX = 150;
+const CONTROLS_IN_VIEW_MAX = 15;
+const WORDS_MAX = 400;
+
+type Counts = { wordsInView: number; controlsInView: number; words: number; controls: number };
+
+/** Counts the visible words and controls of the whole document, with its header. Labels on the canvas are not counted. */
+function count(page: Page): Promise<Counts> {
+  return page.evaluate(() => {
+    const isShown = (element: Element): boolean => {
+      for (let at: Element | null = element; at; at = at.parentElement) {
+        if (getComputedStyle(at).clipPath === 'inset(50%)') return false;
+      }
+      return element.checkVisibility({ visibilityProperty: true });
+    };
+    const isInView = (box: DOMRect): boolean => box.width > 0 && box.bottom > 0 && box.top < innerHeight;
+    const counts = { wordsInView: 0, controlsInView: 0, words: 0, controls: 0 };
+    const texts = document.createTreeWalker(document.body, NodeFilter.SHOW_TEXT);
+    for (let node = texts.nextNode(); node; node = texts.nextNode()) {
+      if (!isShown(node.parentElement!)) continue;
+      for (const word of node.textContent!.matchAll(/\S*[\p{L}\d]\S*/gu)) {
+        const range = new Range();
+        range.setStart(node, word.index);
+        range.setEnd(node, word.index + word[0].length);
+        counts.words += 1;
+        if (isInView(range.getBoundingClientRect())) counts.wordsInView += 1;
+      }
+    }
+    for (const control of document.querySelectorAll('a[href], button, input, select, textarea, summary')) {
+      if (!isShown(control)) continue;
+      counts.controls += 1;
+      if (isInView(control.getBoundingClientRect())) counts.controlsInView += 1;
+    }
+    return counts;
+  });
+}
+
+/** Follows a link that starts a run, and waits for the lab's page. */
+async function start(lab: Lab, card: string, link: string): Promise<void> {
+  await lab.open('/');
+  await lab.at(card).getByTestId(link).click();
+  await expect(lab.page).toHaveURL(/run=/);
+  await lab.isAwake();
+}
+
+/** Lets the run on the screen finish at full speed, and waits for its explanation. */
+async function finish(lab: Lab): Promise<void> {
+  await expect(async () => {
+    if (await lab.at('pace-instant').isVisible()) await lab.at('pace-instant').click({ timeout: 1000 });
+    await expect(lab.state).toHaveAttribute('data-run-state', 'finished', { timeout: 1000 });
+  }).toPass();
+  await lab.ends();
+  await expect(lab.at('headline')).not.toBeEmpty();
+}
+
+async function breakIt(lab: Lab, name: string): Promise<void> {
+  await start(lab, `lab-${name}`, 'play-classic');
+  await finish(lab);
+  await lab.page.mouse.move(0, 0);
+}
+
+for (const name of LABS) {
+  test(`after Break it, ${name} shows the result, the diagram, the SQL and a fix that works`, async ({ lab }) => {
+    await breakIt(lab, name);
+    for (const part of ['headline', 'stage', 'key-sql', 'try-next']) await expect(lab.at(part), part).toBeInViewport();
+    await expect(lab.at('key-sql')).toContainText(/select|insert|update/);
+    await expect(lab.at('try-next')).toContainText('Apply the fix');
+
+    const counts = await count(lab.page);
+    console.log(`${name}: ${JSON.stringify(counts)}`);
+    expect.soft(counts.wordsInView).toBeLessThanOrEqual(WORDS_IN_VIEW_MAX);
+    expect.soft(counts.controlsInView).toBeLessThanOrEqual(CONTROLS_IN_VIEW_MAX);
+    expect.soft(counts.words).toBeLessThanOrEqual(WORDS_MAX);
+
+    const broken = lab.runId();
+    await lab.at('try-next').click();
+    await expect.poll(() => lab.runId()).not.toBe(broken);
+    await finish(lab);
+    await expect(lab.page.locator('#outcome')).toHaveAttribute('data-ruling', 'holds');
+  });
+}
+
+test('every section is one click away, and the inspector opens beside the diagram', async ({ lab }) => {
+  await breakIt(lab, 'concurrency');
+  const sections = {
+    explanation: 'story', checks: 'verdict', metrics: 'price', tables: 'tables', 'crash-points': 'try-crashes',
+    interleavings: 'try-orders', strategy: 'promises', steps: 'entries',
+  };
+  for (const [section, content] of Object.entries(sections)) {
+    await expect(lab.at(content), section).toBeHidden();
+    await lab.at(`section-${section}`).click();
+    await expect(lab.at(content), section).toBeVisible();
+  }
+  await lab.rows.nth(4).click();
+  await expect(lab.at('inspector')).toBeVisible();
+  const [stage, inspector] = [(await lab.at('stage').boundingBox())!, (await lab.at('inspector').boundingBox())!];
+  expect(inspector.x).toBeGreaterThan(stage.x + stage.width);
+  expect(inspector.y).toBeLessThan(stage.y);
+
+  await lab.at('section-strategy').click();
+  const tested = lab.at('promises').locator('.how-tested').first();
+  await expect(tested).toBeHidden();
+  await lab.at('how-tested').click();
+  await expect(tested).toBeVisible();
+});
+
+test('Show everything is remembered, and the address can set it', async ({ lab }) => {
+  await lab.breaks();
+  await expect(lab.at('verdict'), 'a run from the form opens its checks').toBeVisible();
+  await expect(lab.at('price')).toBeHidden();
+  await lab.at('show-everything').click();
+  await expect(lab.at('price')).toBeVisible();
+  await lab.page.reload();
+  await expect(lab.at('show-everything')).toBeChecked();
+  await expect(lab.at('price')).toBeVisible();
+
+  await lab.open(`${CLASSIC_ADDRESS}&detail=simple`);
+  await expect(lab.at('knob-think_ms')).toBeHidden();
+  await lab.open(`${CLASSIC_ADDRESS}&detail=all`);
+  await expect(lab.at('knob-think_ms')).toBeVisible();
+  await expect(lab.at('fault-detail')).toHaveCount(0);
+});
+
+test('a group of settings opens on request, for the address, and for an error', async ({ lab }) => {
+  await lab.open('/labs/concurrency?crashes=5');
+  await expect(lab.at('knob-buyers')).toBeVisible();
+  await expect(lab.at('knob-crashes')).toBeVisible();
+  await lab.at('group-workload').click();
+  await lab.at('knob-think_ms').fill('999999');
+  await lab.at('group-workload').click();
+  await expect(lab.at('fault-workload.think_ms')).toBeVisible();
+  await lab.at('knob-think_ms').fill('5');
+  await expect(lab.at('knob-think_ms'), 'a field does not disappear while it is edited').toBeVisible();
+});
+
+test('every strategy has a family, and no two fields share a name', async ({ lab }) => {
+  const { scenarios, strategies } = await lab.api.catalog();
+  for (const scenario of scenarios) {
+    await lab.open(`/labs/${scenario.lab}?scenario=${scenario.name}&detail=all`);
+    await expect(lab.at('strategy').locator('optgroup[label="Other"]')).toHaveCount(0);
+    for (const { name } of strategies.filter((card) => card.scenarios.includes(scenario.name))) {
+      await lab.at('strategy').selectOption(name);
+      const labels = await lab.page.locator('.controls .field label').allTextContents();
+      expect(labels, `${scenario.name}, ${name}`).toEqual([...new Set(labels)]);
+    }
+  }
+  await lab.open('/labs/concurrency');
+  await expect(lab.at('strategy').locator('optgroup[label="Optimistic locking"] [value="optimistic"]')).toHaveCount(1);
+});
+
+test('a fault is picked from the steps of a run, and removed again', async ({ lab }) => {
+  await lab.open('/labs/outbox?schedule=seeded&pace=instant');
+  await lab.run();
+  await lab.rules('no-event-lost', 'holds');
+  await lab.at('group-faults').click();
+  await lab.at('pick-fault').selectOption('crash');
+  await lab.at('pick-place').selectOption('service-1/publish#1');
+  await lab.at('add-fault').click();
+  await expect(lab.at('chosen-faults')).toContainText('service-1/publish#1');
+  await lab.run();
+  await lab.rules('no-event-lost', 'broken');
+
+  await lab.at('faults-as-text').click();
+  await expect(lab.at('crash')).toBeVisible();
+  await lab.at('chosen-faults').getByRole('button').click();
+  await expect(lab.at('crash')).toHaveValue('');
+});
+
+test('a message is reordered with two clicks from home', async ({ lab }) => {
+  await lab.open('/');
+  await lab.at('play-reorder').click();
+  await expect(lab.page).toHaveURL(/run=/);
+  await lab.isAwake();
+  await expect.poll(() => cards(lab)).toEqual(['order-1.placed', 'order-1.paid']);
+  await swap(lab, () => lab.at('tray-earlier-order-1.paid').click());
+  await goesBack(lab);
+});
+
+test('home links to the comparison, the crash points and all interleavings', async ({ lab }) => {
+  await lab.page.emulateMedia({ reducedMotion: 'reduce' });
+  const tools = [
+    { link: 'to-comparison', result: 'outcomes' },
+    { link: 'to-crash-points', button: 'try-crashes', result: 'matrix' },
+    { link: 'to-interleavings', button: 'try-orders', result: 'orders' },
+  ];
+  for (const { link, button, result } of tools) {
+    await lab.open('/');
+    await lab.at(link).click();
+    await expect(lab.page).toHaveURL(/\?/);
+    await lab.isAwake();
+    if (button) await lab.at(button).click();
+    await expect(lab.at(result), link).toBeVisible();
+  }
+});
+
+test('a lab without designs tests the crash points of the chosen strategy', async ({ lab }) => {
+  await lab.open('/labs/messages?section=crash-points');
+  await lab.at('try-crashes').click();
+  await expect(lab.at('matrix-sums').getByRole('listitem')).toHaveCount(1);
+  await expect(lab.at('matrix')).toContainText('consumer-1');
+});
+
+test('the live outbox fills and drains, and the tiles agree with the totals', async ({ lab }) => {
+  await start(lab, 'lab-outbox', 'play-crowd');
+  const backlog = lab.at('live-outbox-value');
+  await expect.poll(async () => Number(await backlog.textContent()), { intervals: [100] }).toBeGreaterThanOrEqual(5);
+  await expect(lab.at('live-outbox')).toBeInViewport();
+  await expect(backlog).toHaveText('0');
+  await finish(lab);
+  await lab.rules('outbox-drained', 'holds');
+  for (const metric of ['operations', 'published', 'deliveries']) {
+    await expect(lab.at(`live-${metric}-value`)).toHaveText((await lab.at(`price-${metric}`).textContent())!);
+  }
+});
+
+test('axe finds nothing on the simple screen, closed and open, wide and narrow', async ({ lab }) => {
+  await lab.page.emulateMedia({ reducedMotion: 'reduce' });
+  await breakIt(lab, 'outbox');
+  const audit = async (): Promise<void> => {
+    const tags = ['wcag2a', 'wcag2aa', 'wcag21a', 'wcag21aa', 'wcag22aa'];
+    const { violations } = await new AxeBuilder({ page: lab.page }).withTags(tags).analyze();
+    expect.soft(violations.map(({ id, nodes }) => `${id}: ${nodes[0]?.html}`)).toEqual([]);
+    expect.soft(await lab.page.evaluate(() => document.documentElement.scrollWidth <= innerWidth)).toBe(true);
+  };
+  await audit();
+  await lab.at('settings').click();
+  await lab.at('section-explanation').click();
+  await lab.page.emulateMedia({ colorScheme: 'dark' });
+  await audit();
+  await lab.page.setViewportSize({ width: 390, height: 844 });
+  await lab.at('settings').click();
+  await audit();
+});
