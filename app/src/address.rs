@@ -15,15 +15,14 @@ pub type Pairs = Vec<(String, String)>;
 /// What an address says, and goes on saying when it changes.
 pub type Says = Arc<dyn Fn() -> Pairs + Send + Sync>;
 
-/// Whoever steps through a run changes the address not more often than this: browsers refuse more than a hundred changes in
-/// half a minute.
+/// The minimum time between two changes of the address: browsers refuse more than 100 changes in 30 seconds.
 const CHANGES_AGAIN: Duration = Duration::from_millis(500);
 
 /// What the address said when the page was opened.
 #[derive(Clone)]
 struct Query(Pairs);
 
-/// Tells all parts of the page what its address says.
+/// Makes the address's query available to all parts of the page.
 pub fn provide(pairs: Pairs) {
     provide_context(Query(pairs));
 }

@@ -18,7 +18,7 @@ pub use detail::{is_simple, show_everything};
 pub use focus::{focus, focused, hand_focus_to, is_typing, let_go_of_button};
 pub use storage::{Kept, keep, keep_in_tab, kept, kept_in_tab, remember};
 
-/// Told to the window when the theme changes.
+/// Dispatched on the window when the theme changes.
 pub const THEME_EVENT: &str = "themechange";
 
 /// Whether the reader asked for less motion.
@@ -78,7 +78,7 @@ pub fn roll_seed() -> u64 {
     ((js_sys::Math::random() * 1e6) as u64).min(SEED_MAX)
 }
 
-/// An id that no other move has: two draws of 52 bits.
+/// A unique id for a manual action: two random numbers of 52 bits.
 pub fn draw_id() -> String {
     let draw = || (js_sys::Math::random() * (1_u64 << 52) as f64) as u64;
     format!("{:x}-{:x}", draw(), draw())
@@ -285,7 +285,7 @@ fn says(attribute: &str) -> bool {
     document().document_element().is_some_and(|root| root.has_attribute(attribute))
 }
 
-/// Says in the document that all of it has come to life: browser tests wait for that.
+/// Marks the document as hydrated; browser tests wait for that.
 pub fn lives() {
     if let Some(body) = document().body() {
         let _ = body.set_attribute("data-hydrated", "true");
@@ -306,7 +306,7 @@ pub async fn sleep(ms: u32) {
 #[cfg(feature = "hydrate")]
 const UNSEEN_MS: i32 = 100;
 
-/// Waits until the browser draws; not at all on a page that nobody sees, whose clocks soon go once a minute.
+/// Waits for the next paint. A hidden page does not wait, because its timers are throttled to once a minute.
 #[cfg(feature = "hydrate")]
 pub async fn drawn() {
     if document().hidden() {

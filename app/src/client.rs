@@ -81,7 +81,7 @@ pub async fn cancel(id: &str) -> Result<(), Problem> {
     return Err(unreachable_problem(&words::no_browser(id)));
 }
 
-/// Tells the screens that follow to show this page, and what of it. The answer names no page where somebody else leads.
+/// Publishes this page and its view to the following screens. The response has no page if another user is presenting.
 ///
 /// # Errors
 /// As [`start`].
@@ -103,7 +103,7 @@ pub async fn followed() -> Result<Followed, Problem> {
     return Err(unreachable_problem(words::NO_BROWSER));
 }
 
-/// The story of a run that is over, as HTML.
+/// The explanation of a finished run, as HTML.
 ///
 /// # Errors
 /// As [`start`].
@@ -125,7 +125,7 @@ pub async fn pin(id: &str, pinned: bool) -> Result<bool, Problem> {
     return Err(unreachable_problem(&words::no_browser(&format!("{id}, {pinned}"))));
 }
 
-/// Makes a move in a run. Should the answer be lost, the same move is sent once more: it acts once.
+/// Sends a manual action. If the response is lost, the action is sent again; it is idempotent.
 ///
 /// # Errors
 /// As [`start`].
@@ -136,11 +136,11 @@ pub async fn move_by_hand(id: &str, asked: &HandMove) -> Result<Offer, Problem> 
     return Err(unreachable_problem(&words::no_browser(&format!("{id}, {}", asked.move_id))));
 }
 
-/// Follows a run's feed from the last entry at hand to its end, over any number of lost connections.
+/// Follows a run's feed from the last loaded entry to its end, and reconnects as needed.
 pub fn follow(replay: Replay, id: String) {
     #[cfg(feature = "hydrate")]
     {
-        // At once: whoever looks next must see that somebody follows.
+        // Set at once, so that the next caller sees that a feed is open.
         leptos::prelude::Set::set(&replay.connection, crate::replay::Connection::Connecting);
         leptos::task::spawn_local(feed::follow(replay, id));
     }
@@ -207,7 +207,7 @@ mod browser {
         ["sweep ", &spec.strategy].concat()
     }
 
-    /// A move that may not have arrived is sent once more: the same move acts once.
+    /// An action that may not have arrived is sent again; it is idempotent.
     pub(super) async fn move_by_hand(id: &str, asked: &HandMove) -> Result<Offer, Problem> {
         let path = format!("/api/v1/runs/{id}/hand");
         let sent = send(Method::POST, &path, json(asked)).await;
@@ -283,7 +283,7 @@ mod browser {
     }
 
     fn lost(error: &gloo_net::Error) -> Problem {
-        // What the browser says of it tells its reader nothing.
+        // The browser's own message is of no use to the user.
         leptos::logging::log!("{error}");
         unreachable_problem("")
     }

@@ -28,7 +28,7 @@ pub const PAGE_KEYS: [&str; 12] = [
 
 /// In the address of a workbench that shows a run: its id.
 pub const RUN_KEY: &str = "run";
-/// The key that the form sends along when it is sent before the page lives: then the run starts as soon as it does.
+/// Sent by a form that is submitted before hydration; the run then starts as soon as the page is hydrated.
 pub const START_KEY: &str = "start";
 /// Of a page that opens as a presentation.
 pub const PRESENT_KEY: &str = "present";
@@ -69,8 +69,8 @@ impl Draft {
         Self { lab: spec.lab.clone(), pairs: query::pairs(spec, catalog) }
     }
 
-    /// What the address of a lab on messages stands for that asks for nothing: the trouble that its first strategy does not
-    /// survive, or, where order alone breaks things, the order that does. So the first run shows what the lab is about.
+    /// The settings of a messaging lab whose address has none: the faults, or else the interleaving, that break its first
+    /// strategy. The first run then shows what the lab is about.
     pub fn opening(lab: &str, catalog: &Catalog) -> Vec<(String, String)> {
         let scenario = catalog.scenarios.iter().find(|card| card.lab == lab && card.messages);
         let Some(classic) = scenario.map(|card| &card.classic) else { return Vec::new() };
@@ -79,12 +79,12 @@ impl Draft {
             true => Hardship::KINDS.contains(&key.as_str()),
             false => matches!(key.as_str(), "schedule" | "choices"),
         };
-        // Whoever dies is waited for by others, for seconds at the pace at which people watch; in virtual time the wait is one jump.
+        // After a crash the other actors wait, for seconds at the slowest speed. Virtual time skips the wait.
         let seeded = is_hard.then(|| ("schedule".to_owned(), "seeded".to_owned()));
         query::pairs(classic, catalog).into_iter().filter(is_meant).chain(seeded).collect()
     }
 
-    /// Reads a query. What is wrong falls back to its default, and is told.
+    /// Reads a query. An invalid value falls back to its default and is reported.
     pub fn read(lab: &str, pairs: Vec<(String, String)>, catalog: &Catalog) -> (Self, Vec<Fault>) {
         let pairs = pairs.into_iter().filter(|(key, _)| !PAGE_KEYS.contains(&key.as_str()));
         let mut draft =
@@ -119,7 +119,7 @@ impl Draft {
         let (name, value) = tidy((key.to_owned(), value.to_owned()));
         self.pairs.retain(|(key, _)| *key != name);
         match name.as_str() {
-            // The moves of a recorded order are those of its own scenario's actors.
+            // A recorded interleaving names the actors of its own scenario.
             "scenario" => self.pairs.retain(|(key, value)| {
                 key.contains('.')
                     || matches!(key.as_str(), "pace" | "seed")
@@ -141,7 +141,7 @@ impl Draft {
         self.pairs.iter().any(|(key, value)| key == "schedule" && value == "recorded")
     }
 
-    /// Whether it lists choices: all of a recorded order, or those before a hand's first move.
+    /// Whether it lists steps: a recorded interleaving, or the steps before manual mode starts.
     pub fn lists_choices(&self) -> bool {
         let listed = self.pairs.iter().any(|(key, value)| key == "choices" && !value.is_empty());
         self.is_recorded() || listed
@@ -165,7 +165,7 @@ impl Draft {
             "schedule" => Schedule::default().kind().into(),
             "pace" => Pace::default().name().into(),
             "seed" => SEED_DEFAULT.to_string(),
-            // Of a kind of hardship there is none, unless a knob has its name.
+            // A kind of fault has no default, unless a parameter has the same name.
             knob => {
                 let card = catalog.scenario(&self.lab, &self.get("scenario", catalog));
                 let knob = card.and_then(|card| card.knobs.iter().find(|other| other.name == knob));

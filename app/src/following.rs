@@ -12,24 +12,23 @@ use crate::browser;
 use crate::client;
 use crate::live::effect;
 
-/// In the address of a screen that goes along with whoever leads.
+/// In the address of a screen that follows the presenter.
 const FOLLOW_KEY: &str = "follow";
 /// Where it waits while there is nothing to show.
 const WAITING: &str = "/follow";
-/// What a shared lab answers to whoever has not got its code.
+/// The status that a shared lab returns to a client without the join code.
 const UNAUTHORIZED: u16 = 401;
 /// How often such a screen asks what it is to show.
 const LOOK_AGAIN: Duration = Duration::from_millis(700);
-/// Whoever leads tells at most this often what is to be seen.
+/// The minimum time between two updates from the presenter.
 const TELL_AGAIN: Duration = Duration::from_millis(200);
 
-/// Whether this screen goes along with whoever leads.
+/// Whether this screen follows the presenter.
 pub fn follows() -> bool {
     address::said(FOLLOW_KEY).is_some()
 }
 
-/// Goes to the page that is led to, and shows there what is to be seen, each time that it changes: in between everybody may
-/// look at something else.
+/// Opens the presenter's page and applies each change of its view. Between changes the user may look around.
 pub fn go_along(show: impl Fn(Look) + Copy + Send + Sync + 'static) {
     if !follows() {
         return;
@@ -60,13 +59,12 @@ pub fn go_along(show: impl Fn(Look) + Copy + Send + Sync + 'static) {
     });
 }
 
-/// Tells what is to be seen on this page, each time that it changes: an address and how it is looked at. If whoever looks at
-/// it does not lead, that changes nothing.
+/// Publishes this page's address and view whenever they change. This has no effect unless the user is the presenter.
 pub fn lead(seen: impl Fn() -> Option<(String, Look)> + Copy + Send + Sync + 'static) {
     if follows() {
         return;
     }
-    // Whoever opens a page has not touched it: nothing is told before something changes.
+    // Opening a page publishes nothing; only a change does.
     let told = StoredValue::new(None);
     let is_due = StoredValue::new(false);
     let leads = StoredValue::new(true);
@@ -76,17 +74,17 @@ pub fn lead(seen: impl Fn() -> Option<(String, Look)> + Copy + Send + Sync + 'st
         if told.try_update_value(|told| told.replace(now.clone()) == Some(now.clone())) != Some(false) {
             return;
         }
-        // A page that is being left must not take anybody back.
+        // A page that is unloading must not pull the followers back.
         let Some((page, look)) = now.filter(|_| !browser::leaves()) else { return };
         spawn_local(async move {
-            // Who is not reached now is told with the next change.
+            // After a failure, the next change is published anyway.
             if client::lead(page, look).await.is_ok_and(|led| led.page.is_none()) {
                 leads.try_set_value(false);
             }
         });
     };
     effect(move || {
-        // A page that the browser had kept is shown again.
+        // The browser has restored the page from its back-forward cache.
         let handle = window_event_listener(Custom::<web_sys::Event>::new("pageshow"), move |_| {
             browser::stay();
             told.set_value(None);

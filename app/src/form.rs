@@ -50,7 +50,7 @@ impl Form {
         }
     }
 
-    /// A knob with which the chosen strategy makes no sense takes a value with which it does.
+    /// Changes a parameter that does not suit the chosen strategy to a value that does.
     fn make_sense(&self) {
         let Ok(spec) = self.spec.get_untracked() else { return };
         let way_out = self.shelf.with_value(|catalog| {
@@ -61,7 +61,7 @@ impl Form {
         }
     }
 
-    /// Whether the strategy makes no sense with a knob that a challenge gives, and that nobody may change.
+    /// Whether the strategy conflicts with a parameter that a challenge has fixed.
     pub fn is_at_odds_with_given(&self, spec: &Spec) -> bool {
         self.is_given && self.shelf.with_value(|catalog| catalog.way_out(spec).is_some())
     }
@@ -96,7 +96,7 @@ impl Form {
             .with_value(|catalog| catalog.scenarios.iter().any(|card| card.name == scenario && card.messages))
     }
 
-    /// Whether the chosen scenario lets this hardship strike where the spec says (tracked).
+    /// Whether this kind of fault can be injected in the chosen scenario (tracked).
     pub fn may_meet(&self, hardship: &str) -> bool {
         if hardship == "cut-node" && !(self.takes_leases() && self.value("engine.locks") == RAFT) {
             return false;
@@ -104,7 +104,7 @@ impl Form {
         !self.strikes_at(hardship).is_empty()
     }
 
-    /// A step where this hardship can strike in the chosen scenario; nothing where there is none (tracked).
+    /// An example of a step at which this kind of fault can be injected; empty if there is none (tracked).
     pub fn strikes_at(&self, hardship: &str) -> String {
         let scenario = self.value("scenario");
         self.shelf.with_value(|catalog| {
@@ -113,7 +113,7 @@ impl Form {
         })
     }
 
-    /// The knobs of the chosen scenario that change something under the chosen strategy (tracked).
+    /// The scenario's parameters that affect the chosen strategy (tracked).
     pub fn knobs(&self) -> Vec<Knob> {
         let (scenario, strategy) = (self.value("scenario"), self.value("strategy"));
         self.shelf.with_value(|catalog| {
@@ -125,7 +125,7 @@ impl Form {
         })
     }
 
-    /// Whether the form shows a field under this key now (tracked). A fault of any other field is told above them.
+    /// Whether the form has a field with this key (tracked). Errors of other fields are shown above the form.
     pub fn shows(&self, key: &str) -> bool {
         match key {
             "scenario" | "strategy" | "schedule" | "pace" | "seed" | "engine.store" => true,

@@ -1,4 +1,4 @@
-//! Sends the user's moves in manual mode, one at a time, and reports why a move was refused.
+//! Sends the user's actions in manual mode, one at a time, and reports why one was refused.
 
 use lab::hand::{Deed, HandMove, Mover, Offer};
 use lab::spec::{Pace, Spec};
@@ -10,35 +10,35 @@ use crate::client;
 use crate::live::effect;
 use crate::replay::{Connection, Replay};
 
-/// What a server answers to whoever may not move this run.
+/// The status for a user who may not control this run.
 const FORBIDDEN: u16 = 403;
 
-/// The hand's state. Copies are the same hand.
+/// The state of manual mode. Copies share it.
 #[derive(Debug, Clone, Copy)]
 pub struct Hand {
     /// The run on the screen.
     pub replay: Replay,
-    /// Why the last move was not made.
+    /// Why the last action was refused.
     pub problem: RwSignal<Option<String>>,
-    /// Whether a move is on its way.
+    /// Whether an action is in flight.
     pub is_moving: RwSignal<bool>,
-    /// Whether who is pressed next dies instead of moving.
+    /// Whether the actor that is chosen next crashes instead of taking its step.
     pub kills: RwSignal<bool>,
     /// The id of the button that was pressed last: buttons are built anew with each offer, and the keyboard's place among them
     /// stays.
     pub pressed: StoredValue<Option<String>>,
-    /// Which of the page's runs is being played anew, until the next one asks for a move: the page stands still meanwhile.
+    /// The generation of the run that is being restarted. The page is frozen until the new run asks for a step.
     pub replaced: RwSignal<Option<u64>>,
-    /// The number of the offer that was shown when the latest move was made.
+    /// The number of the offer that was shown when the latest action was sent.
     answers: StoredValue<Option<u64>>,
-    /// A move that came before the first offer of its run, with that run's id: the server would refuse it.
+    /// An action that came before its run's first offer, with the run's id; the server would refuse it.
     early: StoredValue<Option<(String, Deed)>>,
     /// How many entries there were when a live run was let go on for one step.
     steps_from: StoredValue<Option<usize>>,
 }
 
 impl Hand {
-    /// The hand at a run.
+    /// Manual control of a run.
     pub fn new(replay: Replay) -> Self {
         Self {
             replay,
@@ -53,7 +53,7 @@ impl Hand {
         }
     }
 
-    /// Puts the keyboard's focus back to where it was when the last move was made.
+    /// Restores the keyboard focus to where it was at the last action.
     pub fn keep_place(&self) {
         let hand = *self;
         effect(move || {
@@ -74,7 +74,7 @@ impl Hand {
         });
     }
 
-    /// Whether no move is on its way. The feed may bring the next offer before the answer does, and then it has arrived.
+    /// Whether no action is in flight. The next offer may arrive before the response, and proves that the action arrived.
     pub fn is_free(&self) -> bool {
         !self.is_moving.get_untracked()
             || self.answers.get_value().is_some_and(|made| self.shown_offer() > Some(made))
@@ -84,7 +84,7 @@ impl Hand {
         self.replay.offer.with_untracked(|offer| offer.as_ref().map(|offer| offer.number))
     }
 
-    /// Makes a move; nothing while another one is on its way.
+    /// Sends an action, unless another one is in flight.
     pub fn make(&self, deed: Deed) {
         let Some(id) = self.replay.run.with_untracked(|run| run.as_ref().map(|run| run.id.clone())) else {
             return;
@@ -93,7 +93,7 @@ impl Hand {
             return;
         }
         let needs_offer = matches!(deed, Deed::Choose { .. } | Deed::Tray(_) | Deed::Step);
-        // Whoever pauses may do so to read what is picked.
+        // The user may be pausing to read the selected entry.
         let is_onward = needs_offer || matches!(deed, Deed::Resume);
         let expect = self.shown_offer();
         if expect.is_none() {
@@ -108,7 +108,7 @@ impl Hand {
         self.answers.set_value(expect);
         self.is_moving.set(true);
         self.problem.set(None);
-        // Whoever moves wants to see what comes of it.
+        // After an action, the user wants to see its effect.
         self.replay.playing.set(false);
         self.replay.position.set(None);
         if is_onward {
@@ -118,13 +118,13 @@ impl Hand {
         spawn_local(async move {
             let answer = client::move_by_hand(&id, &asked).await;
             let is_shown = hand.replay.run.with_untracked(|run| run.as_ref().is_some_and(|run| run.id == id));
-            // A later move on a later offer shows that this one was made, whatever became of its answer.
+            // A later action on a later offer proves that this one was applied, whatever its response.
             if hand.answers.try_get_value() != Some(expect) {
                 return;
             }
             match answer {
                 Ok(offer) if is_shown => hand.replay.take_offer(offer),
-                // Whoever only watches pauses the picture: the run is somebody else's.
+                // A viewer cannot pause another user's run, so only the replay pauses.
                 Err(problem) if is_shown && asked.deed == Deed::Pause && problem.status == FORBIDDEN => {
                     hand.replay.hold();
                 }
@@ -135,7 +135,7 @@ impl Hand {
         });
     }
 
-    /// Whether the run makes one move after the other, and can be told how fast (tracked).
+    /// Whether the run is advancing and its speed can be set (tracked).
     pub fn goes_on(&self) -> bool {
         let by_itself = |offer: &Offer| matches!(offer.mover, Mover::Schedule | Mover::Everybody);
         self.replay.offer.with(|offer| offer.as_ref().is_some_and(by_itself)) && !self.replay.is_over()
@@ -147,7 +147,7 @@ impl Hand {
         self.replay.offer.with(|offer| offer.as_ref().is_some_and(something)) && !self.replay.is_over()
     }
 
-    /// What there is to do by hand now (tracked): `choose` the next move, or `act` in another way.
+    /// What the user can do now (tracked): `choose` the next step, or `act` in another way.
     pub fn turn(&self) -> Option<&'static str> {
         if self.may_break() {
             return Some("act");
@@ -159,17 +159,17 @@ impl Hand {
         self.replay.offer.with(asked).filter(|_| !is_over)
     }
 
-    /// Whether the next move is to be chosen now, or in a moment (tracked).
+    /// Whether the user chooses the next step, now or in a moment (tracked).
     pub fn chooses(&self) -> bool {
         self.turn() == Some("choose") || self.is_replaced()
     }
 
-    /// Whether the run is being played anew, and the moves on the screen are those of the one before (tracked).
+    /// Whether the run is being restarted, so that the steps on the screen are those of the old run (tracked).
     pub fn is_replaced(&self) -> bool {
         self.replaced.get().is_some()
     }
 
-    /// Notices when the run that is played anew has come to where the hand goes on, or to its end.
+    /// Notices when the restarted run reaches the point where the user continues, or its end.
     pub fn awaits_replacement(&self) {
         let hand = *self;
         effect(move || {
@@ -182,7 +182,7 @@ impl Hand {
         });
     }
 
-    /// Whether what is on the screen moves on by itself: a replay, or a run that is followed (tracked).
+    /// Whether the screen advances by itself, in a replay or a followed run (tracked).
     pub fn moves_on(&self) -> bool {
         let replay = self.replay;
         let waits = |offer: &Offer| offer.mover == Mover::Hand || offer.paused;
@@ -190,13 +190,13 @@ impl Hand {
         replay.playing.get() || replay.is_followed() && !is_paused()
     }
 
-    /// Whether the run waits for a hand to choose, and its picture shows where it stands (tracked).
+    /// Whether the run waits for the user's choice and the diagram is up to date (tracked).
     pub fn is_asked(&self) -> bool {
         self.replay.offer.with(|offer| offer.as_ref().is_some_and(|offer| offer.may_choose))
             && self.replay.is_followed()
     }
 
-    /// Pauses what moves, and lets go on what stands: the run itself where its schedule can wait, else its picture.
+    /// Pauses or resumes the run if its scheduler can wait, and otherwise the replay.
     pub fn play_or_pause(&self) {
         let is_followed = untrack(|| self.replay.is_followed());
         let looks_back = untrack(|| !self.moves_on() && self.replay.moment() < self.replay.shown());
@@ -217,17 +217,17 @@ impl Hand {
         self.replay.run.with_untracked(|run| run.as_ref().is_some_and(|run| is_paced(&run.spec)))
     }
 
-    /// Who moves, whether the hand may choose, and whether a live run is paused.
+    /// The kind of scheduling, whether the user may choose, and whether a live run is paused.
     fn offered(&self) -> Option<(Mover, bool, bool)> {
         let offer = self.replay.offer;
         offer
             .with_untracked(|offer| offer.as_ref().map(|offer| (offer.mover, offer.may_choose, offer.paused)))
     }
 
-    /// One step on: in what was told already, else in a run that was paused.
+    /// Advances one step: through the loaded entries first, then in a paused run.
     pub fn step_on(&self) {
         let replay = self.replay;
-        // Who looks at an earlier entry steps through what is there.
+        // From an earlier entry, stepping goes through the loaded entries.
         let is_followed = untrack(|| replay.is_followed() && replay.moment() == replay.shown());
         let offered = self.offered().filter(|_| is_followed);
         match offered {
@@ -240,7 +240,7 @@ impl Hand {
         }
     }
 
-    /// Makes the move that came too early, as soon as its run offers one.
+    /// Sends the action that came too early, once its run makes an offer.
     pub fn makes_early_move(&self) {
         let hand = *self;
         effect(move || {
@@ -253,7 +253,7 @@ impl Hand {
         });
     }
 
-    /// Why a move was not made says nothing any more once the run is over.
+    /// Clears the error of a refused action when the run ends.
     pub fn forgets_problem_in_the_end(&self) {
         let hand = *self;
         let is_over = Memo::new(move |_| hand.replay.is_over());
@@ -264,7 +264,7 @@ impl Hand {
         });
     }
 
-    /// A live run knows no steps: it goes on until something is told, and is paused again.
+    /// A live run has no steps: it resumes until the next entry, and is then paused again.
     pub fn stops_after_steps(&self) {
         let hand = *self;
         effect(move || {
@@ -276,7 +276,8 @@ impl Hand {
         });
     }
 
-    /// Chooses the n-th actor, from 1; `false` where nobody is to be chosen, and where somebody is to be crashed: no key does that.
+    /// Chooses the n-th actor, from 1. Returns `false` if no choice is open, or if the choice would crash the actor, which
+    /// no key may do.
     pub fn choose_nth(&self, number: usize) -> bool {
         if self.kills.get_untracked() {
             return false;
@@ -285,7 +286,7 @@ impl Hand {
             let offer = offer.as_ref().filter(|offer| offer.mover == Mover::Hand && offer.may_choose)?;
             offer.actors.get(number.checked_sub(1)?).map(|standing| standing.actor.clone())
         });
-        // Who cannot move is asked for all the same: the refusal says why.
+        // A blocked actor is requested anyway, because the refusal explains why it cannot run.
         let is_there = actor.is_some();
         if let Some(actor) = actor {
             self.make(Deed::Choose { actor });

@@ -114,7 +114,7 @@ impl Journal {
         &self.entries
     }
 
-    /// The names of their events, each once, in the order of their coming: whoever chooses among them sees none move.
+    /// The distinct event names, in order of first appearance, so that a list of them never reorders.
     pub fn kinds(&self) -> &[&'static str] {
         &self.kinds
     }

@@ -58,8 +58,8 @@ fn when(is_there: Box<dyn Fn() -> bool + Send + Sync>, build: Box<dyn Fn() -> An
     Box::new(move || if is_there.get() { build() } else { ().into_any() })
 }
 
-/// A piece of the page that nobody sees at first, unless it `is_needed`: the browser builds it once all around it stands, in a
-/// task of its own, so that a phone answers a finger in between.
+/// A part of the page that is not visible at first. Unless it `is_needed`, it is built in a later task, so that a phone
+/// stays responsive.
 pub fn soon(is_needed: bool, build: impl FnOnce() -> AnyView + Send + 'static) -> AnyView {
     deferred(is_needed, Box::new(build))
 }
@@ -92,8 +92,8 @@ pub struct Row {
     pub is_lit: bool,
 }
 
-/// Rows that come and go by the thousand; nothing in one may follow a signal. leptos' `For` remembers every row that it ever had,
-/// and a signal everybody who ever followed it.
+/// A list whose rows come and go by the thousand. A row must not track a signal: leptos' `For` remembers every row that it
+/// ever had, and a signal remembers every subscriber.
 pub fn rows(which: Live<Vec<Row>>, build: Arc<dyn Fn(Row) -> AnyView + Send + Sync>) -> Piece {
     Box::new(move || {
         let build = build.clone();
@@ -101,8 +101,7 @@ pub fn rows(which: Live<Vec<Row>>, build: Arc<dyn Fn(Row) -> AnyView + Send + Sy
     })
 }
 
-/// Has a signal forget its followers, among them those who have left the page. Whoever is still there is told to look again, and
-/// follows it anew by that.
+/// Clears a signal's subscribers, including those that have left the page. The remaining ones run again and resubscribe.
 pub fn forget_followers(signal: &dyn Source) {
     signal.mark_dirty();
     signal.clear_subscribers();

@@ -10,18 +10,18 @@ use crate::client;
 use crate::draft::{CHALLENGE_KEY, RUN_KEY, encode};
 use crate::parts::Shelf;
 
-/// What became of the press on such a link, shared by all links that are told about in one place.
+/// The state of starting a run, shared by the links that report errors in one place.
 #[derive(Clone, Copy)]
 pub struct Starting {
     /// Whether a run is being started.
     pub is_on: RwSignal<bool>,
-    /// What kept a run from starting.
+    /// Why the run did not start.
     pub problem: RwSignal<Option<String>>,
     /// The challenge that is being solved. The address is known while a view is made, and not at a press.
     pub challenge: StoredValue<Option<String>>,
 }
 
-/// Nobody has pressed anything.
+/// No link has been pressed.
 impl Default for Starting {
     fn default() -> Self {
         let challenge = StoredValue::new(address::said(CHALLENGE_KEY));
@@ -44,7 +44,7 @@ impl Starting {
                     let mut pairs = shelf.with_value(|catalog| lab::query::pairs(&spec, catalog));
                     pairs.push((RUN_KEY.to_owned(), run.id));
                     pairs.extend(challenge.map(|name| (CHALLENGE_KEY.to_owned(), name)));
-                    // Whoever comes back may find this page as it was left.
+                    // The browser may restore this page from its back-forward cache.
                     window_event_listener_untyped("pageshow", move |_| {
                         is_on.try_set(false);
                     });

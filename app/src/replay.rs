@@ -35,7 +35,7 @@ const ENTRIES_AT_ONCE: u64 = 10_000;
 /// Where the feed stands.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Connection {
-    /// Nobody asked for a feed.
+    /// No feed was requested.
     Idle,
     /// It is being opened.
     Connecting,
@@ -85,7 +85,7 @@ pub struct Replay {
     proof: StoredValue<Vec<Evidence>>,
     /// The verdict.
     pub verdict: RwSignal<Option<Verdict>>,
-    /// The story as HTML, once it was told.
+    /// The explanation as HTML, once it is loaded.
     pub story: RwSignal<Option<String>>,
     /// The axis that the reader chose.
     pub axis: RwSignal<Option<Axis>>,
@@ -95,7 +95,7 @@ pub struct Replay {
     pub zoom: RwSignal<Zoom>,
     /// Counts the runs that were opened here: the same seq in another run is another entry.
     pub generation: RwSignal<u64>,
-    /// What the user's hand may do in the run, while it goes on.
+    /// The manual actions that the run currently accepts.
     pub offer: RwSignal<Option<Offer>>,
     turn: StoredValue<u64>,
 }
@@ -130,7 +130,7 @@ impl Default for Replay {
 }
 
 impl Replay {
-    /// The screen of a run, with the entries that are at hand.
+    /// The replay of a run, with the entries that are loaded.
     pub fn of(run: RunSummary, entries: Vec<Entry>) -> Self {
         let replay = Self::default();
         replay.open(run);
@@ -146,7 +146,7 @@ impl Replay {
         self.turn.update_value(|turn| *turn += 1);
         self.generation.update(|generation| *generation += 1);
         self.count.set(0);
-        // Whoever opens a run asks for its entries; nobody else is to be told.
+        // Opening a run requests its entries anyway, so no subscriber is notified.
         *self.wanted.write_untracked() = ENTRIES_AT_ONCE;
         self.position.set(None);
         self.playing.set(false);
@@ -270,7 +270,7 @@ impl Replay {
         self.run.with(|run| run.as_ref().is_some_and(shares))
     }
 
-    /// Whether its actors move by themselves, and no schedule lets them (tracked).
+    /// Whether the actors run concurrently, without a scheduler (tracked).
     pub fn is_live(&self) -> bool {
         self.run.with(|run| run.as_ref().is_some_and(|run| !run.spec.is_scheduled()))
     }

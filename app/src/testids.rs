@@ -13,7 +13,7 @@
 
 /// Shows stage and verdict alone, in large type, or all again.
 pub const PRESENT: &str = "present";
-/// The first sentence of the story, above the picture.
+/// The first sentence of the explanation, above the diagram.
 pub const HEADLINE: &str = "headline";
 /// Opens the fields of the workbench on a phone.
 pub const SETTINGS: &str = "settings";
@@ -52,7 +52,7 @@ pub const TO_INTERLEAVINGS: &str = "to-interleavings";
 pub const RUN: &str = "run";
 /// The button that stops the run that goes on.
 pub const STOP: &str = "stop";
-/// What kept a run from starting.
+/// Why a run did not start.
 pub const RUN_PROBLEM: &str = "run-problem";
 /// The scenario's select.
 pub const SCENARIO: &str = "scenario";
@@ -66,11 +66,11 @@ pub const LOCKS: &str = "locks";
 pub const SCHEDULE: &str = "schedule";
 /// The text of a recorded schedule.
 pub const CHOICES: &str = "choices";
-/// What somebody who chooses the order may try to break.
+/// The goal of a manual run.
 pub const AIM: &str = "aim";
 /// The list of crashes.
 pub const CRASH: &str = "crash";
-/// The list of standstills.
+/// The field for process pauses.
 pub const PAUSE: &str = "pause";
 /// The broker.
 pub const BROKER: &str = "broker";
@@ -82,8 +82,7 @@ pub const LATE_ANSWER: &str = "late-answer";
 pub const LOST_CONFIRM: &str = "lost-confirm";
 /// The lists of messages that are late, doubled or lost, and of lost acknowledgements.
 pub const MESSAGES: [&str; 4] = ["late-message", "double-message", "lost-message", "lost-ack"];
-/// What a hand may cut off in a live run; its buttons are `cut-PORT`, `stall-PORT` and `lift-PORT`, its sliders
-/// `load-ACTORS`.
+/// The faults of a live run. Its buttons are `cut-PORT`, `stall-PORT` and `lift-PORT`, and its sliders `load-ACTORS`.
 pub const OUTAGES: &str = "outages";
 /// The list of cuts of the database.
 pub const CUT_DATABASE: &str = "cut-database-at";
@@ -93,7 +92,7 @@ pub const CUT_BROKER: &str = "cut-broker-at";
 pub const CUT_NODE: &str = "cut-node-at";
 /// The links to the crash points of a run.
 pub const CRASH_POINTS: &str = "crash-points";
-/// Before the kind of a hardship: the same run with this trouble at the entry that is picked.
+/// Followed by a kind of fault: repeats the run with that fault at the selected entry.
 pub const WHAT_IF: &str = "what-if";
 /// The list of publications that cannot be read.
 pub const POISON: &str = "poison";
@@ -109,15 +108,15 @@ pub const STAGE: &str = "stage";
 pub const STAGE_MAP: &str = "stage-map";
 /// The strategy's code above the lanes.
 pub const STAGE_CODE: &str = "stage-code";
-/// Who sent which SQL, above the picture.
+/// The SQL of each actor, above the diagram.
 pub const TRANSCRIPT: &str = "transcript";
-/// Whose hands an order went through, in place of the picture.
+/// The path of an order through the system, instead of the diagram.
 pub const FLOW: &str = "flow";
 /// The choice of that order.
 pub const FLOW_SUBJECT: &str = "flow-subject";
 /// Lights the way of what the picked entry is about.
 pub const ITS_WAY: &str = "its-way";
-/// The picture in one sentence, for those who cannot see it.
+/// The text alternative of the diagram.
 pub const STAGE_SUMMARY: &str = "stage-summary";
 /// Which time the stage shows.
 pub const STAGE_TIME: &str = "stage-time";
@@ -177,7 +176,7 @@ pub const TRY_CRASHES: &str = "try-crashes";
 pub const PREDICT: &str = "predict";
 /// The answer to that.
 pub const ANSWER: &str = "answer";
-/// The button that runs what the story would try next: a cure on the same bad luck, or what breaks a strategy that held.
+/// Starts the suggested run: the fix on the same interleaving, or a counterexample for a strategy that held.
 pub const TRY_NEXT: &str = "try-next";
 /// The same, beside the button that runs.
 pub const NEXT_IN_REACH: &str = "next-in-reach";
@@ -193,7 +192,7 @@ pub const OUTBOX: &str = "outbox";
 pub const OUTBOX_SUMMARY: &str = "outbox-summary";
 /// What the tables hold.
 pub const TABLES: &str = "tables";
-/// The price.
+/// The metrics.
 pub const PRICE: &str = "price";
 /// The list of entries.
 pub const ENTRIES: &str = "entries";
@@ -211,11 +210,11 @@ pub const INSPECTOR: &str = "inspector";
 pub const INSPECTOR_SQL: &str = "inspector-sql";
 /// The strategy's own source.
 pub const SOURCE: &str = "source";
-/// The story of a run; an entry that it cites is `story-SEQ`.
+/// The explanation of a run; a reference to an entry is `story-SEQ`.
 pub const STORY: &str = "story";
-/// What the strategy promises.
+/// The strategy's guarantees.
 pub const PROMISES: &str = "promises";
-/// The marks above it: hardships, conflicts, violations.
+/// The marks above it: faults, conflicts and violations.
 pub const TIMELINE: &str = "timeline";
 /// The position in the run.
 pub const SCRUBBER: &str = "scrubber";
@@ -233,9 +232,9 @@ pub const CONNECTION: &str = "connection";
 pub const PLAY_CLASSIC: &str = "play-classic";
 /// The same, at the top of the home page, for the first lab.
 pub const PLAY_FIRST: &str = "play-first";
-/// Plays its cure on the same bad luck.
+/// Plays the fix on the same interleaving.
 pub const PLAY_CURE: &str = "play-cure";
-/// The link that plays the classic failure live with a crowd.
+/// Starts a lab's live run.
 pub const PLAY_CROWD: &str = "play-crowd";
 /// Plays the classic failure of another situation of the same lab.
 pub const PLAY_OTHER: &str = "play-other";
@@ -243,7 +242,7 @@ pub const PLAY_OTHER: &str = "play-other";
 pub const OPEN_WORKBENCH: &str = "open-workbench";
 /// The list of runs.
 pub const RUNS: &str = "runs";
-/// Whether the aim of a run by hand was reached.
+/// Whether the goal of a manual run was reached.
 pub const REACHED: &str = "reached";
 /// The link to the run that is on the screen.
 pub const RUN_LINK: &str = "run-link";
@@ -267,21 +266,21 @@ pub const SCALE: &str = "scale";
 pub const OUTCOMES: &str = "outcomes";
 /// That the runs side by side are not what the form says.
 pub const OLD_RUNS: &str = "old-runs";
-/// That the price is of a run whose load was turned down.
+/// The note that the load of the run was reduced.
 pub const PRICE_SLOWED: &str = "price-slowed";
 /// Opens the list of keys.
 pub const KEYS_OPEN: &str = "keys-open";
-/// Who moves next: carries `data-mover` (`hand`, in a live run `everybody`) and `data-offer`, the offer's number.
+/// The manual panel. It has `data-mover` (`hand`, or `everybody` in a live run) and `data-offer`, the offer's number.
 pub const HAND: &str = "hand";
-/// Why a move was not made.
+/// Why a manual action was refused.
 pub const HAND_PROBLEM: &str = "hand-problem";
-/// One move by the schedule.
+/// Lets the scheduler take one step.
 pub const HAND_STEP: &str = "hand-step";
 /// The schedule goes on.
 pub const HAND_RESUME: &str = "hand-resume";
 /// How fast the schedule goes on.
 pub const PACES: &str = "paces";
-/// The same run again without its last move.
+/// Repeats the run without its last step.
 pub const HAND_BACK: &str = "hand-back";
 /// Lets the actor that is pressed next crash.
 pub const HAND_CRASH: &str = "hand-crash";
@@ -291,15 +290,15 @@ pub const HAND_SPARE: &str = "hand-spare";
 pub const TRAY: &str = "tray";
 /// One of them.
 pub const TRAY_CARD: &str = "tray-card";
-/// A run by hand from the moment that is shown.
+/// Starts a manual run from the current position.
 pub const TAKE_OVER: &str = "take-over";
-/// Who waits for whom.
+/// The wait-for graph.
 pub const WAIT_GRAPH: &str = "wait-graph";
-/// Opens or starts the classic failure as a run by hand.
+/// Opens or starts the typical failure in manual mode.
 pub const PLAY_BY_HAND: &str = "play-by-hand";
-/// The strategies that the same moves can be played under.
+/// The strategies that can replay the same interleaving.
 pub const OTHER_STRATEGY: &str = "other-strategy";
-/// Plays the same moves under it.
+/// Replays the interleaving with the chosen one.
 pub const SAME_MOVES: &str = "same-moves";
 /// The challenge that a workbench is to solve; on the page of all of them each is `challenge-NAME`.
 pub const CHALLENGE: &str = "challenge";

@@ -34,7 +34,7 @@ pub fn is_typing(event: &web_sys::KeyboardEvent) -> bool {
         "INPUT" => event.key() != " " || target.get_attribute("type").as_deref() != Some("range"),
         "SELECT" | "TEXTAREA" => true,
         "BUTTON" | "A" | "SUMMARY" if matches!(event.key().as_str(), " " | "Enter") => true,
-        // Whoever reads something does not want it replaced by a new run.
+        // Enter must not start a new run while the user is reading.
         _ if event.key() == "Enter" && target.has_attribute("tabindex") => true,
         _ => target.closest("dialog").ok().flatten().is_some(),
     })

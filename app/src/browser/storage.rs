@@ -16,7 +16,7 @@ pub enum Kept {
 }
 
 impl Kept {
-    /// Under which name it is kept.
+    /// The storage key.
     const fn name(self) -> &'static str {
         match self {
             Self::Solved => "solved",

@@ -57,7 +57,7 @@ async fn listen(replay: Replay, id: &str) -> End {
             return End::Over;
         }
         let Message::Text(text) = message else { continue };
-        // A websocket hands over whole messages alone: to ask for this one again would bring the same.
+        // A websocket delivers only whole messages, so requesting this one again would not help.
         let Ok(frame) = serde_json::from_str::<Frame>(&text) else {
             return other_version(replay);
         };
@@ -72,7 +72,7 @@ async fn listen(replay: Replay, id: &str) -> End {
                 if replay.has_enough() {
                     return bye(replay, heard, "");
                 }
-                // Asked for one by one: a browser that is handed a crowd's entries as they come draws nothing in between.
+                // Frames are requested one at a time: a browser that receives entries without a pause never paints.
                 leave_time_to_draw(replay).await;
                 ask_for_next(&mut socket);
             }
@@ -91,7 +91,7 @@ async fn listen(replay: Replay, id: &str) -> End {
     End::Lost { heard }
 }
 
-/// A connection may have closed while the page drew. What came before that is still to be read, and then tells how it ended.
+/// The connection may have closed while the page was painting. Earlier frames can still be read, and say how it ended.
 fn ask_for_next(socket: &mut WebSocket) {
     if matches!(socket.state(), websocket::State::Open) {
         // A browser refuses to send only while it connects.

@@ -153,7 +153,7 @@ fn linked(text: &str, held: usize) -> AnyView {
     pieces(text).map(|part| part.map_or_else(|text| text.to_owned().into_any(), cited)).each().into_any()
 }
 
-/// The story; what it says to try next needs a server, and is left out.
+/// The explanation, without its suggestions, which need a server.
 fn told(story: &Story, held: usize) -> AnyView {
     let why = story.why.iter().map(|sentence| view! { <li>{linked(&sentence.text, held)}</li> }).each();
     let promise = story.promise.iter().map(|pledge| {

@@ -13,7 +13,7 @@ use lab::spec::{Hardship, HardshipKind};
 use crate::sql::{LISTEN, filled};
 use crate::words::{ruling, sentence, shells as words};
 
-/// The most entries that are made into steps: nobody types more.
+/// The most entries that are exported as steps to type.
 pub const ENTRIES_MAX: usize = 1_000;
 /// How statements begin that make a table.
 const CREATE_TABLE: &str = "create table ";
@@ -97,7 +97,7 @@ pub fn script(entries: &[Entry], shell: Shell) -> Result<String, String> {
     Ok(script.text)
 }
 
-/// Why nobody can type this run, if nobody can.
+/// Why this run cannot be reproduced in shells, if it cannot.
 fn not_typed(entries: &[Entry]) -> Option<&'static str> {
     if entries.iter().any(|entry| matches!(entry.event, Event::CutOff(_) | Event::Reconnected(_))) {
         return Some(words::CUT);
@@ -110,13 +110,13 @@ fn not_typed(entries: &[Entry]) -> Option<&'static str> {
     has_sent("pg_logical").then_some(words::READS_LOG)
 }
 
-/// For each wait, the later entry that tells what was waited for and which statements had been sent.
+/// For each wait, the later entry that has the awaited lock and the statements that were sent.
 fn waits(entries: &[Entry]) -> BTreeMap<u64, Entry> {
     let mut open: BTreeMap<(&str, &str), u64> = BTreeMap::new();
     let mut waits = BTreeMap::new();
     for entry in entries {
         let (Some(actor), Some(step)) = (entry.actor.as_deref(), entry.step.as_deref()) else { continue };
-        // Whoever is queued has sent nothing yet; the schedule lets it in later.
+        // A queued actor has sent nothing yet; the scheduler releases it later.
         if matches!(entry.event, Event::Queued { .. }) {
             continue;
         }
@@ -137,7 +137,7 @@ struct Script {
     waits: BTreeMap<u64, Entry>,
     /// The entries whose statements were typed when their wait began.
     typed: HashSet<u64>,
-    /// Whether somebody had to give way in a circle of waits.
+    /// Whether the database aborted a deadlock victim.
     has_deadlock: bool,
     /// The steps before which a machine is gone without a word.
     vanishes: Vec<String>,

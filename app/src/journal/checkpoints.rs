@@ -3,11 +3,11 @@
 use lab::event::Entry;
 use lab::fold::Stage;
 
-/// So many copies are kept at most. Each holds all marks up to its moment, so together they take about as much as the entries.
+/// The most checkpoints. Each holds all marks up to its position, so together they are about as large as the entries.
 const COPIES_MAX: usize = 8;
 /// So many entries are folded well within an animation frame.
 const APART_MIN: usize = 2_000;
-/// Who steps back will do so again: one more copy is left so many entries before that moment.
+/// A user who steps back will do so again, so one more checkpoint is made this many entries earlier.
 const NEAR: usize = 500;
 
 /// Pictures of moments of one journal. A journal has no gaps, so a picture's `seq` is how many entries it has seen.
@@ -16,7 +16,7 @@ pub(super) struct Past {
     latest: Stage,
     /// The earliest first.
     copies: Vec<Stage>,
-    /// From shortly before the moment to which somebody stepped back.
+    /// The checkpoint shortly before the position that the user stepped back to.
     near: Option<Stage>,
     /// Whether they were made of a run that was over, and so with all its lanes.
     is_of_whole: bool,
@@ -25,7 +25,7 @@ pub(super) struct Past {
 impl Past {
     /// The picture of the first `shown` entries; `head` is that of all.
     pub fn at(&mut self, shown: usize, entries: &[Entry], head: &Stage) -> &Stage {
-        // Of a run that goes on nobody knows the lanes yet, and what is held must stand still.
+        // The lanes of a running run are not known yet, and existing checkpoints must not change.
         let empty = || if head.is_over { head.emptied() } else { Stage::default() };
         if head.is_over != self.is_of_whole {
             *self = Self { latest: empty(), copies: Vec::new(), near: None, is_of_whole: head.is_over };

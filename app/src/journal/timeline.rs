@@ -10,13 +10,13 @@ use crate::stage::picture::decisive;
 
 /// The track has so many places, and what falls into the same one is drawn once: so the longest run has few marks.
 const PLACES: u64 = 200;
-/// A hardship takes so many of them at least, so that a moment is seen.
+/// The minimum width of a fault, so that an instant one is visible.
 const WIDTH_MIN: u64 = 2;
 
 /// What went wrong at an entry, in the order of drawing: the last lies above the others.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Trouble {
-    /// Something that the run had to bear: a crash, a standstill, a loss.
+    /// An injected fault: a crash, a pause or a loss.
     Hardship,
     /// A conflict, a refusal, a write over one that its writer had never seen.
     Conflict,
@@ -29,7 +29,7 @@ const SHAPES: [(&str, &str); 3] =
     [("m0 6h2v4h-2z", "hardship"), ("v10", "conflict"), ("m-2 0h4l-2 10z", "violation")];
 
 impl Trouble {
-    /// What a mark of the picture tells of, if all is not well.
+    /// The kind of problem that a mark shows, if any.
     pub fn of(kind: MarkKind) -> Option<Self> {
         let is_between_actors =
             matches!(kind, MarkKind::BlindWrite | MarkKind::Conflict | MarkKind::Refused | MarkKind::Unknown);
@@ -96,7 +96,7 @@ mod tests {
     fn the_longest_run_has_no_more_marks_than_there_are_places() {
         let mut journal = Journal::default();
         journal.take(classic());
-        // One trouble for each of many entries, whatever they say.
+        // One problem for each of many entries, whatever their content.
         let entry = journal.entries()[0].clone();
         journal.entries = vec![entry; 5_000];
         journal.troubles = (1..=5_000).map(|seq| (seq, Trouble::Conflict)).collect();

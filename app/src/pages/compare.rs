@@ -35,14 +35,14 @@ use crate::testids;
 use crate::words::controls::not_on;
 use crate::words::{DATABASE, PACE, SEED, STRATEGY, compare as words, summary};
 
-/// The fields of this form; whatever else is wrong with the address is told above them.
+/// The fields of this form. Other errors in the address are shown above them.
 const FIELDS: [&str; 2] = ["seed", "engine.store"];
 
 /// The strategies that the address names, side by side, or why that cannot be.
 pub fn show(parcel: Parcel) -> AnyView {
     let mut pairs = address::query();
     if value(&pairs, "schedule").is_none() {
-        // A live run's order belongs to the moment: there would be no same bad luck.
+        // A live run's interleaving cannot be repeated, so the runs would not be comparable.
         pairs.push(("schedule".to_owned(), "seeded".to_owned()));
     }
     let lab = value(&pairs, "lab").unwrap_or_else(|| first_lab(&parcel));
@@ -51,7 +51,7 @@ pub fn show(parcel: Parcel) -> AnyView {
         return view! { <Lost title=crate::words::NO_SUCH_LAB sentence status=404 /> }.into_any();
     }
     let strategies = listed(&pairs, "strategies");
-    // Some trouble is there for those alone who ask a lock service: it must be read as theirs.
+    // Some faults exist only for strategies that use a lock service, so the spec is read with such a strategy.
     let has_leases =
         |name: &&String| parcel.catalog.strategies.iter().any(|card| card.leases && card.name == **name);
     let reader = strategies

@@ -25,7 +25,7 @@ const SHOWN_MAX: usize = 40;
 pub enum Asked {
     /// A crash.
     Crash,
-    /// So many standstills at most.
+    /// At most this many process pauses.
     Pauses(u64),
 }
 
@@ -40,15 +40,14 @@ impl Asked {
     }
 }
 
-/// The panel; nothing where nobody can crash, in a live run, where somebody crashed already, and where a challenge's
-/// standstills are used up.
+/// The panel. It is absent if no actor can crash, in a live run, after a crash, and once a challenge's pauses are used up.
 #[component]
 pub fn CrashPoints(
     /// The run.
     replay: Replay,
     /// The catalog.
     shelf: Shelf,
-    /// In a challenge: what is to be found. The list is open then, and may be one of standstills.
+    /// What a challenge asks for. The list is then open, and may list pauses.
     asked: Option<Asked>,
 ) -> impl IntoView {
     let points = Memo::new(move |_| points(replay, shelf, asked));
@@ -105,13 +104,13 @@ fn points(replay: Replay, shelf: Shelf, asked: Option<Asked>) -> Vec<(String, Sp
                 return Vec::new();
             }
             let mut calm = matrix::calm(&spec);
-            // What a hand chose stands in the journal alone.
+            // Manual choices are recorded only in the journal.
             if spec.schedule.is_by_hand() {
                 let Some(choices) = schedule::for_an_address(entries) else { return Vec::new() };
                 calm.schedule = Schedule::Recorded { choices };
             }
             let mut places = matrix::Places::of(None);
-            // Who asks in vain for a lease holds nothing that a standstill could cost it.
+            // An actor that was refused a lease holds nothing that a pause could cost it.
             let counts = |entry: &&Entry| {
                 kind == HardshipKind::Crash || !matches!(entry.event, Event::LeaseRefused { .. })
             };

@@ -41,11 +41,11 @@ fn Body(place: usize, shelf: Shelf) -> impl IntoView {
     let lab = shelf.with_value(|catalog| lab_title(catalog, &lesson.lab));
     let played = RwSignal::new(None);
     let name = lesson.name.clone();
-    // Whoever lacks a database has done a lesson with what can be played without it.
+    // Without a database, a lesson counts as done once its other parts are played.
     let is_here = |part: &Part| shelf.with_value(|catalog| catalog.missing_store(&part.spec).is_none());
     let parts = lesson.parts.iter().zip(1_usize..).filter(|(part, _)| is_here(part));
     let parts: Vec<usize> = parts.map(|(_, number)| number).collect();
-    // Kept at once, part by part: whoever steps through a run and comes back has not lost what was played before.
+    // Each part is stored at once, so that progress survives leaving the page.
     effect(move || {
         let Some(part) = played.get() else { return };
         browser::remember(Kept::Lessons, &part_of(&name, part));
@@ -85,7 +85,7 @@ fn Body(place: usize, shelf: Shelf) -> impl IntoView {
     }
 }
 
-/// The name under which it is kept that a part was played.
+/// The storage name that marks a part as played.
 fn part_of(lesson: &str, part: usize) -> String {
     format!("{lesson}/{part}")
 }

@@ -25,7 +25,7 @@ use crate::replay::{Connection, Replay};
 use crate::testids;
 use crate::words::{run as words, summary, units};
 
-/// A story that did not come is asked for again after so long, and each time after twice as long.
+/// The delay before a failed request for the explanation is retried. It doubles each time.
 const STORY_AGAIN: Duration = Duration::from_millis(500);
 /// So often at most: for about two minutes.
 const STORY_FAILURES_MAX: u32 = 8;
@@ -66,7 +66,7 @@ fn RunBody(shown: Shown, shelf: Shelf) -> impl IntoView {
         Ok(spec) => starting.start(spec, shelf),
         Err(why) => hand.problem.set(Some(why.to_owned())),
     });
-    // Whoever follows looks from afar, and touches nothing.
+    // A following screen is read-only and viewed from a distance.
     let is_following = following::follows();
     let asked = address::query();
     let presenting = RwSignal::new(is_following || address::value(&asked, PRESENT_KEY).is_some());
@@ -174,7 +174,7 @@ fn Pin(replay: Replay) -> impl IntoView {
     }
 }
 
-/// Asks for the story as soon as there is a verdict, unless it is there.
+/// Requests the explanation once there is a verdict, unless it is loaded.
 pub fn start_story(replay: Replay) {
     effect(move || {
         let id = replay.run.with(|run| run.as_ref().map(|run| run.id.clone()));
@@ -189,7 +189,7 @@ pub fn start_story(replay: Replay) {
 fn ask_for_story(replay: Replay, id: String, generation: u64, failures: u32) {
     spawn_local(async move {
         let story = client::story(&id).await;
-        // Whoever has opened another run meanwhile waits for that one's story.
+        // Another run may have been opened meanwhile.
         if replay.generation.try_get_untracked() != Some(generation) {
             return;
         }

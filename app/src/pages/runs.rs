@@ -14,7 +14,7 @@ use crate::words::{runs as words, summary, units};
 
 /// The address of this page; a run's id comes after it.
 pub const PAGE: &str = "/runs";
-/// How much of what was asked is told: scenario, strategy, database.
+/// The number of settings that are listed: scenario, strategy and database.
 const FACTS: usize = 3;
 
 /// The list, or why it could not be read.

@@ -37,25 +37,25 @@ use crate::parts::wait_graph::WaitGraph;
 use crate::replay::{Anew, Replay};
 use crate::words::strategy as words;
 
-/// Stage, verdict, price, story, entries, inspector, and what the strategy does: the contents of an element of the class
+/// The diagram, verdict, metrics, explanation, entries, inspector and strategy: the contents of an element of the class
 /// `screen`.
 #[component]
 pub fn Screen(
-    /// The hand at the run.
+    /// Manual control of the run.
     hand: Hand,
-    /// What starts a run by hand from the moment that is shown.
+    /// Starts a manual run from the current position.
     take_over: Callback<()>,
-    /// What starts the run by hand again, changed in one thing, where that can be.
+    /// Restarts the manual run with one change, if that is possible here.
     #[prop(optional_no_strip)]
     on_anew: Option<Callback<Anew>>,
     /// The catalog.
     shelf: Shelf,
-    /// Scenario and strategy to tell about.
+    /// The scenario and the strategy to describe.
     #[prop(into)]
     names: Signal<(String, String)>,
     /// Whether only stage and verdict are shown.
     presenting: RwSignal<bool>,
-    /// What stands below the story.
+    /// Shown below the explanation.
     #[prop(optional_no_strip)]
     more: Option<AnyView>,
     /// What stands between the stage and the verdict.
@@ -63,16 +63,16 @@ pub fn Screen(
     children: Option<Children>,
 ) -> impl IntoView {
     let replay = hand.replay;
-    // While a run waits for the next move, its panel shows who waits for whom; in a live one that changes too fast.
+    // While a run waits for the next step, its own panel has the wait-for graph. In a live run the graph changes too fast.
     let had_waits = move || {
         let waits = |stage: &Stage| stage.has_waits;
         (replay.is_over() || hand.goes_on() && !replay.is_live())
             && replay.with_stage_at(replay.count.get(), waits).unwrap_or_default()
     };
-    // Whoever chooses has the moves right below the picture; whoever watches has its scrubber there.
+    // In manual mode the choices are directly below the diagram; otherwise the scrubber is.
     let is_by_hand =
         move || replay.run.with(|run| run.as_ref().is_some_and(|run| run.spec.schedule.is_by_hand()));
-    // Whoever chose the last move looks at the panel below the picture, and the verdict comes above it.
+    // After the last manual step the user looks below the diagram, but the verdict appears above it.
     effect(move || {
         if !replay.is_over() || !untrack(|| is_by_hand() && !hand.is_replaced()) {
             return;
@@ -80,25 +80,26 @@ pub fn Screen(
         if browser::is_above(browser::OUTCOME) {
             browser::scroll_to_stage();
         }
-        // The button goes with the run, and whoever pressed it must not lose the place. One that is cut off may make room for
-        // the next, which has that button again.
+        // The pressed button disappears with the run, so the focus must move. An interrupted run may be replaced by one
+        // that has the button again.
         let is_finished = replay.state.get_untracked() == Some(State::Finished);
         if is_finished && hand.pressed.try_update_value(Option::take).flatten().is_some() {
             browser::focus(browser::OUTCOME);
         }
     });
     following::lead(move || replay.seen());
-    // Who is to choose a crash or a standstill needs the list of steps first, and open; in other challenges it leads astray.
+    // A challenge that asks for a crash or a pause needs the list of steps first, and open. In other challenges it would
+    // mislead.
     let challenge = address::said(CHALLENGE_KEY);
     let is_challenge = challenge.is_some();
     let asked = challenge.and_then(|name| shelf.with_value(|catalog| Asked::by(catalog.challenge(&name)?)));
     let crash_points = move || view! { <CrashPoints replay shelf asked /> };
-    // What tells of a run is out of sight before there is one.
+    // The panels about a run are hidden until there is one.
     let has_run = replay.run.with_untracked(Option::is_some);
     view! {
             <ConnectionState replay shelf />
             {piece_when(move || hand.may_break(), move || view! { <OutagePanel hand /> })}
-            // Above the picture, which grows while a run goes on: what is to be pressed must stand still.
+            // Above the diagram, which grows during a run: buttons must not move.
             {soon(has_run, move || view! { <ReplayBar hand take_over /> }.into_any())}
             <StageView hand presenting shelf>
                 {(!is_challenge).then(|| view! { <WhatIf replay shelf /> })}
@@ -132,7 +133,7 @@ pub fn Screen(
     }
 }
 
-/// What the strategy does, promises and costs, and its source.
+/// The strategy's idea, guarantees, cost and source.
 #[component]
 fn AboutStrategy(shelf: Shelf, names: Signal<(String, String)>) -> impl IntoView {
     let names = Memo::new(move |_| names.get());
@@ -144,7 +145,7 @@ fn AboutStrategy(shelf: Shelf, names: Signal<(String, String)>) -> impl IntoView
         });
         card.map(|card| {
             view! {
-                // A room is told before the run what it is about; everybody else reads it in the form.
+                // A presentation shows the scenario before the run; elsewhere it is in the form.
                 <p class="scenario-story">{story}</p>
                 <StrategyFacts card scenario shelf />
             }

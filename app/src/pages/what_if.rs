@@ -15,7 +15,7 @@ use crate::testids;
 use crate::words::replay_bar::TOO_MANY_MOVES;
 use crate::words::what_if as words;
 
-/// A link for each trouble that can strike there; nothing before the run is over.
+/// A link for each fault that can be injected there; nothing until the run has ended.
 #[component]
 pub fn WhatIf(
     /// The run.
@@ -47,10 +47,10 @@ fn testid(hardship: &Hardship) -> String {
     format!("{}-{}{gone}", testids::WHAT_IF, hardship.name())
 }
 
-/// A trouble, and the run that meets with it.
+/// A fault, and the run in which it is injected.
 type Other = (Hardship, Spec);
 
-/// What may strike at the entry that is picked, and what is to be said beside it; nothing where nothing can strike.
+/// The faults that can be injected at the selected entry, with a caveat; nothing if there are none.
 fn others(replay: Replay, shelf: Shelf) -> Option<(Vec<Other>, Option<&'static str>)> {
     let spec = replay.run.with(|run| run.as_ref().map(|run| run.spec.clone()))?;
     let entry = replay.picked().filter(|_| replay.is_over())?;
@@ -77,9 +77,10 @@ fn others(replay: Replay, shelf: Shelf) -> Option<(Vec<Other>, Option<&'static s
     Some((others, caveats.into_iter().find_map(|(is_due, words)| is_due.then_some(words))))
 }
 
-/// How a run went up to an entry: the moves, if an address can hold them, and who crashed, where its seed does not say so.
+/// The course of a run up to an entry: its steps, if they fit into an address, and the crashes that its seed does not
+/// determine.
 fn course(spec: Spec, entries: &[Entry], seq: u64) -> (Spec, Vec<Choice>) {
-    // Of a long run the moves up to there will do; the seed decides the rest.
+    // For a long run the steps up to the entry are enough; the seed decides the rest.
     let up_to_there = || schedule::for_an_address(entries.get(..seq as usize)?);
     let moves = schedule::for_an_address(entries).or_else(up_to_there).unwrap_or_default();
     if !matches!(spec.schedule, Schedule::Live | Schedule::ByHand { .. }) {

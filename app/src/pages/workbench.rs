@@ -75,7 +75,7 @@ fn WorkbenchBody(
     let title =
         shelf.with_value(|catalog| catalog.lab(&lab).map(|card| card.title.clone()).unwrap_or_default());
     let form = Form::new(shelf, draft, told);
-    // Read here, and not by the first field that asks: that is in the longest task of a page that comes to life.
+    // Read here, and not by the first field that needs it, which runs in the longest task of hydration.
     form.spec.with_untracked(|_| ());
     let workbench = Workbench::new(form, replay);
     workbench.problem.set(is_gone.then(|| words::RUN_GONE.to_owned()));
@@ -85,7 +85,7 @@ fn WorkbenchBody(
     // All strategies at a glance would give the answer away, too.
     let tables = (!is_challenge).then(|| later(Later::Tables(Box::new(workbench), is_open), WHOLE));
     let played = Played { challenge: challenge.clone(), presenting };
-    // For whoever presses Run before the page lives.
+    // Needed if Run is pressed before hydration.
     let sent_along =
         challenge.clone().map(|name| view! { <input type="hidden" name=CHALLENGE_KEY value=name /> });
     let given = challenge.map(|name| view! { <Given name shelf /> });
@@ -153,7 +153,7 @@ fn has_matrix(form: Form) -> bool {
     })
 }
 
-/// Faults whose field the form does not show now, such as a name in the address that no knob has.
+/// Errors without a field in the form, such as an unknown parameter in the address.
 #[component]
 pub fn OtherFaults(
     /// The form.
@@ -172,7 +172,7 @@ pub fn OtherFaults(
     view! { <div class="other-faults" aria-live="polite">{items}</div> }
 }
 
-/// Runs what the story would try next, once it is told.
+/// Starts the run that the explanation suggests, once that is loaded.
 #[component]
 fn NextButton(workbench: Workbench, class: &'static str, testid: &'static str) -> impl IntoView {
     piece(move || {

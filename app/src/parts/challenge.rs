@@ -32,7 +32,7 @@ pub fn aim(shelf: Shelf) -> Option<String> {
     })
 }
 
-/// Its setting and its hint, for whoever chooses the moves: then the challenge's own panel is out of sight.
+/// The challenge's setup and hint for manual mode, in which its own panel is out of view.
 pub fn reminder(shelf: Shelf) -> Option<AnyView> {
     let name = crate::address::said(CHALLENGE_KEY)?;
     let given = shelf.with_value(|catalog| catalog.challenge(&name).cloned())?;

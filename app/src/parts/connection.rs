@@ -61,7 +61,7 @@ pub fn ConnectionState(
         Some(_) => "undecided",
         None => "",
     });
-    // For whoever looks up for a second, or sits in the last row.
+    // A headline that can be read at a glance, or from the back of a room.
     let went_wrong = text(move || {
         judged()
             .map(|verdict| shelf.with_value(|catalog| summary::breaches(&verdict, catalog)))

@@ -230,7 +230,7 @@ fn ScheduleField(form: Form) -> impl IntoView {
     let is_recorded = Memo::new(move |_| form.draft.with(Draft::is_recorded));
     let lists = Memo::new(move |_| form.draft.with(Draft::lists_choices));
     let help = move || words::schedule_help(&form.value("schedule"));
-    // Recorded is offered only where there is something recorded: nobody types a schedule from nothing.
+    // A recorded schedule is offered only if there are recorded steps.
     let picks = move || {
         let kinds = Schedule::KINDS.into_iter().filter(|kind| *kind != "recorded" || is_recorded.get());
         kinds.map(|kind| Pick::of(kind, words::schedule(kind))).collect()

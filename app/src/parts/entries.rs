@@ -114,7 +114,7 @@ fn follow(replay: Replay) -> RwSignal<bool> {
     is_followed
 }
 
-/// A long list that follows its run changes no more often than this: nobody reads twenty new rows eleven times a second.
+/// The minimum time between two updates of a long list that follows its run.
 const ROWS_AGAIN: Duration = Duration::from_millis(300);
 
 /// How many entries the list knows of.

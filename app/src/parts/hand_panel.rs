@@ -22,21 +22,21 @@ use crate::replay::{Anew, Replay};
 use crate::testids;
 use crate::words::hand as words;
 
-/// How many things to break are named: more would be read by nobody who wants to begin.
+/// The most invariants that the goal names.
 const BREACHES_MAX: usize = 2;
-/// In a window of this width the moves stand beside the picture (`workbench.css`).
+/// From this window width on, the choices stand beside the diagram (`workbench.css`).
 const BESIDE_PX: f64 = 992.0;
 /// Digits choose the first actors only.
 const DIGITS: usize = 9;
-/// The knobs for trouble that a hand can make as well as chance: on the tray, or by a crash.
+/// The parameters for faults that the user can also cause manually, with in-flight messages or a crash.
 const BY_HAND: [&str; 5] = ["lost_acks", "doubled", "held_back", "lost_messages", knobs::CRASHES];
 
-/// Who moves next in a scheduled run that waits for it.
+/// The choice of the next actor, in a scheduled run that waits for it.
 #[component]
 pub fn HandPanel(
-    /// The hand.
+    /// Manual control of the run.
     hand: Hand,
-    /// What starts the run again, changed in one thing, where somebody can.
+    /// Restarts the run with one change, if that is possible here.
     on_anew: Option<Callback<Anew>>,
     /// The catalog.
     shelf: Shelf,
@@ -60,12 +60,12 @@ fn Panel(hand: Hand, on_anew: Option<Callback<Anew>>, shelf: Shelf, aims: bool) 
     let seen = move |look: fn(&Offer) -> String| {
         text(move || offer.with(|offer| offer.as_ref().map(look)).unwrap_or_default())
     };
-    // Who started the run wants its buttons in view; on a phone they lie below the form.
+    // Scroll to the buttons of a run that was started here; on a phone they are below the form.
     if on_anew.is_some() && offer.with_untracked(|offer| offer.as_ref().is_some_and(|offer| offer.may_choose))
     {
-        // With messages to move below the picture there is no room for what stands above it.
+        // With in-flight messages below the diagram, there is no room for what is above it.
         let has_tray = offer.with_untracked(|offer| offer.as_ref().is_some_and(|offer| offer.tray.is_some()));
-        // Nor for a challenge's words, where the picture stands beside the moves.
+        // Nor for a challenge's text, if the diagram stands beside the choices.
         effect(move || {
             browser::scroll_soon("hand", if aims { has_tray } else { browser::width() >= BESIDE_PX })
         });
@@ -129,19 +129,19 @@ fn Panel(hand: Hand, on_anew: Option<Callback<Anew>>, shelf: Shelf, aims: bool) 
             </div>
             {challenge::reminder(shelf)}
         </section>
-        // In a challenge the network does its duty: whoever moves its messages has changed the situation.
+        // A challenge does not allow changes to in-flight messages.
         {aims.then(|| view! { <Tray hand offer /> })}
     }
 }
 
-/// What a hand can break here, by title, and under which premises: the cells of the promise table that say so. Those for
-/// which this run has the settings, or the others.
+/// The invariants that can be broken manually, each with its title and conditions. `is_set` selects those for which this
+/// run has the settings, or the others.
 fn breaches(spec: &Spec, catalog: &Catalog, is_set: bool) -> Vec<(String, String)> {
     let knobs = catalog.scenario(&spec.lab, &spec.scenario).map_or(&[][..], |card| &card.knobs);
     let has_settings = |cell: &Promise| {
         let witness = cell.witness.as_ref();
         let gives_up = witness.is_none_or(|witness| spec.retry.gives_up_like(&witness.retry));
-        // For all other trouble a hand has something that does the same: a crash, a wait, a move on the tray.
+        // Every other fault has a manual equivalent: a crash, a wait, or a change to an in-flight message.
         let is_poisoned =
             |spec: &Spec| spec.hardships.iter().any(|hardship| hardship.kind == HardshipKind::Poison);
         gives_up
@@ -176,7 +176,7 @@ fn breaches(spec: &Spec, catalog: &Catalog, is_set: bool) -> Vec<(String, String
     named
 }
 
-/// Whether no order of moves takes a lease away: it is a lock service's, and nobody stands still, dies or is cut off.
+/// Whether no interleaving can expire a lease: a lock service grants it, and no holder is paused, crashed or partitioned.
 fn holders_live_on(spec: &Spec, catalog: &Catalog) -> bool {
     let silences = |hardship: &Hardship| {
         matches!(hardship.kind, HardshipKind::Pause | HardshipKind::Crash | HardshipKind::CutNode)
@@ -199,7 +199,7 @@ fn is_unanswered(actor: &str, did: Option<MarkKind>) -> bool {
     did == Some(MarkKind::Unreached) || did == Some(MarkKind::Lost) && !actor.starts_with("consumer")
 }
 
-/// An actor: a button in a run by hand, a line in any other.
+/// An actor: a button in a manual run, and a line of text otherwise.
 #[component]
 fn ActorChoice(
     hand: Hand,
@@ -220,7 +220,7 @@ fn ActorChoice(
         Stand::Asleep { .. } | Stand::Resting { .. } => "rests",
         Stand::Done => "done",
     };
-    // Why somebody sleeps stands in the entries, which come a moment later than the offer.
+    // The entries say why an actor sleeps, and they arrive shortly after the offer.
     let sleeper = actor.clone();
     let trouble =
         trouble(hand.replay, &actor, &stand, grave.is_some()).map(words::trouble).unwrap_or_default();
@@ -291,7 +291,7 @@ fn may_crash(replay: Replay, shelf: Shelf) -> bool {
     })
 }
 
-/// What the spec, or the hand, has in store for the step that an actor stands before.
+/// The fault that the spec or the user injects at an actor's next step.
 fn trouble(replay: Replay, actor: &str, stand: &Stand, dies: bool) -> Option<HardshipKind> {
     let Stand::AtStep { step, .. } = stand else { return None };
     if dies {
@@ -299,7 +299,7 @@ fn trouble(replay: Replay, actor: &str, stand: &Stand, dies: bool) -> Option<Har
     }
     let place = format!("{actor}/{step}");
     replay.run.with_untracked(|run| {
-        // Whoever stands before a step has stood still already.
+        // An actor that has reached a step has already had its pause.
         let is_ahead =
             |hardship: &&Hardship| hardship.at.to_string() == place && hardship.kind != HardshipKind::Pause;
         Some(run.as_ref()?.spec.hardships.iter().find(is_ahead)?.kind)

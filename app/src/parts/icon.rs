@@ -9,7 +9,7 @@ pub enum Icon {
     Tick,
     /// It is broken.
     Cross,
-    /// Nobody knows.
+    /// Undecided.
     Question,
     /// It cannot be.
     Dash,
@@ -23,7 +23,7 @@ pub enum Icon {
     Back,
     /// One on.
     Forward,
-    /// To the next trouble.
+    /// To the next conflict or violation.
     Skip,
     /// A die.
     Dice,

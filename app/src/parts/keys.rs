@@ -30,8 +30,8 @@ pub fn listen(act: Rc<dyn Fn(&KeyboardEvent) -> bool>) {
     });
 }
 
-/// Whether a key is neither the browser's, nor that of a field, nor switched off. Whoever speaks to a computer, or whose hand
-/// trembles, sends letters that were not meant (WCAG 2.1.4).
+/// Whether a key is a shortcut of ours: not the browser's, not a field's, and not disabled. Speech input and tremors
+/// produce unintended letters (WCAG 2.1.4).
 fn is_ours(event: &KeyboardEvent) -> bool {
     let is_held = event.ctrl_key() || event.meta_key() || event.alt_key();
     let key = event.key();
@@ -50,7 +50,7 @@ pub fn RunKeys(
     /// What Enter and `r` do, where they do something.
     #[prop(optional_no_strip)]
     on_run: Option<Callback<()>>,
-    /// The user's hand.
+    /// Manual control of the run.
     hand: Hand,
     /// Whether only stage and verdict are shown.
     presenting: RwSignal<bool>,
@@ -59,8 +59,8 @@ pub fn RunKeys(
     leave_space_to_the_page();
 }
 
-/// Whoever pressed "Run" with the pointer and presses Space then wants to pause, and not to run it once more. Whoever goes by
-/// the keyboard keeps the button: such a press has no clicks.
+/// After a click on "Run", Space should pause the run and not start another. A keyboard press has no click count, and the
+/// button keeps its focus.
 pub fn leave_space_to_the_page() {
     effect(|| {
         let handle = window_event_listener(click, |event| {
@@ -86,7 +86,7 @@ fn press(
             None => return false,
         },
         digit @ ("1" | "2" | "3" | "4" | "5" | "6" | "7" | "8" | "9") => {
-            // A key that is held would make move after move.
+            // A held key would take step after step.
             return !event.repeat() && hand.choose_nth(usize::from(digit.as_bytes()[0] - b'0'));
         }
         " " => hand.play_or_pause(),

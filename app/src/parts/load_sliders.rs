@@ -14,7 +14,7 @@ const STEP: u64 = 10;
 /// The sliders of a live run that goes on; nothing where no load can be set.
 #[component]
 pub fn LoadSliders(
-    /// The hand.
+    /// Manual control of the run.
     hand: Hand,
 ) -> impl IntoView {
     // A slider stays the same element while it is moved.
@@ -42,7 +42,7 @@ pub fn LoadSliders(
 fn slider(hand: Hand, actors: Text, count: u64) -> AnyView {
     let (name, testid) = (words::who(&actors, count), format!("load-{actors}"));
     let actors = StoredValue::new(actors);
-    // Where it is held, and whether it was let go there: only then is the move made, as soon as no other is on its way.
+    // The slider's position, and whether it was released there. Only then is the action sent, once no other is in flight.
     let held: RwSignal<Option<(u64, bool)>> = RwSignal::new(None);
     let is_sent = StoredValue::new(false);
     effect(move || match (held.get(), hand.is_moving.get()) {

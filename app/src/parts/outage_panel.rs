@@ -14,11 +14,11 @@ use crate::words::outages as words;
 /// The panel of a live run that goes on.
 #[component]
 pub fn OutagePanel(
-    /// The hand.
+    /// Manual control of the run.
     hand: Hand,
 ) -> impl IntoView {
     let offer = hand.replay.offer;
-    // Offers come with each move. A button stays the same element through its outage, and so keeps the focus.
+    // Every step brings an offer. A button stays the same element during its outage, so that it keeps the focus.
     let ports = Memo::new(move |_| {
         offer.with(|offer| offer.as_ref().map(|offer| offer.may_cut.clone()).unwrap_or_default())
     });
@@ -49,7 +49,7 @@ pub fn OutagePanel(
 /// An actor dies before its next step. That may take a while, so until then its button says so.
 fn crash_button(hand: Hand, actor: Text) -> AnyView {
     let (replay, testid, actor) = (hand.replay, format!("crash-{actor}"), StoredValue::new(actor));
-    // While it is to crash: so many entries do not tell of that.
+    // While the crash is pending: the number of entries that do not contain it.
     let looked = RwSignal::new(None::<usize>);
     effect(move || {
         let (count, is_refused) = (replay.count.get(), hand.problem.with(Option::is_some));
@@ -86,7 +86,7 @@ fn Switch(hand: Hand, port: Port) -> impl IntoView {
     let switch =
         press(move || if untrack(is_down) { hand.make(Deed::Lift { port }) } else { inject(Manner::Cut) });
     let id = format!("outage-{}", port.name());
-    // It stays while it is of no use, or another button would move under the pointer.
+    // The button stays while it is disabled, so that other buttons do not move.
     let stall = (port == Port::Database).then(|| {
         let id = id.clone();
         let stall = press(move || {

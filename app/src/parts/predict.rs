@@ -93,8 +93,8 @@ pub fn Answer(
     view! { <div class="said" aria-live="polite">{answer}</div> }
 }
 
-/// What was said is there again after Back and after a reload. The tab keeps it, not the address: whoever is sent the link has
-/// said nothing.
+/// Restores the prediction after going back or reloading. It is stored in the tab and not in the address, so that a shared
+/// link has none.
 fn keep_with_its_run(said: RwSignal<Option<Guess>>, replay: Replay) {
     let Some(key) = replay.run.with(|run| run.as_ref().map(|run| ["said-", &run.id].concat())) else {
         return;
@@ -112,7 +112,7 @@ fn keep_with_its_run(said: RwSignal<Option<Guess>>, replay: Replay) {
 /// What to say to a guess, and the entry that settles the matter, if one does.
 fn answer(guess: Guess, verdict: &Verdict, entries: &[Entry]) -> (String, Option<Evidence>) {
     let broken = verdict.judgements.iter().find(|judgement| judgement.ruling == Ruling::Broken);
-    // What somebody did says more than what is read in the end.
+    // An actor's action explains more than the final read.
     let settles = broken.and_then(|judgement| {
         let deed = decisive(judgement, entries);
         judgement.evidence.iter().rfind(|piece| deed.is_none_or(|seq| piece.seq == seq)).cloned()

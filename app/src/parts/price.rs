@@ -11,7 +11,7 @@ use crate::testids;
 use crate::words::units::duration;
 use crate::words::{CONFLICTS, CRASHES, FIRST_TO_LAST, LOCK_WAITS, RETRIES, WASTED, price as words};
 
-/// The price's panel.
+/// The panel of metrics.
 #[component]
 pub fn PricePanel(
     /// The run.
@@ -45,7 +45,7 @@ fn figures(price: &Price, has_messages: bool, (is_scheduled, pace): (bool, Pace)
     let has_outbox = price.outbox_peak > 0;
     let is_asked = price.operations > 0;
     let may_sell_out = is_asked && (!has_messages || price.sold_out > 0);
-    // Who was told nothing was not answered, and there may be nobody else.
+    // An operation without a response has no latency, and there may be no other operation.
     let is_answered = is_asked && (price.operations_per_second > 0.0 || price.p99_us > 0);
     let unknown =
         price.operations.saturating_sub(price.done + price.replayed + price.sold_out + price.gave_up);

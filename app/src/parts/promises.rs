@@ -10,7 +10,7 @@ use crate::play::{Play, Starting};
 use crate::testids;
 use crate::words::promises as words;
 
-/// The promises of a strategy in one scenario.
+/// The guarantees of a strategy in one scenario.
 #[component]
 pub fn Promises(
     /// The strategy.
@@ -25,7 +25,7 @@ pub fn Promises(
     if promises.is_empty() {
         return view! { <p class="quiet">{words::EMPTY}</p> }.into_any();
     }
-    // One group for each setting of the knobs that promises differ by, in the order of the catalog.
+    // One group for each combination of parameters that the guarantees depend on, in catalog order.
     let mut groups: Vec<Vec<Promise>> = Vec::new();
     for promise in promises {
         match groups.iter_mut().find(|group| group[0].knobs == promise.knobs) {
@@ -77,7 +77,7 @@ pub fn Promises(
     .into_any()
 }
 
-/// The promises of a group, with those together that differ by their engine alone.
+/// Merges the guarantees of a group that differ only in their database.
 fn alike(promises: Vec<Promise>) -> Vec<Vec<Promise>> {
     let mut rows: Vec<Vec<Promise>> = Vec::new();
     for promise in promises {
@@ -94,7 +94,7 @@ fn alike(promises: Vec<Promise>) -> Vec<Vec<Promise>> {
     rows
 }
 
-/// What the promises of a group are about, by the names of their knobs' values; nothing if they are about all.
+/// The parameter values that a group's guarantees apply to; nothing if they apply to all.
 fn title(promise: &Promise, scenario: &str, shelf: Shelf) -> Option<String> {
     shelf.with_value(|catalog| {
         let card = catalog.scenarios.iter().find(|card| card.name == scenario)?;
@@ -108,7 +108,7 @@ fn title(promise: &Promise, scenario: &str, shelf: Shelf) -> Option<String> {
     })
 }
 
-/// What is promised alike on several engines, in one row.
+/// One row for a guarantee that is the same on several databases.
 fn row(alike: Vec<Promise>, shelf: Shelf, starting: Starting) -> AnyView {
     let Promise { invariant, value, premises, knobs, .. } = alike[0].clone();
     let title = shelf.with_value(|catalog| {
@@ -138,7 +138,7 @@ fn row(alike: Vec<Promise>, shelf: Shelf, starting: Starting) -> AnyView {
     .into_any()
 }
 
-/// On which engine it is promised, a run that shows it, and how it was put to the test.
+/// A guarantee's database, a run that demonstrates it, and how it was tested.
 fn on_engine(promise: Promise, shelf: Shelf, starting: Starting) -> AnyView {
     let engine = shelf.with_value(|catalog| {
         let card = catalog.engines.iter().find(|card| card.name == promise.engine);

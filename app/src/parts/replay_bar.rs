@@ -14,9 +14,9 @@ use crate::words::replay_bar as words;
 /// The bar under the stage.
 #[component]
 pub fn ReplayBar(
-    /// The hand at the run.
+    /// Manual control of the run.
     hand: Hand,
-    /// What starts a run by hand from the moment that is shown.
+    /// Starts a manual run from the current position.
     take_over: Callback<()>,
 ) -> impl IntoView {
     let replay = hand.replay;
@@ -25,7 +25,7 @@ pub fn ReplayBar(
     hand.makes_early_move();
     hand.awaits_replacement();
     hand.forgets_problem_in_the_end();
-    // Whoever is to choose the next move would take a play button for one.
+    // In manual mode, a play button could be mistaken for a choice.
     let is_asked = Memo::new(move |_| hand.is_asked());
     let play = move || match (moves_on.get(), is_asked.get()) {
         (true, _) => (crate::words::PAUSE, Icon::Pause),
@@ -40,8 +40,8 @@ pub fn ReplayBar(
         (shown, all) => words::place(shown, all),
     });
     let last = move || Some(replay.count.get().to_string());
-    // Whoever looks back may take over from there, while the run goes on too.
-    // A run that has just been asked for goes on in a moment, unless somebody moves it by hand.
+    // The user can switch to manual mode from an earlier entry, even during the run. A run that was just requested advances
+    // in a moment, unless it is manual.
     let begins = move || {
         let is_by_hand = |run: &RunSummary| run.spec.schedule.is_by_hand();
         replay.offer.with(Option::is_none) && !replay.run.with(|run| run.as_ref().is_none_or(is_by_hand))
@@ -118,7 +118,7 @@ fn TakeOver(hand: Hand, take_over: Callback<()>) -> impl IntoView {
         >
             {words::TAKE_OVER}
         </button>
-        // While a run waits for the hand, its panel says why not.
+        // While a run waits for the user, its own panel shows the error.
         <p class="fault" role="alert">{piece(move || hand.problem.get().filter(|_| hand.replay.is_over() || hand.goes_on() && !hand.may_break()))}</p>
     }
 }

@@ -51,7 +51,7 @@ const ZOOM_STEP: f64 = 1.6;
 /// The stage's panel.
 #[component]
 pub fn StageView(
-    /// The hand at the run.
+    /// Manual control of the run.
     hand: Hand,
     /// Whether only stage and verdict are shown, in large type.
     presenting: RwSignal<bool>,
@@ -104,7 +104,7 @@ pub fn StageView(
                 };
                 view! { <p class="stage-empty">{text(said)}</p> }
             })}
-            // Above the picture, which grows: what is being read must not move.
+            // Above the diagram, which grows: text must not move while it is read.
             {soon(has_run, move || view! { <Caption replay painter hover shelf>{children()}</Caption> }.into_any())}
             {piece_when(move || replay.view.get() == View::Code && !is_empty(), move || view! { <Code replay shelf hover /> })}
             {piece_when(move || replay.view.get() == View::Sql && !is_empty(), move || view! { <Transcript replay hover /> })}
@@ -225,7 +225,7 @@ fn time_words(replay: Replay) -> &'static str {
     }
 }
 
-/// Whether somebody may have waited in a live run that is over.
+/// Whether a finished live run may have had lock waits.
 fn has_sampled_waits(replay: Replay) -> bool {
     let may_wait = |stage: &Stage| stage.has_waits || stage.lanes.iter().any(|lane| lane.has_locks);
     replay.is_live() && replay.is_over() && replay.with_stage(may_wait).unwrap_or_default()

@@ -15,12 +15,13 @@ use crate::replay::{PICKED, Replay};
 use crate::testids;
 use crate::words;
 
-/// A number in the story that stands for an entry carries it in this attribute.
+/// The attribute that holds the entry number of a reference in the explanation.
 const SEQ: &str = "data-seq";
-/// What stands between the story's first sentence, all of it, what it would run next, what held by luck, its protections, and each broken invariant's name and cause.
+/// Separates the parts of the explanation: first sentence, full text, suggested runs, invariants that held by chance,
+/// protections, and each violated invariant's name and cause.
 const BREAK: &str = "<!--all-->";
 
-/// The story's panel. It is in the page from the start, so that its coming is announced.
+/// The explanation's panel. It is in the page from the start, so that screen readers announce its content.
 #[component]
 pub fn StoryPanel(
     /// The run.
@@ -41,7 +42,7 @@ pub fn StoryPanel(
     }
 }
 
-/// The first sentence of the story: what somebody must know who reads no further. While a breach is proven, its cause.
+/// The explanation's first sentence, or the cause of the violation whose evidence is highlighted.
 #[component]
 pub fn Headline(
     /// The run.
@@ -55,7 +56,7 @@ pub fn Headline(
     }
 }
 
-/// The first sentence of the story for a run among others, while all of the run is shown.
+/// The explanation's first sentence for a run in a comparison, while all of the run is shown.
 #[component]
 pub fn Reason(
     /// The run.
@@ -71,7 +72,7 @@ pub fn cited_in_headline(replay: Replay) -> Vec<u64> {
     first.split(SEQ).skip(1).filter_map(|rest| rest.split('"').nth(1)?.parse().ok()).collect()
 }
 
-/// What the story would run next, best first, and what it calls each (tracked).
+/// The suggested runs with their titles, best first (tracked).
 pub fn next(replay: Replay) -> Vec<(String, Spec)> {
     part(replay, 2).and_then(|steps| serde_json::from_str(&steps).ok()).unwrap_or_default()
 }
@@ -94,13 +95,13 @@ pub fn was_luck(replay: Replay, invariant: &str) -> bool {
     luck(replay).contains(&[" ", invariant, " "].concat())
 }
 
-/// Whether the story says of such an invariant that it takes more to break it than this run had (tracked).
+/// Whether the explanation says that this run lacked a condition for breaking the invariant (tracked).
 pub fn takes_more(replay: Replay, invariant: &str) -> bool {
     let name = [" ", invariant, " "].concat();
     luck(replay).split("</p>").any(|line| line.contains(&name) && line.contains(lab::names::TAKES_MORE))
 }
 
-/// One of the story's parts (tracked).
+/// One part of the explanation (tracked).
 fn part(replay: Replay, place: usize) -> Option<String> {
     replay.story.with(|story| story.as_ref()?.split(BREAK).nth(place).map(str::to_owned))
 }
@@ -119,7 +120,7 @@ fn pick(replay: Replay) -> Press {
         let seq = pressed.and_then(|element| element.get_attribute(SEQ)?.parse().ok());
         if let Some(seq) = seq {
             replay.select(seq);
-            // The story stands far below the picture.
+            // The explanation is far below the diagram.
             if browser::is_above(PICKED) {
                 browser::scroll_to_stage();
             }

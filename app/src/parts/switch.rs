@@ -15,7 +15,7 @@ pub fn Switch(
     sides: &'static [&'static str],
     /// Which is on, from 0.
     chosen: Live<usize>,
-    /// Told which was pressed.
+    /// Called with the index of the pressed button.
     turn: Callback<usize>,
 ) -> impl IntoView {
     let side = |(place, words): (usize, &&'static str)| {

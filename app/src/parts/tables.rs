@@ -18,14 +18,14 @@ const ROWS_MAX: usize = 30;
 /// A line of a table, column by column.
 type Line = Vec<String>;
 
-/// The panel. Nothing is read off the journal before somebody opens it.
+/// The panel. The journal is not read until it is opened.
 #[component]
 pub fn TablesPanel(
     /// The run.
     replay: Replay,
 ) -> impl IntoView {
     let is_open = RwSignal::new(false);
-    // The page's program opens it, and not the browser: who pressed before it lived would have the two disagree.
+    // The state is ours and not the browser's; otherwise a click before hydration would make the two disagree.
     let toggle = move |event: MouseEvent| {
         event.prevent_default();
         is_open.update(|is_open| *is_open = !*is_open);

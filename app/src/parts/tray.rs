@@ -21,10 +21,10 @@ const TARGET: &str = "is-target";
 /// A card that is let go further than this from all cards stays where it was.
 const REACH_PX: f64 = 64.0;
 
-/// The cards of a run by hand whose broker has a tray before it; nothing for any other.
+/// The in-flight messages of a manual run; nothing for a run without them.
 #[component]
 pub fn Tray(
-    /// The hand.
+    /// Manual control of the run.
     hand: Hand,
     /// The offer that is on the screen.
     offer: Memo<Option<Offer>>,
@@ -144,7 +144,7 @@ fn OneCard(hand: Hand, card: Card, place: usize, names: Vec<String>) -> impl Int
         <span class="who">{name.clone()}</span>
         <span class="what">{words::card(&at, partition, loses_ack)}</span>
         <span class="deeds" role="group" aria-label=name.clone()>{buttons}</span>
-        // On a phone the moves, where it is said aloud, are a screen away.
+        // On a phone the manual panel, which announces this error, is a screen away.
         <p class="fault" aria-hidden="true">{text(refusal)}</p>
     }
 }

@@ -62,7 +62,7 @@ pub fn VerdictLine(
         let verdict = replay.verdict.get().filter(|_| is_told);
         match verdict {
             Some(verdict) => {
-                // Titles of invariants read as good news to whoever skims them.
+                // An invariant's title looks like good news at a glance.
                 let told = if verdict.is_broken() { summary::breaches } else { summary::verdict };
                 let words = shelf.with_value(|catalog| told(&verdict, catalog));
                 let icon = match (verdict.holds(), verdict.is_broken()) {

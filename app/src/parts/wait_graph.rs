@@ -12,7 +12,7 @@ use crate::stage::svg::coordinate;
 use crate::testids;
 use crate::words::waits as words;
 
-/// More actors than this are told in sentences only.
+/// With more actors than this, the waits are only listed as text.
 const NODES_MAX: usize = 10;
 /// The size of the drawing, in its own units.
 const WIDTH: f64 = 360.0;
@@ -63,7 +63,7 @@ fn graph(waits: &Waits) -> AnyView {
     .into_any()
 }
 
-/// Everybody in the graph, holders of many first, so that arrows of two actors point to the right.
+/// The actors in the graph, those that block most first, so that arrows between two actors point to the right.
 fn names(arrows: &[Wait]) -> Vec<Text> {
     let mut names: Vec<Text> = Vec::new();
     for arrow in arrows {
@@ -81,7 +81,7 @@ fn drawing(arrows: &[Wait], names: &[Text], circle: &[Text]) -> AnyView {
     let place = |name: &Text| names.iter().position(|other| other == name).map(|at| places[at]);
     let lines = arrows.iter().filter_map(|arrow| {
         let in_circle = circle.contains(&arrow.waiter) && circle.contains(&arrow.holder);
-        // Two who wait for each other: their arrows run side by side.
+        // Two actors that wait for each other get parallel arrows.
         let is_mutual =
             arrows.iter().any(|other| other.waiter == arrow.holder && other.holder == arrow.waiter);
         Some(line(arrow, place(&arrow.waiter)?, place(&arrow.holder)?, in_circle, is_mutual))

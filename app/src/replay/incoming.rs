@@ -10,8 +10,8 @@ use super::{Connection, ENTRIES_AT_ONCE, Replay};
 use crate::journal::{ENTRIES_HELD_MAX, Journal};
 use crate::stage::axis::BY_ENTRY_MAX;
 
-/// A run of more entries than are drawn entry by entry does not change faster than this: eleven pictures a second are enough to
-/// follow a crowd by, and each costs the main thread some twenty milliseconds where nothing but the processor paints.
+/// The minimum time between two frames of a long run. Eleven frames a second are enough to follow it, and each costs the
+/// main thread about 20 ms without a GPU.
 const CROWD_FRAME_MS: f64 = 90.0;
 /// Nor faster than so many times what the last change took: the page must stay free for its reader, on a slow machine too.
 const FREE_TIMES: f64 = 5.0;
@@ -31,7 +31,7 @@ impl Replay {
         });
         let replay = *self;
         if document().hidden() {
-            // A page that nobody sees has no animation frames.
+            // A hidden page gets no animation frames.
             self.take_waiting();
         } else if before == Some(0) {
             request_animation_frame(move || replay.take_in_time());
@@ -39,7 +39,7 @@ impl Replay {
         true
     }
 
-    /// Takes what waits, or in a crowd puts it off to a later animation frame.
+    /// Takes the waiting entries, or in a busy run defers them to a later animation frame.
     fn take_in_time(self) {
         let now_ms = js_sys::Date::now();
         let is_crowd = self.count.get_untracked() > BY_ENTRY_MAX;
@@ -81,8 +81,8 @@ impl Replay {
         self.count.get() < ENTRIES_HELD_MAX
     }
 
-    /// Whether all is here that was asked for of a run that was over when it was opened. One that went on is followed to
-    /// its end, because nobody knew how long it would be.
+    /// Whether all requested entries of an already finished run are loaded. A run that was in progress is followed to its
+    /// end, because its length was unknown.
     pub fn has_enough(&self) -> bool {
         let is_over = |run: &RunSummary| matches!(run.state, State::Finished | State::Interrupted);
         self.run.with_untracked(|run| run.as_ref().is_some_and(is_over))

@@ -1,4 +1,4 @@
-//! Builds the spec of a new run that starts with the moves of the displayed run.
+//! Builds the spec of a new run that starts with the steps of the displayed run.
 
 use lab::event::{Entry, Event};
 use lab::hand::CutMove;
@@ -12,23 +12,22 @@ use leptos::prelude::*;
 use super::Replay;
 use crate::words;
 
-/// How a run by hand is played again.
+/// How a manual run is restarted.
 #[derive(Debug, Clone)]
 pub enum Anew {
-    /// Without its last move.
+    /// Without its last step.
     WithoutLastMove {
         /// If that was a crash, without the crash, too.
         or_crash: bool,
     },
-    /// With one move more: the death of an actor before the step where it stands, `consumer-1/ack#1`.
+    /// With a crash before an actor's next step, such as `consumer-1/ack#1`.
     WithCrash(String),
     /// Without the crash that is set for a step, before which its actor stands.
     WithoutCrash(String),
 }
 
 impl Replay {
-    /// What to run to take over from the entry that is picked or shown: the same spec by hand, after the moves up to there; from the
-    /// end, after all moves but the last.
+    /// The manual run that continues from the selected or shown entry. From the end, it replays all steps but the last.
     ///
     /// # Errors
     /// A sentence, when there are too many of them for an address.
@@ -36,7 +35,7 @@ impl Replay {
         let shown = untrack(|| self.moment());
         let mut choices =
             self.with_entries(|entries| schedule::of_journal(&entries[..shown.min(entries.len())]));
-        // Where all moves were made nothing is left to choose: then the last one is the reader's.
+        // After the last step nothing is left to choose, so the user gets that step.
         let all = self.with_entries(schedule::of_journal).len();
         if choices.len() == all && self.state.get_untracked() == Some(State::Finished) {
             choices.truncate(all.saturating_sub(self.with_entries(left_over)));
@@ -45,7 +44,7 @@ impl Replay {
         self.by_hand_after(choices)
     }
 
-    /// The same run by hand up to now, changed in one thing.
+    /// The same manual run up to now, with one change.
     ///
     /// # Errors
     /// As [`Replay::taken_over`].
@@ -82,12 +81,12 @@ impl Replay {
     }
 }
 
-/// Takes the last move off a list. To lift an outage is none: the end of the list would do that again.
+/// Removes the last step. Ending an outage does not count, because the end of the list would end it again.
 fn take_back(choices: &mut Vec<Choice>) -> Option<Choice> {
     std::iter::from_fn(|| choices.pop()).find(|choice| !matches!(CutMove::of(choice), Some(CutMove::Lift(_))))
 }
 
-/// How many choices nobody came to before everybody was done: they stand behind the last step.
+/// The number of recorded choices that were not reached before the run ended; they follow the last step.
 fn left_over(entries: &[Entry]) -> usize {
     let behind = entries.iter().rev().take_while(|entry| entry.step.is_none());
     behind.filter(|entry| matches!(entry.event, Event::Departed { .. })).count()

@@ -14,7 +14,7 @@ use crate::words::sentence;
 
 /// A live run of more actors is shown by time from the start: it will have more entries than can be read one by one.
 const READABLE_ACTORS_MAX: usize = 8;
-/// How many entries may come with a step and tell only what came of it.
+/// The most entries that can follow a step and only report its result.
 const ASIDE_MAX: usize = 5;
 
 impl Replay {
@@ -43,8 +43,7 @@ impl Replay {
         })
     }
 
-    /// What the axis counts (tracked): what the reader chose; else time, where a run is long or will be, because a crowd is at
-    /// work in it.
+    /// The axis (tracked): the user's choice, or else time for a run that is long or has many live actors.
     pub fn axis_now(&self) -> Axis {
         self.axis.get().unwrap_or_else(|| {
             let count = self.count.get();
@@ -59,7 +58,7 @@ impl Replay {
         if !is_replayed && self.is_over() {
             return self.broke_it().or_else(|| self.kept_it());
         }
-        // Of a crowd that is at work nobody can read each step.
+        // With many live actors, the steps are too fast to read.
         let is_paused = || self.offer.with(|offer| offer.as_ref().is_some_and(|offer| offer.paused));
         if !is_replayed && self.is_crowd() && !is_paused() {
             return None;
@@ -75,7 +74,7 @@ impl Replay {
         if let Some(deadlock) = self.deadlock_just_now() {
             return Some(deadlock);
         }
-        // What comes of a step comes with it, and would take its place before anybody has read it.
+        // A step's result arrives with it, and would replace its caption before that can be read.
         let is_step = |entry: Entry| match entry.event {
             Event::OutageBegan(_)
             | Event::OutageEnded(_)
@@ -93,8 +92,8 @@ impl Replay {
         self.with_stage_at(usize::MAX, |stage| sentence::on(stage, entry)).unwrap_or_default()
     }
 
-    /// The refusal that has just ended a deadlock in a run that is followed (tracked). The survivor's answer comes with it, and
-    /// would take its place before anybody has seen the circle.
+    /// The abort that has just resolved a deadlock in a followed run (tracked). The survivor's result arrives with it, and
+    /// would hide the deadlock.
     pub fn deadlock_just_now(&self) -> Option<u64> {
         let is_followed = self.position.get().is_none() && !self.is_over();
         let latest = self.count.get() as u64;
@@ -113,8 +112,8 @@ impl Replay {
         })
     }
 
-    /// The first entry of a run in which somebody was kept from doing harm: by a version, by the engine, or by an id that was
-    /// known; else the one by which the story says why it held (tracked).
+    /// The first entry in which a protection acted: a version check, the database, or a known id. Otherwise the entry that
+    /// the explanation cites (tracked).
     fn kept_it(&self) -> Option<u64> {
         if !self.verdict.with(|verdict| verdict.as_ref().is_some_and(Verdict::holds)) {
             return None;
@@ -128,7 +127,7 @@ impl Replay {
         .or_else(|| story::cited_in_headline(*self).pop().filter(|seq| *seq <= BY_ENTRY_MAX as u64))
     }
 
-    /// What the page's own address says of it (tracked). No moment while the picture moves by itself: nobody chose one.
+    /// The view's part of the page's address (tracked). It has no position during playback, because the user chose none.
     pub fn told(&self, presenting: RwSignal<bool>) -> Pairs {
         let mut look = self.look();
         if self.playing.get() || !self.is_over() {
@@ -137,7 +136,7 @@ impl Replay {
         address::pairs(&look, presenting.get())
     }
 
-    /// Looks at the run as somebody else does.
+    /// Applies a view from an address or from the presenter.
     pub fn look_like(&self, look: Look) {
         // Of a long run only the beginning may be here.
         self.want(

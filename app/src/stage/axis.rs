@@ -12,7 +12,7 @@ pub const BY_ENTRY_MAX: usize = 200;
 pub const SPACED_MAX: usize = 1_000;
 /// Below this many pixels for each entry the picture would be a smear, so only a part of the run is in view.
 const ENTRY_PX_MIN: f64 = 7.0;
-/// What a mark gets where somebody has asked for single ones.
+/// The width of a mark after zooming in on single steps.
 const MARK_PX: f64 = 20.0;
 /// A run that has just begun is drawn as if it had this many entries, so that the first ones do not leap about.
 const ENTRIES_MIN: f64 = 14.0;
@@ -46,7 +46,7 @@ pub enum Zoom {
     Auto,
     /// All, whatever it looks like.
     Whole,
-    /// From here to there, as shares of the whole axis. What moves by itself is followed all the same.
+    /// A range, as fractions of the whole axis. Playback still scrolls it.
     Part(f64, f64),
     /// All, on an axis that reaches at least so far, in entries or in run time: runs side by side share one.
     Until(u64),
@@ -101,7 +101,7 @@ impl Zoom {
         let share = |place: usize| stage.marks.get(place).map_or(1.0, |mark| whole.x_of(mark) / width);
         let (before, here, after) =
             (share(place.saturating_sub(beside)), share(place), share(place + beside));
-        // The denser side decides: the other one may reach across a standstill.
+        // The denser side decides, because the other may span a pause.
         let half = match (place < beside, place + beside >= stage.marks.len()) {
             (true, _) => after - here,
             (_, true) => here - before,
@@ -204,7 +204,7 @@ impl Scale {
         let first = (self.from - self.entry_us * stage.seq as f64).max(0.0) as u64 / step_us;
         for count in first..=(self.to as u64).min(stage.end_us) / step_us {
             let at_us = count * step_us;
-            // Where entries take room, whatever was told before a moment lies before its line.
+            // If entries have a width, all entries before a moment lie before its grid line.
             let seq = if self.entry_us > 0.0 { last_before(stage, at_us) } else { 0 };
             let x = self.at(seq, at_us);
             if self.shows(x, x) {

@@ -20,7 +20,7 @@ const ROW_HEIGHT_LOW: f64 = 42.0;
 const ROW_MARGIN: f64 = 14.0;
 const ROW_MARGIN_SHARE: f64 = 0.25;
 
-/// Room below a row for whoever has it locked; its own margin is the rest.
+/// The room below a row for its lock holder, in addition to the row's margin.
 const LOCK_ROOM: f64 = 8.0;
 /// From a row's lowest amount to the lock's bar: further down it would be read as the next row's.
 const LOCK_GAP: f64 = 2.0;
@@ -106,7 +106,7 @@ impl Places {
         self.height += by;
     }
 
-    /// Where not all lanes are in sight, what everybody fights for comes before those who do.
+    /// If not all lanes fit, the contended rows come before the actors.
     fn put_rows_first(&mut self, stage: &Stage) {
         let actors = stage.lanes.partition_point(|lane| lane.kind == LaneKind::Actor);
         let Some(first) = self.lanes.iter().skip(actors).map(|place| place.top).reduce(f64::min) else {
@@ -131,7 +131,7 @@ impl Place {
         self.top + self.height / 2.0
     }
 
-    /// The upper edge of the bar that says who has a row locked.
+    /// The upper edge of the bar that names a row's lock holder.
     pub fn lock(&self) -> f64 {
         self.level(self.low) + LOCK_GAP
     }

@@ -32,9 +32,9 @@ const EDGE_PX: f64 = 3.0;
 const LINE_PX: f64 = 14.0;
 /// Below this width columns lie under each other.
 const UPRIGHT_PX: f64 = 620.0;
-/// A box, and one in a crowd: its height.
+/// The height of a box, normally and in a crowded column.
 const HEIGHTS: [f64; 2] = [62.0, 30.0];
-/// How many of the latest marks are read, to learn who touches what: a frame must not read a long run.
+/// The number of recent marks that are read to find which actor touches what; a frame must not read a whole long run.
 const MARKS_LOOKED_AT: usize = 2_000;
 /// No more paths are drawn.
 const PATHS_MAX: usize = 64;
@@ -48,7 +48,7 @@ struct Plan {
     frames: Vec<Frame>,
     /// The height of all.
     height: f64,
-    /// Each column, and where it is told what it is.
+    /// Each column, with the position of its heading.
     heads: Vec<(Point, Column)>,
     /// The place of the first box in each column that has none yet.
     vacant: Vec<Frame>,
@@ -108,14 +108,14 @@ pub fn draw(stage: &Stage, look: &Look) -> Picture {
     let mut shapes = Vec::new();
     faults::outages(stage, &frames, broker, &mut shapes);
     vacant.iter().for_each(|frame| boxes::vacant(*frame, stage.is_over, &mut shapes));
-    // In the end nobody does anything any more, unless somebody asks for a step, or one of them broke something.
+    // At the end all actors are idle, unless a step is selected or caused a violation.
     let is_at_rest =
         stage.is_over && look.selected.is_none() && look.lit.is_empty() && look.breaches.is_empty();
     let told = looked_at(stage, look)
         .filter(|_| !is_at_rest || look.now.is_some_and(|now| stage.mark_of(now).is_some()))
         .filter(|_| !is_nobodys(stage, look));
     paths(stage, &frames, is_at_rest && told.is_none(), &mut shapes);
-    // Whoever is told to crash is shown so, though it has started again since.
+    // An actor is drawn as crashed at its crash entry, even if it has restarted since.
     let dead = told.as_ref().filter(|mark| mark.kind == MarkKind::Crash).map(|mark| mark.lane);
     let (of_lanes, of_service) = frames.split_at(stage.lanes.len());
     for (lane, frame) in of_lanes.iter().enumerate() {
@@ -131,7 +131,7 @@ pub fn draw(stage: &Stage, look: &Look) -> Picture {
             }
             None => told.as_ref().and_then(|mark| step(stage, mark, &frames, &mut shapes)),
         };
-    // Over the rings and the arrow of the step: they would strike the names through.
+    // Drawn over the step's rings and arrow, which would cross out the names.
     shapes.extend(heads.into_iter().map(|(at, column)| column.head(at, stage, look)));
     for (lane, frame) in of_lanes.iter().enumerate() {
         boxes::holder(stage, lane, *frame, &mut shapes);
@@ -161,8 +161,8 @@ pub fn draw(stage: &Stage, look: &Look) -> Picture {
     }
 }
 
-/// A thin line between any two boxes that had to do with each other, below the boxes. Where they are few, they point the way that
-/// work goes: out of a partition or the outbox to whoever takes it, else from who asks to what is asked.
+/// A thin line between boxes that interacted, drawn below the boxes. If there are few, arrows show the flow of work: from a
+/// partition or the outbox to its reader, and otherwise from caller to callee.
 fn paths(stage: &Stage, frames: &[Frame], is_at_rest: bool, out: &mut Vec<Shape>) {
     let outbox = stage.lane(OUTBOX);
     let mut paths: Vec<([usize; 2], bool)> = Vec::new();
@@ -180,7 +180,7 @@ fn paths(stage: &Stage, frames: &[Frame], is_at_rest: bool, out: &mut Vec<Shape>
         let [from, to] = if takes { [row, actor] } else { [actor, row] }.map(|lane| frames[lane]);
         let (from, to) = (from.edge(&to), to.edge(&from));
         out.push(Shape::rule(from, to, if are_few { Ink::Faint } else { Ink::Grid }));
-        // While a step is told, its arrow alone points.
+        // While a step is shown, only its own arrow has a head.
         if are_few && is_at_rest {
             out.extend(arrow_head(from, to).map(|barb| Shape::rule(barb, to, Ink::Faint)));
         }
@@ -192,7 +192,7 @@ fn other_end(stage: &Stage, mark: &Mark) -> Option<usize> {
     mark.row_lane.or_else(|| lock_service::place(stage).filter(|_| stage.leases.answered(mark.seq)))
 }
 
-/// Whether the entry that is told is nobody's step: it begins or ends an outage, or reads what is left in the end.
+/// Whether the current entry has no actor: it starts or ends an outage, or is the final read.
 fn is_nobodys(stage: &Stage, look: &Look) -> bool {
     let told = look.selected.or(look.lit.last().copied()).or(look.now);
     let mut moments = stage.outages.iter().flat_map(|outage| [Some(outage.from), outage.until]).flatten();
@@ -211,7 +211,7 @@ fn last_marks(stage: &Stage) -> Vec<Option<u64>> {
     last
 }
 
-/// Who does something now that leaves no mark and touches nobody.
+/// The actor whose current step has no mark and touches nothing.
 fn thinks(stage: &Stage, look: &Look) -> Option<usize> {
     let now = look.now.filter(|_| look.selected.is_none() && look.lit.is_empty() && !stage.is_over)?;
     let does_it = |lane: &Lane| lane.kind == LaneKind::Actor && lane.last_seq == now;
@@ -225,8 +225,8 @@ fn found_in_the_end(stage: &Stage, look: &Look) -> Option<usize> {
     look.lit.iter().rev().find_map(|seq| stage.mark_of(*seq)?.row_lane)
 }
 
-/// The mark of the step that is shown: the one that was picked, else the latest. An answer goes to whoever called its actor;
-/// where nobody did and the answer is what broke, what led to it is shown.
+/// The mark of the selected step, or else of the latest. A response goes to its actor's caller; if there is none and the
+/// response is the violation, its cause is shown.
 fn looked_at(stage: &Stage, look: &Look) -> Option<Mark> {
     // In the end the last step is seldom the one that matters.
     let broke = look.breaches.first().filter(|_| stage.is_over).map(|breach| breach.seq);
@@ -237,7 +237,7 @@ fn looked_at(stage: &Stage, look: &Look) -> Option<Mark> {
     }
     let before = || stage.marks.iter().rev().take(MARKS_LOOKED_AT).filter(|mark| mark.seq < shown.seq);
     let mut calls = before().filter(|mark| mark.kind == MarkKind::Call && mark.row_lane == Some(shown.lane));
-    // Only where the answer is the breach: else the step before it would look like one more.
+    // Only if the response is the violation; otherwise the step before it would look like a further step.
     let own =
         || before().filter(|mark| mark.lane == shown.lane).take_while(|mark| mark.kind != MarkKind::Begin);
     let led_to_it = || own().find(|mark| mark.row_lane.is_some() && broke == Some(shown.seq));
@@ -302,7 +302,7 @@ fn label(words: &str, (x, y): Point, room: f64, actor: &Frame, out: &mut Vec<Sha
             put(y - 1.5 * LINE_PX, first);
             put(y - LINE_PX / 2.0, second);
         }
-        // In a crowd the next box lies there.
+        // In a crowded column the next box is there.
         None if actor.is_crowd => put(actor.y + actor.h - EDGE_PX, words),
         None => put(actor.y + actor.h + EDGE_PX + LINE_PX, words),
     }

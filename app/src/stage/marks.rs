@@ -7,15 +7,15 @@ use crate::words::stage::amount;
 
 /// Half the size of a mark.
 const R: f64 = 6.0;
-/// The same in a crowd.
+/// The same in a dense diagram.
 const R_CROWD: f64 = 3.0;
-/// The least where it is no crowd.
+/// The minimum in a diagram that is not dense.
 const R_MIN: f64 = 4.0;
 /// What stays free between two marks that follow each other.
 const APART_PX: f64 = 1.5;
 /// By how much a crash stands out of its lane, above and below.
 const CRASH_PX: f64 = 8.0;
-/// With fewer pixels for each entry, marks are a crowd: smaller, and without anything beside them.
+/// With fewer pixels per entry the diagram is dense: marks are smaller and have no labels.
 pub const CROWD_PX: f64 = 4.0;
 /// With at least this many pixels for each entry, words stand above marks.
 pub const WORDS_PX: f64 = 13.0;
@@ -56,7 +56,7 @@ impl Room {
     }
 }
 
-/// Whether the mark tells of trouble, and must be seen however dense the picture is.
+/// Whether the mark shows a problem, and must be visible however dense the diagram is.
 pub fn is_trouble(kind: MarkKind) -> bool {
     matches!(
         kind,
@@ -79,7 +79,7 @@ pub fn draw(mark: &Mark, at: Point, room: Room, words: Option<&str>, out: &mut V
         MarkKind::Read => out.push(Shape::Circle { at, r, ink: Ink::Read, fill: Fill::Outline }),
         MarkKind::Write => square(at, room, out),
         MarkKind::BlindWrite => blind_write(at, r, out),
-        // Nothing was written, and that is what protects: trouble has another colour.
+        // A conflict is the protection at work, so it does not get the colour of a problem.
         MarkKind::Conflict => out.extend(Shape::cross(at, r + 2.0, Ink::NotDone)),
         MarkKind::Refused => refused(at, r, out),
         MarkKind::Insufficient => insufficient(at, r, out),
@@ -105,7 +105,7 @@ pub fn draw(mark: &Mark, at: Point, room: Room, words: Option<&str>, out: &mut V
     beside(mark, at, room, words, out);
 }
 
-/// Somebody looked and changed nothing: not the same as nothing, and it must not hide what was done.
+/// A poll that changed nothing. It must be visible without hiding other marks.
 pub fn idle((x, y): Point) -> Shape {
     Shape::Bar { x: x - 1.0, y: y - 1.0, w: 2.0, h: 2.0, ink: Ink::Faint, fill: Fill::Solid }
 }
@@ -149,7 +149,7 @@ fn pointing((x, y): Point, r: f64, leaves: bool) -> Vec<Point> {
     vec![(base, y - r), (tip, y), (base, y + r)]
 }
 
-/// A box with a bar across: it lies somewhere, and nobody gets it.
+/// A box with a bar across: the message is stored, but no longer delivered.
 fn put_aside((x, y): Point, r: f64, out: &mut Vec<Shape>) {
     let (ink, r) = (Ink::Trouble, r + 1.0);
     out.push(Shape::Bar { x: x - r, y: y - r, w: 2.0 * r, h: 2.0 * r, ink, fill: Fill::Outline });
@@ -164,7 +164,7 @@ fn crash((x, y): Point, room: Room, out: &mut Vec<Shape>) {
     out.push(Shape::Line { points, ink: Ink::Trouble, width: 3.0, dashed: false });
 }
 
-/// Two posts: whoever stood still goes on from here.
+/// Two posts: a paused actor resumes here.
 fn stall((x, y): Point, room: Room, out: &mut Vec<Shape>) {
     let half = room.half + 2.0;
     for x in [x - 3.0, x + 3.0] {
@@ -211,7 +211,7 @@ fn flag(mark: &Mark, (x, y): Point, room: Room, out: &mut Vec<Shape>) {
     let top = y - room.half - 8.0;
     let ink = if mark.kind == MarkKind::Done { Ink::Done } else { Ink::NotDone };
     out.push(Shape::Line { points: vec![(x, y + room.half), (x, top)], ink, width: 2.0, dashed: false });
-    // In a crowd the poles alone stand for what went well: their cloths would cover each other.
+    // In a dense diagram only the poles mark successes; the flags would overlap.
     if mark.kind == MarkKind::Done && room.entry_px < CROWD_PX {
         return;
     }
@@ -291,7 +291,7 @@ pub fn lock((x, y): Point, w: f64, holder: &str, ink: Ink, large: bool, out: &mu
     let points = vec![(left, shut), (left, top), (right, top), (right, shut)];
     out.push(Shape::Line { points, ink: Ink::Paper, width: 1.5, dashed: false });
     out.push(Shape::Bar { x: x + 3.5, y: shut, w: 7.0, h: 5.0, ink: Ink::Paper, fill: Fill::Solid });
-    // The number alone tells one buyer from another.
+    // The number is enough to identify a buyer.
     let number = holder.rsplit('-').next().unwrap_or_default();
     let fits = |words: &&str| lock_width(words, large) <= w;
     if let Some(words) = [holder, number].into_iter().find(fits) {
@@ -329,7 +329,7 @@ fn beside(mark: &Mark, (x, y): Point, room: Room, words: Option<&str>, out: &mut
         let ink = if mark.kind == MarkKind::Crash { Ink::Trouble } else { Ink::Text };
         out.push(Shape::label((x, y - above - room.lift), words, ink));
     }
-    // What is handed out again says so above.
+    // A redelivery is labelled above its mark.
     if mark.attempt > 1
         && mark.kind != MarkKind::Deliver
         && (has_amount(mark.kind) || is_of_messages(mark.kind) || mark.kind == MarkKind::Conflict)

@@ -157,7 +157,7 @@ impl<'a> Brush<'a> {
             return self.context.fill_rect(x, y, w, h);
         }
         self.context.begin_path();
-        // In a crowd nobody sees that corners are round, and a plain rectangle is many times cheaper.
+        // Rounded corners are invisible on small shapes, and a plain rectangle is much cheaper.
         if w < ROUND_PX || self.context.round_rect_with_f64(x, y, w, h, 3.0).is_err() {
             self.context.rect(x, y, w, h);
         }

@@ -180,11 +180,11 @@ fn scale(stage: &Stage, look: &Look, gutter: f64) -> Scale {
     // Where a run that is over is not in view as a whole, what was broken is.
     let broken = || look.breaches.first().filter(|_| stage.is_over && look.axis == Axis::Entries);
     let focus = look.focus.or_else(|| broken().map(|breach| breach.seq));
-    // A part that was chosen moves for what is looked at alone.
+    // A range that the user chose moves only to reveal the selected entry.
     let focus = if matches!(look.zoom, Zoom::Part(..)) { look.focus } else { focus };
     // Evidence is seen as a whole, too: what lies between steps back.
     let is_proof = !look.lit.is_empty() && stage.seq <= BY_ENTRY_MAX as u64;
-    // And so is a run that is over, with the causes at its beginning, as long as its marks are no crowd.
+    // So is a finished run, whose causes are at its start, unless its marks are too dense.
     let fits = |length: usize| length.saturating_sub(UNDRAWN) as f64 * CROWD_PX <= ends.1 - ends.0;
     let is_whole = is_proof || look.axis == Axis::Entries && look.length.is_some_and(fits);
     let zoom = if is_whole && look.zoom == Zoom::Auto { Zoom::Whole } else { look.zoom };
@@ -270,7 +270,7 @@ impl Pen<'_> {
                 _ => vec![lane.name.as_str()],
             };
             let count = lines.len();
-            // Whoever does something now.
+            // The actor of the current step.
             let ink = if lane.last_seq > 0 && lane.last_seq == self.now() { Ink::Lit } else { Ink::Text };
             // Each line needs its height, or it runs into the next lane's.
             let is_high = place.height >= if count == 1 { 2.0 * LINE_PX } else { THREE_LINES_PX };
@@ -329,13 +329,13 @@ pub fn clip(words: &str, letters: usize) -> String {
     words.chars().take(letters.saturating_sub(1)).chain(['\u{2026}']).collect()
 }
 
-/// A name, or as much of it as so many letters hold: its end tells it from its like.
+/// Shortens a name to so many letters, keeping the end that distinguishes it.
 pub fn squeeze(name: &str, letters: usize) -> String {
     let count = name.chars().count();
     if count <= letters || letters <= 2 * NAME_END {
         return clip(name, letters);
     }
-    // A number tells it by itself.
+    // A trailing number is enough to distinguish it.
     let end = name.rsplit_once('-').map_or(NAME_END, |(_, number)| NAME_END.min(number.len() + 1));
     let (head, end) = (name.chars().take(letters - end - 1), name.chars().skip(count - end));
     head.chain(['\u{2026}']).chain(end).collect()

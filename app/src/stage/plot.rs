@@ -14,8 +14,8 @@ const RIGHT: f64 = 200.0;
 const RIGHT_NARROW: f64 = 56.0;
 const TOP: f64 = 28.0;
 const BOTTOM: f64 = 40.0;
-/// The inks of the lines, in order; with more lines they begin anew. That of trouble is not among them: a line that is
-/// merely the second one has done nothing wrong.
+/// The colours of the lines, repeated as needed. The colour of problems is left out, because a line's position says nothing
+/// about its result.
 const INKS: [Ink; 6] = [Ink::Read, Ink::Done, Ink::Wait, Ink::Transaction, Ink::Text, Ink::Message];
 /// Names at the ends of lines are at least this far apart.
 const NAME_PX: f64 = 15.0;
@@ -68,7 +68,7 @@ pub fn plot(window: f64, values: &[u64], lines: &[Line], across: &str, up: &str)
                 });
             }
         }
-        // Who lies below another line still shows around its dots.
+        // A line below another one stays visible around its dots.
         let r = DOT_PX + above as f64 * (DOT_GROWS_PX / (lines.len() - 1).max(2) as f64);
         let dots = points.iter().map(|&at| Shape::Circle { at, r, ink, fill: Fill::Solid });
         shapes.extend(dots.collect::<Vec<_>>());

@@ -170,7 +170,7 @@ fn Card(board: Board, contender: Contender, shelf: Shelf, painter: Painter) -> i
         let store = header.engines.get("store").map_or("", String::as_str);
         words::extent(store, elapsed_us, replay.axis_now() == Axis::Entries)
     });
-    // Its verdict would be read as that of somebody who has come through it.
+    // Otherwise its verdict would suggest that the strategy survived the crash.
     let spared = piece(move || {
         let is_asked =
             |run: &RunSummary| run.spec.hardships.iter().any(|hardship| hardship.kind == HardshipKind::Crash);

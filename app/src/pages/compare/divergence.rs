@@ -11,7 +11,7 @@ use crate::browser;
 use crate::live::{Each, press};
 use crate::words::compare as words;
 
-/// For each run but the first: the first deed that is not the same as in that one, beside what was done there.
+/// For each run but the first: its first action that differs from the first run, beside that run's action.
 #[component]
 pub fn Partings(
     /// The runs, with the titles of their strategies.
@@ -55,7 +55,7 @@ pub fn Partings(
     })
 }
 
-/// The first deeds in which two runs differ, by their entries; none for a run that is over by then.
+/// The entries of the first actions in which two runs differ; none for a run that has already ended.
 struct Parting {
     there: Option<u64>,
     here: Option<u64>,
@@ -83,7 +83,7 @@ fn parting(one: &Contender, other: &Contender) -> Option<Parting> {
     })
 }
 
-/// Whoever asks for a lease again and again waits once.
+/// Repeated requests for a lease count as one wait.
 fn deeds(entries: &[Entry]) -> impl Iterator<Item = &Entry> {
     let mut waiting = Vec::new();
     entries.iter().filter(move |entry| {
@@ -102,7 +102,7 @@ fn deeds(entries: &[Entry]) -> impl Iterator<Item = &Entry> {
     })
 }
 
-/// Whether an entry changes something, or says that somebody or something was turned away or has to wait.
+/// Whether an entry changes data, or records a refusal or a wait.
 fn is_deed(entry: &Entry) -> bool {
     matches!(
         entry.event,
@@ -122,7 +122,8 @@ fn is_deed(entry: &Entry) -> bool {
     )
 }
 
-/// What was done, as far as two strategies can do the same. Who did it is chance: with other steps the seed picks others.
+/// An action in a form that is comparable across strategies. It omits the actor, because the seed picks other actors when
+/// the steps differ.
 fn deed(entry: &Entry) -> (&'static str, Option<&RowRef>, String) {
     let (row, what) = match &entry.event {
         Event::Wrote { row, now, .. } => (Some(row), now.amount.to_string()),

@@ -47,7 +47,7 @@ pub fn Outcomes(
                     .map_or_else(|| strategy.to_owned(), |card| card.title.clone())
             })
         };
-        // Of runs that are not here as a whole nobody can say what comes next.
+        // A partly loaded run cannot be compared to its end.
         let is_here = |run: &Contender| {
             run.replay.count.track();
             run.replay.with_entries(|entries| {
@@ -107,7 +107,7 @@ fn figures(price: &Price) -> [(&'static str, String, bool); FIGURES] {
         counted(RETRIES, price.retries),
         counted(WASTED, price.wasted),
         counted(LOCK_WAITS, price.waits),
-        // Whoever queues for a single writer waits for no lock: it shows here alone.
+        // Queueing for a single writer is not a lock wait, so it shows only in the latency.
         (words::ANSWERED_WITHIN, words::answered_within(price), price.operations > 0 && price.p95_us > 0),
         (FIRST_TO_LAST, duration(price.elapsed_us), true),
     ]
@@ -150,7 +150,7 @@ fn rulings(judged: &[(String, Verdict)], board: Board, shelf: Shelf) -> Vec<Line
     judgements.iter().map(|judgement| line(&judgement.invariant)).collect()
 }
 
-/// The words for an invariant that held and is known to break: the run's story knows whether that was luck.
+/// The label for an invariant that held but has a counterexample. The explanation says whether it held by chance.
 fn luck(run: &Contender, invariant: &str) -> &'static str {
     if story::takes_more(run.replay, invariant) { words::TAKES_MORE } else { words::HELD_THIS_TIME }
 }

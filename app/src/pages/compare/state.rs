@@ -177,7 +177,7 @@ impl Board {
         self.contenders.set(Vec::new());
         self.stop_clock();
         spawn_local(async move {
-            // All at once: whoever is shown already would be drawn anew with each that comes.
+            // Start all runs before showing any, or each arrival would redraw the others.
             let mut started: Vec<(String, RunSummary)> = Vec::new();
             for spec in specs {
                 match client::start(&spec).await {
@@ -218,7 +218,7 @@ impl Board {
     /// Where the runs are shown side by side, and up to which moment (tracked).
     pub fn seen(&self) -> Option<(String, Look)> {
         let is_there = !self.contenders.with(Vec::is_empty);
-        // What is typed for the next runs moves nobody who looks at these.
+        // Editing the form for the next runs does not affect the following screens.
         is_there.then(|| (self.page(), self.look()))
     }
 
@@ -226,7 +226,7 @@ impl Board {
         untrack(|| [browser::path(), encode(&self.asked())].concat())
     }
 
-    /// Shows all runs up to the moment that somebody else looks at.
+    /// Shows all runs up to the presenter's position.
     pub fn look_like(&self, look: Look) {
         self.playing.set(false);
         self.clock.set(look.shown);

@@ -19,7 +19,7 @@ use crate::words::compare as words;
 /// What was measured, strategy by strategy.
 type Measured = Vec<(String, Vec<Swept>)>;
 
-/// The panel; nothing where no knob says how many ask at the same time.
+/// The panel; nothing if the scenario has no parameter for concurrency.
 #[component]
 pub fn SweepPanel(
     /// The page.
@@ -46,7 +46,7 @@ pub fn SweepPanel(
             window_event_listener(Custom::<web_sys::Event>::new("resize"), move |_| measured.notify());
         on_cleanup(move || handle.remove());
     });
-    // To measure takes a while: who comes back from a run's own page, or loads this one anew, finds the plots again.
+    // Measuring is slow, so the plots are restored after going back or reloading.
     effect(move || {
         let specs = untrack(|| board.specs()).unwrap_or_default();
         let swept = |spec| Some((title(shelf, spec), client::swept(spec)?.points));

@@ -44,8 +44,7 @@ impl Asked {
             let place = |entries: &[Entry]| part.with_value(|part| part.settled(entries, &verdict));
             Some(replay.with_entries(place))
         });
-        // The run is over in an instant, and is then shown slowly enough to be followed, from the first step that somebody takes;
-        // in the end all of it is in view.
+        // The run finishes at once and is then replayed slowly from its first step. At the end all of it is in view.
         effect(move || {
             if replay.verdict.with(Option::is_some) && replay.position.get_untracked() == Some(0) {
                 let steps = |entries: &[Entry]| entries.iter().position(|entry| entry.actor.is_some());
@@ -112,7 +111,7 @@ pub(super) fn Scene(
         if asked.settled.get().is_some() {
             played.set(Some(number));
             let told = format!("told-{number}");
-            // Whoever has read on is not called back.
+            // Do not scroll back if the user has read on.
             if !browser::is_above(&told) {
                 browser::scroll_soon(&told, false);
             }
@@ -169,7 +168,7 @@ fn Unplayable(answers: Vec<String>, sentence: String) -> impl IntoView {
     }
 }
 
-/// The answers, the run that one of them starts, and who was right.
+/// The answers, the run that an answer starts, and the result.
 #[component]
 fn Foretelling(asked: Asked, answers: Vec<String>, spec: Spec, id: String, shelf: Shelf) -> impl IntoView {
     let (replay, told_id) = (asked.replay, id.clone());
@@ -254,7 +253,7 @@ fn Run(asked: Asked, told_id: String, shelf: Shelf) -> impl IntoView {
             return view! { <VerdictLine replay shelf /> }.into_any();
         }
         let told_id = told_id.clone();
-        // The button goes with what it ends, and whoever pressed it by a key must not lose the place.
+        // The button disappears, so the keyboard focus must move elsewhere.
         let to_the_end = move || {
             browser::hand_focus_to(&told_id);
             replay.seek(usize::MAX);
@@ -269,7 +268,7 @@ fn Run(asked: Asked, told_id: String, shelf: Shelf) -> impl IntoView {
         }
         .into_any()
     });
-    // Of the story a lesson shows the signs alone: it has words of its own.
+    // A lesson has its own text, and uses only the explanation's labels in the diagram.
     start_story(replay);
     let mut painter = Painter::default();
     painter.is_told = false;
@@ -283,7 +282,7 @@ fn Run(asked: Asked, told_id: String, shelf: Shelf) -> impl IntoView {
     }
 }
 
-/// What is said to the reader: what to do, what goes on, and who was right.
+/// The status line: what to do, what is happening, and whether the answer was right.
 #[component]
 fn Told(asked: Asked, answers: Vec<String>, id: String) -> impl IntoView {
     let answered = move || match (asked.said.get(), asked.settled.get()) {

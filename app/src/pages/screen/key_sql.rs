@@ -32,7 +32,7 @@ pub fn KeySql(replay: Replay) -> impl IntoView {
     let listed = Memo::new(move |_| {
         replay.generation.track();
         let shown = replay.shown();
-        // Nobody can read the statements of a live run as they pass.
+        // The statements of a live run pass too fast to read.
         let seqs = match (is_at_end(), replay.is_live()) {
             (true, _) => decisive(replay),
             (false, true) => Vec::new(),

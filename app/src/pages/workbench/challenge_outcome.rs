@@ -112,7 +112,7 @@ fn choose_again(means: Means) -> AnyView {
         .into_any()
 }
 
-/// After a crash or a standstill that did not do it: back to the run without one, and its list of steps.
+/// After a crash or a pause that did not solve the challenge: returns to the run without one, and its list of steps.
 #[component]
 fn Calm(challenge: Challenge, replay: Replay, shelf: Shelf) -> impl IntoView {
     let played = replay.run.with_untracked(|run| run.as_ref().map(|run| run.spec.clone()))?;

@@ -55,7 +55,7 @@ pub fn CrashMatrix(workbench: Workbench) -> impl IntoView {
 fn try_all(trying: Trying, workbench: Workbench, tried_with: RwSignal<String>) {
     let Some(mut spec) = trying.begin(workbench) else { return };
     let designs = workbench.form.shelf.with_value(|catalog| designs(&spec, catalog));
-    // What the form lets strike elsewhere would be blamed on the crash.
+    // Failures caused by the form's other faults would be blamed on the crash.
     spec.hardships.clear();
     tried_with.set(words::tried_with(&workbench.form.shelf.with_value(|catalog| {
         // What a column sets itself is not the form's to say.
@@ -144,7 +144,7 @@ fn table(columns: &[Column], workbench: Workbench, tried_with: String) -> AnyVie
     .into_any()
 }
 
-/// What a crash can do to a design: shares of steps alone would praise whoever takes more of them.
+/// The failures of a design, as counts. A percentage would favour designs with more steps.
 fn sum(column: &Column, workbench: Workbench) -> String {
     let mut harm: Vec<(String, usize)> = Vec::new();
     for point in column.points.iter().filter(|point| !point.is_fine() || point.needs_a_person) {

@@ -55,7 +55,7 @@ fn column(workbench: Workbench, spec: &Spec, Explored { orders, is_all }: Explor
     Column { title, points: broken.into_iter().chain(fine).map(|order| point(order, spec)).collect() }
 }
 
-/// The strategy, the settings and the hardships.
+/// The strategy, the settings and the injected faults.
 fn told(spec: &Spec, catalog: &Catalog) -> String {
     let card = catalog.strategy(&spec.scenario, &spec.strategy);
     let mut told = card.map(|card| card.title.clone()).unwrap_or_default();
@@ -66,7 +66,7 @@ fn told(spec: &Spec, catalog: &Catalog) -> String {
     told
 }
 
-/// An order as the page shows it: who took which steps, and what came of it; to be played at the form's pace.
+/// An interleaving for display: its turns and its result, to be played at the form's speed.
 fn point(order: Order, form: &Spec) -> Point {
     let at = order.turns(words::THEN);
     let spec = Spec { pace: form.pace, ..order.spec };

@@ -111,7 +111,7 @@ fn in_a_line(facts: Vec<(String, String)>) -> String {
     facts.collect::<Vec<_>>().join(" \u{b7} ")
 }
 
-/// After a run by hand: whether its aim was reached, which is to break something.
+/// After a manual run: whether the user broke an invariant.
 #[component]
 fn Reached(workbench: Workbench) -> impl IntoView {
     let is_by_hand = move || {
@@ -129,7 +129,7 @@ fn Reached(workbench: Workbench) -> impl IntoView {
     view! { <div class="said" aria-live="polite">{told}</div> }
 }
 
-/// After a run: its own link, and what the story would try next; where that is a challenge, the answer is not given away.
+/// After a run: its link and the suggested next run. A challenge gets no suggestion, which would reveal the answer.
 #[component]
 fn NextSteps(workbench: Workbench, is_challenge: bool) -> impl IntoView {
     let link = piece(move || {
@@ -159,7 +159,7 @@ fn NextSteps(workbench: Workbench, is_challenge: bool) -> impl IntoView {
     .into_any()
 }
 
-/// After a run: the same moves under any other strategy that is on this engine.
+/// After a run: replays its interleaving with another strategy that this database supports.
 #[component]
 fn SameMoves(workbench: Workbench) -> impl IntoView {
     let chosen = RwSignal::new(String::new());

@@ -29,7 +29,7 @@ pub struct Trying {
     pub columns: RwSignal<Vec<Column>>,
     /// What is being tried, in words; nothing when nothing is.
     pub said: RwSignal<String>,
-    /// What kept it from being tried.
+    /// Why the search failed.
     pub problem: RwSignal<Option<String>>,
 }
 
@@ -62,8 +62,8 @@ impl Trying {
     }
 }
 
-/// What else than its strategy decides what comes of a spec in any order: the engines, the knobs and the retries that are not
-/// at their defaults, and the seed, which draws rows and trouble.
+/// The settings besides the strategy that affect every interleaving: the engines, the non-default parameters and retries,
+/// and the seed, which picks rows and faults.
 pub fn settings(spec: &Spec, catalog: &Catalog) -> Vec<String> {
     let knobs = catalog.scenario(&spec.lab, &spec.scenario).map_or(&[][..], |card| &card.knobs);
     let (mut told, is_usual) = (Vec::new(), spec.retry == Retry::default());

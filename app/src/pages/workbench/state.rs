@@ -36,7 +36,7 @@ const LOOK_AGAIN: Duration = Duration::from_millis(25);
 /// And how often: after ten seconds the feed is lost, not slow.
 const LOOKS_MAX: u32 = 400;
 
-/// So many runs are kept in mind, so as not to lead to them again.
+/// This many runs are remembered, so that they are not suggested again.
 const PLAYED_MAX: usize = 32;
 
 /// The workbench's state. Copies are the same workbench.
@@ -46,7 +46,7 @@ pub struct Workbench {
     pub form: Form,
     /// The run on the screen.
     pub replay: Replay,
-    /// The hand at it.
+    /// Manual control of that run.
     pub hand: Hand,
     /// Why no run was started.
     pub problem: RwSignal<Option<String>>,
@@ -97,7 +97,7 @@ impl Workbench {
         if untrack(|| self.is_busy()) {
             return;
         }
-        // The keyboard's place is where the run was started, not where the last move of another one was made.
+        // The focus stays where the run was started, and does not return to the last step of an earlier run.
         self.hand.pressed.set_value(None);
         match self.form.spec.get_untracked() {
             Ok(spec) if self.form.is_at_odds_with_given(&spec) => {
@@ -148,7 +148,7 @@ impl Workbench {
                     workbench.said.set(workbench.guess.get_untracked());
                     workbench.guess.set(None);
                     match spec.pace {
-                        // A run by hand brings its own panel into view.
+                        // A manual run scrolls to its own panel.
                         _ if is_by_hand => {}
                         Pace::Instant if !spec.is_scheduled() => browser::jump_to_stage(),
                         _ => browser::scroll_to_stage(),
@@ -175,8 +175,8 @@ impl Workbench {
         });
     }
 
-    /// What the story would run next, and what it calls that (tracked). A breach leads to its cure, however often that was seen;
-    /// a run that held leads to something new, or else the two would lead to each other for ever.
+    /// The suggested next run and its title (tracked). A violation always leads to its fix. A run that held leads to a new
+    /// run, or the two would suggest each other forever.
     pub fn next(&self) -> Option<(String, Spec)> {
         let is_broken = self.replay.verdict.with(|verdict| verdict.as_ref().is_some_and(Verdict::is_broken));
         let is_new = |spec: &Spec| !self.played.with_value(|played| played.contains(&unpaced(spec)));
@@ -231,17 +231,17 @@ impl Workbench {
         });
     }
 
-    /// Starts a run by hand from the moment that is shown.
+    /// Starts a manual run from the current position.
     pub fn take_over(&self) {
         self.start_by_hand(self.replay.taken_over());
     }
 
-    /// Starts the run by hand again, changed in one thing.
+    /// Restarts the manual run with one change.
     pub fn play_anew(&self, anew: Anew) {
         self.play_anew_within(anew, LOOKS_MAX);
     }
 
-    /// The moves so far are read off the entries, and those of the last one may come later than the offer that followed it.
+    /// The steps so far are read from the entries, and those of the last step may arrive after the next offer.
     fn play_anew_within(self, anew: Anew, looks: u32) {
         let replay = self.replay;
         replay.take_waiting();
@@ -263,11 +263,11 @@ impl Workbench {
         set_timeout(again, LOOK_AGAIN);
     }
 
-    /// The run on the screen makes room: nobody would move it any more.
+    /// Cancels the run on the screen, which could no longer be controlled.
     fn start_by_hand(&self, spec: Result<Spec, &'static str>) {
         match spec {
             Ok(spec) => {
-                // Its first moves are known already: nothing was foretold.
+                // Its first steps are already known, so there is no prediction.
                 self.guess.set(None);
                 self.start_instead(spec);
             }
@@ -288,7 +288,7 @@ impl Workbench {
         self.start(spec);
     }
 
-    /// The moves of the run that is over, under another strategy: what to run, and the other strategies (tracked).
+    /// The finished run's interleaving as a spec, and the other strategies that can replay it (tracked).
     pub fn same_moves(&self) -> Option<(Spec, Vec<StrategyCard>)> {
         let spec = self.replay.run.with(|run| run.as_ref().map(|run| run.spec.clone()));
         let spec = spec.filter(|_| self.replay.is_over())?;
@@ -317,8 +317,8 @@ impl Workbench {
         }));
     }
 
-    /// What the form asks for, to be compared: with the moves that were made, where they are made by hand or a hand has
-    /// broken something in a live run (tracked).
+    /// The form's spec for the comparison, with the recorded steps of a manual run or of a live run with manual faults
+    /// (tracked).
     pub fn to_compare(&self) -> Option<Spec> {
         let spec = self.form.spec.get().ok()?;
         if let Some((_, moved)) = self.troubled.get().filter(|(live, _)| *live == spec) {

@@ -9,12 +9,12 @@ use crate::form::Form;
 use crate::live::{attribute, effect, text};
 use crate::words::controls as words;
 
-/// One knob of the scenario.
+/// One parameter of the scenario.
 #[component]
 pub fn KnobField(
     /// The form.
     form: Form,
-    /// The knob.
+    /// The parameter.
     knob: Knob,
 ) -> impl IntoView {
     let Knob { name, label, help, unit, min, max, words, .. } = knob;
@@ -34,7 +34,7 @@ pub fn KnobField(
     view! { <SelectField form key=name testid label help picks /> }.into_any()
 }
 
-/// A number that is not a knob.
+/// A number that is not a parameter of the scenario.
 #[component]
 pub fn NumberField(
     /// The form.

@@ -27,7 +27,7 @@ impl Filter {
         filter
     }
 
-    /// Has whoever asks told of each change.
+    /// Subscribes the caller to every change.
     pub fn track(&self) {
         self.actor.track();
         self.kind.track();

@@ -33,7 +33,7 @@ pub fn LivePicture(
     hover: RwSignal<Option<u64>>,
     /// Which picture it is.
     view: Memo<View>,
-    /// What it says to those who cannot see it.
+    /// The text alternative.
     label: Live<String>,
     /// The name for tests.
     testid: &'static str,
@@ -63,7 +63,7 @@ pub fn LivePicture(
             on:pointerup=move |_| painter.held.set_value(None)
             on:pointerleave=move |_| painter.held.set_value(None)
             on:click=move |event| {
-                // Who let go of the picture has picked nothing.
+                // The end of a drag selects nothing.
                 if let Some(seq) = painter.hit(&event).filter(|_| !painter.was_dragged.get_value()) {
                     painter.open_column(replay, seq);
                     replay.select(seq);
@@ -96,11 +96,11 @@ pub struct Painter {
     followed: StoredValue<Option<u64>>,
     /// Whether it has moved the picture since.
     was_dragged: StoredValue<bool>,
-    /// Whether the story's first sentence stands beside it, whose numbers its marks then bear.
+    /// Whether the explanation's first sentence is beside it; the cited marks then show their numbers.
     pub is_told: bool,
 }
 
-/// The picture in a hand.
+/// The state of a drag.
 #[derive(Debug, Clone, Copy)]
 struct Hold {
     /// Where it was taken, from the window's left edge.
@@ -199,12 +199,12 @@ impl Painter {
         self.was_dragged.set_value(false);
     }
 
-    /// What is in view now that the picture was moved along; nothing while nobody moves it, or all of the run is in view.
+    /// The visible range during a drag; nothing if there is no drag, or if the whole run is in view.
     fn dragged(&self, event: &PointerEvent) -> Option<(f64, f64)> {
         let Hold { x, width, part: (from, to) } = self.held.get_value()?;
         let (by, length) = (x - f64::from(event.client_x()), to - from);
         if event.buttons() == 0 {
-            // It was let go where nobody told the page.
+            // The button was released outside the page.
             self.held.set_value(None);
             return None;
         }
@@ -300,8 +300,8 @@ impl Painter {
     }
 }
 
-/// Draws again whenever something that the picture shows has changed. Without a view it is the lanes of a run among others,
-/// of which a room is told no story.
+/// Redraws whenever the diagram's inputs change. Without a view it draws the lanes of a run in a comparison, which has no
+/// explanation in a presentation.
 pub fn watch(
     canvas: NodeRef<Canvas>,
     painter: Painter,
@@ -331,7 +331,7 @@ pub fn watch(
     effect(move || {
         theme.track();
         replay.generation.track();
-        // What is told above it takes room, too.
+        // The caption above it takes room too.
         let is_told =
             painter.is_told && replay.position.get().is_none() && (view.is_some() || !presenting.get());
         let cited = if is_told { story::cited_in_headline(replay) } else { Vec::new() };
@@ -372,7 +372,7 @@ pub fn watch(
 
 fn observe_width(frame: HtmlElement, width: RwSignal<f64>) {
     let measured = frame.clone();
-    // An observer tells the first width too, once the page is laid out: to ask now would have it laid out twice.
+    // The observer also reports the first width, after layout; measuring now would force a second layout.
     let measure = move || width.set(f64::from(measured.client_width()));
     let react = Closure::<dyn Fn()>::new(measure);
     if let Ok(observer) = ResizeObserver::new(react.as_ref().unchecked_ref()) {

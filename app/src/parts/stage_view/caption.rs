@@ -37,7 +37,7 @@ pub(super) fn Caption(
     // What shows all of a run that is over waits for a press, and what goes too fast for being stopped.
     let is_at_rest =
         move || replay.is_over() && replay.position.get().is_none() && !is_picked() && !is_proof();
-    // Who steps to the end is led back by that, and must not take it for one step more.
+    // Stepping to the end jumps back to the decisive entry, which must not look like a further step.
     let why_this = move || {
         if is_at_rest() && hover.get().is_none() && seen.get().is_some() { words::DECIDED } else { "" }
     };
@@ -60,22 +60,21 @@ pub(super) fn Caption(
     });
     let sent = piece(move || {
         let entry = entry()?;
-        // How the tables were made is for whoever asks.
+        // The table definitions are shown only on request.
         if matches!(entry.event, Event::Setup { .. }) && !is_picked() {
             return None;
         }
         if !entry.sql.is_empty() {
-            // Easier to read than numbers and a list; the inspector has them apart, as they were sent.
-            // The lab's bookkeeping is for whoever asks.
+            // Inline values are easier to read; the inspector shows them separately, as they were sent. Bookkeeping is
+            // shown only on request.
             let pieces = if is_picked() { weighed(&entry.sql) } else { shortened(&entry.sql) }.into_iter();
             let pieces = pieces.map(|(weight, piece)| view! { <span class=weight.class()>{piece}</span> });
             return Some(view! { <code>{pieces.each()}</code> }.into_any());
         }
-        // That nothing was sent is news for whoever asks.
+        // The absence of SQL is mentioned only on request.
         (is_picked() || has_sent(&entry)).then(|| sent(&entry, replay))
     });
-    // Its room is there before anything is picked, so that a press on the picture does not move the picture. What needs more
-    // scrolls in it.
+    // The caption's space is reserved, so that selecting a mark does not move the diagram. Longer content scrolls.
     view! {
         <div
             class="stage-told"
@@ -128,13 +127,13 @@ pub(super) fn told(replay: Replay, shelf: Shelf, seq: Option<u64>) -> String {
     entry.map(|entry| words::entry(entry.seq, &replay.said(&entry))).unwrap_or_default()
 }
 
-/// The entry that is told, where the pointer may be over one (tracked).
+/// The entry that the caption describes, including the one under the pointer (tracked).
 pub(super) fn looked_at(replay: Replay, hover: Option<RwSignal<Option<u64>>>) -> Option<u64> {
     let lit = replay.lit.with(|lit| lit.last().copied());
     lit.or_else(|| hover?.get()).or_else(|| replay.selected.get()).or_else(|| replay.happens_now())
 }
 
-/// Whether a crowd is at work, of which nobody can read each step (tracked).
+/// Whether entries arrive too fast to describe each one (tracked).
 pub(super) fn is_too_fast(replay: Replay, hover: RwSignal<Option<u64>>) -> bool {
     let stands = replay
         .offer
@@ -142,7 +141,7 @@ pub(super) fn is_too_fast(replay: Replay, hover: RwSignal<Option<u64>>) -> bool 
     replay.is_followed() && !stands && looked_at(replay, Some(hover)).is_none()
 }
 
-/// How many entries have been told (tracked). A proof is told piece by piece: what comes after the piece has not happened yet.
+/// The number of entries shown so far (tracked). While evidence is highlighted, later entries count as not yet happened.
 pub(super) fn told_so_far(replay: Replay) -> usize {
     replay.lit.with(|lit| lit.last().map(|seq| *seq as usize)).unwrap_or(usize::MAX).min(replay.shown())
 }

@@ -12,23 +12,23 @@ use crate::replay::Replay;
 use crate::testids;
 use crate::words::code as words;
 
-/// Whoever has done nothing in so many entries is not shown.
+/// An actor without an entry among this many is not shown.
 const LOOKED_BACK_MAX: usize = 2_000;
 /// So many lines stay in sight above and below that of the entry.
 const LINES_AROUND: i32 = 4;
 /// Where more stand at one line, the last to come is named and the others are counted.
 const NAMED_MAX: usize = 2;
-/// The id of the line of the entry that is told.
+/// The id of the current entry's line.
 const NOW: &str = "code-now";
 
-/// The code at the entry that is told above the picture.
+/// The code at the current entry.
 #[component]
 pub(super) fn Code(replay: Replay, shelf: Shelf, hover: RwSignal<Option<u64>>) -> impl IntoView {
     let moment = Memo::new(move |_| {
         let seq = looked_at(replay, Some(hover)).map_or_else(|| replay.shown(), |seq| seq as usize);
         seq.min(replay.count.get())
     });
-    // Whoever chooses the next move wants to know what each would do, not what it did.
+    // In manual mode the user needs each actor's next line, not its last.
     let ahead = Memo::new(move |_| {
         let looks_back = replay.position.get().is_some() || replay.focus().or(hover.get()).is_some();
         let offer = replay.offer.get().filter(|offer| offer.mover == Mover::Hand);
@@ -100,10 +100,10 @@ fn functions(source: &str) -> Vec<(u32, &str)> {
     lines
 }
 
-/// Whoever is offered for a step stands before that, everybody else where its last entry came from.
+/// An actor that is offered a step stands before that step; any other stands at the line of its last entry.
 fn signs(entries: &[Entry], ahead: &[Standing]) -> Vec<Sign> {
     let ahead = || ahead.iter().filter(|standing| matches!(standing.stand, Stand::AtStep { .. }));
-    // Who moved last is named at the marked line, too: else that would seem to be somebody else's.
+    // The actor of the last step is also named at the highlighted line, which would otherwise seem to be another actor's.
     let is_behind = |entry: &&Entry| {
         entries.last().is_some_and(|last| last.seq == entry.seq)
             || ahead().all(|other| entry.actor.as_deref() != Some(&other.actor))
@@ -116,11 +116,11 @@ fn signs(entries: &[Entry], ahead: &[Standing]) -> Vec<Sign> {
     standing(entries).into_iter().filter(is_behind).map(sign).chain(ahead().map(next)).collect()
 }
 
-/// Each actor's last entry, that of whoever moved last first.
+/// Each actor's last entry, the most recent first.
 fn standing(entries: &[Entry]) -> Vec<&Entry> {
     let mut last: Vec<&Entry> = Vec::new();
     for entry in entries.iter().rev().take(LOOKED_BACK_MAX) {
-        // That a choice was passed over moves nobody.
+        // A skipped choice does not move its actor.
         if !matches!(entry.event, Event::Departed { .. })
             && last.iter().all(|other| other.actor != entry.actor)
         {

@@ -21,7 +21,7 @@ const TOGETHER_MAX: usize = 3;
 /// So many are offered by name; the others are reached through their entries.
 const OFFERED_MAX: usize = 50;
 
-/// The ids of the box that scrolls, and of the line in it that is told.
+/// The ids of the scrolling box and of the current line in it.
 const BOX: &str = "flow-box";
 const NOW: &str = "flow-now";
 
@@ -29,14 +29,14 @@ const NOW: &str = "flow-now";
 struct Seen<'a> {
     replay: Replay,
     subject: &'a str,
-    /// The entry that is told above the picture, and the evidence.
+    /// The current entry and the evidence.
     lit: &'a [u64],
     breaches: &'a [Breach],
-    /// Whether a line has been named as the one that is told: a crash stands in every box that it struck.
+    /// Whether a line is already marked as current; a crash appears in every box that it affected.
     has_now: &'a Cell<bool>,
 }
 
-/// The flows of a small run, or that of the entry that is told.
+/// All flows of a small run, or else the flow of the current entry.
 #[component]
 pub(super) fn Flows(
     replay: Replay,
@@ -118,7 +118,7 @@ fn flow(entries: &[Entry], seen: &Seen) -> Option<AnyView> {
     Some(view! { <div class="flow">{title}{hops}</div> }.into_any())
 }
 
-/// Those who have the subject from this hop, each with those who have it from them.
+/// The hops that received the subject from this hop, each with its own successors.
 fn hops(flow: &Flow, parent: Option<usize>, seen: &Seen) -> Option<AnyView> {
     let own = flow.hops.iter().enumerate().filter(|(_, hop)| hop.from.map(|(from, _)| from) == parent);
     let branch = |(place, hop): (usize, &Hop)| {
@@ -132,7 +132,7 @@ fn hops(flow: &Flow, parent: Option<usize>, seen: &Seen) -> Option<AnyView> {
 fn card(hop: &Hop, seen: &Seen) -> AnyView {
     let said: Vec<(&Deed, String)> =
         hop.deeds.iter().filter_map(|deed| Some((deed, words::deed(deed.entry, hop)?))).collect();
-    // Whoever asks in vain does so many times.
+    // Failed attempts repeat many times.
     let lines =
         said.chunk_by(|one, other| one.1 == other.1 && one.0.fate.is_none()).map(|same| line(same, seen));
     let actor = hop.first.actor.as_deref().unwrap_or_default().to_owned();

@@ -37,7 +37,7 @@ pub(super) fn for_proof(picture: &HtmlElement) -> Option<f64> {
     Some(below_outcome(picture)? - if matches(ONE_COLUMN) { height(".run-bar") } else { 0.0 })
 }
 
-/// In a run by hand whose moves stand below the picture; nothing elsewhere.
+/// The height in a manual run with its choices below the diagram; nothing otherwise.
 pub(super) fn by_hand(picture: &HtmlElement) -> Option<f64> {
     let frame = picture.closest(".is-choosing .stage-scroll").ok()??;
     matches(ONE_COLUMN).then(|| f64::from(frame.client_height()))

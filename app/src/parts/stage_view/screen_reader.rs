@@ -14,9 +14,9 @@ use crate::words::stage as words;
 
 /// The log holds the latest entries only.
 const LOG_MAX: usize = 12;
-/// It changes at most this often, and so does what is said to somebody who steps.
+/// The minimum time between two announcements, also while the user steps.
 const PAUSE: Duration = Duration::from_millis(400);
-/// While a run moves by itself: less than a step at the slowest pace, so that each of those is said.
+/// The same while a run advances: shorter than a step at the slowest speed, so that each step is announced.
 const MOVING_PAUSE: Duration = Duration::from_millis(1_500);
 /// The same after more entries were passed over than come with one step: about as long as a sentence takes.
 const FAST_PAUSE: Duration = Duration::from_secs(5);

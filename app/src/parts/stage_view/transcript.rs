@@ -14,10 +14,10 @@ use crate::words::transcript as words;
 
 /// With more actors the columns begin anew from the left (`transcript.css`); each line names its actor anyway.
 const COLUMNS_MAX: usize = 4;
-/// The id of the line of the entry that is told.
+/// The id of the current entry's line.
 const NOW: &str = "transcript-now";
 
-/// The statements around the entry that is told above the picture.
+/// The statements around the current entry.
 #[component]
 pub(super) fn Transcript(replay: Replay, hover: RwSignal<Option<u64>>) -> impl IntoView {
     let told = Memo::new(move |_| looked_at(replay, Some(hover)));
@@ -97,7 +97,7 @@ fn is_listed(entry: &Entry) -> bool {
     entry.actor.is_some() && (stops || is_outside || !entry.sql.is_empty())
 }
 
-/// Who has a column, in the order of the lanes.
+/// The actors that have a column, in the order of the lanes.
 fn actors(header: Option<&Entry>, entries: &[Entry]) -> Vec<String> {
     let Some(Event::Header(header)) = header.map(|entry| &entry.event) else { return Vec::new() };
     let has_sent = |actor: &&String| entries.iter().any(|entry| entry.actor.as_deref() == Some(actor));

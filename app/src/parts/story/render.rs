@@ -13,14 +13,14 @@ const LONG: usize = 200;
 /// What belongs to the word before it.
 const ENDS: [char; 5] = ['.', ',', ';', ':', ')'];
 
-/// The story as the page shows it: one sentence for the line above the picture, [`super::BREAK`], all of it for the panel, and
-/// after one more what the buttons run that lead on, as [`super::next`] reads it. Then, apart in the same way, what
-/// held by luck, where protections were seen at work, and the name of each invariant that the first sentence is not about, and why it broke.
+/// Renders the explanation as parts separated by [`super::BREAK`]: the sentence above the diagram, the full text, the
+/// suggested runs for [`super::next`], the invariants that held by chance, the protections, and the name and cause of each
+/// further violation.
 pub fn html(story: &Story) -> String {
     // Views may ask for the owner of what they make, even where nothing changes.
     Owner::new().with(|| {
         let first = headline(&story.why).map(|sentence| match sentence.kind {
-            // What did not come is no news for whoever reads one line.
+            // A fault that did not occur is not worth the headline.
             Kind::Untested => {
                 let link = story
                     .next
@@ -49,11 +49,11 @@ fn saves(story: &Story) -> String {
     story.saves().map(|saved| format!("{} {}\n", saved.seq, saved.words)).collect()
 }
 
-/// What held though it is known to break, with the names of these invariants for [`super::was_luck`]: beside another strategy a
-/// tick would be read as a promise.
+/// The invariants that held although they have a counterexample, with their names for [`super::was_luck`]. In a comparison,
+/// a tick alone would look like a guarantee.
 fn luck(story: &Story) -> String {
     let lucky: Vec<&Pledge> = story.promise.iter().filter(|pledge| pledge.is_known_to_break()).collect();
-    // Right below a breach it would else be read as the reason for that.
+    // Directly below a violation, this would otherwise read as its cause.
     let beside = if story.why.iter().any(|sentence| sentence.kind == Kind::Cause) {
         words::story::NOT_BROKEN
     } else {
@@ -68,7 +68,7 @@ fn luck(story: &Story) -> String {
     alike.collect()
 }
 
-/// That many were left without what they asked for: whoever reads one line would take a protection for a success.
+/// Says that operations gave up; the headline alone would make the protection look like a success.
 fn given_up(why: &[Sentence]) -> Option<String> {
     headline(why).filter(|sentence| sentence.kind == Kind::Protection)?;
     let mut counts = why.iter().flat_map(|sentence| &sentence.counts);
@@ -76,7 +76,7 @@ fn given_up(why: &[Sentence]) -> Option<String> {
     Some(format!(" {}", words::story::given_up(times)))
 }
 
-/// What is known to break though it held: whoever reads one line about a protection at work would take the strategy for a cure.
+/// Names what can still break; a headline about a protection would make the strategy look like a complete fix.
 fn all_the_same(story: &Story) -> Option<String> {
     headline(&story.why).filter(|sentence| matches!(sentence.kind, Kind::Protection | Kind::Trouble))?;
     let mut lucky = story.promise.iter().filter(|pledge| pledge.is_known_to_break());
@@ -104,8 +104,7 @@ fn address(step: &Step) -> String {
     }
 }
 
-/// What is said above the picture. That trouble came says less than what kept it from doing harm, and that less than a
-/// caveat.
+/// The sentence above the diagram. A caveat ranks above a protection, and a protection above a fault.
 pub fn headline(why: &[Sentence]) -> Option<&Sentence> {
     let first = why.iter().find(|sentence| sentence.kind == Kind::Caveat).or(why.first())?;
     let protection = why.iter().find(|sentence| sentence.kind == Kind::Protection);
@@ -115,7 +114,7 @@ pub fn headline(why: &[Sentence]) -> Option<&Sentence> {
 fn told(story: &Story) -> AnyView {
     let mut pledges: Vec<(String, &Pledge)> = Vec::new();
     for pledge in &story.promise {
-        // What is promised in the same words is said once.
+        // Guarantees with the same text are listed once.
         match pledges.last_mut().filter(|(_, last)| last.text == pledge.text) {
             Some((titles, _)) => *titles += &format!(" \u{b7} {}", pledge.title),
             None => pledges.push((pledge.title.clone(), pledge)),

@@ -22,7 +22,7 @@ pub fn is_partition(name: &str) -> bool {
     name == RETRY_TOPIC || name.starts_with("partition ") || name.starts_with(SECOND_TOPIC)
 }
 
-/// Draws the box of a lane; that of an actor as one who has crashed, if it is to be.
+/// Draws a lane's box, and an actor's as crashed if requested.
 pub(super) fn draw(stage: &Stage, lane: usize, frame: Frame, is_dead: bool, out: &mut Vec<Shape>) {
     let row = &stage.lanes[lane];
     let Frame { x, y, w, h, is_crowd, .. } = frame;
@@ -48,7 +48,7 @@ pub(super) fn draw(stage: &Stage, lane: usize, frame: Frame, is_dead: bool, out:
     // A row's name is its table and its key; where both do not fit, the key says which one it is. A partition's number would
     // be taken for an amount.
     let key = row.name.split_once(' ').map(|(_, key)| key);
-    // In a crowd the right half of a box is left to a sign.
+    // In a crowded column the right half of a box is reserved for a symbol.
     let room = if is_crowd { letters(frame) / 2 } else { letters(frame) };
     let name = key.filter(|_| room < row.name.len() && !is_partition(&row.name)).unwrap_or(&row.name);
     if is_crowd {
@@ -65,7 +65,7 @@ pub(super) fn draw(stage: &Stage, lane: usize, frame: Frame, is_dead: bool, out:
     said(frame, &held, Ink::Text, out);
 }
 
-/// Who has the row of a lane locked, or which lease its actor goes by, on its box's upper edge, where no words stand.
+/// The lock holder of a row, or the lease of an actor, on the box's upper edge, which has no text.
 pub(super) fn holder(stage: &Stage, lane: usize, Frame { x, y, w, .. }: Frame, out: &mut Vec<Shape>) {
     let believed = stage.leases.believed(lane);
     let is_gone = believed.is_some() && stage.token(lane) != believed;
@@ -151,7 +151,7 @@ fn actor(stage: &Stage, lane: usize, frame: Frame, is_dead: bool, out: &mut Vec<
     }
 }
 
-/// The messages as signs: open ones wait, filled ones are with a consumer who has not acknowledged them.
+/// Draws the messages: outlined ones are waiting, and filled ones are delivered but not acknowledged.
 fn partition(stage: &Stage, lane: usize, frame: Frame, out: &mut Vec<Shape>) {
     let lying: Vec<bool> = stage.lying(lane).map(|lying| lying.with.is_some()).collect();
     let waiting = lying.iter().filter(|is_with| !**is_with).count();

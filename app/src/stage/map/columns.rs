@@ -12,19 +12,19 @@ use crate::words::{outages, stage as words};
 /// The columns from left to right.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Column {
-    /// Those who ask, order or publish.
+    /// Clients and publishers.
     Askers,
-    /// Those who carry out what is asked for.
+    /// Services.
     Services,
     /// What they write, and what is to be sent.
     Outbox,
-    /// Those who send.
+    /// Relays.
     Relays,
     /// Where messages lie.
     Broker,
-    /// Those who get them.
+    /// Consumers.
     Consumers,
-    /// What is kept.
+    /// Stored data.
     Kept,
     /// The payment provider. It stands in the last column, and is no part of the database there.
     Provider,
@@ -66,7 +66,7 @@ impl Column {
     }
 }
 
-/// The column of each lane. A table or row belongs behind whoever touched it first.
+/// The column of each lane. A table or row follows the actor that touched it first.
 fn columns(stage: &Stage) -> Vec<Column> {
     let of_actor = |name: &str| match name.trim_end_matches(|letter: char| letter.is_ascii_digit()) {
         "service-" => Column::Services,
@@ -94,8 +94,8 @@ fn columns(stage: &Stage) -> Vec<Column> {
     stage.lanes.iter().zip(&columns).map(|(lane, column)| column.unwrap_or_else(|| of_row(lane))).collect()
 }
 
-/// The lanes of each column, from left to right. A column that nothing stands in yet has its place from the start if
-/// somebody is there who will need it: the others must not move aside while one looks at them.
+/// The lanes of each column, from left to right. An empty column is reserved if an actor will need it, so that the others
+/// do not move later.
 pub(super) fn grouped(stage: &Stage) -> Vec<(Column, Vec<usize>)> {
     let columns = columns(stage);
     let has = |column| columns.contains(&column);

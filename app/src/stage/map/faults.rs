@@ -79,7 +79,7 @@ pub(super) fn breaches(stage: &Stage, look: &Look, frames: &[Frame], out: &mut V
         let sign = Sign::fitting(&words, w + 2.0 * GAP, look.large);
         // Under the middle of a box stand the words of the arrow to the one below it.
         let aside = if look.width < UPRIGHT_PX { 0.0 } else { (w - sign.w) / 2.0 };
-        // In a crowd there is no room below a box, and it holds its name alone.
+        // In a crowded column there is no room below a box, which shows only its name.
         let (aside, down) = if is_crowd { (w - sign.w, (h - sign.h) / 2.0) } else { (aside, h + 1.0) };
         // On another box it would be read as that one's.
         let is_free = |(aside, down): Point| {

@@ -5,7 +5,7 @@ use lab::fold::{PROVIDER, Stage};
 use super::{Column, Frame, GAP, HEIGHTS, Plan, UPRIGHT_PX, grouped, lock_service};
 use crate::stage::picture::Look;
 
-/// From box to box in a crowd: all of it is to be seen at once.
+/// The gap between boxes in a crowded column, which must fit into view.
 const CROWD_GAP: f64 = 5.0;
 /// The same where a box may need a sign below it, and there are few.
 const SIGN_GAP: f64 = 24.0;
@@ -29,10 +29,9 @@ const HEAD: f64 = 22.0;
 const HEAD_ABOVE: f64 = 7.0;
 /// A lower box has room for its name alone.
 const TWO_LINES: f64 = 48.0;
-/// More boxes in a column are a crowd.
+/// A column with more boxes than this is crowded.
 pub const CROWD: usize = 8;
-/// How many boxes of a crowd stand above each other before another row of them begins; where a room looks at it, no more than
-/// it can see at once.
+/// The number of stacked boxes before a crowded column wraps; in a presentation, only as many as fit into view.
 const CROWD_HIGH: usize = 16;
 /// No box is narrower than its name.
 const NAME_WIDTH: f64 = 96.0;
@@ -76,8 +75,8 @@ pub(super) fn laid_out(stage: &Stage, look: &Look) -> Plan {
     plan
 }
 
-/// The place of a database that lies between the broker and those who publish. They write to both, and nothing leads from the
-/// one to the other: so it stands out of their way, or it would seem to feed the broker.
+/// The position of a database between the publishers and the broker. They write to both, and the two are not connected, so
+/// it stands aside; otherwise it would seem to feed the broker.
 fn passed_by(groups: &[(Column, Vec<usize>)]) -> Option<usize> {
     let is_it = |three: &[(Column, Vec<usize>)]| three[1].0 == Column::Outbox && three[2].0 == Column::Broker;
     groups.windows(3).position(is_it).map(|before| before + 1)
@@ -111,7 +110,7 @@ fn side_by_side(groups: &[(Column, Vec<usize>)], look: &Look, plan: &mut Plan) {
         let (h, gap, _) = fitting(lanes.len(), high, look);
         lanes.len().clamp(1, high) as f64 * (h + gap)
     };
-    // What a crowd is about stands in its midst.
+    // The data that many actors share is centred beside them.
     let crowd = groups.iter().map(|(_, lanes)| lanes).filter(|lanes| lanes.len() > CROWD).map(height);
     let crowd = crowd.fold(0.0, f64::max);
     for (number, (kind, lanes)) in groups.iter().enumerate() {

@@ -15,7 +15,7 @@ const NODE_PX: f64 = 16.0;
 /// A narrower box has no room for nodes beside its name.
 const NODES_WIDTH_MIN: f64 = 110.0;
 
-/// Its place among the boxes, if anybody asks it: after those of the lanes.
+/// Its index among the boxes, after those of the lanes, if it is used.
 pub(super) fn place(stage: &Stage) -> Option<usize> {
     stage.leases.is_used.then_some(stage.lanes.len())
 }

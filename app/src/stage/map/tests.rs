@@ -106,7 +106,7 @@ fn a_press_anywhere_in_a_box_picks_the_latest_entry_that_it_took_part_in() {
     assert_eq!(picture.hit((buyer.x + buyer.w + 20.0, buyer.y)), None);
 }
 
-/// The journals that stories are told from, of all scenarios.
+/// The recorded journals of all scenarios.
 fn excerpts(file: &str) -> impl Iterator<Item = Vec<Entry>> {
     let path = format!("{}/lab/tests/excerpts/{file}.jsonl", env!("CARGO_MANIFEST_DIR"));
     let text = std::fs::read_to_string(path).expect("the excerpts");

@@ -42,7 +42,8 @@ impl Counted {
             MarkKind::Write => Some(Self::Written),
             MarkKind::Publish | MarkKind::Call => Some(Self::Sent),
             MarkKind::Conflict | MarkKind::Refused | MarkKind::Nack => Some(Self::TurnedAway),
-            // A buyer who finds too few has its right answer; a consumer that leaves a row as it is has turned a message away.
+            // Too little stock is a correct result for a buyer; a consumer that leaves a row unchanged has rejected a
+            // message.
             MarkKind::Insufficient if has_messages => Some(Self::TurnedAway),
             MarkKind::Wait => Some(Self::Waited),
             MarkKind::BlindWrite => Some(Self::Overwritten),

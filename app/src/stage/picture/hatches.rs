@@ -14,7 +14,7 @@ const HIGH_PX: f64 = 6.0;
 impl Pen<'_> {
     /// All such writes of a row or a table.
     pub(super) fn hatches(&mut self, place: Place, lane: &Lane) {
-        // Nobody else writes a row in between, so the writes of one transaction follow each other.
+        // No other transaction writes the row in between, so one transaction's writes are consecutive.
         let mut first: Option<&Span> = None;
         for span in lane.spans.iter().filter(|span| span.kind == SpanKind::Uncommitted) {
             first.take_if(|first| first.to_seq != span.to_seq);
@@ -42,7 +42,8 @@ impl Pen<'_> {
                 let to = replaced.map_or(to, |next| self.scale.at(next.seq, next.at_us));
                 self.hatch(place, (from, to), [committed, levels[written].amount]);
             }
-            // The line of a table counts what is committed. One row more waits on top of it, whoever commits meanwhile.
+            // A table's line counts committed rows. The uncommitted row is drawn on top of it, whatever is committed
+            // meanwhile.
             Err(after) if !lane.name.contains(' ') => {
                 let mut amount = before(after);
                 for level in levels[after..].iter().take_while(|level| lasts(level.seq)) {

@@ -18,8 +18,7 @@ const AMOUNT_GAP_PX: f64 = 2.0;
 /// In a lane that is so high, words may stand on two lines, so far apart.
 const TWO_LINES_PX: f64 = 56.0;
 const WORDS_LINE_PX: f64 = 12.0;
-/// What the hand did to a message is said below its mark on the partition's ground, and below the ring around it: above stand
-/// the figures.
+/// A manual action on a message is labelled below its mark and its ring, because the counts are above.
 const BELOW_PX: f64 = 33.0;
 /// From the edge of an operation's bar to words above the outline of its transaction.
 const OUTLINE_PX: f64 = 6.5;
@@ -60,7 +59,7 @@ impl Pen<'_> {
         if self.look.lit.contains(&mark.seq) {
             return None;
         }
-        // Once a standstill is over, its bar says it.
+        // Once a pause has ended, its bar has the label.
         if mark.label == STANDS_STILL && self.stage.lanes[mark.lane].last_seq != mark.seq {
             return None;
         }

@@ -9,13 +9,13 @@ use crate::stage::marks::{self, CROWD_PX, RETRY_PX, Room};
 use crate::stage::shape::{Anchor, Fill, Ink, Point, Shape};
 use crate::words::stage as words;
 
-/// In a crowd, so many ways of messages are still told apart.
+/// The most message paths that are drawn in a dense diagram.
 const FLIGHTS_MAX: usize = 30;
 /// Of more arcs than these, those are drawn that something is said about, and one: the latest, in the end the first.
 const ARCS_MAX: usize = 5;
 /// Through more lanes than these, threads step back.
 const LANES_MAX: usize = 12;
-/// A call reaches the bars of whoever is called from above.
+/// A call reaches the callee's bars from above.
 const CALL_PX: f64 = 4.0;
 /// The cross over a write that was lost: wider than its square, so that both are seen.
 const CROSS_R: f64 = 11.0;
@@ -25,7 +25,7 @@ const LOST_PX: f64 = 30.0;
 const PASS_PX: f64 = 26.0;
 /// The same as a share of the room that an entry has, where that is less.
 const PASS_SHARE: f64 = 0.6;
-/// So far before a message is handed out again its way begins.
+/// A redelivery's path starts this far before the delivery.
 const AGAIN_PX: f64 = 40.0;
 /// From a row's line to the words for its fence.
 const FENCE_PX: f64 = 16.0;
@@ -174,7 +174,7 @@ impl Pen<'_> {
             MarkKind::Write => (Ink::Write, Fill::Solid),
             MarkKind::BlindWrite => (Ink::Trouble, Fill::Solid),
             MarkKind::Conflict => (Ink::NotDone, Fill::Outline),
-            // The flight is drawn instead: it tells from whom to whom.
+            // The message's path is drawn instead, from sender to receiver.
             MarkKind::Publish | MarkKind::Deliver | MarkKind::Ack => return,
             _ => (Ink::Faint, Fill::Outline),
         };
@@ -211,7 +211,7 @@ impl Pen<'_> {
                 continue;
             }
             let at = (to_x, self.places.middle(to.lane));
-            // Whoever published a message has sent it once: handed out again it comes out of its partition.
+            // The publisher sent the message once; a redelivery starts at its partition.
             let again = to.row_lane.filter(|_| to.attempt > 1).map(|queue| self.kept(queue, to));
             let (points, dashed) = match again {
                 Some(kept) => (vec![kept, at], true),
@@ -221,7 +221,7 @@ impl Pen<'_> {
         }
     }
 
-    /// Where a message lay in its partition just before it was handed out.
+    /// A message's position in its partition just before its delivery.
     fn kept(&self, queue: usize, to: &Mark) -> Point {
         let levels = &self.stage.lanes[queue].levels;
         let before = levels.partition_point(|level| level.seq < to.seq).checked_sub(1);
@@ -283,8 +283,7 @@ impl Pen<'_> {
         }
     }
 
-    /// The way of a message, past the marks of whoever did not get it: a line through them would say that it had gone
-    /// through their hands.
+    /// A message's path, around the marks of other actors; a line through them would suggest that they processed it.
     fn way(&self, flight: &Arc, [from, to]: [Point; 2]) -> Vec<Point> {
         let marks = self.stage.marks.get(flight.from..=flight.to).unwrap_or_default();
         let (mut way, pass) = (vec![from], PASS_PX.min(self.scale.entry_px(self.stage) * PASS_SHARE));

@@ -41,7 +41,7 @@ pub struct Look {
 }
 
 impl Look {
-    /// At all of a run that is over, on a picture that nobody touches.
+    /// A static view of a whole finished run.
     pub fn still(width: f64, axis: Axis, breaches: Vec<Breach>) -> Self {
         Self {
             view: View::Lanes,

@@ -19,7 +19,7 @@ const BESIDE_PX: f64 = 36.0;
 const LEAST_PX: f64 = 8.0;
 
 impl Pen<'_> {
-    /// Evidence that is lit has numbers of its own, and where marks stand close nobody could tell whose a number is.
+    /// Highlighted evidence has its own numbers, and between close marks a number would be ambiguous.
     pub(super) fn numbers(&mut self) {
         let entry_px = self.scale.entry_px(self.stage);
         if !self.look.lit.is_empty() || self.is_counted || entry_px < LEAST_PX {

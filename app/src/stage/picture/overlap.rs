@@ -73,7 +73,7 @@ impl Pen<'_> {
 /// How much words say.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Weight {
-    /// Names, amounts, who holds a lock, what was broken.
+    /// Names, amounts, lock holders and violations.
     Always,
     /// What went wrong, and the numbers that the sentence above cites.
     Trouble,

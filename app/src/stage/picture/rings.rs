@@ -14,7 +14,7 @@ const BADGE_PX: f64 = 21.0;
 const BADGE_R: f64 = 9.0;
 /// The radius of a ring: it must not touch the amount over its mark.
 pub(super) const RING_R: f64 = 11.0;
-/// The line of a ring around what is told now, and around evidence that was told before.
+/// The stroke width of the ring around the current entry, and around earlier evidence.
 const BOLD_PX: f64 = 3.0;
 const THIN_PX: f64 = 1.25;
 

@@ -37,7 +37,7 @@ impl Pen<'_> {
         let stage = self.stage;
         for (number, (place, lane)) in self.places.lanes.clone().iter().zip(&stage.lanes).enumerate() {
             let (left, right) = (self.scale.left, self.scale.right);
-            // A table has its ground before it has a row: who writes the first one draws a line down to it.
+            // A table's background exists before its first row, so that the first write has something to point to.
             if lane.kind == LaneKind::Row {
                 self.shapes.push(Shape::rule((left, place.ground()), (right, place.ground()), Ink::Grid));
             }

@@ -187,7 +187,7 @@ fn an_outage_is_a_band_from_its_beginning_to_its_end_or_to_where_the_run_stands(
     assert!((bands[0] - bands[1]).abs() < 0.01, "{bands:?}");
 }
 
-/// Two events are published; each is handed to a consumer of its own, the first one to the upper lane.
+/// Two events are published and delivered to different consumers, the first to the upper lane.
 fn two_messages() -> Stage {
     let told = |seq: u64, actor: &str, kind: &str, id: &str, cause: u64| {
         let message = serde_json::json!({ "id": id, "key": "order-1", "version": 1, "body": {} });

@@ -38,7 +38,7 @@ const SIGN_WEIGHT: usize = 1_000;
 
 /// The invariant that is about reads of what was rolled back afterwards.
 const NO_ABORTED_READ: &str = "no-aborted-read";
-/// The invariant that is about messages nobody got.
+/// The invariant about lost messages.
 const NO_EVENT_LOST: &str = "no-event-lost";
 /// How far to the right a message that was never sent would have gone, and half the cross there.
 const UNSENT_PX: f64 = 70.0;
@@ -53,14 +53,14 @@ pub struct Breach {
     pub seq: u64,
     /// What is the matter: a word or two for each invariant.
     pub words: Vec<String>,
-    /// Whether a message is missing that nobody ever sent.
+    /// Whether a missing message was never published.
     pub is_unsent: bool,
-    /// The first deed among the evidence, where what broke it was about no order and no message.
+    /// The first action in the evidence, if the violation is not about an order or a message.
     pub origin: Option<u64>,
 }
 
 impl Breach {
-    /// The breaches that a verdict found, as far as their entries are at hand; `entries` are a run's first ones.
+    /// The violations in a verdict whose entries are loaded; `entries` are the run's first entries.
     pub fn of(verdict: &Verdict, catalog: &Catalog, entries: &[Entry]) -> Vec<Self> {
         let mut breaches: Vec<Self> = Vec::new();
         let broken = verdict.judgements.iter().filter(|judgement| judgement.ruling == Ruling::Broken);
@@ -83,8 +83,8 @@ impl Breach {
     }
 }
 
-/// The last thing that somebody did among the evidence: what the run itself reads in the end only shows it. Of what was taken
-/// back it is the read.
+/// The last action of an actor in the evidence; the final read only reveals the violation. For an aborted read it is the
+/// read, not the rollback.
 pub fn decisive(judgement: &Judgement, entries: &[Entry]) -> Option<u64> {
     let is_it = |entry: &Entry| {
         let is_taken_back =
@@ -99,13 +99,13 @@ fn entry_at(entries: &[Entry], seq: u64) -> Option<&Entry> {
     entries.get(usize::try_from(seq).ok()?.checked_sub(1)?)
 }
 
-/// Whether the evidence about an event tells that somebody sent it.
+/// Whether the evidence about an event includes its publication.
 fn is_sent(judgement: &Judgement, entries: &[Entry]) -> bool {
     let mut evidence = judgement.evidence.iter().filter_map(|piece| entry_at(entries, piece.seq));
     evidence.any(|entry| matches!(entry.event, Event::Published { .. }))
 }
 
-/// The words of breaches on a ground of their own.
+/// A label for violations, on its own background.
 pub struct Sign {
     line: String,
     /// How wide it is.
@@ -140,8 +140,7 @@ impl<'a> Pen<'a> {
         self.stage.mark_of(seq).filter(|mark| self.scale.shows(self.scale.x_of(mark), self.scale.x_of(mark)))
     }
 
-    /// The way that a message did not go: to whoever is last among the actors. The place where it ends, and how wide that is with
-    /// its words.
+    /// Draws the path that a message never took, to the last actor. Returns its end point and its width with the label.
     fn never_sent(&mut self, (x, y): Point) -> Option<(Point, f64)> {
         let to = self.stage.lanes.iter().rposition(|lane| lane.kind == LaneKind::Actor);
         let entry_px = self.scale.entry_px(self.stage);
@@ -167,7 +166,7 @@ impl<'a> Pen<'a> {
     pub(super) fn breaches(&mut self) {
         let is_proof = !self.look.lit.is_empty();
         let mut taken = Vec::new();
-        // No sign may stand on the end of such a way, whichever breach it is of.
+        // No label of any violation may cover the end of such a path.
         for Breach { seq, .. } in self.look.breaches.iter().filter(|breach| breach.is_unsent) {
             if let Some(mark) = self.shown_mark(*seq).filter(|_| !is_proof || self.look.lit.contains(seq)) {
                 taken.extend(self.never_sent((self.scale.x_of(mark), self.places.middle(mark.lane))));
@@ -185,7 +184,7 @@ impl<'a> Pen<'a> {
         }
     }
 
-    /// What kept trouble from doing harm: a cure has its moment, too.
+    /// Labels the steps at which a protection prevented harm.
     pub(super) fn saves(&mut self) {
         if !self.look.lit.is_empty() || self.is_counted {
             return;
@@ -213,15 +212,15 @@ impl<'a> Pen<'a> {
         sign.draw((x, y), ink, &mut self.shapes);
     }
 
-    /// Where a sign covers no other one and the fewest marks and words: right below its own mark if nothing stands there. Each step
-    /// further away counts as a word that is covered: far from its mark it would be read as somebody else's.
+    /// Finds the place where a label covers no other label and the fewest marks and words, preferably directly below its
+    /// mark. Each step away costs as much as a covered word, because a distant label seems to belong to another mark.
     fn clear_place(&self, (x, y): Point, lane: usize, sign: &Sign, taken: &[(Point, f64)]) -> Point {
         let Sign { w, h, .. } = *sign;
         let near = half(self.places.lanes[lane].height) + BELOW_PX;
         let (mut least, mut best) = (usize::MAX, (x, y + near));
         for step in 0..STEPS {
             let far = near + step as f64 * STEP_PX;
-            // Between low lanes there is no room: above or below its own, it would lie along somebody else's.
+            // Low lanes have no room between them: above or below its own lane, the label would lie on another.
             let (along, aside) = (y - h / 2.0, x + FRAME_R + LEFT_PX + step as f64 * STEP_PX);
             let is_low = self.places.lanes[lane].height < h + 2.0 * BELOW_PX;
             for (top, left) in [

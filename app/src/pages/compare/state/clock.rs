@@ -125,7 +125,7 @@ impl Board {
                 board.clock.set(None);
                 return;
             }
-            // Where nobody does anything, nobody wants to wait.
+            // Skip time in which nothing happens.
             let next_us = board.next_us(at_us, true).unwrap_or_default();
             let is_quiet = next_us > at_us + QUIET_BEATS * by_us;
             board.clock.set(Some(if is_quiet { next_us } else { at_us + by_us }));
