@@ -33,7 +33,7 @@ test('each strategy gets a run of its own on the same seed, and the table says w
 test('each run but the first says where it parts from that one', async ({ lab }) => {
   await lab.open('/compare?lab=concurrency&scenario=stock&schedule=seeded&strategies=unprotected,optimistic');
   await lab.at('run').click();
-  await expect(lab.page.locator('.partings dt')).toHaveText(['Unprotected', 'Optimistic (version)']);
+  await expect(lab.page.locator('.partings dt')).toHaveText(['Unprotected', 'Optimistic locking']);
   await expect(lab.page.locator('.partings dd')).toHaveText([/^buyer-\d writes/, /^buyer-\d finds .* changed/]);
 });
 

@@ -62,7 +62,7 @@ test.describe('workbench', () => {
       promises.some(({ engine, value }) => engine === 'sqlite' && value === 'not-on-this-engine');
     const titles = offered.map((card) => (isMissing(card) ? `${card.title} (not on SQLite)` : card.title));
     expect(titles).toContain('Repeatable read (not on SQLite)');
-    expect(titles).toContain('Optimistic (version)');
+    expect(titles).toContain('Optimistic locking');
     await expect(lab.at('strategy').locator('option')).toHaveText(titles);
   });
 

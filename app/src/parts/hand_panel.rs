@@ -137,7 +137,12 @@ fn Panel(hand: Hand, on_anew: Option<Callback<Anew>>, shelf: Shelf, aims: bool) 
 /// The invariants that can be broken manually, each with its title and conditions. `is_set` selects those for which this
 /// run has the settings, or the others.
 fn breaches(spec: &Spec, catalog: &Catalog, is_set: bool) -> Vec<(String, String)> {
-    let knobs = catalog.scenario(&spec.lab, &spec.scenario).map_or(&[][..], |card| &card.knobs);
+    let card = catalog.scenario(&spec.lab, &spec.scenario);
+    let knobs = card.map_or(&[][..], |card| &card.knobs);
+    // Where the order of delivery alone breaks the strategy, reordering messages does it with one consumer.
+    let may_reorder = card.is_some_and(|card| {
+        card.messages && card.classic.hardships.is_empty() && card.classic.strategy == spec.strategy
+    });
     let has_settings = |cell: &Promise| {
         let witness = cell.witness.as_ref();
         let gives_up = witness.is_none_or(|witness| spec.retry.gives_up_like(&witness.retry));
@@ -149,7 +154,7 @@ fn breaches(spec: &Spec, catalog: &Catalog, is_set: bool) -> Vec<(String, String
             && knobs.iter().all(|knob| {
                 let (needed, set) =
                     (witness.map_or(knob.default, |witness| witness.knob(&knob.name)), spec.knob(&knob.name));
-                let is_alone = set == 1 && needed > 1;
+                let is_alone = set == 1 && needed > 1 && !(may_reorder && knob.name == "consumers");
                 !is_alone
                     && (needed == knob.default
                         || set != knob.default

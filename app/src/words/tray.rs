@@ -8,7 +8,7 @@ use super::units::duration;
 pub const TITLE: &str = "In-flight messages";
 /// The introduction.
 pub const ABOUT: &str = "These messages are in the simulated network; the next consumer receives the \
-    first one. Drag them or use the arrows to reorder. Hold keeps a message here. Duplicate delivers it twice. \
+    first one. Reorder with Earlier and Later, or drag. Hold keeps a message here. Duplicate delivers it twice. \
     After Drop or Drop ack, the broker redelivers it in 500 ms of run time, if attempts are left.";
 
 /// The state of an in-flight message.

@@ -9,6 +9,7 @@ use super::state::Workbench;
 use crate::address;
 use crate::browser;
 use crate::draft::SECTION_KEY;
+use crate::later::once_alive;
 use crate::live::{Each, effect, flag, press, text};
 use crate::testids;
 use crate::words::workbench as words;
@@ -121,7 +122,7 @@ pub fn Tabs(workbench: Workbench) -> impl IntoView {
 #[component]
 pub fn DetailSwitch() -> impl IntoView {
     let shows_all = RwSignal::new(false);
-    effect(move || shows_all.set(!browser::is_simple()));
+    once_alive(move || shows_all.set(!browser::is_simple()));
     let toggle = press(move || {
         shows_all.update(|shows_all| *shows_all = !*shows_all);
         browser::show_everything(shows_all.get_untracked());
