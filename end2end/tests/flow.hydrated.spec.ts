@@ -58,5 +58,5 @@ test('a room sees the line that broke an invariant, however far down the flow it
   await lab.open(`${SHOP}&strategy=no-stage&crash=service-1/commit%231,consumer-1/ack%231`);
   await lab.run();
   await lab.page.keyboard.press('p');
-  await expect(lab.at('flow').getByText('doubled', { exact: true })).toBeInViewport({ ratio: 0.95 });
+  await expect(lab.at('flow').getByText('duplicate effect', { exact: true })).toBeInViewport({ ratio: 0.95 });
 });

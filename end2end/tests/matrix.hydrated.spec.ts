@@ -11,8 +11,8 @@ test('the matrix says where each design loses, invents or doubles, and a cell pl
   await expect(sums).toHaveCount(4);
   await expect(lab.page.getByText(WORDING.triedWithSqlite)).toBeVisible();
   await expect(sums.last()).toHaveText(WORDING.outboxAlwaysHolds);
-  await expect(lab.at('matrix-Publish before commit-service-1/commit#1')).toHaveText('phantom');
-  await expect(lab.at('matrix-Outbox, no inbox-relay/mark#1')).toHaveText('doubled');
+  await expect(lab.at('matrix-Publish before commit-service-1/commit#1')).toHaveText('phantom event');
+  await expect(lab.at('matrix-Outbox, no inbox-relay/mark#1')).toHaveText('duplicate effect');
   const lost = lab.at('matrix-Publish after commit-service-1/publish#1');
   await expect(lost).toHaveText(WORDING.eventLost);
   const { violations } = await new AxeBuilder({ page: lab.page }).analyze();

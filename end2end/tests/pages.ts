@@ -61,7 +61,7 @@ export const PAGES: Stop[] = [
     go: async (lab) => {
       await lab.open('/labs/whole?strategy=no-stage&crash=service-1/commit%231,consumer-1/ack%231&schedule=seeded&picture=flow&pace=instant');
       await lab.run();
-      await expect(lab.at('flow')).toContainText('doubled');
+      await expect(lab.at('flow')).toContainText('duplicate effect');
     },
   },
   {

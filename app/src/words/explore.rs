@@ -21,7 +21,7 @@ pub const THEN: &str = " · ";
 pub fn survived(run: &str, fine: usize, all: usize, is_all: bool) -> String {
     let orders = count(all as u64, "interleaving", "interleavings");
     let rest = if is_all { "" } else { "; there are more" };
-    format!("{run}: passes in {fine} of {orders}{rest}")
+    format!("{run}: holds in {fine} of {orders}{rest}")
 }
 
 /// Ends a truncated list; the command follows.

@@ -31,7 +31,7 @@ pub const BEFORE: &str = "Crash before";
 /// Shown for a design that does not have this step.
 pub const NO_STEP: &str = "no such step";
 /// Shown for a run in which every invariant holds.
-pub const FINE: &str = "passes";
+pub const FINE: &str = "holds";
 /// Shown if every invariant holds only because an order is left for manual repair.
 pub const NEEDS_A_PERSON: &str = "needs manual repair";
 /// Shown if the journal is not enough to decide.
@@ -41,7 +41,7 @@ pub const UNDECIDED: &str = "undecided";
 pub fn came_of(design: &str, harm: &[(String, usize)], all: usize) -> String {
     let points = count(all as u64, "point", "points");
     if harm.is_empty() {
-        return format!("{design}: passes at all {points}");
+        return format!("{design}: holds at all {points}");
     }
     let each = harm.iter().map(|(word, times)| format!("{times} \u{d7} {word}"));
     format!("{design}, {points}: {}", each.collect::<Vec<_>>().join("; "))

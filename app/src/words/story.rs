@@ -27,6 +27,5 @@ pub const NOT_BROKEN: &str = "Not broken here: ";
 
 /// Introduces a caveat in the line above the diagram.
 pub fn but(caveat: &str) -> String {
-    // It comes as HTML. All other caveats begin with a name.
-    format!("But {}", caveat.replacen("Nobody ever applied", "nobody ever applied", 1))
+    format!("Caveat: {caveat}")
 }

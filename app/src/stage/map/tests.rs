@@ -272,7 +272,7 @@ fn who_was_refused_a_lease_that_is_free_by_now_waits_for_nobody() {
         serde_json::json!({ "type": "lease-released", "lease": lease, "token": 1, "was_held": true });
     let events = [granted("buyer-1", 1), (Some("buyer-2"), refused), (Some("buyer-1"), released)];
     assert!(says(&after(&events[..2]), "waits for the lease of stock sku-001"));
-    assert!(says(&after(&events), "waits to ask again") && says(&after(&events), "no lease is held"));
+    assert!(says(&after(&events), "waits to retry") && says(&after(&events), "no lease is held"));
 }
 
 #[test]
