@@ -63,7 +63,7 @@ pub fn Screen(
     children: Option<Children>,
 ) -> impl IntoView {
     let replay = hand.replay;
-    // While a run waits for the next step, its own panel has the wait-for graph. In a live run the graph changes too fast.
+    // A waiting run shows the wait-for graph in its own panel; in a live run it changes too fast.
     let had_waits = move || {
         let waits = |stage: &Stage| stage.has_waits;
         (replay.is_over() || hand.goes_on() && !replay.is_live())
@@ -80,21 +80,18 @@ pub fn Screen(
         if browser::is_above(browser::OUTCOME) {
             browser::scroll_to_stage();
         }
-        // The pressed button disappears with the run, so the focus must move. An interrupted run may be replaced by one
-        // that has the button again.
+        // The pressed button disappears, so the focus moves; an interrupted run's successor has it again.
         let is_finished = replay.state.get_untracked() == Some(State::Finished);
         if is_finished && hand.pressed.try_update_value(Option::take).flatten().is_some() {
             browser::focus(browser::OUTCOME);
         }
     });
     following::lead(move || replay.seen());
-    // A challenge that asks for a crash or a pause needs the list of steps first, and open. In other challenges it would
-    // mislead.
+    // A challenge that asks for a crash or a pause needs the steps first; in others they would mislead.
     let challenge = address::said(CHALLENGE_KEY);
     let is_challenge = challenge.is_some();
     let asked = challenge.and_then(|name| shelf.with_value(|catalog| Asked::by(catalog.challenge(&name)?)));
     let crash_points = move || view! { <CrashPoints replay shelf asked /> };
-    // The panels about a run are hidden until there is one.
     let has_run = replay.run.with_untracked(Option::is_some);
     view! {
             <ConnectionState replay shelf />
