@@ -51,6 +51,8 @@ pub struct Findings {
     found_at: Option<u64>,
     /// By invariant: whether it has been true, before the sessions or after a run.
     has_been_true: Vec<bool>,
+    /// By session: whether it has ever ended without an error.
+    has_succeeded: Vec<bool>,
     incomplete: Option<String>,
     errors: Vec<ErrorCount>,
     states: BTreeSet<String>,
@@ -63,7 +65,8 @@ impl Findings {
         let has_been_true = harness.invariants().await?.iter().map(|invariant| invariant.holds()).collect();
         let needs_states = harness.script.invariants.is_empty() || harness.options.exhaustive;
         let serial = if needs_states { Some(Serial::new(harness).await?) } else { None };
-        Ok(Self { has_been_true, serial, ..Self::default() })
+        let has_succeeded = vec![false; harness.script.sessions.len()];
+        Ok(Self { has_been_true, has_succeeded, serial, ..Self::default() })
     }
 
     /// Marks the search as incomplete. The first reason stays.
@@ -153,6 +156,13 @@ impl Findings {
                 });
             }
         }
+        for (has_succeeded, session) in self.has_succeeded.iter_mut().zip(&harness.script.sessions) {
+            *has_succeeded |= run
+                .steps
+                .iter()
+                .rfind(|step| step.session == session.name)
+                .is_none_or(|last| last.error.is_none());
+        }
         for (has_been_true, invariant) in self.has_been_true.iter_mut().zip(&ending.invariants) {
             *has_been_true |= invariant.holds();
         }
@@ -180,11 +190,14 @@ impl Findings {
         match invariants.find(|(_, has_been_true)| !**has_been_true).filter(|_| !self.is_proved()) {
             None => Ok(()),
             Some((invariant, _)) => Err(Failure::Script(invariant.query.place.error(format!(
-                "the invariant {:?} is false before any session ran, and after each of the {} interleavings that were \
-                 tried; that is not a race, so check the invariant and the setup{}",
+                "the invariant {:?} is false before any session ran, and after every interleaving that was \
+                 tried ({}); that is not a race, so check the invariant and the setup{}",
                 clip(&invariant.name),
                 self.runs,
-                self.errors.first().map_or(String::new(), |error| format!(". A session failed: {} ({})", error.message, error.code)),
+                self.errors.first().map_or(String::new(), |error| format!(
+                    ". A session failed: {} ({})",
+                    error.message, error.code
+                )),
             )))),
         }
     }
@@ -197,6 +210,16 @@ impl Findings {
         if self.shortest.is_some() && self.broken_runs == self.runs + self.stress_runs {
             notes
                 .push("Every interleaving that ran is broken, also the sessions one after the other.".into());
+        }
+        // Pruning may always give the same copy of a session the losing part.
+        let sessions = || harness.script.sessions.iter().zip(&self.has_succeeded);
+        for (session, _) in sessions().filter(|_| self.runs > 0) {
+            if !sessions().any(|(copy, has_succeeded)| copy.program == session.program && *has_succeeded) {
+                notes.push(format!(
+                    "Session {} ended with an error in every run; check that this is intended.",
+                    session.name
+                ));
+            }
         }
         if harness.script.invariants.is_empty() {
             notes.push("The script has no invariant, so the final tables were compared with those of serial orders. Values that were read are not compared.".into());

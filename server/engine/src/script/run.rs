@@ -286,9 +286,8 @@ impl<'h, 'a> Run<'h, 'a> {
 
     /// Does what disconnecting would, if the session may have left settings, temporary tables or locks behind.
     async fn reset(&mut self, index: usize) -> Result<bool, Failure> {
-        let has_settings =
-            || self.sessions[index].program.statements().any(|statement| statement.starts_with(&["set"]));
-        let is_needed = self.harness.conflicts.opaque.is_some() || has_settings();
+        let is_needed =
+            self.harness.conflicts.opaque.is_some() || self.sessions[index].program.has_lasting_setting();
         if is_needed {
             self.harness.scheduler.reset(index).await?;
         }

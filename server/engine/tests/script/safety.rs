@@ -84,8 +84,9 @@ async fn a_dump_cannot_switch_to_a_real_database() {
 
 #[tokio::test]
 async fn without_the_privilege_for_a_login_or_a_database_the_script_is_refused() {
-    let create =
-        "create role only_databases login createdb password 'p'; create role only_login login password 'p'";
+    // These logins also cover SCRAM; the test server's own uses MD5.
+    let create = "set password_encryption = 'scram-sha-256';
+        create role only_databases login createdb password 'p'; create role only_login login password 'p'";
     sqlx::raw_sql(create).execute(&mut postgres().await).await.unwrap();
     let place = options().postgres.unwrap().split_once('@').unwrap().1.to_owned();
     let text = with_table("a\nselect 1;");

@@ -97,6 +97,7 @@ async fn an_error_rolls_back_ends_the_session_and_is_counted() {
         assert_eq!(report.verdict, Verdict::Holds, "{report:?}");
         let counts: Vec<_> = report.errors.iter().map(|error| (error.code.as_str(), error.count)).collect();
         assert_eq!(counts, [(code, report.runs), ("gset", report.runs)]);
+        assert!(report.notes.iter().any(|note| note.contains("one ended with an error in every run")));
     }
 }
 

@@ -1,7 +1,7 @@
 //! Compiles a session's statements and backslash commands into a list of operations with jumps.
 
 use super::expression::Condition;
-use super::statement::{self, Statement, Use, unset};
+use super::statement::{self, Kind, Outputs, Statement, Use, unset};
 use super::tokens::Token;
 use crate::script::ScriptError;
 use crate::script::failure::{Place, clip};
@@ -36,6 +36,16 @@ impl Program {
         self.operations.iter().filter_map(|operation| match operation {
             Operation::Statement(statement) => Some(statement),
             _ => None,
+        })
+    }
+
+    /// Whether a SET may outlast the session's transactions. SET TRANSACTION just before BEGIN does not.
+    pub fn has_lasting_setting(&self) -> bool {
+        self.operations.iter().enumerate().any(|(index, operation)| {
+            let Operation::Statement(statement) = operation else { return false };
+            let is_used_up = statement.starts_with(&["set", "transaction"])
+                && matches!(self.operations.get(index + 1), Some(Operation::Statement(next)) if next.kind == Kind::Begin);
+            statement.starts_with(&["set"]) && !is_used_up
         })
     }
 
@@ -86,8 +96,8 @@ struct OpenIf {
 struct Compiler {
     program: Program,
     open: Vec<OpenIf>,
-    /// For each statement: the index of its operation, and whether it runs in every case.
-    statements: Vec<(usize, bool)>,
+    /// For each statement: the index of its operation, whether it runs in every case, and what it sets.
+    statements: Vec<(usize, bool, Outputs)>,
 }
 
 impl Compiler {
@@ -106,21 +116,20 @@ impl Compiler {
         let is_known =
             |used: &Use| [CLIENT_ID, ROW_COUNT].contains(&used.name.as_str()) || self.source(used).is_some();
         statement.uses.retain(|used| !used.may_be_slice || is_known(used));
-        let uses = statement.uses.clone();
+        let (uses, outputs) = (statement.uses.clone(), Outputs::of(&statement));
         let index = self.push(Operation::Statement(statement));
         self.tie(&uses)?;
-        self.statements.push((index, self.open.is_empty()));
+        self.statements.push((index, self.open.is_empty(), outputs));
         Ok(())
     }
 
     /// The earliest operation whose value this variable may still have.
     fn source(&self, used: &Use) -> Option<usize> {
         let mut earliest = None;
-        for &(index, is_certain) in self.statements.iter().rev() {
-            let Operation::Statement(statement) = &self.program.operations[index] else { continue };
-            if used.name == ROW_COUNT || statement.may_set(&used.name) {
-                earliest = Some(index);
-                if is_certain && (used.name == ROW_COUNT || statement.has_pair("as", &used.name)) {
+        for (index, is_certain, outputs) in self.statements.iter().rev() {
+            if used.name == ROW_COUNT || outputs.may_set(&used.name) {
+                earliest = Some(*index);
+                if *is_certain && (used.name == ROW_COUNT || outputs.has_alias(&used.name)) {
                     break;
                 }
             }

@@ -1,5 +1,6 @@
 //! One SQL statement: where it ends, what kind it is, and which variables it uses.
 
+use std::collections::HashSet;
 use std::ops::Range;
 
 use super::tokens::{Class, Token};
@@ -67,19 +68,6 @@ impl Statement {
         self.tokens.windows(2).any(|pair| pair[0].is(first) && pair[1].is(second))
     }
 
-    /// Whether its `\gset` may set this variable. Only the database knows the columns for certain.
-    pub fn may_set(&self, name: &str) -> bool {
-        let Some(column) = self.gset.as_ref().and_then(|prefix| name.strip_prefix(prefix.as_str())) else {
-            return false;
-        };
-        let is_wildcard = |pair: &[Token]| {
-            pair[1].is("*") && pair[0].is_any(&["select", "distinct", "all", "returning", ",", ".", ")"])
-        };
-        !self.tokens[0].is_any(&["select", "with", "insert", "update", "delete"])
-            || self.tokens.windows(2).any(is_wildcard)
-            || self.tokens.iter().any(|token| token.text.eq_ignore_ascii_case(column))
-    }
-
     /// The SQL with a literal in place of each variable.
     pub fn render(
         &self,
@@ -104,6 +92,44 @@ impl Statement {
         }
         sql.push_str(&self.sql[done..]);
         Ok(sql)
+    }
+}
+
+/// The variables that a statement's `\gset` may set. Only the database knows the columns for certain.
+#[derive(Default)]
+pub struct Outputs {
+    prefix: Option<String>,
+    may_be_any: bool,
+    words: HashSet<String>,
+    aliases: HashSet<String>,
+}
+
+impl Outputs {
+    pub fn of(statement: &Statement) -> Self {
+        let (Some(prefix), tokens) = (&statement.gset, &statement.tokens) else { return Self::default() };
+        let is_wildcard = |pair: &[Token]| {
+            pair[1].is("*") && pair[0].is_any(&["select", "distinct", "all", "returning", ",", ".", ")"])
+        };
+        Self {
+            prefix: Some(prefix.clone()),
+            may_be_any: !tokens[0].is_any(&["select", "with", "insert", "update", "delete"])
+                || tokens.windows(2).any(is_wildcard),
+            words: tokens.iter().map(|token| token.text.to_lowercase()).collect(),
+            aliases: tokens
+                .windows(2)
+                .filter(|pair| pair[0].is("as"))
+                .map(|pair| format!("{prefix}{}", pair[1].text))
+                .collect(),
+        }
+    }
+
+    pub fn may_set(&self, name: &str) -> bool {
+        let column = self.prefix.as_ref().and_then(|prefix| name.strip_prefix(prefix.as_str()));
+        column.is_some_and(|column| self.may_be_any || self.words.contains(column))
+    }
+
+    pub fn has_alias(&self, name: &str) -> bool {
+        self.aliases.contains(name)
     }
 }
 
