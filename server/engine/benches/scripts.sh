@@ -35,7 +35,7 @@ rate "PostgreSQL, check --no-reduce" "$(runs)"
 
 explored=1000
 timed env -u INTERLEAVE_ENGINE "$interleave" explore - --orders "$explored" \
-    <<<'{"lab":"concurrency","scenario":"stock","strategy":"unprotected","knobs":{"buyers":4,"stock":4}}'
+    <<<'{"lab":"concurrency","scenario":"stock","strategy":"unprotected","workload":{"buyers":4,"quantity":4}}'
 rate "SQLite, explore with four buyers" "$explored"
 timed "$interleave" check "$here/four-buyers.sql" --no-reduce --all --json
 rate "SQLite, check --no-reduce with four buyers" "$(runs)"
