@@ -109,8 +109,8 @@ pub struct Finding {
     pub found: String,
     /// How often it was broken.
     pub count: u64,
-    /// The first breach: last the piece that shows the damage, and before it the others, the weightiest first. What is too
-    /// much for a judgement is left out from their end.
+    /// The first violation. The last piece shows the damage; the others come most important first, and are dropped
+    /// from the end if there are too many.
     pub evidence: Vec<Evidence>,
 }
 
@@ -134,7 +134,7 @@ pub struct Judge {
 }
 
 impl Judge {
-    /// Takes one entry into account. The header says which invariants will be judged.
+    /// Takes the next entry. The header says which invariants will be judged.
     pub fn see(&mut self, entry: &Entry) {
         if let Event::Header(header) = &entry.event {
             self.invariants.clone_from(&header.invariants);
@@ -167,7 +167,7 @@ fn judgement(name: &str, history: &History) -> Judgement {
         );
     };
     let finding = (check.judge)(history);
-    // A breach stays a breach even in a journal that was cut off; only "holds" needs the final read.
+    // A violation counts even in an interrupted journal; only "holds" needs the final read.
     if finding.count == 0 && history.final_seq.is_none() {
         return undecided(name, FINAL_READ, "the journal ends before the final read".into());
     }
@@ -181,7 +181,7 @@ fn judgement(name: &str, history: &History) -> Judgement {
     }
 }
 
-/// The weightiest pieces, each entry once, in the order of the journal. Without the damage nobody could tell what broke.
+/// The most important pieces, each entry once, in journal order. The damage is always included.
 fn in_order(mut evidence: Vec<Evidence>) -> Vec<Evidence> {
     let Some(damage) = evidence.pop() else { return evidence };
     let mut pieces = vec![damage];
@@ -194,7 +194,7 @@ fn in_order(mut evidence: Vec<Evidence>) -> Vec<Evidence> {
     pieces
 }
 
-/// The sum of amounts. A journal that somebody edited may hold any number, and must not bring the judge down.
+/// A saturating sum, since an edited journal may hold any number.
 fn total(amounts: impl IntoIterator<Item = i64>) -> i64 {
     amounts.into_iter().fold(0, i64::saturating_add)
 }

@@ -46,11 +46,11 @@ pub struct Spec {
     pub scenario: String,
     /// The strategy.
     pub strategy: String,
-    /// The workload, one value for each knob of the scenario.
+    /// The workload, one value for each parameter of the scenario.
     pub workload: BTreeMap<String, u64>,
     /// How failed attempts are repeated.
     pub retry: Retry,
-    /// The trouble that is injected, at most [`HARDSHIPS_MAX`].
+    /// The injected faults, at most [`HARDSHIPS_MAX`].
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[cfg_attr(feature = "schema", schemars(description = "The trouble that is injected.", length(max = HARDSHIPS_MAX)))]
     pub hardships: Vec<Hardship>,
@@ -145,7 +145,7 @@ pub struct Fault {
 #[error("{}", .0.iter().map(|fault| fault.message.as_str()).collect::<Vec<_>>().join(" "))]
 pub struct Faults(pub Vec<Fault>);
 
-/// The knob for how long the run's database is cut off, in milliseconds; 0 for no outage.
+/// The parameter for how long the run's database is cut off, in milliseconds; 0 for no outage.
 pub const DATABASE_OUTAGE_KNOB: &str = "database_ms";
 /// The lock service that is a table of the run's database.
 pub const LEASE_TABLE: &str = "lease-table";
@@ -176,12 +176,12 @@ impl Spec {
         Self::read(&json, catalog)
     }
 
-    /// A workload value; 0 for a knob that the scenario does not have.
+    /// A workload value; 0 for a parameter that the scenario does not have.
     pub fn knob(&self, name: &str) -> u64 {
         self.workload.get(name).copied().unwrap_or_default()
     }
 
-    /// Lists a hardship, unless one of its kind is listed for that place. False if there is no room for it.
+    /// Adds a fault, unless one of its kind is listed for that place. Returns false if the list is full.
     pub fn add_hardship(&mut self, hardship: Hardship) -> bool {
         let is_listed =
             self.hardships.iter().any(|known| known.kind == hardship.kind && known.at == hardship.at);

@@ -56,7 +56,7 @@ pub const STEPS_MAX: usize = 3;
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct Story {
-    /// What was promised, invariant by invariant, and what the run found.
+    /// The guarantee for each invariant, with its outcome.
     pub promise: Vec<Pledge>,
     /// What happened and why.
     pub why: Vec<Sentence>,
@@ -65,13 +65,14 @@ pub struct Story {
 }
 
 impl Story {
-    /// The protections that a picture shows. Beside a breach or a doubt none: it would be taken for a success.
+    /// The protections that a diagram marks. There are none beside a violation or a caveat, where they would suggest
+    /// success.
     pub fn saves(&self) -> impl Iterator<Item = &Saved> {
         let is_in_doubt =
             |sentence: &Sentence| matches!(sentence.kind, Kind::Cause | Kind::Caveat | Kind::Undecided);
         let is_clean = !self.why.iter().any(is_in_doubt);
         let all = self.why.iter().filter_map(move |sentence| sentence.saved.as_ref().filter(|_| is_clean));
-        // Whoever has waited may be refused after that, or write what it had worked out before: then the wait has saved nobody.
+        // A transaction that waited may still be refused, or write a stale value. Then the wait protected nothing.
         let is_lucky = |pledge: &Pledge| {
             pledge.outcome == Kept::HeldThisTime
                 && invariant_held::HARMED_BY_WAITS.contains(&pledge.invariant.as_str())
@@ -81,7 +82,7 @@ impl Story {
     }
 }
 
-/// What was promised about one invariant, and what came of it.
+/// The guarantee for one invariant, and its outcome.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct Pledge {
@@ -89,9 +90,9 @@ pub struct Pledge {
     pub invariant: String,
     /// Its title.
     pub title: String,
-    /// How promise and outcome fit together.
+    /// How the guarantee and the ruling compare.
     pub outcome: Kept,
-    /// Both in words, with the premises.
+    /// Both in words, with the assumptions.
     pub text: String,
 }
 
@@ -107,24 +108,24 @@ impl Pledge {
     }
 }
 
-/// How a promise and an outcome fit together.
+/// How a guarantee and a ruling compare.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum Kept {
-    /// Promised to hold, held.
+    /// Guaranteed, and held.
     Held,
     /// Known to break, broke.
     Broke,
     /// Known to break, held this time.
     HeldThisTime,
-    /// Promised to hold, broke: the run was outside the premises.
+    /// Guaranteed, and broke in a run outside the assumptions.
     OutsideItsPremises,
-    /// Promised to hold, broke, and no premise was seen to be violated: a fault of the strategy or of this program.
+    /// Guaranteed, and broke although no assumption was seen to fail: a bug in the strategy or in this program.
     Contradicted,
     /// The journal does not say enough.
     Undecided,
-    /// Nothing is promised on this engine with these settings.
+    /// There is no guarantee for this engine with these settings.
     NothingPromised,
 }
 
@@ -132,7 +133,7 @@ pub enum Kept {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct Sentence {
-    /// What it tells.
+    /// Its role in the explanation.
     pub kind: Kind,
     /// The sentence; `[7]` stands for entry 7.
     pub text: String,
@@ -160,7 +161,7 @@ pub struct Saved {
     pub words: String,
 }
 
-/// What a sentence tells.
+/// The role of a sentence in an explanation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
@@ -169,13 +170,13 @@ pub enum Kind {
     Cause,
     /// What went wrong though every invariant holds: chance covered it up, or it waits for a person.
     Caveat,
-    /// What trouble came.
+    /// A fault that occurred, or a side effect.
     Trouble,
-    /// What kept the trouble from doing harm.
+    /// What kept a fault from doing harm.
     Protection,
-    /// That the trouble never came, so that nothing was put to the test.
+    /// A hazard that never occurred, so the run did not test it.
     Untested,
-    /// That nobody can say.
+    /// The journal cannot decide an invariant.
     Undecided,
 }
 
@@ -194,8 +195,8 @@ pub struct Count {
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum Counted {
-    /// Somebody else wrote a row between an operation's read of it and its own attempt to write it, and that write was not
-    /// taken back before the attempt.
+    /// Another actor wrote a row between an operation's read and its attempt to write, and had not rolled back by
+    /// then.
     Overlaps,
     /// `operation-began` on a row about which another actor's operation was open.
     AtOnce,
@@ -205,12 +206,11 @@ pub enum Counted {
     Glances,
     /// A row that lay in the outbox through a crash or an outage was published, the first time.
     KeptInOutbox,
-    /// A message of a key was handed out for the first time after a newer one of its key.
+    /// A message of a key was delivered for the first time after a newer one of its key.
     Overtaken,
     /// A message waited in its partition for an older one of its key that was late, the first time.
     WaitedBehind,
-    /// A row of the outbox waited behind one of its order that nobody could read, until somebody mended that, the first
-    /// time.
+    /// An outbox row waited behind an unreadable row of its order until that was repaired, the first time.
     HeldInOutbox,
     /// `departed`, because the broker keeps order inside a partition.
     OrderKept,
@@ -218,13 +218,13 @@ pub enum Counted {
     OneConsumer,
     /// `departed`.
     Departures,
-    /// A message was handed out that had been handed out before, or a second copy of it.
+    /// A message was redelivered, or a second copy was delivered.
     Doubled,
     /// `called` an actor of the run, a later try than the first.
     AskedAgain,
     /// `crashed`.
     Crashes,
-    /// Somebody went on with an order that it had found open in the log, the first time.
+    /// An actor resumed an order that it found open in the saga log, the first time.
     TakenUp,
     /// `paused`.
     Standstills,
@@ -312,7 +312,8 @@ pub struct Step {
     pub text: String,
     /// Where it is done: an address on this server.
     pub address: String,
-    /// What runs there, where that is a run that a button may start without more words. It is not told: the address says the same.
+    /// The run at that address, if a button may start it without a warning. It is not serialized, since the address
+    /// says the same.
     #[serde(skip)]
     #[cfg_attr(feature = "schema", schemars(skip))]
     pub spec: Option<Spec>,

@@ -86,7 +86,7 @@ impl Payment<'_> {
         self.charged_once() < self.due
     }
 
-    /// What the final read says, for evidence; `sentence` tells it.
+    /// Evidence from the final read, with this sentence.
     pub fn at_the_end(&self, history: &History, sentence: String) -> Evidence {
         let seq = self.rows.last().map_or_else(|| history.final_seq(), |(seq, _)| *seq);
         Evidence { seq, sentence }
@@ -124,8 +124,8 @@ impl Payment<'_> {
         charges
     }
 
-    /// The calls for a message that were charged for. Where nobody heard the answer to a key that had been used before, the
-    /// provider's ledger has the last word: if it leaves a doubt, the call is left out.
+    /// The calls for a message that resulted in a charge. If the response to a reused key was lost, the provider's
+    /// ledger decides; a call that is still in doubt is left out.
     fn charged_calls(&self, mail: &Mail, id: &str) -> Vec<Charge> {
         let mut charges = Vec::new();
         let mut unheard = Vec::new();
@@ -154,7 +154,7 @@ impl Payment<'_> {
         charges
     }
 
-    /// The first message for which nobody ever charged or tried to: that it asked, and what kept it from being charged.
+    /// The first message without any attempt to charge: its request, and what prevented the charge.
     pub fn left_out(&self, mail: &Mail) -> Option<Vec<Evidence>> {
         let is_open = |asked: &&&Published| charging(mail, &[&asked.message.id]).is_empty();
         let asked = *self.asked.iter().find(is_open)?;
@@ -176,7 +176,7 @@ impl Payment<'_> {
             let before = || mail.calls.iter().filter(|call| call.seq < refusal.seq);
             let refused = before().rfind(|call| call.actor == refusal.actor)?;
             let key = refused.request.key.as_ref()?;
-            // A key that has expired was taken anew.
+            // An expired key can be used again.
             let has_key =
                 |call: &&Call| call.request.key.as_ref() == Some(key) && call.operation != refused.operation;
             let first = before().filter(has_key).rfind(|call| call.seq < refused.seq)?;
@@ -249,7 +249,7 @@ fn called(call: &Call) -> Evidence {
     Evidence { seq: call.seq, sentence }
 }
 
-/// Whether whoever called never learned what became of the call, before it was handed the next message.
+/// Whether the caller never learned the result of the call before its next delivery.
 fn is_unheard(mail: &Mail, call: &Call, next: Option<u64>) -> bool {
     mail.troubles_of(&call.operation).any(|trouble| {
         trouble.actor == call.actor
@@ -259,8 +259,7 @@ fn is_unheard(mail: &Mail, call: &Call, next: Option<u64>) -> bool {
     })
 }
 
-/// That a message was remembered as handled when nobody had charged for it: that, what came in between, and that it was
-/// passed over when it came again.
+/// Evidence that a message was recorded as handled without a charge, and skipped when it was redelivered.
 fn passed_over(mail: &Mail, id: &str) -> Option<Vec<Evidence>> {
     let kept = || mail.stored.iter().filter(|stored| stored.operation == id);
     let first = kept().find(|stored| stored.effect != Effect::Unchanged)?;

@@ -9,7 +9,7 @@ use crate::journal::event::{Effect, Fields, Record, Value};
 use crate::journal::verdict::{EVIDENCE_MAX, Evidence};
 use crate::spec::names::{CANCELLED, NEEDS_A_PERSON, ORDERS, PARCELS, PAYMENTS, RESERVATIONS, TAKEN};
 
-/// The request for the order and what is left in the end are always told.
+/// The order's request and its final state are always cited.
 const ROOM: usize = EVIDENCE_MAX - 2;
 
 /// Whether an order breaks a rule.
@@ -18,7 +18,7 @@ pub(crate) type Breaks = fn(&Checkout<'_>) -> bool;
 /// What stands of an order.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Checkout<'a> {
-    /// What it is written down as; empty if nobody ever said.
+    /// The order's status; empty if none was written.
     pub status: &'a str,
     /// Whether the warehouse keeps goods for it.
     pub is_kept: bool,
@@ -29,13 +29,13 @@ pub(crate) struct Checkout<'a> {
 }
 
 impl Checkout<'_> {
-    /// Whether it is on record that somebody must look at it: not resolved, and not hidden.
+    /// Whether the order is marked for manual repair.
     fn needs_a_person(&self) -> bool {
         self.status == NEEDS_A_PERSON
     }
 }
 
-/// The orders that break a rule, once everybody is done. Orders that need a person break none.
+/// The orders that break a rule at the end of the run. Orders marked for manual repair break none.
 pub(super) fn finding(history: &History, expected: &str, breaks: Breaks) -> Finding {
     let all = if history.final_seq.is_some() { checkouts(history) } else { Vec::new() };
     let waiting = all.iter().filter(|(_, checkout)| checkout.needs_a_person()).count();
@@ -56,7 +56,7 @@ pub(super) fn finding(history: &History, expected: &str, breaks: Breaks) -> Find
     }
 }
 
-/// Whether an order is on record as needing a person, once everybody is done.
+/// Whether an order is marked for manual repair at the end of the run.
 pub(super) fn needs_a_person(history: &History) -> bool {
     history.mail.table(ORDERS).any(|order| order.text("status") == NEEDS_A_PERSON)
 }
@@ -122,11 +122,11 @@ fn evidence(history: &History, asked: &Operation, checkout: &Checkout<'_>) -> Ve
     pieces
 }
 
-/// Whether somebody who had got no answer asked again, and learned then what was done: no harm came of that.
+/// Whether a caller without a response retried and learned the result, so that the fault did no harm.
 fn was_made_good(history: &History, trouble: &Trouble, all: &[&Stored]) -> bool {
     let own = || all.iter().filter(|stored| stored.actor == trouble.actor);
     let later = || own().filter(|stored| stored.seq > trouble.seq);
-    // Whoever gives up does not ask this service again: it takes back what was done, or writes the order down.
+    // A coordinator that gives up does not call this service again: it compensates, or writes the order's status.
     let is_answer = |stored: &&Stored| {
         stored.effect == Effect::Inserted && stored.row.table != ORDERS && state(&stored.now) != CANCELLED
     };
@@ -141,7 +141,7 @@ fn was_made_good(history: &History, trouble: &Trouble, all: &[&Stored]) -> bool 
         && history.mail.passage.saw(&trouble.actor, &trouble.operation, retry.seq, next)
 }
 
-/// What is told of an order about which there is too much to tell, the weightiest first.
+/// Ranks the entries of an order that has too many to cite, the most important first.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Weight {
     /// Was done, and stands.

@@ -86,7 +86,7 @@ pub(super) struct Edge {
 }
 
 impl Dependencies {
-    /// Takes one entry into account.
+    /// Takes the next entry.
     pub fn see(&mut self, entry: &Entry) {
         let what = match &entry.event {
             Event::Read { row, found: Some(counter), .. } if row.table == TEST => {
@@ -153,7 +153,7 @@ impl Dependencies {
         })
     }
 
-    /// A read by a committed transaction of what somebody wrote and rolled back.
+    /// A committed transaction's read of a write that was rolled back.
     pub(super) fn aborted_read(&self) -> Option<Vec<Evidence>> {
         self.reads().find_map(|(reader, seq, seen)| {
             let writer = self.transactions.iter().find(|other| other.name == seen.by)?;
@@ -312,8 +312,7 @@ fn between(first: &Transaction, second: &Transaction, mut add: impl FnMut(Kind, 
     }
 }
 
-/// What whoever asked about a condition missed of a later write: that the row is found now and was not, or the other way
-/// round; or only what a row holds that is found both times.
+/// How a predicate read missed a later write: the row entered or left the result, or only its value changed.
 fn missed(multiple_of: Option<i64>, rows: &[Seen], wrote: &Seen) -> Option<Kind> {
     let is_found = multiple_of.is_none_or(|number| wrote.amount % number == 0);
     match rows.iter().find(|seen| seen.row == wrote.row) {

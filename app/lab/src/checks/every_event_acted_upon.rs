@@ -58,7 +58,7 @@ fn evidence(history: &History, published: &Published) -> Vec<Evidence> {
         left_aside.is_none_or(|stored| delivery.seq < stored.seq && delivery.actor == stored.actor)
     };
     let handed = mail.deliveries.iter().rfind(|delivery| delivery.message == *id && led_to_it(delivery));
-    // What was never handed out lies behind another one that nobody can handle.
+    // A message that was never delivered is blocked behind one that cannot be processed.
     let is_why = |trouble: &&Trouble| trouble.is_put_aside && (handed.is_none() || trouble.operation == *id);
     let aside = mail.troubles.iter().rfind(is_why);
     let stuck = aside.and_then(|trouble| mail.passage.detour(trouble.seq));

@@ -42,7 +42,7 @@ fn judge(history: &History) -> Finding {
     }
 }
 
-/// How many were told something, and how many only the record tells of.
+/// Counts the requests that got a response, and those whose outcome only the database shows.
 fn answered(history: &History) -> String {
     let is_unknown = |operation: &&Operation| matches!(operation.ended, Some((_, Outcome::Unknown(_))));
     let (all, unknown) = (history.operations.len(), history.operations.iter().filter(is_unknown).count());

@@ -130,7 +130,7 @@ fn evidence(history: &History, source: &Source<'_>, view: Option<&Record>) -> Ve
     let mut pieces = vec![Evidence { seq: source.last.seq, sentence }];
     let sentence = format!("At the end {} is shown as {}.", message.key, words(view));
     let damage = Evidence { seq: history.seq_of(VIEW, &message.key), sentence };
-    // What nobody was handed cannot have been written too late, nor anything else in its place.
+    // An event that was never delivered cannot have been applied late or overwritten.
     if let Some(blocked) = mail.blocked(source.last) {
         pieces.extend(mail.passage.detour(blocked.seq));
         pieces.extend([blocked, damage]);
@@ -153,7 +153,7 @@ fn evidence(history: &History, source: &Source<'_>, view: Option<&Record>) -> Ve
     let is_written = mail.applied(&message.id, VIEW).next().is_some();
     let earlier = mail.numbered_before(message).filter(|_| !is_written);
     let aside = put_aside(history, message, view);
-    // What was put aside is why the buffer gave up, if it did.
+    // If the buffer gave up, the dead letter is the reason.
     let gap = if aside.is_some() { Vec::new() } else { mail.gave_up(&message.key, None) };
     let trouble = aside.or_else(|| trouble(mail, message, decisive)).filter(|_| gap.is_empty());
     let detour = decisive.filter(|_| gap.is_empty()).and_then(|last| mail.detour(last));
@@ -224,8 +224,8 @@ fn counted_twice<'a>(mail: &'a Mail, source: &Source<'_>, view: &Record) -> Opti
     })
 }
 
-/// Of an event that the view lacks although it shows the latest: that whoever came with it found a later version there, and
-/// what had made it late, or else that it had been in hand.
+/// For an event that is missing although the view shows the latest: the read that found a later version, and what
+/// delayed the event.
 fn overtaken(mail: &Mail, latest: &Message, decisive: &Stored) -> Vec<Evidence> {
     let is_lacking = |event: &&Published| {
         event.message.key == latest.key && mail.applied(&event.message.id, VIEW).next().is_none()
@@ -255,7 +255,7 @@ fn changed_before<'a>(mail: &'a Mail, stored: &Stored) -> Option<&'a Stored> {
     mail.stored.iter().rev().find(is_it)
 }
 
-/// That an event of this order was put aside which the view lacks.
+/// A dead-lettered or stuck event of this order that the view lacks.
 fn put_aside<'a>(history: &'a History, latest: &Message, view: Option<&Record>) -> Option<&'a Trouble> {
     let mail = &history.mail;
     let is_lacking = |trouble: &&Trouble| {
@@ -267,7 +267,7 @@ fn put_aside<'a>(history: &'a History, latest: &Message, view: Option<&Record>) 
     first.or_else(|| last_of(mail, latest, is_lacking))
 }
 
-/// Why the event before one that was put aside came into the view only after that.
+/// Why the predecessor of a dead-lettered event reached the view too late.
 fn late_predecessor(mail: &Mail, aside: &Trouble) -> Option<Evidence> {
     let event = &mail.publication(&aside.operation)?.message;
     let is_before = |other: &&Published| {
@@ -277,8 +277,7 @@ fn late_predecessor(mail: &Mail, aside: &Trouble) -> Option<Evidence> {
     mail.detour(write).filter(|why| aside.is_too_early && (why.seq..write.seq).contains(&aside.seq))
 }
 
-/// What went wrong with the latest event, if nobody ever came to the view with it; and with any event of its order, if
-/// nobody ever came there at all.
+/// The fault that struck the latest event, if it never reached the view; or any event of the order, if none did.
 fn trouble<'a>(mail: &'a Mail, latest: &Message, decisive: Option<&Stored>) -> Option<&'a Trouble> {
     let has_come = mail.stored.iter().any(|row| row.row.table == VIEW && row.operation == latest.id);
     let is_it = |trouble: &&Trouble| match decisive {
@@ -291,14 +290,14 @@ fn trouble<'a>(mail: &'a Mail, latest: &Message, decisive: Option<&Stored>) -> O
     last_of(mail, latest, is_it)
 }
 
-/// That whoever broke off had acknowledged the event already: else it would have come again.
+/// The early acknowledgement without which a crashed consumer's event would have been redelivered.
 fn acked_before<'a>(mail: &'a Mail, broken_off: &'a Trouble) -> Option<&'a Trouble> {
     let is_it =
         |ack: &&Trouble| ack.is_early_ack && ack.actor == broken_off.actor && ack.seq < broken_off.seq;
     mail.troubles_of(&broken_off.operation).filter(is_it).last().filter(|_| broken_off.is_break)
 }
 
-/// The last trouble that is so: one of the latest event, if it had any, for the view would be right with that alone.
+/// The last matching fault. One on the latest event is preferred, since that event alone would make the view correct.
 fn last_of<'a>(mail: &'a Mail, latest: &Message, is_it: impl Fn(&&Trouble) -> bool) -> Option<&'a Trouble> {
     let last = || mail.troubles.iter().rev();
     let own = last().find(|trouble| trouble.operation == latest.id && is_it(trouble));
@@ -314,7 +313,7 @@ fn is_too_early(history: &History, latest: &Message, view: Option<&Record>) -> b
     latest.source_version() > shown + 1 && history.mail.stored.iter().any(is_left)
 }
 
-/// Of the events before this one that never came into the view, the first that was put aside: what came after it waited.
+/// The first earlier event that was dead-lettered or stuck and never applied: later ones waited for it.
 fn put_aside_first<'a>(history: &'a History, latest: &Message) -> Option<&'a Trouble> {
     let mail = &history.mail;
     let aside = mail.troubles.iter().filter(|trouble| trouble.is_put_aside).filter_map(|trouble| {

@@ -109,7 +109,7 @@ impl Write {
 }
 
 impl History {
-    /// Takes one entry into account.
+    /// Takes the next entry.
     pub fn see(&mut self, entry: &Entry) {
         self.mail.see(entry);
         self.dependencies.see(entry);

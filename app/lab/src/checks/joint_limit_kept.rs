@@ -71,7 +71,8 @@ fn keys(accounts: &[Account<'_>]) -> String {
     keys.join(" and ")
 }
 
-/// The first time that these accounts were below zero together. Between the two writes of one transfer nobody judges.
+/// The first time that these accounts were below zero together. The state between one transfer's two writes is
+/// ignored.
 fn dip<'a>(history: &'a History, accounts: &[Account<'_>]) -> Option<Dip<'a>> {
     if !history.ordered {
         return None;

@@ -32,7 +32,7 @@ const REFUSED_FROM: u16 = 400;
 pub struct Mail {
     /// Messages by their first publication, in that order.
     pub published: Vec<Published>,
-    /// What the broker handed out, in order.
+    /// What the broker delivered, in order.
     pub deliveries: Vec<Delivery>,
     /// Writes to records that were committed, in the order of their commits.
     pub stored: Vec<Stored>,
@@ -51,11 +51,11 @@ pub struct Mail {
     pub traces: Traces,
     /// Whether the run keeps a view of what was published: then the header asks whether it is right.
     pub keeps_view: bool,
-    /// Whether the source of a message has begun to number anew, without an epoch: then a version says nothing of its place.
+    /// Whether a source restarted its numbering without an epoch, so that versions no longer give the order.
     pub begins_anew: bool,
     /// Whether consumers acknowledge messages before they handle them.
     acks_first: bool,
-    /// By actor: the message that it was handed, for as long as it has done nothing with it.
+    /// By actor: the message that it received and has not touched yet.
     untouched: HashMap<Text, Text>,
     /// The last partition of the first topic, where there is a second one behind it.
     first_topic_end: Option<u64>,
@@ -83,7 +83,7 @@ pub struct Published {
     pub again: Vec<(u64, Text)>,
 }
 
-/// A message that was handed out.
+/// A message that was delivered.
 #[derive(Debug, Clone)]
 pub struct Delivery {
     /// The entry.
@@ -186,7 +186,7 @@ impl Stored {
 }
 
 impl Mail {
-    /// Takes one entry into account.
+    /// Takes the next entry.
     pub fn see(&mut self, entry: &Entry) {
         let actor = || entry.actor.clone().unwrap_or_default();
         self.passage.see(entry);
@@ -254,7 +254,7 @@ impl Mail {
         }
     }
 
-    /// Whether an entry acknowledges what its actor was handed just before, with nothing done in between.
+    /// Whether an entry acknowledges a message right after its delivery.
     fn is_early_ack(&mut self, entry: &Entry) -> bool {
         let Some(actor) = &entry.actor else { return false };
         if entry.is_announcement() || matches!(entry.event, Event::Paused { .. } | Event::Note { .. }) {
@@ -272,8 +272,8 @@ impl Mail {
         self.records.iter().map(|(_, record)| record).filter(move |record| record.row.table == table)
     }
 
-    /// All that happened to orders, each once: committed writes first, then what only the final read knows. The table
-    /// keeps, by the engine's own hand, which event each write replaced.
+    /// Every change to an order, once: committed writes first, then those that only the final read shows. The
+    /// database itself records which event each write replaced.
     pub fn happened(&self) -> Vec<Happened<'_>> {
         let committed = self.stored.iter().filter(|stored| {
             stored.row.table == ORDERS && stored.effect != Effect::Unchanged && !stored.text(EVENT).is_empty()
@@ -292,7 +292,8 @@ impl Mail {
 
     /// The place of each event among the events of its key, as the orders' table numbered them.
     pub fn revisions(&self) -> HashMap<&str, i64> {
-        // Of a commit without an answer the table says whether it went through; if the event was written anew, that counts.
+        // The table shows whether a commit without a response went through. If the event was written again, that
+        // write counts.
         let happened = if self.unanswered.is_empty() { Vec::new() } else { self.happened() };
         let went_through = |stored: &&Stored| happened.iter().any(|event| event.id == stored.text(EVENT));
         let written = self.unanswered.iter().filter(went_through).chain(&self.stored);
@@ -300,7 +301,7 @@ impl Mail {
         orders.map(|stored| (stored.text(EVENT), stored.number(REVISION))).collect()
     }
 
-    /// The events that stand in the outbox in the end and wait for somebody to mend a row of their key: late, not lost.
+    /// The outbox events that wait at the end for a parked row of their key to be repaired. They are late, not lost.
     pub fn held(&self) -> HashSet<&str> {
         let parked: HashSet<&str> =
             self.table(OUTBOX).filter(|row| row.text("state") == PARKED).map(|row| row.text("key")).collect();

@@ -48,7 +48,7 @@ pub struct Meter {
 }
 
 impl Meter {
-    /// Takes one entry into account.
+    /// Takes the next entry.
     pub fn see(&mut self, entry: &Entry) {
         self.outbox.see(entry);
         if self.has_customers {
@@ -103,7 +103,7 @@ impl Meter {
         }
     }
 
-    /// The price of all that was seen; what became of messages is told by them.
+    /// The metrics of all entries seen; the message counts come from the argument.
     pub fn price(mut self, mail: Mail) -> Price {
         self.price.deliveries = mail.deliveries.len() as u64;
         self.price.redeliveries = mail.traces.handed_again;
@@ -135,7 +135,7 @@ impl Meter {
         self.price.waits += u64::from(self.waited.insert(step));
     }
 
-    /// Whoever asks for a lease again and again waits once.
+    /// Repeated requests for one lease count as one wait.
     fn waited_for_lease(&mut self, entry: &Entry) {
         let attempt =
             format!("{} {}", entry.operation.as_deref().unwrap_or_default(), entry.attempt.unwrap_or(1));
@@ -181,7 +181,7 @@ impl Meter {
         }
         self.last_us = self.last_us.max(entry.at_us);
         let began = entry.operation.as_ref().and_then(|operation| self.began_us.remove(operation));
-        // Whoever was told nothing was not answered.
+        // An unknown outcome is no response.
         if let Some(began) = began.filter(|_| !matches!(outcome, Outcome::Unknown(_))) {
             self.latencies_us.push(entry.at_us.saturating_sub(began));
         }
@@ -194,7 +194,7 @@ fn percentile(values: &mut [u64], percent: usize) -> u64 {
     if values.is_empty() { 0 } else { *values.select_nth_unstable(rank.saturating_sub(1)).1 }
 }
 
-/// Whether it is of somebody who tries the broker again and again, by no retry policy.
+/// Whether the actor retries the broker without a retry policy.
 fn insists(entry: &Entry) -> bool {
     is_relay(entry) || entry.actor.as_deref() == Some(PUBLISHER)
 }

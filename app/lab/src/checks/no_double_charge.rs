@@ -80,17 +80,17 @@ fn why_again(mail: &Mail, id: &str, first: &Charge, second: &Charge) -> Vec<Evid
         again.mishap = troubles.next().map(Trouble::evidence);
     }
     if again.mishap.is_none() && again.copy.is_none() {
-        // Of two who had it in hand, the one who was handed it first may have charged last.
+        // Of two concurrent consumers, the one that received it first may have charged last.
         again.mishap = mail.came_again(id, second_seq, first_seq).mishap.filter(|piece| !early(piece));
     }
     let lapse = second.anew.clone().or_else(|| mail.passage.lapse(id, first_seq, Some(second_seq)));
     // Who compares with what was just read has forgotten the first time, too.
     let lapse = lapse.or_else(|| mail.passage.reread(id, first_seq, second_seq));
-    // Whoever had it in hand before the first charge raced with that one: nothing came again.
+    // A consumer that received it before the first charge was in a race.
     let is_race = again.delivery.as_ref().is_some_and(|delivery| delivery.seq < first_seq);
     // There is no room for why it was there once more, where that it was there and that it was forgotten say enough.
     again.mishap = again.mishap.filter(|_| again.copy.is_none() && !is_race || lapse.is_none());
-    // Else that it was handed out once more is told where there is room for it.
+    // Otherwise the redelivery is cited only if there is room.
     let has_room = lapse.is_none() && again.copy.is_none() && looks.is_empty();
     again.delivery = again.delivery.filter(|_| is_race || again.mishap.is_none() || has_room);
     // The copy that was charged for last may have been sent first: then what delayed it is the reason.

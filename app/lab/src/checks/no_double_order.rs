@@ -87,13 +87,13 @@ fn evidence(history: &History, wish: &str, all: &[Happened<'_>]) -> Vec<Evidence
     let mut troubles =
         calls.iter().take(1).flat_map(|call| mail.troubles_of(&call.operation)).filter(is_of_it);
     let trouble = troubles.next();
-    // Whoever wrote last may have looked for the key before it was there.
+    // The last writer may have looked up the key before it existed.
     let looked = writes.first().zip(writes.get(1)).and_then(|(first, last)| {
         let asked = calls.iter().find(|call| attempt_of(call) == attempt_in(&last.operation));
         let key = key_of(asked?);
         mail.passage.looked(&last.actor, key, first.committed, last.seq)
     });
-    // Who cannot reach somebody tries on: that alone is no reason to ask again.
+    // An unreachable broker is retried, so that alone does not make the customer retry.
     let is_delay = looked.is_none() && trouble.is_some_and(|trouble| trouble.is_unreached);
     let unanswered = troubles.find(|trouble| is_delay && trouble.is_of_asker);
     let trouble = trouble.into_iter().chain(unanswered).map(Trouble::evidence);
@@ -119,7 +119,7 @@ fn evidence(history: &History, wish: &str, all: &[Happened<'_>]) -> Vec<Evidence
     pieces
 }
 
-/// The requests that these writes carry out; others may have come to nothing. If the journal does not tell, the first two.
+/// The requests that these writes carried out, or the first two if the journal does not show it.
 fn answered<'a>(mail: &'a Mail, wish: &str, writes: &[&Stored]) -> Vec<&'a Call> {
     let calls = || mail.calls.iter().filter(|call| wish_of(&call.operation) == wish);
     let is_asked = |call: &&Call| writes.iter().any(|write| attempt_in(&write.operation) == attempt_of(call));

@@ -50,7 +50,7 @@ fn judge(history: &History) -> Finding {
     }
 }
 
-/// What happened and was never told.
+/// The committed changes whose events were never published.
 fn unsent(mail: &Mail) -> Vec<Happened<'_>> {
     let held: HashSet<&str> = mail.held();
     let is_told = |id: &str| mail.publication(id).is_some() || held.contains(id);
@@ -105,7 +105,7 @@ fn unsent_evidence(history: &History, happened: &Happened<'_>) -> Vec<Evidence> 
         }
         if pieces.len() == 1 {
             pieces.extend(kept_from_sending(history, stored));
-            // Trouble before the commit would have left no order behind.
+            // A fault before the commit would have left no order.
             if pieces.get(1).is_some_and(|trouble| (stored.seq + 1..trouble.seq).contains(&stored.committed))
             {
                 pieces.insert(
@@ -115,7 +115,7 @@ fn unsent_evidence(history: &History, happened: &Happened<'_>) -> Vec<Evidence> 
             }
         }
     }
-    // Without any trouble on the way: the event of a later order that was sent shows who was passed over.
+    // Without any fault, the publication of a later event shows that this one was skipped.
     let later = |published: &&Published| pieces.len() == 1 && published.message.id != *id;
     let sent = mail.published.iter().rev().find(later).map(|published| {
         let sentence = format!("{} publishes {}.", published.actor, published.message.id);
@@ -143,8 +143,7 @@ fn kept_from_sending(history: &History, stored: &Stored) -> Vec<Evidence> {
     troubles.into_iter().map(Trouble::evidence).chain(gave_up).take(3).collect()
 }
 
-/// The write that the view stood at when somebody came with this event, if that was its version or a later one, or, by the
-/// clocks of their senders, no earlier moment.
+/// The write that the view held when this event arrived, if its version or timestamp was at least as high.
 fn ahead(mail: &Mail, message: &Message, before: u64) -> Option<Evidence> {
     let is_of_order = |stored: &&Stored| {
         stored.row.table == VIEW
@@ -195,7 +194,7 @@ fn lost_evidence(history: &History, published: &Published) -> Vec<Evidence> {
     pieces.extend(gap);
     // What was acknowledged too early would have come again otherwise.
     let early = mail.troubles_of(id).filter(|trouble| trouble.is_early_ack).last();
-    // What went wrong after it had been turned away did no more harm, unless it was put aside for that.
+    // A fault after the rejection did no further harm, unless it dead-lettered the event.
     let is_before = |seq: u64| turned_away.is_none_or(|turned_away| seq < turned_away);
     let is_harm =
         |trouble: &&Trouble| !trouble.is_early_ack && (trouble.is_put_aside || is_before(trouble.seq));

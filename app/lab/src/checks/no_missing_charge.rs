@@ -5,7 +5,7 @@ use super::history::History;
 use super::{Check, Finding};
 use crate::journal::verdict::{EVIDENCE_MAX, Evidence};
 
-/// How many messages, writes or calls, and troubles the evidence lists of each.
+/// How many messages, writes or calls, and faults the evidence lists of each.
 const SHOWN: usize = 2;
 
 /// The check.

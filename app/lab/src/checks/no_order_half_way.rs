@@ -23,7 +23,7 @@ pub(crate) fn breaks(order: &Checkout<'_>) -> bool {
     let done = [order.is_kept, order.is_paid, order.is_sent];
     match order.status {
         CONFIRMED => done.contains(&false),
-        // Cancelled, or nobody ever said.
+        // Cancelled, or unfinished.
         _ => done.contains(&true),
     }
 }

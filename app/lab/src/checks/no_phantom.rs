@@ -43,7 +43,7 @@ fn evidence(history: &History, published: &Published) -> Vec<Evidence> {
     let key = &published.message.key;
     let sentence = format!("{} publishes {}.", published.actor, published.message.id);
     let mut pieces = vec![Evidence { seq: published.seq, sentence }];
-    // What it had not committed can be undone by its own trouble alone.
+    // Only the publisher's own fault can undo its uncommitted change.
     let of_it = mail.troubles.iter().filter(|trouble| {
         trouble.seq > published.seq
             && trouble.actor == published.actor

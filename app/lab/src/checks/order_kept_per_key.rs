@@ -98,7 +98,7 @@ fn once_more(mail: &Mail, first: &Stored, late: &Stored, revision: i64) -> Vec<E
         format!("{} processes {}, revision {revision}, for the first time.", first.actor, first.text(EVENT));
     let mut pieces = vec![Evidence { seq: first.seq, sentence }];
     let again = mail.came_again(&late.operation, first.seq, late.seq);
-    // Without the first publication a second one cannot be told from it.
+    // The first publication is needed to recognize the second.
     let published = mail.publication(&late.operation).filter(|_| again.copy.is_some());
     pieces.extend(published.map(|published| {
         let sentence = format!("{} publishes {}.", published.actor, late.operation);
@@ -108,7 +108,7 @@ fn once_more(mail: &Mail, first: &Stored, late: &Stored, revision: i64) -> Vec<E
     pieces
 }
 
-/// That whoever had to publish an event did not reach the broker with it before the newer one was there.
+/// The publisher's failure to reach the broker before the newer event was published.
 fn out_of_reach(mail: &Mail, late: &Stored, newer: &Stored) -> Option<Evidence> {
     let until = mail.publication(newer.text(EVENT))?.seq;
     let published = mail.publication(late.text(EVENT))?;

@@ -60,7 +60,7 @@ fn evidence(history: &History, row: &Record) -> Vec<Evidence> {
         let sentence = format!("{} publishes {}.", published.actor, published.message.id);
         Evidence { seq: published.seq, sentence }
     }));
-    // Nothing went wrong and nothing was sent: from its commit on anybody could have found it.
+    // No fault and no publication: any relay could have found the row after its commit.
     if let Some(put) = put.filter(|put| pieces.iter().all(|piece| piece.seq == put.seq)) {
         pieces.push(Evidence { seq: put.committed, sentence: format!("{} commits it.", put.actor) });
     }

@@ -9,8 +9,8 @@ fn is_act(stored: &Stored) -> bool {
     stored.row.table == SHIPMENTS && stored.effect != Effect::Unchanged
 }
 
-/// What was acted upon, commit by commit. A commit whose answer was lost counts where the final read has its row; in a live run
-/// nobody knows when it went through.
+/// The shipments, in commit order. A commit without a response counts if the final read has its row, except in a live
+/// run, where its time is unknown.
 pub(super) fn acts(history: &History) -> Vec<&Stored> {
     let mail = &history.mail;
     let mut acts: Vec<&Stored> = mail.stored.iter().filter(|stored| is_act(stored)).collect();

@@ -22,7 +22,7 @@ pub const CHECK: Check = Check {
     judge,
 };
 
-/// What a transaction made of a row: nobody sees what stood there in between.
+/// A transaction's net change to a row; intermediate values are invisible.
 struct Change<'a> {
     first: &'a Stored,
     last: &'a Stored,
@@ -49,8 +49,8 @@ fn place(mail: &Mail, stored: &Stored) -> u64 {
     mail.publication(&stored.operation).map_or(0, |published| published.message.version)
 }
 
-/// The same of the event that a write replaced. Where the order of entries is not the engine's, several may have left this
-/// version, and the earliest of them accuses nobody wrongly.
+/// The position of the event that a write replaced. In a live run several may have left this version, and the
+/// earliest gives no false violation.
 fn replaced(history: &History, stored: &Stored) -> u64 {
     let mail = &history.mail;
     if history.ordered {

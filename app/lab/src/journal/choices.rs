@@ -6,10 +6,9 @@ use crate::journal::event::{Entry, Event, Manner, Text};
 use crate::journal::hand::CutMove;
 use crate::spec::schedule::{CHOICES_IN_ADDRESS_MAX, Choice};
 
-/// The schedule that a journal followed: each step at its first appearance, because that is when it was chosen.
-/// A step that had to wait appears a second time, with its answer, and is not a second choice. A choice that could not
-/// be followed was made all the same: time may have passed for it. What a hand cut off is among them; a stall is not, because
-/// nothing but time comes of it, and a list has none.
+/// The schedule that a journal followed, with each step at its first appearance. A step that waited appears again
+/// with its result, which is not a second choice. Skipped choices are included, since time may have passed for them.
+/// So are manual cuts, but not manual stalls, which only take time.
 pub fn of_journal(entries: &[Entry]) -> Vec<Choice> {
     let mut choices = Choices::default();
     entries.iter().for_each(|entry| choices.see(entry));
@@ -43,7 +42,7 @@ impl Choices {
         Self { max: Some(CHOICES_IN_ADDRESS_MAX), ..Self::default() }
     }
 
-    /// Takes one entry into account.
+    /// Takes the next entry.
     pub fn see(&mut self, entry: &Entry) {
         if self.is_full() {
             return;

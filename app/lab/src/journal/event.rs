@@ -39,7 +39,7 @@ pub use text::Text;
 pub enum Event {
     /// Entry 1.
     Header(Box<Header>),
-    /// The rows as they were before anybody moved, read back from the engine.
+    /// The initial rows, read back from the database.
     Setup {
         /// The counter rows.
         rows: Vec<CounterRow>,
@@ -96,11 +96,11 @@ pub enum Event {
         #[serde(default, skip_serializing_if = "Option::is_none")]
         until_us: Option<u64>,
     },
-    /// The lock service granted nothing: somebody else has the lease, or the node that was asked reaches no majority.
+    /// The lock service refused a lease: another actor holds it, or the node has no majority.
     LeaseRefused {
         /// What was asked for.
         lease: Text,
-        /// The node that was asked, if it reaches no majority of the service's nodes: then nobody is granted anything there.
+        /// The node that was asked, if it has no majority and so grants nothing.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         no_majority: Option<u64>,
     },
@@ -108,7 +108,7 @@ pub enum Event {
     LeaseReleased(LeaseReleased),
     /// A row's fence was raised to a lease's token, and the row read in the same statement.
     FenceRaised(FenceRaised),
-    /// A write was refused by the row's fence: somebody with a higher token has been there. Nothing was written.
+    /// The row's fence refused a write, because it has seen a higher token. Nothing was written.
     Fenced {
         /// Which row.
         row: RowRef,
@@ -153,14 +153,15 @@ pub enum Event {
         /// The engine's own code: `40001`, `5`, `517`.
         code: String,
     },
-    /// The step must wait: it is inside the engine, waiting for somebody else's lock.
+    /// The step is waiting inside the database for another transaction's lock.
     Blocked {
         /// What it waits for.
         lock: Lock,
-        /// Who holds it, or waits for it in front, as far as the engine tells.
+        /// The actors that hold the lock or wait ahead, as far as the database reports them.
         by: Vec<Text>,
     },
-    /// The step must wait at the gate: somebody waits inside the engine for the same lock already, or its wait has a time-out.
+    /// The step waits in the scheduler: another actor already waits for the same lock in the database, or the wait
+    /// has a timeout.
     Queued {
         /// What it waits for.
         lock: Lock,
@@ -185,40 +186,40 @@ pub enum Event {
     },
     /// The broker took a message and keeps it.
     Published {
-        /// What was handed in.
+        /// The message that was published.
         message: Message,
         /// The partition it lies in, from 0.
         partition: u64,
         /// Its place in the partition, from 0.
         offset: u64,
     },
-    /// The broker handed a message to a consumer. `causes` names the entry that published it.
+    /// The broker delivered a message to a consumer. `causes` names the entry that published it.
     Delivered {
-        /// What was handed out.
+        /// The message that was delivered.
         message: Message,
         /// The partition it lies in, from 0.
         partition: u64,
         /// Its place in the partition, from 0.
         offset: u64,
-        /// The how-many-th time that it was handed out, from 1.
+        /// The delivery count, from 1.
         delivery: u64,
         /// Whether it is a copy that the network made: the broker knows nothing of it.
         #[serde(default, skip_serializing_if = "std::ops::Not::not")]
         doubled: bool,
     },
-    /// The broker took the acknowledgement: it will not hand this message out again.
+    /// The broker received the acknowledgement, and will not redeliver the message.
     Acked {
         /// The message's id.
         message: Text,
     },
-    /// The acknowledgement was lost on its way: the broker will hand the message out again.
+    /// The acknowledgement was lost, so the broker will redeliver the message.
     AckLost {
         /// The message's id.
         message: Text,
     },
     /// The broker took the message, and its confirmation was lost: the publisher publishes it again, or gives up.
     ConfirmLost {
-        /// What was handed in.
+        /// The message that was published.
         message: Text,
     },
     /// The broker knows the message's id and has dropped this copy of it.
@@ -242,7 +243,7 @@ pub enum Event {
     Called {
         /// The request.
         request: Request,
-        /// Which actor of the run is asked; nobody where it is the payment provider, over HTTP.
+        /// The actor that is called; absent for the payment provider, which is called over HTTP.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         to: Option<Text>,
     },
@@ -256,18 +257,18 @@ pub enum Event {
         #[cfg_attr(feature = "schema", schemars(with = "message::FieldsSchema"))]
         body: Fields,
     },
-    /// No answer came: whoever asked does not know whether the request was served.
+    /// No response arrived, so the caller does not know whether the request was served.
     NoAnswer(NoAnswer),
     /// Rows that are older than the retention were removed.
     Pruned(Pruned),
-    /// What a service's ledger holds when everybody is done, asked for over HTTP.
+    /// A service's ledger at the end of the run, read over HTTP.
     ServiceRead {
         /// The request.
         request: Request,
         /// The charges, oldest first.
         records: Vec<Record>,
     },
-    /// The consumer gave a message back: the broker will hand it out again after a while.
+    /// The consumer rejected a message, and the broker will redeliver it after a delay.
     Nacked {
         /// The message's id.
         message: Text,
@@ -276,15 +277,15 @@ pub enum Event {
         /// After so many microseconds of run time.
         again_us: u64,
     },
-    /// The broker will not hand this message out any more: it lies with the dead letters.
+    /// The broker moved a message to the dead-letter queue.
     DeadLettered(DeadLettered),
-    /// The broker would hand this message out for ever, and the lab ends that: the message keeps its place.
+    /// The lab stopped a message that the broker would redeliver for ever. It keeps its place in the partition.
     Stuck(Stuck),
-    /// A dead letter was published anew, behind everything that was there.
+    /// A dead letter was published again, behind all other messages.
     Redriven(Redriven),
     /// A consumer group gave a partition to another consumer.
     Rebalanced(Rebalanced),
-    /// The hand did something to a message on its way, in the lab's network.
+    /// An in-flight message was delayed, dropped, duplicated or moved in the simulated network.
     Tray(Tray),
     /// Asked for work and got none: no message for this consumer, no row to send.
     NothingThere,
@@ -297,7 +298,7 @@ pub enum Event {
     OutageBegan(OutageBegan),
     /// An outage ended.
     OutageEnded(OutageEnded),
-    /// A hand set the load of some actors of a live run.
+    /// The user set the load of some actors in a live run.
     LoadSet(Load),
     /// The connection broke off before the answer to this step came.
     CutOff(CutOff),
@@ -342,12 +343,12 @@ pub enum Event {
         /// What repeats, in a sentence.
         reason: String,
     },
-    /// In a live run, which would look hung meanwhile: the actor's process stands still from now on. `paused` ends that.
+    /// A process pause begins in a live run, which would otherwise look hung. `paused` ends it.
     PauseBegan {
         /// For how long at least, in microseconds of run time.
         for_us: u64,
     },
-    /// The actor's process stood still before this step, as in a long collection of garbage, and knows nothing of it.
+    /// The actor's process was paused before this step, as in a long garbage collection, and did not notice.
     Paused {
         /// For how long, in microseconds of run time.
         for_us: u64,
@@ -361,7 +362,7 @@ pub enum Event {
         /// Why it could not be followed.
         reason: String,
     },
-    /// Everybody waits for somebody: nothing can move.
+    /// Every actor is waiting for another, so none can proceed.
     Deadlocked {
         /// Who waits.
         actors: Vec<Text>,
@@ -371,7 +372,7 @@ pub enum Event {
         /// The sentence.
         text: String,
     },
-    /// What the engine holds when everybody is done, read on a connection of its own. Long ones come in pages.
+    /// The database's contents at the end of the run, read on a separate connection. A long result comes in pages.
     FinalRead {
         /// The counter rows.
         rows: Vec<CounterRow>,

@@ -15,20 +15,21 @@ pub use outage::CutMove;
 /// No move's id is longer, in bytes.
 pub const MOVE_ID_BYTES_MAX: usize = 64;
 
-/// A run by hand that nobody moves for so many seconds is interrupted: long enough to explain a picture to a class.
+/// A manual run is interrupted after this many idle seconds, which is long enough to explain a diagram to a class.
 pub const IDLE_S_MAX: u64 = 600;
-/// A run that is not by hand stays paused for so many seconds, then it goes on: it holds a turn that others wait for.
+/// Any other run resumes after being paused for this many seconds, because it holds a slot that other runs wait for.
 pub const PAUSED_S_MAX: u64 = 120;
 
-/// An outage that a hand injects is lifted after so many seconds, pauses not counted: the run holds a turn that others wait for.
+/// A manual outage ends after this many seconds, not counting pauses, because the run holds a slot that other runs
+/// wait for.
 pub const BY_HAND_OUTAGE_S_MAX: u64 = 60;
 
-/// The lowest load that a hand may set, in per cent: below it a run would hardly end.
+/// The lowest load that the user may set, in per cent. Below it a run would hardly end.
 pub const LOAD_MIN: u64 = 10;
-/// The load with which everybody begins, in per cent: nobody rests.
+/// The initial load, in per cent: actors never rest.
 pub const LOAD_FULL: u64 = 100;
 
-/// What the hand may do now, and where everybody stands.
+/// What the user may do now, and the state of each actor.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct Offer {
@@ -36,30 +37,29 @@ pub struct Offer {
     pub number: u64,
     /// Who decides the next move.
     pub mover: Mover,
-    /// Whether the hand may choose an actor: only in a run by hand. The order of any other follows from its spec.
+    /// Whether the user may choose an actor, which is only in manual mode.
     pub may_choose: bool,
-    /// How fast the schedule goes on by itself, or everybody in a live run.
+    /// The pace of the scheduler, or of the actors in a live run.
     pub pace: Pace,
-    /// Whether a live run stands still: everybody waits before the next step until the hand lets them go on.
+    /// Whether a live run is paused: every actor waits before its next step until the user resumes.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub paused: bool,
     /// The last entry that was written before the offer.
     pub seq: u64,
     /// The run time, in microseconds.
     pub at_us: u64,
-    /// The actors, in order. Nobody while the schedule goes on by itself: it would be out of date at once.
+    /// The actors, in order. Empty while the scheduler runs by itself, since the list would be stale at once.
     pub actors: Vec<Standing>,
-    /// The messages on their way to a consumer, in the order in which they are handed out; only in a run by hand whose
-    /// broker has a tray before it.
+    /// The in-flight messages, in delivery order; only in a manual run whose broker is behind the simulated network.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub tray: Option<Vec<Card>>,
-    /// What the hand may cut off: only in a live run, and only what that run has.
+    /// What the user may cut off; only in a live run.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub may_cut: Vec<Port>,
-    /// Whom the hand may let crash: only in a live run; of many alike the first ones.
+    /// The actors that the user may crash; only in a live run, and only the first few of a kind.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub may_crash: Vec<Text>,
-    /// Whose load the hand may set, and what it is: only in a live run.
+    /// The actors whose load the user may set, with its value; only in a live run.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub loads: Vec<Load>,
     /// What is cut off now.
@@ -82,13 +82,13 @@ pub struct Down {
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum Mover {
-    /// The run waits for the hand.
+    /// The run waits for the user.
     Hand,
     /// The seed or the list, by itself.
     Schedule,
-    /// Everybody, by themselves: the run is live.
+    /// The actors run concurrently: the run is live.
     Everybody,
-    /// Everybody is done.
+    /// All actors are done.
     Nobody,
 }
 
@@ -127,10 +127,11 @@ pub enum Stand {
         step: Text,
         /// The lock.
         lock: Lock,
-        /// Who holds it, as far as the engine tells.
+        /// The holders, as far as the database reports them.
         by: Vec<Text>,
     },
-    /// Chosen, and kept before its step because somebody waits for the same lock already, or because its wait has a time-out.
+    /// Chosen, but held before its step because another actor already waits for the same lock, or because the wait
+    /// has a timeout.
     Queued {
         /// The step.
         step: Text,
@@ -143,11 +144,11 @@ pub enum Stand {
     Asleep {
         /// Until this run time, in microseconds.
         until_us: u64,
-        /// Whether it stands still, or its machine is gone, instead.
+        /// Whether it is paused, or its machine is down, instead.
         #[serde(default)]
         is_silent: bool,
     },
-    /// Without anything to do until somebody else has done something. With a time it may be chosen, as a sleeper may.
+    /// Idle until another actor gives it work. If it has a wake-up time, it may be chosen like a sleeping actor.
     Resting {
         /// Or until this run time, in microseconds.
         #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -158,24 +159,24 @@ pub enum Stand {
 }
 
 impl Stand {
-    /// Whether the hand may choose an actor who stands here.
+    /// Whether the user may choose an actor in this state.
     pub fn may_be_chosen(&self) -> bool {
         matches!(self, Self::AtStep { .. } | Self::Asleep { .. } | Self::Resting { until_us: Some(_) })
     }
 }
 
-/// A move of the hand.
+/// A user's move in a run.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct HandMove {
-    /// Drawn by whoever moves. The same move sent twice acts once, and is answered the same.
+    /// Chosen by the client. The same move sent twice acts once and gets the same response.
     #[cfg_attr(feature = "schema", schemars(length(min = 1, max = MOVE_ID_BYTES_MAX)))]
     pub move_id: String,
-    /// The number of the offer that its maker saw; a move that comes too late is refused. Choosing, stepping and the tray
-    /// need it, or `expect_seq` in its place.
+    /// The number of the offer that the client saw; a stale move is refused. Choosing, stepping and message actions
+    /// need it or `expect_seq`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub expect: Option<u64>,
-    /// The last entry that its maker saw: for whoever follows the journal and no offers.
+    /// The last entry that the client saw, for clients that follow the journal and not the offers.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub expect_seq: Option<u64>,
     /// What is done.
@@ -183,7 +184,7 @@ pub struct HandMove {
     pub deed: Deed,
 }
 
-/// What the hand does.
+/// What a move does.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(tag = "kind", rename_all = "kebab-case")]
@@ -193,13 +194,13 @@ pub enum Deed {
         /// Who.
         actor: String,
     },
-    /// Something is done to a message on the tray.
+    /// An action on an in-flight message.
     Tray(TrayMove),
     /// One move by the schedule: the next choice of its list, else by the seed.
     Step,
-    /// The schedule, or everybody in a live run, goes on.
+    /// Resumes the scheduler, or all actors of a live run.
     Resume,
-    /// The schedule stops before the next move and waits for the hand. In a live run everybody stops before the next step.
+    /// Stops the scheduler before its next step, or all actors of a live run before theirs.
     Pause,
     /// The run goes on this fast from now on; a live one no slower than it was started.
     Pace {

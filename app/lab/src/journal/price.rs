@@ -2,19 +2,19 @@
 
 use serde::{Deserialize, Serialize};
 
-/// The price of a run. Times are run time: real in live runs, virtual in scheduled ones.
+/// The metrics of a run. Times are run time: real in live runs, virtual in scheduled ones.
 #[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct Price {
     /// Operations begun.
     pub operations: u64,
-    /// Operations that were done, by whoever took them up after a crash, too. Where customers ask services: requests whose order
-    /// was seen to be committed, whether the customer heard of it or not.
+    /// Operations that completed, including those recovered after a crash. With customers: requests whose order was
+    /// committed, whether or not the customer got the response.
     pub done: u64,
     /// Requests of customers that were known already, and answered without being carried out again.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub replayed: u64,
-    /// Operations told "sold out", or that there was not enough money.
+    /// Operations refused as sold out or for insufficient funds.
     pub sold_out: u64,
     /// Operations that gave up, were declined, or were turned away because the engine refused.
     pub gave_up: u64,
@@ -25,10 +25,9 @@ pub struct Price {
     /// Attempts after the first, requests of customers that were sent again, and the tries of a relay or a publisher that did not
     /// reach the broker.
     pub retries: u64,
-    /// Statements whose work was thrown away: all that an attempt at an operation, or at a message, had sent since it began
-    /// or last committed when it met with a conflict, a refusal of the engine, the death of its process or a cut, or when it
-    /// rolled back what it had written. `begin`, `rollback` and the refused statement count. Whoever reads that too little is
-    /// left and rolls back has its answer: that is no waste.
+    /// Statements whose work was discarded: all that an attempt had sent since it began or last committed, when it
+    /// ended in a conflict, a database error, a crash, a lost connection or the rollback of a write. `begin`,
+    /// `rollback` and the refused statement count. A read that finds too little and rolls back is not waste.
     #[serde(default)]
     pub wasted: u64,
     /// Steps that had to wait for a lock, and attempts that had to wait for a lease. In live runs a sample.
@@ -36,13 +35,13 @@ pub struct Price {
     /// Messages that the broker took, from the dead letters too.
     #[serde(default)]
     pub published: u64,
-    /// Messages that the broker handed out.
+    /// Messages that the broker delivered.
     #[serde(default)]
     pub deliveries: u64,
-    /// Of these, messages that had been handed out before.
+    /// Redeliveries among these.
     #[serde(default)]
     pub redeliveries: u64,
-    /// The most messages that lay in one partition at once, waiting or in somebody's hand.
+    /// The most messages in one partition at once, waiting or unacknowledged.
     #[serde(default)]
     pub partition_peak: u64,
     /// The most rows of the outbox that waited at once for the broker to have their event.
@@ -67,8 +66,9 @@ pub struct Price {
     /// Times that an actor's process died.
     #[serde(default)]
     pub crashes: u64,
-    /// Run time in microseconds from the first operation's begin to the last one's end. Where nobody asks for operations, a message
-    /// counts as one, from its publication until it is acknowledged or put aside; and where there are none either, a step.
+    /// Run time in microseconds from the start of the first operation to the end of the last. Without operations, a
+    /// message counts as one, from publication to acknowledgement or dead-lettering. Without messages either, a step
+    /// does.
     pub elapsed_us: u64,
     /// Operations answered in a second of run time, with whatever answer, or what customers asked for and were answered.
     pub operations_per_second: f64,
@@ -79,7 +79,7 @@ pub struct Price {
     pub p95_us: u64,
     /// 99 of 100 were.
     pub p99_us: u64,
-    /// Whether a hand turned the load down for some time: then the rates hold its rests.
+    /// Whether the user lowered the load for some time, so that the rates include idle time.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub was_slowed: bool,
 }

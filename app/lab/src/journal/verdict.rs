@@ -80,7 +80,7 @@ pub struct Judgement {
     pub found: String,
     /// How often it was broken; of goods sold too often, how many units.
     pub count: u64,
-    /// The first breach, entry by entry: at most [`EVIDENCE_MAX`].
+    /// The first violation, entry by entry: at most [`EVIDENCE_MAX`].
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[cfg_attr(feature = "schema", schemars(description = "The first breach, entry by entry.", length(max = EVIDENCE_MAX)))]
     pub evidence: Vec<Evidence>,

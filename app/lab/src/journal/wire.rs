@@ -7,7 +7,7 @@ use crate::journal::hand::Offer;
 use crate::journal::verdict::Verdict;
 use crate::spec::{Fault, Spec};
 
-/// The feed's protocol version, told in the first frame.
+/// The feed's protocol version, sent in the first frame.
 pub const PROTOCOL: u64 = 1;
 
 /// Where a run stands.
@@ -40,11 +40,11 @@ pub struct Followed {
     pub run: Option<String>,
     /// The page that such a screen is to be at.
     pub page: Option<String>,
-    /// What whoever leads sees there.
+    /// The presenter's view of that page.
     pub look: Look,
 }
 
-/// What somebody sees of a run, or of several side by side.
+/// A view of one run, or of several side by side.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct Look {
@@ -63,18 +63,18 @@ pub struct Look {
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum View {
-    /// Everybody's lane in time.
+    /// One timeline lane for each actor.
     #[default]
     Lanes,
     /// Who and what stands where, at the moment that is shown.
     Map,
     /// Both, the map below the lanes.
     Both,
-    /// Where everybody stands in the strategy's code, above the lanes.
+    /// Each actor's position in the strategy's code, above the lanes.
     Code,
     /// Who sent which statement, above the lanes.
     Sql,
-    /// Whose hands one order, payment or purchase went through.
+    /// The actors that one order, payment or purchase passed through.
     Flow,
 }
 
@@ -145,7 +145,7 @@ pub enum Frame {
         /// The entries.
         entries: Vec<Entry>,
     },
-    /// What the user's hand may do now. Only scheduled runs have it, and only the latest one is told.
+    /// What the user may do now. Only scheduled runs have it, and only the latest one is sent.
     Offer {
         /// The offer.
         offer: Offer,
@@ -164,13 +164,13 @@ pub enum Frame {
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum Parting {
-    /// The run is over, and all its entries were told.
+    /// The run is over, and all its entries were sent.
     Complete,
-    /// The run was forgotten, or made room for others, before all its entries were told: the rest is gone.
+    /// The run was deleted or evicted before all its entries were sent, and the rest is gone.
     Forgotten,
-    /// The server stops. Whoever comes back to it goes on behind the last seq.
+    /// The server is stopping. A client that reconnects continues after its last seq.
     Stopping,
-    /// The journal cannot be read or written. Whoever comes back goes on behind the last seq.
+    /// The journal cannot be read or written. A client that reconnects continues after its last seq.
     Broken,
 }
 

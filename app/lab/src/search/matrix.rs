@@ -57,8 +57,8 @@ impl Point {
     }
 }
 
-/// The same run without crashes, from which the steps are read. A live run has no steps that come again, so the seed
-/// takes its place, and that of a hand that nobody moves.
+/// The same run without crashes, from which the steps are read. Live and manual runs are not repeatable, so they
+/// become seeded.
 pub fn calm(spec: &Spec) -> Spec {
     let mut spec = spec.clone();
     spec.hardships.retain(|hardship| hardship.kind != HardshipKind::Crash);
@@ -94,7 +94,7 @@ impl<'a> Places<'a> {
         if self.actor.is_some_and(|actor| actor != who) || self.seen.contains(&at) {
             return;
         }
-        // What a hand did to a message is no step.
+        // An action on an in-flight message is not a step.
         self.found.extend(at.parse::<Choice>().ok().filter(|at| is_step(&at.label)).map(Selector::from));
         self.seen.insert(at);
     }

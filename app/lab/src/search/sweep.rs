@@ -15,11 +15,11 @@ const REQUESTS: u64 = 6;
 
 /// What is swept in a scenario.
 struct Axis {
-    /// The knob that says how many are at work at the same time.
+    /// The parameter for the number of concurrent actors.
     many: &'static str,
     /// What else is set, the same for each run.
     set: &'static [(&'static str, u64)],
-    /// The knob for what there is to ask for: enough for all.
+    /// The parameter for the supply, which must suffice for all of them.
     enough: Option<&'static str>,
 }
 
@@ -55,7 +55,7 @@ pub struct Swept {
     pub gave_up: u64,
 }
 
-/// The knob that is swept in a scenario; `None` where nothing says how many are at work at the same time.
+/// The parameter that is swept in a scenario; `None` if it has none for concurrency.
 pub fn knob(card: &ScenarioCard) -> Option<&Knob> {
     axis(card).map(|(_, many)| many)
 }
@@ -73,7 +73,7 @@ fn axis(card: &ScenarioCard) -> Option<(&'static Axis, &Knob)> {
 pub fn at(spec: &Spec, card: &ScenarioCard, value: u64) -> Option<Spec> {
     let (axis, many) = axis(card)?;
     let mut spec = Spec { schedule: Schedule::Live, pace: Pace::Instant, ..spec.clone() };
-    // A named step may be of somebody who takes no part, and an outsider's sales are not the strategy's.
+    // A fault may name an actor that is absent, and an unprotected writer's sales are not the strategy's.
     spec.hardships.clear();
     spec.workload.entry(OUTSIDER.into()).and_modify(|outsider| *outsider = 0);
     spec.workload.insert(many.name.clone(), value);
@@ -90,7 +90,7 @@ impl Swept {
     pub fn of(value: u64, verdict: &Verdict) -> Self {
         let seconds = verdict.price.elapsed_us as f64 / 1_000_000.0;
         let per_second = match verdict.price.operations {
-            // Nobody asks for anything: messages are handled.
+            // There are no requests here, only messages.
             0 => verdict.price.operations_per_second,
             _ if seconds > 0.0 => verdict.price.done as f64 / seconds,
             _ => 0.0,

@@ -13,7 +13,7 @@ use crate::spec::{EVENT, Hardship, HardshipKind, Selector, Spec};
 const POSTGRES: &str = "postgres";
 /// For how long a machine is gone, in milliseconds of run time.
 const GONE_MS: u64 = 3_000;
-/// The hardships that may strike where this entry was written: at the step of its actor, or to the message that it delivered.
+/// The faults that can strike at this entry: at its actor's step, or on the message that it delivered.
 /// `strikes` are the kinds that the run's scenario knows, each with an example.
 pub fn hardships_at(entry: &Entry, spec: &Spec, strikes: &BTreeMap<String, String>) -> Vec<Hardship> {
     let Some(step) = step_of(entry) else { return Vec::new() };
@@ -38,8 +38,8 @@ pub fn hardships_at(entry: &Entry, spec: &Spec, strikes: &BTreeMap<String, Strin
     struck.flat_map(gone).filter(|hardship| !spec.hardships.contains(hardship)).collect()
 }
 
-/// Whether a hardship that is set for this entry would strike at an earlier one: one that names a message at its first delivery,
-/// a crash or a standstill before the step began to wait.
+/// Whether a fault set for this entry would strike earlier: at a message's first delivery, or before the step began
+/// to wait.
 pub fn strikes_earlier(kind: HardshipKind, entry: &Entry, entries: &[Entry]) -> bool {
     let mut earlier = entries.iter().take_while(|other| other.seq < entry.seq);
     earlier.any(|other| match (&other.event, &entry.event) {
@@ -54,13 +54,13 @@ pub fn strikes_earlier(kind: HardshipKind, entry: &Entry, entries: &[Entry]) -> 
     })
 }
 
-/// Whether a crash of this actor may move its other trouble: steps are counted, and whoever starts again takes some of them twice.
+/// Whether a crash of this actor may shift its other faults: steps are counted, and a restarted actor repeats some.
 pub fn may_shift(spec: &Spec, actor: &str) -> bool {
     let is_other = |other: &Hardship| other.at.actor == actor && other.kind != HardshipKind::Crash;
     actor != PUBLISHER && spec.hardships.iter().any(is_other)
 }
 
-/// The spec with the crashes that these entries tell: in a live run a hand makes them, and the spec knows nothing of it.
+/// The spec with the crashes in these entries. Manual crashes in a live run are not in its spec.
 pub fn with_crashes<'a>(spec: &Spec, entries: impl Iterator<Item = &'a Entry>) -> Spec {
     let mut spec = spec.clone();
     for at in entries.filter(|entry| matches!(entry.event, Event::Crashed)).filter_map(step_of) {
@@ -82,11 +82,11 @@ pub fn with_live_crashes(spec: &Spec, entries: &[Entry], moves: &[Choice]) -> Sp
     spec
 }
 
-/// The run once more with this hardship. Up to there it goes as before: by its seed, or by the moves that it made; `None` for
-/// moves that an address cannot hold.
+/// The same run with this fault added. Up to the fault it follows its seed or its recorded choices; `None` if those
+/// do not fit in an address.
 pub fn with(spec: &Spec, hardship: Hardship, moves: Vec<Choice>) -> Option<Spec> {
     let mut spec = spec.clone();
-    // While somebody is gone or stands still the others move: what they did in the same time before is no list to go by.
+    // Other actors proceed during a downtime or pause, so their earlier choices for that time no longer apply.
     let lasts = hardship.kind == HardshipKind::Pause
         || hardship.kind == HardshipKind::Crash && hardship.for_ms.is_some();
     let fits = (1..=CHOICES_IN_ADDRESS_MAX).contains(&moves.len());
@@ -101,12 +101,12 @@ pub fn with(spec: &Spec, hardship: Hardship, moves: Vec<Choice>) -> Option<Spec>
         let struck = choices.iter().position(|choice| Selector::from(choice.clone()) == hardship.at);
         choices.truncate(struck.unwrap_or(choices.len()));
     }
-    // The publisher takes the step again, with the same message: trouble that was set for that message follows it.
+    // The publisher repeats the step with the same message, so a fault on that message moves with it.
     if matches!(hardship.kind, HardshipKind::Crash | HardshipKind::LostConfirm)
         && hardship.at.actor == PUBLISHER
     {
         let Selector { actor, step, nth } = &hardship.at;
-        // A step whose confirmation is lost was taken, with all its trouble.
+        // A step whose confirmation is lost did happen, with all its faults.
         let first = nth + u64::from(hardship.kind == HardshipKind::LostConfirm);
         for Hardship { at, .. } in &mut spec.hardships {
             at.nth += u64::from(at.actor == *actor && at.step == *step && at.nth >= first);
@@ -117,7 +117,7 @@ pub fn with(spec: &Spec, hardship: Hardship, moves: Vec<Choice>) -> Option<Spec>
 }
 
 fn step_of(entry: &Entry) -> Option<Selector> {
-    // What a hand did to a message is no step.
+    // An action on an in-flight message is not a step.
     entry.choice().filter(|choice| schedule::is_step(&choice.label)).map(Selector::from)
 }
 
@@ -125,7 +125,7 @@ fn name_of(message: &Message) -> Selector {
     Selector { actor: message.key.to_string(), step: EVENT.into(), nth: message.version }
 }
 
-/// Whether a hardship that strikes steps means something at one in which this happened.
+/// Whether a fault that strikes steps has any effect on a step with this event.
 fn strikes_step(kind: HardshipKind, (step, event): (&str, &Event), spec: &Spec, example: &str) -> bool {
     match kind {
         HardshipKind::Pause => true,

@@ -6,10 +6,10 @@ use crate::spec::catalog::Catalog;
 use crate::spec::{Hardship, Spec};
 use crate::story::Step;
 
-/// The latest of these runs that was asked for with one hardship less and with all else the same, and how the verdicts differ.
+/// The latest of these runs that differs only by one fault less, and how the verdicts differ.
 /// `others` are runs that were asked for before, the latest first.
 pub fn beside(run: &RunSummary, verdict: &Verdict, others: &[RunSummary], catalog: &Catalog) -> Option<Step> {
-    // The moves of a hand are in no spec: they may be what differs.
+    // Manual moves are not in the spec, so they may be the difference.
     if run.spec.schedule.is_by_hand() {
         return None;
     }
@@ -28,7 +28,7 @@ pub fn beside(run: &RunSummary, verdict: &Verdict, others: &[RunSummary], catalo
     })
 }
 
-/// The hardship that one spec has and the other lacks, if that is all in which they differ but their pace.
+/// The fault that only one of two specs has, if they differ in nothing else but pace.
 fn one_more<'a>(spec: &'a Spec, other: &Spec) -> Option<&'a Hardship> {
     let is_all = |hardship: &&Hardship| {
         let mut without = Spec { pace: other.pace, ..spec.clone() };

@@ -63,18 +63,18 @@ pub struct ScenarioCard {
     pub title: String,
     /// What happens here, in a few sentences.
     pub story: String,
-    /// The workload's knobs.
+    /// The workload's parameters.
     pub knobs: Vec<Knob>,
     /// Whether messages go through a broker here.
     #[serde(default)]
     pub messages: bool,
     /// The invariants that are judged, by name.
     pub invariants: Vec<String>,
-    /// The pinned witness of the classic failure: breaks every time.
+    /// The pinned counterexample of the classic failure, which breaks every time.
     pub classic: Spec,
-    /// The strategy to try on the same bad luck.
+    /// The strategy that fixes it on the same schedule.
     pub cure: String,
-    /// The kinds of hardship that a spec of this scenario may list.
+    /// The kinds of fault that a spec of this scenario may list.
     #[serde(default)]
     pub hardships: Vec<String>,
     /// By kind, for each of these: a step where it can strike, as an example (`crash`: `consumer-1/ack#1`).
@@ -89,7 +89,7 @@ pub struct ScenarioCard {
     pub crowd: Option<Design>,
 }
 
-/// A strategy, with the knobs that make it another one.
+/// A strategy with the parameters that define a variant of it.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct Design {
@@ -97,7 +97,7 @@ pub struct Design {
     pub title: String,
     /// The strategy.
     pub strategy: String,
-    /// The knobs that differ from design to design.
+    /// The parameters that differ from design to design.
     pub knobs: BTreeMap<String, u64>,
 }
 
@@ -144,13 +144,13 @@ pub struct StrategyCard {
     /// Whether it asks a lock service for leases.
     #[serde(default)]
     pub leases: bool,
-    /// Whether somebody takes messages under it, also in a scenario that has none otherwise.
+    /// Whether it uses a broker, even in a scenario that otherwise has none.
     #[serde(default)]
     pub messages: bool,
-    /// The scenario's knobs that change nothing under it: a form need not show them.
+    /// The scenario's parameters that change nothing under it: a form need not show them.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub unused: Vec<String>,
-    /// What is promised, cell by cell.
+    /// Its guarantees, cell by cell.
     pub promises: Vec<Promise>,
     /// The strategy's own source file, as it was compiled.
     pub source: String,
@@ -158,7 +158,7 @@ pub struct StrategyCard {
     pub source_path: String,
 }
 
-/// One cell of the promise table.
+/// One cell of the guarantee table.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct Promise {
@@ -166,14 +166,14 @@ pub struct Promise {
     pub scenario: String,
     /// The invariant.
     pub invariant: String,
-    /// The knobs that it is about, by name; those that are not named may be anything that the premises allow.
+    /// The parameters that it is about, by name; those that are not named may be anything that the assumptions allow.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub knobs: BTreeMap<String, u64>,
     /// The engine, by its name in a spec.
     pub engine: String,
     /// The value.
     pub value: PromiseValue,
-    /// Under which premises: who takes part, which hardships are on, which bounds.
+    /// The assumptions: which actors take part, which faults may occur, and which limits apply.
     pub premises: String,
     /// What is on file of its proof, in words.
     #[serde(default)]
@@ -181,19 +181,20 @@ pub struct Promise {
     /// A recorded run that shows it; always there for `breaks`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub witness: Option<Spec>,
-    /// For `holds` and `refused`: a seeded run under the premises, which must keep the invariant with any other seed.
+    /// For `holds` and `refused`: a seeded run under the assumptions, which must keep the invariant with any other
+    /// seed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub trial: Option<Spec>,
 }
 
-/// What a promise says.
+/// What a guarantee says.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum PromiseValue {
-    /// The invariant holds under the premises.
+    /// The invariant holds under the assumptions.
     Holds,
-    /// It can break; a witness shows it.
+    /// It can break; a counterexample shows it.
     Breaks,
     /// The engine answers with an error instead of doing wrong.
     Refused,
@@ -230,7 +231,7 @@ pub struct EngineCard {
     /// If not: why, and how to get it.
     #[serde(default)]
     pub remedy: String,
-    /// What whoever picks it must know.
+    /// What a user should know before choosing it.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub note: String,
 }
@@ -261,7 +262,7 @@ pub struct Knob {
     pub zero: String,
 }
 
-/// The name of a knob's value.
+/// The name of a parameter's value.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct KnobWord {
@@ -290,14 +291,14 @@ impl Knob {
 }
 
 impl Promise {
-    /// Whether a spec's engine and knobs are those that it is about.
+    /// Whether a spec's engine and parameters are those that it is about.
     pub fn is_about(&self, spec: &Spec) -> bool {
         self.engine == spec.engine.store && self.knobs.iter().all(|(name, value)| spec.knob(name) == *value)
     }
 }
 
 impl StrategyCard {
-    /// The promise to break with a spec's engine and settings, with the recorded run that shows it.
+    /// The cell that says it breaks with a spec's engine and settings, with its counterexample.
     pub fn shown_breach(&self, spec: &Spec) -> Option<(&Promise, &Spec)> {
         let is_here = |cell: &&Promise| {
             (&cell.scenario, &cell.engine, cell.value)
@@ -314,7 +315,7 @@ impl StrategyCard {
         self.scenarios.iter().any(|name| name == scenario)
     }
 
-    /// Whether an engine cannot do what it does, whatever the knobs.
+    /// Whether an engine cannot do what it does, whatever the parameters.
     pub fn is_missing_on(&self, engine: &str) -> bool {
         let is_missing =
             |cell: &Promise| cell.value == PromiseValue::NotOnThisEngine && cell.knobs.is_empty();
@@ -323,7 +324,7 @@ impl StrategyCard {
 }
 
 impl Catalog {
-    /// Where a strategy makes no sense as a spec is set: the knob that stands in its way, and a value with which it does.
+    /// If a strategy cannot run with a spec's settings: the parameter in the way, and a value that works.
     pub fn way_out(&self, spec: &Spec) -> Option<(&Knob, u64)> {
         let card = self.strategy(&spec.scenario, &spec.strategy)?;
         let senseless = |spec: &Spec| {
@@ -362,7 +363,7 @@ impl Catalog {
         self.strategies.iter().filter(move |strategy| strategy.plays_in(scenario))
     }
 
-    /// What runs when nobody chose: the first strategy of a scenario that the engine has.
+    /// The default strategy: the scenario's first one that the engine supports.
     pub fn first_strategy(&self, scenario: &str, engine: &str) -> Option<&StrategyCard> {
         let mut first = None;
         for card in self.strategies.iter().filter(|card| card.plays_in(scenario)) {

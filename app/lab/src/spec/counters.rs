@@ -44,7 +44,7 @@ pub static ACCOUNTS: Counters = Counters {
     taken: "taken",
 };
 
-/// A few plain values, as the literature has them. Nobody keeps a record of their changes.
+/// A few plain values, as in the literature. Their changes are not recorded in another table.
 pub static TEST: Counters = Counters {
     table: crate::spec::names::TEST,
     key: "id",

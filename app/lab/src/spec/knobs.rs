@@ -2,7 +2,7 @@
 //!
 //! A name that ends in `_ms` is in milliseconds of run time.
 
-/// When a consumer acknowledges what it was handed: 0 after it has handled it, 1 before.
+/// When a consumer acknowledges a message: 0 after processing it, 1 before.
 pub const ACKNOWLEDGED: &str = "acknowledged";
 /// Which anomaly the transactions are interleaved for.
 pub const ANOMALY: &str = "anomaly";
@@ -28,11 +28,11 @@ pub const LEASE_MS: &str = "lease_ms";
 pub const NUMBERS_AGAIN: &str = "numbers_again";
 /// Among transfers, between which accounts they go; elsewhere, how many orders there are.
 pub const ORDERS: &str = "orders";
-/// Whether somebody takes no part in the strategy.
+/// Whether an unprotected writer bypasses the strategy.
 pub const OUTSIDER: &str = "outsider";
 /// How many partitions a strategy has that has any.
 pub const PARTITIONS: &str = "partitions";
-/// Standstills that the seed decides, in per cent of the steps.
+/// Pauses that the seed decides, in per cent of the steps.
 pub const PAUSES: &str = "pauses";
 /// Messages that no consumer can read, in per cent.
 pub const POISONED: &str = "poisoned";
@@ -40,13 +40,13 @@ pub const POISONED: &str = "poisoned";
 pub const QUANTITY: &str = "quantity";
 /// Whether there are partitions, where a spec chooses that: 0 for a queue that all consumers share.
 pub const QUEUE: &str = "queue";
-/// Whether somebody sends dead letters again.
+/// Whether an operator redrives dead letters.
 pub const REDRIVE: &str = "redrive";
 /// After how long a life a relay is killed; 0 for never.
 pub const RELAY_KILLED_MS: &str = "relay_killed_ms";
 /// Whether a forwarder publishes on into a second topic, and by which key.
 pub const SECOND_HOP: &str = "second_hop";
-/// When somebody drops the slot in the database's log; 0 for never.
+/// When the replication slot is dropped; 0 for never.
 pub const SLOT_DROPPED_AT_MS: &str = "slot_dropped_at_ms";
 /// Whether that slot is made only when the relay first looks.
 pub const SLOT_LATE: &str = "slot_late";

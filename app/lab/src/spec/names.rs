@@ -22,7 +22,7 @@ pub const VIEW: &str = "order_view";
 pub const BUFFER: &str = "buffer";
 /// The table of how far each order has come, as its consumer knows.
 pub const PROGRESS: &str = "progress";
-/// The messages that the broker does not hand out any more, as the final read shows them.
+/// The dead-letter queue, as the final read shows it.
 pub const DEAD_LETTERS: &str = "dead_letters";
 /// The table of charges.
 pub const LEDGER: &str = "ledger";
@@ -45,12 +45,12 @@ pub const EVENT: &str = "event";
 pub const PREVIOUS_EVENT: &str = "previous_event";
 /// The column of an order, and of its row in the outbox, that counts the order's events.
 pub const REVISION: &str = "revision";
-/// The column that numbers the rows of a numbered table, in the order in which the engine handed the numbers out.
+/// The column with a row's id, in the order in which the database assigned the ids.
 pub const PLACE: &str = "place";
 /// The column of the view, and the field of an event, that holds the time by its sender's clock, in microseconds.
 pub const STAMP: &str = "stamp_us";
-/// The field of an event that holds the version that its source gave it, where that is not its place: the source has begun
-/// to number anew.
+/// The field with an event's source version, where that differs from its position because the source restarted its
+/// numbering.
 pub const SOURCE_VERSION: &str = "source_version";
 /// The column that keeps what a service's row said before.
 pub const PREVIOUS_STATE: &str = "previous_state";
@@ -61,7 +61,7 @@ pub const PREVIOUS_STATE: &str = "previous_state";
 pub const WAITS: &str = "waits";
 /// What a sent row says there.
 pub const SENT: &str = "sent";
-/// What a row of the outbox says there that cannot be sent until somebody mends it.
+/// The state of an outbox row that cannot be sent until it is repaired.
 pub const PARKED: &str = "parked";
 /// What a service's row says of a step that was taken.
 pub const TAKEN: &str = "taken";
@@ -75,7 +75,7 @@ pub const NOTHING: &str = "nothing";
 pub const OPEN: &str = "open";
 /// What an order says that was carried out.
 pub const CONFIRMED: &str = "confirmed";
-/// What an order says that nobody could finish.
+/// The status of an order that needs manual repair.
 pub const NEEDS_A_PERSON: &str = "needs a person";
 
 // Actors, steps and operations.
@@ -93,7 +93,7 @@ pub const COMMIT: &str = "commit";
 /// What stands between a request and the number of its delivery, where a request came again and was written down as
 /// another sale.
 pub const TAKEN_UP_AGAIN: &str = "~";
-/// The label of a standstill, and of the mark by which a live run announces one.
+/// The label of a pause, and of the mark by which a live run announces one.
 pub const STANDS_STILL: &str = "paused";
 /// The label of the mark where a machine is gone and the database has not noticed.
 pub const UNNOTICED: &str = "machine down";

@@ -2,8 +2,8 @@
 
 use super::Spec;
 
-/// The partition of what is tried again beside the others: behind the one that may be added in the middle of a run. A
-/// second topic's lie behind it. `None` where a topic's partitions are nobody's choice.
+/// The partition of the retry topic, after the one that may be added during a run. A second topic's partitions follow
+/// it. `None` if the scenario has no setting for partitions.
 pub fn retry_partition(spec: &Spec) -> Option<u64> {
     spec.workload.get("partitions").map(|partitions| partitions + 1)
 }

@@ -66,8 +66,8 @@ impl Default for Retry {
 }
 
 impl Retry {
-    /// Whether whoever tries like this gives up wherever somebody does who tries like `other`. As often as everybody tries
-    /// unless told otherwise, giving up is not what matters.
+    /// Whether this policy gives up whenever `other` does. If `other` has the default number of attempts, giving up
+    /// is not what matters.
     pub fn gives_up_like(&self, other: &Self) -> bool {
         *other == Self::default() || self.policy == Policy::None || self.attempts_max <= other.attempts_max
     }

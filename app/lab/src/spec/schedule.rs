@@ -5,14 +5,13 @@ use serde::{Deserialize, Serialize};
 /// How the reason begins for which a choice is passed over whose actor only waits for work.
 pub const NOTHING_FOR: &str = "there is nothing for";
 
-/// The name under which moves on the tray stand in a schedule. No actor of any run is called so.
+/// The actor name for actions on in-flight messages in a schedule. No real actor has it.
 pub const NETWORK: &str = "network";
 
 /// The most choices that a recorded schedule may hold.
 pub const CHOICES_MAX: usize = 100_000;
 
-/// What steps are called, in alphabetical order. A test holds that no run takes any other; `wake` is the choice of somebody
-/// who only lets time pass.
+/// The step labels, in alphabetical order. A test checks that no run uses another; `wake` only lets time pass.
 pub const STEPS: [&str; 56] = [
     "accept", "ack", "acquire", "advance", "answer", "apply", "begin", "buffer", "call", "change", "charge",
     "claim", "commit", "conclude", "connect", "drop", "fence", "forbid", "forward", "key", "listen", "lock",
@@ -32,7 +31,7 @@ pub fn is_step(label: &str) -> bool {
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(tag = "kind", rename_all = "kebab-case")]
 pub enum Schedule {
-    /// Nobody decides: real concurrency on real connections.
+    /// No scheduler: real concurrency on real connections.
     #[default]
     Live,
     /// One actor moves at a time, chosen by the seed.
@@ -66,7 +65,7 @@ impl Schedule {
         }
     }
 
-    /// The choices that are given; none where nobody lists any.
+    /// The recorded choices; empty for other kinds of schedule.
     pub fn choices(&self) -> &[Choice] {
         match self {
             Self::Live | Self::Seeded => &[],
@@ -129,7 +128,7 @@ impl std::str::FromStr for Choice {
         let (actor, step) = text.split_once('/').ok_or(ChoiceError)?;
         let (label, occurrence) = step.split_once('#').ok_or(ChoiceError)?;
         let occurrence: u64 = occurrence.parse().map_err(|_| ChoiceError)?;
-        // Who cannot be followed is told by name: in pages, in terminals, and in what is typed into a shell.
+        // A skipped choice is reported by name in pages, terminals and shell commands.
         let is_name = |name: &str| {
             (1..=NAME_BYTES_MAX).contains(&name.len()) && name.bytes().all(|sign| sign.is_ascii_graphic())
         };

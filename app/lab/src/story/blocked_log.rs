@@ -13,7 +13,7 @@ const PEEK: &str = "peek#";
 pub(super) struct HeldUp {
     /// The rows that a relay was given last, before the one in front was mended.
     given: Vec<Text>,
-    /// How the row in front was parked, and how somebody mended it.
+    /// The entries that parked and repaired the blocking row.
     parked: Option<Entry>,
     mended: Option<Entry>,
     /// Both, and the first event of another order that had waited and was published then.
@@ -21,7 +21,7 @@ pub(super) struct HeldUp {
 }
 
 impl HeldUp {
-    /// Takes one entry into account.
+    /// Takes the next entry.
     pub fn see(&mut self, entry: &Entry) {
         if self.found.is_some() {
             return;

@@ -17,7 +17,7 @@ use crate::journal::event::{Entry, Event, Message, Text};
 use crate::spec::catalog::{PromiseValue, StrategyCard};
 use crate::spec::{HardshipKind, Spec};
 
-/// So many events are followed that were acknowledged by somebody who died with them; one of them is told.
+/// The most events that are tracked as acknowledged by a consumer that then crashed. One of them is reported.
 const DROPPED_MAX: usize = 16;
 
 /// Follows leases, partitions and acknowledgements.
@@ -27,14 +27,14 @@ pub(super) struct Caveats {
     pub leases: Leases,
     /// What services have done for orders.
     pub standing: Standing,
-    /// By consumer: what it has in hand.
+    /// By consumer: its current delivery.
     hands: BTreeMap<Text, Hand>,
-    /// The first write of somebody who had lost its partition: that loss, and the write.
+    /// The first write by a consumer that had lost its partition: the rebalance and the write.
     deposed: Option<[Entry; 2]>,
-    /// Acknowledgements of events that the view still lacked, each with the crash that came while it was in hand.
+    /// Acknowledgements of events that the view still lacked, each with the crash that followed.
     dropped: Vec<[Entry; 2]>,
-    /// Messages that somebody acknowledged, whether the broker heard it or not, each with the partition that it came out of:
-    /// whoever hands one on acknowledges it, too. At most as many as were handed out.
+    /// Acknowledged messages, including lost acks, each with its partition, since a forwarder acknowledges too.
+    /// Bounded by the deliveries.
     acknowledged: HashSet<(Text, u64)>,
     /// By dead letter: its partition.
     letters: BTreeMap<Text, u64>,
@@ -42,7 +42,7 @@ pub(super) struct Caveats {
     looped: Option<Entry>,
 }
 
-/// A message that a consumer was handed, and what came since.
+/// A consumer's current delivery, and what happened since.
 #[derive(Debug)]
 struct Hand {
     message: Message,
@@ -105,13 +105,13 @@ pub(super) fn sentences(
     seen: &Seen,
     kept: &[String],
 ) -> Vec<Sentence> {
-    // Where a view is kept and no event is lost, one that nobody applied was superseded, or lies with the dead letters.
+    // With a view and no lost event, an unapplied event was superseded or dead-lettered.
     let is_covered = [final_view_correct::CHECK.name, no_event_lost::CHECK.name]
         .iter()
         .all(|name| kept.iter().any(|held| held == name));
     let covered =
         [dropped(seen), turned_away(seen), never_handled(seen)].into_iter().flatten().filter(|_| is_covered);
-    // Whoever is alone needs no luck.
+    // An actor that is alone needs no luck.
     let overrun = seen
         .caveats
         .leases
@@ -136,7 +136,7 @@ fn breaks_by_standstill(card: &StrategyCard) -> bool {
     hardships.any(|hardship| hardship.kind == HardshipKind::Pause)
 }
 
-/// Why an event that nobody applied counts as no loss.
+/// Why an unapplied event does not count as lost.
 const COVERED: &str = "Nothing broke only because a later event carried the full state.";
 
 fn dropped(seen: &Seen) -> Option<String> {
@@ -158,7 +158,7 @@ fn never_handled(seen: &Seen) -> Option<String> {
     Some(format!("{message} was never applied [{}]. {COVERED}", entry.seq))
 }
 
-/// The first event that was taken for an old one, if nobody applied it later: what the view showed, and that it was left so.
+/// The first event that was wrongly discarded as stale and never applied: the view's last write, and the skipped one.
 fn thrown_away(seen: &Seen) -> Option<[&Entry; 2]> {
     let [shown, left] = seen.sight(Counted::TurnedAway)?.first.as_slice() else { return None };
     seen.mishaps.is_nowhere(operation(left)).then_some([shown, left])
@@ -205,7 +205,7 @@ fn crash_loop(seen: &Seen) -> Option<String> {
     ))
 }
 
-/// A dead letter that nobody handled: one may lie there only because its acknowledgement came late, or never.
+/// A dead letter that was never processed. Others are there only because their acknowledgement was late or lost.
 fn dead_letter(seen: &Seen) -> Option<String> {
     let Caveats { acknowledged, letters, .. } = &seen.caveats;
     let is_open = |(message, _): &(&Text, u64)| {

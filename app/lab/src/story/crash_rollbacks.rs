@@ -17,7 +17,7 @@ pub(super) struct Undone {
 }
 
 impl Undone {
-    /// Takes one entry into account.
+    /// Takes the next entry.
     pub fn see(&mut self, entry: &Entry) -> Option<Find> {
         if self.is_found {
             return None;

@@ -7,13 +7,13 @@ use super::overlap::Find;
 use crate::journal::event::{Entry, Event, Message, Text};
 use crate::journal::hand::TrayAct;
 
-/// So many of the latest publications are kept: a hand holds back what it sees on the tray.
+/// How many recent publications are kept, since the user can only hold back a message that is in flight.
 const RECENT_MAX: usize = 32;
 
 /// Follows late messages until there is an example.
 #[derive(Debug, Default)]
 pub(super) struct Queue {
-    /// The latest publications that nobody was handed yet.
+    /// The latest undelivered publications.
     recent: VecDeque<Entry>,
     /// By key: what the network holds back.
     late: HashMap<Text, Late>,
@@ -32,7 +32,7 @@ struct Late {
 }
 
 impl Queue {
-    /// Takes one entry into account.
+    /// Takes the next entry.
     pub fn see(&mut self, entry: &Entry) -> Option<Find> {
         if self.was_found {
             return None;

@@ -19,10 +19,10 @@ pub(super) struct Post {
     pub count: u64,
     pub busy: BTreeSet<Text>,
     handed: Handed,
-    /// By topic and key: the newest version that was handed out, with its entry for as long as an example is wanted.
+    /// By topic and key: the newest version that was delivered, with its entry for as long as an example is wanted.
     newest: HashMap<(bool, Text), (u64, Option<Entry>)>,
     has_overtaken: bool,
-    /// By event that was handed out: its place among those of its order, and the version that its source gave it.
+    /// By event that was delivered: its place among those of its order, and the version that its source gave it.
     places: HashMap<Text, (u64, u64)>,
     /// By order: the event that the view shows, and the write that brought it there for as long as an example is wanted.
     shown: HashMap<Text, (Text, Option<Entry>)>,
@@ -43,7 +43,7 @@ struct Lies {
 }
 
 impl Post {
-    /// Takes one entry into account.
+    /// Takes the next entry.
     pub fn see(&mut self, entry: &Entry) -> Option<Find> {
         let handed = self.handed.see(entry);
         let (Event::Delivered { message, .. }, Some((is_second, is_again))) = (&entry.event, handed) else {
@@ -70,7 +70,7 @@ impl Post {
             return None;
         }
         let ((place, version), (shown_place, shown_version)) = self.left_and_shown(entry)?;
-        // What came before its turn is told by what was done about it.
+        // An event that came early is reported through its buffering or requeueing.
         if place <= shown_place || version > shown_version + 1 {
             return None;
         }
@@ -90,7 +90,7 @@ impl Post {
         shown.is_none_or(|(place, _)| *place < message.version)
     }
 
-    /// Place and version of the event that somebody came with, and of the one that the view shows, if it is about the view.
+    /// The position and version of the arriving event and of the one in the view, if the entry is about the view.
     fn left_and_shown(&self, entry: &Entry) -> Option<((u64, u64), (u64, u64))> {
         let Event::Stored { row, .. } = &entry.event else { return None };
         let left = self.places.get(entry.operation.as_ref()?).filter(|_| row.table == VIEW)?;
@@ -107,9 +107,8 @@ impl Post {
                 let is_committed = matches!(entry.event, Event::Stored { committed: true, .. });
                 self.lies = Some(Lies { put: entry.clone(), is_committed, trouble: None });
             }
-            // Without the outbox the event would have died with whoever wrote it, or was about to send it. Whoever wrote
-            // the row may die in the same transaction: then there is no row. Or over its next order: then this one is out
-            // of its hands in any design.
+            // Without the outbox, the event would have been lost with its writer or sender. A crash inside the
+            // transaction leaves no row, and a crash during the writer's next order is harmless in any design.
             (Event::Crashed | Event::Unreachable { .. }, Some(lies))
                 if lies.is_committed
                     && (lies.put.actor == entry.actor && lies.put.operation == entry.operation

@@ -5,7 +5,7 @@ use hashbrown::HashSet;
 use crate::journal::event::{Entry, Event, Text};
 use crate::spec::partitions::retry_partition;
 
-/// What was handed out so far.
+/// What was delivered so far.
 #[derive(Debug, Default)]
 pub(crate) struct Handed {
     /// The partition behind which a second topic's lie.
@@ -15,8 +15,8 @@ pub(crate) struct Handed {
 }
 
 impl Handed {
-    /// Takes one entry into account. Of a delivery: whether it is one of the second topic, and whether its message was
-    /// handed out there before.
+    /// Takes the next entry. For a delivery, returns whether it is on the second topic, and whether it is a
+    /// redelivery there.
     pub fn see(&mut self, entry: &Entry) -> Option<(bool, bool)> {
         match &entry.event {
             Event::Header(header) => {

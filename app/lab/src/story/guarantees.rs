@@ -62,16 +62,16 @@ pub(super) fn titles<'a>(catalog: &Catalog, invariants: impl Iterator<Item = &'a
     super::phrases::listed(&titles)
 }
 
-/// What the run was, as far as promises depend on it.
+/// The circumstances of a run on which guarantees depend.
 #[derive(Clone, Copy)]
 pub(super) struct Circumstances<'a> {
     /// What was asked.
     pub spec: &'a Spec,
     /// What came.
     pub seen: &'a Seen,
-    /// The scenario, for its knobs.
+    /// The scenario, for its parameters.
     pub scenario: Option<&'a ScenarioCard>,
-    /// The strategy whose promises are asked for.
+    /// The strategy whose guarantees are asked for.
     pub card: Option<&'a StrategyCard>,
 }
 
@@ -149,26 +149,25 @@ fn weight(cell: &Promise) -> usize {
 }
 
 impl Circumstances<'_> {
-    /// Whether the run had all the trouble with which a cell is known to break: each kind of hardship struck, a process
-    /// before a step of the same name, and each setting of its witness that is not the default is not at its default here
-    /// either. Where values have names it is this very value; and where a cell says which values it is about, its witness
-    /// only keeps the others out of the way, but for when messages are acknowledged, which is trouble.
+    /// Whether the run had every condition of a cell's counterexample. Each kind of fault must have struck, a crash
+    /// or pause at a step of the same name, and each non-default setting must be non-default here too. Named values
+    /// must match exactly, unless the cell lists its own parameters; `acknowledged` must always match.
     pub fn meets(&self, cell: &Promise) -> bool {
-        // A hand or a hardship makes one as well as the knob, whose own may come when the run is over.
+        // A manual or injected outage counts like the parameter's, which may come after the run is over.
         if cell.witness.as_ref().is_some_and(has_outage) {
             return self.struck("cut-broker");
         }
         self.may_meet(cell) && self.had(cell, |hardship| self.seen.mishaps.struck_at(hardship))
     }
 
-    /// Whether the evidence of a breach shows that it came about in this way; `None` if it does not say.
+    /// Whether the evidence of a violation shows that it came about in this way; `None` if it does not say.
     fn shown(&self, cell: &Promise, evidence: &[&Entry]) -> Option<bool> {
         let witness = cell.witness.as_ref().filter(|_| !evidence.is_empty())?;
         let has = |slot: Slot| evidence.iter().any(|entry| Slot::of(entry) == Some(slot));
         if witness.knob(knobs::SLOT_DROPPED_AT_MS) > 0 {
             return Some(has(Slot::Dropped));
         }
-        // Whoever drops a slot has the next one made.
+        // A dropped slot is always followed by a new one.
         if witness.knob(knobs::SLOT_LATE) > 0 {
             return Some(has(Slot::Made) && !has(Slot::Dropped));
         }
@@ -179,18 +178,18 @@ impl Circumstances<'_> {
         if cell.invariant == no_oversell::CHECK.name {
             return None;
         }
-        // What an outsider spoils may show in what others do.
+        // An unprotected writer's damage may show in other actors' entries.
         let (outsider, _) = self.seen.outsider.as_ref().filter(|_| witness.knob(OUTSIDER) > 0)?;
         evidence.iter().any(|entry| entry.actor.as_ref() == Some(outsider)).then_some(true)
     }
 
-    /// The same for another strategy under this bad luck. Its steps have other names, so it is enough that such a process
-    /// was struck.
+    /// The same for another strategy with these faults. Its steps have other names, so a fault on the same kind of
+    /// actor is enough.
     pub fn would_meet(&self, cell: &Promise) -> bool {
         self.may_meet(cell) && self.had(cell, |hardship| self.seen.victims.contains(role(&hardship.at.actor)))
     }
 
-    /// Whether each hardship of a cell's witness came; of those that strike a process, only such as are like it.
+    /// Whether each fault of a cell's counterexample struck; crashes and pauses must also satisfy the predicate.
     fn had(&self, cell: &Promise, is_like_it: impl Fn(&Hardship) -> bool) -> bool {
         let is_of_process =
             |hardship: &Hardship| matches!(hardship.kind, HardshipKind::Crash | HardshipKind::Pause);
@@ -200,10 +199,10 @@ impl Circumstances<'_> {
         })
     }
 
-    /// Whether the run is set so that nothing but bad luck is missing for that.
+    /// Whether the run's settings allow the counterexample, given the right faults and interleaving.
     pub fn may_meet(&self, cell: &Promise) -> bool {
         let Some(witness) = &cell.witness else { return false };
-        // What breaks because nobody sends the dead letters again does not where somebody does.
+        // A violation that needs dead letters to stay put does not occur with a redrive.
         let is_left = witness.knob(knobs::DELIVERIES_MAX) > 0 && witness.knob(knobs::REDRIVE) == 0;
         let is_sent_again = is_left && self.spec.knob(knobs::REDRIVE) > 0;
         if is_sent_again || !self.spec.retry.gives_up_like(&witness.retry) {
@@ -248,24 +247,24 @@ impl Circumstances<'_> {
         Some(reason.to_owned())
     }
 
-    /// Whether a hardship of this kind struck anybody.
+    /// Whether a fault of this kind struck.
     pub fn struck(&self, kind: &str) -> bool {
         self.seen.struck.contains(&kind)
     }
 }
 
-/// Whether a witness breaks by an outage of the broker, in which somebody gives up.
+/// Whether a counterexample uses a broker outage that outlasts the retries.
 fn has_outage(witness: &Spec) -> bool {
     witness.knob(knobs::OUTAGE_MS) > 0
 }
 
-/// Whether a knob says between which accounts money goes; one of that name without named values is an amount. What breaks with
-/// some transfers may well break with others.
+/// Whether a parameter says between which accounts money goes; one of that name without named values is an amount.
+/// What breaks with some transfers may well break with others.
 fn picks_transfers(knob: &Knob) -> bool {
     knob.name == knobs::ORDERS && !knob.words.is_empty()
 }
 
-/// A knob and its value in words.
+/// A parameter and its value in words.
 pub(super) fn set(knob: &Knob, value: u64) -> String {
     match knob.word(value) {
         Some(word) => format!("\u{201c}{}: {}\u{201d}", knob.label, word.title),

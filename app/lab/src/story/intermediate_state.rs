@@ -21,7 +21,7 @@ pub(super) struct Glimpse {
 }
 
 impl Glimpse {
-    /// Takes one entry into account.
+    /// Takes the next entry.
     pub fn see(&mut self, entry: &Entry) {
         let (Event::Looked { row, .. } | Event::Stored { row, .. }) = &entry.event else { return };
         if !self.found.is_empty() || !SERVICES.contains(&row.table.as_str()) {

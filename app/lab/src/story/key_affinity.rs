@@ -6,7 +6,7 @@ use super::overlap::Find;
 use crate::journal::event::{Entry, Event};
 use crate::spec::schedule::NOTHING_FOR;
 
-/// The step in which a consumer is handed a message, as a choice names it behind the actor.
+/// The step in which a consumer receives a message, as a choice names it behind the actor.
 const RECEIVE: &str = "/receive#";
 
 /// Follows the deliveries until there is an example.
@@ -14,13 +14,13 @@ const RECEIVE: &str = "/receive#";
 pub(super) struct Apart {
     /// The latest delivery.
     handed: Option<Entry>,
-    /// Since then: the move by which another consumer was to be handed something.
+    /// Since then: the skipped choice that would have delivered to another consumer.
     passed_over: Option<Entry>,
     was_found: bool,
 }
 
 impl Apart {
-    /// Takes one entry into account.
+    /// Takes the next entry.
     pub fn see(&mut self, entry: &Entry) -> Option<Find> {
         match &entry.event {
             _ if self.was_found => None,
@@ -33,7 +33,7 @@ impl Apart {
                 }
                 None
             }
-            // What was not there yet nobody was kept from.
+            // A consumer cannot have been kept from an event that was not published yet.
             Event::Published { message, .. } => {
                 let is_next = |handed: &Entry| matches!(&handed.event, Event::Delivered { message: older, .. } if older.key == message.key && older.version + 1 == message.version);
                 self.passed_over.take_if(|_| self.handed.as_ref().is_some_and(is_next));
@@ -49,7 +49,7 @@ impl Apart {
     }
 }
 
-/// Whether one consumer was handed an event, and then a newer one of its key out of the same partition.
+/// Whether one consumer received an event, and then a newer one of its key out of the same partition.
 fn is_next(before: &Entry, after: &Entry) -> bool {
     let (
         Event::Delivered { message: older, partition: from, .. },

@@ -30,7 +30,8 @@ pub(super) struct Leases {
 #[derive(Debug)]
 struct Held {
     grant: Entry,
-    /// Whether it may be gone: its holder stood still for as long as it lasts, a node was cut off, or another one has it.
+    /// Whether it may be gone: its holder was paused for as long as it lasts, a node was cut off, or another one has
+    /// it.
     was_silent: bool,
     /// Whether it is gone for certain.
     is_gone: bool,
@@ -46,7 +47,7 @@ impl Held {
 }
 
 impl Leases {
-    /// Takes one entry into account.
+    /// Takes the next entry.
     pub fn see(&mut self, entry: &Entry) {
         self.see_run(entry);
         let Some(actor) = &entry.actor else { return };

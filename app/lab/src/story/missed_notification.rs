@@ -6,7 +6,7 @@ use super::phrases::{step, stored};
 use crate::journal::event::{CutOff, Effect, Entry, Event, Port, Text};
 use crate::spec::names::OUTBOX;
 
-/// The step in which somebody begins to listen.
+/// The step in which a relay starts listening.
 const LISTEN: &str = "listen";
 /// The step that lets a commit notify.
 const NOTIFY: &str = "notify";
@@ -14,18 +14,18 @@ const NOTIFY: &str = "notify";
 /// Follows the notices until there is an example.
 #[derive(Debug, Default)]
 pub(super) struct Notice {
-    /// Whoever listens.
+    /// The relays that are listening.
     listeners: BTreeSet<Text>,
     /// By actor: the row that it has put into the outbox, and whether its commit will notify.
     open: BTreeMap<Text, (Entry, bool)>,
-    /// The row whose notice nobody heard, and the commit that sent it; nobody has found the row yet.
+    /// A row whose notification was missed and that no relay has found yet, with its commit.
     pub unheard: Option<[Entry; 2]>,
     /// Both, and how the row was found all the same.
     pub found: Option<[Entry; 3]>,
 }
 
 impl Notice {
-    /// Takes one entry into account.
+    /// Takes the next entry.
     pub fn see(&mut self, entry: &Entry) {
         let Some(actor) = entry.actor.as_ref().filter(|_| self.found.is_none()) else { return };
         match &entry.event {

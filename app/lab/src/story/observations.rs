@@ -30,13 +30,13 @@ use crate::journal::hand::NETWORK;
 use faults::Mishaps;
 use kinds::{counted, hardship};
 
-/// The step in which somebody puts an id into the inbox.
+/// The step that inserts an id into the inbox.
 const REMEMBER: &str = "remember";
 
 /// How those are called who take messages, before their numbers.
 const CONSUMER: &str = "consumer-";
 
-/// An overlap has a look, somebody else's write, and an attempt.
+/// An overlap has a read, another actor's write, and an attempted write.
 const OVERLAP_ENTRIES: usize = 3;
 
 /// What came in a run.
@@ -47,11 +47,11 @@ pub(super) struct Seen {
     pub overlap: Overlap,
     /// Whose requests took turns in a partition.
     pub turns: Turns,
-    /// What the broker handed out in which order.
+    /// The order and number of deliveries.
     pub post: Post,
     queue: Queue,
     apart: Apart,
-    /// What nobody could read in the outbox, and what waited behind that.
+    /// Unreadable outbox rows, and the rows that waited behind them.
     pub behind: Behind,
     saga: Saga,
     looked: Looked,
@@ -61,15 +61,15 @@ pub(super) struct Seen {
     lasting: Lasting,
     /// What waited in the database's log.
     pub held_up: HeldUp,
-    /// What somebody saw of an order between its steps.
+    /// A read of an order between its steps.
     pub glimpse: Glimpse,
     /// Who was notified and did not hear it.
     pub notice: Notice,
     /// What may have gone wrong without breaking anything.
     pub caveats: Caveats,
-    /// Who takes no part in the strategy, if anybody may.
+    /// The name of the unprotected writer, if the spec has one.
     stranger: Text,
-    /// Whether somebody who takes no part in the strategy wrote, or called the provider: who, and where.
+    /// The unprotected writer and its first write or call, if it made one.
     pub outsider: Option<(Text, u64)>,
     /// The first inbox insert that the database refused because another transaction had inserted the same id.
     pub refused_insert: Option<Entry>,
@@ -79,13 +79,13 @@ pub(super) struct Seen {
     pub late_commit: LateCommit,
     /// By product: the units in stock at the start, and the units requested.
     pub stock: BTreeMap<Text, (i64, i64)>,
-    /// Everybody who takes messages.
+    /// The consumers.
     pub consumers: Vec<String>,
-    /// Kinds of hardship that struck, by their names in a spec.
+    /// Kinds of fault that struck, by their names in a spec.
     pub struck: Vec<&'static str>,
-    /// What somebody's process died or stood still as: `service`.
+    /// The kinds of actor that crashed or were paused: `service`.
     pub victims: BTreeSet<String>,
-    /// Where trouble struck, and what lies with the dead letters.
+    /// Where faults struck, and which messages were dead-lettered.
     pub mishaps: Mishaps,
     /// By actor: the entry with which it waited last. A step that is queued first and blocked then has waited once.
     waiting: BTreeMap<Text, Entry>,
@@ -98,13 +98,13 @@ pub(super) struct Seen {
     last_seq: u64,
     /// The entry which says that the run was cut off, and why it was.
     pub cut: Option<(u64, String)>,
-    /// Whether a hand made an outage: no spec says so.
+    /// Whether the user caused an outage, which no spec records.
     pub was_cut_by_hand: bool,
     /// Whether one of them was a stall: no list of moves says so either.
     pub was_stalled_by_hand: bool,
-    /// Whether a hand did something to a message: only a list of moves says so.
+    /// Whether the user acted on an in-flight message, which only the choices record.
     pub was_tray_used: bool,
-    /// The first dead letter that a hand sent again, and where.
+    /// The first manually redriven dead letter, with its entry.
     pub redriven_by_hand: Option<(Text, u64)>,
 }
 
@@ -118,7 +118,7 @@ pub(super) struct Sight {
 }
 
 impl Seen {
-    /// Takes one entry into account.
+    /// Takes the next entry.
     pub fn see(&mut self, entry: &Entry) {
         // The verdict sums up what is here already.
         if !matches!(entry.event, Event::Verdict(_)) {
@@ -271,7 +271,7 @@ impl Seen {
         }
     }
 
-    /// Keeps with the first dead letter that it was sent again, and whether a hand has sent any.
+    /// Records the redrive of the first dead letter, and the first manual redrive.
     fn redriven(&mut self, entry: &Entry) {
         let Event::Redriven(again) = &entry.event else { return };
         if entry.actor.as_deref() == Some(NETWORK) {
@@ -292,7 +292,7 @@ impl Seen {
     fn is_new(&mut self, of: Counted, entry: &Entry) -> bool {
         match of {
             Counted::Waits => self.is_new_wait(entry),
-            // Whoever asked and whoever answered both say so.
+            // The customer and the service both record it.
             Counted::NotThere => self.too_early.insert(entry.operation.clone()),
             // A coordinator and its supervisor may both say so.
             Counted::Unresolved => {
@@ -306,8 +306,7 @@ impl Seen {
         }
     }
 
-    /// Whether a connection broke off in an outage, or after one: that is told with the outage. Any other one broke off because
-    /// its answer was lost.
+    /// Whether a connection was lost during or after an outage. Any other loss is an injected lost response.
     fn is_of_outage(&self, entry: &Entry) -> bool {
         matches!(&entry.event, Event::CutOff(cut) if self.was_out.contains(&cut.port))
     }
@@ -318,12 +317,11 @@ impl Seen {
         before.is_none_or(|before| before.step != entry.step)
     }
 
-    /// Who waited for whom when the engine turned somebody away for it: that one's wait, that of whoever held the lock,
-    /// and the refusal.
+    /// The entries of a deadlock: the victim's wait, the lock holder's wait, and the refusal.
     fn circle(&self, refused: &Entry) -> Vec<Entry> {
         let wait = refused.actor.as_ref().and_then(|actor| self.waiting.get(actor));
         let holder = wait.and_then(|wait| match &wait.event {
-            // Whoever stands in front of it waits inside the engine, which says for whom.
+            // The actor ahead in the queue waits inside the database, which reports the holder.
             Event::Queued { behind, .. } => self.waiting.get(behind).and_then(holder),
             _ => holder(wait),
         });
@@ -333,14 +331,14 @@ impl Seen {
     }
 }
 
-/// Whether the engine refused to put an id into the inbox that had come there since the snapshot of whoever wanted that.
+/// Whether the database refused an inbox insert because the id was inserted after the transaction's snapshot.
 fn is_refused_insert(entry: &Entry) -> bool {
     matches!(entry.event, Event::EngineRefused { refusal: Refusal::Serialization, .. })
         && step(entry) == REMEMBER
         && entry.is_row_changed() != Some(false)
 }
 
-/// Who held the lock that somebody waited for, as far as the engine told.
+/// The holder of an awaited lock, as far as the database reported it.
 fn holder(wait: &Entry) -> Option<&Text> {
     match &wait.event {
         Event::Blocked { by, .. } => by.first(),
@@ -348,11 +346,10 @@ fn holder(wait: &Entry) -> Option<&Text> {
     }
 }
 
-/// The actor who takes no part in a strategy, and the knob that asks for one.
+/// The name of the unprotected writer, and of the parameter that adds one.
 pub(super) const OUTSIDER: &str = "outsider";
 
-/// Who takes no part in the strategy of a run: an actor of that name, or the last consumer; nobody where the spec asks for
-/// none.
+/// The run's unprotected writer: the actor of that name, or else the last consumer. Empty if the spec has none.
 fn stranger(header: &Header) -> Text {
     let consumers = header.spec.knob("consumers");
     match header.spec.knob(OUTSIDER) {

@@ -11,7 +11,7 @@ use super::phrases::step;
 use crate::journal::event::{Entry, Event, FenceRaised, Port, Refusal, RowRef, Text};
 use crate::spec::names::{ACCOUNTS, COMMIT};
 
-/// Follows everybody's work. What it holds is bounded by the actors and the rows that each has in hand.
+/// Follows each actor's reads. Its size is bounded by the actors and the rows of their current operations.
 #[derive(Debug, Default)]
 pub(super) struct Overlap {
     works: BTreeMap<Text, Work>,
@@ -26,7 +26,7 @@ pub(super) struct Overlap {
     pub undone: Option<Entry>,
 }
 
-/// What an actor has in hand.
+/// An actor's current operation.
 #[derive(Debug, Default)]
 struct Work {
     operation: Option<Text>,
@@ -43,7 +43,7 @@ struct Look {
     between: Vec<Between>,
 }
 
-/// Somebody else's write of a row that an actor had looked at.
+/// Another actor's write to a row after it was read.
 #[derive(Debug)]
 struct Between {
     actor: Text,
@@ -57,12 +57,12 @@ struct Between {
 pub(super) type Find = (Counted, Vec<Entry>);
 
 impl Overlap {
-    /// Takes one entry into account.
+    /// Takes the next entry.
     pub fn see(&mut self, entry: &Entry) -> Vec<Find> {
         let actor = entry.actor.as_deref().unwrap_or_default();
         match &entry.event {
             Event::Setup { rows } => {
-                // A person's accounts are parts too, and nobody passes one over.
+                // Accounts also have an owner, but they are never skipped like units.
                 let units = rows.iter().filter(|row| row.row.table != ACCOUNTS);
                 let units = units.filter_map(|row| Some((row.row.clone(), row.unit_of.clone()?)));
                 self.products = units.collect();
@@ -83,7 +83,7 @@ impl Overlap {
                 self.tried(actor, entry, Some(row))
             }
             Event::EngineRefused { refusal, .. } => {
-                // Whoever waits in a circle, or too long, is refused for that, whatever was written before.
+                // A deadlock or a lock timeout does not depend on earlier writes.
                 let is_for_a_row = !matches!(refusal, Refusal::Deadlock | Refusal::LockTimeout);
                 let found = if is_for_a_row { self.tried(actor, entry, None) } else { Vec::new() };
                 self.take_back(actor, entry);
@@ -133,7 +133,7 @@ impl Overlap {
         found
     }
 
-    /// What an actor has in hand for the operation of this entry.
+    /// The state of this entry's operation.
     fn work(&mut self, actor: &str, entry: &Entry) -> &mut Work {
         let work = self.works.entry(actor.into()).or_default();
         if work.operation != entry.operation {
@@ -153,7 +153,7 @@ impl Overlap {
         held.and_then(|(_, look)| look.entry.clone())
     }
 
-    /// An attempt to write: after somebody else's write since the look, it is an overlap.
+    /// An attempted write is an overlap if another actor wrote the row since the read.
     fn tried(&mut self, actor: &str, entry: &Entry, row: Option<&RowRef>) -> Vec<Find> {
         let Some(work) = self.works.get_mut(actor) else { return Vec::new() };
         let is_meant = |of: &RowRef| row.is_none_or(|row| row == of);
@@ -208,8 +208,8 @@ impl Overlap {
     }
 }
 
-/// Whether the database takes back what this actor had not committed. Where the connection broke off at the commit, nobody
-/// knows; where it was another one than the database's, nothing happened there.
+/// Whether the database rolls back this actor's open transaction. After a lost connection at the commit the outcome
+/// is unknown, and a lost broker connection has no effect on it.
 fn is_rolled_back(entry: &Entry) -> bool {
     match &entry.event {
         Event::CutOff(cut) => cut.port == Port::Database && step(entry) != COMMIT,

@@ -19,10 +19,10 @@ pub(super) struct Behind {
     open: HashMap<Text, Vec<(Text, Row)>>,
     /// The rows that were committed and have not reached the broker.
     unsent: HashMap<Text, Row>,
-    /// By order: the row that nobody could read, while nobody has mended it.
+    /// By order: its unreadable row, until that is repaired.
     parked: HashMap<String, Entry>,
     was_found: bool,
-    /// How the first row was parked that somebody mended, and how it was mended; then its publication.
+    /// The entries that parked, repaired and published the first repaired row.
     pub mended: Vec<Entry>,
 }
 
@@ -36,7 +36,7 @@ struct Row {
 }
 
 impl Behind {
-    /// Takes one entry into account.
+    /// Takes the next entry.
     pub fn see(&mut self, entry: &Entry) -> Option<Find> {
         if self.was_found {
             return None;

@@ -14,7 +14,7 @@ pub(super) struct Lasting {
 }
 
 impl Lasting {
-    /// Takes one entry into account.
+    /// Takes the next entry.
     pub fn see(&mut self, entry: &Entry) {
         let Some(actor) = &entry.actor else { return };
         match &entry.event {
@@ -23,7 +23,7 @@ impl Lasting {
                 self.open.insert(actor.clone());
             }
             Event::Wrote { .. } | Event::Stored { .. } => self.keep(actor, entry),
-            // Whoever only looked has changed nothing.
+            // A read-only transaction changes nothing.
             Event::Committed if self.open.remove(actor) => self.keep(actor, entry),
             Event::RolledBack | Event::EngineRefused { .. } | Event::Crashed | Event::CutOff(_) => {
                 self.open.remove(actor);

@@ -14,7 +14,7 @@ pub(super) const CALLS: [&str; 3] = ["reserve", "pay", "ship"];
 /// Follows the log and the services, and finds the first example of each.
 #[derive(Debug, Default)]
 pub(super) struct Saga {
-    /// By actor: its latest look into the log. That lists all open orders, whoever they belong to.
+    /// By actor: its latest read of the saga log, which lists the open orders of all coordinators.
     looks: BTreeMap<Text, Entry>,
     /// By row of a service: its latest change. A checkout has three such rows for each order.
     changes: BTreeMap<RowRef, Entry>,
@@ -22,7 +22,7 @@ pub(super) struct Saga {
 }
 
 impl Saga {
-    /// Takes one entry into account.
+    /// Takes the next entry.
     pub fn see(&mut self, entry: &Entry) -> Option<Find> {
         let (of, before) = match &entry.event {
             Event::Claimed { rows, .. } if rows.first().is_some_and(|saga| saga.row.table == SAGAS) => {
@@ -39,7 +39,7 @@ impl Saga {
         Some((of, vec![before, entry.clone()]))
     }
 
-    /// The look into the log that led somebody to the order of this entry.
+    /// The read of the saga log that led an actor to this entry's order.
     fn taken_up(&self, entry: &Entry) -> Option<(Counted, Entry)> {
         let look =
             self.looks.get(entry.actor.as_ref()?).filter(|_| !self.found.contains(&Counted::TakenUp))?;

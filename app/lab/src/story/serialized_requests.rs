@@ -19,13 +19,13 @@ pub(super) struct Turns {
 #[derive(Debug)]
 struct Request {
     began: Entry,
-    /// Where the broker keeps it; nowhere if whoever asks has not handed it in.
+    /// The request's partition; `None` until it is published.
     partition: Option<u64>,
     ended: Option<u64>,
 }
 
 impl Turns {
-    /// Takes one entry into account.
+    /// Takes the next entry.
     pub fn see(&mut self, entry: &Entry) {
         let Some(actor) = entry.actor.as_ref().filter(|_| self.met.is_none()) else { return };
         match &entry.event {

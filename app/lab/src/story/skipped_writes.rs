@@ -10,7 +10,7 @@ use crate::spec::names::{PAYMENTS, VIEW};
 /// Follows consumers until there is an example.
 #[derive(Debug, Default)]
 pub(super) struct Looked {
-    /// By consumer that has done nothing else since it was handed a message: its look, if it has had one.
+    /// By consumer that has done nothing else since its delivery: its read, if any.
     untouched: BTreeMap<Text, Option<Entry>>,
     was_found: bool,
 }
@@ -21,7 +21,7 @@ impl Looked {
         self.untouched.get(entry.actor.as_ref()?)?.as_ref()
     }
 
-    /// Takes one entry into account.
+    /// Takes the next entry.
     pub fn see(&mut self, entry: &Entry) -> Option<Find> {
         let actor = entry.actor.as_ref().filter(|_| !self.was_found && entry.step.is_some())?;
         let look = match (self.untouched.remove(actor), &entry.event) {

@@ -19,7 +19,7 @@ pub(super) struct Snapshot {
     is_found: bool,
 }
 
-/// A transaction's first look, and what somebody else has written that was not committed by then.
+/// A transaction's first read, and the other transactions' writes that were not committed by then.
 #[derive(Debug)]
 struct Glance {
     look: Entry,
@@ -42,7 +42,7 @@ impl Write {
 }
 
 impl Snapshot {
-    /// Takes one entry into account.
+    /// Takes the next entry.
     pub fn see(&mut self, entry: &Entry) -> Option<Find> {
         if self.is_found {
             return None;
@@ -90,7 +90,7 @@ impl Snapshot {
             self.open.insert(actor.to_owned(), Glance { look: entry.clone(), writes });
             return self.spared(entry);
         };
-        // A look at one row tells of a write of that row alone.
+        // A read of one row says nothing about writes to other rows.
         let write = glance.writes.iter().rev().find(|write| match (&entry.event, &write.entry.event) {
             (Event::Read { row, .. }, Event::Wrote { row: written, .. }) => row == written,
             _ => true,
@@ -103,7 +103,7 @@ impl Snapshot {
         Some((Counted::Glances, example.collect()))
     }
 
-    /// Whether a first look at a row did not show what somebody else had written there and not committed.
+    /// Whether a first read of a row missed another transaction's uncommitted write.
     fn spared(&mut self, look: &Entry) -> Option<Find> {
         let Event::Read { row, found: Some(found), .. } = &look.event else { return None };
         let is_hidden = |write: &&Entry| {

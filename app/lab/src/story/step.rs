@@ -22,8 +22,8 @@ const DEEDS: [(&str, &str); 18] = [
     ("write", "write"),
 ];
 
-/// When somebody dies who stands before the step with this label: `before it could acknowledge`. `can` is that verb in the
-/// tense of the sentence.
+/// Says when a crash before this step happens: `before it could acknowledge`. `can` is that verb in the sentence's
+/// tense.
 pub fn before(step: &str, can: &str) -> String {
     match DEEDS.iter().find(|(label, _)| *label == step) {
         Some((_, deed)) => format!("before it {can} {deed}"),

@@ -22,7 +22,7 @@ use crate::spec::{Hardship, HardshipKind, Spec};
 const KEY_ORDER: &str = "locks-on-all-read";
 /// Servers, including ours, refuse longer addresses.
 const ADDRESS_MAX: usize = 8_000;
-/// Knobs for how many are at work at the same time, and how many are worth trying.
+/// Parameters for the number of concurrent actors, each with a value worth trying.
 const CROWD_KNOBS: [(&str, u64); 7] = [
     ("buyers", 4),
     ("tellers", 4),
@@ -32,7 +32,7 @@ const CROWD_KNOBS: [(&str, u64); 7] = [
     ("services", 3),
     ("relays", 2),
 ];
-/// Knobs for how often trouble comes, in per cent, and how often is worth trying.
+/// Fault rates in per cent, each with a value worth trying.
 const TROUBLE_KNOBS: [(&str, u64); 7] = [
     ("crashes", 20),
     ("duplicates", 40),
@@ -43,7 +43,7 @@ const TROUBLE_KNOBS: [(&str, u64); 7] = [
     ("declined", 50),
 ];
 
-/// Whether a knob says how many are at work at the same time, or beside each other.
+/// Whether a parameter sets the degree of concurrency.
 pub(super) fn is_crowd(knob: &str) -> bool {
     knob == "partitions" || CROWD_KNOBS.iter().any(|(name, _)| *name == knob)
 }
@@ -90,12 +90,12 @@ pub(super) fn steps(
 impl Asked<'_> {
     /// What would keep what broke.
     fn remedies(&self, broken: &[&str]) -> Vec<Step> {
-        // A hardship that never struck had no part in it. Under another strategy it might strike, and rule that one out.
+        // A fault that never struck had no part in it. Under another strategy it might strike, and rule that one out.
         let mut came = self.spec.clone();
         came.hardships.retain(|hardship| self.circumstances.struck(hardship.name()));
         let asked = Asked { choices: self.choices.clone(), ..self.about(&came) };
         if came.knob(knobs::OUTSIDER) > 0 {
-            // Whoever takes no part breaks the other strategies as well, and whoever did not come to it here may do so there.
+            // An unprotected writer breaks the other strategies too, even if it did no harm in this run.
             return asked.without_outsider(broken);
         }
         let mut steps: Vec<Step> = asked
@@ -115,7 +115,8 @@ impl Asked<'_> {
         steps
     }
 
-    /// After the scenario's classic failure: its cure. That run has trouble in store for both, where they take different steps.
+    /// The fix for the scenario's classic failure. That spec lists faults for both strategies where their steps
+    /// differ.
     fn cure_of_the_classic(&self) -> Option<Step> {
         let classic = &self.scenario.classic;
         let mut asked = Spec { pace: classic.pace, seed: classic.seed, ..self.spec.clone() };
@@ -171,8 +172,8 @@ impl Asked<'_> {
         steps
     }
 
-    /// A witness with the lock service of this run, if a standstill is all that it takes; and what is said where it is played on
-    /// other engines than the run was. A holder that only thinks for long keeps a session alive, and no lease in a table.
+    /// A counterexample that uses this run's lock service if a pause is all it needs, and a note if its engines
+    /// differ. Long think time expires a lease in a table, but not a session.
     fn on_these_engines(&self, witness: &Spec) -> (Spec, String) {
         let mut witness = witness.clone();
         if witness.hardships.iter().any(|hardship| hardship.kind == HardshipKind::Pause) {
@@ -199,7 +200,7 @@ impl Asked<'_> {
             pace: self.spec.pace,
             ..classic.clone()
         };
-        // The knobs that its promises tell apart make it the strategy that it is.
+        // The parameters that its guarantees distinguish define the variant of the strategy.
         for (knob, _) in self.circumstances.card?.promises.iter().flat_map(|cell| cell.knobs.iter()) {
             spec.workload.insert(knob.clone(), self.spec.knob(knob));
         }
@@ -228,12 +229,12 @@ impl Asked<'_> {
         ))
     }
 
-    /// Somebody who does not keep to the strategy.
+    /// The same run with an unprotected writer.
     fn outsider(&self) -> Option<Step> {
         let has = self.scenario.knobs.iter().any(|knob| knob.name == knobs::OUTSIDER);
         (has && self.spec.knob(knobs::OUTSIDER) == 0 && !self.circumstances.is_unused(knobs::OUTSIDER)).then(|| {
             let mut spec = self.with(knobs::OUTSIDER, 1);
-            // Among consumers it takes the place of one, and somebody must be left who takes part.
+            // It replaces one consumer, so at least one other must remain.
             if let Some(consumers) = spec.workload.get_mut(knobs::CONSUMERS).filter(|_| self.scenario.messages) {
                 *consumers = (*consumers).max(2);
             }
@@ -245,7 +246,7 @@ impl Asked<'_> {
         })
     }
 
-    /// The same run with nobody in it who does not keep to the strategy; if that one protects from nothing, under others.
+    /// The same run without the unprotected writer; with other strategies if this one would still break.
     fn without_outsider(&self, broken: &[&str]) -> Vec<Step> {
         let mut spec = Spec { schedule: self.again().0.schedule, ..self.spec.clone() };
         spec.workload.insert(knobs::OUTSIDER.to_owned(), 0);
@@ -254,7 +255,7 @@ impl Asked<'_> {
             choices.retain(|choice| choice.actor != OUTSIDER);
         }
         let alone = self.about(&spec);
-        // Where the outsider did nothing, the others broke it; and alone they may do so again unless they promise not to.
+        // If the unprotected writer did nothing, the others broke it, and may do so again unless that is guaranteed.
         let is_innocent = self.circumstances.seen.outsider.is_none();
         let own = self.catalog.strategy(&spec.scenario, &spec.strategy);
         let may_break = |own| {
@@ -276,7 +277,7 @@ impl Asked<'_> {
         )]
     }
 
-    /// More trouble on the way.
+    /// The same run with a higher fault rate.
     fn trouble(&self) -> Option<Step> {
         let (knob, count) = self.turned_up(&TROUBLE_KNOBS)?;
         let text = knob.help.clone();
@@ -287,7 +288,7 @@ impl Asked<'_> {
         ))
     }
 
-    /// The first of these knobs that the scenario has and that stands lower.
+    /// The first of these parameters that the scenario has and that stands lower.
     fn turned_up(&self, knobs: &[(&str, u64)]) -> Option<(&Knob, u64)> {
         let card = self.catalog.strategy(&self.spec.scenario, &self.spec.strategy);
         let is_unused = |name: &str| card.is_some_and(|card| card.unused.iter().any(|unused| unused == name));
@@ -298,7 +299,7 @@ impl Asked<'_> {
         })
     }
 
-    /// The spec with another knob, in an order that the seed decides: a recorded one says nothing about newcomers.
+    /// The spec with one parameter changed, and seeded: recorded choices do not cover new actors.
     fn with(&self, knob: &str, value: u64) -> Spec {
         let mut spec = self.spec.clone();
         spec.workload.insert(knob.to_owned(), value);
@@ -319,9 +320,8 @@ impl Asked<'_> {
                 names.push(name);
             }
         }
-        // What a hand did stands in no spec.
-        // What the seed draws strikes each strategy at steps of its own, and stays as it is.
-        // And the seed may find an order that does no harm, where that of the moment did.
+        // Manual moves are not in the spec, and a seed may miss the interleaving of a live run, so both are replayed.
+        // Random faults strike each strategy at its own steps, and stay as they are.
         let seen = self.circumstances.seen;
         let is_telling = is_broken || seen.was_cut_by_hand || !seen.mishaps.struck().is_empty();
         let is_played_again =

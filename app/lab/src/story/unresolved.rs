@@ -35,7 +35,7 @@ pub(super) struct Standing {
 }
 
 impl Standing {
-    /// Takes one entry into account.
+    /// Takes the next entry.
     pub fn see(&mut self, entry: &Entry) {
         let Some(Stored { row, effect, now }) = stored(entry) else { return };
         if row.table == ORDERS && field(now, "status").as_deref() == Some(NEEDS_A_PERSON) {

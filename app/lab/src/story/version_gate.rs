@@ -20,7 +20,7 @@ pub(super) struct Gate {
 }
 
 impl Gate {
-    /// Takes one entry into account.
+    /// Takes the next entry.
     pub fn see(&mut self, entry: &Entry) -> Option<Find> {
         let write = stored(entry).filter(|write| !self.was_found && write.row.table == PAYMENTS)?;
         let key = &write.row.key;

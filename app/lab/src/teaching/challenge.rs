@@ -20,7 +20,7 @@ pub enum Outcome {
     Solved,
     /// Something was changed that is given: the fields, as an address names them.
     Changed(Vec<String>),
-    /// There were more crashes or standstills than allowed.
+    /// There were more crashes or pauses than allowed.
     TooMany,
     /// To be broken, and it holds.
     Held,
@@ -28,22 +28,22 @@ pub enum Outcome {
     Broke(String),
     /// The journal does not say enough.
     Undecided,
-    /// It takes a crash or a standstill, and none came: nobody took that step, or none was asked for.
+    /// A crash or a pause is required and none struck: its step was never reached, or none was requested.
     NotStruck,
-    /// To be kept, and it held; under these premises the strategy breaks it.
+    /// The invariant held as required, but the strategy breaks it under these conditions.
     Lucky(String),
 }
 
-/// The kinds of hardship that leave an entry of their own where they strike.
+/// The kinds of fault that leave an entry of their own where they strike.
 const STRIKING: [&str; 2] = ["crash", "pause"];
 
-/// Whether anybody crashed or stood still.
+/// Whether any actor crashed or was paused.
 pub fn struck(entries: &[Entry]) -> bool {
     entries.iter().any(|entry| matches!(entry.event, Event::Crashed | Event::Paused { .. }))
 }
 
 impl Challenge {
-    /// What a run of this spec with this verdict says; `struck` as [`struck`] tells of its entries.
+    /// Grades a run by its spec and verdict; `struck` is the result of [`struck`] for its entries.
     pub fn outcome(&self, spec: &Spec, verdict: &Verdict, struck: bool, catalog: &Catalog) -> Outcome {
         let changed = self.changed(spec, catalog);
         if !changed.is_empty() {
@@ -123,9 +123,9 @@ impl Challenge {
         Spec { retry: given.retry, ..run }
     }
 
-    /// Under which premises the run's strategy breaks something in this very situation, on this database or on another one.
-    /// A mistake that many make counts in other situations too, but where nothing goes wrong not in those that need trouble.
-    /// So does a weak choice for a stage, unless it takes somebody who takes no part.
+    /// The conditions under which the run's strategy breaks something in this situation, on any database. A common
+    /// mistake also counts in other situations, but without faults not in those that need them. So does a weak choice
+    /// for a stage, unless it needs an unprotected writer.
     fn luck(&self, spec: &Spec, catalog: &Catalog) -> Option<String> {
         let is_mistake = catalog.strategy(&spec.scenario, &spec.strategy)?.mistake;
         let breaches = Breach::all(spec, catalog);
@@ -142,7 +142,7 @@ impl Challenge {
             .or_else(own)
             .or_else(|| breaches.iter().find(is_near))?;
         let premises = found.premises(spec, &breaches, catalog);
-        // Among the promises of five stages, the premises alone do not say which one is meant.
+        // With five stages, the assumptions alone do not identify the guarantee.
         let named = catalog.invariant(&found.cell.invariant).filter(|_| self.means == Means::Stages);
         Some(
             named.map_or_else(
@@ -152,8 +152,7 @@ impl Challenge {
         )
     }
 
-    /// By which other trouble the strategy that solved it is known to break, where the settings are these or the database is
-    /// another one.
+    /// Another fault by which the solving strategy is known to break, with these settings or on another database.
     pub fn caveat(&self, spec: &Spec, catalog: &Catalog) -> Option<String> {
         let breaches = if self.goal == Goal::Keep { Breach::all(spec, catalog) } else { Vec::new() };
         let by_choice =
@@ -166,12 +165,12 @@ impl Challenge {
     }
 }
 
-/// A run of the promise table in which the strategy of a spec breaks something, on whichever database.
+/// A counterexample for a spec's strategy, on any database.
 struct Breach<'a> {
     cell: &'a Promise,
     /// Whether it takes no other settings than the spec has.
     has_same_settings: bool,
-    /// Whether it takes a kind of hardship that the spec lacks, or somebody who takes no part.
+    /// Whether it needs a kind of fault that the spec lacks, or an unprotected writer.
     needs_other_trouble: bool,
     /// Whether it takes the latter.
     needs_outsider: bool,

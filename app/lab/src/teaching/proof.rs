@@ -22,8 +22,8 @@ pub struct Proofs {
 }
 
 impl Proofs {
-    /// The same, where each witness has the knobs that its scenario got since: at their defaults, which are what was
-    /// before there was such a knob.
+    /// The same, with parameters that a scenario gained later added to each counterexample at their defaults, which
+    /// keep the earlier behaviour.
     #[must_use]
     pub fn brought_up_to(mut self, scenarios: &[ScenarioCard]) -> Self {
         for proof in &mut self.cells {
@@ -46,21 +46,21 @@ pub struct Proof {
     pub strategy: String,
     /// The invariant.
     pub invariant: String,
-    /// The knobs that the cell is about.
+    /// The parameters that the cell is about.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub knobs: BTreeMap<String, u64>,
     /// The engine.
     pub engine: String,
-    /// What is promised.
+    /// The guarantee.
     pub value: PromiseValue,
-    /// Under which premises.
+    /// Its assumptions.
     pub premises: String,
-    /// Whether every run came out as promised.
+    /// Whether every run matched the guarantee.
     pub proved: bool,
     /// The first seed that did not.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub contradicted_by: Option<u64>,
-    /// How many seeds were run; a witness is one run.
+    /// How many seeds were run; a counterexample is one run.
     pub seeds: u64,
     /// In how many orders of steps, which are all that the smallest run has; nothing where it has too many.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -68,7 +68,7 @@ pub struct Proof {
     /// How many of its runs went through NATS JetStream as well; nothing where none did.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub through_nats: Option<u64>,
-    /// How often the relay was killed in live runs under load; nothing where nobody did that.
+    /// How often the relay was killed in live runs under load; absent if it was not tested that way.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub kills: Option<u64>,
     /// The engine and its version.
@@ -89,7 +89,7 @@ impl Proof {
             && self.witness == cell.witness
     }
 
-    /// The words beside the promise.
+    /// The words beside the guarantee.
     pub fn words(&self) -> String {
         let Self { seeds, engine_version, date, .. } = self;
         let mut ways = match (self.proved, self.value) {

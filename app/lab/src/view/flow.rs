@@ -110,14 +110,14 @@ impl<'a> Flow<'a> {
             flow.follow_actor(entry);
             match &entry.event {
                 Event::Claimed { rows, .. } if is_relay(entry) || rows.iter().any(is_saga) => {
-                    // The log shows everybody's sagas, and each takes up its own.
+                    // The log shows all coordinators' sagas, and each resumes its own.
                     let is_own = |found: &&Record| {
                         subject_of(&found.row.key) == of
                             && (!is_saga(found) || Some(found.text("coordinator")) == entry.actor.as_deref())
                     };
                     rows.iter().filter(is_own).for_each(|found| flow.see(entry, Some(&found.row.key)));
                 }
-                // Whoever looks for rows is still named after the one before.
+                // A polling relay's entry still names its previous row.
                 _ if is_step(entry, CLAIM) => flow.see(entry, None),
                 _ => flow.see(entry, operation(entry).filter(|operation| subject_of(operation) == of)),
             }
@@ -130,7 +130,7 @@ impl<'a> Flow<'a> {
         self.hops.iter().flat_map(|hop| &hop.deeds)
     }
 
-    /// Keeps what an actor has in hand, whichever subject that is of.
+    /// Tracks an actor's current message, whatever its subject.
     fn follow_actor(&mut self, entry: &'a Entry) {
         let actor = entry.actor.as_deref();
         match entry.event {
@@ -181,7 +181,7 @@ impl<'a> Flow<'a> {
         Some(place).filter(|_| !(is_claim(&entry.event) && !hop.is_delivery() && hop.has(is_claim)))
     }
 
-    /// Who holds a message back or mends a row hands nothing on: that is told with whoever sends it.
+    /// Holding a message back or repairing a row is no hop of its own; it is shown with the sender.
     fn met_on_its_way(&self, entry: &Entry, about: &str) -> Option<usize> {
         match &entry.event {
             Event::Tray(moved) if moved.act != TrayAct::Drop => self.latest(about, &is_publication),
@@ -196,15 +196,14 @@ impl<'a> Flow<'a> {
     fn going_on(&self, entry: &Entry, about: &str) -> Option<usize> {
         let begins =
             matches!(entry.event, Event::Called { to: Some(_), .. } | Event::Tray(_) | Event::Redriven(_));
-        // Who asks for a message is handed one, or hears what became of one that somebody had before.
+        // A receive returns a message, or reports what became of an earlier delivery.
         if begins || matches!(entry.event, Event::Delivered { .. }) || is_step(entry, RECEIVE) {
             return None;
         }
         let own = || self.hops.iter().enumerate().rev().filter(|(_, hop)| hop.first.actor == entry.actor);
         let (latest, in_hand) = own().next()?;
         let (place, hop) = if in_hand.is_delivery() {
-            // Of several that were taken at once it is the one that the entry names. What a consumer takes from its buffer it
-            // does for the message in hand.
+            // Within a batch, the entry names the message. Work on the buffer belongs to the current delivery.
             own().find(|(_, hop)| hop.about == about && hop.is_unanswered()).unwrap_or((latest, in_hand))
         } else {
             own().find(|(_, hop)| hop.about == about)?

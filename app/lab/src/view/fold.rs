@@ -58,11 +58,11 @@ pub struct Stage {
     pub leases: Leases,
     /// Who waits for whom.
     pub waits: Waits,
-    /// Whether anybody has waited for somebody.
+    /// Whether any actor has waited for another.
     pub has_waits: bool,
     /// What could not be reached when, in the order in which it began.
     pub outages: Vec<Outage>,
-    /// When a hand set which load.
+    /// When the user set which load.
     pub loads: Vec<(Moment, Load)>,
     /// Units on record as sold, by committed writes.
     pub writes: u64,
@@ -78,7 +78,7 @@ pub struct Stage {
     pub end_us: u64,
     /// The last entry that was folded.
     pub seq: u64,
-    /// The first entry after everybody's work: from there on the lab looks what is left, and judges.
+    /// The first entry after all actors are done, where the final read and the verdict begin.
     pub closing: Option<u64>,
     /// By kind: how many marks.
     tally: [u64; MarkKind::COUNT],
@@ -87,11 +87,11 @@ pub struct Stage {
     writes_by_operation: HashMap<(Text, RowRef), usize>,
     /// What may or may not have been committed.
     doubts: in_doubt::Doubts,
-    /// The standstills of the whole run, where that is known: each with its lane.
+    /// The pauses of the whole run, where that is known: each with its lane.
     stalls: Vec<(usize, Span)>,
     /// Whether consumers acknowledge before they handle.
     acks_first: bool,
-    /// What everybody has read.
+    /// What each actor has read.
     seen: Seen,
     /// By lane: the spans whose end is not known yet, so that a long run's are not all searched for each entry.
     unfinished: HashMap<usize, Vec<usize>>,
@@ -117,7 +117,7 @@ pub struct Stage {
     laid: HashMap<(u64, u64), usize>,
     /// The partition's lane in which each message was put last.
     queues: HashMap<Text, usize>,
-    /// By actor's lane: the copy that it was handed last, as partition's lane and offset.
+    /// By actor's lane: the copy that it received last, as partition's lane and offset.
     in_hand: HashMap<usize, (usize, u64)>,
     /// The copies that left their partition.
     gone: HashSet<(usize, u64)>,
@@ -125,11 +125,11 @@ pub struct Stage {
     retry: Option<u64>,
     /// By partition's lane: what lies there.
     lying: HashMap<usize, VecDeque<Lying>>,
-    /// By actor's lane: the lane of whoever it called last, and by what the service knows that call again.
+    /// By actor's lane: the lane that it called last, and the key by which the service recognizes that call.
     called: HashMap<usize, (usize, Option<Text>)>,
     /// Calls that the provider knows again, and for which it is known to have charged.
     charged: HashSet<Text>,
-    /// Rows of the outbox that nobody has done with.
+    /// Outbox rows that are not done yet.
     outboxed: HashSet<Text>,
     /// By relay's lane: the rows among them whose events it has published since it looked for work.
     sent: HashMap<usize, Vec<Text>>,
@@ -208,7 +208,7 @@ impl Stage {
 
     fn see_actor(&mut self, entry: &Entry) {
         let own = entry.actor.as_deref().and_then(|actor| self.lane(actor));
-        // What the hand redrives comes out of the dead letters, not from any actor.
+        // A manual redrive comes from the dead-letter queue, not from an actor.
         let letters = || matches!(entry.event, Event::Redriven(_)).then(|| self.lane(DEAD_LETTERS)).flatten();
         let Some(lane) = own.or_else(letters) else {
             return;
@@ -240,7 +240,7 @@ impl Stage {
         self.touch(lane, row_lane);
         let attempt = entry.attempt.unwrap_or(1);
         let place = self.marks.len();
-        // Whoever waited for a dead process hears nothing, and that does not bring it back.
+        // A caller's missing response does not bring the crashed process back.
         if (self.lanes[lane].last_kind, kind) != (Some(MarkKind::Crash), MarkKind::Unknown) {
             self.lanes[lane].last_kind = Some(kind);
         }
@@ -258,7 +258,7 @@ impl Stage {
     }
 
     fn spans(&mut self, lane: usize, entry: &Entry) {
-        // Whoever was queued and is blocked now has one wait after the other.
+        // An actor that was queued and is now blocked has two waits in a row.
         self.close(lane, SpanKind::Wait, entry);
         // A wait before the next attempt knows its end in run time from the start, but not in entries.
         if let Some(span) = self.take_unfinished(lane, |span| span.kind == SpanKind::Pause) {
@@ -279,7 +279,7 @@ impl Stage {
                 self.close(lane, SpanKind::Operation, entry);
             }
             Event::OperationEnded { .. } => drop(self.close(lane, SpanKind::Operation, entry)),
-            // A consumer whose call is not answered lets the message go, and the broker hands it out again.
+            // A consumer whose call gets no response abandons the message, and the broker redelivers it.
             Event::NoAnswer(_) if self.in_hand.contains_key(&lane) => {
                 self.close(lane, SpanKind::Operation, entry);
             }
@@ -291,7 +291,7 @@ impl Stage {
         let Some((kind, label)) = lasting(entry) else { return };
         let mut span = Span::at(entry, kind, label.into());
         match &entry.event {
-            // A thought is told when it is over: it lasted from where the lane stood before.
+            // Think time is recorded at its end, and began at the lane's previous entry.
             Event::Thought { .. } | Event::Paused { .. } => {
                 span.from_us = entry.began_us.unwrap_or(entry.at_us);
                 span.to_us = Some(entry.at_us);

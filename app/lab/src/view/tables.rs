@@ -27,7 +27,7 @@ pub struct Tables {
     doubts: Vec<(u64, RowRef, Option<Fields>)>,
     /// By operation: what it is to take of which row, and where it goes.
     asked: HashMap<Text, (RowRef, i64, Option<RowRef>)>,
-    /// The copies that actors were handed: whom, which message, and its partition and offset.
+    /// The delivered copies: the actor, the message, and its partition and offset.
     in_hand: Vec<(Text, Text, u64, u64)>,
 }
 
@@ -115,7 +115,7 @@ impl Tables {
         }
     }
 
-    /// Keeps what may have been committed, and settles it by whoever finds or misses a row that it would have made.
+    /// Tracks commits with unknown outcome, and settles each when a read finds or misses one of its rows.
     fn see_doubts(&mut self, actor: &Text, entry: &Entry) {
         match &entry.event {
             Event::CutOff(_) if entry.step.as_deref().is_some_and(|step| step.starts_with(COMMIT)) => {
@@ -158,7 +158,8 @@ impl Tables {
                 self.in_hand.push((actor.clone(), message.id.clone(), *partition, *offset));
             }
             Event::Acked { message } | Event::DeadLettered(DeadLettered { message, .. }) => {
-                // Whoever asks next finds that a message was handed out too often; another one had it.
+                // The next consumer to ask learns that a message exceeded its deliveries, although another one held
+                // it.
                 let is_dead = matches!(event, Event::DeadLettered(_));
                 let is_it =
                     |(by, id, ..): &&(Text, Text, u64, u64)| (by == actor || is_dead) && id == message;
@@ -178,7 +179,7 @@ impl Tables {
         let (from, quantity, to) = self.asked.get(request_of(operation)).filter(|_| table.has_records())?;
         let taken = match to {
             Some(to) if to == row => -quantity,
-            // Whoever minds what a rule reads writes those rows, too, and takes nothing of them.
+            // A strategy that protects the rows that a rule reads also writes them, without changing their amounts.
             Some(_) if from != row => 0,
             // Where each unit is a row of its own, one is taken at a time.
             None if from != row => 1,

@@ -6,8 +6,8 @@ use super::{Dependencies, piece};
 use crate::journal::verdict::{EVIDENCE_MAX, Evidence};
 
 impl Dependencies {
-    /// The commits of cited writes after which others went on, where one of them came between what others did. All or none,
-    /// beside the final read: with some of them told, the other writes would seem to be read before their commit.
+    /// The commits of cited writes, if one of them falls between other transactions' steps. It returns all or none:
+    /// with only some cited, the other writes would look like dirty reads.
     pub(super) fn commits_among(&self, pieces: &[Evidence]) -> Vec<Evidence> {
         let cited: BTreeSet<u64> = pieces.iter().map(|piece| piece.seq).collect();
         let (mut commits, mut is_between) = (Vec::new(), false);

@@ -16,31 +16,31 @@ const CUSTOMER: &str = "customer-";
 pub struct Trouble {
     /// The entry.
     pub seq: u64,
-    /// Whose trouble it was; nobody's where the broker put something aside.
+    /// The actor that it struck; empty where the broker dead-lettered a message.
     pub actor: Text,
     /// During which operation, or about which message.
     pub operation: Text,
     /// In words, from the entry alone.
     pub words: String,
-    /// Whether it is only that somebody who asked was not answered: what comes of other trouble, not its cause.
+    /// Whether it is only a caller's missing or refused response, which is a consequence of another fault.
     pub is_of_asker: bool,
     /// Whether a service answered that it refuses a call.
     pub is_refused: bool,
-    /// Whether somebody did not reach whom it asked.
+    /// Whether an actor could not reach a service.
     pub is_unreached: bool,
-    /// Whether a message was put aside, and perhaps sent again later.
+    /// Whether a message was dead-lettered or stuck. It may have been redriven later.
     pub is_put_aside: bool,
     /// Whether that was for lack of its predecessor.
     pub is_too_early: bool,
     /// Whether a message keeps its place for ever, and all behind it in its partition theirs.
     pub is_stuck: bool,
-    /// Whether a process or a connection broke off, and with it the work on all that its actor had in hand.
+    /// Whether a process crashed or a connection was lost, ending all of the actor's work in progress.
     pub is_break: bool,
     /// Whether the network delivers a message twice.
     pub is_copy: bool,
     /// Whether the network loses a delivery.
     pub is_dropped: bool,
-    /// Whether the broker never learned that a message was handled, and hands it out again.
+    /// Whether an acknowledgement was lost, so that the broker redelivers.
     pub is_unheard: bool,
     /// Whether a message was acknowledged before it was handled.
     pub is_early_ack: bool,
@@ -92,7 +92,8 @@ impl Mail {
         self.trouble(entry, format!("{actor} crashes before its {} step{during}.", step_of(entry)));
     }
 
-    /// What was open is rolled back, unless the connection broke off at the commit itself: then nobody knows yet.
+    /// The open transaction is rolled back, unless the connection was lost at the commit: then its outcome is
+    /// unknown.
     pub(super) fn cut_off(&mut self, entry: &Entry, cut: &CutOff) {
         let actor = entry.actor.as_deref().unwrap_or_default();
         let (port, step) = (cut.port.name(), step_of(entry));

@@ -12,7 +12,7 @@ pub struct Again {
     pub mishap: Option<Evidence>,
     /// That it was published once more.
     pub copy: Option<Evidence>,
-    /// That it was handed out once more.
+    /// The redelivery.
     pub delivery: Option<Evidence>,
 }
 
@@ -24,15 +24,15 @@ impl Again {
 }
 
 impl Mail {
-    /// Why a message came again to whoever acted upon it in the second of these entries, after the first. Another copy of
-    /// it was sent because of its publisher's trouble; the same copy was handed out again because of its consumer's.
+    /// Why a message was processed in the second of these entries after the first. A second copy comes from a
+    /// publisher's fault, a redelivery from a consumer's.
     pub fn came_again(&self, id: &str, first: u64, second: u64) -> Again {
         let [before, now] = [first, second].map(|acted| self.delivery_for(id, acted));
         let (Some(before), Some(now)) = (before, now) else { return Again::default() };
         let before = self.twin(now).filter(|_| before.seq == now.seq).unwrap_or(before);
         let (before, now) = self.first_hop(before, now);
         let later = before.copy.max(now.copy);
-        // What was only handed on is no copy that its publisher sent anew.
+        // A forwarded message is not a second copy from its publisher.
         let is_handed_on = [before, now].map(|delivery| self.handed_on(id, delivery.copy).is_some());
         let is_of_hop = |copy: u64| {
             is_handed_on[0] != is_handed_on[1] || self.handed_on(id, copy).is_some() == is_handed_on[0]
@@ -45,10 +45,10 @@ impl Mail {
         let is_handed = copy.is_none() && before.seq != now.seq;
         let until = if is_handed { now.seq } else { copy.map_or(second, |(seq, _)| seq) };
         let (since, whose) = sent.unwrap_or((before.seq, &before.actor));
-        // Whoever was handed the second one may have been the first to act.
+        // The consumer with the second delivery may have acted first.
         let is_doubled = before.copy == now.copy && (before.is_doubled || now.is_doubled);
         let of_it = |trouble: &&Trouble| {
-            // The network makes a copy before either is handed out, and one follows the other.
+            // The network makes a copy before either is delivered, and one follows the other.
             is_doubled && trouble.is_copy && trouble.operation == id && trouble.seq < until
                 || trouble.actor == *whose
                     && (since..until).contains(&trouble.seq)
@@ -72,7 +72,7 @@ impl Mail {
         self.deliveries.iter().rev().find(is_before).filter(|other| other.is_doubled || delivery.is_doubled)
     }
 
-    /// That the last attempt before a message was put aside was lost on its way: no consumer saw it.
+    /// The dropped delivery that was a dead letter's last attempt, which no consumer saw.
     pub fn dropped_before(&self, aside: &Trouble) -> Option<Evidence> {
         let id = &aside.operation;
         let dropped =
@@ -82,19 +82,18 @@ impl Mail {
         (aside.is_put_aside && !self.deliveries.iter().any(came)).then(|| dropped.evidence())
     }
 
-    /// The deliveries with which two copies of a message began to be two: whoever hands on what it is handed sends as many as
-    /// it got.
+    /// The deliveries at which one message became two. A forwarder publishes as many copies as it receives.
     fn first_hop<'a>(&'a self, before: &'a Delivery, now: &'a Delivery) -> (&'a Delivery, &'a Delivery) {
         let [earlier, later] = [before, now].map(|delivery| self.handed_on(&delivery.message, delivery.copy));
         match earlier.zip(later) {
             Some((earlier, later)) if earlier.copy != later.copy => self.first_hop(earlier, later),
-            // It was handed one copy twice.
+            // The forwarder received one copy twice.
             Some((earlier, later)) if earlier.seq != later.seq => (earlier, later),
             _ => (before, now),
         }
     }
 
-    /// The delivery of a message to whoever published this copy of it, before that.
+    /// The delivery to the forwarder that published this copy.
     fn handed_on(&self, id: &str, copy: u64) -> Option<&Delivery> {
         let (_, actor) = self.copies(id).find(|(seq, _)| *seq == copy)?;
         let is_it =
@@ -119,7 +118,7 @@ impl Mail {
         })
     }
 
-    /// The delivery that somebody acted upon in an entry, by a write or a call.
+    /// The delivery behind a write or a call.
     fn delivery_for(&self, id: &str, acted: u64) -> Option<&Delivery> {
         let of_writes = self.stored.iter().find(|stored| stored.seq == acted).map(|stored| &stored.actor);
         let of_calls = || self.calls.iter().find(|call| call.seq == acted).map(|call| &call.actor);
@@ -129,12 +128,12 @@ impl Mail {
         self.deliveries.iter().rev().find(is_it)
     }
 
-    /// What made a message late that somebody wrote, if it was more than the way to its consumer: it was given back or put
-    /// aside, its publisher sent it once more, behind a newer one, or it was handed out once more.
+    /// What delayed the message of a write: a nack, a dead letter, a second publication behind a newer event, or a
+    /// redelivery.
     pub fn detour(&self, stored: &Stored) -> Option<Evidence> {
         let id = &stored.operation;
         let delivery = self.delivery_before(stored)?;
-        // Whoever hands on what it is handed late hands it on late.
+        // A forwarder passes a delay on.
         let hops = || std::iter::successors(Some(delivery), |handed| self.handed_on(id, handed.copy));
         let of_publisher = || {
             let published = self.publication(id)?;
@@ -153,7 +152,7 @@ impl Mail {
         on_the_way.or_else(|| hops().find_map(|handed| self.handed_again(handed)))
     }
 
-    /// Why the same copy of a message was handed out before this delivery, and now once more.
+    /// Why this copy was redelivered.
     fn handed_again(&self, delivery: &Delivery) -> Option<Evidence> {
         let is_before = |before: &&Delivery| {
             before.seq < delivery.seq && before.message == delivery.message && before.copy == delivery.copy
@@ -171,7 +170,8 @@ impl Mail {
         of_both.or_else(|| Some(Evidence { seq: why.seq, sentence: why.words.clone() }))
     }
 
-    /// That an earlier event of the same key had this one's version, or a higher one: their source began to number anew.
+    /// An earlier event of the same key with this version or a higher one, which shows that the source restarted its
+    /// numbering.
     pub fn numbered_before(&self, message: &Message) -> Option<Evidence> {
         let had_it = |earlier: &&Published| {
             earlier.message.key == message.key
@@ -212,7 +212,7 @@ impl Mail {
         vec![wait, Evidence { seq: jump.seq, sentence }]
     }
 
-    /// That a message was never handed out, because one that nobody could handle kept its place before it.
+    /// The stuck message that kept this one from ever being delivered.
     pub fn blocked(&self, published: &Published) -> Option<Evidence> {
         let last = |id: &str| self.deliveries.iter().rev().find(|delivery| delivery.message == id);
         if last(&published.message.id).is_some() {
@@ -226,14 +226,14 @@ impl Mail {
         Some(Evidence { seq: stuck.seq, sentence: stuck.words.clone() })
     }
 
-    /// That whoever had a message in hand found the view at its version already, or at a later one.
+    /// The read that found the view already at this message's version or a later one.
     pub fn found_late(&self, id: &str) -> Option<Evidence> {
         let (seq, version) = self.late.get(id)?;
         Some(Evidence { seq: *seq, sentence: format!("The view is already at version {version}.") })
     }
 
-    /// The write with which an event was turned away from the view for good: nobody gave it back or sent it once more after
-    /// that. A broker that never learned of it hands the event out again, but that changes nothing.
+    /// The write that finally rejected an event, with no nack or republication after it. A redelivery after a lost
+    /// ack changes nothing.
     pub fn turned_away(&self, id: &str) -> Option<&Stored> {
         let handed = self.deliveries.iter().filter(|delivery| delivery.message == id);
         let back = handed.filter_map(|delivery| self.passage.detour(delivery.seq)).map(|late| late.seq).max();
@@ -258,7 +258,7 @@ impl Mail {
         self.stored.iter().find(is_it).or_else(|| self.unanswered.iter().find(is_it))
     }
 
-    /// That somebody puts events into the outbox, where this one was never put there.
+    /// Another event's outbox insert, if this event never had one.
     pub fn beside_outbox(&self, event: &str) -> Option<Evidence> {
         let rows = || self.stored.iter().filter(|stored| stored.row.table == OUTBOX);
         let other = rows().next()?;
@@ -276,8 +276,7 @@ impl Mail {
         Some(Evidence { seq: put.seq, sentence })
     }
 
-    /// That this event's row has a number in the outbox that an earlier row had: whoever looks only for higher ones has
-    /// passed it.
+    /// An earlier outbox row with the same id, which makes a relay that polls by id skip this event.
     pub fn had_its_number(&self, event: &str) -> Option<Evidence> {
         let is_row = |stored: &&Stored| stored.row.table == OUTBOX && stored.effect == Effect::Inserted;
         let own = self.put_in_outbox(event)?;
@@ -288,7 +287,7 @@ impl Mail {
         (had.seq < own.seq).then_some(Evidence { seq: had.seq, sentence })
     }
 
-    /// That the first row of an order in the outbox that nobody could read was put aside.
+    /// The write that parked the first unreadable outbox row of an order.
     pub fn parked(&self, order: &str) -> Option<Evidence> {
         let is_it = |stored: &&Stored| {
             stored.row.table == OUTBOX && stored.text("key") == order && stored.text("state") == PARKED

@@ -5,9 +5,9 @@ use crate::journal::event::{Entry, Event, Refusal, Text};
 use crate::journal::verdict::Evidence;
 use crate::spec::names::{OUTBOX, PARKED, PLACE, RELAY, WAITS};
 
-/// The most interruptions that are told of one row.
+/// The most interruptions that are cited for one row.
 const STOPS_MAX: usize = 2;
-/// The steps in which a relay makes a slot in the database's log, and in which somebody drops it.
+/// The steps that create and drop a replication slot.
 const MAKES_SLOT: &str = "slot";
 const DROPS_SLOT: &str = "drop";
 
@@ -24,12 +24,12 @@ pub struct Relays {
     slots: Vec<(Slot, Evidence)>,
 }
 
-/// What became of the slot without which the database keeps its log for nobody.
+/// A change to the replication slot, without which the database retains no log for the relay.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Slot {
     /// It was made: what is committed from then on is kept.
     Made,
-    /// It was dropped, and with it what nobody had read.
+    /// It was dropped, with all unread changes.
     Dropped,
     /// A relay found none.
     Missed,
@@ -58,7 +58,7 @@ pub fn is_relay(entry: &Entry) -> bool {
 }
 
 impl Relays {
-    /// Takes one entry into account.
+    /// Takes the next entry.
     pub fn see(&mut self, entry: &Entry) {
         let rows = match &entry.event {
             Event::Note { .. } | Event::EngineRefused { .. } => return self.see_slot(entry),
@@ -93,13 +93,11 @@ impl Relays {
 }
 
 impl Mail {
-    /// Why an event lies in the outbox that was never published: the slot was gone, a row of its order could not be read, a
-    /// relay had gone past its number, or a relay left off and did not look there again. Only that it was put there, if nobody
-    /// looked at all.
+    /// Why an outbox event was never published: the slot was gone, a row of its order was unreadable, a relay had
+    /// passed its id, or a relay stopped. If no relay polled at all, only the insert is cited.
     pub fn left_in_outbox(&self, event: &str) -> Vec<Evidence> {
         let Some(put) = self.put_in_outbox(event) else { return Vec::new() };
-        // A slot that is not there is nobody's operation, and the trouble of everybody behind it: beside it, what went wrong
-        // with the event alone would have been made up for.
+        // A missing slot affects every event. Any fault of this event alone would have been recovered from.
         let slotless = self.without_slot(put);
         if !slotless.is_empty() {
             return slotless;
@@ -127,7 +125,7 @@ impl Mail {
         let (before, after) = slots.split_at(slots.partition_point(|(_, piece)| piece.seq < put.committed));
         let made = after.iter().position(|(slot, _)| *slot == Slot::Made);
         let until_made = &after[..made.unwrap_or(after.len())];
-        // Only what is there can be dropped, and until one is made anew it is the one that was there at the commit.
+        // Until a new slot is created, a dropped one is the slot that existed at the commit.
         if let Some(dropped) = until_made.iter().position(|(slot, _)| *slot == Slot::Dropped) {
             return until_made[dropped..].iter().take(2).map(|(_, piece)| piece.clone()).collect();
         }
@@ -142,13 +140,13 @@ impl Mail {
         missed.map(|(_, piece)| piece.clone()).into_iter().collect()
     }
 
-    /// The commit of a row, if there is an entry that says so: whoever lost the answer to its commit does not.
+    /// The commit of a row, unless its response was lost.
     fn commit(&self, put: &Stored) -> Option<Evidence> {
         let is_said = put.committed > put.seq && self.unanswered.iter().all(|open| open.seq != put.seq);
         is_said.then(|| Evidence { seq: put.committed, sentence: format!("{} commits it.", put.actor) })
     }
 
-    /// That the first row of its order that nobody could read was put aside, and not mended before this one was there.
+    /// The parking of the order's first unreadable row, if that row was not repaired before this one committed.
     fn held_up(&self, put: &Stored) -> Option<Evidence> {
         let parked = self.parked(put.text("key"))?;
         let row = &self.stored.iter().find(|stored| stored.seq == parked.seq)?.row;
@@ -160,7 +158,7 @@ impl Mail {
         (!self.stored.iter().any(is_mended)).then_some(parked)
     }
 
-    /// That the row that was put aside in this entry was mended when no relay looked into the outbox any more.
+    /// The repair of a parked row, if it came after the relays' last poll.
     fn mended_in_vain(&self, parked: u64) -> Option<Evidence> {
         let row = &self.stored.iter().find(|stored| stored.seq == parked)?.row;
         let is_it = |stored: &&Stored| {
@@ -171,7 +169,7 @@ impl Mail {
         Some(Evidence { seq: mended.seq, sentence })
     }
 
-    /// That a row with a higher number was published: whoever asks only for what comes after it does not find this one.
+    /// The publication of a row with a higher id, after which a relay that polls by id skips this one.
     fn passed(&self, put: &Stored) -> Option<Evidence> {
         let is_higher =
             |stored: &&Stored| stored.row.table == OUTBOX && stored.number(PLACE) > put.number(PLACE);

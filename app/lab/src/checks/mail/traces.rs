@@ -10,7 +10,7 @@ use crate::spec::names::VIEW;
 #[derive(Debug, Default)]
 pub struct Traces {
     by_id: HashMap<Text, Trace>,
-    /// How many deliveries were of a message that had been handed out on the same topic before.
+    /// How many deliveries were redeliveries on the same topic.
     pub handed_again: u64,
     /// From the publication of a message to its first acknowledgement, in microseconds of run time.
     pub waited_us: Vec<u64>,
@@ -30,14 +30,14 @@ struct Trace {
     published_us: u64,
     /// Whether it was published and not acknowledged since then.
     is_awaited: bool,
-    /// Whether it was handed out, on the first topic and on the second.
+    /// Whether it was delivered, on the first topic and on the second.
     is_handed: [bool; 2],
     /// Whether anything that was written for it has changed the view.
     is_shown: bool,
 }
 
 impl Traces {
-    /// A message was handed out, on the second topic or on the first.
+    /// A message was delivered, on the second topic or on the first.
     pub(super) fn handed(&mut self, id: &Text, is_second: bool) {
         let is_handed = &mut self.of(id).is_handed[usize::from(is_second)];
         let is_again = std::mem::replace(is_handed, true);

@@ -19,16 +19,16 @@ const RETRY_STEP: &str = "retry#";
 /// What became of messages, and of what was remembered of them, between one effect and the next.
 #[derive(Debug, Default)]
 pub struct Passage {
-    /// By delivery: what made it a late one. By the entry in which a message keeps its place for ever: why nobody has handled it.
+    /// By delivery: what delayed it. By stuck entry: why the message was never processed.
     detours: HashMap<u64, Remark>,
     /// By message: what makes its next delivery a late one.
     next: HashMap<Text, Remark>,
     /// By message: each copy whose delivery was lost or held back, by the time when it comes after all and by its entry. What
     /// comes before that is another copy.
     away: HashMap<Text, BTreeMap<(u64, u64), Remark>>,
-    /// The latest entry in which a message was handed out.
+    /// The latest entry in which a message was delivered.
     handed_last: u64,
-    /// The entries in which a hand put a message behind: that made it late only if another one came first.
+    /// Manual moves to the back. Such a move delays a message only if another one is delivered first.
     by_hand: HashSet<u64>,
     /// The moves that put a message in front of one that has not come yet.
     passing: Vec<Passing>,
@@ -63,7 +63,7 @@ struct Remark {
 }
 
 impl Passage {
-    /// Takes one entry into account.
+    /// Takes the next entry.
     pub fn see(&mut self, entry: &Entry) {
         let actor = entry.actor.as_deref().unwrap_or_default();
         let remark = |message: &str, words: String| Remark {
@@ -120,7 +120,7 @@ impl Passage {
         }
     }
 
-    /// What the network did, or a hand.
+    /// Takes an action on an in-flight message, injected or manual.
     fn moved(&mut self, moved: &Tray, now_us: u64, remark: impl Fn(&str, String) -> Remark) {
         let message = &moved.message;
         match (moved.act, moved.passed()) {
@@ -171,7 +171,7 @@ impl Passage {
 
     /// A copy was held back, or its delivery was lost.
     fn went_away(&mut self, moved: &Tray, now_us: u64, late: Remark) {
-        // Whoever holds it back by hand has not said for how long.
+        // A manual hold has no end time.
         let until = moved.again_at_us.or((moved.act == TrayAct::Hold).then_some(0));
         let Some(until) = until else { return };
         // The network holds back each copy as it is sent: a new one. What it loses may have been away before.
@@ -209,13 +209,13 @@ impl Passage {
         self.detours.get(&delivery).map(Remark::evidence)
     }
 
-    /// That somebody read the row of a payment again for a message, between two entries.
+    /// A second read of a payment's row for a message, between two entries.
     pub fn reread(&self, message: &str, since: u64, before: u64) -> Option<Evidence> {
         let is_it = |remark: &&Remark| remark.message == message && (since..before).contains(&remark.seq);
         self.rereads.iter().rev().find(is_it).map(Remark::evidence)
     }
 
-    /// Whether somebody read, during an operation and between two entries, what a service had done for it already.
+    /// Whether an actor read a service's earlier result for an operation, between two entries.
     pub fn saw(&self, actor: &str, operation: &str, since: u64, before: u64) -> bool {
         self.rereads.iter().any(|remark| {
             remark.actor == actor && remark.message == operation && (since..before).contains(&remark.seq)
@@ -231,15 +231,14 @@ impl Passage {
         last.into_iter()
     }
 
-    /// That somebody looked for a message in vain before this entry, the last time before that other one.
+    /// An actor's last lookup of a message before `other`, if it found nothing and came before `before`.
     pub fn looked(&self, actor: &str, message: &str, before: u64, other: u64) -> Option<Evidence> {
         let is_it =
             |remark: &&Remark| remark.actor == actor && remark.message == message && remark.seq < other;
         self.looks.iter().rev().find(is_it).filter(|remark| remark.seq < before).map(Remark::evidence)
     }
 
-    /// What it was that nobody knew any more, or had never been told, after the first effect of a message and before its
-    /// third.
+    /// The expired or missing id that hid a duplicate, between a message's first effect and its third.
     pub fn lapse(&self, message: &str, first: u64, third: Option<u64>) -> Option<Evidence> {
         let is_between = |seq: u64| seq > first && third.is_none_or(|third| seq < third);
         let is_it = |remark: &&Remark| remark.message == message && is_between(remark.seq);
@@ -247,7 +246,7 @@ impl Passage {
     }
 }
 
-/// What the network did to a message that harms somebody: it came late, or twice.
+/// Describes a harmful action of the network: a delay, a drop or a duplicate.
 pub(super) fn on_the_way(moved: &Tray) -> Option<String> {
     let message = &moved.message;
     Some(match moved.act {

@@ -18,7 +18,7 @@ pub struct Announced {
 }
 
 impl Announced {
-    /// Takes one entry into account.
+    /// Takes the next entry.
     pub fn see(&mut self, entry: &Entry) {
         if let Event::Header(header) = &entry.event {
             self.is_asked = header.invariants.iter().any(|invariant| invariant == no_phantom::CHECK.name);

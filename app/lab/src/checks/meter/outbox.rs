@@ -82,7 +82,7 @@ impl Outbox {
         }
     }
 
-    /// Writes its figures into a price.
+    /// Writes its figures into the metrics.
     pub fn tell(&self, price: &mut Price) {
         let drained = self.drained_us.map(|us| us.saturating_sub(self.peak_us) as f64 / 1e6);
         let drain = drained.filter(|seconds| *seconds > 0.0).map(|seconds| self.peak as f64 / seconds);

@@ -12,14 +12,14 @@ type Place = (u64, u64);
 /// What lies in the partitions of a run.
 #[derive(Debug, Default)]
 pub(super) struct Partitions {
-    /// By partition: the messages that nobody has done with, by their places, which come and go in order.
+    /// By partition: the offsets of unfinished messages, which arrive and leave in order.
     lying: HashMap<u64, BTreeMap<u64, Text>>,
-    /// By actor and message: where that lay which it was handed last.
+    /// By actor and message: the position of the copy that it received last.
     handed: HashMap<(Text, Text), Place>,
 }
 
 impl Partitions {
-    /// Takes one entry into account. Of what adds a message: how many lie in its partition now.
+    /// Takes the next entry. Of what adds a message: how many lie in its partition now.
     pub fn see(&mut self, entry: &Entry) -> Option<u64> {
         match &entry.event {
             Event::Published { message, partition, offset } => {

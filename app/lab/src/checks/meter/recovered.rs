@@ -5,14 +5,14 @@ use hashbrown::HashSet;
 use crate::journal::event::{Entry, Event, Text, Value};
 use crate::spec::names::{CANCELLED, CONFIRMED, NEEDS_A_PERSON, ORDERS};
 
-/// Operations of which nobody knows yet what becomes of them.
+/// Operations whose outcome is not known yet.
 #[derive(Debug, Default)]
 pub(super) struct TakenUp {
     left: HashSet<Text>,
 }
 
 impl TakenUp {
-    /// Its process is gone, and nobody was told anything.
+    /// The operation's process crashed before it responded.
     pub fn leave(&mut self, operation: &Text) {
         self.left.insert(operation.clone());
     }

@@ -21,14 +21,14 @@ struct Attempt {
 }
 
 impl Wasted {
-    /// Takes one entry into account, and tells how many statements it has made worthless.
+    /// Takes the next entry, and returns how many statements it wasted.
     pub fn see(&mut self, entry: &Entry) -> u64 {
         let Some(actor) = &entry.actor else { return 0 };
         let attempt = self.0.entry(actor.clone()).or_default();
         let begins = matches!(entry.event, Event::TransactionBegan { .. });
         // A relay's transaction is begun before it knows its rows, and may be about many.
         if !attempt.is_open {
-            // Whoever looks for work has no operation yet, and loses nothing.
+            // An actor that polls has no operation yet, and wastes nothing.
             if entry.operation.is_none() && !begins {
                 return 0;
             }
@@ -122,7 +122,7 @@ mod tests {
         assert_eq!(wasted(&[(1, 1, &began), (1, 1, &read), (1, 1, &refused), (1, 1, &rolled_back)]), 4);
         assert_eq!(wasted(&[(1, 1, &began), (1, 1, &wrote(false)), (1, 0, &crashed)]), 2);
         assert_eq!(wasted(&[(1, 1, &wrote(true)), (1, 1, &read), (1, 0, &crashed)]), 1);
-        // Written and taken back, and read and told that too little is left.
+        // A write that is rolled back, and a read that finds too little.
         assert_eq!(wasted(&[(1, 1, &began), (1, 1, &wrote(false)), (1, 1, &rolled_back)]), 3);
         assert_eq!(wasted(&[(1, 1, &began), (1, 1, &read), (1, 1, &rolled_back)]), 0);
     }

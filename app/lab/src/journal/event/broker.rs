@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use super::Text;
 
-/// Why a message is given back that nobody can read: then its consumer is not to blame.
+/// The reason for rejecting an unreadable message.
 pub const UNREADABLE: &str = "cannot be read";
 /// Why a message is given back that can be read, and could not be handled this time.
 pub const FAILED: &str = "something that its handling needs did not answer";
@@ -13,7 +13,7 @@ pub const TOO_FAR_AHEAD: &str = "too far ahead for the buffer";
 /// Why an event is given back that came before the one that it follows.
 pub const TOO_EARLY: &str = "its predecessor has not been applied";
 
-/// The broker will not hand this message out any more: it lies with the dead letters.
+/// The broker moved a message to the dead-letter queue.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct DeadLettered {
@@ -21,13 +21,13 @@ pub struct DeadLettered {
     pub message: Text,
     /// The partition it lay in, from 0.
     pub partition: u64,
-    /// How often it was handed out.
+    /// How often it was delivered.
     pub deliveries: u64,
     /// Why it was given back the last time.
     pub reason: String,
 }
 
-/// The broker would hand this message out for ever, and the lab ends that: the message keeps its place.
+/// The lab stopped a message that the broker would redeliver for ever. It keeps its place in the partition.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct Stuck {
@@ -35,13 +35,13 @@ pub struct Stuck {
     pub message: Text,
     /// The partition it lies in, from 0.
     pub partition: u64,
-    /// How often it was handed out.
+    /// How often it was delivered.
     pub deliveries: u64,
     /// How many messages of its partition wait behind it.
     pub behind: u64,
 }
 
-/// A dead letter was published anew, behind everything that was there.
+/// A dead letter was published again, behind all other messages.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct Redriven {

@@ -54,7 +54,7 @@ impl std::fmt::Display for RowRef {
     }
 }
 
-/// What somebody waits for: a row, or the whole database where the engine has one write lock.
+/// A lock to wait for: a row, or the whole database if it has a single write lock.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(tag = "kind", rename_all = "kebab-case")]
@@ -109,7 +109,7 @@ pub struct Counter {
     pub amount: i64,
     /// The row's version, raised by every write that minds versions.
     pub version: i64,
-    /// The operation that wrote the row last; `setup` before anybody did.
+    /// The operation that wrote the row last; `setup` at the start.
     pub last_op: Text,
 }
 
@@ -157,7 +157,7 @@ pub enum Basis {
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum Refusal {
-    /// Somebody else holds the lock and the statement did not want to wait, or SQLite's busy time-out is over.
+    /// Another transaction holds the lock and the statement does not wait, or SQLite's busy timeout expired.
     Busy,
     /// The statement waited for a lock for as long as its transaction had allowed.
     LockTimeout,
@@ -165,7 +165,7 @@ pub enum Refusal {
     StaleSnapshot,
     /// The row changed since the snapshot, or the engine cannot vouch for a serial order.
     Serialization,
-    /// Waiting in a circle; this one was chosen to give way.
+    /// The transaction was aborted to resolve a deadlock.
     Deadlock,
     /// A rule of the table forbids the new value.
     Constraint,
@@ -186,9 +186,9 @@ pub enum Refusal {
 pub enum Outcome {
     /// It was done.
     Done,
-    /// It was not done, and the asker was told why.
+    /// It was refused, for this reason.
     Refused(Reason),
-    /// Nobody knows: the answer was lost. Never folded into refused.
+    /// The response was lost, so the outcome is unknown. This never counts as refused.
     Unknown(String),
 }
 

@@ -59,7 +59,7 @@ pub struct Entry {
 }
 
 impl Entry {
-    /// Whether it only announces a crash or a standstill, whose own entry comes later: its actor has done nothing by it.
+    /// Whether it only announces a crash or a pause, whose own entry comes later.
     pub fn is_announcement(&self) -> bool {
         matches!(self.event, Event::Vanished | Event::PauseBegan { .. })
     }
@@ -70,10 +70,10 @@ impl Entry {
         format!("{}/{}", self.actor.as_ref()?, self.step.as_ref()?).parse().ok()
     }
 
-    /// Whether an engine that refused for the sake of a serial order said that somebody had changed the row itself; false if
-    /// it said that the transactions fit no order, nothing if it did not say.
+    /// For a serialization failure: true if the row itself was changed concurrently, false if no serial order exists,
+    /// and `None` if the database did not say.
     ///
-    /// PostgreSQL has one code for both (40001) and tells them apart in its message alone, which may be in another language.
+    /// PostgreSQL uses 40001 for both and distinguishes them only in its message, which may be localized.
     #[must_use]
     pub fn is_row_changed(&self) -> Option<bool> {
         let message = self.raw.get("message")?;

@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use super::Text;
 use crate::journal::hand::TrayAct;
 
-/// A move on the tray. The lab's network did it, not the broker.
+/// An action on an in-flight message, taken by the simulated network and not by the broker.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct Tray {
@@ -18,7 +18,7 @@ pub struct Tray {
     /// The card before which it was put; behind all others without.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub before: Option<Text>,
-    /// When the broker hands a lost delivery out again, in run time in microseconds, if it does.
+    /// When the broker redelivers a dropped message, in microseconds of run time, if it does.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub again_at_us: Option<u64>,
 }

@@ -12,10 +12,10 @@ pub struct LeaseReleased {
     pub lease: Text,
     /// Its token.
     pub token: i64,
-    /// Whether the service took it back as the holder's own; if not, it was gone or nobody heard of it, and nothing
-    /// changed.
+    /// Whether the service released the holder's own lease. If not, it had expired or the release did not arrive, and
+    /// nothing changed.
     pub was_held: bool,
-    /// The node that was told, if it reaches no majority: then nobody else has heard of it.
+    /// The node that received the release, if it has no majority and so could not pass it on.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub no_majority: Option<u64>,
 }

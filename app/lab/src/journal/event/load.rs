@@ -12,6 +12,6 @@ pub struct Load {
     pub actors: Text,
     /// How many they are.
     pub count: u64,
-    /// The share, in per cent; at 100 nobody rests.
+    /// The share, in per cent; at 100 they never rest.
     pub percent: u64,
 }

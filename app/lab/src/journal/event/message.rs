@@ -48,7 +48,7 @@ impl Deref for Fields {
     }
 }
 
-/// Whoever changes one of several copies gets one of its own.
+/// Copies on write.
 impl DerefMut for Fields {
     fn deref_mut(&mut self) -> &mut Self::Target {
         Arc::make_mut(&mut self.0)
@@ -68,7 +68,7 @@ impl FromIterator<(Text, Value)> for Fields {
 #[cfg(feature = "schema")]
 pub type FieldsSchema = std::collections::BTreeMap<String, Value>;
 
-/// What a publisher hands to the broker.
+/// A message as its publisher sends it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct Message {
@@ -100,7 +100,7 @@ impl Message {
         }
     }
 
-    /// The version that the source gave it. Whoever handles it knows no other.
+    /// The version that the source assigned, which is the only one that consumers see.
     pub fn source_version(&self) -> u64 {
         let said = self.number(SOURCE_VERSION).unsigned_abs();
         if said == 0 { self.version } else { said }

@@ -85,7 +85,7 @@ pub struct OutageBegan {
     pub port: Port,
     /// How.
     pub manner: Manner,
-    /// Whether the user's hand did it; else the spec did, or nobody here: a real broker may go away by itself.
+    /// Whether the user caused it. Otherwise the spec did, or a real broker failed by itself.
     pub by_hand: bool,
     /// Whether the lab only withholds what would go there; else real TCP connections are cut or held up.
     pub simulated: bool,
@@ -97,12 +97,12 @@ pub struct OutageBegan {
 pub struct OutageEnded {
     /// Of what.
     pub port: Port,
-    /// Whether the user's hand lifted it; else its time was over.
+    /// Whether the user ended it. Otherwise its time was over.
     pub by_hand: bool,
 }
 
-/// The connection broke off before the answer to this step came: nobody knows whether it was carried out. What was open
-/// is rolled back by the server.
+/// The connection was lost before this step's response, so its outcome is unknown. The server rolls back any open
+/// transaction.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct CutOff {

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 /// How a broker begins its refusal to let a message overtake another one of its partition.
 pub const KEEPS_ORDER: &str = "This broker keeps order inside a partition";
 
-/// A message on its way to a consumer, or in a consumer's hand.
+/// A message in flight, or delivered and not yet acknowledged.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct Card {
@@ -30,11 +30,11 @@ pub struct Card {
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(tag = "kind", rename_all = "kebab-case")]
 pub enum CardAt {
-    /// In the network: a consumer who asks is handed it, the first one first.
+    /// In the network and ready for the next consumer that asks, in order.
     Ready,
     /// In the network, and kept there until it is released.
     Held,
-    /// On its way, or lost and to be handed out again: not before this run time, in microseconds.
+    /// Delayed, or dropped and awaiting redelivery, until this run time in microseconds.
     Late {
         /// The run time.
         until_us: u64,
@@ -44,7 +44,7 @@ pub enum CardAt {
         /// The card.
         card: String,
     },
-    /// In a consumer's hand, and not acknowledged.
+    /// Delivered and not yet acknowledged.
     InHand {
         /// The consumer.
         by: String,
@@ -56,7 +56,7 @@ pub enum CardAt {
     },
 }
 
-/// What the hand does to a card.
+/// An action on an in-flight message.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
@@ -69,11 +69,11 @@ pub enum TrayAct {
     Put,
     /// Delivers it once more: a second card of the same message.
     Double,
-    /// Loses this delivery: the broker hands the message out again when its time-out is over.
+    /// Drops this delivery. The broker redelivers after its ack timeout.
     Drop,
     /// Loses its next acknowledgement.
     LoseAck,
-    /// Publishes a dead letter anew, behind all others. The consumers that could not read it have been mended by then.
+    /// Publishes a dead letter again, behind all others. By then the consumers can read it.
     Redrive,
 }
 
@@ -101,7 +101,8 @@ impl TrayAct {
     }
 }
 
-/// A move on the tray. As the label of a choice it is written `hold:order-1.paid`, `put:order-1.paid:order-1.placed`.
+/// A move on an in-flight message. As the label of a choice it is written `hold:order-1.paid`,
+/// `put:order-1.paid:order-1.placed`.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize, Serialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct TrayMove {

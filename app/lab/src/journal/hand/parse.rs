@@ -165,7 +165,7 @@ impl Reader {
         found
     }
 
-    /// A move on the tray; only one that puts a card says before which.
+    /// A move on an in-flight message; only `put` takes `before`.
     fn tray_move(&mut self) -> Option<TrayMove> {
         let act = self.word("act", TrayAct::ALL, TrayAct::name, None);
         let card = self.card("card");

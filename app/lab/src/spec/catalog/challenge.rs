@@ -14,7 +14,7 @@ pub struct Challenge {
     pub title: String,
     /// What there is to know before one begins, in a few sentences.
     pub setting: String,
-    /// What helps whoever is stuck.
+    /// A hint for a player who is stuck.
     pub hint: String,
     /// The invariant that it is about.
     pub invariant: String,
@@ -22,7 +22,7 @@ pub struct Challenge {
     pub goal: Goal,
     /// What the reader may change.
     pub means: Means,
-    /// The most crashes or standstills, where those are the means.
+    /// The most crashes or pauses, where those are the means.
     pub most: u64,
     /// What the workbench begins with.
     pub spec: Spec,
@@ -46,9 +46,9 @@ pub enum Goal {
 pub enum Means {
     /// Nothing but the order.
     Order,
-    /// Where somebody crashes.
+    /// Where an actor crashes.
     Crash,
-    /// Where somebody stands still.
+    /// Where an actor is paused.
     Pause,
     /// The strategy, and how it tries again.
     Strategy,
@@ -68,7 +68,7 @@ impl Means {
         }
     }
 
-    /// The kind of hardship that is free.
+    /// The kind of fault that the player may place.
     pub fn hardship(self) -> Option<&'static str> {
         match self {
             Self::Crash => Some("crash"),

@@ -61,12 +61,12 @@ pub enum Fact {
     Times {
         /// The event's name, as in a journal.
         event: String,
-        /// Of this actor; of anybody when empty.
+        /// Of this actor; of any actor when empty.
         actor: String,
         /// How many.
         times: u64,
     },
-    /// Somebody looked into a table and found a row in this state.
+    /// An actor read a row in this state.
     Found {
         /// Who looked.
         actor: String,

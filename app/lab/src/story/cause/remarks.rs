@@ -36,7 +36,7 @@ fn uses(run: Run<'_>, knob: &str) -> bool {
 
 fn unprotected_writer(run: Run<'_>, steps: &[&Entry]) -> Option<String> {
     let outsider = run.outsider?;
-    // A view goes wrong by its last write, whoever made the one before.
+    // A view goes wrong by its last write, regardless of who made the one before.
     let is_superseded = |step: &Entry| {
         stored(step).is_some_and(|it| it.row.table == VIEW)
             && steps.iter().any(|later| later.seq > step.seq && repeats::is_effect(later))

@@ -10,28 +10,27 @@ use crate::story::observations::OUTSIDER;
 use crate::story::phrases::listed;
 use crate::story::suggestions::is_own;
 
-/// Knobs whose value is no trouble, though their unit is one of time: a time to think, and when an outage begins that
-/// another knob may leave out.
+/// Time parameters that are no fault: think time, a lock timeout, and the start of an outage that may not be enabled.
 const CALM_KNOBS: [&str; 4] = ["lock_timeout_ms", "think_ms", "outage_at_ms", "database_at_ms"];
-/// Outages that no trial has. They count as crashes: whoever is cut off begins again, as after a crash, and
-/// is handed its messages once more. `outages.rs` among the engine's tests tries them apart.
+/// Outages that no trial has. They count as crashes, since the actor starts over and its messages are redelivered.
+/// The engine's `outages.rs` tests them separately.
 const OUTAGES: [&str; 2] = ["cut-database", "cut-broker"];
-/// Knobs that bring a crash at a moment, or an outage that counts as one.
+/// Parameters that bring a crash at a moment, or an outage that counts as one.
 const CRASH_KNOBS: [&str; 2] = [DATABASE_OUTAGE_KNOB, knobs::RELAY_KILLED_MS];
-/// Knobs whose value is trouble, though their unit does not say so. More than one relay is what a promise for one does not
-/// cover.
+/// Parameters that are hazards although their unit does not show it. A guarantee for one relay does not cover
+/// several.
 const TROUBLE_KNOBS: [&str; 2] = ["poison", "relays"];
-/// Knobs whose trouble strikes calls alone.
+/// Parameters whose faults strike only calls.
 const CALL_KNOBS: [&str; 2] = ["lost_answers", "late_answers"];
-/// The name of a knob's value that leaves it to the seed.
+/// The name of a parameter's value that leaves it to the seed.
 const DRAWN_WORD: &str = "drawn";
-/// The hardship of a message that no consumer can read.
+/// The fault of a message that no consumer can read.
 const POISON: &str = "poison";
 /// What gets such a message out of the way, and back when it can be read.
 const REMEDY_KNOBS: [&str; 2] = [knobs::DELIVERIES_MAX, knobs::REDRIVE];
 
-/// Kinds of hardship, and the knobs by which the seed draws the same. Whoever is cut off from a lock service loses its
-/// lease as somebody does who stands still.
+/// Each kind of fault with the parameter that injects it at random. An actor cut off from the lock service loses its
+/// lease as a paused one does.
 const DRAWN: [(&str, &str); 11] = [
     ("crash", "crashes"),
     ("pause", "pauses"),
@@ -101,14 +100,14 @@ impl<'a> Circumstances<'a> {
         found
     }
 
-    /// A dead letter that a hand sent again, where the promise was never tried with any that came back.
+    /// A manually redriven dead letter, if the guarantee was never tested with redrives.
     fn strange_redrive(self, cell: &Promise) -> Option<String> {
         let was_tried = cell.trial.as_ref().is_some_and(|trial| trial.knob(knobs::REDRIVE) > 0);
         let (message, seq) = self.seen.redriven_by_hand.as_ref().filter(|_| !was_tried)?;
         Some(format!("a redriven dead letter ({message}, entry {seq})"))
     }
 
-    /// A message that everybody could read and that the lab gave up: a hand can keep the one before it away for any time.
+    /// A readable message that got stuck, because the user held its predecessor back.
     fn kept_waiting(self) -> Option<String> {
         let sight =
             self.seen.sight(Counted::Stuck).filter(|_| self.seen.was_tray_used && !self.has_poison())?;
@@ -120,7 +119,7 @@ impl<'a> Circumstances<'a> {
         ))
     }
 
-    /// The first message that came again, where the promise was never tried with such.
+    /// The first redelivery, if the guarantee was never tested with any.
     fn handed_again(self, cell: &Promise) -> Option<(&'a Text, u64)> {
         let sight = self.seen.sight(Counted::Doubled).filter(|_| !is_tried_with_crashes(cell))?;
         let entry = sight.first.last()?;
@@ -128,7 +127,7 @@ impl<'a> Circumstances<'a> {
         Some((&message.id, entry.seq))
     }
 
-    /// What gets a message that nobody can read out of the way, where such came and the promise was never tried without it.
+    /// What the guarantee needs against unreadable messages, if the run had such a message and lacked it.
     pub fn missing(&self, cell: &Promise) -> Option<String> {
         let missing: Vec<&Knob> = self.missing_remedies(cell).filter(|_| self.struck(POISON)).collect();
         let lacks = |name: &str| missing.iter().any(|knob| knob.name == name);
@@ -141,7 +140,7 @@ impl<'a> Circumstances<'a> {
         Some(format!("{remedy} for unreadable messages"))
     }
 
-    /// Settings of the run that mean trouble, and with which the promise was never tried.
+    /// The run's hazardous settings with which the guarantee was never tested.
     pub fn strange_knobs(self, cell: &Promise) -> impl Iterator<Item = &'a Knob> {
         let tried = |name: &str| cell.trial.as_ref().map_or(0, |trial| trial.knob(name));
         // Tried with whatever the seed drew, it was tried with each.
@@ -150,23 +149,23 @@ impl<'a> Circumstances<'a> {
         let knobs = self.scenario.map_or(&[][..], |card| &card.knobs).iter();
         knobs.filter(move |knob| {
             let value = self.spec.knob(&knob.name);
-            // Of a knob whose values have names, any but the first is something that a trial may lack.
+            // Of a parameter whose values have names, any but the first is something that a trial may lack.
             (is_trouble(knob) || !knob.words.is_empty())
                 && knob.name != knobs::DATABASE_MANNER
                 && !(CRASH_KNOBS.contains(&knob.name.as_str()) && is_tried_with_crashes(cell))
                 && knob.name != OUTSIDER
-                // Where no lease runs out and no message comes again, a standstill is one more order of steps.
+                // Without leases or redeliveries, a pause is just another interleaving.
                 && (knob.name != knobs::PAUSES || self.card.is_none_or(|card| card.leases || card.messages))
                 && value != knob.default
                 && value != tried(&knob.name)
-                // Tried with more or less of it, the promise was still tried with it.
+                // A test with another amount of it still counts.
                 && !(is_amount(knob) && tried(&knob.name) > knob.min)
                 && !was_drawn(knob)
                 && !self.is_free(&knob.name)
         })
     }
 
-    /// Choices on which the promise rests, because it was tried with nothing else, and that were made otherwise here.
+    /// Choices that differ here from the only value with which the guarantee was tested.
     fn other_choices(self, cell: &Promise) -> impl Iterator<Item = &'a Knob> {
         let tried = |name: &str| cell.trial.as_ref().map_or(0, |trial| trial.knob(name));
         let knobs = self.scenario.map_or(&[][..], |card| &card.knobs).iter();
@@ -182,12 +181,12 @@ impl<'a> Circumstances<'a> {
         })
     }
 
-    /// Settings of the run that brought it trouble.
+    /// The settings that injected faults into the run.
     pub fn troubles(self) -> impl Iterator<Item = &'a Knob> {
         let knobs = self.scenario.map_or(&[][..], |card| &card.knobs).iter();
         knobs.filter(move |knob| {
             let is_set = self.spec.knob(&knob.name) != knob.default;
-            // A value with a name is somebody's choice, and no bad luck.
+            // A named value is a design choice, not a fault.
             is_set
                 && is_trouble(knob)
                 && knob.words.is_empty()
@@ -196,7 +195,7 @@ impl<'a> Circumstances<'a> {
         })
     }
 
-    /// Whether what a knob may bring has come: a chance that never came true is no trouble.
+    /// Whether a parameter's fault actually struck.
     fn came(&self, knob: &Knob) -> bool {
         let kinds: Vec<&str> =
             DRAWN.iter().filter(|(_, drawn)| *drawn == knob.name).map(|(kind, _)| *kind).collect();
@@ -206,20 +205,20 @@ impl<'a> Circumstances<'a> {
         kinds.is_empty() || kinds.iter().any(|kind| self.struck(kind))
     }
 
-    /// Whether the strategy's promises hold whatever this knob says, unless they name it.
+    /// Whether the strategy's guarantees hold whatever this parameter says, unless they name it.
     fn is_free(&self, knob: &str) -> bool {
         let names = |card: &StrategyCard| card.promises.iter().any(|cell| cell.knobs.contains_key(knob));
         self.is_unused(knob) || self.card.is_some_and(names)
     }
 
-    /// Whether a knob changes nothing under the strategy, or because nobody calls the provider.
+    /// Whether a parameter has no effect under the strategy, or because the provider is never called.
     pub fn is_unused(&self, knob: &str) -> bool {
         let nobody_calls = self.spec.workload.get(knobs::EFFECT) == Some(&0);
         nobody_calls && CALL_KNOBS.contains(&knob)
             || self.card.is_some_and(|card| card.unused.iter().any(|unused| unused == knob))
     }
 
-    /// Kinds of the run's hardships with which the promise was never tried.
+    /// The kinds of the run's faults with which the guarantee was never tested.
     pub fn strange_hardships(&self, cell: &Promise) -> impl Iterator<Item = &'static str> {
         let trial = cell.trial.as_ref();
         let was_tried = move |kind: &str| {
@@ -232,8 +231,8 @@ impl<'a> Circumstances<'a> {
         self.spec.hardships.iter().map(|hardship| hardship.name()).filter(move |kind| !was_tried(kind))
     }
 
-    /// A message that everybody could read, and that lies with the dead letters because its attempts ended, where the promise
-    /// was never tried with such.
+    /// A readable message that was dead-lettered when its attempts ran out, if the guarantee was never tested with
+    /// one.
     pub fn strange_letter(self, cell: &Promise) -> Option<(&'a Text, u64)> {
         let left_some =
             |trial: &Spec| trial.knob(knobs::DELIVERIES_MAX) > 0 && trial.knob(knobs::REDRIVE) == 0;
@@ -241,13 +240,13 @@ impl<'a> Circumstances<'a> {
         self.seen.mishaps.left_letter().filter(|_| !was_tried && !self.has_poison())
     }
 
-    /// Whether there may be messages that nobody can read.
+    /// Whether the run may have unreadable messages.
     pub fn has_poison(&self) -> bool {
         self.spec.knob(knobs::POISONED) > 0
             || self.spec.hardships.iter().any(|hardship| hardship.name() == POISON)
     }
 
-    /// What the promise was tried with against events that nobody can read, and the run had not.
+    /// The settings against unreadable messages that the guarantee was tested with and the run lacked.
     pub fn missing_remedies(self, cell: &Promise) -> impl Iterator<Item = &'a Knob> {
         let has_poison = self.has_poison();
         let tried = |name: &str| cell.trial.as_ref().map_or(0, |trial| trial.knob(name));
@@ -258,24 +257,24 @@ impl<'a> Circumstances<'a> {
     }
 }
 
-/// Whether a promise was tried with crashes, after which messages come again.
+/// Whether a guarantee was tested with crashes, which cause redeliveries.
 pub(in crate::story) fn is_tried_with_crashes(cell: &Promise) -> bool {
     cell.trial.as_ref().is_some_and(|trial| trial.knob(knobs::CRASHES) > 0)
 }
 
-/// Whether a knob gets messages out of the way that nobody could handle, or brings them back.
+/// Whether a parameter dead-letters or redrives messages.
 pub(in crate::story) fn is_remedy(knob: &str) -> bool {
     REMEDY_KNOBS.contains(&knob)
 }
 
-/// Whether a knob brings trouble when it is turned up.
+/// Whether raising a parameter adds a hazard.
 fn is_trouble(knob: &Knob) -> bool {
     let is_of_it = ["%", "ms"].contains(&knob.unit.as_str()) || knob.max == 1;
     let name = knob.name.as_str();
     (is_of_it || TROUBLE_KNOBS.contains(&name)) && !CALM_KNOBS.contains(&name)
 }
 
-/// Whether a knob says how much of something there is.
+/// Whether a parameter says how much of something there is.
 fn is_amount(knob: &Knob) -> bool {
     ["%", "ms"].contains(&knob.unit.as_str()) || TROUBLE_KNOBS.contains(&knob.name.as_str())
 }

@@ -9,8 +9,7 @@ use crate::journal::event::{Effect, Entry, Event, Text};
 use crate::spec::names::{LEDGER, PAYMENTS, SHIPMENTS, VIEW};
 use crate::spec::{HARDSHIPS_MAX, Hardship, HardshipKind};
 
-/// For how long a broker waits for an acknowledgement before it hands the message out again, in microseconds of run time.
-/// An answer that takes longer is late.
+/// The broker's ack timeout, in microseconds of run time. A response that takes longer is late.
 const BROKER_WAITS_US: u64 = 500_000;
 
 /// The tables in which it shows that a message was acted upon.
@@ -19,28 +18,28 @@ const MARKS: [&str; 4] = [VIEW, SHIPMENTS, LEDGER, PAYMENTS];
 /// What befell the actors of a run and its messages.
 #[derive(Debug, Default)]
 pub(in crate::story) struct Mishaps {
-    /// The steps before which somebody's process died or stood still: what he is, and the step's label.
+    /// Where crashes and pauses struck: the fault, the kind of actor and the step's label.
     places: BTreeSet<(&'static str, String, String)>,
     /// The same, as a spec asks for it: one more than a spec may list says that there were too many.
     struck: Vec<Hardship>,
     /// Who took part.
     actors: Vec<String>,
-    /// Who stood still and has not come to a step since: a standstill names none, and strikes before the next one.
+    /// The actors whose pause has no step yet. A pause names no step, and strikes before the next one.
     standing: BTreeSet<Text>,
     /// By caller: when the provider was called last.
     calls: BTreeMap<Text, u64>,
     /// By how much the run stretches its waits.
     stretch: u64,
-    /// By message: the entry that put it with the dead letters, where nobody has sent it again.
+    /// By message: the entry that dead-lettered it, unless it was redriven.
     letters: BTreeMap<Text, u64>,
-    /// Messages that were acted upon: what is put aside after that is missing nowhere.
+    /// Messages that were processed. Dead-lettering one of them later loses nothing.
     done: HashSet<Text>,
-    /// By actor: the messages that its open transaction acts upon. Whoever takes a batch has several.
+    /// By actor: the messages that its open transaction processes; several for a batch.
     open: BTreeMap<Text, Vec<Text>>,
 }
 
 impl Mishaps {
-    /// Takes one entry into account. Whether it is an answer that came late.
+    /// Takes the next entry. Whether it is an answer that came late.
     pub fn see(&mut self, entry: &Entry) -> bool {
         match &entry.event {
             Event::Header(header) => {
@@ -69,39 +68,39 @@ impl Mishaps {
         }
     }
 
-    /// Whether somebody like the one whom a hardship names died or stood still before a step of this label.
+    /// Whether this fault struck an actor of the same kind before a step of the same label.
     pub fn struck_at(&self, hardship: &Hardship) -> bool {
         let place = (hardship.name(), role(&hardship.at.actor).to_owned(), hardship.at.step.clone());
         self.places.contains(&place)
     }
 
-    /// Whose process died or stood still before which step, in this order, as a spec asks for it.
+    /// The crashes and pauses that struck, in order, as a spec would list them.
     pub fn struck(&self) -> &[Hardship] {
         &self.struck
     }
 
-    /// Whether somebody of this name took part in the run.
+    /// Whether the run has an actor of this name.
     pub fn takes_part(&self, actor: &str) -> bool {
         self.actors.iter().any(|known| known == actor)
     }
 
-    /// The first message that went to the dead letters and that nobody sent again, and where that was.
+    /// The first dead letter that was never redriven, with its entry.
     pub fn left_letter(&self) -> Option<(&Text, u64)> {
         self.left_letters().min_by_key(|(_, seq)| *seq)
     }
 
-    /// All such. Whoever had one in hand when it was put aside may have acted upon it since.
+    /// All such dead letters, except those that a consumer still processed.
     pub fn left_letters(&self) -> impl Iterator<Item = (&Text, u64)> {
         let left = self.letters.iter().filter(|(message, _)| !self.done.contains(*message));
         left.map(|(message, seq)| (message, *seq))
     }
 
-    /// Whether somebody has acted upon a message for good.
+    /// Whether a message's effect was committed.
     pub fn is_done(&self, message: &str) -> bool {
         self.done.contains(message)
     }
 
-    /// Whether nobody has acted upon a message, and it does not lie with the dead letters.
+    /// Whether a message was neither processed nor dead-lettered.
     pub fn is_nowhere(&self, message: &str) -> bool {
         !self.done.contains(message) && !self.letters.contains_key(message)
     }

@@ -21,7 +21,7 @@ pub(super) fn counted(entry: &Entry) -> Option<Counted> {
             Counted::Losses
         }
         Event::Tray(moved) if moved.act == TrayAct::Drop => Counted::Losses,
-        // What a port cannot give because of an outage is told with the outage.
+        // An unreachable broker or database is counted as an outage.
         Event::Unreachable { port } if port != Port::Broker.name() && port != Port::Database.name() => {
             Counted::Unanswered
         }
@@ -96,7 +96,7 @@ fn stored(row: &RowRef, effect: Effect, now: &Fields) -> Option<Counted> {
     }
 }
 
-/// The kind of hardship that an entry shows, by its name in a spec.
+/// The kind of fault that an entry shows, by its name in a spec.
 pub(super) fn hardship(event: &Event) -> Option<&'static str> {
     Some(match event {
         Event::Crashed => "crash",

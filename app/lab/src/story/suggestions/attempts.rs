@@ -11,7 +11,7 @@ use crate::story::guarantees::set;
 const ENOUGH: u64 = 6;
 
 impl Asked<'_> {
-    /// The same strategy with more attempts, where it promises to keep what broke and its messages ran out of them.
+    /// The same strategy with more attempts, where it guarantees what broke and its messages ran out of them.
     pub(super) fn more_attempts(&self, broken: &[&str]) -> Option<Step> {
         let card = self.circumstances.card?;
         let knob = self.scenario.knobs.iter().find(|knob| knob.name == knobs::DELIVERIES_MAX)?;

@@ -12,7 +12,7 @@ use crate::spec::knobs::ACKNOWLEDGED;
 use crate::story::Step;
 use crate::story::guarantees::{Circumstances, is_remedy, is_tried_with_crashes, set, titles};
 
-/// Knobs that say how a strategy protects; all others are what it must protect against.
+/// Parameters that say how a strategy protects; all others are what it must protect against.
 const OWN_KNOBS: [&str; 8] = [
     "kept_ms",
     "buffer_ms",
@@ -23,57 +23,56 @@ const OWN_KNOBS: [&str; 8] = [
     "park_row_only",
     ACKNOWLEDGED,
 ];
-/// A knob of which one value protects: a source that begins anew and says so.
+/// The one value of a parameter that protects: a source that restarts its numbering with an epoch.
 const OWN_VALUE: (&str, u64) = ("numbering", 2);
 
-/// A strategy that promises to keep what broke.
+/// A strategy that guarantees what broke.
 struct Cure<'a> {
     card: &'a StrategyCard,
-    /// Settings of the run for which it promises nothing, each with a value for which it does.
+    /// The run's settings that its guarantee does not cover, each with a value that it does.
     settings: Vec<(&'a Knob, u64)>,
-    /// Whether it is not known to break anything else under the trouble of the run.
+    /// Whether it is not known to break anything else under the faults of the run.
     is_whole: bool,
-    /// Whether everything that is judged is promised for what the run is about: an inbox keeps nobody from calling a provider
-    /// twice.
+    /// Whether it guarantees every invariant for this kind of run. An inbox, for example, does not prevent a second
+    /// call to a provider.
     is_promised: bool,
-    /// Whether it was tried with messages that come again. Another strategy's order of steps may hold a consumer for so long
-    /// that the broker hands its message out once more.
+    /// Whether it was tested with redeliveries. Another strategy's interleaving may keep a consumer busy beyond the
+    /// ack timeout.
     is_tried_twice: bool,
-    /// Whether it protects at all: the scenario's classic failure is that of somebody who does not.
+    /// Whether it protects at all, unlike the strategy of the classic failure.
     protects: bool,
     /// Whether it is not known to break anything that the run's own strategy keeps.
     is_no_worse: bool,
-    /// Whether there is no trouble at all, set as the run is or otherwise, by which it breaks what the run's own strategy
-    /// keeps through everything.
+    /// Whether, under any faults and settings, it keeps everything that the run's own strategy always keeps.
     is_as_sound: bool,
-    /// What the run's own strategy keeps through everything, and this one breaks by bad luck alone.
+    /// The invariants that the run's own strategy always keeps, and this one can break with these settings.
     given_up: Vec<&'a str>,
     /// Whether it is not known to break on another engine what broke here.
     holds_elsewhere: bool,
-    /// How many invariants it is known to break, whatever the trouble.
+    /// How many invariants it is known to break, whatever the faults.
     breaches: usize,
-    /// Whether the run keeps all of its trouble.
+    /// Whether the run keeps all of its faults.
     has_same_trouble: bool,
     /// The run that is offered, and what it has in common with the one that was seen.
     spec: Spec,
     same: Same,
 }
 
-/// Whether a setting protects, and is no trouble.
+/// Whether a setting is a protection and not a hazard.
 pub(in crate::story) fn is_own(knob: &str, value: u64) -> bool {
     OWN_KNOBS.contains(&knob) || OWN_VALUE == (knob, value)
 }
 
 impl Asked<'_> {
-    /// Strategies that promise to keep what broke, on this engine; the scenario's own cure first. Where no promise was made
-    /// for the settings of this run, those that keep it with settings for which one was.
+    /// Strategies that guarantee what broke on this engine, the scenario's own fix first. Settings that a guarantee
+    /// does not cover are changed to ones that it does.
     pub(super) fn cures(&self, broken: &[&str]) -> Vec<Step> {
         let here = |card: &&StrategyCard| !card.mistake && !card.is_missing_on(&self.spec.engine.store);
         let cards = self.catalog.strategies_of(&self.spec.scenario).filter(here);
         let (again, same) = self.again();
-        // Without what the seed drew, where a promise was never tried with it.
+        // Without the random faults, for a guarantee that was never tested with them.
         let calm = Spec { schedule: again.schedule.clone(), ..self.spec.clone() };
-        // What a hand cut off or did to messages stands in the list alone, and finds them behind a relay too.
+        // Manual outages and message actions are only in the choices, and also apply behind a relay.
         let is_listed = has_tray_moves(&again) || CutMove::is_in(again.schedule.choices());
         let [anew, crashing] = [self.anew(), self.anew_with_crashes()]
             .map(|spec| if is_listed { Spec { schedule: again.schedule.clone(), ..spec } } else { spec });
@@ -87,12 +86,12 @@ impl Asked<'_> {
                 .or_else(|| calm.cure(card, broken, same.without_trouble()))?;
             let (spec, same) = self.at_its_steps(card, &cure.spec, cure.same);
             let cure = Cure { spec, same, ..cure };
-            // With fewer at work, an order or a trouble that names the others finds nobody.
+            // With fewer actors, choices and faults that name the others no longer apply.
             let is_smaller = cure.settings.iter().any(|(knob, _)| is_crowd(&knob.name));
             if is_smaller { anew.cure(card, broken, Same::Askers) } else { Some(cure) }
         };
         let mut cures: Vec<Cure<'_>> = cards.filter_map(cure).collect();
-        // What matters most comes first; where nobody has it, the others are better than nothing.
+        // The most important criterion comes first. One that no candidate meets is ignored.
         let virtues: [fn(&Cure<'_>) -> bool; 10] = [
             |cure| cure.is_promised,
             |cure| cure.is_tried_twice,
@@ -107,14 +106,14 @@ impl Asked<'_> {
         ];
         for has_it in virtues {
             if cures.iter().any(has_it) {
-                // The scenario's cure is known best, and stays beside others unless it takes the trouble away first.
+                // The scenario's own fix is tested best, and stays unless it needs a fault removed.
                 let is_known = |cure: &Cure<'_>| cure.is_promised && cure.card.name == self.scenario.cure;
                 let is_as_it_was =
                     |cure: &Cure<'_>| cure.settings.iter().all(|(knob, value)| is_own(&knob.name, *value));
                 cures.retain(|cure| has_it(cure) || is_known(cure) && is_as_it_was(cure));
             }
         }
-        // Whoever has tried a lease is asking how to make one safe.
+        // A user who tried a lease wants to know how to make one safe.
         let has_leases = self.circumstances.card.is_some_and(|own| own.leases);
         cures.sort_by_key(|cure| {
             let name = &cure.card.name;
@@ -128,9 +127,9 @@ impl Asked<'_> {
         cures.into_iter().map(|cure| self.offer(&cure)).collect()
     }
 
-    /// What a strategy needs to keep what broke; `None` if it promises nothing of the kind.
+    /// What a strategy needs to fix the run; `None` if it has no such guarantee.
     fn cure<'c>(&'c self, card: &'c StrategyCard, broken: &[&str], same: Same) -> Option<Cure<'c>> {
-        // Nobody can be cut off from a lock service that nobody asks.
+        // A cut node means nothing to a strategy without leases.
         if !card.leases && cuts_a_node(self.spec) {
             return None;
         }
@@ -158,7 +157,7 @@ impl Asked<'_> {
         let breaches = self.known_breaches(card);
         let is_no_worse = own.is_none_or(|own| breaches.is_subset(&self.known_breaches(own)));
         let is_whole = known.is_empty();
-        // What the scenario names as its cure is known for what it breaks because it was looked at most closely.
+        // The scenario's own fix has more known counterexamples only because it was tested most.
         let is_as_sound = card.name == self.scenario.cure
             || own.is_none_or(|own| self.ever_broken(card).is_subset(&self.ever_broken(own)));
         let breaks_elsewhere = |cell: &Promise| {
@@ -187,7 +186,8 @@ impl Asked<'_> {
         })
     }
 
-    /// Settings of the run for which a strategy does not promise to keep what broke, each with a value for which it does;
+    /// The run's settings under which a strategy does not guarantee what broke, each with a value under which it
+    /// does;
     /// `None` if there is no such promise at all.
     pub(super) fn settings<'c>(
         &'c self,
@@ -203,7 +203,7 @@ impl Asked<'_> {
                     && circumstances.strange_hardships(cell).next().is_none()
             };
             let cell = self.cells(card).find(keeps)?;
-            // Without its remedies the run would lose what they bring back, whoever handles it.
+            // Dead-lettering and redrive stay on, since any strategy would lose messages without them.
             let strange = circumstances.strange_knobs(cell).filter(|knob| !is_remedy(&knob.name));
             for knob in strange.chain(circumstances.missing_remedies(cell)) {
                 if !settings.iter().any(|(known, _)| known.name == knob.name) {
@@ -213,7 +213,8 @@ impl Asked<'_> {
                     ));
                 }
             }
-            // A strategy that always acknowledges last cures an early acknowledgement by that, and the offer must say so.
+            // A strategy that always acknowledges last fixes an early acknowledgement that way, and the suggestion
+            // must say so.
             let acknowledged = self.scenario.knobs.iter().find(|knob| knob.name == ACKNOWLEDGED);
             if let Some(knob) = acknowledged.filter(|knob| self.spec.knob(ACKNOWLEDGED) != knob.default)
                 && circumstances.is_unused(ACKNOWLEDGED)
@@ -278,8 +279,8 @@ impl Asked<'_> {
         step
     }
 
-    /// What one strategy keeps through everything and another one breaks by bad luck alone, though more may have to be at work
-    /// for it. Of what broke under the first one nobody would say that it keeps it.
+    /// The invariants that one strategy always keeps and another can break, perhaps with more actors. Those that
+    /// broke in this run are excluded.
     fn given_up<'c>(&self, own: &StrategyCard, other: &'c StrategyCard, broken: &[&str]) -> Vec<&'c str> {
         let kept = self.ever_broken(own);
         let breaks = |cell: &&Promise| {
@@ -298,7 +299,8 @@ impl Asked<'_> {
         given_up.into_iter().collect()
     }
 
-    /// Whether a strategy promises to keep each invariant of the scenario, with the values that its promises tell apart.
+    /// Whether a strategy guarantees each invariant of the scenario, for the parameter values that its cells
+    /// distinguish.
     fn promises_all(&self, card: &StrategyCard) -> bool {
         self.scenario.invariants.iter().all(|invariant| {
             let mut cells = self.cells(card).filter(|cell| cell.invariant == *invariant).peekable();
@@ -308,7 +310,7 @@ impl Asked<'_> {
         })
     }
 
-    /// Whether a strategy promises to keep all of this, and is not known to break any of it by bad luck alone.
+    /// Whether a strategy guarantees all of these, and has no counterexample with the run's settings.
     pub(super) fn keeps(&self, card: &StrategyCard, broken: &[&str]) -> bool {
         let breaches = self.known_breaches(card);
         let is_promised = |invariant: &&str| {
@@ -320,8 +322,7 @@ impl Asked<'_> {
         broken.iter().all(|invariant| is_promised(invariant) && !breaches.contains(invariant))
     }
 
-    /// Whether a message came that nobody could read, and a strategy promises to keep some of this only where such are got out
-    /// of the way, which they were not.
+    /// Whether the run had an unreadable message, and lacked the dead-lettering or redrive that a guarantee needs.
     pub(super) fn lacks_remedies(&self, card: &StrategyCard, broken: &[&str]) -> bool {
         let lacks = |cell: &Promise| {
             broken.contains(&cell.invariant.as_str()) && self.circumstances.missing(cell).is_some()
@@ -329,7 +330,7 @@ impl Asked<'_> {
         self.cells(card).any(lacks)
     }
 
-    /// The invariants that a strategy is known to break by bad luck alone, set as the run is.
+    /// The invariants that a strategy is known to break with the run's settings.
     pub(super) fn known_breaches<'c>(&self, card: &'c StrategyCard) -> BTreeSet<&'c str> {
         let breaks =
             |cell: &&Promise| cell.value == PromiseValue::Breaks && self.circumstances.may_meet(cell);
@@ -342,7 +343,7 @@ impl Asked<'_> {
         self.cells(card).filter(breaks).map(|cell| cell.invariant.as_str()).collect()
     }
 
-    /// What a strategy promises about a run like this one.
+    /// A strategy's guarantees for a run like this one.
     pub(super) fn cells<'c>(&self, card: &'c StrategyCard) -> impl Iterator<Item = &'c Promise> {
         let spec = self.spec;
         card.promises.iter().filter(move |cell| cell.scenario == spec.scenario && cell.is_about(spec))

@@ -11,8 +11,8 @@ use crate::spec::{EVENT, Hardship, HardshipKind, Selector, Spec};
 use crate::story::guarantees::Circumstances;
 use crate::story::observations::{OUTSIDER, Seen, role};
 
-/// Knobs by which the seed lets processes die and stand still. It draws by the names of the steps, and another strategy has
-/// others: its processes would die elsewhere.
+/// Parameters for random crashes and pauses. They are drawn by step name, so they would strike another strategy
+/// elsewhere.
 const DRAWN_KNOBS: [&str; 2] = ["crashes", "pauses"];
 /// Those who take messages.
 const CONSUMER: &str = "consumer";
@@ -26,15 +26,14 @@ const OF_THE_DATABASE: [HardshipKind; 2] = [HardshipKind::CutDatabase, HardshipK
 const READ: &str = "read";
 const FENCE: &str = "fence";
 const RAISES_FENCE: &str = "raise_fence";
-/// Those who buy, and the knobs for how much they want.
+/// Those who buy, and the parameters for how much they want.
 const BUYER: &str = "buyer";
 const WANTED_KNOBS: [&str; 2] = ["buyers", "purchases"];
 
-/// Steps in which actors do what is asked of them, or take it back. They come to these under every strategy that cures and
-/// leaves the work to them; all other steps belong to some strategies alone.
+/// Steps that every fix with the same actors has. All other steps belong to particular strategies.
 const SHARED_STEPS: [(&str, &[&str]); 9] = [
     (BUYER, &["write"]),
-    // Whoever finds less than it wants writes nothing, and that depends on who came before.
+    // A teller that finds too little writes nothing, and that depends on who came before.
     ("teller", &["read"]),
     ("coordinator", &["reserve", "pay", "ship", "conclude", "release", "refund"]),
     ("publisher", &["publish"]),
@@ -48,9 +47,9 @@ const SHARED_STEPS: [(&str, &[&str]); 9] = [
 /// What a run that is offered has in common with the one that was seen.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Same {
-    /// The order of steps, and the trouble at the same steps.
+    /// The interleaving, and the faults at the same steps.
     Luck,
-    /// The order of steps; some of the trouble may be missing, or strike elsewhere.
+    /// The interleaving; some faults may be missing or strike elsewhere.
     Order,
     /// The seed, where an address cannot hold the order.
     Seed,
@@ -59,14 +58,14 @@ pub(super) enum Same {
 }
 
 impl Same {
-    /// What is left of it where some of the trouble is left out.
+    /// What remains the same when some faults are left out.
     pub(super) fn without_trouble(self) -> Self {
         if self == Self::Luck { Self::Order } else { self }
     }
 }
 
 impl Asked<'_> {
-    /// The run once more: in the order that it had, as far as an address can hold it, and with the trouble where it struck.
+    /// The same run again, with its interleaving if that fits in an address, and its faults where they struck.
     pub(super) fn again(&self) -> (Spec, Same) {
         let mut spec = self.spec.clone();
         match (&spec.schedule, &self.choices) {
@@ -108,9 +107,8 @@ impl Asked<'_> {
         })
     }
 
-    /// What is the same under another strategy. What brought the trouble may be nothing to it: whoever goes by versions reads no
-    /// clock that could be wrong. And where messages are spread by key, a consumer that was struck may have nothing to do:
-    /// another one has its partition.
+    /// What remains the same under another strategy. A fault may not affect it, as clock skew does not affect
+    /// versions. With partitions, a consumer that was struck may get no messages.
     pub(super) fn under(&self, other: &StrategyCard, same: Same) -> Same {
         let own = self.catalog.strategy(&self.spec.scenario, &self.spec.strategy);
         let is_spread_alike =
@@ -128,17 +126,17 @@ impl Asked<'_> {
             is_chosen && own.is_some_and(|own| is_used(own, &knob.name)) && !is_used(other, &knob.name)
         };
         let is_spared = is_spared || self.scenario.knobs.iter().any(is_gone);
-        // Another relay takes other steps, and may not have sent the message that a hand meant.
+        // Another relay takes other steps, and may not have sent the message that a manual action names.
         let is_relayed = self.spec.schedule.choices().iter().any(|choice| role(&choice.actor) == RELAY);
         let is_spared =
             is_spared || is_relayed && has_tray_moves(self.spec) && other.name != self.spec.strategy;
-        // Where the order of a partition held a card back, without one it is handed out at other moves.
+        // A message that waited in its partition is delivered at other steps without partitions.
         let was_in_order = own.is_some_and(|own| is_used(own, knobs::PARTITIONS));
         let may_miss = may_miss || was_in_order && has_tray_moves(self.spec);
         if is_spared || may_miss && !is_spread_alike { same.without_trouble() } else { same }
     }
 
-    /// The run for a strategy that lacks a step: order and trouble name the one that stands for it.
+    /// Adapts a run to a strategy that lacks a step: choices and faults name the equivalent step.
     pub(super) fn at_its_steps(&self, other: &StrategyCard, offered: &Spec, same: Same) -> (Spec, Same) {
         let mut spec = offered.clone();
         let Some(own) = self.catalog.strategy(&self.spec.scenario, &self.spec.strategy) else {
@@ -158,7 +156,7 @@ impl Asked<'_> {
                 spec.hardships.push(hardship);
             }
         }
-        // Where a setting was changed, some of the trouble may be gone with it.
+        // A changed setting may have removed some faults.
         let is_set_alike = |(knob, value): (&String, &u64)| {
             DRAWN_KNOBS.contains(&knob.as_str()) || self.spec.knob(knob) == *value
         };
@@ -183,8 +181,7 @@ impl Asked<'_> {
             .any(is_replaced)
     }
 
-    /// The run for those who do the work in other steps: the seed decides their order, and no trouble that names a step finds
-    /// them.
+    /// The run for a strategy with different steps: seeded, and without faults that name a step.
     pub(super) fn anew(&self) -> Spec {
         let schedule = if self.spec.schedule == Schedule::Live { Schedule::Live } else { Schedule::Seeded };
         let mut spec = Spec { schedule, ..self.spec.clone() };
@@ -192,7 +189,7 @@ impl Asked<'_> {
         spec
     }
 
-    /// The same with the crashes that find them all the same. Where messages are handed on, only the relays are others.
+    /// The same with the crashes that still apply. In scenarios with messages, only the relays differ.
     pub(super) fn anew_with_crashes(&self) -> Spec {
         let mut spec = self.anew();
         let finds_them = |crash: &&Hardship| {
@@ -200,7 +197,7 @@ impl Asked<'_> {
         };
         let mishaps = &self.circumstances.seen.mishaps;
         let struck = mishaps.struck().iter().filter(finds_them);
-        // It strikes nobody there, but whoever goes on from there to a comparison needs it.
+        // It never strikes in that run, but a comparison started from there needs it.
         let is_its_own = |crash: &&Hardship| {
             !is_done_by_all(crash) && mishaps.struck_at(crash) && role(&crash.at.actor) != RELAY
         };
@@ -215,12 +212,12 @@ impl Asked<'_> {
         spec
     }
 
-    /// Whether the seed lets anybody die or stand still.
+    /// Whether the run has random crashes or pauses.
     pub(super) fn is_drawn(&self) -> bool {
         DRAWN_KNOBS.iter().any(|knob| self.spec.knob(knob) > 0)
     }
 
-    /// The run for all strategies at once: the classic bad luck strikes whoever comes to its step.
+    /// The run for all strategies at once: the classic fault strikes whichever actor takes its step.
     pub(super) fn for_all(&self) -> Spec {
         let mut spec = self.spec.clone();
         for hardship in self.stand_ins().filter(|_| !self.spec.hardships.is_empty()) {
@@ -229,7 +226,7 @@ impl Asked<'_> {
         spec
     }
 
-    /// Whether somebody died or stood still here, and nobody will in a run that is offered.
+    /// Whether this run had a crash or pause and the suggested run has none.
     pub(super) fn is_spared_in(&self, offered: &Spec) -> bool {
         let is_set = |knob: &str| offered.knob(knob) > 0;
         !self.circumstances.seen.mishaps.struck().is_empty()
@@ -254,7 +251,7 @@ impl Asked<'_> {
         }
     }
 
-    /// Whether what struck somebody does not come by itself, and finds him there.
+    /// Whether a fault must be listed to recur, and its actor is still there.
     fn is_to_come(&self, hardship: &Hardship) -> bool {
         let actor = hardship.at.actor.as_str();
         let is_killed =
@@ -262,8 +259,8 @@ impl Asked<'_> {
         !is_killed && (actor != OUTSIDER || self.spec.knob(knobs::OUTSIDER) > 0)
     }
 
-    /// The classic bad luck is written for every strategy: where one of its steps was struck, its trouble for those who took
-    /// no part here strikes whoever takes that step elsewhere.
+    /// The classic failure lists faults for every strategy. If one of its steps was struck here, these are its faults
+    /// for the actors that take that step under other strategies.
     fn stand_ins(&self) -> impl Iterator<Item = &Hardship> {
         let mishaps = &self.circumstances.seen.mishaps;
         let classic = &self.scenario.classic.hardships;
@@ -272,8 +269,8 @@ impl Asked<'_> {
         classic.iter().filter(move |hardship| is_struck && !mishaps.takes_part(&hardship.at.actor))
     }
 
-    /// Whether a hardship strikes every strategy that leaves the work to the same actors. How often they come to a step again
-    /// depends on what was refused and lost, so nobody can say that of any time but the first.
+    /// Whether a fault strikes every strategy with the same actors. That is certain only for a step's first
+    /// occurrence, since repeats depend on refusals and losses.
     fn is_shared(&self, hardship: &Hardship) -> bool {
         let is_like_it = |classic: &Hardship| {
             classic.kind == hardship.kind
@@ -285,8 +282,8 @@ impl Asked<'_> {
         is_certain && (is_done_by_all(hardship) || self.scenario.classic.hardships.iter().any(is_like_it))
     }
 
-    /// Whether a buyer writes under every strategy that cures: one who is told that all is sold has nothing to write. Whoever
-    /// moves first finds all that there is.
+    /// Whether a buyer writes under every fix. One that finds the product sold out does not, but the first buyer
+    /// always finds the full stock.
     fn finds_enough(&self, actor: &str) -> bool {
         let wanted: u64 = WANTED_KNOBS.iter().map(|knob| self.spec.knob(knob)).product();
         let choices = self.choices.as_deref().unwrap_or_else(|| self.spec.schedule.choices());
@@ -295,8 +292,8 @@ impl Asked<'_> {
     }
 }
 
-/// The spec with an operator, where a hand has sent every dead letter again. Under another strategy a letter dies at another
-/// moment: the hand's move would find none, and the run would hold because nothing came back.
+/// The spec with automatic redrive, if the user redrove every dead letter. Under another strategy a message is
+/// dead-lettered at another time, so the manual move would find none.
 pub(super) fn with_operator(spec: &Spec, seen: &Seen) -> Spec {
     let mut spec = spec.clone();
     if seen.redriven_by_hand.is_some() && seen.mishaps.left_letter().is_none() {
@@ -310,14 +307,14 @@ pub(super) fn has_tray_moves(spec: &Spec) -> bool {
     spec.schedule.choices().iter().any(|choice| choice.actor == NETWORK && CutMove::of(choice).is_none())
 }
 
-/// Whether a hardship or a move cuts a node of the lock service off.
+/// Whether a fault or a move cuts a node of the lock service off.
 pub(super) fn cuts_a_node(spec: &Spec) -> bool {
     let mut moves = spec.schedule.choices().iter().filter_map(CutMove::of);
     moves.any(|made| matches!(made, CutMove::Cut(port) if port.node().is_some()))
         || spec.hardships.iter().any(|hardship| hardship.kind == HardshipKind::CutNode)
 }
 
-/// The same hardship for a strategy that lacks its step; nothing if it has that step, or none that stands for it.
+/// The same fault for a strategy that lacks its step; `None` if it has that step or no equivalent.
 fn moved(hardship: &Hardship, own: &StrategyCard, other: &StrategyCard) -> Option<Hardship> {
     let step = hardship.at.step.as_str();
     if !takes(own, step) || takes(other, step) {
@@ -356,7 +353,7 @@ fn is_used(card: &StrategyCard, knob: &str) -> bool {
     !card.unused.iter().any(|unused| unused == knob)
 }
 
-/// Whether a hardship names a message, or a step that no strategy leaves out.
+/// Whether a fault names a message, or a step that every strategy has.
 fn is_done_by_all(hardship: &Hardship) -> bool {
     let (actor, step) = (role(&hardship.at.actor), hardship.at.step.as_str());
     step == EVENT || SHARED_STEPS.iter().any(|(known, steps)| *known == actor && steps.contains(&step))

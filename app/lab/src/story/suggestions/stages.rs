@@ -11,7 +11,7 @@ use crate::story::guarantees::set;
 impl Asked<'_> {
     /// The same strategy with one of its own choices made otherwise, where it then keeps what broke.
     pub(super) fn other_choice(&self, broken: &[&str]) -> Option<Step> {
-        // What is promised as it is set, and broke all the same, broke by something that no choice is about.
+        // If the guarantee already covers these settings, no other choice would have helped.
         let card = self.circumstances.card.filter(|card| !self.is_mended(card, self.spec, broken))?;
         let is_own = |knob: &&Knob| {
             let mut others =
@@ -19,7 +19,7 @@ impl Asked<'_> {
             !knob.words.is_empty() && others.all(|other| other.unused.contains(&knob.name))
         };
         let (again, same) = self.again();
-        // Trouble names steps, and another choice has others.
+        // Faults name steps, and another choice has other steps.
         let same = if again.hardships.is_empty() { same } else { same.without_trouble() };
         let knobs = self.scenario.knobs.iter().filter(is_own);
         knobs.flat_map(|knob| (knob.min..=knob.max).map(move |value| (knob, value))).find_map(
@@ -34,8 +34,8 @@ impl Asked<'_> {
         )
     }
 
-    /// Whether a strategy that is set like this promises to keep what broke, and breaks nothing in its place, on every database:
-    /// what one of them happens to refuse is no cure to learn.
+    /// Whether a strategy with these settings guarantees what broke and breaks nothing else, on every database. What
+    /// one database happens to refuse is not a fix worth learning.
     fn is_mended(&self, card: &StrategyCard, spec: &Spec, broken: &[&str]) -> bool {
         let stores: BTreeSet<&String> = card.promises.iter().map(|cell| &cell.engine).collect();
         stores.into_iter().all(|store| {

@@ -16,7 +16,7 @@ impl Hop<'_> {
         self.has(|event| matches!(event, Event::Crashed))
     }
 
-    /// Whether its actor still has a message in hand.
+    /// Whether its actor still holds an unacknowledged message.
     pub(super) fn is_unanswered(&self) -> bool {
         let lets_go = |event: &Event| {
             matches!(event, Event::Acked { .. } | Event::AckLost { .. } | Event::Nacked { .. })
@@ -28,7 +28,7 @@ impl Hop<'_> {
         self.is_delivery() && !self.has(lets_go)
     }
 
-    /// Whether a relay still has a row in hand: it has not written down since then that it is done with it.
+    /// Whether a relay still holds a row that it has not marked as done.
     fn is_unmarked(&self) -> bool {
         let settles = |deed: &&Deed| {
             matches!(deed.entry.event, Event::Marked(_) | Event::Stored { .. } | Event::Crashed)

@@ -16,9 +16,9 @@ pub enum Doing {
     Works,
     /// The same inside a transaction.
     InTransaction,
-    /// Waits for somebody else, or for its next attempt.
+    /// Waits for another actor, or for its next attempt.
     Waits,
-    /// Its process stands still.
+    /// Its process is paused.
     Stands,
     /// Its process is dead.
     Dead,
@@ -31,13 +31,13 @@ pub struct Lying {
     pub id: String,
     /// Its place in the partition.
     pub offset: u64,
-    /// The lane of the consumer that has it, unacknowledged; `None` while nobody has.
+    /// The lane of the consumer that holds it unacknowledged, if any.
     pub with: Option<usize>,
 }
 
 impl Stage {
-    /// The standstill that the actor of a lane is in, where the end of the run is known or a live run has announced it: its
-    /// own entry comes only when it is over.
+    /// The pause that a lane's actor is in, if the whole run is known or a live run announced it. Its own entry comes
+    /// only at its end.
     pub fn standstill(&self, lane: usize) -> Option<Span> {
         if let Some(mark) = self.mark_of(self.lanes[lane].last_seq).filter(|mark| mark.label == STANDS_STILL)
         {
@@ -81,7 +81,7 @@ impl Stage {
         }
         let open = |wanted: &[SpanKind]| self.ongoing(lane, wanted);
         if let Some(span) = open(&[SpanKind::Wait, SpanKind::Pause]) {
-            // Nobody tells it that the lease is free.
+            // The actor is not notified that the lease is free.
             let is_in_vain = self.leases.answered(span.seq) && !self.waits.has(&self.lanes[lane].name);
             return (Doing::Waits, if is_in_vain { "waits to retry" } else { &span.label }.to_owned());
         }
@@ -118,10 +118,10 @@ impl Stage {
         };
         let read = recent.into_iter().find(settles).filter(|mark| mark.kind == MarkKind::Read)?;
         let row = read.row_lane?;
-        // What somebody has written and not committed is not there yet for others.
+        // Other actors cannot see an uncommitted write.
         let open = self.ongoing(row, &[SpanKind::Uncommitted]).map_or(u64::MAX, |span| span.from_seq);
         let now = self.lanes[row].levels.iter().rev().find(|level| level.seq < open);
-        // Of a table somebody finds a row or none: how many rows it has is no news.
+        // A read of a table finds a row or none; the row count is irrelevant.
         let is_amount = self.rows.contains_key(&self.lanes[row].name) || read.label.starts_with('v');
         let found: Option<i64> = read.label.trim_start_matches('v').parse().ok().filter(|_| is_amount);
         let now = now.map(|level| level.amount).filter(|now| found.is_some_and(|found| found != *now));
@@ -147,14 +147,14 @@ impl Stage {
         }
     }
 
-    /// Takes what puts messages into a partition or into somebody's hand, after their lanes are known.
+    /// Takes the entries that publish or deliver messages, once their lanes are known.
     pub(super) fn see_lying(&mut self, lane: usize, entry: &Entry) {
         match &entry.event {
             Event::Published { message, offset, .. } => self.lay(&message.id, *offset),
             Event::Redriven(Redriven { message, offset, .. }) => self.lay(message, *offset),
             Event::Delivered { offset, .. } => self.hand(lane, *offset),
             Event::Nacked { message, .. } => self.take_back(lane, Some(message)),
-            // The broker hands out again what a dead consumer had.
+            // The broker redelivers a crashed consumer's messages.
             Event::Crashed => self.take_back(lane, None),
             _ => {}
         }
@@ -170,7 +170,7 @@ impl Stage {
         }
     }
 
-    /// This message, or all that somebody has, is in nobody's hand any more.
+    /// Returns this message, or all of an actor's messages, to the broker.
     fn take_back(&mut self, lane: usize, message: Option<&str>) {
         let is_it = |lying: &&mut Lying| {
             lying.with == Some(lane) && message.is_none_or(|message| lying.id == message)

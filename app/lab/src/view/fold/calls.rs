@@ -22,16 +22,16 @@ impl Stage {
         match &entry.event {
             Event::Called { request, to } => {
                 let to = self.lane_of(to.as_deref().unwrap_or(PROVIDER));
-                // Whoever puts the same thing twice has it once, as with a key.
+                // Repeating a PUT has one effect, as with an idempotency key.
                 let put = (request.method == PUT).then(|| Text::from(request.path.as_str()));
                 self.called.insert(lane, (to, request.key.clone().or(put)));
-                // Two calls that are alike but for their keys are two things to whoever is called.
+                // Two calls that differ only in their keys are two requests to the service.
                 let key = request.key.as_ref().map(|key| format!(", key {key}")).unwrap_or_default();
                 self.mark(lane, Some(to), entry, MarkKind::Call, &format!("{}{key}", request.method));
             }
             Event::CallAnswered { status, replayed, .. } => {
                 let (called, key) = self.called_last(lane);
-                // An answer that is given again tells of a charge of which nobody had heard.
+                // A replayed response reveals a charge that was not known before.
                 let is_news = key.is_none_or(|key| self.charged.insert(key)) || !replayed;
                 if *status == CREATED && is_news {
                     self.see_charge(called, entry);
@@ -41,7 +41,8 @@ impl Stage {
                 self.mark(lane, Some(called), entry, kind, &label);
             }
             Event::NoAnswer(NoAnswer { answered, .. }) => {
-                // What was charged is charged, whoever learns of it. The services of a checkout are asked without a call.
+                // A charge counts whether or not the caller learns of it. A checkout's services are used without a
+                // call.
                 if let Some((called, key)) = self.called.get(&lane).cloned()
                     && *answered
                     && key.is_none_or(|key| self.charged.insert(key))
@@ -75,7 +76,7 @@ impl Stage {
         true
     }
 
-    /// The lane of whoever an actor called last, and by what the service knows that call again.
+    /// The lane that an actor called last, and the key by which the service recognizes that call.
     fn called_last(&mut self, lane: usize) -> (usize, Option<Text>) {
         let called = self.called.get(&lane).cloned();
         called.unwrap_or_else(|| (self.lane_of(PROVIDER), None))
@@ -88,14 +89,14 @@ impl Stage {
         }
     }
 
-    /// Where nobody has charged anything, the empty ledger is what there is to see.
+    /// If nothing was charged, the empty ledger is shown.
     pub(super) fn see_no_charge(&mut self) {
         if self.has_charges && [PROVIDER, PAYMENTS].iter().all(|other| self.lane(other).is_none()) {
             self.lane_of(LEDGER);
         }
     }
 
-    /// In the end the provider says how many charges there are, whoever learnt of them.
+    /// At the end the provider reports all charges, including those that no caller learned of.
     pub(super) fn see_service(&mut self, entry: &Entry, charges: usize) {
         let provider = self.lane_of(PROVIDER);
         self.change(provider, entry, Change::Set(i64::try_from(charges).unwrap_or(i64::MAX)));

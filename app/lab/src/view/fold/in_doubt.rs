@@ -8,7 +8,7 @@ use super::row_values::Change;
 use crate::journal::event::{Effect, Entry, Event, Record, RowRef};
 use crate::spec::names::{CANCELLED, DECLINED, OUTBOX, RESERVATIONS, SAGAS, VIEW};
 
-/// Of so many commits it may be open at once whether they went through; the final read tells of all others.
+/// The most commits with unknown outcome that are tracked at once; the final read settles the rest.
 const OPEN_MAX: usize = 64;
 
 /// What may or may not have been committed.
@@ -26,7 +26,7 @@ pub(super) struct Doubts {
 /// A commit without an answer.
 #[derive(Debug, Clone, PartialEq)]
 struct Doubt {
-    /// The rows that it would have made: whoever finds one has found all that it wrote.
+    /// The rows that it would have inserted. Finding one proves that it committed.
     rows: Vec<RowRef>,
     changes: Vec<(usize, Change)>,
 }

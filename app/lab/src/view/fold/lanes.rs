@@ -11,7 +11,7 @@ impl Stage {
             empty.add_lane(&lane.name, lane.kind);
             empty.lanes[place].touched_by = lane.touched_by;
             empty.lanes[place].has_locks = lane.has_locks;
-            // A standstill is told when it is over.
+            // A pause is recorded at its end.
             let stalls = lane.spans.iter().filter(|span| span.kind == SpanKind::Stall);
             empty.stalls.extend(stalls.map(|span| (place, span.clone())));
         }
@@ -47,7 +47,7 @@ impl Stage {
         }
     }
 
-    /// Somebody touches a row, if this is about one.
+    /// Records that an actor touches a row, if the entry is about one.
     pub(super) fn touch(&mut self, lane: usize, row_lane: Option<usize>) {
         if let Some(row) = row_lane {
             self.lanes[row].touched_by.get_or_insert(lane);

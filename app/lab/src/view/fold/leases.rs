@@ -13,7 +13,7 @@ const RAISES_FENCE: &str = ", fence = ";
 pub struct Leases {
     /// Which lock service it is, by its name in a spec.
     pub service: String,
-    /// Whether anybody asks it, now or later in the run.
+    /// Whether any actor uses it, now or later in the run.
     pub is_used: bool,
     /// By lease: the lane of its holder, and the run time at which it runs out.
     pub(super) ends: BTreeMap<Text, (usize, u64)>,
@@ -36,7 +36,7 @@ pub struct Leases {
 }
 
 impl Leases {
-    /// Whether an entry tells of an answer of the lock service.
+    /// Whether an entry is a response from the lock service.
     pub fn answered(&self, seq: u64) -> bool {
         self.answers.binary_search(&seq).is_ok()
     }
@@ -51,7 +51,7 @@ impl Leases {
         !self.fences.is_empty()
     }
 
-    /// Whether an entry gives back a lease that had run out, and that nobody else had taken.
+    /// Whether an entry releases an expired lease that no other actor had taken.
     pub fn was_overdue(&self, seq: u64) -> bool {
         self.overdue.binary_search(&seq).is_ok()
     }
@@ -61,7 +61,7 @@ impl Leases {
         self.ends.iter().map(|(_, (lane, _))| *lane)
     }
 
-    /// The token that the actor of a lane goes by: nobody tells it when its lease is gone.
+    /// The token that a lane's actor believes it holds. It is not notified when its lease expires.
     pub fn believed(&self, actor: usize) -> Option<u64> {
         self.believed.get(&actor).copied()
     }
@@ -81,7 +81,7 @@ impl Leases {
         self.have_ends() && self.was_lost(lease)
     }
 
-    /// Whether a grant says when it ends. Otherwise it lasts while a session lives, and nobody is told when that dies.
+    /// Whether a grant has an end time. Otherwise it lasts as long as a session, which ends without notice.
     fn have_ends(&self) -> bool {
         self.latest.iter().any(|(_, (_, until_us))| *until_us != u64::MAX)
     }
@@ -144,8 +144,8 @@ impl Leases {
 }
 
 impl Stage {
-    /// Takes what a lock service said. A lease ends when it is given back, when somebody else gets it, or when its
-    /// time has come, whichever is first.
+    /// Takes a response from the lock service. A lease ends at its release, its expiry or the next grant, whichever
+    /// is first.
     pub(super) fn see_lease(&mut self, lane: usize, entry: &Entry) {
         let is_open = self.ongoing(lane, &[SpanKind::Transaction]).is_some();
         self.leases.see(lane, entry, is_open);
@@ -180,8 +180,8 @@ impl Stage {
         self.ongoing(actor, &[SpanKind::Lease]).map(|span| span.attempt)
     }
 
-    /// The standstill of its holder from which on nobody knows whether a lease was still held. Where it lasts as long as a
-    /// session, only a release that is taken says so.
+    /// The holder's pause from which it is unknown whether a lease was still held. For a session lease, only a
+    /// successful release shows that it was.
     pub fn doubt(&self, actor: usize, lease: &Span) -> Option<Span> {
         if self.leases.have_ends() || lease.to_seq.is_some() && !self.leases.was_lost(lease) {
             return None;
@@ -198,12 +198,12 @@ impl Stage {
             .or_else(|| self.standstill(actor).filter(is_in_it))
     }
 
-    /// Whether the actor of a lane may have lost the lease that it has as far as anybody knows.
+    /// Whether a lane's actor may have lost its lease unnoticed.
     pub fn is_in_doubt(&self, actor: usize) -> bool {
         self.ongoing(actor, &[SpanKind::Lease]).is_some_and(|lease| self.doubt(actor, lease).is_some())
     }
 
-    /// Whoever has it, has it no longer.
+    /// Ends the current holder's lease.
     fn end_lease(&mut self, lease: &str, entry: &Entry) {
         self.waits.lease_is_free(lease);
         let Some((lane, until_us)) = self.leases.ends.remove(lease) else { return };

@@ -7,7 +7,7 @@ use crate::journal::event::{Effect, Entry, Event, Lock};
 pub(super) const SQLITE: &str = "sqlite";
 /// How a transaction begins that takes this lock at once.
 const IMMEDIATE: &str = "immediate";
-/// What a statement calls that takes a lock by name while it reads: its event tells of the read alone.
+/// The function that takes an advisory lock inside a read, whose event records only the read.
 const BY_NAME: &str = "pg_advisory_xact_lock";
 /// The one lock of a database is drawn on all rows if there are no more than this, else on the row that is written.
 const LOCKED_TOGETHER_MAX: usize = 8;
@@ -21,7 +21,7 @@ impl Stage {
     /// Takes a statement that locks something until its transaction ends.
     pub(super) fn see_lock(&mut self, entry: &Entry) {
         let locked = match &entry.event {
-            // What was passed over, or was not there, nobody has locked.
+            // A skipped or missing row is not locked.
             Event::Read { row, found: Some(_), locking }
                 if *locking || entry.sql.iter().any(|sql| sql.text.contains(BY_NAME)) =>
             {
@@ -37,7 +37,7 @@ impl Stage {
         };
         let Some(holder) = entry.actor.as_deref().and_then(|holder| self.lane(holder)) else { return };
         self.pass_on(holder, &locked);
-        // Where there is one write lock, whoever has it keeps everybody from every row.
+        // With a single write lock, its holder blocks every row.
         let is_on_all = self.has_one_lock && self.rows.len() <= LOCKED_TOGETHER_MAX;
         let rows: Vec<usize> = if is_on_all {
             self.rows.keys().filter_map(|name| self.lane(name)).collect()

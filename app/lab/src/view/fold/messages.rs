@@ -27,7 +27,7 @@ pub fn partition_name(partition: u64, retry: Option<u64>) -> String {
     }
 }
 
-/// Behind the name of a message that is handed out once more.
+/// The suffix of a redelivered message's name.
 const AGAIN: &str = ", again";
 
 impl Stage {
@@ -171,7 +171,7 @@ impl Stage {
         }
     }
 
-    /// Draws what becomes of messages that nobody could handle, and of partitions whose owner is gone.
+    /// Draws dead letters, stuck messages and rebalances.
     fn see_unread(&mut self, lane: usize, entry: &Entry) -> bool {
         match &entry.event {
             Event::Nacked { message, .. } => {
@@ -222,7 +222,7 @@ impl Stage {
         self.mark(lane, None, entry, kind, &label);
     }
 
-    /// Draws what the hand did to a message, on the lane where it lies: the network has none of its own.
+    /// Draws an action on an in-flight message on its partition's lane, since the network has no lane.
     pub(super) fn see_tray(&mut self, entry: &Entry, moved: &Tray) {
         let Some(&queue) = self.queues.get(&moved.message) else { return };
         let (kind, label) = match moved.act {
@@ -308,7 +308,7 @@ impl Stage {
         self.mark(lane, Some(target), entry, kind, &label);
     }
 
-    /// A copy leaves its partition, once: that which the actor was handed last, or any of this message. Returns the
+    /// Removes one copy from its partition: the one that the actor received last, or any of this message. Returns the
     /// partition's lane.
     fn leave(&mut self, lane: usize, message: &str, entry: &Entry) -> Option<usize> {
         let (queue, offset) = match self.in_hand.get(&lane).copied() {

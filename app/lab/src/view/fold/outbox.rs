@@ -6,14 +6,14 @@ use super::{SpanKind, Stage};
 use crate::journal::event::{Effect, Entry, Event, Fields, Marked, Record, Text, Value};
 use crate::spec::names::{OUTBOX, PARKED, PLACE, SENT};
 
-/// What an entry tells beside itself when a slot was moved: how much of the log lies behind it.
+/// The raw field that reports how much log a slot still retains after it advanced.
 const KEPT_BYTES: &str = "kept_bytes_of_log";
 /// The step in which a relay reads the log.
 const PEEK: &str = "peek";
 /// The step in which a relay moves its slot behind all that it has sent.
 pub(super) const ADVANCE: &str = "advance";
 
-/// The outbox as the entries so far tell of it. Only what was committed is in it.
+/// The committed contents of the outbox, according to the entries so far.
 #[derive(Debug, Clone, Default, PartialEq)]
 pub struct Outbox {
     /// The rows by their ids.
@@ -28,7 +28,7 @@ pub struct Outbox {
     is_log: bool,
     /// Whether a parked row holds up the later ones of its key.
     pub holds_keys: bool,
-    /// How many bytes of its log the database keeps for whoever reads it from a slot, when that was told last.
+    /// How many bytes of log the database retains for the slot, as last reported.
     pub kept_bytes: Option<u64>,
 }
 
@@ -56,13 +56,13 @@ pub struct OutboxRow {
 /// Where a row stands.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Standing {
-    /// Nobody has sent it.
+    /// Not sent yet.
     Waits,
-    /// Somebody has put his name on it.
+    /// Claimed by a relay.
     Claimed(Text),
-    /// Somebody has locked it until the end of a transaction.
+    /// Locked by a relay until its transaction ends.
     Locked(Text),
-    /// It cannot be read and waits for somebody to mend it.
+    /// Unreadable, and waiting for repair.
     Parked,
     /// It waits behind this parked row.
     Held(Text),
@@ -129,7 +129,7 @@ impl Outbox {
         self.rows.values().filter(|row| row.published_us.is_none() && row.state != SENT)
     }
 
-    /// Somebody was given these rows; in a transaction, with their locks.
+    /// A relay selected these rows; inside a transaction it also locked them.
     fn given(&mut self, entry: &Entry, rows: &[Record], is_open: bool) {
         let is_peek = is_step(entry, PEEK);
         self.is_log |= is_peek;

@@ -17,9 +17,9 @@ pub struct Lane {
     pub last_seq: u64,
     /// The last mark on this lane.
     pub last_kind: Option<MarkKind>,
-    /// Of a row: the lane of whoever touched it first.
+    /// For a row: the lane of the actor that touched it first.
     pub touched_by: Option<usize>,
-    /// Of a row: whether anybody has it locked at any time.
+    /// For a row: whether it is ever locked.
     pub has_locks: bool,
 }
 
@@ -37,7 +37,7 @@ pub struct Level {
 /// What a lane stands for.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum LaneKind {
-    /// Somebody who acts.
+    /// An actor.
     Actor,
     /// A row of the database, a table by its number of rows, or a partition by its messages.
     Row,
@@ -54,8 +54,8 @@ pub struct Span {
     pub to_us: Option<u64>,
     /// The entry that began it.
     pub seq: u64,
-    /// The entry after which it lasts, for an axis that counts entries: that of its begin, or the actor's last one
-    /// before a step that is told only when it ends.
+    /// The entry after which it starts, for an axis that counts entries: its own, or the actor's previous one for a
+    /// step that is recorded at its end.
     pub from_seq: u64,
     /// The entry that ended it; `None` while it lasts.
     pub to_seq: Option<u64>,
@@ -157,9 +157,9 @@ pub enum MarkKind {
     NotDone,
     /// The answer was lost.
     Unknown,
-    /// A message was handed to the broker.
+    /// A message was published.
     Publish,
-    /// A message was handed to a consumer.
+    /// A message was delivered.
     Deliver,
     /// A delivery was acknowledged.
     Ack,
@@ -169,15 +169,15 @@ pub enum MarkKind {
     Answer,
     /// A delivery was given back.
     Nack,
-    /// A message is not handed out any more: a dead letter, or one that the lab stopped.
+    /// A message was dead-lettered, or stopped by the lab.
     PutAside,
     /// An acknowledgement was lost, or the other side did not answer.
     Lost,
-    /// Whoever was asked could not be reached, or reached no majority.
+    /// The callee was unreachable, or had no majority.
     Unreached,
     /// The actor's process died.
     Crash,
-    /// The actor's process stood still.
+    /// The actor's process was paused.
     Stall,
     /// The actor looked for work and found none.
     Idle,

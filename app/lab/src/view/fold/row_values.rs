@@ -66,7 +66,7 @@ impl Stage {
         self.replaced.insert(lane, previous);
     }
 
-    /// A write changes what its row holds. It is told before its own mark stands.
+    /// A write changes its row's value. This runs before the write's own mark is added.
     pub(super) fn levels(&mut self, lane: usize, row_lane: Option<usize>, entry: &Entry) {
         let (Event::Wrote { now, committed, .. }, Some(row)) = (&entry.event, row_lane) else { return };
         if !committed {

@@ -9,12 +9,12 @@ use crate::journal::event::{Entry, Event, Lock, Refusal, Text};
 /// How the words of a wait end that has outlasted the holder whom they name.
 const AND_OTHERS: &str = " and others";
 
-/// What somebody waits for.
+/// What an actor waits for.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Awaited {
     /// A lock of the database.
     Lock(Lock),
-    /// A lease that the lock service has granted to somebody else.
+    /// A lease that the lock service has granted to another actor.
     Lease(Text),
 }
 
@@ -27,14 +27,14 @@ impl std::fmt::Display for Awaited {
     }
 }
 
-/// One arrow of the graph: somebody waits for somebody.
+/// An edge of the wait-for graph.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Wait {
     /// Who waits.
     pub waiter: Text,
     /// For whom.
     pub holder: Text,
-    /// For what; `None` where only a refusal tells of the wait.
+    /// For what; `None` if only a refusal reveals the wait.
     pub awaited: Option<Awaited>,
     /// Whether the schedule keeps the waiter before its step, because the other one waits for the same lock already.
     pub is_queued: bool,
@@ -45,7 +45,7 @@ pub struct Wait {
 pub struct Waits {
     /// By waiter: for what, for whom, and whether the schedule keeps it.
     by_waiter: BTreeMap<Text, (Awaited, Vec<Text>, bool)>,
-    /// Who was refused just now, because its wait would have closed a circle.
+    /// The victim of the latest deadlock.
     victim: Option<Text>,
 }
 
@@ -75,7 +75,7 @@ impl Waits {
         self.by_waiter.contains_key(actor)
     }
 
-    /// The actors that wait in a circle, in order; nobody when there is none.
+    /// The actors of a deadlock cycle, in order; empty if there is none.
     pub fn circle(&self) -> Vec<Text> {
         let arrows = self.arrows();
         let waiters = self.by_waiter.keys().chain(&self.victim);
@@ -85,18 +85,18 @@ impl Waits {
         circle
     }
 
-    /// A lease is nobody's any more: whoever waited for it only has to ask again.
+    /// A lease is free again, so its waiters only need to retry.
     pub(super) fn lease_is_free(&mut self, lease: &str) {
         self.by_waiter.retain(|_, (awaited, ..)| !matches!(awaited, Awaited::Lease(name) if name == lease));
     }
 
-    /// Who was refused just now, because its wait would have closed a circle.
+    /// The victim of the latest deadlock.
     pub fn victim(&self) -> Option<&str> {
         self.victim.as_deref()
     }
 
-    /// The engine refuses the wait that closes a circle before anybody can write it down. When the refused one is
-    /// waited for by a single actor, that is whom it would have waited for.
+    /// The database refuses the wait that closes a cycle before it can be recorded. If exactly one actor waits for
+    /// the victim, the victim was about to wait for that actor.
     fn refused_arrow(&self) -> Option<Wait> {
         let victim = self.victim.as_ref()?;
         let direct = |(waiter, (_, holders, _)): (&Text, &(Awaited, Vec<Text>, bool))| {
@@ -127,8 +127,8 @@ fn waits_for_itself(arrows: &[Wait], actor: &Text) -> bool {
 }
 
 impl Stage {
-    /// The actor of a lane has taken the lock of this row or name. A wait is written down once: whoever still waits for that lock
-    /// has been overtaken, and waits for this one now.
+    /// A lane's actor took the lock on this row or name. A wait is recorded only once, so the remaining waiters now
+    /// wait for this actor.
     pub(super) fn pass_on(&mut self, holder: usize, locked: &str) {
         let has_one_lock = self.has_one_lock;
         self.hand_over(&Text::from(&self.lanes[holder].name), &|awaited| match awaited {
@@ -141,7 +141,7 @@ impl Stage {
         });
     }
 
-    /// The actor of a lane has sold its unit: whoever waited for that goes on to the first one that somebody still holds.
+    /// A lane's actor sold its unit, so its waiters move to the first unit that is still locked.
     pub(super) fn next_unit(&mut self, seller: usize) {
         let seller = self.lanes[seller].name.as_str();
         let Some(awaited) = self.waits.by_waiter.iter().find_map(|(_, (awaited, by, _))| {
@@ -159,7 +159,7 @@ impl Stage {
         }
     }
 
-    /// Whoever waits for such a lock waits for this holder now.
+    /// Makes the waiters for such a lock wait for this holder.
     fn hand_over(&mut self, holder: &Text, is_it: &dyn Fn(&Awaited) -> bool) {
         for (waiter, (awaited, by, is_queued)) in &mut self.waits.by_waiter {
             if *is_queued || waiter == holder || by.contains(holder) || !is_it(awaited) {
@@ -192,7 +192,7 @@ impl Stage {
                 let wait = (Awaited::Lease(lease.clone()), holder.into_iter().collect(), false);
                 self.waits.by_waiter.insert(actor.into(), wait);
             }
-            // It leaves the line without the lock: whoever stood behind it moves up.
+            // It leaves the queue without the lock, and the actors behind it move up.
             Event::EngineRefused { refusal: Refusal::LockTimeout, .. } => {
                 let front = self.waits.by_waiter.remove(actor).map(|(_, front, _)| front).unwrap_or_default();
                 for (waiter, (_, by, _)) in &mut self.waits.by_waiter {
