@@ -19,7 +19,7 @@ fn judge(history: &History) -> Finding {
     finding(
         history,
         "phantom read",
-        "a query missed a transaction's rows, but other steps depend on that transaction",
+        "a transaction's queries saw another one's changes only in part",
         shown.map(told_cycle),
     )
 }

@@ -184,6 +184,9 @@ fn on_messages(entry: &Entry) -> Option<String> {
             _ => format!("failed to process {message}"),
         },
         Event::Recalled { message, known: false } => format!("did not find {message} in its cache"),
+        Event::Called { request, to: None } if request.method == "PUT" => {
+            format!("set the provider's charge to {} cents for {id}", number(&request.body, "amount")?)
+        }
         Event::Called { request, to } => {
             let key = request.key.as_ref().map(|key| format!(" with key {key}")).unwrap_or_default();
             let verb = if to.is_some() { "requested" } else { "called the provider for" };
@@ -214,6 +217,9 @@ fn on_rows(entry: &Entry) -> Option<String> {
             let amounts: Vec<String> = rows.iter().map(|row| row.counter.amount.to_string()).collect();
             let found = if amounts.is_empty() { "none".to_owned() } else { amounts.join(", ") };
             format!("selected {asked} (found {found})")
+        }
+        Event::Wrote { row, now, overwrote, .. } if overwrote.is_empty() => {
+            format!("inserted {} with {}", name(row), now.amount)
         }
         Event::Wrote { row, now, basis: Basis::Statement, .. } => {
             format!("updated {} to {}", name(row), now.amount)
@@ -261,6 +267,7 @@ fn on_record(Stored { row, effect, now }: Stored<'_>, id: &str) -> Option<String
         (PROGRESS, Effect::Unchanged) => format!("skipped {id} as stale"),
         (INBOX, Effect::Unchanged) => format!("skipped {key} as already in the inbox"),
         (_, Effect::Unchanged) => return None,
+        (PROGRESS, _) => format!("processed {id}"),
         (INBOX, Effect::Inserted) => format!("recorded {key} in the inbox"),
         (LEDGER, _) | (PAYMENTS, Effect::Inserted) => {
             format!("charged {} cents for {id}", number(now, "amount")?)

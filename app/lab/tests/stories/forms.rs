@@ -163,10 +163,8 @@ fn an_id_that_was_remembered_and_never_charged_for_is_no_protection() {
 
 #[test]
 fn a_payment_that_was_remembered_too_early_is_passed_over_when_it_comes_again() {
-    assert_eq!(
-        citations(&story_of_charges("correction-charged-alone"), Kind::Cause),
-        ["[6] consumer-1 stored, [7] consumer-1 crashed, [14] consumer-1 stored, [16] final-read"]
-    );
+    let story = story_of_charges("correction-charged-alone");
+    assert!(story.cites(Kind::Cause, "[6] stored, [7] crashed, delivered, [14] stored"), "{story:?}");
 }
 
 #[test]

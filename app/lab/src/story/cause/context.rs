@@ -2,8 +2,8 @@
 
 use super::steps::previous_write;
 use super::{Run, repeats};
-use crate::journal::event::{Effect, Entry, Event};
-use crate::spec::names::{OUTBOX, VIEW, WAITS};
+use crate::journal::event::{Effect, Entry, Event, Fields};
+use crate::spec::names::{BUFFER, EVENT, OUTBOX, VIEW, WAITS};
 use crate::story::clause::{Clause, name};
 use crate::story::phrases::{compares_stamps, field, message, number, operation, stored, who, wrote};
 
@@ -21,6 +21,9 @@ pub(super) fn in_context(run: Run<'_>, entry: &Entry, steps: &[&Entry]) -> Optio
     }
     let earlier = || steps.iter().filter(|step| step.seq < entry.seq);
     let id = operation(entry);
+    let is_buffered = |step: &&Entry| {
+        stored(step).is_some_and(|it| it.row.table == BUFFER && field(it.now, EVENT).as_deref() == Some(id))
+    };
     let mut clause = Clause::of(entry, run.spec);
     let suffix = match &entry.event {
         // The checks cite these three only if the key had expired, the ack came first, or the relays had stopped.
@@ -36,6 +39,11 @@ pub(super) fn in_context(run: Run<'_>, entry: &Entry, steps: &[&Entry]) -> Optio
         Event::Stored { row, effect: Effect::Unchanged, .. } if row.table == VIEW => {
             why_not_applied(run, entry).unwrap_or_default().to_owned()
         }
+        Event::Stored { row, now, .. }
+            if row.table == VIEW && skips_versions(now) && earlier().any(is_buffered) =>
+        {
+            " without waiting for its predecessor".to_owned()
+        }
         Event::Looked { row, found: Some(found) } if row.table == VIEW && is_skipped(run, entry) => {
             let version = number(found, "version")?;
             return Some(Clause::new(
@@ -43,7 +51,9 @@ pub(super) fn in_context(run: Run<'_>, entry: &Entry, steps: &[&Entry]) -> Optio
                 format!("skipped {id} because the view was at version {version}"),
             ));
         }
-        Event::Paused { .. } if !id.is_empty() && earlier().all(|step| step.actor != entry.actor) => {
+        Event::Paused { .. } | Event::Crashed
+            if !id.is_empty() && earlier().all(|step| step.actor != entry.actor) =>
+        {
             format!(" while handling {id}")
         }
         Event::Published { .. } if is_republished(run, entry) => " again".to_owned(),
@@ -60,6 +70,11 @@ pub(super) fn in_context(run: Run<'_>, entry: &Entry, steps: &[&Entry]) -> Optio
     };
     clause.as_mut()?.predicate += &suffix;
     clause
+}
+
+/// Whether a write raised the view's version by more than one.
+fn skips_versions(now: &Fields) -> bool {
+    number(now, "version") > number(now, "previous_version").map(|before| before.saturating_add(1))
 }
 
 /// Why a write that compares versions left the view unchanged. Only a scheduled run shows what the view held.

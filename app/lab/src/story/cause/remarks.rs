@@ -41,8 +41,7 @@ fn unprotected_writer(run: Run<'_>, steps: &[&Entry]) -> Option<String> {
         stored(step).is_some_and(|it| it.row.table == VIEW)
             && steps.iter().any(|later| later.seq > step.seq && repeats::is_effect(later))
     };
-    let writes =
-        |step: &&&Entry| repeats::is_effect(step) || stored(step).is_some_and(|it| it.row.table == ORDERS);
+    let writes = |step: &&&Entry| repeats::is_effect(step) || stored(step).is_some();
     steps.iter().filter(writes).find(|step| step.actor.as_ref() == Some(outsider) && !is_superseded(step))?;
     Some(format!("{outsider} is an unprotected writer: it bypasses the strategy."))
 }

@@ -1,10 +1,12 @@
 //! Selects the steps of a cause: the evidence, without unrelated faults, plus the faults that struck its operations.
 
+use std::collections::BTreeSet;
+
 use super::context::{in_context, is_republished};
 use super::{Link, Run, repeats};
 use crate::checks::mail::is_relay;
 use crate::journal::event::{Effect, Entry, Event, Outcome, Port};
-use crate::spec::names::{ORDERS, PUBLISHER, VIEW, request_of};
+use crate::spec::names::{ORDERS, PROGRESS, PUBLISHER, VIEW, request_of};
 use crate::story::clause::Clause;
 use crate::story::leases;
 use crate::story::phrases::{message, operation, stored, who, wrote};
@@ -50,6 +52,11 @@ pub(super) fn select<'a>(run: Run<'a>, evidence: &[&'a Entry]) -> Vec<Link<'a>> 
     }
     entries.sort_by_key(|entry| entry.seq);
     entries.dedup_by_key(|entry| entry.seq);
+    // One rejection of a message stands for the others.
+    let mut rejected = BTreeSet::new();
+    entries.retain(
+        |entry| !matches!(&entry.event, Event::Nacked { message, .. } if !rejected.insert(message.clone())),
+    );
 
     let link = |entry: &&'a Entry| {
         let own = special.iter().find(|(other, _)| other.seq == entry.seq).map(|(_, clause)| clause.clone());
@@ -101,7 +108,9 @@ fn add_races<'a>(run: Run<'a>, entries: &mut Vec<&'a Entry>) {
     {
         entries.extend([first, second]);
     }
-    let is_view = |entry: &&Entry| stored(entry).is_some_and(|record| record.row.table == VIEW);
+    let is_view = |entry: &&Entry| {
+        stored(entry).is_some_and(|record| [VIEW, PROGRESS].contains(&record.row.table.as_str()))
+    };
     if let [skipped] = entries.iter().copied().filter(is_view).collect::<Vec<_>>()[..]
         && stored(skipped).is_some_and(|record| record.effect == Effect::Unchanged)
     {
@@ -173,16 +182,38 @@ fn held_claim<'a>(run: Run<'a>, entries: &mut Vec<&'a Entry>) -> Option<(&'a Ent
     Some((claim, Clause::new(who(claim), format!("took {} from the outbox", operation(last)))))
 }
 
-/// The step that connects this one to the others: the redelivery after a lost ack, or the empty update before a success.
+/// The entry that connects this step to the others, such as the redelivery between a crash and a second attempt.
 fn implied_by<'a>(run: Run<'a>, entry: &'a Entry, steps: &[&Entry]) -> Option<&'a Entry> {
-    if entry.event == (Event::OperationEnded { outcome: Outcome::Done }) {
-        let mut own = run.excerpt.own_before(entry).take_while(|own| own.operation == entry.operation);
-        return own.find(|own| matches!(own.event, Event::Conflict { .. } | Event::Insufficient { .. }));
+    match &entry.event {
+        Event::OperationEnded { outcome: Outcome::Done } => {
+            let mut own = run.excerpt.own_before(entry).take_while(|own| own.operation == entry.operation);
+            own.find(|own| matches!(own.event, Event::Conflict { .. } | Event::Insufficient { .. }))
+        }
+        Event::Published { message: sent, .. } => {
+            let is_about = |own: &&Entry| match &own.event {
+                Event::ConfirmLost { message } => *message == sent.id,
+                Event::Published { message, .. } => message.id == sent.id,
+                _ => false,
+            };
+            run.excerpt.own_before(entry).find(is_about).filter(|own| message(own).is_none())
+        }
+        Event::ConfirmLost { .. } => {
+            let mut later = run.excerpt.between(entry.seq, u64::MAX);
+            let next = later.find(|next| next.actor == entry.actor && next.step.is_some());
+            next.filter(|next| next.event == Event::RolledBack)
+        }
+        _ if repeats::is_effect(entry) || stored(entry).is_some() => {
+            let delivery = run.excerpt.delivery_for(entry)?;
+            let is_cause = |step: &&Entry| {
+                matches!(step.event, Event::AckLost { .. } | Event::Crashed | Event::CutOff(_))
+                    && step.operation == delivery.operation
+                    && step.seq < delivery.seq
+            };
+            let is_again = matches!(delivery.event, Event::Delivered { delivery: 2.., .. });
+            (is_again && steps.iter().any(is_cause)).then_some(delivery)
+        }
+        _ => None,
     }
-    let delivery = run.excerpt.delivery_for(entry).filter(|_| repeats::is_effect(entry))?;
-    let is_lost =
-        |step: &&Entry| matches!(&step.event, Event::AckLost { message } if message == operation(entry));
-    steps.iter().any(|step| is_lost(step) && step.seq < delivery.seq).then_some(delivery)
 }
 
 /// The outage during which an acknowledgement, a confirmation, a connection or a response was lost.
