@@ -13,6 +13,9 @@ use crate::spec::{Hardship, HardshipKind, Pace, Spec};
 /// How often an operation is attempted in a smallest run: each further attempt multiplies the interleavings.
 const ATTEMPTS: u64 = 2;
 
+/// The lab in which competing consumers reorder messages without any fault.
+const ORDERING_LAB: &str = "messages";
+
 /// The result of each interleaving.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
@@ -132,9 +135,9 @@ pub fn by_hand(spec: &Spec) -> Spec {
 }
 
 /// The smallest useful run of a scenario on this engine: the workload of its classic failure, with two attempts.
-/// `None` for strategies with messages or leases.
+/// `None` for strategies with leases, and for those with messages outside the ordering lab, whose failures need faults.
 pub fn smallest(scenario: &ScenarioCard, card: &StrategyCard, engine: &str) -> Option<Spec> {
-    if card.messages || card.leases {
+    if card.leases || card.messages && scenario.lab != ORDERING_LAB {
         return None;
     }
     let mut spec = Spec { strategy: card.name.clone(), hardships: Vec::new(), ..by_hand(&scenario.classic) };

@@ -239,7 +239,8 @@ async fn the_reduction_is_exact_for_the_smallest_run_of_each_strategy() {
         let cards = catalog.strategies_of(&scenario.name).filter(|card| !card.is_missing_on(store));
         specs.extend(cards.filter_map(|card| lab::explore::smallest(scenario, card, store)));
     }
-    specs.retain(|spec| spec.scenario != "checkout" && (is_full_tier() || spec.engine.store == "sqlite"));
+    let is_reducible = |spec: &Spec| ["stock", "transfer", "anomalies"].contains(&spec.scenario.as_str());
+    specs.retain(|spec| is_reducible(spec) && (is_full_tier() || spec.engine.store == "sqlite"));
     let mut compared = 0;
     for spec in sample(specs, 12) {
         compared += usize::from(compare_searches(&lab, &spec).await.is_some());
