@@ -15,6 +15,7 @@ pub mod openapi;
 pub mod query;
 pub mod rate_limit;
 pub mod runs;
+pub mod scripts;
 pub mod spec;
 pub mod story;
 pub mod sweep;

@@ -8,15 +8,15 @@ use axum::middleware::from_fn;
 use axum::routing::MethodRouter;
 
 use crate::api::{
-    catalog, docs, explore, export, feed, hand, journal, journal_schema, matrix, openapi, query, runs, story,
-    sweep, systems,
+    catalog, docs, explore, export, feed, hand, journal, journal_schema, matrix, openapi, query, runs,
+    scripts, story, sweep, systems,
 };
 use crate::class::follow;
 use crate::state::AppState;
 use crate::{health, metrics};
 
 /// All calls, in the order in which the documentation shows them.
-pub const ALL: [&Call; 34] = [
+pub const ALL: [&Call; 40] = [
     &catalog::CATALOG,
     &runs::CREATE,
     &matrix::MATRIX,
@@ -43,6 +43,12 @@ pub const ALL: [&Call; 34] = [
     &systems::EVIDENCE,
     &systems::FEED,
     &systems::STOP,
+    &scripts::EXAMPLES,
+    &scripts::DATABASES,
+    &scripts::CHECK,
+    &scripts::PROGRESS,
+    &scripts::CANCEL,
+    &scripts::PLAY,
     &follow::FOLLOW,
     &follow::LEAD,
     &journal_schema::JOURNAL_SCHEMA,

@@ -7,8 +7,10 @@ use axum::response::{IntoResponse, Response};
 use engine::{HandRefusal, StartError};
 use lab::spec::{Fault, Faults};
 use lab::wire::Problem;
+use serde::Serialize;
 
 pub use self::system::SystemProblem;
+pub use crate::api::scripts::problem::ScriptProblem;
 
 /// The content type of every refusal.
 pub const PROBLEM_JSON: &str = "application/problem+json";
@@ -94,6 +96,8 @@ pub enum ApiError {
     NotYours(String),
     #[error(transparent)]
     System(#[from] SystemProblem),
+    #[error(transparent)]
+    Script(#[from] ScriptProblem),
     #[error("The server is stopping.")]
     Stopping,
     #[error("{0}")]
@@ -146,6 +150,7 @@ impl ApiError {
             Self::NotYours(_) => (StatusCode::FORBIDDEN, "not-yours", "Not yours"),
             Self::NotToldHere => (StatusCode::FORBIDDEN, "not-told-here", "Not told here"),
             Self::System(problem) => problem.face(),
+            Self::Script(problem) => problem.face(),
             Self::Stopping => (StatusCode::SERVICE_UNAVAILABLE, "stopping", "The server stops"),
             Self::Broken(_) => (StatusCode::INTERNAL_SERVER_ERROR, "broken", "The lab broke"),
         }
@@ -193,6 +198,17 @@ impl ApiError {
     }
 }
 
+/// A problem with the extension members that locate a fault in a script.
+#[derive(Serialize)]
+struct Located {
+    #[serde(flatten)]
+    problem: Problem,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    line: Option<usize>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    column: Option<usize>,
+}
+
 impl IntoResponse for ApiError {
     /// The one place where a refusal is logged.
     fn into_response(self) -> Response {
@@ -203,7 +219,12 @@ impl IntoResponse for ApiError {
         } else {
             tracing::debug!(name, "{self}");
         }
-        let body = serde_json::to_string(&self.problem()).unwrap_or_default();
+        let (line, column) = match &self {
+            Self::Script(ScriptProblem::BadScript(error)) => (Some(error.line), Some(error.column)),
+            _ => (None, None),
+        };
+        let body =
+            serde_json::to_string(&Located { problem: self.problem(), line, column }).unwrap_or_default();
         let mut response = (status, [(header::CONTENT_TYPE, PROBLEM_JSON)], body).into_response();
         response.headers_mut().extend(self.remedy());
         response
@@ -257,7 +278,8 @@ pub fn examples() -> Vec<ApiError> {
         ApiError::Stopping,
         ApiError::Broken(String::new()),
     ];
-    all.into_iter().chain(system::examples().into_iter().map(ApiError::System)).collect()
+    let of_systems = system::examples().into_iter().map(ApiError::System);
+    all.into_iter().chain(of_systems).chain(ScriptProblem::examples().map(ApiError::Script)).collect()
 }
 
 impl From<StartError> for ApiError {

@@ -1,6 +1,7 @@
 //! Runs one server on a socket until it is stopped.
 
 use std::io;
+use std::sync::Arc;
 use std::time::Duration;
 
 use engine::Lab;
@@ -8,7 +9,9 @@ use tokio::net::TcpListener;
 use tokio::time::{sleep, timeout};
 use tokio_util::sync::CancellationToken;
 
+use crate::api::scripts::runner::Runner;
 use crate::class::Class;
+use crate::cli::engines::Engines;
 use crate::connections::{self, Bounds};
 use crate::open_files;
 use crate::router::router;
@@ -19,6 +22,8 @@ use crate::state::AppState;
 const ANSWERS_END: Duration = Duration::from_secs(3);
 /// How long the dashboard's systems may take to stop and to drop their tables.
 const SYSTEMS_END: Duration = Duration::from_secs(10);
+/// How long cancelled scripts may take to drop their scratch databases.
+const SCRIPTS_END: Duration = Duration::from_secs(10);
 /// How long the engine may take to end its runs and to write what is open.
 const RUNS_END: Duration = Duration::from_secs(5);
 
@@ -34,8 +39,22 @@ pub async fn serve(
     class: Class,
     stop: CancellationToken,
 ) -> io::Result<()> {
+    serve_with(listener, lab, site, class, Engines::default(), stop).await
+}
+
+/// As [`serve`], with database servers on which users' SQL scripts may run.
+pub(crate) async fn serve_with(
+    listener: TcpListener,
+    lab: Lab,
+    site: Site,
+    class: Class,
+    engines: Engines,
+    stop: CancellationToken,
+) -> io::Result<()> {
     open_files::raise_limit();
     let state = AppState::new(lab.clone(), listener.local_addr()?, site, class, stop.clone());
+    let scripts = Arc::new(Runner::new(engines, stop.clone()));
+    let state = AppState { scripts: scripts.clone(), ..state };
     let (samples, systems) = (state.samples.clone(), state.systems.clone());
     let making = tokio::spawn({
         let lab = lab.clone();
@@ -48,6 +67,9 @@ pub async fn serve(
         }
     }
     making.abort();
+    if timeout(SCRIPTS_END, scripts.close()).await.is_err() {
+        tracing::warn!("some scripts did not drop their scratch databases within {SCRIPTS_END:?}");
+    }
     if timeout(SYSTEMS_END, systems.close()).await.is_err() {
         tracing::warn!("the dashboard's systems did not stop within {SYSTEMS_END:?}");
     }

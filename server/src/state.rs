@@ -12,11 +12,13 @@ use tokio_util::sync::CancellationToken;
 
 use crate::api::many_runs::Turns;
 use crate::api::rate_limit::RateLimiter;
+use crate::api::scripts::runner::Runner;
 use crate::api::systems::owners::Owners;
 use crate::class::Class;
 use crate::class::ballot::Ballot;
 use crate::class::follow::Lead;
 use crate::class::talk::Talk;
+use crate::cli::engines::Engines;
 use crate::guard::Hosts;
 use crate::metrics::Metrics;
 use crate::samples::Samples;
@@ -39,6 +41,8 @@ pub struct AppState {
     pub systems: Systems,
     /// Who started each of them.
     pub owners: Owners,
+    /// Runs users' SQL scripts; on SQLite only, unless it is replaced.
+    pub scripts: Arc<Runner>,
     /// The address that the server listens on, with its real port.
     pub address: SocketAddr,
     /// Where the browser's files are.
@@ -80,6 +84,7 @@ impl AppState {
         Self {
             systems: Systems::new(lab.clone()),
             owners: Owners::default(),
+            scripts: Arc::new(Runner::new(Engines::default(), stop.clone())),
             lab,
             address,
             site: Arc::new(site),

@@ -19,6 +19,7 @@ use schemars::generate::{SchemaGenerator, SchemaSettings};
 use serde_json::{Map, Value, json};
 
 use super::runs;
+use super::scripts::{self, SCRIPTS};
 use super::systems::{self, IDEMPOTENCY_KEY, SYSTEMS};
 use super::token::TOKEN_HEADER;
 use crate::calls::{self, Answer, Call, Content, Limit, Parameter, Takes};
@@ -124,7 +125,12 @@ fn parameters(call: &Call) -> Vec<Value> {
     }
     let id = call.path.contains("{id}").then(|| {
         let schema = json!({ "type": "string", "pattern": "^[0-9A-Za-z-]{1,64}$" });
-        json!({ "name": "id", "in": "path", "required": true, "description": "The run's id.", "schema": schema })
+        let text = if call.path.starts_with(SCRIPTS) {
+            "The id that was sent with the check."
+        } else {
+            "The run's id."
+        };
+        json!({ "name": "id", "in": "path", "required": true, "description": text, "schema": schema })
     });
     let token = call.refusals.contains(&NOT_YOURS).then(|| {
         let text = "The token that the answer to POST /api/v1/runs had in this header. Browsers have it as a cookie; a lab that \
@@ -267,6 +273,7 @@ fn schemas() -> Map<String, Value> {
     let mut schemas = generator.take_definitions(true);
     let draft = spec_schema::spec(&schemas);
     schemas.extend(draft.map(|draft| ("SpecDraft".to_owned(), draft)));
+    schemas.extend(scripts::schemas());
     schemas
 }
 

@@ -1,0 +1,141 @@
+//! Handlers that check and play users' SQL scripts, always under a login without privileges.
+
+mod body;
+mod calls;
+mod databases;
+pub mod problem;
+pub mod runner;
+
+use axum::Json;
+use axum::extract::{FromRequestParts, Path, Request, State};
+use axum::http::request::Parts;
+use axum::response::{IntoResponse, Response};
+use engine::script::{
+    self, Database, Ending, Interleaving, Options, Progress, Report, Step, Verdict, examples,
+};
+use serde::Serialize;
+use serde_json::{Value, json};
+
+use self::runner::Caller;
+use super::many_runs::{Given, given};
+use super::token::Session;
+use crate::problem::ApiError;
+use crate::state::AppState;
+
+pub use self::body::schemas;
+pub use self::calls::{CANCEL, CHECK, DATABASES, EXAMPLES, PLAY, PROGRESS};
+
+/// The path of all calls on scripts.
+pub const SCRIPTS: &str = "/api/v1/scripts";
+/// Rows of one result, or of one final table, in a response.
+pub const ROWS_SENT_MAX: usize = 100;
+
+impl FromRequestParts<AppState> for Caller {
+    type Rejection = ApiError;
+
+    async fn from_request_parts(parts: &mut Parts, state: &AppState) -> Result<Self, ApiError> {
+        let is_guest = state.share.is_some() && !state.is_teacher(&parts.headers);
+        Ok(if is_guest { Self::Guest } else { Self::Owner })
+    }
+}
+
+/// The id of a check, from the path.
+struct CheckId(String);
+
+impl FromRequestParts<AppState> for CheckId {
+    type Rejection = ApiError;
+
+    async fn from_request_parts(parts: &mut Parts, state: &AppState) -> Result<Self, ApiError> {
+        let path = Path::<String>::from_request_parts(parts, state).await;
+        path.map(|Path(id)| Self(id)).map_err(|_| ApiError::NoSuchPath(super::path_of(parts)))
+    }
+}
+
+/// `GET /scripts/examples`.
+async fn list_examples() -> Json<Value> {
+    Json(json!({ "problems": examples::problems() }))
+}
+
+/// `GET /scripts/databases`.
+async fn list_databases(State(state): State<AppState>, caller: Caller) -> Json<Value> {
+    let all = Database::ALL.map(|database| databases::describe(&state.scripts, database, caller));
+    Json(json!({ "databases": futures::future::join_all(all).await }))
+}
+
+/// `POST /scripts/check`.
+async fn check(
+    State(state): State<AppState>,
+    session: Session,
+    caller: Caller,
+    request: Request,
+) -> Result<Given<Report>, ApiError> {
+    let (script, id) = body::check(request).await?;
+    let ticket = state.scripts.admit(script.database(), caller, id)?;
+    let on_progress = ticket.on_progress();
+    let work = move |options: Options| async move { script::check(&script, &options, on_progress).await };
+    let (mut report, is_timed_out) = ticket.run(work).await?;
+    if is_timed_out && report.verdict == Verdict::Undecided {
+        let seconds = caller.time_limit().as_secs();
+        report.incomplete_reason = Some(format!("the search reached the server's limit of {seconds} s"));
+    }
+    trim(&mut report.counterexample, report.ending.as_mut());
+    Ok(given(&session, report))
+}
+
+/// The response of `POST /scripts/play`.
+#[derive(Serialize)]
+struct Played {
+    database: Database,
+    sessions: Vec<String>,
+    /// The verdict on this one interleaving, once all sessions have ended.
+    verdict: Option<Verdict>,
+    broken_invariants: Vec<String>,
+    #[serde(flatten)]
+    interleaving: Interleaving,
+}
+
+/// `POST /scripts/play`.
+async fn play(
+    State(state): State<AppState>,
+    session: Session,
+    caller: Caller,
+    request: Request,
+) -> Result<Response, ApiError> {
+    let (script, choices) = body::play(request).await?;
+    let (database, sessions) = (script.database(), script.sessions());
+    let ticket = state.scripts.admit(database, caller, None)?;
+    let work = move |options: Options| async move { script::play(&script, &options, &choices).await };
+    let (mut interleaving, _) = ticket.run(work).await?;
+    trim(&mut interleaving.steps, interleaving.ending.as_mut());
+    let verdict = interleaving.ending.as_ref().map(Ending::verdict);
+    let broken_invariants = interleaving.ending.as_ref().map(Ending::broken).unwrap_or_default();
+    let played = Played { database, sessions, verdict, broken_invariants, interleaving };
+    Ok(given(&session, played).into_response())
+}
+
+/// `GET /scripts/checks/{id}`.
+async fn progress(State(state): State<AppState>, CheckId(id): CheckId) -> Json<Value> {
+    status(state.scripts.progress(&id))
+}
+
+/// `DELETE /scripts/checks/{id}`.
+async fn cancel(State(state): State<AppState>, CheckId(id): CheckId) -> Json<Value> {
+    status(state.scripts.cancel(&id))
+}
+
+fn status(progress: Option<Progress>) -> Json<Value> {
+    let Progress { runs, pending, .. } = progress.unwrap_or_default();
+    Json(json!({ "running": progress.is_some(), "runs": runs, "pending": pending }))
+}
+
+/// Cuts results and tables to [`ROWS_SENT_MAX`]. `row_count` and `truncated` still say that there are more.
+fn trim(steps: &mut [Step], ending: Option<&mut Ending>) {
+    for step in steps {
+        step.rows.truncate(ROWS_SENT_MAX);
+    }
+    let Some(Ending { tables, serial, .. }) = ending else { return };
+    for table in tables.iter_mut().chain(serial.iter_mut().flat_map(|serial| &mut serial.expected)) {
+        table.truncated |= table.rows.len() > ROWS_SENT_MAX;
+        table.rows.truncate(ROWS_SENT_MAX);
+    }
+}

@@ -1,0 +1,101 @@
+//! Reads the JSON bodies of the calls on scripts, and describes them for OpenAPI.
+
+use axum::extract::Request;
+use engine::script::limits::SCRIPT_BYTES_MAX;
+use engine::script::{Database, Script};
+use serde::de::DeserializeOwned;
+use serde_json::{Map, Value, json};
+
+use super::problem::ScriptProblem;
+use crate::api::query::clip;
+use crate::api::spec;
+use crate::problem::{ApiError, SystemProblem};
+
+/// Room for the largest script with JSON's escapes.
+pub(super) const BYTES_MAX: usize = 4 * SCRIPT_BYTES_MAX;
+/// The length of a check's id.
+const ID_BYTES_MAX: usize = 64;
+
+/// The script of a check, and the id that its caller chose.
+pub(super) async fn check(request: Request) -> Result<(Script, Option<String>), ApiError> {
+    let mut fields = Fields::read(request, "id").await?;
+    let expected = format!("1 to {ID_BYTES_MAX} letters, digits and hyphens");
+    let id: Option<String> = fields.take("id", &expected)?;
+    let is_id = |id: &str| {
+        (1..=ID_BYTES_MAX).contains(&id.len())
+            && id.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'-')
+    };
+    if !id.as_deref().is_none_or(is_id) {
+        return Err(wrong("id", format!("id must be {expected}.")));
+    }
+    Ok((fields.script()?, id))
+}
+
+/// The script to play, and the session of each step.
+pub(super) async fn play(request: Request) -> Result<(Script, Vec<usize>), ApiError> {
+    let mut fields = Fields::read(request, "choices").await?;
+    let choices: Option<Vec<usize>> = fields.take("choices", "a list of session numbers, counted from 0")?;
+    Ok((fields.script()?, choices.unwrap_or_default()))
+}
+
+struct Fields(Map<String, Value>);
+
+impl Fields {
+    /// Reads an object that may have `script`, `database` and one more field.
+    async fn read(request: Request, third: &str) -> Result<Self, ApiError> {
+        let bytes = spec::body(request, BYTES_MAX).await?;
+        let json: Value = serde_json::from_slice(&bytes)
+            .map_err(|error| wrong("", format!("The body is not JSON: {error}.")))?;
+        let Value::Object(fields) = json else {
+            return Err(wrong("", "The body must be a JSON object.".into()));
+        };
+        let unknown = fields.keys().find(|name| !["script", "database", third].contains(&name.as_str()));
+        if let Some(name) = unknown.map(|name| clip(name)) {
+            let message = format!("{name} is not a field; the fields are script, database and {third}.");
+            return Err(wrong(&name, message));
+        }
+        Ok(Self(fields))
+    }
+
+    fn take<T: DeserializeOwned>(&mut self, name: &str, expected: &str) -> Result<Option<T>, ApiError> {
+        serde_json::from_value(self.0.remove(name).unwrap_or_default())
+            .map_err(|_| wrong(name, format!("{name} must be {expected}.")))
+    }
+
+    fn script(mut self) -> Result<Script, ApiError> {
+        let database: Option<Database> = self.take("database", "one of sqlite, postgres, mysql")?;
+        let text: Option<String> = self.take("script", "a string")?;
+        let text =
+            text.ok_or_else(|| wrong("script", "script is missing; send the script's text.".into()))?;
+        Ok(Script::parse(&text, database).map_err(ScriptProblem::BadScript)?)
+    }
+}
+
+pub(super) fn wrong(field: &str, message: String) -> ApiError {
+    SystemProblem::bad_field(field, message).into()
+}
+
+/// The JSON Schemas of the two bodies, by name.
+pub fn schemas() -> [(String, Value); 2] {
+    let body = |name: &str, schema: Value| {
+        let script = json!({ "type": "string", "description": "A script, or a spec of isolationtester." });
+        let database = json!({ "enum": Database::ALL, "description": "Overrides the script's @database." });
+        json!({
+            "type": "object",
+            "required": ["script"],
+            "additionalProperties": false,
+            "properties": { "script": script, "database": database, name: schema },
+        })
+    };
+    let id = json!({
+        "type": "string",
+        "pattern": format!("^[0-9A-Za-z-]{{1,{ID_BYTES_MAX}}}$"),
+        "description": "A random id of the caller's choice, for progress and cancellation.",
+    });
+    let choices = json!({
+        "type": "array",
+        "items": { "type": "integer", "minimum": 0 },
+        "description": "The session of each step, as an index into the response's sessions.",
+    });
+    [("ScriptCheck".into(), body("id", id)), ("ScriptPlay".into(), body("choices", choices))]
+}
