@@ -54,7 +54,7 @@ pub(super) async fn serve(arguments: ServeArguments) -> Result<Exit, Failure> {
     if arguments.open {
         open_browser(bound, share.as_ref());
     }
-    let served = crate::serve(listener, lab, site, Class { share, talk }, stop).await;
+    let served = crate::serve::serve_with(listener, lab, site, Class { share, talk }, engines, stop).await;
     signalled.abort();
     served.map_err(|error| Failure::machine(format!("The listening socket failed: {error}.")))?;
     say("Interleave has stopped.\n");
