@@ -10,7 +10,7 @@ use leptos::prelude::*;
 
 use crate::page_data::Parcel;
 use crate::pages::workbench::{Played, Workbench};
-use crate::pages::{challenges, compare, dashboard, lesson, lessons, run, workbench};
+use crate::pages::{challenges, compare, dashboard, lesson, lessons, playground, run, workbench};
 
 /// A part of a page whose code comes later.
 pub enum Later {
@@ -30,6 +30,8 @@ pub enum Later {
     Challenges(Parcel),
     /// The live dashboard.
     Dashboard(Parcel),
+    /// The SQL playground.
+    Playground,
 }
 
 /// The class of an element around a whole page: it is not there for the layout.
@@ -48,6 +50,7 @@ fn show(part: Later) -> AnyView {
         Later::Lesson(parcel, name) => lesson::show(parcel, &name),
         Later::Challenges(parcel) => challenges::show(parcel),
         Later::Dashboard(parcel) => dashboard::show(parcel),
+        Later::Playground => playground::show(),
     }
 }
 

@@ -94,6 +94,7 @@ fn page(Visit { page, name, query, parcel }: Visit) -> AnyView {
         Page::Lesson => later(Later::Lesson(parcel, name), WHOLE),
         Page::Challenges => later(Later::Challenges(parcel), WHOLE),
         Page::Dashboard => later(Later::Dashboard(parcel), WHOLE),
+        Page::Playground => later(Later::Playground, WHOLE),
         Page::Labs => live::fixed(WHOLE, || labs::show(parcel)),
         Page::Search => live::fixed(WHOLE, search::show),
         Page::Glossary => live::fixed(WHOLE, glossary::show),

@@ -49,6 +49,8 @@ pub enum Page {
     Challenges,
     /// The live dashboard.
     Dashboard,
+    /// The SQL playground.
+    Playground,
     /// The list of labs.
     Labs,
     /// Search results.

@@ -11,6 +11,7 @@ pub mod labs;
 pub mod lesson;
 pub mod lessons;
 pub mod lost;
+pub mod playground;
 pub mod run;
 pub mod runs;
 pub mod screen;

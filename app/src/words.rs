@@ -29,6 +29,7 @@ pub mod lost;
 pub mod matrix;
 pub mod outages;
 pub mod outbox;
+pub mod playground;
 pub mod predict;
 pub mod price;
 pub mod promises;

@@ -22,9 +22,10 @@ use crate::site;
 use crate::state::AppState;
 
 /// Where the pages are.
-const PATHS: [(&str, Page); 12] = [
+const PATHS: [(&str, Page); 13] = [
     ("/", Page::Home),
     ("/dashboard", Page::Dashboard),
+    ("/sql", Page::Playground),
     ("/search", Page::Search),
     ("/glossary", Page::Glossary),
     ("/labs", Page::Labs),

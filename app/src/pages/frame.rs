@@ -6,7 +6,7 @@ use leptos::prelude::*;
 
 use super::dashboard::PAGE as DASHBOARD;
 use super::lessons::PAGE as LESSONS;
-use super::{glossary, labs, search};
+use super::{glossary, labs, playground, search};
 use crate::browser;
 use crate::live::press;
 use crate::parts::challenge::PAGE;
@@ -87,6 +87,7 @@ fn Navigation() -> impl IntoView {
     view! {
         <nav class="site-tools" aria-label=words::NAVIGATION>
             <a class="button quiet-button" href=DASHBOARD data-testid=testids::TO_DASHBOARD>{dashboard::TITLE}</a>
+            <a class="button quiet-button" href=playground::PAGE data-testid="to-sql">{words::SQL}</a>
             <a class="button quiet-button" href=labs::PAGE data-testid="to-labs">{search_words::LABS}</a>
             <a class="button quiet-button" href=LESSONS data-testid=testids::LESSONS>{lesson::TITLE}</a>
             <a class="button quiet-button" href=PAGE data-testid=testids::CHALLENGES>{CHALLENGES}</a>

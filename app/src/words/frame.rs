@@ -4,6 +4,8 @@
 pub const SKIP: &str = "Skip to the content";
 /// Names the main links.
 pub const NAVIGATION: &str = "Main";
+/// The link to the SQL playground.
+pub const SQL: &str = "SQL";
 /// On a shared server: the link to the vote and the teacher's screen.
 pub const CLASS: &str = "Class";
 /// Opens the list of keyboard shortcuts.

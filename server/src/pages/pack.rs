@@ -48,6 +48,7 @@ pub(super) async fn pack(state: &AppState, page: Page, name: &str, query: &[(Str
         Page::Challenges => (None, Course::Challenges),
         Page::Home
         | Page::Dashboard
+        | Page::Playground
         | Page::Runs
         | Page::Compare
         | Page::Labs

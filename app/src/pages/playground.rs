@@ -1,0 +1,51 @@
+//! Lays out the SQL playground: examples, an editor, and the interleaving that breaks a script.
+
+mod api;
+mod commands;
+mod editor;
+mod ending;
+mod gallery;
+mod highlight;
+mod link;
+mod manual;
+mod results;
+mod state;
+mod trace;
+mod widgets;
+
+use leptos::prelude::*;
+
+use self::state::Playground;
+use super::frame::entitle;
+use crate::live::{effect, piece, text};
+use crate::words::playground as words;
+
+/// The page's path.
+pub const PAGE: &str = "/sql";
+
+/// The playground. It runs nothing until a button is pressed.
+pub fn show() -> AnyView {
+    entitle(|| crate::words::titled(words::TITLE));
+    let page = Playground::new();
+    effect(move || untrack(|| link::start(page)));
+    let phase = text(move || match (page.is_ready.get(), page.is_busy()) {
+        (false, _) => "loading",
+        (true, true) => "busy",
+        (true, false) => "ready",
+    });
+    view! {
+        <div class="playground" data-testid="playground" data-phase=phase>
+            <header class="sql-head">
+                <h1>{words::TITLE}</h1>
+                <p>{words::INTRODUCTION}</p>
+            </header>
+            <div class="sql-no-script">{widgets::note("sql-no-script", words::NO_SCRIPT)}</div>
+            <div role="alert" class="sql-notice">
+                {piece(move || page.notice.get().map(|notice| widgets::note("sql-notice", &notice)))}
+            </div>
+            {gallery::gallery(page)}
+            <div class="sql-columns">{editor::panel(page)}{results::panel(page)}</div>
+        </div>
+    }
+    .into_any()
+}

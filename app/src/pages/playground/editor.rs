@@ -1,0 +1,210 @@
+//! Shows the script's editor and its commands. The editor is a transparent text area over a highlighted copy.
+
+use std::time::Duration;
+
+use leptos::prelude::*;
+use wasm_bindgen::JsCast;
+use web_sys::{HtmlElement, HtmlTextAreaElement, KeyboardEvent};
+
+use super::state::{Playground, database_of};
+use super::{commands, highlight, link, widgets};
+use crate::browser;
+use crate::live::{Each, attribute, effect, flag, piece, text};
+use crate::words::playground as words;
+
+/// The id of the element that shows an error of the script.
+pub const ERROR: &str = "sql-error";
+const FIELD: &str = "sql-script";
+const FRAME: &str = "sql-editor";
+/// How long after an edit the address follows. Browsers limit how often it may change.
+const SAVE_AFTER: Duration = Duration::from_millis(400);
+
+pub fn panel(page: Playground) -> AnyView {
+    let copied = RwSignal::new(None::<bool>);
+    effect(move || {
+        page.text.track();
+        page.chosen.track();
+        copied.set(None);
+    });
+    let hint = text(move || match copied.get() {
+        Some(true) => words::LINK_COPIED,
+        Some(false) => words::LINK_IN_ADDRESS,
+        None => "",
+    });
+    let copy = move || link::copy(page, move |is_copied| copied.set(Some(is_copied)));
+    let missing = Memo::new(move |_| page.why_unavailable(&page.database()));
+    let parts =
+        words::FORMAT_PARTS.map(|(part, meaning)| view! { <dt><code>{part}</code></dt><dd>{meaning}</dd> });
+    let parts = parts.each();
+    view! {
+        <section class="panel sql-script" aria-label=words::SCRIPT>
+            {toolbar(page)}
+            <div role="status">{piece(move || missing.get().map(|reason| widgets::note("sql-missing", &reason)))}</div>
+            {field(page)}
+            <div id=ERROR>{error(page)}</div>
+            <div class="sql-row sql-foot">
+                <p class="quiet sql-keys">{words::EDITOR_HINT}</p>
+                {widgets::button("sql-copy", words::COPY_LINK, flag(move || page.is_ready.get()), copy)}
+            </div>
+            <p class="quiet" role="status" data-testid="sql-copied">{hint}</p>
+            <details class="sql-format">
+                <summary>{words::FORMAT}</summary>
+                <dl>{parts}</dl>
+            </details>
+        </section>
+    }
+    .into_any()
+}
+
+fn toolbar(page: Playground) -> AnyView {
+    let is_free = move || flag(move || page.is_ready.get() && !page.is_busy());
+    let choose = move |name: String| {
+        let declared = page.text.with_untracked(|text| database_of(text));
+        page.chosen.set(Some(name).filter(|name| name != declared));
+        link::save(page);
+    };
+    let current = Memo::new(move |_| page.database());
+    let options = piece(move || {
+        let current = current.get();
+        let option = |(name, _): (&str, &str)| {
+            let label = words::database_option(name, page.why_unavailable(name).is_none());
+            widgets::option(name.to_owned(), label, name == current)
+        };
+        words::DATABASES.map(option).each()
+    });
+    let find = Box::new(move || commands::find(page, false));
+    let find = widgets::styled_button("primary", "sql-find", text(|| words::FIND), is_free(), find);
+    let manual =
+        widgets::button("sql-manual", words::MANUAL, is_free(), move || commands::start_manually(page));
+    let compare =
+        widgets::button("sql-compare", words::COMPARE, is_free(), move || commands::find(page, true));
+    view! {
+        <div class="sql-row sql-toolbar">
+            {find}
+            <select data-testid="sql-database" aria-label=words::DATABASE on:change=move |event| choose(event_target_value(&event))>
+                {options}
+            </select>
+            {manual}
+            {compare}
+        </div>
+        {progress(page)}
+    }
+    .into_any()
+}
+
+fn progress(page: Playground) -> AnyView {
+    let state = text(move || match page.search.get() {
+        Some(search) if search.is_cancelled => words::CANCELLING.to_owned(),
+        Some(search) => words::progress(&search.database, search.progress.runs, search.progress.pending),
+        None => String::new(),
+    });
+    let cancel = move || {
+        commands::cancel(page);
+        browser::hand_focus_to("sql-find");
+    };
+    view! {
+        <div class="sql-row sql-progress" hidden=flag(move || page.search.with(Option::is_none))>
+            <progress aria-label=words::SEARCHING></progress>
+            <p data-testid="sql-progress">{state}</p>
+            {widgets::button("sql-cancel", words::CANCEL, flag(|| true), cancel)}
+        </div>
+    }
+    .into_any()
+}
+
+fn field(page: Playground) -> AnyView {
+    let marked = Memo::new(move |_| match page.script_error().and_then(|failure| failure.line) {
+        Some(line) => Some((line, "is-error")),
+        None => page.current_line().map(|line| (line, "is-current")),
+    });
+    effect(move || {
+        if marked.get().is_some() {
+            request_animation_frame(|| _ = scroll_to_mark());
+        }
+    });
+    let is_save_due = StoredValue::new(false);
+    let edit = move |text: String| {
+        page.edit(text);
+        if !is_save_due.get_value() {
+            is_save_due.set_value(true);
+            let save = move || {
+                is_save_due.set_value(false);
+                link::save(page);
+            };
+            set_timeout(save, SAVE_AFTER);
+        }
+    };
+    let on_key = move |event: KeyboardEvent| {
+        if event.key() == "Enter" && (event.ctrl_key() || event.meta_key()) {
+            event.prevent_default();
+            if untrack(|| page.is_ready.get() && !page.is_busy()) {
+                commands::find(page, false);
+            }
+        }
+    };
+    let copy = move || {
+        let marked = marked.get();
+        page.text.with(|text| highlight::html(text, marked))
+    };
+    view! {
+        <div class="sql-editor" id=FRAME>
+            <div class="sql-sheet">
+                <div class="sql-copy" aria-hidden="true" inner_html=copy></div>
+                <textarea
+                    id=FIELD
+                    data-testid=FIELD
+                    aria-label=words::SCRIPT
+                    aria-describedby=ERROR
+                    aria-invalid=attribute(move || page.script_error().map(|_| "true"))
+                    spellcheck="false"
+                    autocapitalize="off"
+                    autocomplete="off"
+                    readonly=flag(move || !page.is_ready.get())
+                    prop:value=move || page.text.get()
+                    on:input=move |event| edit(event_target_value(&event))
+                    on:keydown=on_key
+                ></textarea>
+            </div>
+        </div>
+    }
+    .into_any()
+}
+
+fn error(page: Playground) -> AnyView {
+    piece(move || {
+        page.script_error().map(|failure| {
+            let (line, column) = (failure.line.unwrap_or(1), failure.column.unwrap_or(1));
+            let go = widgets::button("sql-go-to-error", words::GO_TO_ERROR, flag(|| true), move || {
+                go_to(line, column)
+            });
+            view! { <div class="sql-row sql-error"><p data-testid=ERROR>{failure.detail}</p>{go}</div> }
+                .into_any()
+        })
+    })
+    .into_any()
+}
+
+/// Puts the caret at a line and a column, both counted in characters from 1.
+fn go_to(line: usize, column: usize) {
+    let Some(field) = browser::element::<HtmlTextAreaElement>(FIELD) else { return };
+    let value = field.value();
+    let mut lines = value.split_inclusive('\n');
+    let before: usize =
+        lines.by_ref().take(line.saturating_sub(1)).map(|line| line.encode_utf16().count()).sum();
+    let letters = lines.next().unwrap_or_default().chars().take(column.saturating_sub(1));
+    let offset = u32::try_from(before + letters.map(char::len_utf16).sum::<usize>()).unwrap_or(0);
+    let _ = field.set_selection_range(offset, offset);
+    let _ = field.focus();
+    scroll_to_mark();
+}
+
+/// Scrolls the editor, and not the page, until the marked line is in view.
+fn scroll_to_mark() -> Option<()> {
+    let frame = browser::element::<HtmlElement>(FRAME)?;
+    let line: HtmlElement = frame.query_selector("[data-line]").ok()??.dyn_into().ok()?;
+    let top = line.offset_top();
+    if top < frame.scroll_top() || top + line.offset_height() > frame.scroll_top() + frame.client_height() {
+        frame.set_scroll_top(top - frame.client_height() / 2);
+    }
+    Some(())
+}

@@ -1,0 +1,83 @@
+//! Shows the examples: a list of problems, and each problem's bug, wrong fix and right fixes.
+
+use leptos::prelude::*;
+
+use super::api::{Example, Problem};
+use super::state::Playground;
+use super::{link, widgets};
+use crate::live::{Each, piece, press, text};
+use crate::words::playground as words;
+
+pub fn gallery(page: Playground) -> AnyView {
+    let current = Memo::new(move |_| {
+        let example = page.example.get()?;
+        page.problems.with(|all| all.iter().find(|problem| problem.examples.contains(&example)).cloned())
+    });
+    let choose = move |name: String| {
+        let first =
+            |all: &Vec<Problem>| all.iter().find(|problem| problem.name == name)?.examples.first().cloned();
+        if let Some(example) = page.problems.with_untracked(first) {
+            link::open_example(page, example);
+        }
+    };
+    let description = text(move || match current.get() {
+        Some(problem) => problem.description,
+        None if page.is_ready.get() => words::OWN_SCRIPT_HINT.to_owned(),
+        None => String::new(),
+    });
+    let cards = piece(move || {
+        let examples = current.get().map(|problem| problem.examples).unwrap_or_default();
+        examples.into_iter().map(|example| card(page, example)).each()
+    });
+    view! {
+        <section class="sql-gallery" aria-label=words::EXAMPLES>
+            <div class="sql-problem">
+                <label for="sql-problem">{words::EXAMPLE}</label>
+                <select id="sql-problem" data-testid="sql-problem" on:change=move |event| choose(event_target_value(&event))>
+                    {piece(move || options(page, current.get().map(|problem| problem.name)))}
+                </select>
+                <p class="quiet">{description}</p>
+            </div>
+            <div class="sql-cards">{cards}</div>
+        </section>
+    }
+    .into_any()
+}
+
+/// The problems, grouped by their database.
+fn options(page: Playground, current: Option<String>) -> Vec<AnyView> {
+    let problems = page.problems.get();
+    let option = |problem: &Problem| {
+        widgets::option(problem.name.clone(), problem.title.clone(), current.as_ref() == Some(&problem.name))
+    };
+    let group = |(name, _): (&str, &str)| {
+        let label = words::database_option(name, page.why_unavailable(name).is_none());
+        let is_on_it =
+            |problem: &&Problem| problem.examples.first().is_some_and(|first| first.database == name);
+        let options = problems.iter().filter(is_on_it).map(option).each();
+        view! { <optgroup label=label>{options}</optgroup> }.into_any()
+    };
+    let own = current.is_none().then(|| widgets::option(String::new(), words::OWN_SCRIPT.to_owned(), true));
+    own.into_iter().chain(words::DATABASES.map(group)).collect()
+}
+
+fn card(page: Playground, example: Example) -> AnyView {
+    let Example { name, title, description, role, text: script, .. } = example.clone();
+    let pressed = text(move || if page.text.with(|text| *text == script) { "true" } else { "false" });
+    let role_title = words::role(&role);
+    view! {
+        <button
+            type="button"
+            class="sql-card"
+            data-testid=format!("sql-example-{name}")
+            data-tone=if role == "fix" { "good" } else { "bad" }
+            aria-pressed=pressed
+            on:click=press(move || link::open_example(page, example.clone()))
+        >
+            <span class="sql-card-kind">{role_title}</span>
+            <b>{title}</b>
+            <span class="sql-card-text">{description}</span>
+        </button>
+    }
+    .into_any()
+}

@@ -1,0 +1,138 @@
+//! Keeps the script in the address, and opens the script or example that an address names.
+//!
+//! An edited script stands in the fragment, which browsers do not send to the server. Opening an address never runs it.
+
+use leptos::ev;
+use leptos::prelude::*;
+use leptos::task::spawn_local;
+use wasm_bindgen::{JsCast, JsValue};
+
+use super::PAGE;
+use super::api::{self, Example};
+use super::state::Playground;
+use crate::browser;
+use crate::words::playground as words;
+
+const EXAMPLE_KEY: &str = "example";
+const SCRIPT_KEY: &str = "script";
+const DATABASE_KEY: &str = "database";
+
+/// Fetches the examples and the databases, opens the address, and follows Back and Forward.
+pub fn start(page: Playground) {
+    spawn_local(async move {
+        // Without the list, every database is offered and the server refuses a missing one.
+        page.databases.set(api::databases().await.unwrap_or_default());
+    });
+    spawn_local(async move {
+        let problems = api::problems().await;
+        let notice = problems.as_ref().err().map(|failure| words::no_examples(&failure.detail));
+        page.problems.set(problems.unwrap_or_default());
+        open_address(page);
+        if notice.is_some() {
+            page.notice.set(notice);
+        }
+        page.is_ready.set(true);
+    });
+    let _ = window_event_listener(ev::popstate, move |_| {
+        let fragment = window().location().hash().unwrap_or_default();
+        // An anchor, such as that of the skip link, must not replace the script.
+        if fragment.is_empty() || value(&fragment, SCRIPT_KEY).is_some() {
+            open_address(page)
+        } else {
+            save(page)
+        }
+    });
+}
+
+/// Opens an example in a new history entry, so that Back returns to the script that it replaces.
+pub fn open_example(page: Playground, example: Example) {
+    save(page);
+    load(page, example.text.clone(), None, Some(example));
+    if let Ok(history) = window().history() {
+        let _ = history.push_state_with_url(&JsValue::NULL, "", Some(&address(page)));
+    }
+}
+
+/// Writes the script into the address.
+pub fn save(page: Playground) {
+    if page.is_ready.get_untracked() {
+        browser::replace_address(&address(page));
+    }
+}
+
+/// Copies the address, and tells `done` whether the browser allowed it. Pages without HTTPS have no clipboard.
+pub fn copy(page: Playground, done: impl Fn(bool) + Copy + 'static) {
+    save(page);
+    let member = |of: &JsValue, name: &str| js_sys::Reflect::get(of, &JsValue::from(name)).ok();
+    let write = || {
+        let clipboard = member(&JsValue::from(window().navigator()), "clipboard")?;
+        let write: js_sys::Function = member(&clipboard, "writeText")?.dyn_into().ok()?;
+        let link = window().location().href().ok()?;
+        write.call1(&clipboard, &JsValue::from(link)).ok()?.dyn_into::<js_sys::Promise>().ok()
+    };
+    let Some(writing) = write() else { return done(false) };
+    spawn_local(async move { done(is_fulfilled(writing).await) });
+}
+
+#[cfg(feature = "hydrate")]
+async fn is_fulfilled(promise: js_sys::Promise) -> bool {
+    wasm_bindgen_futures::JsFuture::from(promise).await.is_ok()
+}
+
+#[cfg(not(feature = "hydrate"))]
+async fn is_fulfilled(_: js_sys::Promise) -> bool {
+    false
+}
+
+fn address(page: Playground) -> String {
+    let text = page.text.get_untracked();
+    let database =
+        page.chosen.get_untracked().map(|name| format!("&{DATABASE_KEY}={name}")).unwrap_or_default();
+    match page.example.get_untracked().filter(|example| example.text == text) {
+        Some(example) => format!("{PAGE}?{EXAMPLE_KEY}={}{database}", example.name),
+        None => {
+            format!("{PAGE}#{SCRIPT_KEY}={}{database}", String::from(js_sys::encode_uri_component(&text)))
+        }
+    }
+}
+
+fn open_address(page: Playground) {
+    let location = window().location();
+    let (query, fragment) = (location.search().unwrap_or_default(), location.hash().unwrap_or_default());
+    let database = |pairs: &str| {
+        let name = value(pairs, DATABASE_KEY)?;
+        words::DATABASES.iter().any(|(known, _)| *known == name).then(|| name.to_owned())
+    };
+    let linked = value(&fragment, SCRIPT_KEY).map(js_sys::decode_uri_component);
+    if let Some(Ok(text)) = &linked {
+        // A text area holds only line feeds.
+        let text = String::from(text).replace("\r\n", "\n").replace('\r', "\n");
+        return load(page, text, database(&fragment), None);
+    }
+    let name = value(&query, EXAMPLE_KEY).filter(|_| linked.is_none());
+    let (named, first) = page.problems.with_untracked(|problems| {
+        let all = || problems.iter().flat_map(|problem| &problem.examples);
+        (all().find(|example| Some(example.name.as_str()) == name).cloned(), all().next().cloned())
+    });
+    let notice = match linked {
+        Some(_) => Some(words::DAMAGED_LINK.to_owned()),
+        None => name.filter(|_| named.is_none()).map(words::no_such_example),
+    };
+    if let Some(example) = named.or(first) {
+        load(page, example.text.clone(), database(&query), Some(example));
+    }
+    page.notice.set(notice);
+}
+
+fn load(page: Playground, text: String, database: Option<String>, example: Option<Example>) {
+    page.clear();
+    page.notice.set(None);
+    page.text.set(text);
+    page.chosen.set(database);
+    page.example.set(example);
+}
+
+/// The undecoded value of a key in a query or a fragment.
+fn value<'a>(pairs: &'a str, key: &str) -> Option<&'a str> {
+    pairs.trim_start_matches(['?', '#']).split('&').find_map(|pair| pair.strip_prefix(key)?.strip_prefix('='))
+}
