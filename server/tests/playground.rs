@@ -314,3 +314,27 @@ async fn a_database_that_refuses_the_login_is_listed_as_unavailable_without_its_
     let answer = caller.post("check", json!({ "script": example("gap-lock") })).await;
     assert!(!refused(503, "engine-unreachable", &answer).contains("mistyped"));
 }
+
+#[tokio::test]
+async fn where_no_scratch_login_can_be_created_the_script_is_refused_and_the_command_is_named() {
+    let admin = std::env::var("INTERLEAVE_TEST_POSTGRES").unwrap();
+    let psql = |sql: String| {
+        let output = std::process::Command::new("psql").args(["-X", "-c", &sql, &admin]).output().unwrap();
+        assert!(output.status.success(), "{output:?}");
+    };
+    let name = format!("playground_{}", uuid::Uuid::new_v4().simple());
+    psql(format!("create role {name} login createdb password 'secret'"));
+    psql(format!("create database {name} owner {name}"));
+    let (host, _) = admin.rsplit('@').next().unwrap().split_once('/').unwrap();
+    let program = Program::start(&[format!("postgres=postgres://{name}:secret@{host}/{name}")]).await;
+    let caller = Caller(&program.server, &[]);
+    let listed = caller.get("databases").await;
+    let answer = caller.post("check", json!({ "script": example("write-skew") })).await;
+    drop(program);
+    psql(format!("drop database {name} with (force)"));
+    psql(format!("drop role {name}"));
+
+    let detail = refused(503, "engine-unreachable", &answer);
+    assert!(detail.contains("CREATEROLE") && detail.contains("interleave check"), "{detail}");
+    assert_eq!(listed["databases"][1]["reason"], detail);
+}
