@@ -198,6 +198,13 @@ fn go_to(line: usize, column: usize) {
     scroll_to_mark();
 }
 
+/// Shows the first line, for a script that was just opened.
+pub fn scroll_to_top() {
+    if let Some(frame) = browser::element::<HtmlElement>(FRAME) {
+        frame.set_scroll_top(0);
+    }
+}
+
 /// Scrolls the editor, and not the page, until the marked line is in view.
 fn scroll_to_mark() -> Option<()> {
     let frame = browser::element::<HtmlElement>(FRAME)?;

@@ -7,9 +7,9 @@ use leptos::prelude::*;
 use leptos::task::spawn_local;
 use wasm_bindgen::{JsCast, JsValue};
 
-use super::PAGE;
 use super::api::{self, Example};
 use super::state::Playground;
+use super::{PAGE, editor};
 use crate::browser;
 use crate::words::playground as words;
 
@@ -130,6 +130,7 @@ fn load(page: Playground, text: String, database: Option<String>, example: Optio
     page.text.set(text);
     page.chosen.set(database);
     page.example.set(example);
+    editor::scroll_to_top();
 }
 
 /// The undecoded value of a key in a query or a fragment.
