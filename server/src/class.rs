@@ -32,15 +32,16 @@ use room::not_shared;
 use talk::Talk;
 
 /// What the talk's page says in a class that has none.
-const NO_TALK: &str = "<p>This server has no talk. <code>interleave serve --share --playlist FILE</code> gives it one: a list of \
-    runs with your notes.</p><nav><a class=\"button\" href=\"/\">To the labs</a></nav>";
+const NO_TALK: &str = "<p>This server has no talk. To load one, a list of runs with your notes, use \
+                       <code>interleave serve --share --playlist FILE</code>.</p><nav><a class=\"button\" \
+                       href=\"/\">Home</a></nav>";
 /// The pages that only a class has.
 const DOORS: [&str; 6] = ["/join", "/room", "/room/ask", "/talk", vote::VOTE, welcome::WELCOME];
 /// What they say where there is none.
-const ALONE: &str = "<p>This page belongs to a class, and this server was started for one alone.</p>\
-    <p><code>interleave serve --share</code> lets others join with a code, say what will happen before a run, and follow your \
-    screen. <code>--playlist FILE</code> adds a talk: a list of runs with your notes.</p>\
-    <nav><a class=\"button\" href=\"/\">To the labs</a></nav>";
+const ALONE: &str = "<p>This page needs a shared server, and this server is not shared.</p><p>With \
+                     <code>interleave serve --share</code>, others can join with a code, vote on the \
+                     outcome of a run and follow your screen. <code>--playlist FILE</code> adds a talk: a \
+                     list of runs with your notes.</p><nav><a class=\"button\" href=\"/\">Home</a></nav>";
 
 /// What `serve` was told about a class.
 #[derive(Debug, Default)]
@@ -76,15 +77,15 @@ async fn for_people(is_shared: bool, request: Request, next: Next) -> Response {
     let status = response.status();
     let (title, body) = match status {
         StatusCode::FORBIDDEN => (
-            "Not for you",
+            "Teacher only",
             format!(
-                "<p>This page is the teacher's. If that is you, first open the link that the server has printed for you alone.</p><nav><a class=\"button\" href=\"/\">To the labs</a>\
-             <a class=\"button\" href=\"{}\">To the vote</a></nav>",
+                "<p>Only the teacher can open this page. If that is you, first open the teacher's link that the server printed at startup.</p><nav><a class=\"button\" href=\"/\">Home</a>\
+             <a class=\"button\" href=\"{}\">Vote</a></nav>",
                 vote::VOTE
             ),
         ),
         StatusCode::NOT_FOUND if is_door => {
-            ("For a class", if is_shared { NO_TALK } else { ALONE }.to_owned())
+            ("Classroom page", if is_shared { NO_TALK } else { ALONE }.to_owned())
         }
         _ => return response,
     };

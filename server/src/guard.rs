@@ -21,7 +21,7 @@ const HTTP_PORT: u16 = 80;
 /// How a proxy that asks by a name of its own says what it was asked with. Whoever forges it only loses their own cookies.
 const FORWARDED_PROTO: &str = "x-forwarded-proto";
 /// What helps where a shared lab's own pages come under another name than it is asked by.
-const BEHIND_A_PROXY: &str = " If that is this lab behind a proxy, start it with --host and that name.";
+const BEHIND_A_PROXY: &str = " If that is this server behind a proxy, start it with --host and that name.";
 /// No refusal repeats more of a header than this, in characters.
 const ECHO_MAX: usize = 100;
 
@@ -132,7 +132,7 @@ fn text(headers: &HeaderMap, name: &header::HeaderName) -> Option<String> {
 }
 
 fn clip(text: &str) -> String {
-    if text.is_empty() { "nobody".into() } else { text.chars().take(ECHO_MAX).collect() }
+    if text.is_empty() { "(empty)".into() } else { text.chars().take(ECHO_MAX).collect() }
 }
 
 #[cfg(test)]

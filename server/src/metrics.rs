@@ -36,13 +36,13 @@ pub const METRICS: Call = Call {
     id: "getMetrics",
     method: Method::GET,
     path: "/api/v1/metrics",
-    summary: "What the server does, for Prometheus",
-    text: "In a shared lab told to the teacher alone. Also at /metrics.",
+    summary: "Get Prometheus metrics",
+    text: "On a shared server, only the teacher has access. Also at /metrics.",
     query: &[],
     body: None,
     answers: &[Answer {
         status: 200,
-        text: "The figures.",
+        text: "The metrics.",
         headers: &[],
         content: Some(Content {
             media: EXPOSITION,
@@ -54,7 +54,7 @@ pub const METRICS: Call = Call {
     limits: &[Limit {
         name: "runs counted",
         max: RUNS_COUNTED_MAX as u64,
-        text: "Older runs are left out of the figures by state.",
+        text: "Older runs are not included in the counts by state.",
     }],
     handler: || get(tell),
 };

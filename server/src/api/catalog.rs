@@ -14,9 +14,10 @@ pub const CATALOG: Call = Call {
     id: "getCatalog",
     method: Method::GET,
     path: "/api/v1/catalog",
-    summary: "Everything that a spec may name",
-    text: "Labs, scenarios with their knobs and ranges, strategies with their promises, invariants, and engines \
-           with what is missing where one cannot be used.",
+    summary: "Get the catalog",
+    text: "Lists everything that a spec can name: labs, scenarios with their parameters and ranges, \
+           strategies with their guarantees, invariants and engines. An unavailable engine says what it \
+           needs.",
     query: &[],
     body: None,
     answers: &[Answer {

@@ -20,7 +20,7 @@ pub const DOCS: Call = Call {
     id: "getDocs",
     method: Method::GET,
     path: "/api/docs",
-    summary: "This documentation for people",
+    summary: "Get this API reference as HTML",
     text: "",
     query: &[],
     body: None,
@@ -49,18 +49,19 @@ async fn page(Extension(PageNonce(nonce)): Extension<PageNonce>) -> Html<String>
     let body = view! {
         <main>
             <p><a href="/">"Interleave"</a></p>
-            <h1>"The API"</h1>
+            <h1>"API reference"</h1>
             <p>
-                "For programs: " <a href="/api/v1/openapi.json">"OpenAPI 3.1"</a> ", "
+                "Machine-readable versions: " <a href="/api/v1/openapi.json">"OpenAPI 3.1"</a> ", "
                 <a href="/api/v1/journal.schema.json">"the journal's JSON Schema"</a> ". "
-                "Every refusal is application/problem+json: a stable type, a sentence, and the fields that are wrong. "
-                "Requests must be addressed to a name of this server, and pages of other origins may not change anything."
+                "Every error is application/problem+json, with a stable type, a message and the invalid \
+                 fields. "
+                "The Host header must name this server. Pages from other origins cannot change anything."
             </p>
-            <nav aria-label="Calls"><ul>{entries}</ul></nav>
+            <nav aria-label="Endpoints"><ul>{entries}</ul></nav>
             {calls}
             <section id="refusals">
-                <h2>"All refusals"</h2>
-                <p>"The type of a refusal leads here."</p>
+                <h2>"All errors"</h2>
+                <p>"The type URI of each error links to this list."</p>
                 <dl>{all}</dl>
             </section>
         </main>
@@ -86,9 +87,9 @@ fn section(call: &'static Call) -> impl IntoView {
             <p><strong>{call.summary}"."</strong>" "{call.text}</p>
             {(!call.query.is_empty()).then(|| parameters(call))}
             {call.body.as_ref().map(body)}
-            <h3>"Answers"</h3>
+            <h3>"Responses"</h3>
             <dl>{call.answers.iter().map(answer).collect::<Vec<_>>()}</dl>
-            <h3>"Refusals"</h3>
+            <h3>"Errors"</h3>
             <dl>{openapi::refusals(call).into_iter().map(|problem| refusal(problem, false)).collect::<Vec<_>>()}</dl>
             {(!call.limits.is_empty()).then(|| limits(call))}
         </section>
@@ -105,7 +106,7 @@ fn parameters(call: &'static Call) -> impl IntoView {
 fn takes(parameter: &Parameter) -> String {
     match parameter.takes {
         Takes::Number { min, max, default } => {
-            format!("A whole number from {min} to {max}; {default} when left out.")
+            format!("A whole number from {min} to {max}; the default is {default}.")
         }
         Takes::Name(names) => format!("One of: {}.", names.join(", ")),
         Takes::Text(example) => format!("For example {example}."),
@@ -155,5 +156,5 @@ fn refusal(problem: lab::wire::Problem, is_led_to: bool) -> impl IntoView {
 
 fn limits(call: &'static Call) -> impl IntoView {
     let rows = call.limits.iter().map(|limit| view! { <li>{openapi::limit_sentence(limit)}</li> });
-    view! { <h3>"Bounds"</h3><ul>{rows.collect::<Vec<_>>()}</ul> }
+    view! { <h3>"Limits"</h3><ul>{rows.collect::<Vec<_>>()}</ul> }
 }

@@ -26,17 +26,17 @@ pub const EXPORT: Call = Call {
     id: "exportRun",
     method: Method::GET,
     path: "/api/v1/runs/{id}/export",
-    summary: "A run as a document, or as steps for the database's own shell",
-    text: "As `html` it is one file with the verdict, the picture and every entry with its SQL; it needs no server, runs \
-           no script and prints. As `psql` or `sqlite3` it is a list of numbered steps with their terminals: the \
-           statements of the run, word for word and with their values, to be typed by hand into one shell for each \
-           actor. What happened outside the database stands between them as remarks.",
-    query: &[Parameter { name: "as", text: "What it is taken out as.", takes: Takes::Name(&FORMS) }],
+    summary: "Export a run as HTML or as SQL steps",
+    text: "`html` returns one printable file with the verdict, the diagram and every entry with its SQL. It \
+           needs no server and runs no script. `psql` and `sqlite3` return the run's exact statements as \
+           numbered steps, to type into one terminal per actor. Events outside the database appear as \
+           comments.",
+    query: &[Parameter { name: "as", text: "The export format.", takes: Takes::Name(&FORMS) }],
     body: None,
     answers: &[Answer {
         status: 200,
         text: "The file.",
-        headers: &[("Content-Disposition", "A file name for those who keep it.")],
+        headers: &[("Content-Disposition", "The suggested file name.")],
         content: Some(Content { media: "text/html, text/plain", schema: None, example: None }),
     }],
     refusals: &["bad-query", "no-such-run", "not-exportable"],
@@ -44,12 +44,12 @@ pub const EXPORT: Call = Call {
         Limit {
             name: "entries in a document",
             max: document::ENTRIES_MAX as u64,
-            text: "Of a longer run the document holds the first ones, and says so.",
+            text: "A longer run is truncated, and the document says so.",
         },
         Limit {
             name: "entries in a list of steps",
             max: shells::ENTRIES_MAX as u64,
-            text: "A longer run is refused: nobody types it.",
+            text: "A longer run is rejected.",
         },
     ],
     handler: || get(export),
@@ -67,7 +67,7 @@ async fn export(
     let run = runs::find(&state, id).await?;
     if matches!(run.state, RunState::Queued | RunState::Running) {
         return Err(ApiError::NotExportable(format!(
-            "The run {} goes on; take it out when it is over.",
+            "Run {} is still running; export it when it has finished.",
             run.id
         )));
     }
@@ -85,7 +85,7 @@ async fn export(
                 escaped(&why),
                 run.id
             );
-            Ok((StatusCode::CONFLICT, page(&nonce, "No steps to type", None, &body)).into_response())
+            Ok((StatusCode::CONFLICT, page(&nonce, "Cannot export this run", None, &body)).into_response())
         }
         exported => exported,
     }
@@ -102,7 +102,7 @@ async fn steps(state: &AppState, run: &RunSummary, shell: Shell) -> Result<Respo
     let fitting = Shell::of(&run.spec.engine.store);
     if shell != fitting {
         return Err(ApiError::NotExportable(format!(
-            "The run {} was on {}, which {} does not speak to; ask for as={}.",
+            "Run {} used {}, which {} cannot connect to; use as={}.",
             run.id,
             run.spec.engine.store,
             shell.name(),
@@ -112,7 +112,7 @@ async fn steps(state: &AppState, run: &RunSummary, shell: Shell) -> Result<Respo
     let entries = state.lab.entries(&run.id, 0, shells::ENTRIES_MAX + 1).await?;
     if entries.len() > shells::ENTRIES_MAX {
         return Err(ApiError::NotExportable(format!(
-            "The run {} has {} entries; a list of steps takes at most {}. Make the workload smaller.",
+            "Run {} has {} entries, but the limit for SQL steps is {}. Use a smaller workload.",
             run.id,
             run.entries,
             shells::ENTRIES_MAX

@@ -58,30 +58,33 @@ pub const FEED: Call = Call {
     id: "openFeed",
     method: Method::GET,
     path: "/api/v1/runs/{id}/feed",
-    summary: "The journal, live, over a websocket",
-    text: "Frames: hello, then entries in order without gaps or repeats, then bye. The verdict is the last entry. The \
-           `code` of bye says whether that was all: `complete`, it was; `forgotten`, the run was deleted or made room for \
-           others, and the rest is gone; `stopping` and `broken`, the rest can be had later. In a scheduled run that goes \
-           on there are frames of the kind offer as well: what the hand may do now, always the latest one, behind the \
-           entries that led to it. Of a live run they are told if they are asked for. A client that was cut off opens it again with the last seq that it has. A run that is \
-           over is fed the same way.",
+    summary: "Stream a run's journal over a websocket",
+    text: "The server sends `hello`, then the entries in order without gaps or repeats, then `bye`. The \
+           verdict is the last entry. The `code` of `bye` says why the feed ended: `complete` (all entries \
+           were sent), `forgotten` (the run was deleted or evicted), or `stopping` and `broken` (reconnect \
+           later for the rest). A scheduled run in progress also sends `offer` frames with the manual \
+           actions that are possible now, each after the entries that led to it. To resume after a \
+           disconnect, pass the last received seq as `after`. A finished run is streamed the same way.",
     query: &[
         AFTER,
         Parameter {
             name: "format",
-            text: "How frames are written: as text, or as binary messages that hold the same JSON, each compressed with zstd.",
+            text: "`json` sends text messages. `binary` sends the same JSON, with each message compressed \
+                   by zstd.",
             takes: Takes::Name(FORMATS),
         },
         Parameter {
             name: "offers",
-            text: "Whether the feed of a live run tells offers, too: that it may be paused, and what may be cut off.",
+            text: "`all` also sends offers for a live run: whether it can be paused, and which outages can \
+                   be injected.",
             takes: Takes::Name(OFFERS),
         },
         Parameter {
             name: "turns",
-            text: "Whether frames with entries are sent as soon as there are any, or one at a time: each but the first is then \
-                   asked for by any message of the client, who is thus never handed more than it can draw. One that asks for nothing \
-                   for too long is cut off. Of a run that goes on, such frames begin small and grow.",
+            text: "Flow control. `sent` sends entries as soon as they exist. With `asked`, the client \
+                   requests each frame of entries after the first by sending any message, and is \
+                   disconnected if it stops requesting. For a run in progress, these frames start small and \
+                   grow.",
             takes: Takes::Name(TURNS),
         },
     ],
@@ -99,23 +102,27 @@ pub const FEED: Call = Call {
     refusals: &["bad-query", "no-such-run", "after-end", "not-a-websocket", "feeds-taken"],
     limits: &[
         Limit {
-            name: "seconds without a sign of the client",
+            name: "seconds of client silence",
             max: SILENCE_MAX.as_secs(),
-            text: "It is pinged every 20 seconds, and a websocket library answers by itself. One that does not read for 20 \
-                   seconds is cut off too, and opens the feed again with what it has.",
+            text: "The server pings every 20 seconds; websocket libraries reply automatically. A client \
+                   that does not read for 20 seconds is also disconnected, and can resume with `after`.",
         },
-        Limit { name: "open feeds", max: FEEDS_MAX as u64, text: "One more is refused: feeds-taken." },
+        Limit {
+            name: "open feeds",
+            max: FEEDS_MAX as u64,
+            text: "Further feeds are rejected with feeds-taken.",
+        },
         Limit {
             name: "bytes in a frame of several entries",
             max: FRAME_BYTES_MAX as u64,
-            text: "An entry is never split, and one that is longer has a frame of its own. That can be the first one of a run \
-                   with a long recorded schedule, which repeats its spec: up to 4 MB. Clients that refuse long messages must \
-                   be told to take them.",
+            text: "An entry is never split, so a larger entry gets its own frame. The first entry contains \
+                   the spec and can reach 4 MB with a long recorded schedule. Raise your client's message \
+                   size limit if needed.",
         },
         Limit {
             name: "bytes in a message from the client",
             max: HEARD_BYTES_MAX as u64,
-            text: "A longer one ends the feed. What it says has no meaning, but that something is said can: see `turns`.",
+            text: "A longer message closes the feed. The content of messages is ignored; see `turns`.",
         },
     ],
     handler: || get(open),
@@ -185,12 +192,10 @@ async fn speak(socket: &mut FeedSocket, run: String, told: Told, stop: Cancellat
 /// Why a feed is over, in words.
 fn reason(code: Parting) -> &'static str {
     match code {
-        Parting::Complete => "the run is over",
-        Parting::Forgotten => {
-            "the run was forgotten before all its entries were told; what is missing is gone"
-        }
-        Parting::Stopping => "the server stops",
-        Parting::Broken => "the journal cannot be read or written; the server's log says why",
+        Parting::Complete => "the run has finished",
+        Parting::Forgotten => "the run was deleted before all of its entries were sent",
+        Parting::Stopping => "the server is stopping",
+        Parting::Broken => "the journal cannot be read or written; see the server log",
     }
 }
 
@@ -243,7 +248,7 @@ fn parting(cut: Option<CutShort>) -> Parting {
         None => Parting::Complete,
         Some(CutShort::Forgotten) => Parting::Forgotten,
         Some(CutShort::Broken(error)) => {
-            tracing::error!("a feed cannot go on: {error}");
+            tracing::error!("a feed failed: {error}");
             Parting::Broken
         }
     }

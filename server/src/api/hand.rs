@@ -23,11 +23,11 @@ pub const OFFER: Call = Call {
     id: "getOffer",
     method: Method::GET,
     path: "/api/v1/runs/{id}/hand",
-    summary: "What the hand may do in a run now",
-    text: "The latest offer: who may move and what the next step would be, who waits for whom, who sleeps until when. \
-           The feed tells each new one in a frame of the kind offer. A run by hand waits for it, any other \
-           scheduled run can be paused, stepped and resumed, and a live one paused and resumed; it says what may be cut \
-           off and what is.",
+    summary: "List the manual actions that a run allows now",
+    text: "Returns the latest offer: which actors can step and what each would do, which are blocked and by \
+           whom, and which are asleep. The feed sends each new offer in an `offer` frame. A run in manual \
+           mode waits for an action. Other scheduled runs can be paused, stepped and resumed. A live run \
+           can be paused and resumed, and its offer lists the possible and the active outages.",
     query: &[],
     body: None,
     answers: &[Answer { status: 200, text: "The offer.", headers: &[], content: Some(SHOWN) }],
@@ -41,21 +41,21 @@ pub const MOVE: Call = Call {
     id: "moveByHand",
     method: Method::POST,
     path: "/api/v1/runs/{id}/hand",
-    summary: "Make a move in a run",
-    text: "Kinds: `choose` an actor, which takes its next step; `tray`, something is done to a message on its way (`act`: \
-           hold, release, put, double, drop, lose-ack, redrive; `card`; `before`); `step`, one move by the schedule; `resume`, the \
-           schedule goes on by itself; `pause`; `pace`. A live run stops everybody before the next step when it is paused, and \
-           goes no slower than it was started. It knows `inject` and `lift`: an outage of its `port`, \
-           `database` or `broker`, of the manner `cut` or `stall`, for this run alone. Its journal says when it began and \
-           ended; its spec does not, so the spec does not bring such a run back. It knows `crash`, too: the process of this \
-           `actor` dies before its next step, and starts again; and `load`: all \
-           `actors` of a kind that the offer names are at work for this `percent` of their time, and rest between two \
-           operations or messages. A database of SQLite is a file in the \
-           server's process and cannot be cut. Answered with the offer that follows, once the engine has settled. While \
-           the run goes on, the same move sent twice acts once and is answered the same. An actor is chosen only in a \
-           run by hand: the order of any other follows from its spec. A run by hand has its moves in \
-           its journal, as the steps of its actors: `interleave replay` plays them again from there, and the page offers \
-           them as a recorded schedule.",
+    summary: "Control a run manually",
+    text: "Applies one action and returns the next offer once the engine has settled. `choose` lets an \
+           `actor` take its next step, in manual mode only. `tray` changes the in-flight message `card` \
+           (`act`: hold, release, put, double, drop, lose-ack or redrive; `before` is the position for \
+           put). `step` takes the schedule's next step. `pause`, `resume` and `pace` control the speed. A \
+           paused live run stops each actor before its next step, and a live run cannot go slower than its \
+           initial pace. Live runs also accept faults and load changes. `inject` starts an outage of a \
+           `port` (`database` or `broker`) for this run only, with the `manner` `cut` or `stall`, and \
+           `lift` ends it. The outage is recorded in the journal but not in the spec, so the spec does not \
+           reproduce it. SQLite runs inside the server and cannot be cut. `crash` kills an `actor` before \
+           its next step and restarts it. `load` makes all `actors` of one kind work for this `percent` of \
+           the time and rest between operations or messages. While the run is in progress, repeating a \
+           request with the same `move_id` has no further effect and returns the same response. The journal \
+           of a manual run records its steps: `interleave replay` replays them, and the page offers them as \
+           a recorded schedule.",
     query: &[],
     body: Some(Content {
         media: "application/json",
@@ -64,7 +64,7 @@ pub const MOVE: Call = Call {
     }),
     answers: &[Answer {
         status: 200,
-        text: "The move is made.",
+        text: "The action was applied.",
         headers: &[],
         content: Some(Content { media: "application/json", schema: Some("Offer"), example: None }),
     }],
@@ -82,31 +82,35 @@ pub const MOVE: Call = Call {
     ],
     limits: &[
         Limit {
-            name: "seconds without a move in a run by hand",
+            name: "seconds without an action in manual mode",
             max: IDLE_S_MAX,
-            text: "Then the run is interrupted; its moves are kept in its journal.",
+            text: "Then the run is interrupted; its steps stay in the journal.",
         },
         Limit {
-            name: "seconds for a run by hand in all",
+            name: "seconds in total for a manual run",
             max: Lab::BY_HAND_S_MAX,
             text: "Then it is interrupted.",
         },
         Limit {
-            name: "seconds for which a run that is not by hand stays paused",
+            name: "seconds of pause for a run that is not in manual mode",
             max: PAUSED_S_MAX,
-            text: "Then it goes on by itself.",
+            text: "Then it resumes automatically.",
         },
         Limit {
-            name: "seconds that an injected outage lasts, pauses not counted",
+            name: "seconds for an injected outage, excluding pauses",
             max: BY_HAND_OUTAGE_S_MAX,
-            text: "Then it is lifted: the run holds a turn that others wait for.",
+            text: "Then the outage ends, because other runs may be waiting for this run's slot.",
         },
         Limit {
-            name: "actors of all runs by hand at once",
+            name: "actors in all manual runs together",
             max: Lab::BY_HAND_ACTORS_MAX as u64,
-            text: "A run that would have more of them waits; runs by hand take no turn from others.",
+            text: "A run that would exceed this is queued. Manual runs do not use the slots of other runs.",
         },
-        Limit { name: "bytes in the body", max: BYTES_MAX as u64, text: "More is refused: too-large." },
+        Limit {
+            name: "bytes in the body",
+            max: BYTES_MAX as u64,
+            text: "A larger body is rejected with too-large.",
+        },
     ],
     handler: || post(make),
 };
@@ -139,7 +143,7 @@ impl FromRequest<AppState> for MoveBody {
     async fn from_request(request: Request, _: &AppState) -> Result<Self, ApiError> {
         let bytes = spec::body(request, BYTES_MAX).await?;
         let text = std::str::from_utf8(&bytes).map_err(|error| {
-            let message = format!("The move is not text in UTF-8: {error}.");
+            let message = format!("The request body is not valid UTF-8: {error}.");
             ApiError::BadMove(Faults(vec![Fault { field: String::new(), message }]))
         })?;
         strict_json::hand_move(text).map(Self).map_err(ApiError::BadMove)

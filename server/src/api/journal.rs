@@ -31,15 +31,16 @@ pub const JOURNAL: Call = Call {
     id: "getJournal",
     method: Method::GET,
     path: "/api/v1/runs/{id}/journal",
-    summary: "The journal, as far as it goes",
-    text: "JSON Lines: one entry on each line, by the schema at /api/v1/journal.schema.json. The journal of a run \
-           that goes on ends where it stands. Compressed with zstd or gzip when the request accepts it.",
+    summary: "Download a run's journal",
+    text: "Returns JSON Lines with one entry per line; the schema is at /api/v1/journal.schema.json. For a \
+           run in progress, it returns the entries so far. The response is compressed with zstd or gzip if \
+           the request accepts it.",
     query: &[AFTER],
     body: None,
     answers: &[Answer {
         status: 200,
-        text: "The entries behind `after`, in order, without gaps.",
-        headers: &[("Content-Disposition", "A file name for those who keep it.")],
+        text: "The entries after `after`, in order and without gaps.",
+        headers: &[("Content-Disposition", "The suggested file name.")],
         content: Some(Content {
             media: JSON_LINES,
             schema: Some("Entry"),
@@ -54,7 +55,7 @@ pub const JOURNAL: Call = Call {
 /// The place in the journal behind which an answer begins.
 pub(super) const AFTER: Parameter = Parameter {
     name: "after",
-    text: "The seq of the last entry that the asker has; 0 for the whole journal.",
+    text: "The seq of the last entry that the client has; 0 for the whole journal.",
     takes: Takes::Number { min: 0, max: SEQ_MAX, default: 0 },
 };
 
@@ -93,7 +94,7 @@ async fn page(lab: Lab, id: String, after: Option<u64>) -> Option<Page> {
             Some(last) => Some((lines(&entries), Some(last.seq))),
             None => match lab.run(&id).await {
                 Ok(Some(_)) => None,
-                Ok(None) => Some(broken_off(&id, "the run was forgotten")),
+                Ok(None) => Some(broken_off(&id, "the run was deleted")),
                 Err(error) => Some(broken_off(&id, &error)),
             },
         },
@@ -102,7 +103,7 @@ async fn page(lab: Lab, id: String, after: Option<u64>) -> Option<Page> {
 }
 
 fn broken_off(id: &str, why: &(impl Display + ?Sized)) -> Page {
-    tracing::error!("the journal of {id} breaks off: {why}");
+    tracing::error!("the download of journal {id} was aborted: {why}");
     (Err(io::Error::other(why.to_string())), None)
 }
 

@@ -18,9 +18,9 @@ pub const JOURNAL_SCHEMA: Call = Call {
     id: "getJournalSchema",
     method: Method::GET,
     path: "/api/v1/journal.schema.json",
-    summary: "The schema of a journal's lines",
-    text: "JSON Schema, draft 2020-12. The types of events are a closed list: whoever has the schema and the \
-           journal can judge the run again. What each invariant asks for stands under x-invariants.",
+    summary: "Get the JSON Schema of a journal entry",
+    text: "JSON Schema, draft 2020-12. It lists every event type, so the schema and a journal are enough to \
+           check a run again. The rule of each invariant is under x-invariants.",
     query: &[],
     body: None,
     answers: &[Answer {

@@ -30,20 +30,23 @@ pub(super) const REFUSALS: [&str; 10] = [
 
 /// Who waits.
 pub(super) const AT_ONCE: Limit = Limit {
-    name: "askers at once",
+    name: "concurrent matrix, sweep and exploration requests",
     max: WAITING_MAX as u64,
-    text: "One answer that takes many runs is made at a time. One more who waits is refused: queue-full.",
+    text: "They are processed one at a time. Further requests are rejected with queue-full.",
 };
 
 /// The spec.
-pub(super) const BODY: Limit =
-    Limit { name: "bytes in the body", max: spec::BYTES_MAX as u64, text: "More is refused: too-large." };
+pub(super) const BODY: Limit = Limit {
+    name: "bytes in the body",
+    max: spec::BYTES_MAX as u64,
+    text: "A larger body is rejected with too-large.",
+};
 
 /// Who asks.
 pub(super) const OFTEN: Limit = Limit {
-    name: "runs, matrices, sweeps or orders asked for at once in a session",
+    name: "runs, matrices, sweeps or explorations in one burst per session",
     max: rate_limit::BURST as u64,
-    text: "One more is refused: flood. One is given back each second.",
+    text: "Further requests are rejected with flood. The allowance refills by one per second.",
 };
 
 /// An answer, with the cookie of whoever asked.
@@ -92,7 +95,7 @@ impl Turns {
     async fn take(&self) -> Result<[SemaphorePermit<'_>; 2], ApiError> {
         let full = || {
             ApiError::QueueFull(format!(
-                "{WAITING_MAX} wait for a matrix, a sweep or orders already; try again when some have theirs."
+                "{WAITING_MAX} matrix, sweep or exploration requests are already queued; try again later."
             ))
         };
         let place = self.places.try_acquire().map_err(|_| full())?;

@@ -22,13 +22,13 @@ pub const MATRIX: Call = Call {
     id: "tryCrashPoints",
     method: Method::POST,
     path: "/api/v1/matrix",
-    summary: "Crash at every point of a run",
-    text: "A calm run of the spec says which steps there are; then each of them is the place of a crash in a real run \
-           of its own, and the answer says what broke in it. Every point brings its spec, so any of them can be \
-           started and watched. Nothing of these runs is kept. Whoever hangs up breaks them off.",
+    summary: "Test every crash point of a run",
+    text: "Runs the spec once without a crash to list its steps, then once per step with a crash at that \
+           step, and reports which invariants each run violated. Each point includes its spec, so you can \
+           start that run and watch it. These runs are not stored. Closing the connection cancels them.",
     query: &[Parameter {
         name: "actor",
-        text: "Whose steps count; those of everybody when it is left out.",
+        text: "Crash only this actor. The default is every actor.",
         takes: Takes::Text("service-1"),
     }],
     body: Some(Content {
@@ -38,7 +38,7 @@ pub const MATRIX: Call = Call {
     }),
     answers: &[Answer {
         status: 200,
-        text: "What came of a crash at each point, in the order of the calm run.",
+        text: "The result for each crash point, in step order.",
         headers: &[],
         content: Some(Content { media: "application/json", schema: Some("Matrix"), example: None }),
     }],
@@ -59,7 +59,7 @@ pub const MATRIX: Call = Call {
         Limit {
             name: "crash points",
             max: POINTS_MAX as u64,
-            text: "A run with more steps is refused: bad-spec.",
+            text: "A run with more steps is rejected with bad-spec.",
         },
         many_runs::AT_ONCE,
         many_runs::BODY,

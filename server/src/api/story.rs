@@ -23,19 +23,19 @@ pub const STORY: Call = Call {
     id: "getStory",
     method: Method::GET,
     path: "/api/v1/runs/{id}/story",
-    summary: "The story of a run that is over",
-    text: "What the strategy promised and what came of it, invariant by invariant; why it held or broke, in sentences that \
-           cite their entries (`[7]` in a text stands for entry 7, and every name and figure beside it occurs in a cited \
-           entry or in `counts`); and what to try next, each with an address on this server. Told from the journal alone.",
+    summary: "Explain a finished run",
+    text: "Returns the strategy's guarantee and the result for each invariant, why it held or was violated, \
+           and links to runs to try next. The explanation is derived from the journal only. `[7]` cites \
+           entry 7, and every name and number beside a citation occurs in a cited entry or in `counts`.",
     query: &[Parameter {
         name: "as",
-        text: "What it is told as: JSON, or HTML as the lab's own pages show it.",
+        text: "The format: JSON, or the HTML that the run's page shows.",
         takes: Takes::Name(&FORMS),
     }],
     body: None,
     answers: &[Answer {
         status: 200,
-        text: "The story.",
+        text: "The explanation.",
         headers: &[],
         content: Some(Content {
             media: "application/json, text/html",
@@ -48,9 +48,13 @@ pub const STORY: Call = Call {
         Limit {
             name: "sentences about what happened",
             max: SENTENCES_MAX as u64,
-            text: "Every broken invariant has its own; what was seen besides is left out first.",
+            text: "Each violated invariant gets a sentence; other observations are dropped first.",
         },
-        Limit { name: "things to try next", max: STEPS_MAX as u64, text: "The most telling ones." },
+        Limit {
+            name: "things to try next",
+            max: STEPS_MAX as u64,
+            text: "The most relevant ones are returned.",
+        },
     ],
     handler: || get(show),
 };

@@ -19,11 +19,11 @@ pub const SWEEP: Call = Call {
     id: "sweepContention",
     method: Method::POST,
     path: "/api/v1/sweep",
-    summary: "Throughput under more and more contention",
-    text: "Runs the workload live with 1, 2, 4, 8 and 16 who ask at the same time, one run after the other, each of them \
-           with a few requests and with enough for all, and tells how many requests were carried out in a second of real \
-           time. Nothing of these runs is kept. It compares strategies on this machine at this moment, and is no \
-           benchmark. Whoever hangs up breaks it off.",
+    summary: "Measure throughput under increasing contention",
+    text: "Runs the workload live with 1, 2, 4, 8 and 16 concurrent clients, one run at a time, and reports \
+           completed requests per second of real time. Each client sends a few requests, and there is \
+           enough stock for all of them. Use it to compare strategies on this machine; it is not a \
+           benchmark. These runs are not stored. Closing the connection cancels them.",
     query: &[],
     body: Some(Content {
         media: "application/json",
@@ -32,7 +32,7 @@ pub const SWEEP: Call = Call {
     }),
     answers: &[Answer {
         status: 200,
-        text: "A point for each number of askers.",
+        text: "One point for each number of clients.",
         headers: &[],
         content: Some(Content { media: "application/json", schema: Some("Sweep"), example: None }),
     }],

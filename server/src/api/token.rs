@@ -71,7 +71,8 @@ impl Session {
     pub fn place<'a>(&self, state: &'a AppState) -> Result<Place<'a>, ApiError> {
         state.rate_limiter.place(self.id, |run| state.lab.is_open(run)).ok_or_else(|| {
             ApiError::QueueFull(format!(
-                "{OPEN_MAX} runs of this session go on or wait, the most that one may have; try again when one is over."
+                "This session has reached its limit of {OPEN_MAX} running or queued runs; try again when \
+                 one has finished."
             ))
         })
     }

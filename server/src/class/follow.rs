@@ -45,14 +45,15 @@ pub const FOLLOW: Call = Call {
     id: "getFollowed",
     method: Method::GET,
     path: "/api/v1/follow",
-    summary: "What screens that follow are to show",
-    text: "What whoever leads looks at: the teacher in a shared lab, elsewhere everybody. The page `/follow` shows it, and \
-           goes along.",
+    summary: "Get the page that following screens show",
+    text: "Returns the leader's current page, which `/follow` displays and tracks. On a shared server the \
+           teacher leads; otherwise every client does.",
     query: &[],
     body: None,
     answers: &[Answer {
         status: 200,
-        text: "The run and its page, or null before the first one and when that run was forgotten or that system has stopped.",
+        text: "The run and its page. Both are null before the first run, and after the run is deleted or \
+               the system stops.",
         headers: &[],
         content: Some(LED),
     }],
@@ -66,29 +67,36 @@ pub const LEAD: Call = Call {
     id: "lead",
     method: Method::PUT,
     path: "/api/v1/follow",
-    summary: "Lead the screens that follow",
-    text: "Pages tell so what they show. From somebody who does not lead it changes nothing, and the answer names no page.",
+    summary: "Set the page that following screens show",
+    text: "Pages call this to report what they show. If the caller is not the leader, nothing changes and \
+           the response has no page.",
     query: &[
         Parameter {
             name: "page",
-            text: "A run's page, one with runs side by side, or /dashboard?system=ID.",
+            text: "The address of a run's page, a comparison, or /dashboard?system=ID.",
             takes: Takes::Text("/runs/0198a7e2-0000-7000-8000-000000000000"),
         },
         Parameter {
             name: "shown",
-            text: "How far it is shown: so many entries of a run, so many microseconds of several. All of it without.",
+            text: "The playback position: entries for one run, microseconds for a comparison. The default \
+                   is the end.",
             takes: Takes::Text("12"),
         },
-        Parameter { name: "picked", text: "The entry that was picked.", takes: Takes::Text("7") },
+        Parameter { name: "picked", text: "The selected entry.", takes: Takes::Text("7") },
         Parameter {
             name: "lit",
-            text: "The pieces of evidence that are lit, in order.",
+            text: "The highlighted evidence entries, in order.",
             takes: Takes::Text("3,5"),
         },
-        Parameter { name: "picture", text: "Which picture it is.", takes: Takes::Name(&View::NAMES) },
+        Parameter { name: "picture", text: "The diagram type.", takes: Takes::Name(&View::NAMES) },
     ],
     body: None,
-    answers: &[Answer { status: 200, text: "What is led to now.", headers: &[], content: Some(LED) }],
+    answers: &[Answer {
+        status: 200,
+        text: "The page that following screens now show.",
+        headers: &[],
+        content: Some(LED),
+    }],
     refusals: &["bad-query"],
     limits: &[],
     handler: || put(show),
@@ -236,7 +244,6 @@ async fn go_along(
     if let Some(page) = led(&state).await?.page {
         return Ok(Redirect::to(&page).into_response());
     }
-    let body =
-        "<p>Nothing has been started yet. This screen will show the next run or dashboard by itself.</p>";
+    let body = "<p>Nothing is running yet. The next run or dashboard will appear here automatically.</p>";
     Ok(page(&nonce, "Waiting for a run", Some(LOOK_AGAIN_S), body).into_response())
 }

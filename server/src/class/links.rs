@@ -20,8 +20,9 @@ const STRATEGIES: &str = "strategies";
 /// # Errors
 /// A sentence, when there is no workbench, its form is wrong, or an engine is not here.
 pub(super) fn spec_of(link: &str, catalog: &Catalog) -> Result<Spec, String> {
-    let not_one =
-        || "That is not the address of a workbench: open one, set it up, and copy its address.".to_owned();
+    let not_one = || {
+        "That is not a lab address. Open a lab, choose its settings, and copy the page's address.".to_owned()
+    };
     let uri: Uri = link.trim().parse().map_err(|_| not_one())?;
     let lab = uri.path().strip_prefix(LABS).ok_or_else(not_one)?;
     let Query(pairs) = Query::<Vec<(String, String)>>::try_from_uri(&uri).map_err(|_| not_one())?;
@@ -74,7 +75,7 @@ pub(super) fn missing(link: &str, catalog: &Catalog) -> Option<String> {
 
 /// Checks the protections, the traffic and the engines in a dashboard's address.
 fn check_dashboard(link: &str, catalog: &Catalog) -> Result<(), String> {
-    let uri: Uri = link.trim().parse().map_err(|_| "That is no address.".to_owned())?;
+    let uri: Uri = link.trim().parse().map_err(|_| "That is not a valid address.".to_owned())?;
     let Query(pairs) =
         Query::<Vec<(String, String)>>::try_from_uri(&uri).map_err(|error| error.to_string())?;
     for (key, value) in &pairs {
@@ -103,7 +104,7 @@ fn check_dashboard(link: &str, catalog: &Catalog) -> Result<(), String> {
 
 /// Whether the address of strategies side by side is right, and each of them can be played.
 fn check_compared(link: &str, catalog: &Catalog) -> Result<(), String> {
-    let uri: Uri = link.trim().parse().map_err(|_| "That is no address.".to_owned())?;
+    let uri: Uri = link.trim().parse().map_err(|_| "That is not a valid address.".to_owned())?;
     let Query(pairs) =
         Query::<Vec<(String, String)>>::try_from_uri(&uri).map_err(|error| error.to_string())?;
     let value = |key: &str| pairs.iter().find(|(name, _)| name == key).map(|(_, value)| value.as_str());

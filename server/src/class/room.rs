@@ -49,16 +49,16 @@ async fn room(
     let shown = escaped(&origin(&state, share, &headers));
     let way_in = way_in(&state, share, &headers, "/");
     let body = format!(
-        "{way_in}{}<p>A screen that is to show whatever you start: <a href=\"/follow\">{shown}/follow</a></p>\
+        "{way_in}{}<p>To mirror what you start on another screen, open <a href=\"/follow\">{shown}/follow</a></p>\
          <p>The audience orders from your system at <a href=\"{BUY}\">{shown}{BUY}</a></p>\
-         <nav><a class=\"button\" href=\"/dashboard\">The dashboard</a><a class=\"button\" href=\"{INVITATION}\">Invite to Buy</a>\
-         <a class=\"button\" href=\"/\">To the labs</a><a class=\"button\" href=\"/talk\">The talk</a>\
-         <a class=\"button\" href=\"/room/ask\">Ask the room</a><a class=\"button\" href=\"{QUESTION}\">The last question</a></nav>\
+         <nav><a class=\"button\" href=\"/dashboard\">Dashboard</a><a class=\"button\" href=\"{INVITATION}\">Invite to Buy</a>\
+         <a class=\"button\" href=\"/\">Home</a><a class=\"button\" href=\"/talk\">Talk</a>\
+         <a class=\"button\" href=\"/room/ask\">Ask the room</a><a class=\"button\" href=\"{QUESTION}\">Current question</a></nav>\
          <details><summary>Clear the room</summary><form method=\"post\" action=\"/room/clear\">\
          <button>Stop all systems and runs, and delete all votes and unpinned runs</button></form></details>",
         talk::keys(&nonce)
     );
-    Ok(page(&nonce, "The room", None, &body))
+    Ok(page(&nonce, "Classroom", None, &body))
 }
 
 /// How others come to a page: its address, the code in large letters, and both as a QR code. For those who are in.
@@ -66,8 +66,8 @@ pub(super) fn way_in(state: &AppState, share: &Share, headers: &HeaderMap, to: &
     let (code, origin) = (share.code(), origin(state, share, headers));
     let shown = escaped(&format!("{origin}{}", to.trim_end_matches('/')));
     format!(
-        "<div class=\"way-in\"><div><p>Open <strong>{shown}</strong> and type</p><p class=\"code\">{}</p></div>\
-         <div class=\"qr\" role=\"img\" aria-label=\"The address with the code, for a telephone's camera\">{}</div></div>",
+        "<div class=\"way-in\"><div><p>Open <strong>{shown}</strong> and enter this code</p><p class=\"code\">{}</p></div>\
+         <div class=\"qr\" role=\"img\" aria-label=\"QR code with the address and the join code\">{}</div></div>",
         escaped(code),
         picture(&format!("{origin}/join?code={code}&to={to}"))
     )
@@ -120,10 +120,10 @@ async fn clear(
     }
     let left = match left {
         0 => String::new(),
-        left => format!(" Still ending: {left}. Clear the room again in a moment."),
+        left => format!(" Still stopping: {left}. Clear the room again in a moment."),
     };
     let body = format!(
-        "<p role=\"status\">Runs that were ended or forgotten: {cleared}.{left}{stopped}</p>\
+        "<p role=\"status\">Runs deleted: {cleared}.{left}{stopped}</p>\
          <nav><a class=\"button\" href=\"/room\">Back to the room</a></nav>"
     );
     Ok(page(&nonce, "The room is cleared", None, &body))
@@ -143,7 +143,7 @@ async fn forget(lab: &Lab, id: &str) -> Result<bool, engine::Error> {
 
 /// What a lab that nobody shares says at the doors of a room.
 pub(super) fn not_shared(path: &str) -> ApiError {
-    ApiError::NoSuchPath(format!("{path}, because this lab is not shared; start it with --share"))
+    ApiError::NoSuchPath(format!("{path}, because this server is not shared; start it with --share"))
 }
 
 /// The keys, for the teacher alone.

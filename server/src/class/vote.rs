@@ -95,8 +95,8 @@ async fn asked(
     let share = state.share.as_ref().ok_or_else(|| not_shared(VOTE))?;
     let is_teacher = share.guest(headers) == Guest::Teacher;
     let Some(question) = state.ballot.question() else {
-        let more = if is_teacher { "<p><a href=\"/room/ask\">Ask the room something</a></p>" } else { "" };
-        let body = format!("<p>Nothing is asked yet. This page will show the question by itself.</p>{more}");
+        let more = if is_teacher { "<p><a href=\"/room/ask\">Ask a question</a></p>" } else { "" };
+        let body = format!("<p>No question yet. It will appear here automatically.</p>{more}");
         return Ok(page(nonce, TITLE, Some(LOOK_AGAIN_S), &body));
     };
     let run = answer(state, &question).await?;
@@ -199,23 +199,23 @@ async fn vote(
     let known = cookies::cookie(&headers, VOTER).filter(|voter| (1..=VOTER_MAX).contains(&voter.len()));
     let voter = known.map_or_else(|| Uuid::new_v4().simple().to_string(), str::to_owned);
     let problem = match Guess::ALL.into_iter().find(|(_, name, _)| *name == guess) {
-        None => "There is no such answer.",
+        None => "That is not one of the answers.",
         Some((guess, ..)) => match state.ballot.vote(question, &voter, guess) {
             Ok(()) => {
                 let mut kept = HeaderMap::new();
                 cookies::keep(&mut kept, VOTER, &voter, VOTE);
                 return Ok((kept, Redirect::to(&address(query.as_deref()))).into_response());
             }
-            Err(Refused::Passed) => "Another question is asked by now.",
-            Err(Refused::Begun) => "The run has begun: votes count before it.",
-            Err(Refused::Full) => "So many have voted that no more votes are counted.",
+            Err(Refused::Passed) => "That question is closed.",
+            Err(Refused::Begun) => "Voting closed when the run started.",
+            Err(Refused::Full) => "This question has reached its limit of votes.",
         },
     };
     let body = format!(
         "<p role=\"alert\">{problem}</p><nav><a class=\"button\" href=\"{}\">Back to the question</a></nav>",
         address(query.as_deref())
     );
-    Ok(page(&nonce, "Not counted", None, &body).into_response())
+    Ok(page(&nonce, "Vote not counted", None, &body).into_response())
 }
 
 /// Where the teacher chooses the next question.

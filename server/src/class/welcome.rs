@@ -40,18 +40,18 @@ async fn show(
     let is_asked = state.ballot.question().as_ref().is_some_and(Question::is_open);
     // What is to be done now stands out.
     let (told, vote, labs) = if is_asked {
-        ("The room is asked what will happen in the next run.", "button first", "button")
+        ("A vote is open: predict the outcome of the next run.", "button first", "button")
     } else {
-        ("Nothing is asked at the moment. When something is, this page says so.", "button", "button first")
+        ("No vote is open. This page updates when the teacher asks a question.", "button", "button first")
     };
     let buy = match state.owners.teachers(&state.systems) {
         Some(_) => format!("<a class=\"button\" href=\"{BUY}\">Buy in the teacher's shop</a>"),
         None => String::new(),
     };
     let body = format!(
-        "<p role=\"status\">{told}</p><nav><a class=\"{vote}\" href=\"{VOTE}\">Say what will happen</a>{buy}\
-         <a class=\"button\" href=\"/follow\">Watch what the teacher starts</a>\
+        "<p role=\"status\">{told}</p><nav><a class=\"{vote}\" href=\"{VOTE}\">Vote</a>{buy}\
+         <a class=\"button\" href=\"/follow\">Follow the teacher's screen</a>\
          <a class=\"{labs}\" href=\"/\">Try it yourself</a></nav>"
     );
-    Ok(page(&nonce, "You are in", Some(LOOK_AGAIN_S), &body).into_response())
+    Ok(page(&nonce, "You have joined", Some(LOOK_AGAIN_S), &body).into_response())
 }

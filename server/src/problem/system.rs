@@ -73,13 +73,13 @@ impl SystemProblem {
     /// Status, stable name and title.
     pub(super) fn face(&self) -> (StatusCode, &'static str, &'static str) {
         match self {
-            Self::BadBody(_) => (StatusCode::UNPROCESSABLE_ENTITY, "bad-body", "The request is wrong"),
+            Self::BadBody(_) => (StatusCode::UNPROCESSABLE_ENTITY, "bad-body", "Invalid request"),
             Self::NoSuchSystem(_) | Self::Stopped | Self::NoTeachersSystem => {
                 (StatusCode::NOT_FOUND, "no-such-system", "No such system")
             }
             Self::NoSuchTable(_) => (StatusCode::NOT_FOUND, "no-such-table", "No such table"),
             Self::NoSuchAnomaly(_) => (StatusCode::NOT_FOUND, "no-such-anomaly", "No such anomaly"),
-            Self::NotYours(_) => (StatusCode::FORBIDDEN, "not-yours", "Not yours"),
+            Self::NotYours(_) => (StatusCode::FORBIDDEN, "not-yours", "Not the owner"),
             Self::Limit(_) => (StatusCode::TOO_MANY_REQUESTS, "system-limit", "A limit is reached"),
             Self::Busy(_) => (StatusCode::TOO_MANY_REQUESTS, "system-busy", "The system is overloaded"),
             Self::SoldOut(_) => (StatusCode::CONFLICT, "sold-out", "Sold out"),

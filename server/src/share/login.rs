@@ -88,7 +88,7 @@ async fn join(
         let is_wanted = typed.to != "/" && is_ours(&typed.to);
         return admit(JOIN, share.code(), if is_wanted { &typed.to } else { WELCOME });
     }
-    let sentence = "That is not the join code. It is on the teacher's screen.";
+    let sentence = "Wrong join code. The code is on the teacher's screen.";
     let known = Known { code: String::new(), to: typed.to };
     (StatusCode::FORBIDDEN, door(&nonce, sentence, &known)).into_response()
 }
@@ -101,7 +101,7 @@ async fn teach(
     if let Some(key) = uri.path().strip_prefix(TEACH).filter(|key| share.is_teacher(key)) {
         return admit(TEACHER, key, "/room");
     }
-    let sentence = "That is not the teacher's link. The server prints a new one each time it starts.";
+    let sentence = "This teacher's link is not valid. The server prints a new one each time it starts.";
     (StatusCode::FORBIDDEN, door(&nonce, sentence, &Known::default())).into_response()
 }
 
@@ -122,7 +122,7 @@ fn door(nonce: &Nonce, problem: &str, known: &Known) -> Html<String> {
     let code: String = known.code.chars().take(CODE_SHOWN_MAX).collect();
     let problem = if problem.is_empty() { String::new() } else { format!("<p role=\"alert\">{problem}</p>") };
     let body = format!(
-        "<p>This lab is shared with a room. Type the join code to come in.</p>{problem}\
+        "<p>Enter the join code from the teacher's screen.</p>{problem}\
          <form method=\"post\" action=\"/join\"><label for=\"code\">Join code</label>\
          <input id=\"code\" name=\"code\" autocomplete=\"off\" autocapitalize=\"characters\" spellcheck=\"false\" \
          maxlength=\"{CODE_SHOWN_MAX}\" value=\"{}\" required>\
@@ -130,5 +130,5 @@ fn door(nonce: &Nonce, problem: &str, known: &Known) -> Html<String> {
         escaped(&code),
         escaped(&known.to)
     );
-    page(nonce, "Join the lab", None, &body)
+    page(nonce, "Join the class", None, &body)
 }

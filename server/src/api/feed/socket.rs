@@ -34,7 +34,7 @@ pub(in crate::api) enum Cut {
 }
 
 /// Why a client is sent away whose message was not read.
-const UNHEARD: &str = "a message from the client was too long, or could not be read";
+const UNHEARD: &str = "a client message was too long or invalid";
 
 /// How a client wants to be told.
 #[derive(Debug, Clone, Copy)]

@@ -11,7 +11,7 @@ use crate::state::WAITING_MAX;
 const RUN: Content = json("RunSummary", Some(examples::RUN));
 const TOKEN: (&str, &str) =
     ("interleave-run-token", "The run's token, for programs; browsers get it as a cookie.");
-const LOCATION: (&str, &str) = ("Location", "Where the run is.");
+const LOCATION: (&str, &str) = ("Location", "The URL of the run.");
 
 /// `POST /runs`.
 pub const CREATE: Call = Call {
@@ -19,15 +19,16 @@ pub const CREATE: Call = Call {
     method: Method::POST,
     path: "/api/v1/runs",
     summary: "Start a run",
-    text: "What the spec leaves out takes its default; an empty object is the classic picture. Everything that is \
-           wrong with a spec is told at once. Whoever creates a run gets its token; only a shared lab asks for it.",
+    text: "Omitted fields take their defaults, so an empty object is a valid spec. All validation errors \
+           are reported together. The response carries the run's token, which only a shared server \
+           requires.",
     query: &[],
     body: Some(json("SpecDraft", Some(examples::SPEC))),
     answers: &[
-        Answer { status: 201, text: "The run goes on.", headers: &[LOCATION, TOKEN], content: Some(RUN) },
+        Answer { status: 201, text: "The run has started.", headers: &[LOCATION, TOKEN], content: Some(RUN) },
         Answer {
             status: 202,
-            text: "The run waits for its turn; `position` is its place in the queue.",
+            text: "The run is queued; `position` is its place in the queue.",
             headers: &[LOCATION, TOKEN],
             content: Some(json("RunSummary", None)),
         },
@@ -48,17 +49,17 @@ pub const CREATE: Call = Call {
         Limit {
             name: "bytes in the body",
             max: spec::BYTES_MAX as u64,
-            text: "Room for the longest recorded schedule; more is refused: too-large.",
+            text: "This fits the longest recorded schedule. A larger body is rejected with too-large.",
         },
         Limit {
-            name: "runs asked for at once in a session",
+            name: "runs in one burst per session",
             max: rate_limit::BURST as u64,
-            text: "One more is refused: flood. One is given back each second.",
+            text: "Further runs are rejected with flood. The allowance refills by one per second.",
         },
         Limit {
-            name: "runs of one session that go on or wait",
+            name: "running or queued runs per session",
             max: rate_limit::OPEN_MAX as u64,
-            text: "One more is refused: queue-full. All sessions together have a larger bound.",
+            text: "Further runs are rejected with queue-full. The server also has a larger, overall limit.",
         },
     ],
     handler: || post(create),
@@ -69,25 +70,29 @@ pub const LIST: Call = Call {
     id: "listRuns",
     method: Method::GET,
     path: "/api/v1/runs",
-    summary: "The runs, newest first, page by page",
-    text: "`next` is what to ask for as `before` to get the next page; it is null on the last one. A page of very long specs \
-           holds fewer runs than `limit`, and `next` is there all the same.",
+    summary: "List runs, newest first",
+    text: "Pass `next` as `before` to get the next page; it is null on the last page. A page with very long \
+           specs can have fewer runs than `limit` and still have a `next`.",
     query: &[
         Parameter {
             name: "before",
-            text: "The last id of the page before; the id of a run.",
+            text: "The ID of the last run on the previous page.",
             takes: Takes::Text("01997d3e-8f00-7000-8000-000000000001"),
         },
         Parameter {
             name: "limit",
-            text: "How many runs the page holds at most.",
+            text: "The maximum number of runs to return.",
             takes: Takes::Number { min: 1, max: PAGE_MAX, default: PAGE_DEFAULT },
         },
     ],
     body: None,
     answers: &[ok("A page.", json("RunsPage", None))],
     refusals: &["bad-query"],
-    limits: &[Limit { name: "runs in a page", max: PAGE_MAX, text: "More are refused: bad-query." }],
+    limits: &[Limit {
+        name: "runs in a page",
+        max: PAGE_MAX,
+        text: "A larger `limit` is rejected with bad-query.",
+    }],
     handler: || get(list),
 };
 
@@ -96,21 +101,21 @@ pub const SHOW: Call = Call {
     id: "getRun",
     method: Method::GET,
     path: "/api/v1/runs/{id}",
-    summary: "Where a run stands",
-    text: "Its state, its spec, and once it is over its verdict with the price.",
+    summary: "Get a run",
+    text: "Returns the run's state and spec, and its verdict and metrics once it has finished.",
     query: &[Parameter {
         name: "wait",
-        text: "For so many seconds the answer waits until the run is over; without it, or after them, it says where the run stands. \
-               It says so at once when too many wait already, and when the server stops.",
+        text: "Wait up to this many seconds for the run to finish, then return its current state. The \
+               server responds immediately if too many requests are waiting or if it is stopping.",
         takes: Takes::Number { min: 0, max: WAIT_S_MAX, default: 0 },
     }],
     body: None,
     answers: &[ok("The run.", RUN)],
     refusals: &["no-such-run", "bad-query"],
     limits: &[Limit {
-        name: "askers who wait at once",
+        name: "waiting requests",
         max: WAITING_MAX as u64,
-        text: "One more is told at once where the run stands, and may ask again after a while.",
+        text: "Further requests get the current state immediately, and can poll again.",
     }],
     handler: || get(show),
 };
@@ -120,11 +125,11 @@ pub const CANCEL: Call = Call {
     id: "cancelRun",
     method: Method::POST,
     path: "/api/v1/runs/{id}/cancel",
-    summary: "End a run that goes on or waits",
-    text: "Its journal says that it was interrupted, and is kept.",
+    summary: "Cancel a running or queued run",
+    text: "The journal is kept and records the interruption.",
     query: &[],
     body: None,
-    answers: &[ok("The run as it stands after the cancel was taken.", json("RunSummary", None))],
+    answers: &[ok("The run after the cancellation was accepted.", json("RunSummary", None))],
     refusals: &["no-such-run", "already-over", "not-yours"],
     limits: &[],
     handler: || post(cancel),
@@ -135,11 +140,11 @@ pub const FORGET: Call = Call {
     id: "forgetRun",
     method: Method::DELETE,
     path: "/api/v1/runs/{id}",
-    summary: "Forget a run that is over, with its journal",
+    summary: "Delete a finished run and its journal",
     text: "",
     query: &[],
     body: None,
-    answers: &[Answer { status: 204, text: "It is forgotten.", headers: &[], content: None }],
+    answers: &[Answer { status: 204, text: "The run was deleted.", headers: &[], content: None }],
     refusals: &["no-such-run", "still-running", "not-yours", "no-room"],
     limits: &[],
     handler: || delete(forget),
@@ -151,8 +156,8 @@ pub const PIN: Call = Call {
     method: Method::PUT,
     path: "/api/v1/runs/{id}/pin",
     summary: "Pin a run",
-    text: "When the journal is full, the oldest runs make room for new ones; a pinned run stays. Pinning it again \
-           changes nothing.",
+    text: "When the journal is full, the oldest runs are evicted; pinned runs are not. Pinning is \
+           idempotent.",
     query: &[],
     body: None,
     answers: &[ok("The run, pinned.", json("RunSummary", None))],
@@ -160,7 +165,7 @@ pub const PIN: Call = Call {
     limits: &[Limit {
         name: "bytes of specs and compressed entries in pinned runs",
         max: engine::PINNED_BYTES_MAX.unsigned_abs(),
-        text: "Half of what the journal holds; one more is refused: pins-full.",
+        text: "This is half of the journal's capacity. Further pins are rejected with pins-full.",
     }],
     handler: || put(pin),
 };
@@ -170,8 +175,8 @@ pub const UNPIN: Call = Call {
     id: "unpinRun",
     method: Method::DELETE,
     path: "/api/v1/runs/{id}/pin",
-    summary: "Let a pinned run go",
-    text: "It is kept until its room is needed.",
+    summary: "Unpin a run",
+    text: "The run is kept until its space is needed.",
     query: &[],
     body: None,
     answers: &[ok("The run, not pinned.", json("RunSummary", None))],

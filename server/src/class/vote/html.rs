@@ -46,7 +46,8 @@ fn facts(spec: &Spec, catalog: &Catalog) -> Vec<(String, String)> {
     }
     let comes_back = |crash: &Hardship| crash.kind == HardshipKind::Crash && crash.for_ms.is_none();
     if spec.hardships.iter().any(comes_back) {
-        facts.push(("After a crash".to_owned(), "it starts again, and knows only what is stored".to_owned()));
+        facts
+            .push(("After a crash".to_owned(), "the process restarts with only its stored state".to_owned()));
     }
     let choices = spec.schedule.choices().iter().take(CHOICES_MAX);
     let order: Vec<String> = choices.map(|Choice { actor, label, .. }| format!("{actor} {label}")).collect();
@@ -84,8 +85,10 @@ pub(super) fn voters_part(
         let class = if said == Some(guess) { " class=\"first\" aria-pressed=\"true\"" } else { "" };
         format!("<button name=\"guess\" value=\"{name}\"{class}>{words}</button>")
     });
-    let kept = said
-        .map_or("", |_| "<p role=\"status\">Your vote counts. Until the run begins you may change it.</p>");
+    let kept = said.map_or(
+        "",
+        |_| "<p role=\"status\">Your vote is recorded. You can change it until the run starts.</p>",
+    );
     format!(
         "<form method=\"post\" action=\"{to}\"><input type=\"hidden\" name=\"question\" value=\"{}\">{}</form>{kept}",
         question.number,
@@ -103,7 +106,7 @@ pub(super) fn before(
     let strategy = catalog.strategy(&question.spec.scenario, &question.spec.strategy);
     let strategy = strategy.map(|card| escaped(&card.title)).unwrap_or_default();
     let yours = said.map(|said| told(said, Some(run))).unwrap_or_default();
-    format!("<hr><p>Before that, {strategy}:</p>{}<p>{yours}</p>", came_out(Some(run), catalog, None))
+    format!("<hr><p>Previous question ({strategy}):</p>{}<p>{yours}</p>", came_out(Some(run), catalog, None))
 }
 
 /// What the teacher shows to all: the way here, how many have voted, and afterwards what they had said.
@@ -113,7 +116,7 @@ pub(super) fn teachers_part(
     catalog: &Catalog,
     way_in: &str,
 ) -> String {
-    let others = format!("<a class=\"button\" href=\"{ASK}\">Ask something else</a>");
+    let others = format!("<a class=\"button\" href=\"{ASK}\">Ask another question</a>");
     let picture = match question.picture {
         View::Lanes => String::new(),
         other => format!("&amp;{PICTURE_KEY}={}", other.name()),
@@ -155,17 +158,17 @@ pub(super) fn count(question: &Question) -> String {
 
 /// How the run came out, as far as it is known, with a link to its page or by another way there.
 fn came_out(run: Option<&RunSummary>, catalog: &Catalog, way: Option<&str>) -> String {
-    let Some(run) = run else { return "<p>The run was forgotten.</p>".into() };
+    let Some(run) = run else { return "<p>The run was deleted.</p>".into() };
     let words = match (outcome(run), &run.verdict) {
-        (Some(Guess::Holds), _) => "Every invariant held, in this run.".to_owned(),
-        (Some(_), Some(verdict)) => format!("It broke: {}.", breaches(verdict, catalog)),
+        (Some(Guess::Holds), _) => "All invariants held in this run.".to_owned(),
+        (Some(_), Some(verdict)) => format!("Violated: {}.", breaches(verdict, catalog)),
         _ if run.verdict.is_some() => {
-            "The run does not tell: it was cut off, or its journal does not say enough.".into()
+            "No result: the run was interrupted, or its journal is inconclusive.".into()
         }
-        _ => "The run goes on. Its answer will show here.".into(),
+        _ => "The run is in progress. The result will appear here.".into(),
     };
     format!(
-        "<p class=\"came-out\" role=\"status\"><strong>{}</strong> <a href=\"{}\">See it</a></p>",
+        "<p class=\"came-out\" role=\"status\"><strong>{}</strong> <a href=\"{}\">View the run</a></p>",
         escaped(&words),
         way.map_or_else(|| format!("/runs/{}", escaped(&run.id)), str::to_owned)
     )
@@ -191,10 +194,10 @@ fn told(said: Guess, run: Option<&RunSummary>) -> String {
     let words = Guess::ALL.into_iter().find(|(known, ..)| *known == said).map_or("", |(.., words)| words);
     let right = match run.and_then(outcome) {
         Some(right) if right == said => " You were right.",
-        Some(_) if said != Guess::Unknown => " It came out otherwise.",
+        Some(_) if said != Guess::Unknown => " The result was different.",
         _ => "",
     };
-    format!("You said: {words}.{right}")
+    format!("Your answer: {words}.{right}")
 }
 
 /// How many said what.
@@ -234,10 +237,10 @@ pub(super) fn questions(catalog: &Catalog, problem: &str, link: &str) -> String 
         format!("<p role=\"alert\">{}</p>", escaped(problem))
     };
     format!(
-        "{problem}<p>The room says at <strong>{VOTE}</strong> what will happen, and sees afterwards who was right. Nothing \
-         runs before you start it.</p><form method=\"post\"><label for=\"link\">The address of a workbench</label>\
+        "{problem}<p>Participants predict the outcome at <strong>{VOTE}</strong> and then see who was right. Nothing \
+         runs on their screens until you start it.</p><form method=\"post\"><label for=\"link\">Address of a lab page</label>\
          <input id=\"link\" name=\"link\" maxlength=\"8000\" value=\"{}\" required><button>Ask</button></form>\
-         <p>Or one of these:</p><ul>{}</ul><nav><a class=\"button\" href=\"/room\">Back to the room</a></nav>",
+         <p>Or choose a run:</p><ul>{}</ul><nav><a class=\"button\" href=\"/room\">Back to the room</a></nav>",
         escaped(link),
         choices.collect::<String>()
     )
