@@ -24,7 +24,7 @@ const TAKEN_FOR: Duration = Duration::from_secs(5);
 /// Where a body goes that was not read to its end.
 type Left = Arc<Mutex<Option<Body>>>;
 
-/// A body that comes back when whoever has it lets it go.
+/// A body that is handed back for draining when the handler drops it.
 struct Lent {
     body: Body,
     left: Left,
@@ -59,7 +59,7 @@ impl Drop for Lent {
     }
 }
 
-/// Answers, and takes in what is left of the request.
+/// Runs the handler and drains the rest of the request body.
 pub async fn drain(request: Request, next: Next) -> Response {
     if request.body().is_end_stream() {
         return next.run(request).await;
@@ -69,7 +69,7 @@ pub async fn drain(request: Request, next: Next) -> Response {
     let lent = Arc::clone(&left);
     let mut response = next.run(request.map(|body| Body::new(Lent { body, left: lent }))).await;
     let body = left.lock().unwrap_or_else(PoisonError::into_inner).take();
-    // Whoever asks first whether to send the body has not sent it.
+    // A client that sent `Expect: 100-continue` has not sent the body.
     if let Some(body) = body
         && (asks_first || !timeout(TAKEN_FOR, ends(body)).await.unwrap_or_default())
     {

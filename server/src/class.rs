@@ -31,22 +31,22 @@ use crate::state::AppState;
 use room::not_shared;
 use talk::Talk;
 
-/// What the talk's page says in a class that has none.
+/// The talk page's body when no talk is loaded.
 const NO_TALK: &str = "<p>This server has no talk. To load one, a list of runs with your notes, use \
                        <code>interleave serve --share --playlist FILE</code>.</p><nav><a class=\"button\" \
                        href=\"/\">Home</a></nav>";
-/// The pages that only a class has.
+/// The pages that need a shared server.
 const DOORS: [&str; 6] = ["/join", "/room", "/room/ask", "/talk", vote::VOTE, welcome::WELCOME];
-/// What they say where there is none.
+/// Their body on a server that is not shared.
 const ALONE: &str = "<p>This page needs a shared server, and this server is not shared.</p><p>With \
                      <code>interleave serve --share</code>, others can join with a code, vote on the \
                      outcome of a run and follow your screen. <code>--playlist FILE</code> adds a talk: a \
                      list of runs with your notes.</p><nav><a class=\"button\" href=\"/\">Home</a></nav>";
 
-/// What `serve` was told about a class.
+/// The classroom options of `serve`.
 #[derive(Debug, Default)]
 pub struct Class {
-    /// The keys of a lab that is shared with others.
+    /// The join code and teacher key of a shared server.
     pub share: Option<Share>,
     /// The talk.
     pub talk: Option<Talk>,
@@ -57,7 +57,7 @@ pub fn routes(state: AppState) -> Router {
     let pages = room::routes().merge(welcome::routes()).merge(vote::routes());
     let pages = pages.merge(talk::routes()).merge(follow::routes()).merge(buy::routes());
     let is_shared = state.share.is_some();
-    // A door stands where there is somebody to let in.
+    // A shared server registers `/join` itself.
     let alone =
         state.share.is_none().then(|| Router::new().route("/join", get(async || not_shared("/join"))));
     pages
@@ -66,8 +66,7 @@ pub fn routes(state: AppState) -> Router {
         .with_state(state)
 }
 
-/// Whoever opens a teacher's page in a browser, and has not got the key or has started the server for one alone, reads so on a
-/// page; a program gets the problem as data.
+/// Turns 403 and 404 responses of classroom pages into HTML for browsers. Other clients get problem+json.
 async fn for_people(is_shared: bool, request: Request, next: Next) -> Response {
     let accepts = request.headers().get(header::ACCEPT).and_then(|value| value.to_str().ok());
     let reads = accepts.is_some_and(|accepts| accepts.contains("text/html"));

@@ -29,30 +29,30 @@ use tower::{ServiceExt, service_fn};
 use metered_stream::{Flow, MeteredStream};
 use timed_body::TimedBody;
 
-/// After so long without a place those who ask for nothing are asked to leave, and again each time.
+/// How long a new connection waits for a slot before idle connections are closed; this repeats.
 const CROWDED: Duration = Duration::from_millis(50);
-/// Nobody is asked to leave sooner: whoever has just come is about to ask.
+/// The minimum age of a connection to close: a new one is about to send a request.
 const WELCOME: Duration = Duration::from_secs(1);
-/// How long somebody who is asked to leave may take for a last question. Whoever sends the beginning of one, and then nothing,
-/// would else keep a place for as long as a head may take.
+/// How long a closing connection may take to send a last request. Otherwise a partial request would hold its slot until the
+/// header timeout.
 const LAST_QUESTION: Duration = Duration::from_millis(100);
-/// How long the body of a question may still take then. Forms and specs come with their heads, or soon after them.
+/// How long that request's body may take. Forms and specs arrive with their headers or soon after.
 const LAST_BODY: Duration = Duration::from_secs(2);
-/// How long the last answer may wait for its reader. Whoever asks and reads nothing would else keep a place for ever.
+/// How long the last response may go unread. Otherwise a client that never reads would hold its slot for ever.
 const LAST_READING: Duration = Duration::from_secs(10);
-/// Whoever takes so many bytes in that time does read.
+/// A client that reads this many bytes in that time is making progress.
 const READING_BYTES_MIN: usize = 64 * 1024;
 /// When no connection can be taken, the machine has run out of something; it may have some again soon.
 const ACCEPT_AGAIN: Duration = Duration::from_secs(1);
 
-/// What connections may take.
+/// Limits on connections.
 #[derive(Debug, Clone, Copy)]
 pub struct Bounds {
     /// How many there are at once. Websockets are counted apart.
     pub connections: usize,
     /// How long a request's head may take to come, also the next one on the same connection.
     pub head: Duration,
-    /// How long its body may take to come, whoever reads it.
+    /// The timeout for a request's body, whichever handler reads it.
     pub body: Duration,
 }
 
@@ -63,8 +63,8 @@ impl Default for Bounds {
     }
 }
 
-/// Answers until `stop` is cancelled, and returns when the last answer is out. Whoever finds no place waits, and those who ask
-/// for nothing make room.
+/// Serves until `stop` is cancelled and the last response is sent. When all slots are taken, new connections wait and idle
+/// ones are closed.
 pub async fn answer(listener: TcpListener, router: Router, bounds: Bounds, stop: CancellationToken) {
     let (places, crowd) = (Arc::new(Semaphore::new(bounds.connections)), Arc::new(Notify::new()));
     let (connections, router) = (TaskTracker::new(), router.with_state(()));
@@ -87,7 +87,7 @@ pub async fn answer(listener: TcpListener, router: Router, bounds: Bounds, stop:
                     attend(stream, service, bounds, leaves).await;
                 });
             }
-            // Whoever came has gone again.
+            // The client has already disconnected.
             Err(error) if is_of_client(&error) => {}
             Err(error) => {
                 tracing::error!(%error, "no connection can be taken");
@@ -168,8 +168,8 @@ fn counted(
     })
 }
 
-/// Returns once nothing is under way, and nothing waits to be sent, when as much time has passed as a last question may take.
-/// Whoever sends the beginning of a body, and then nothing, is not waited for, nor whoever does not read.
+/// Returns when the grace period for a last request has passed and nothing is in progress or unsent. It does not wait for a
+/// client that stalls while sending a body or reading.
 async fn silence(under_way: &UnderWay, flow: &Flow) {
     let (asked, mut unread) = (Instant::now(), Duration::ZERO);
     loop {

@@ -12,8 +12,7 @@ pub fn cookie<'a>(headers: &'a HeaderMap, name: &str) -> Option<&'a str> {
     pairs.find_map(|(found, value)| (found == name).then_some(value))
 }
 
-/// Gives a browser a cookie for everything below a path. No script reads it, and what a page of a stranger sends does not
-/// carry it.
+/// Sets a cookie for a path. Scripts cannot read it, and other sites' pages cannot send it.
 pub fn keep(headers: &mut HeaderMap, name: &str, value: &str, path: &str) {
     let cookie = format!("{name}={value}; Path={path}; Max-Age={KEEP_S}; HttpOnly; SameSite=Lax");
     if let Ok(value) = HeaderValue::from_str(&cookie) {

@@ -18,9 +18,9 @@ use crate::state::AppState;
 
 /// The port that a URL need not name.
 const HTTP_PORT: u16 = 80;
-/// How a proxy that asks by a name of its own says what it was asked with. Whoever forges it only loses their own cookies.
+/// The scheme that the client used to reach a proxy. A client that forges it loses only its own cookies.
 const FORWARDED_PROTO: &str = "x-forwarded-proto";
-/// What helps where a shared lab's own pages come under another name than it is asked by.
+/// The hint for a shared server whose Origin and Host differ.
 const BEHIND_A_PROXY: &str = " If that is this server behind a proxy, start it with --host and that name.";
 /// No refusal repeats more of a header than this, in characters.
 const ECHO_MAX: usize = 100;
@@ -39,7 +39,7 @@ impl Hosts {
     pub fn of(address: SocketAddr, share: Option<Arc<Share>>) -> Self {
         let port = address.port();
         let loopback = ["127.0.0.1", "localhost", "[::1]"].map(|name| format!("{name}:{port}"));
-        // Nobody can go to the address that stands for all.
+        // The unspecified address is not a destination.
         let own = (!address.ip().is_unspecified()).then(|| address.to_string());
         let mut names: Vec<String> = own.into_iter().chain(loopback).collect();
         if port == HTTP_PORT {
@@ -91,7 +91,7 @@ fn address_in(host: &str) -> Option<SocketAddr> {
     host.parse().ok().or_else(|| format!("{host}:{HTTP_PORT}").parse().ok())
 }
 
-/// Lets a request pass, or refuses it. What came through TLS is given cookies that go back no other way.
+/// Checks Host and Origin, and marks cookies as `Secure` if the request came through TLS.
 pub async fn check(State(state): State<AppState>, request: Request, next: Next) -> Response {
     let named = text(request.headers(), &header::HOST);
     let host = named.or_else(|| request.uri().authority().map(|authority| authority.to_string()));

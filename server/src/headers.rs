@@ -6,7 +6,7 @@ use axum::middleware::Next;
 use axum::response::Response;
 use leptos::nonce::Nonce;
 
-/// What is the same on every answer. Nothing may be guessed, told on, or framed by others.
+/// Headers of every response: no MIME sniffing, cross-origin referrers or framing.
 const FIXED: [(HeaderName, &str); 4] = [
     (header::X_CONTENT_TYPE_OPTIONS, "nosniff"),
     (header::REFERRER_POLICY, "same-origin"),
@@ -18,7 +18,7 @@ const FIXED: [(HeaderName, &str); 4] = [
 #[derive(Clone)]
 pub struct PageNonce(pub Nonce);
 
-/// Draws the request's nonce, and puts the headers on the answer.
+/// Generates the request's nonce and adds the headers to the response.
 pub async fn protect(mut request: Request, next: Next) -> Response {
     let nonce = Nonce::new();
     request.extensions_mut().insert(PageNonce(nonce.clone()));

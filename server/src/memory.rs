@@ -25,8 +25,8 @@ thread_local! {
     static DONE: Cell<u64> = const { Cell::new(0) };
 }
 
-/// Begins one round after the other, and never ends. Each thread has a heap of its own, so the workers are woken: they take part
-/// when they lie down again.
+/// Starts collection rounds for ever. Each thread has its own heap, so the workers are woken and collect when they park
+/// again.
 pub async fn rounds() -> ! {
     let runtime = Handle::current();
     loop {

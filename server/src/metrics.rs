@@ -59,7 +59,7 @@ pub const METRICS: Call = Call {
     handler: || get(tell),
 };
 
-/// What is counted while the server goes on.
+/// The server's counters.
 #[derive(Debug, Default)]
 pub struct Metrics {
     /// By method, route template and status: few, because none of them is the caller's word.
@@ -102,13 +102,13 @@ pub async fn count(State(state): State<AppState>, request: Request, next: Next) 
     response
 }
 
-/// A method that everybody knows; anybody may invent others.
+/// The method's label. Clients can invent methods, so non-standard ones share one label.
 fn known(method: &Method) -> &'static str {
     let known = ["GET", "HEAD", "POST", "PUT", "PATCH", "DELETE", "OPTIONS"];
     known.into_iter().find(|name| *name == method.as_str()).unwrap_or(NO_ROUTE)
 }
 
-/// In a shared lab only the teacher is told.
+/// Returns the metrics; on a shared server, only to the teacher.
 async fn tell(State(state): State<AppState>, headers: HeaderMap) -> Result<Response, ApiError> {
     if state.share.as_ref().is_some_and(|share| share.guest(&headers) != Guest::Teacher) {
         return Err(ApiError::NotToldHere);

@@ -8,12 +8,12 @@ use std::hash::{DefaultHasher, Hash, Hasher};
 use axum::response::Html;
 use leptos::nonce::Nonce;
 
-/// How the paragraph begins in which a page counts something.
+/// The opening tag of the paragraph that the script updates without a reload.
 pub const COUNT: &str = "<p class=\"count\" role=\"status\">";
 const STYLE: &str = include_str!("plain/style.css");
 const LOOKS_AGAIN: &str = include_str!("plain/looks-again.js");
 
-/// A whole page. `body` is HTML; with `refresh_s` the browser looks every so many seconds whether it has changed.
+/// Renders a page. `body` is HTML. With `refresh_s`, the browser polls for changes at that interval.
 pub fn page(nonce: &Nonce, title: &str, refresh_s: Option<u32>, body: &str) -> Html<String> {
     let refresh = refresh_s.map_or_else(String::new, |seconds| looks_again(nonce, seconds, body));
     let title = escaped(title);
@@ -24,8 +24,7 @@ pub fn page(nonce: &Nonce, title: &str, refresh_s: Option<u32>, body: &str) -> H
     ))
 }
 
-/// What loads a page anew when it has changed. The script is told the page's state, a hash of all but its [`COUNT`], and
-/// the count beside it.
+/// Renders the script that reloads a changed page. It gets the [`COUNT`] and a hash of the rest of the body.
 fn looks_again(nonce: &Nonce, seconds: u32, body: &str) -> String {
     let body = body.replace(&**nonce, "");
     let (before, counted) = body.split_once(COUNT).unwrap_or((&body, ""));
@@ -47,7 +46,7 @@ pub fn is_ours(link: &str) -> bool {
     link.starts_with('/') && !link.starts_with("//") && !link.contains(misleads)
 }
 
-/// A text that is no markup, whatever stands in it.
+/// Escapes text for HTML.
 pub fn escaped(text: &str) -> String {
     let mut safe = String::with_capacity(text.len());
     for letter in text.chars() {

@@ -13,7 +13,7 @@ use lab::spec::{Pace, Spec};
 pub struct Samples(Mutex<HashMap<String, Vec<Entry>>>);
 
 impl Samples {
-    /// Plays each lab's first classic, one after the other. One that cannot be played has no picture.
+    /// Runs each lab's first classic failure in turn. One that fails to start gets no diagram.
     pub async fn make(&self, lab: &Lab) {
         for classic in classics(&lab.catalog()) {
             let scenario = classic.scenario.clone();
@@ -32,7 +32,7 @@ impl Samples {
     }
 }
 
-/// What the home page has a button for, without the pauses that let people follow.
+/// The specs behind the home page's buttons, at instant pace.
 fn classics(catalog: &Catalog) -> Vec<Spec> {
     let first = |lab: &str| catalog.scenarios.iter().find(|card| card.lab == lab);
     let cards = catalog.labs.iter().filter_map(|lab| first(&lab.name));

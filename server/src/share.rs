@@ -29,7 +29,7 @@ const LETTERS: &[u8; 28] = b"ABCDEFGHJKLMNPQRTUVWXY346789";
 /// server like this answers, one is found in seven months on average. A limit on guesses would add nothing, and let anybody
 /// lock the class out.
 const CODE_LENGTH: usize = 8;
-/// The tokens of so many runs are kept; of older ones only the teacher may dispose.
+/// The maximum number of stored run tokens. Only the teacher can change older runs.
 const TOKENS_MAX: usize = 10_000;
 
 /// The keys of a shared lab.
@@ -42,10 +42,10 @@ pub struct Share {
     tokens: Mutex<VecDeque<(String, String)>>,
 }
 
-/// Who somebody is.
+/// A client's role.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Guest {
-    /// Has shown nothing.
+    /// Has no valid key.
     Stranger,
     /// Has the join code.
     Joined,
@@ -95,7 +95,7 @@ impl Share {
         self.origins.iter().find(is_here).map(String::as_str)
     }
 
-    /// Who asks, by cookie or header.
+    /// The client's role, from its cookies or headers.
     pub fn guest(&self, headers: &HeaderMap) -> Guest {
         let shows = |name: &str, key: &str| {
             shown(headers, name).is_some_and(|found| is_same(found.as_bytes(), key.as_bytes()))
@@ -129,7 +129,7 @@ impl Share {
         tokens.push_back((run.to_owned(), token.to_owned()));
     }
 
-    /// Whether somebody may dispose of a run.
+    /// Whether the client may change or delete a run.
     pub fn owns(&self, run: &str, headers: &HeaderMap) -> bool {
         let shown = shown(headers, crate::api::token::TOKEN_HEADER.as_str());
         let has_token = |shown: &str| {
@@ -145,8 +145,7 @@ impl Share {
     }
 }
 
-/// An origin from what somebody wrote: `lab.example:3000` is reached by plain HTTP, `https://lab.example` through something
-/// that speaks TLS.
+/// Parses an origin: `lab.example:3000` means plain HTTP, and `https://lab.example` a TLS proxy.
 ///
 /// # Errors
 /// A sentence, when it is neither.
@@ -172,7 +171,7 @@ fn shown<'a>(headers: &'a HeaderMap, name: &str) -> Option<&'a str> {
     headers.get(name).and_then(|value| value.to_str().ok()).or_else(|| cookie(headers, name))
 }
 
-/// Compares in a time that does not tell how much was right.
+/// Compares in constant time.
 fn is_same(left: &[u8], right: &[u8]) -> bool {
     left.len() == right.len() && left.iter().zip(right).fold(0, |differs, (a, b)| differs | (a ^ b)) == 0
 }

@@ -10,10 +10,10 @@ use lab::without;
 
 /// How many entries are read from the journal at once.
 const PAGE: usize = 1_000;
-/// Among so many runs before it the one is looked for that had no such trouble.
+/// How many earlier runs are searched for the same spec without faults.
 const RUNS_LOOKED: usize = 20;
 
-/// The story of a run; nothing while it goes on.
+/// The explanation of a run, or `None` while it is in progress.
 ///
 /// # Errors
 /// When the journal cannot be read.
@@ -34,13 +34,13 @@ pub async fn of(lab: &Lab, run: &RunSummary) -> Result<Option<Story>, Error> {
     Ok(Some(story))
 }
 
-/// The verdict on a run; nothing while it goes on.
+/// The verdict of a run, or `None` while it is in progress.
 async fn verdict(lab: &Lab, run: &RunSummary) -> Result<Option<Verdict>, Error> {
     if let Some(verdict) = &run.verdict {
         return Ok(Some(verdict.clone()));
     }
     if matches!(run.state, State::Queued | State::Running) {
-        // The verdict is the last entry, and is told before the list of runs knows of it.
+        // The verdict entry is published before the run's summary is updated.
         let mut written = None;
         each(lab, run, run.entries.saturating_sub(1), |entry| {
             if let Event::Verdict(verdict) = &entry.event {
@@ -55,7 +55,7 @@ async fn verdict(lab: &Lab, run: &RunSummary) -> Result<Option<Verdict>, Error> 
     Ok(Some(judge.verdict()))
 }
 
-/// Reads a journal behind an entry, to its end.
+/// Visits every entry after `after`.
 async fn each(lab: &Lab, run: &RunSummary, mut after: u64, mut see: impl FnMut(&Entry)) -> Result<(), Error> {
     loop {
         let entries = lab.entries(&run.id, after, PAGE).await?;

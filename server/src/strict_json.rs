@@ -20,7 +20,7 @@ pub fn spec(text: &str, catalog: &Catalog) -> Result<Spec, Faults> {
     read(text, |text| Spec::parse(text, catalog))
 }
 
-/// Reads a move of the hand.
+/// Parses a manual action.
 ///
 /// # Errors
 /// As [`HandMove::parse`], and when a field is given twice.
@@ -49,7 +49,7 @@ pub fn read<T>(text: &str, parse: impl Fn(&str) -> Result<T, Faults>) -> Result<
 /// The path of the first field that an object has twice.
 fn given_twice(text: &str) -> Option<String> {
     let mut walk = Walk::default();
-    // Whatever else is wrong is told by whoever reads the text for what it says.
+    // Other errors are reported by the real parser.
     let _ = (&mut walk).deserialize(&mut serde_json::Deserializer::from_str(text));
     walk.is_twice.then_some(walk.path)
 }

@@ -53,7 +53,7 @@ pub(super) const ENTRY: &str = r#"{"seq":10,"at_us":24550,"wall_us":15210,"actor
 pub(super) const FRAME: &str =
     r#"{"kind":"hello","protocol":1,"run":"01997d3e-8f00-7000-8000-000000000001","state":"running"}"#;
 
-/// What a hand may do.
+/// An offer of manual actions.
 pub(super) const OFFER: &str = r#"{
   "number": 4, "mover": "hand", "may_choose": true, "pace": "watch", "seq": 8, "at_us": 3000,
   "actors": [
@@ -63,7 +63,7 @@ pub(super) const OFFER: &str = r#"{
   ]
 }"#;
 
-/// A move.
+/// A manual action.
 pub(super) const MOVE: &str =
     r#"{ "move_id": "5f0c1d1e", "expect": 4, "kind": "choose", "actor": "buyer-1" }"#;
 

@@ -18,7 +18,7 @@ use crate::problem::ApiError;
 use crate::state::AppState;
 use crate::story;
 
-/// What a run can be taken out as.
+/// The export formats.
 const FORMS: [&str; 3] = ["html", "psql", "sqlite3"];
 
 /// `GET /runs/{id}/export`.
@@ -76,7 +76,7 @@ async fn export(
         "sqlite3" => steps(&state, &run, Shell::Sqlite3).await,
         _ => whole(&state, &run).await,
     };
-    // Whoever followed the link on a run's page reads the refusal, and is no program.
+    // A browser gets the error as a page.
     let accepts = headers.get(header::ACCEPT).and_then(|accepts| accepts.to_str().ok());
     match exported {
         Err(ApiError::NotExportable(why)) if accepts.is_some_and(|accepts| accepts.contains("text/html")) => {

@@ -34,7 +34,7 @@ use crate::calls::{Answer, Call, Content, Limit, Parameter, Takes};
 use crate::problem::ApiError;
 use crate::state::{AppState, FEEDS_MAX};
 
-/// The largest message that is taken from a client, in bytes: it has nothing to say but that it is there, and ready for more.
+/// The maximum size of a client message, in bytes. Clients send only requests for more entries.
 pub(super) const HEARD_BYTES_MAX: usize = 1_024;
 /// Two frames are at least this far apart, unless the client has to catch up: a display draws no faster.
 const TICK: Duration = Duration::from_millis(33);
@@ -48,7 +48,7 @@ const TURNS: &[&str] = &["sent", ASKED];
 /// One frame of them at a time.
 const ASKED: &str = "asked";
 
-/// Whose offers are told.
+/// Which runs send offers.
 const OFFERS: &[&str] = &["scheduled", ALL];
 /// Those of live runs as well.
 const ALL: &str = "all";
@@ -128,7 +128,7 @@ pub const FEED: Call = Call {
     handler: || get(open),
 };
 
-/// Opens the feed behind `after`.
+/// Opens the feed, starting after `after`.
 pub async fn open(
     State(state): State<AppState>,
     RunId(id): RunId,
@@ -169,7 +169,7 @@ pub(super) fn permit(state: &AppState, shown: &HeaderMap) -> Result<OwnedSemapho
     places.find_map(|feeds| Arc::clone(feeds).try_acquire_owned().ok()).ok_or(ApiError::FeedsTaken(FEEDS_MAX))
 }
 
-/// What one client is told: entries behind `seq`, and offers.
+/// One client's sources: the entries after `seq`, and offers.
 struct Told {
     feed: Feed,
     offers: Offers,
@@ -201,7 +201,7 @@ fn reason(code: Parting) -> &'static str {
 
 /// Passes entries on until there are no more; says why it ended.
 ///
-/// Whatever is there goes into one frame, and then nobody looks for a while: to be woken for each group that the journal
+/// Whatever is there goes into one frame, and then the loop sleeps briefly: to be woken for each group that the journal
 /// keeps would cost more than everything else that a feed does.
 async fn relay(
     socket: &mut FeedSocket,
@@ -242,7 +242,7 @@ async fn relay(
     }
 }
 
-/// What to say when nothing comes any more.
+/// The code of the `bye` frame.
 fn parting(cut: Option<CutShort>) -> Parting {
     match cut {
         None => Parting::Complete,

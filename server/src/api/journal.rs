@@ -52,14 +52,14 @@ pub const JOURNAL: Call = Call {
     handler: || get(journal),
 };
 
-/// The place in the journal behind which an answer begins.
+/// The seq after which a response starts.
 pub(super) const AFTER: Parameter = Parameter {
     name: "after",
     text: "The seq of the last entry that the client has; 0 for the whole journal.",
     takes: Takes::Number { min: 0, max: SEQ_MAX, default: 0 },
 };
 
-/// The entries behind `after`. That of a run that goes on ends where the journal stands.
+/// Streams the entries after `after`, up to the journal's current end.
 pub async fn journal(
     State(state): State<AppState>,
     RunId(id): RunId,
@@ -69,7 +69,7 @@ pub async fn journal(
     query.end()?;
     let run = runs::find(&state, id).await?;
     runs::check_after(&state, &run, after).await?;
-    // Damage at the beginning is told with a status; what comes later can only break off.
+    // An error in the first page gets a status code; a later one can only abort the stream.
     let first = page(state.lab.clone(), run.id.clone(), Some(after)).await;
     if let Some((Err(error), _)) = first {
         return Err(ApiError::Broken(error.to_string()));
@@ -86,8 +86,8 @@ pub async fn journal(
 
 type Page = (Result<String, io::Error>, Option<u64>);
 
-/// The page behind `after`, and behind what the next one begins. A fault ends the answer early, so that the
-/// client sees it break off and does not take a part for the whole.
+/// Reads one page and returns the next cursor. An error aborts the response, so that the client cannot mistake a partial
+/// journal for a complete one.
 async fn page(lab: Lab, id: String, after: Option<u64>) -> Option<Page> {
     match lab.entries(&id, after?, PAGE).await {
         Ok(entries) => match entries.last() {

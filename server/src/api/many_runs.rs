@@ -11,10 +11,10 @@ use super::{rate_limit, spec};
 use crate::calls::Limit;
 use crate::problem::ApiError;
 
-/// Those who may wait for such an answer, the one whose turn it is among them.
+/// The maximum number of queued requests, including the one in progress.
 const WAITING_MAX: usize = 8;
 
-/// What such a call refuses that takes no query.
+/// The errors of such a call without a query.
 pub(super) const REFUSALS: [&str; 10] = [
     "bad-spec",
     "engine-missing",
@@ -28,7 +28,7 @@ pub(super) const REFUSALS: [&str; 10] = [
     "stopping",
 ];
 
-/// Who waits.
+/// The queue limit.
 pub(super) const AT_ONCE: Limit = Limit {
     name: "concurrent matrix, sweep and exploration requests",
     max: WAITING_MAX as u64,
@@ -42,14 +42,14 @@ pub(super) const BODY: Limit = Limit {
     text: "A larger body is rejected with too-large.",
 };
 
-/// Who asks.
+/// The rate limit.
 pub(super) const OFTEN: Limit = Limit {
     name: "runs, matrices, sweeps or explorations in one burst per session",
     max: rate_limit::BURST as u64,
     text: "Further requests are rejected with flood. The allowance refills by one per second.",
 };
 
-/// An answer, with the cookie of whoever asked.
+/// A response with the session's cookie.
 pub(super) type Given<T> = (HeaderMap, Json<T>);
 
 /// The answer for this session.
@@ -59,7 +59,7 @@ pub(super) fn given<T>(session: &Session, answer: T) -> Given<T> {
     (headers, Json(answer))
 }
 
-/// Who has many runs carried out, and who waits for that: they must leave room for others.
+/// Runs these requests one at a time, to leave capacity for ordinary runs.
 #[derive(Debug)]
 pub struct Turns {
     places: Semaphore,
@@ -73,10 +73,10 @@ impl Default for Turns {
 }
 
 impl Turns {
-    /// Waits for its turn, and does something then; breaks it off when the server stops.
+    /// Queues `work` and runs it; cancels it when the server stops.
     ///
     /// # Errors
-    /// When too many wait already, when the server stops, and what went wrong.
+    /// If the queue is full, the server stops, or `work` fails.
     pub(super) async fn take_turn<T>(
         &self,
         stop: &CancellationToken,

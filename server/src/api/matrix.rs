@@ -14,7 +14,7 @@ use crate::calls::{Answer, Call, Content, Limit, Parameter, Takes};
 use crate::problem::ApiError;
 use crate::state::AppState;
 
-/// The most crash points of one matrix: the asker waits for all of them.
+/// The maximum number of crash points, because the client waits for all of them.
 const POINTS_MAX: usize = 200;
 
 /// `POST /matrix`.

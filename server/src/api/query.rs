@@ -117,13 +117,13 @@ impl Pairs {
         if self.faults.is_empty() { Ok(()) } else { Err(ApiError::BadQuery(Faults(self.faults))) }
     }
 
-    /// Finds fault with a value.
+    /// Records an invalid value.
     pub fn fault(&mut self, field: &str, message: String) {
         self.faults.push(Fault { field: field.to_owned(), message });
     }
 }
 
-/// Lets through what has no query, for calls that know no key: whoever misspells one is told so, as everywhere.
+/// Rejects any query on a call that has no parameters, so that a typo is reported.
 ///
 /// # Errors
 /// When there is any key.
@@ -132,7 +132,7 @@ pub async fn takes_none(query: Pairs, request: Request, next: Next) -> Result<Re
     Ok(next.run(request).await)
 }
 
-/// As much of a wrong value as a fault repeats.
+/// Truncates an invalid value for an error message.
 pub fn clip(text: &str) -> String {
     text.chars().take(ECHO_MAX).collect()
 }

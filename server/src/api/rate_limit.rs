@@ -18,7 +18,7 @@ pub const OPEN_MAX: usize = 48;
 /// The most sessions that are remembered; the one that was quiet for longest is forgotten first.
 const SESSIONS_MAX: usize = 1_024;
 
-/// Who asked for how many runs lately.
+/// A token bucket for each session.
 #[derive(Debug, Default)]
 pub struct RateLimiter {
     sessions: Mutex<HashMap<Uuid, Bucket>>,
@@ -29,7 +29,7 @@ pub struct RateLimiter {
 struct Bucket {
     left: u32,
     at: Instant,
-    /// Those that went on or waited when somebody last looked.
+    /// The runs that were running or queued at the last check.
     open: Vec<String>,
     /// How many are being started.
     starting: usize,

@@ -27,9 +27,9 @@ pub use self::calls::{CANCEL, CREATE, FORGET, LIST, PIN, SHOW, UNPIN};
 pub const PAGE_MAX: u64 = 100;
 /// The longest that an answer waits for a run's end, in seconds.
 pub const WAIT_S_MAX: u64 = 60;
-/// So often it looks whether the run is over.
+/// The polling interval of `wait`.
 const LOOK_AGAIN: Duration = Duration::from_millis(50);
-/// The page when nobody says how long.
+/// The default page size.
 const PAGE_DEFAULT: u64 = 20;
 
 /// One page of the list of runs, newest first.
@@ -38,7 +38,7 @@ const PAGE_DEFAULT: u64 = 20;
 pub struct Page {
     /// The runs.
     pub runs: Vec<RunSummary>,
-    /// What to ask for as `before` to get the next page; nothing on the last one.
+    /// The value of `before` for the next page; null on the last page.
     pub next: Option<String>,
 }
 
@@ -50,7 +50,7 @@ pub async fn create(
     query: Pairs,
     SpecBody(spec): SpecBody,
 ) -> Result<Response, ApiError> {
-    // What stands in the address would be lost without a word.
+    // Reject query parameters, which would otherwise be ignored silently.
     query.end()?;
     let place = session.place(&state)?;
     let rank = if state.is_teacher(&shown) { Rank::First } else { Rank::InTurn };
@@ -95,7 +95,7 @@ pub async fn show(
     let place = if wait_s > 0 { state.waiting.try_acquire().ok() } else { None };
     loop {
         let run = find(&state, id.clone()).await?;
-        // A server that stops ends its runs only when everybody has an answer.
+        // A stopping server ends its runs only after all responses are sent.
         let waits = place.is_some() && Instant::now() < until && !state.stop.is_cancelled();
         if run.state.is_over() || !waits {
             return Ok(Json(run));
@@ -112,7 +112,7 @@ pub async fn cancel(
 ) -> Result<Json<RunSummary>, ApiError> {
     let run = find(&state, id.clone()).await?;
     check_owner(&state, &id, &headers)?;
-    // The journal's word counts: a run that has just ended can still be reached for a moment.
+    // Trust the journal: a run that has just ended is still reachable for a moment.
     if run.state.is_over() || !state.lab.cancel(&id) {
         return Err(ApiError::AlreadyOver(id));
     }
@@ -180,7 +180,7 @@ pub(super) async fn find(state: &AppState, id: String) -> Result<RunSummary, Api
     state.lab.run(&id).await?.ok_or(ApiError::NoSuchRun(id))
 }
 
-/// Refuses an `after` that the journal has not reached: the asker's journal is of another run, or another server.
+/// Rejects an `after` beyond the journal's end: the client's entries are from another run or server.
 pub(super) async fn check_after(state: &AppState, run: &RunSummary, after: u64) -> Result<(), ApiError> {
     // The list's count may lag behind the journal, so the journal itself is asked.
     if after == 0 || !state.lab.entries(&run.id, after - 1, 1).await?.is_empty() {

@@ -15,7 +15,7 @@ use crate::problem::ApiError;
 use crate::state::AppState;
 use crate::story;
 
-/// What a story is told as.
+/// The formats of an explanation.
 const FORMS: [&str; 2] = ["json", "html"];
 
 /// `GET /runs/{id}/story`.

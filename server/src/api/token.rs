@@ -40,7 +40,7 @@ pub fn give_for(headers: &mut HeaderMap, path: &str) -> String {
 /// The session in which a run is asked for. Taking it out of a request takes one run out of its bucket.
 pub struct Session {
     id: Uuid,
-    /// What to give to one who brought none.
+    /// The ID to issue if the client sent none.
     new: Option<Uuid>,
 }
 
@@ -77,7 +77,7 @@ impl Session {
         })
     }
 
-    /// Gives the session's cookie to one who has none yet.
+    /// Sets the session cookie if the client has none.
     pub fn give(&self, headers: &mut HeaderMap) {
         if let Some(new) = self.new {
             cookies::keep(headers, SESSION_COOKIE, &new.simple().to_string(), SESSION_PATH);
@@ -85,7 +85,7 @@ impl Session {
     }
 }
 
-/// 122 bits from the operating system: nobody guesses them.
+/// Generates a token with 122 random bits from the operating system.
 fn draw() -> String {
     Uuid::new_v4().simple().to_string()
 }

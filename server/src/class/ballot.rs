@@ -8,42 +8,42 @@ use app::parts::predict::Guess;
 use lab::spec::Spec;
 use lab::wire::View;
 
-/// So many browsers may vote on one question: more than any room has.
+/// The maximum number of voters for one question.
 pub const VOTES_MAX: usize = 2_000;
-/// So many questions are remembered with their votes.
+/// The maximum number of stored questions.
 const QUESTIONS_MAX: usize = 50;
-/// So many runs of a question are remembered; the first that comes to its end answers it.
+/// The maximum number of runs for one question; the first with a result answers it.
 const RUNS_MAX: usize = 8;
 
-/// A question to the room: what will happen in this run?
+/// A vote on the outcome of one run.
 #[derive(Debug, Clone)]
 pub struct Question {
-    /// Its number, from 1: whoever votes means this one.
+    /// The question's number, from 1. Each vote names it.
     pub number: u64,
     /// The run.
     pub spec: Spec,
-    /// The picture in which it is to be seen.
+    /// The diagram type in which to show the run.
     pub picture: View,
     /// By voter.
     votes: BTreeMap<String, Guess>,
-    /// The runs that may answer it, as they were started; since the first of them nobody votes any more.
+    /// The runs of this spec, in start order. The first one closes the vote.
     pub runs: Vec<String>,
-    /// The answer that the room was shown.
+    /// The result that participants were last shown.
     told: Option<String>,
 }
 
 impl Question {
-    /// What somebody said.
+    /// A voter's answer.
     pub fn vote(&self, voter: &str) -> Option<Guess> {
         self.votes.get(voter).copied()
     }
 
-    /// How many said so.
+    /// The number of votes for this answer.
     pub fn count(&self, guess: Guess) -> usize {
         self.votes.values().filter(|vote| **vote == guess).count()
     }
 
-    /// How many said anything.
+    /// The total number of votes.
     pub fn votes(&self) -> usize {
         self.votes.len()
     }
@@ -62,7 +62,7 @@ impl Question {
 /// Why a vote does not count.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Refused {
-    /// Another question is asked by now, or none.
+    /// The question is not the current one.
     Passed,
     /// The run has begun.
     Begun,
@@ -74,13 +74,13 @@ pub enum Refused {
 #[derive(Debug, Default)]
 pub struct Ballot {
     questions: Mutex<VecDeque<Question>>,
-    /// How many were asked, forgotten ones too: a page that is still open must not vote on another question.
+    /// Counts evicted questions too, so that a stale page cannot vote on another question.
     asked: AtomicU64,
 }
 
 impl Ballot {
-    /// Asks the room about a run. A question that is open keeps its votes, and one that was answered its answer, unless it is
-    /// asked `anew`. One that somebody has filled with votes begins again.
+    /// Makes this run the current question. An open question keeps its votes, and an answered one its result unless `anew`
+    /// is set. An open question that has reached [`VOTES_MAX`] starts again.
     pub fn ask(&self, spec: Spec, picture: View, anew: bool) {
         let mut questions = self.questions();
         let known = questions.iter().position(|question| is_same(&question.spec, &spec));
@@ -101,7 +101,7 @@ impl Ballot {
         }
     }
 
-    /// What is asked now, as it stands.
+    /// A copy of the current question.
     pub fn question(&self) -> Option<Question> {
         self.questions().back().cloned()
     }
@@ -129,7 +129,7 @@ impl Ballot {
         Ok(())
     }
 
-    /// Whoever leads has started a run: it may answer what the room was asked.
+    /// Records a run that the leader started, if it matches a question.
     pub fn started(&self, spec: &Spec, run: &str) {
         let mut questions = self.questions();
         let asked = questions.iter_mut().rev().find(|question| is_same(&question.spec, spec));
@@ -138,14 +138,14 @@ impl Ballot {
         }
     }
 
-    /// Whether anybody voted on what is asked now, and the room has not been shown this answer yet. From now on it has.
+    /// Marks this result as shown. Returns true if it is new and the current question has votes.
     pub fn tell(&self, answer: &str) -> bool {
         let mut questions = self.questions();
         let asked = questions.back_mut().filter(|question| question.votes() > 0);
         asked.is_some_and(|question| question.told.replace(answer.to_owned()).as_deref() != Some(answer))
     }
 
-    /// Forgets all questions.
+    /// Deletes all questions.
     pub fn clear(&self) {
         self.questions().clear();
     }

@@ -23,7 +23,7 @@ use crate::problem::ApiError;
 use crate::share::Guest;
 use crate::state::AppState;
 
-/// What the address of a screen that follows ends with.
+/// The query parameter that marks a following screen.
 pub const FOLLOWS: &str = "follow=1";
 /// Where a run is shown.
 const RUNS: &str = "/runs/";
@@ -31,13 +31,13 @@ const RUNS: &str = "/runs/";
 const COMPARE: &str = "/compare?";
 /// The key in a dashboard's address that names its system.
 const SYSTEM: &str = "system=";
-/// The longest address that is led to, in bytes.
+/// The maximum length of the leader's address, in bytes.
 const PAGE_MAX: usize = 8_000;
-/// The most pieces of evidence that are lit.
+/// The maximum number of highlighted evidence entries.
 const LIT_MAX: usize = 100;
-/// The longest run time that is told, in microseconds: a day.
+/// The maximum playback position, in microseconds: one day.
 const SHOWN_US_MAX: u64 = 86_400_000_000;
-/// After how long a screen that has nothing to show looks again, in seconds.
+/// The polling interval of a waiting screen, in seconds.
 const LOOK_AGAIN_S: u32 = 2;
 
 /// `GET /follow`.
@@ -110,7 +110,7 @@ const LED: Content = Content {
     ),
 };
 
-/// Where whoever leads is, and what is seen there.
+/// The leader's current page and view state.
 #[derive(Debug, Default)]
 pub struct Lead {
     led: Mutex<(Option<String>, Look)>,
@@ -121,31 +121,31 @@ impl Lead {
         self.led.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
-    /// Leads to a page, and to what is seen there.
+    /// Sets the page and its view state.
     pub(super) fn set(&self, page: String, look: Look) {
         *self.led.lock().unwrap_or_else(PoisonError::into_inner) = (Some(page), look);
     }
 
-    /// Leads nowhere.
+    /// Clears the page.
     pub(super) fn clear(&self) {
         *self.led.lock().unwrap_or_else(PoisonError::into_inner) = Default::default();
     }
 
-    /// Leads to the question that the room is asked.
+    /// Sends following screens to the vote.
     pub(super) fn to_vote(&self) {
         self.set(VOTE.to_owned(), Look::default());
     }
 
-    /// Whether that is where everybody is led.
+    /// Whether following screens are on the vote.
     pub(super) fn is_at_vote(&self) -> bool {
         self.get().0.as_deref() == Some(VOTE)
     }
 }
 
-/// Takes note of a run that was started, if its starter leads. It may be what the room was asked about.
+/// Sends following screens to a run that the leader started, and matches it to a question.
 pub fn lead(state: &AppState, headers: &HeaderMap, RunSummary { id, spec, .. }: &RunSummary) {
     if leads(state, headers) {
-        // Runs side by side are one thing to look at, and their page tells which.
+        // A comparison page reports its own address.
         let from = headers.get(REFERER).and_then(|from| from.to_str().ok()).unwrap_or_default();
         if !from.contains(COMPARE) {
             state.lead.set(
@@ -170,7 +170,7 @@ fn system_of(page: &str) -> Option<&str> {
     query.split('&').find_map(|pair| pair.strip_prefix(SYSTEM))
 }
 
-/// Whether whoever asks leads the others.
+/// Whether the caller is the leader.
 pub(crate) fn leads(state: &AppState, headers: &HeaderMap) -> bool {
     state.share.as_ref().is_none_or(|share| share.guest(headers) == Guest::Teacher)
 }
@@ -215,8 +215,8 @@ async fn show(
     led(&state).await.map(Json)
 }
 
-/// Whether a browser that is sent to an address has the very same one afterwards, by which it knows that it is there
-/// (<https://url.spec.whatwg.org/#query-percent-encode-set>). What names a place on the page would swallow what is added.
+/// Whether a browser keeps this address unchanged (<https://url.spec.whatwg.org/#query-percent-encode-set>), which a
+/// following screen needs to recognise its page. A fragment would swallow the appended query.
 fn is_as_browsers_write(page: &str) -> bool {
     is_ours(page) && page.bytes().all(|byte| byte.is_ascii_graphic() && !b"\"#<>'`{}".contains(&byte))
 }

@@ -29,7 +29,7 @@ pub(super) fn spec_of(link: &str, catalog: &Catalog) -> Result<Spec, String> {
     spec_in(lab, pairs, catalog)
 }
 
-/// The spec that a form has with these keys.
+/// Builds the spec from a form's fields.
 fn spec_in(lab: &str, pairs: Vec<(String, String)>, catalog: &Catalog) -> Result<Spec, String> {
     let (draft, told) = Draft::read(lab, pairs, catalog);
     if let Some(fault) = told.into_iter().next() {
@@ -39,10 +39,10 @@ fn spec_in(lab: &str, pairs: Vec<(String, String)>, catalog: &Catalog) -> Result
     ready(&spec, catalog).map(|()| spec)
 }
 
-/// Whether the engines of a spec are here, and one that its strategy is for.
+/// Checks that the spec's engines are available, including a database that supports its strategy.
 ///
 /// # Errors
-/// The remedy, where one is not.
+/// How to add the missing engine.
 pub(super) fn ready(spec: &Spec, catalog: &Catalog) -> Result<(), String> {
     let engines = &spec.engine;
     for (port, name) in [("store", &engines.store), ("broker", &engines.broker), ("locks", &engines.locks)] {
@@ -60,7 +60,7 @@ pub(super) fn ready(spec: &Spec, catalog: &Catalog) -> Result<(), String> {
     }
 }
 
-/// Why this server cannot play what a link is about; nothing if it can, and where the page runs nothing.
+/// Why this server cannot run a link's spec, if it has one.
 pub(super) fn missing(link: &str, catalog: &Catalog) -> Option<String> {
     if link.starts_with(LABS) {
         return spec_of(link, catalog).err();
@@ -102,7 +102,7 @@ fn check_dashboard(link: &str, catalog: &Catalog) -> Result<(), String> {
     Ok(())
 }
 
-/// Whether the address of strategies side by side is right, and each of them can be played.
+/// Checks a comparison's address, and that each strategy can run.
 fn check_compared(link: &str, catalog: &Catalog) -> Result<(), String> {
     let uri: Uri = link.trim().parse().map_err(|_| "That is not a valid address.".to_owned())?;
     let Query(pairs) =

@@ -23,19 +23,19 @@ use crate::problem::ApiError;
 use crate::share::{Guest, Share};
 use crate::state::AppState;
 
-/// The most pages of runs that one clearing looks at; what is older stays.
+/// The maximum number of pages of runs that one clearing deletes.
 const PAGES_CLEARED_MAX: usize = 10_000;
 /// How many runs are on a page.
 const PAGE: usize = 100;
-/// A run that was cancelled ends soon; it is waited for so often, for so long each time.
+/// How many times, and for how long each, to wait for a cancelled run to end.
 const WAITS_MAX: usize = 100;
 const WAIT: Duration = Duration::from_millis(50);
-/// How the names begin under which every machine means itself.
+/// Prefixes of loopback host names.
 const LOOPBACK: [&str; 3] = ["localhost", "127.", "[::1]"];
 /// The least width of the picture, in modules of its own drawing.
 const QR_WIDTH: u32 = 240;
 
-/// The routes; without a shared lab they lead nowhere.
+/// The routes, which return 404 unless the server is shared.
 pub(super) fn routes() -> Router<AppState> {
     Router::new().route("/room", get(room)).route("/room/clear", post(clear))
 }
@@ -61,7 +61,7 @@ async fn room(
     Ok(page(&nonce, "Classroom", None, &body))
 }
 
-/// How others come to a page: its address, the code in large letters, and both as a QR code. For those who are in.
+/// Renders a page's address, the join code and their QR code. Show it only to clients that have joined.
 pub(super) fn way_in(state: &AppState, share: &Share, headers: &HeaderMap, to: &str) -> String {
     let (code, origin) = (share.code(), origin(state, share, headers));
     let shown = escaped(&format!("{origin}{}", to.trim_end_matches('/')));
@@ -73,7 +73,7 @@ pub(super) fn way_in(state: &AppState, share: &Share, headers: &HeaderMap, to: &
     )
 }
 
-/// Under which others reach this server: as the one who asks does, unless by a name that means another machine to each.
+/// The origin for participants: the request's own, unless that is a loopback name.
 fn origin(state: &AppState, share: &Share, headers: &HeaderMap) -> String {
     let host = headers.get(header::HOST).and_then(|host| host.to_str().ok());
     let is_own = |host: &&str| LOOPBACK.iter().any(|name| host.starts_with(name));
@@ -85,7 +85,7 @@ fn origin(state: &AppState, share: &Share, headers: &HeaderMap) -> String {
 fn picture(address: &str) -> String {
     let Ok(code) = QrCode::new(address.as_bytes()) else { return String::new() };
     let drawn = code.render::<svg::Color>().min_dimensions(QR_WIDTH, QR_WIDTH).build();
-    // What stands before the picture is for files of its own.
+    // Strip the XML declaration.
     drawn.find("<svg").map_or_else(String::new, |start| drawn[start..].to_owned())
 }
 
@@ -97,7 +97,7 @@ async fn clear(
 ) -> Result<Html<String>, ApiError> {
     teachers(&state, &headers)?;
     let lab = &state.lab;
-    // All at once: what ends slowly must not keep the others going.
+    // Cancel all runs first, so that a slow one does not delay the others.
     lab.cancel_all();
     state.ballot.clear();
     state.lead.clear();
@@ -129,10 +129,10 @@ async fn clear(
     Ok(page(&nonce, "The room is cleared", None, &body))
 }
 
-/// Forgets a run as soon as it has ended; false if it still goes on after a while.
+/// Deletes a run once it has ended. Returns false on timeout.
 async fn forget(lab: &Lab, id: &str) -> Result<bool, engine::Error> {
     for _ in 0..WAITS_MAX {
-        // Somebody else may have forgotten it, which is as good.
+        // A run that is already deleted counts as success.
         if lab.forget(id).await? != Forgetting::GoesOn {
             return Ok(true);
         }
@@ -141,15 +141,15 @@ async fn forget(lab: &Lab, id: &str) -> Result<bool, engine::Error> {
     Ok(false)
 }
 
-/// What a lab that nobody shares says at the doors of a room.
+/// The error for a classroom page on a server that is not shared.
 pub(super) fn not_shared(path: &str) -> ApiError {
     ApiError::NoSuchPath(format!("{path}, because this server is not shared; start it with --share"))
 }
 
-/// The keys, for the teacher alone.
+/// Returns the keys if the caller is the teacher.
 ///
 /// # Errors
-/// For anybody else.
+/// If the caller is not the teacher, or the server is not shared.
 pub(super) fn teachers<'a>(state: &'a AppState, headers: &HeaderMap) -> Result<&'a Share, ApiError> {
     match &state.share {
         None => Err(not_shared("/room")),

@@ -26,23 +26,23 @@ use crate::problem::ApiError;
 use crate::share::Guest;
 use crate::state::AppState;
 
-/// After how long a page looks how things stand, in seconds.
+/// The polling interval, in seconds.
 const LOOK_AGAIN_S: u32 = 3;
 /// The cookie that tells voters apart.
 const VOTER: &str = "interleave-voter";
 /// The longest id of a voter that is kept.
 const VOTER_MAX: usize = 36;
-/// Where everybody votes.
+/// The voting page.
 pub const VOTE: &str = "/vote";
 /// Where the teacher asks.
 const ASK: &str = "/room/ask";
 /// Where the teacher goes to the run that answers.
 const SEE: &str = "/room/answer";
-/// And back to the question.
+/// Redirects to the current question.
 pub(super) const QUESTION: &str = "/room/question";
 /// The title of a question.
 const TITLE: &str = "What will happen?";
-/// And of one that a run has answered.
+/// The title once a run has answered the question.
 const ANSWERED: &str = "Who was right?";
 
 /// What is sent with a vote.
@@ -58,13 +58,13 @@ struct Asked {
     link: String,
 }
 
-/// The routes; without a shared lab they lead nowhere.
+/// The routes, which return 404 unless the server is shared.
 pub(super) fn routes() -> Router<AppState> {
     let teachers = Router::new().route(SEE, get(see_run)).route(QUESTION, get(see_question));
     teachers.route(ASK, get(choose).post(ask)).route(VOTE, get(show).post(vote))
 }
 
-/// The page on everybody's telephone, and on the teacher's screen. One that follows goes on when everybody is led on.
+/// The voting page, for participants and the teacher. A following screen is redirected when the leader moves on.
 async fn show(
     State(state): State<AppState>,
     Extension(PageNonce(nonce)): Extension<PageNonce>,
@@ -107,11 +107,11 @@ async fn asked(
     }
     let body = if is_teacher {
         let way_in = way_in(state, share, headers, VOTE);
-        // What is to be pressed, and afterwards the answer, is in view however long the question is.
+        // The buttons and the result come first, so that they are visible without scrolling.
         let asked = html::teachers_part(&question, run.as_ref(), &catalog, &way_in);
         format!("<div class=\"wall\">{asked}{about}{}</div>", talk::way_on(state, nonce))
     } else if follows(query) && question.is_open() {
-        // A screen for the room, or a telephone: the one shows the way in, the other the buttons.
+        // CSS shows the join code on a projector and hides it on a phone.
         let way_in = way_in(state, share, headers, VOTE);
         let voter = cookies::cookie(headers, VOTER).unwrap_or_default();
         let (said, to) = (question.vote(voter), address(query));
@@ -125,7 +125,7 @@ async fn asked(
         let asked = html::voters_part(&question, said, run.as_ref(), &catalog, &to);
         match follows(query) {
             true => format!("<div class=\"wall follows\">{asked}{about}</div>"),
-            // A telephone begins at the top again: whoever has voted is answered there.
+            // A reload scrolls to the top, so the confirmation and the result go there.
             false if said.is_some() || !question.is_open() => {
                 format!("{asked}{about}{}", before(state, voter).await?)
             }
@@ -136,10 +136,10 @@ async fn asked(
     Ok(page(nonce, title, Some(LOOK_AGAIN_S), &body))
 }
 
-/// Whether the room has voted, and has not been shown what came of it. From now on it has.
+/// Marks the result as shown. Returns true if there are votes and the result is new.
 pub(super) async fn is_to_be_told(state: &AppState) -> bool {
     let Some(question) = state.ballot.question() else { return false };
-    // A run that went on when it was shown has more to tell afterwards.
+    // A run that was shown while in progress is new again once it has a verdict.
     let is_news = |run: RunSummary| state.ballot.tell(&format!("{} {}", run.id, run.verdict.is_some()));
     answer(state, &question).await.is_ok_and(|run| run.is_some_and(is_news))
 }
@@ -164,7 +164,7 @@ async fn see_run(State(state): State<AppState>, headers: HeaderMap) -> Result<Re
     Ok(Redirect::to(&shown))
 }
 
-/// The run that answers a question: the first that tells, else the latest. None before the first, and when they were forgotten.
+/// The first run with a result, or else the latest run that still exists.
 async fn answer(state: &AppState, question: &Question) -> Result<Option<RunSummary>, ApiError> {
     let mut latest = None;
     for id in &question.runs {
@@ -178,7 +178,7 @@ async fn answer(state: &AppState, question: &Question) -> Result<Option<RunSumma
     Ok(latest)
 }
 
-/// How the question before came out.
+/// Renders the previous question's result.
 async fn before(state: &AppState, voter: &str) -> Result<String, ApiError> {
     let Some(question) = state.ballot.before() else { return Ok(String::new()) };
     let run = answer(state, &question).await?;

@@ -16,12 +16,12 @@ use crate::plain::page;
 use crate::problem::ApiError;
 use crate::state::AppState;
 
-/// After how long the page looks whether something is asked, in seconds.
+/// The polling interval, in seconds.
 const LOOK_AGAIN_S: u32 = 3;
 /// The page's address.
 pub const WELCOME: &str = "/class";
 
-/// The route; without a shared lab it leads nowhere.
+/// The route, which returns 404 unless the server is shared.
 pub(super) fn routes() -> Router<AppState> {
     Router::new().route(WELCOME, get(show))
 }
@@ -38,7 +38,7 @@ async fn show(
         return Ok(Redirect::to("/room").into_response());
     }
     let is_asked = state.ballot.question().as_ref().is_some_and(Question::is_open);
-    // What is to be done now stands out.
+    // Highlight the next action.
     let (told, vote, labs) = if is_asked {
         ("A vote is open: predict the outcome of the next run.", "button first", "button")
     } else {

@@ -9,12 +9,12 @@ use std::task::{Context, Poll};
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::net::TcpStream;
 
-/// How a connection takes what it is given.
+/// A connection's write progress.
 #[derive(Default)]
 pub(super) struct Flow {
-    /// Whether it took nothing more the last time.
+    /// Whether the last write blocked.
     pub is_full: AtomicBool,
-    /// How many bytes it has taken since somebody last looked.
+    /// Bytes written since the last check.
     pub taken: AtomicUsize,
 }
 
@@ -22,7 +22,7 @@ pub(super) struct Flow {
 pub(super) struct MeteredStream {
     /// The connection itself.
     pub stream: TcpStream,
-    /// What is told of it.
+    /// The stream's write progress.
     pub flow: Arc<Flow>,
 }
 

@@ -10,7 +10,7 @@ use hyper::body::Incoming;
 use tokio::time::{Sleep, sleep};
 use tokio_util::task::task_tracker::TaskTrackerToken;
 
-/// The body, for whoever reads it.
+/// A request body with a deadline.
 pub(super) struct TimedBody {
     body: Incoming,
     within: Duration,

@@ -21,7 +21,7 @@ use crate::plain::{escaped, is_ours, page};
 use crate::problem::ApiError;
 use crate::state::AppState;
 
-/// What everybody may see: the door itself with its letters, and what tells that the server is alive.
+/// Paths that need no join code: the join page, its assets and the health checks.
 pub const OPEN: [&str; 7] = [
     "/join",
     "/favicon.svg",
@@ -36,7 +36,7 @@ const CODE_SHOWN_MAX: usize = 20;
 /// Where the teacher's link begins.
 const TEACH: &str = "/teach/";
 
-/// What the door's address may say, and what is typed at it: the code, and where somebody wanted to go.
+/// The join form's fields: the code, and the page to open afterwards.
 #[derive(Debug, Default, Deserialize)]
 #[serde(default)]
 struct Known {
@@ -44,7 +44,7 @@ struct Known {
     to: String,
 }
 
-/// The door's own routes; none where nothing is shared.
+/// The login routes; empty unless the server is shared.
 pub fn routes(share: Option<&Arc<Share>>) -> Router {
     let Some(share) = share else { return Router::new() };
     Router::new()
@@ -53,7 +53,7 @@ pub fn routes(share: Option<&Arc<Share>>) -> Router {
         .with_state(Arc::clone(share))
 }
 
-/// Lets in who has a key. A browser without one is led to the door, a program is told what to send.
+/// Admits requests with a key. Without one, browsers are redirected to the join page and other clients get 401.
 pub async fn check(State(state): State<AppState>, request: Request, next: Next) -> Response {
     let Some(share) = &state.share else { return next.run(request).await };
     let path = request.uri().path();
@@ -64,7 +64,7 @@ pub async fn check(State(state): State<AppState>, request: Request, next: Next) 
     }
     let accepts = request.headers().get(header::ACCEPT).and_then(|value| value.to_str().ok());
     if accepts.is_some_and(|accepts| accepts.contains("text/html")) {
-        // Whoever was given a link comes to it in the end.
+        // Return to the requested page after joining.
         let wanted = request.uri().path_and_query().map_or("/", |wanted| wanted.as_str());
         let to = query::encode(&[("to".to_owned(), wanted.to_owned())]);
         return Redirect::to(&format!("/join{to}")).into_response();
@@ -72,7 +72,7 @@ pub async fn check(State(state): State<AppState>, request: Request, next: Next) 
     ApiError::NotJoined.into_response()
 }
 
-/// A telephone that has read the code from the teacher's screen need not have it typed.
+/// Shows the join page, with the code filled in if it came from the QR code.
 async fn ask(Extension(PageNonce(nonce)): Extension<PageNonce>, uri: Uri) -> Html<String> {
     door(&nonce, "", &Query::try_from_uri(&uri).map(|Query(known)| known).unwrap_or_default())
 }
@@ -84,7 +84,7 @@ async fn join(
 ) -> Response {
     let typed = typed.map(|Form(typed)| typed).unwrap_or_default();
     if share.is_code(&typed.code) {
-        // Whoever wanted to go nowhere else is shown what there is.
+        // Without a destination, open the welcome page.
         let is_wanted = typed.to != "/" && is_ours(&typed.to);
         return admit(JOIN, share.code(), if is_wanted { &typed.to } else { WELCOME });
     }
@@ -105,7 +105,7 @@ async fn teach(
     (StatusCode::FORBIDDEN, door(&nonce, sentence, &Known::default())).into_response()
 }
 
-/// What a log may say of an address: no key, and no query, in which the join code may stand.
+/// The path to log, without the teacher's key or the query, which may hold the join code.
 pub fn logged(uri: &Uri) -> &str {
     if uri.path().starts_with(TEACH) { TEACH } else { uri.path() }
 }
@@ -117,7 +117,7 @@ fn admit(name: &str, key: &str, at: &str) -> Response {
     (headers, Redirect::to(at)).into_response()
 }
 
-/// The page at the door, with what is known already.
+/// Renders the join page.
 fn door(nonce: &Nonce, problem: &str, known: &Known) -> Html<String> {
     let code: String = known.code.chars().take(CODE_SHOWN_MAX).collect();
     let problem = if problem.is_empty() { String::new() } else { format!("<p role=\"alert\">{problem}</p>") };

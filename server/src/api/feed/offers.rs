@@ -5,7 +5,7 @@ use std::future::pending;
 use lab::hand::Offer;
 use tokio::sync::watch;
 
-/// The offers of a run, as one client has heard them.
+/// A run's offers, and the last one sent to this client.
 pub(super) struct Offers {
     latest: Option<watch::Receiver<Option<Offer>>>,
     told: u64,
@@ -17,8 +17,7 @@ impl Offers {
         Self { latest, told: 0 }
     }
 
-    /// The next offer to tell one who has the entries up to `seq`; waits for ever when there will be none. Giving the
-    /// wait up loses nothing.
+    /// The next offer for a client that has the entries up to `seq`; pending for ever if none will come. Cancel safe.
     pub(super) async fn next(&mut self, seq: u64) -> Offer {
         let told = self.told;
         let is_due = |offer: &Option<Offer>| {
@@ -32,7 +31,7 @@ impl Offers {
             self.told = offer.number;
             return offer;
         }
-        // The run is over: nobody offers any more.
+        // The run has finished, so no more offers will come.
         self.latest = None;
         pending().await
     }

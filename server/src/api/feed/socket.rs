@@ -9,9 +9,9 @@ use tokio::time::{Instant, Interval, MissedTickBehavior, interval_at, timeout};
 
 use crate::metrics::Metrics;
 
-/// How often the client is asked whether it is there; a quiet connection is cut by what lies between.
+/// The ping interval; proxies close idle connections.
 const PING_EVERY: Duration = Duration::from_secs(20);
-/// A client that was not heard for so long is gone.
+/// A client that is silent for this long is disconnected.
 pub(in crate::api) const SILENCE_MAX: Duration = Duration::from_secs(50);
 /// A client that takes one frame for longer than this is gone; it resumes when it comes back.
 const SEND_MAX: Duration = Duration::from_secs(20);
@@ -36,7 +36,7 @@ pub(in crate::api) enum Cut {
 /// Why a client is sent away whose message was not read.
 const UNHEARD: &str = "a client message was too long or invalid";
 
-/// How a client wants to be told.
+/// The client's delivery options.
 #[derive(Debug, Clone, Copy)]
 pub(in crate::api) struct Manner {
     /// Whether frames are compressed.
@@ -104,12 +104,12 @@ impl FeedSocket {
         self.send(text).await
     }
 
-    /// Keeps the connection alive until one thing was heard or asked. Giving it up loses nothing.
+    /// Handles one incoming message or sends one ping. Cancel safe.
     pub(in crate::api) async fn listen(&mut self) -> Result<(), Cut> {
         tokio::select! {
             message = self.socket.recv() => match message {
-                // What a client says has no meaning here, but that it speaks does. Who is owed entries and asks for none is as
-                // good as gone, though its library answers pings: its feed would never end.
+                // The content is ignored. With flow control, a client that answers pings but requests no entries counts as
+                // silent; otherwise its feed would never end.
                 Some(Ok(Message::Close(_))) => Err(Cut::Closed),
                 Some(Err(_)) => {
                     // If it was no break, the client sent what is not taken: too much, or no websocket at all.
@@ -141,8 +141,7 @@ impl FeedSocket {
         self.hang_up().await
     }
 
-    /// Reads to the connection's end. A client that asked to close is answered on the way: without that it would be told
-    /// that the connection broke.
+    /// Reads until the connection ends, which also sends the reply to a client's close frame.
     pub(in crate::api) async fn hang_up(&mut self) -> Result<(), Cut> {
         let hung_up = async { while let Some(Ok(_)) = self.socket.recv().await {} };
         timeout(CLOSE_MAX, hung_up).await.map_err(|_| Cut::Slow)

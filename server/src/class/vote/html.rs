@@ -15,7 +15,7 @@ use super::{ASK, SEE, VOTE};
 use crate::class::links::ready;
 use crate::plain::{COUNT, escaped};
 
-/// So many steps of a recorded order are told.
+/// The maximum number of recorded steps to list.
 const CHOICES_MAX: usize = 12;
 
 /// The run in words: what happens, how it is protected, how large it is and what is special about it.
@@ -31,14 +31,14 @@ pub(super) fn about(spec: &Spec, catalog: &Catalog) -> String {
     format!("<p>{story}</p><p>{strategy}</p><ul class=\"facts\">{}</ul>", facts.collect::<String>())
 }
 
-/// What one needs to know to say what will happen: the run's size, its troubles, its order of steps.
+/// The facts needed for a prediction: the workload, the faults and the interleaving.
 fn facts(spec: &Spec, catalog: &Catalog) -> Vec<(String, String)> {
-    // A crash of the relay is there for the cure's sake where this strategy has none.
+    // Omit crashes of actors that this strategy does not have, such as the relay.
     let (mut spec, actors) = (spec.clone(), engine::actors(spec));
     spec.hardships
         .retain(|hardship| hardship.kind != HardshipKind::Crash || actors.contains(&hardship.at.actor));
     let mut facts = summary::facts(&spec, catalog);
-    // A room reads neither "Buyers: 2 buyers" nor the spelling of an address.
+    // Avoid "Buyers: 2 buyers" and the URL syntax of steps.
     for (label, value) in &mut facts {
         let counted = value.split_once(' ').filter(|(_, unit)| label.to_lowercase().starts_with(unit));
         let bare = counted.map_or(value.as_str(), |(number, _)| number);
@@ -57,7 +57,7 @@ fn facts(spec: &Spec, catalog: &Catalog) -> Vec<(String, String)> {
     facts
 }
 
-/// `consumer-1/ack#1` as it is said; what is no step stays as it is.
+/// Spells out a step such as `consumer-1/ack#1`; other text is unchanged.
 fn in_words(place: &str) -> String {
     match place.parse() {
         Ok(Choice { actor, label, occurrence: 1 }) => format!("the first {label} of {actor}"),
@@ -66,7 +66,7 @@ fn in_words(place: &str) -> String {
     }
 }
 
-/// What somebody in the room sees: the buttons, which send a vote to this address, and afterwards who was right.
+/// Renders a participant's view: the buttons, which post to `to`, or the result.
 pub(super) fn voters_part(
     question: &Question,
     said: Option<Guess>,
@@ -96,7 +96,7 @@ pub(super) fn voters_part(
     )
 }
 
-/// The question before, in two sentences: whoever voted on it may have missed how it came out.
+/// Summarises the previous question, in case a voter missed its result.
 pub(super) fn before(
     question: &Question,
     said: Option<Guess>,
@@ -109,7 +109,7 @@ pub(super) fn before(
     format!("<hr><p>Previous question ({strategy}):</p>{}<p>{yours}</p>", came_out(Some(run), catalog, None))
 }
 
-/// What the teacher shows to all: the way here, how many have voted, and afterwards what they had said.
+/// Renders the teacher's view: the join code and the vote count, or the result.
 pub(super) fn teachers_part(
     question: &Question,
     run: Option<&RunSummary>,
@@ -147,7 +147,7 @@ pub(super) fn teachers_part(
     )
 }
 
-/// How many have voted. Whoever sees what the others say, says the same: the count alone is shown before the run.
+/// Renders the vote count. The distribution stays hidden until the run starts, so that it does not sway voters.
 pub(super) fn count(question: &Question) -> String {
     let count = match question.votes() {
         1 => "1 vote".to_owned(),
@@ -156,7 +156,7 @@ pub(super) fn count(question: &Question) -> String {
     format!("{COUNT}{count}</p>")
 }
 
-/// How the run came out, as far as it is known, with a link to its page or by another way there.
+/// Renders the run's result so far, with a link to `way` or else to the run's page.
 fn came_out(run: Option<&RunSummary>, catalog: &Catalog, way: Option<&str>) -> String {
     let Some(run) = run else { return "<p>The run was deleted.</p>".into() };
     let words = match (outcome(run), &run.verdict) {
@@ -174,13 +174,13 @@ fn came_out(run: Option<&RunSummary>, catalog: &Catalog, way: Option<&str>) -> S
     )
 }
 
-/// What was broken, in the words that stand at it in the picture.
+/// The violations, as the diagram labels them.
 fn breaches(verdict: &Verdict, catalog: &Catalog) -> String {
     let words = |(name, _): &(String, String)| catalog.invariant(name).map(|card| card.breach.clone());
     verdict.broken().iter().filter_map(words).collect::<Vec<_>>().join(", ")
 }
 
-/// The guess that was right; nothing while the run goes on, and where nobody can tell.
+/// The correct answer, or `None` if the run is in progress or inconclusive.
 pub(super) fn outcome(run: &RunSummary) -> Option<Guess> {
     let verdict = run.verdict.as_ref()?;
     if verdict.is_broken() {
@@ -189,7 +189,7 @@ pub(super) fn outcome(run: &RunSummary) -> Option<Guess> {
     verdict.holds().then_some(Guess::Holds)
 }
 
-/// What somebody said, and whether it came true.
+/// A voter's answer, and whether it was right.
 fn told(said: Guess, run: Option<&RunSummary>) -> String {
     let words = Guess::ALL.into_iter().find(|(known, ..)| *known == said).map_or("", |(.., words)| words);
     let right = match run.and_then(outcome) {
@@ -200,7 +200,7 @@ fn told(said: Guess, run: Option<&RunSummary>) -> String {
     format!("Your answer: {words}.{right}")
 }
 
-/// How many said what.
+/// Renders the distribution of votes.
 fn bars(question: &Question, run: Option<&RunSummary>) -> String {
     let (all, right) = (question.votes().max(1), run.and_then(outcome));
     let bars = Guess::ALL.map(|(guess, _, words)| {
@@ -214,7 +214,7 @@ fn bars(question: &Question, run: Option<&RunSummary>) -> String {
     format!("<dl class=\"votes\">{}</dl>", bars.concat())
 }
 
-/// What the teacher may ask: the classic failures and their cures with one press, and a field for any other run.
+/// Renders a button for each classic failure and its fix, and a field for any other run.
 pub(super) fn questions(catalog: &Catalog, problem: &str, link: &str) -> String {
     let choices = catalog.scenarios.iter().map(|card| {
         let specs = [&card.classic.strategy, &card.cure]
