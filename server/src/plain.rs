@@ -10,7 +10,12 @@ use leptos::nonce::Nonce;
 
 /// The opening tag of the paragraph that the script updates without a reload.
 pub const COUNT: &str = "<p class=\"count\" role=\"status\">";
-const STYLE: &str = include_str!("plain/style.css");
+/// Includes the diagram's styles, for the preview of a vote.
+const STYLE: &str = concat!(
+    include_str!("plain/style.css"),
+    include_str!("../../style/inks.css"),
+    include_str!("../../style/parts/picture.css"),
+);
 const LOOKS_AGAIN: &str = include_str!("plain/looks-again.js");
 
 /// Renders a page. `body` is HTML. With `refresh_s`, the browser polls for changes at that interval.

@@ -2,11 +2,12 @@
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use app::parts::predict::Guess;
 use lab::spec::Spec;
 use lab::wire::View;
+use tokio::sync::OnceCell;
 
 /// The maximum number of voters for one question.
 pub const VOTES_MAX: usize = 2_000;
@@ -24,6 +25,8 @@ pub struct Question {
     pub spec: Spec,
     /// The diagram type in which to show the run.
     pub picture: View,
+    /// The HTML of the run's beginning, if it has any. It is drawn on first use and shared by all copies of the question.
+    pub(super) preview: Arc<OnceCell<Option<String>>>,
     /// By voter.
     votes: BTreeMap<String, Guess>,
     /// The runs of this spec, in start order. The first one closes the vote.
@@ -91,6 +94,7 @@ impl Ballot {
             number: self.asked.fetch_add(1, Ordering::Relaxed) + 1,
             spec,
             picture,
+            preview: Arc::default(),
             votes: BTreeMap::new(),
             runs: Vec::new(),
             told: None,

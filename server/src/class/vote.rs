@@ -1,6 +1,8 @@
 //! Lets participants predict a run's outcome, and then shows who was right.
 
 mod html;
+mod preview;
+mod wording;
 
 use app::draft::{PICTURE_KEY, PRESENTED};
 use app::parts::predict::Guess;
@@ -41,7 +43,7 @@ const SEE: &str = "/room/answer";
 /// Redirects to the current question.
 pub(super) const QUESTION: &str = "/room/question";
 /// The title of a question.
-const TITLE: &str = "What will happen?";
+const TITLE: &str = "Predict the outcome";
 /// The title once a run has answered the question.
 const ANSWERED: &str = "Who was right?";
 
@@ -101,10 +103,12 @@ async fn asked(
     };
     let run = answer(state, &question).await?;
     let catalog = state.lab.catalog();
-    let mut about = html::about(&question.spec, &catalog);
-    if !question.is_open() {
-        about = format!("<div class=\"asked\">{about}</div>");
-    }
+    let about = if question.is_open() {
+        let drawn = question.preview.get_or_init(|| preview::draw(&state.lab, &question.spec)).await;
+        html::situation(&question.spec, drawn.as_deref(), &catalog)
+    } else {
+        format!("<div class=\"asked\">{}</div>", html::about(&question.spec, &catalog))
+    };
     let body = if is_teacher {
         let way_in = way_in(state, share, headers, VOTE);
         // The buttons and the result come first, so that they are visible without scrolling.

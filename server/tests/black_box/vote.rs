@@ -1,5 +1,6 @@
 //! Tests votes: a room predicts the outcome of a run, and then sees who was right.
 
+use lab::catalog::Catalog;
 use lab::wire::Followed;
 use server::class::Class;
 use server::class::talk::{Stop, Talk};
@@ -21,6 +22,9 @@ const OWN_VOTE: &str = r#"aria-pressed="true""#;
 const OUTCOME: &str = r#"class="came-out""#;
 const RUN_BUTTON: &str = r#"id="run""#;
 const ALERT: &str = r#"role="alert""#;
+const QUESTION: &str = r#"<p class="question">"#;
+const PREVIEW: &str = r#"<figure class="preview">"#;
+const NEXT_SQL: &str = r#"<pre class="next">"#;
 const VOTE_FIRST: &str = r#"class="button first" href="/vote""#;
 
 struct Room {
@@ -62,6 +66,10 @@ impl Room {
 
     async fn teachers(&self) -> String {
         self.server.send("GET /vote", &[(TEACHER, &self.teacher)], b"").await.body
+    }
+
+    async fn catalog(&self) -> Catalog {
+        self.server.send("GET /api/v1/catalog", &[(JOIN, &self.code)], b"").await.json()
     }
 
     /// Plays what was asked about, to its end.
@@ -270,4 +278,66 @@ async fn every_page_of_a_shared_lab_leads_to_the_class() {
     assert!(!Server::start().await.get("/").await.body.contains("data-shared"));
     let led = room.server.send("GET /class", &[(TEACHER, &room.teacher)], b"").await;
     assert_eq!(led.header("location"), "/room");
+}
+
+/// The part of a page between `start` and the next `end`.
+fn between<'a>(page: &'a str, start: &str, end: &str) -> &'a str {
+    page.split_once(start).and_then(|(_, rest)| rest.split_once(end)).expect(page).0
+}
+
+#[tokio::test]
+async fn an_open_vote_shows_the_run_so_far_and_hides_the_strategy() {
+    let room = Room::open().await;
+    let catalog = room.catalog().await;
+    let card = catalog.strategy("stock", "unprotected").unwrap();
+    let (title, idea) = (server::plain::escaped(&card.title), server::plain::escaped(&card.idea));
+    room.ask(LINK).await;
+    let open = room.paper("").await;
+    assert!(open.find(PREVIEW).expect("a preview") < open.find(QUESTION).expect("a question"), "{open}");
+    let preview = between(&open, PREVIEW, "</figure>");
+    assert!(preview.contains("<svg") && preview.contains("buyer-2"), "{preview}");
+    assert!(open.contains(r#"value="it-holds">Yes<"#) && open.contains(r#"value="it-breaks">No<"#), "{open}");
+    assert_eq!(between(&room.teachers().await, PREVIEW, "</figure>"), preview);
+    let text = main_text(&open);
+    assert!(!text.contains(&title) && !text.contains(&idea), "{text}");
+    room.run().await;
+    let closed = room.paper("").await;
+    assert!(closed.contains(&title) && closed.contains(&idea), "{closed}");
+}
+
+#[tokio::test]
+async fn the_preview_stops_before_the_deciding_write_whether_it_is_lost_or_rejected() {
+    let room = Room::open().await;
+    for strategy in ["unprotected", "optimistic"] {
+        room.ask(&LINK.replace("unprotected", strategy)).await;
+        let page = room.paper("").await;
+        assert!(page.contains("Next, buyer-2 runs"), "{page}");
+        assert!(between(&page, NEXT_SQL, "</pre>").starts_with("update"), "{page}");
+        let so_far = between(&page, "<details>", "</details>");
+        assert!(so_far.contains("buyer-1: update") && !so_far.contains("buyer-2: update"), "{so_far}");
+    }
+}
+
+#[tokio::test]
+async fn a_live_or_manual_run_gets_a_question_without_a_preview() {
+    let room = Room::open().await;
+    for schedule in ["live", "by-hand"] {
+        let link = format!("/labs/concurrency?scenario=stock%26strategy=unprotected%26schedule={schedule}");
+        assert_eq!(room.ask(&link).await.status, 303, "{schedule}");
+        let page = room.paper("").await;
+        assert!(page.contains(QUESTION) && !page.contains(PREVIEW), "{page}");
+    }
+}
+
+#[tokio::test]
+async fn every_scenario_has_a_question_of_its_own() {
+    let room = Room::open().await;
+    let mut questions = vec!["Will every invariant hold?".to_owned()];
+    for card in room.catalog().await.scenarios {
+        let link = format!("/labs/{}?scenario={}%26schedule=by-hand", card.lab, card.name);
+        assert_eq!(room.ask(&link).await.status, 303, "{link}");
+        let question = between(&room.paper("").await, QUESTION, "</p>").to_owned();
+        assert!(!questions.contains(&question), "{link}: {question}");
+        questions.push(question);
+    }
 }

@@ -11,14 +11,35 @@ use lab::verdict::Verdict;
 use lab::wire::{RunSummary, View};
 
 use super::super::ballot::Question;
-use super::{ASK, SEE, VOTE};
+use super::{ASK, SEE, VOTE, wording};
 use crate::class::links::ready;
 use crate::plain::{COUNT, escaped};
 
 /// The maximum number of recorded steps to list.
 const CHOICES_MAX: usize = 12;
+/// The scenario whose strategies are isolation levels.
+const ANOMALIES: &str = "anomalies";
 
-/// The run in words: what happens, how it is protected, how large it is and what is special about it.
+/// Describes the run while voting is open. The preview's SQL replaces the strategy's title, which often reveals the answer.
+pub(super) fn situation(spec: &Spec, preview: Option<&str>, catalog: &Catalog) -> String {
+    // Without a preview, or without the isolation level, voters could only guess.
+    let needs_title = preview.is_none() || spec.scenario == ANOMALIES;
+    let strategy = catalog.strategy(&spec.scenario, &spec.strategy).filter(|_| needs_title);
+    let strategy = strategy.map(|card| format!(" Strategy: {}.", escaped(&card.title))).unwrap_or_default();
+    format!(
+        "<p>{}{strategy}</p>{}{}",
+        escaped(wording::of(&spec.scenario).situation),
+        fact_list(spec, catalog),
+        preview.unwrap_or_default()
+    )
+}
+
+/// Renders the scenario's yes/no question.
+fn prompt(question: &Question) -> String {
+    format!("<p class=\"question\">{}</p>", escaped(wording::of(&question.spec.scenario).question))
+}
+
+/// Describes the run after voting has closed, including how its strategy works.
 pub(super) fn about(spec: &Spec, catalog: &Catalog) -> String {
     let scenario = catalog.scenario(&spec.lab, &spec.scenario);
     let strategy = catalog.strategy(&spec.scenario, &spec.strategy);
@@ -26,9 +47,13 @@ pub(super) fn about(spec: &Spec, catalog: &Catalog) -> String {
     let strategy = strategy
         .map(|card| format!("<strong>{}.</strong> {}", escaped(&card.title), escaped(&card.idea)))
         .unwrap_or_default();
+    format!("<p>{story}</p><p>{strategy}</p>{}", fact_list(spec, catalog))
+}
+
+fn fact_list(spec: &Spec, catalog: &Catalog) -> String {
     let facts = facts(spec, catalog).into_iter();
     let facts = facts.map(|(label, value)| format!("<li>{}: {}</li>", escaped(&label), escaped(&value)));
-    format!("<p>{story}</p><p>{strategy}</p><ul class=\"facts\">{}</ul>", facts.collect::<String>())
+    format!("<ul class=\"facts\">{}</ul>", facts.collect::<String>())
 }
 
 /// The facts needed for a prediction: the workload, the faults and the interleaving.
@@ -74,14 +99,16 @@ pub(super) fn voters_part(
     catalog: &Catalog,
     to: &str,
 ) -> String {
+    let prompt = prompt(question);
     if !question.is_open() {
         let yours = match said {
             Some(said) => format!("<p>{}</p>", told(said, run)),
             None => "<p class=\"no-vote\">You did not vote.</p>".to_owned(),
         };
-        return format!("{}{yours}{}", came_out(run, catalog, None), bars(question, run));
+        return format!("{prompt}{}{yours}{}", came_out(run, catalog, None), bars(question, run));
     }
-    let buttons = Guess::ALL.map(|(guess, name, words)| {
+    let buttons = Guess::ALL.map(|(guess, name, _)| {
+        let words = wording::answer(guess);
         let class = if said == Some(guess) { " class=\"first\" aria-pressed=\"true\"" } else { "" };
         format!("<button name=\"guess\" value=\"{name}\"{class}>{words}</button>")
     });
@@ -90,7 +117,7 @@ pub(super) fn voters_part(
         |_| "<p role=\"status\">Your vote is recorded. You can change it until the run starts.</p>",
     );
     format!(
-        "<form method=\"post\" action=\"{to}\"><input type=\"hidden\" name=\"question\" value=\"{}\">{}</form>{kept}",
+        "{prompt}<form method=\"post\" action=\"{to}\"><input type=\"hidden\" name=\"question\" value=\"{}\">{}</form>{kept}",
         question.number,
         buttons.concat()
     )
@@ -106,7 +133,11 @@ pub(super) fn before(
     let strategy = catalog.strategy(&question.spec.scenario, &question.spec.strategy);
     let strategy = strategy.map(|card| escaped(&card.title)).unwrap_or_default();
     let yours = said.map(|said| told(said, Some(run))).unwrap_or_default();
-    format!("<hr><p>Previous question ({strategy}):</p>{}<p>{yours}</p>", came_out(Some(run), catalog, None))
+    let asked = escaped(wording::of(&question.spec.scenario).question);
+    format!(
+        "<hr><p>Previous question ({strategy}): {asked}</p>{}<p>{yours}</p>",
+        came_out(Some(run), catalog, None)
+    )
 }
 
 /// Renders the teacher's view: the join code and the vote count, or the result.
@@ -116,6 +147,7 @@ pub(super) fn teachers_part(
     catalog: &Catalog,
     way_in: &str,
 ) -> String {
+    let prompt = prompt(question);
     let others = format!("<a class=\"button\" href=\"{ASK}\">Ask another question</a>");
     let picture = match question.picture {
         View::Lanes => String::new(),
@@ -135,13 +167,13 @@ pub(super) fn teachers_part(
         let again =
             if is_unanswered && question.takes_runs() { run_it("Run it again") } else { String::new() };
         return format!(
-            "{}{}<form method=\"post\" action=\"{ASK}\">{again}<button name=\"link\" value=\"{address}\">Ask it again</button>{others}</form>",
+            "{prompt}{}{}<form method=\"post\" action=\"{ASK}\">{again}<button name=\"link\" value=\"{address}\">Ask it again</button>{others}</form>",
             came_out(run, catalog, Some(SEE)),
             bars(question, run)
         );
     }
     format!(
-        "{}<nav>{}{others}<small>After the run, <kbd>n</kbd> shows who was right.</small></nav>{way_in}",
+        "{prompt}{}<nav>{}{others}<small>After the run, <kbd>n</kbd> shows who was right.</small></nav>{way_in}",
         count(question),
         run_it("Run it")
     )
@@ -160,8 +192,8 @@ pub(super) fn count(question: &Question) -> String {
 fn came_out(run: Option<&RunSummary>, catalog: &Catalog, way: Option<&str>) -> String {
     let Some(run) = run else { return "<p>The run was deleted.</p>".into() };
     let words = match (outcome(run), &run.verdict) {
-        (Some(Guess::Holds), _) => "All invariants held in this run.".to_owned(),
-        (Some(_), Some(verdict)) => format!("Violated: {}.", breaches(verdict, catalog)),
+        (Some(Guess::Holds), _) => "Yes: all invariants held in this run.".to_owned(),
+        (Some(_), Some(verdict)) => format!("No: {}.", breaches(verdict, catalog)),
         _ if run.verdict.is_some() => {
             "No result: the run was interrupted, or its journal is inconclusive.".into()
         }
@@ -191,7 +223,7 @@ pub(super) fn outcome(run: &RunSummary) -> Option<Guess> {
 
 /// A voter's answer, and whether it was right.
 fn told(said: Guess, run: Option<&RunSummary>) -> String {
-    let words = Guess::ALL.into_iter().find(|(known, ..)| *known == said).map_or("", |(.., words)| words);
+    let words = wording::answer(said);
     let right = match run.and_then(outcome) {
         Some(right) if right == said => " You were right.",
         Some(_) if said != Guess::Unknown => " The result was different.",
@@ -203,7 +235,8 @@ fn told(said: Guess, run: Option<&RunSummary>) -> String {
 /// Renders the distribution of votes.
 fn bars(question: &Question, run: Option<&RunSummary>) -> String {
     let (all, right) = (question.votes().max(1), run.and_then(outcome));
-    let bars = Guess::ALL.map(|(guess, _, words)| {
+    let bars = Guess::ALL.map(|(guess, ..)| {
+        let words = wording::answer(guess);
         let count = question.count(guess);
         let (mark, class) =
             if right == Some(guess) { (" \u{2713}", " class=\"right\"") } else { ("", "") };
@@ -237,8 +270,8 @@ pub(super) fn questions(catalog: &Catalog, problem: &str, link: &str) -> String 
         format!("<p role=\"alert\">{}</p>", escaped(problem))
     };
     format!(
-        "{problem}<p>Participants predict the outcome at <strong>{VOTE}</strong> and then see who was right. Nothing \
-         runs on their screens until you start it.</p><form method=\"post\"><label for=\"link\">Address of a lab page</label>\
+        "{problem}<p>Participants predict the outcome at <strong>{VOTE}</strong> and then see who was right. The run \
+         is shown when you start it.</p><form method=\"post\"><label for=\"link\">Address of a lab page</label>\
          <input id=\"link\" name=\"link\" maxlength=\"8000\" value=\"{}\" required><button>Ask</button></form>\
          <p>Or choose a run:</p><ul>{}</ul><nav><a class=\"button\" href=\"/room\">Back to the room</a></nav>",
         escaped(link),

@@ -1,0 +1,79 @@
+//! The situation, the yes/no question and the answers of each scenario's vote.
+
+use app::parts::predict::Guess;
+
+/// A scenario's vote. Unlike the scenario's card, it mentions neither the failure's cause nor its fix.
+pub(super) struct Wording {
+    scenario: &'static str,
+    /// What happens in the run.
+    pub situation: &'static str,
+    /// Covers all of the scenario's invariants: the answer is yes if they hold, and no if any is violated.
+    pub question: &'static str,
+}
+
+const SCENARIOS: [Wording; 8] = [
+    Wording {
+        scenario: "stock",
+        situation: "Buyers order from the same stock at the same time.",
+        question: "Will every buyer get the right answer, with no update lost and nothing oversold?",
+    },
+    Wording {
+        scenario: "transfer",
+        situation: "Tellers transfer money at the same time. A customer with two accounts may overdraw one if the \
+                    other covers it.",
+        question: "Will every transfer get the right answer, with no money lost or created and no overdraft that \
+                   is not covered?",
+    },
+    Wording {
+        scenario: "anomalies",
+        situation: "Concurrent transactions read and write the same table.",
+        question: "Will these transactions finish without an isolation anomaly?",
+    },
+    Wording {
+        scenario: "order-status",
+        situation: "A shop publishes an event for each status of an order. Consumers apply the events to the \
+                    view that the customer sees.",
+        question: "Will the view only move forward and end at the latest status, with no event lost or applied \
+                   twice?",
+    },
+    Wording {
+        scenario: "payments",
+        situation: "A shop sends each payment as a message. A consumer receives it and charges the customer.",
+        question: "Will every payment be charged, and none of them twice?",
+    },
+    Wording {
+        scenario: "order-placed",
+        situation: "A service saves orders in its database and notifies the warehouse through a broker.",
+        question: "Will the warehouse handle exactly the changes that were saved, once each and in order?",
+    },
+    Wording {
+        scenario: "shop",
+        situation: "A customer places an order and retries if there is no response. A service saves the order \
+                    and notifies the warehouse through a broker.",
+        question: "Will each order be saved only once, and will the warehouse handle exactly the saved changes, \
+                   once each and in order?",
+    },
+    Wording {
+        scenario: "checkout",
+        situation: "A coordinator reserves goods, takes a payment and ships a parcel, each through a different \
+                    service.",
+        question: "Will every order end either paid and shipped, or completely undone?",
+    },
+];
+
+/// For a scenario without a question of its own.
+const GENERAL: Wording = Wording { scenario: "", situation: "", question: "Will every invariant hold?" };
+
+/// The wording of a scenario's vote.
+pub(super) fn of(scenario: &str) -> Wording {
+    SCENARIOS.into_iter().find(|wording| wording.scenario == scenario).unwrap_or(GENERAL)
+}
+
+/// The label of an answer.
+pub(super) fn answer(guess: Guess) -> &'static str {
+    match guess {
+        Guess::Holds => "Yes",
+        Guess::Breaks => "No",
+        Guess::Unknown => "Not sure",
+    }
+}
