@@ -12,8 +12,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use axum::extract::State;
-use axum::extract::ws::WebSocketUpgrade;
 use axum::extract::ws::rejection::WebSocketUpgradeRejection;
+use axum::extract::ws::{WebSocketUpgrade, close_code};
 use axum::http::{HeaderMap, Method};
 use axum::response::Response;
 use axum::routing::get;
@@ -91,7 +91,9 @@ pub const FEED: Call = Call {
     body: None,
     answers: &[Answer {
         status: 101,
-        text: "The websocket is open; each message is a frame.",
+        text: "The websocket is open; each message is a frame. Close codes: 1000 at the end of the feed, 1001 when the server \
+               stops, 1002 for a protocol error, 1007 for invalid UTF-8, 1008 for a silent client, 1009 for a message that \
+               is too long, and 1011 when the journal fails.",
         headers: &[],
         content: Some(Content {
             media: "application/json",
@@ -186,7 +188,12 @@ async fn speak(socket: &mut FeedSocket, run: String, told: Told, stop: Cancellat
         () = stop.cancelled() => Parting::Stopping,
     };
     socket.tell(&Frame::Bye { code, reason: reason(code).into() }).await?;
-    socket.close().await
+    let closing = match code {
+        Parting::Complete | Parting::Forgotten => close_code::NORMAL,
+        Parting::Stopping => close_code::AWAY,
+        Parting::Broken => close_code::ERROR,
+    };
+    socket.close(closing).await
 }
 
 /// Why a feed is over, in words.

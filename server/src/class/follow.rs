@@ -32,11 +32,11 @@ const COMPARE: &str = "/compare?";
 /// The key in a dashboard's address that names its system.
 const SYSTEM: &str = "system=";
 /// The maximum length of the leader's address, in bytes.
-const PAGE_MAX: usize = 8_000;
+pub(crate) const PAGE_MAX: usize = 8_000;
 /// The maximum number of highlighted evidence entries.
-const LIT_MAX: usize = 100;
+pub(crate) const LIT_MAX: usize = 100;
 /// The maximum playback position, in microseconds: one day.
-const SHOWN_US_MAX: u64 = 86_400_000_000;
+pub(crate) const SHOWN_US_MAX: u64 = 86_400_000_000;
 /// The polling interval of a waiting screen, in seconds.
 const LOOK_AGAIN_S: u32 = 2;
 
@@ -73,7 +73,7 @@ pub const LEAD: Call = Call {
     query: &[
         Parameter {
             name: "page",
-            text: "The address of a run's page, a comparison, or /dashboard?system=ID.",
+            text: "Required. The address of a run's page, a comparison, or /dashboard?system=ID.",
             takes: Takes::Text("/runs/0198a7e2-0000-7000-8000-000000000000"),
         },
         Parameter {

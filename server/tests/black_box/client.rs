@@ -221,6 +221,16 @@ impl Feed {
     pub async fn close(&mut self) -> Option<u16> {
         let frame = CloseFrame { code: CloseCode::Normal, reason: Default::default() };
         self.0.close(Some(frame)).await.unwrap();
+        self.close_code().await
+    }
+
+    /// Sends any message.
+    pub async fn send(&mut self, message: Message) {
+        self.0.send(message).await.unwrap();
+    }
+
+    /// Skips to the server's close frame and returns its code; `None` if the connection ends without one.
+    pub async fn close_code(&mut self) -> Option<u16> {
         loop {
             match tokio::time::timeout(PATIENCE, self.0.next()).await.expect("an answer")? {
                 Ok(Message::Close(answer)) => return answer.map(|answer| answer.code.into()),

@@ -85,3 +85,36 @@ async fn the_type_of_a_refusal_leads_to_what_is_said_of_it() {
     assert!(server.get("/api/docs").await.body.contains("id=\"no-such-run\""));
     assert_eq!(server.get("/problems/nothing").await.status, 404);
 }
+
+#[tokio::test]
+async fn the_description_forbids_the_queries_that_the_server_rejects() {
+    let server = Server::start().await;
+    let described = json(&server, "/api/v1/openapi.json").await;
+    let parameter = |path: &str, method: &str, name: &str| {
+        let all = described["paths"][path][method]["parameters"].as_array().unwrap();
+        all.iter().find(|parameter| parameter["name"] == name).unwrap().clone()
+    };
+    assert_eq!(server.get("/api/v1/runs?before=00").await.status, 400);
+    assert_eq!(
+        parameter("/api/v1/runs", "get", "before")["schema"]["pattern"],
+        "^[0-9A-Fa-f]{8}(-[0-9A-Fa-f]{4}){3}-[0-9A-Fa-f]{12}$"
+    );
+    assert_eq!(server.send("PUT /api/v1/follow", &[], b"").await.status, 400);
+    assert_eq!(parameter("/api/v1/follow", "put", "page")["required"], true);
+    assert_eq!(server.send("PUT /api/v1/follow?page=/runs/a&picked=0", &[], b"").await.status, 400);
+    assert_eq!(parameter("/api/v1/follow", "put", "picked")["schema"]["minimum"], 1);
+}
+
+#[tokio::test]
+async fn the_description_forbids_a_load_change_without_actors() {
+    let server = Server::start().await;
+    let id = server.run(QUICK).await;
+    let body = br#"{"move_id":"m","kind":"load","actors":"","percent":50}"#;
+    let line = format!("POST /api/v1/runs/{id}/hand");
+    let rejected = server.send(&line, &[("Content-Type", "application/json")], body).await;
+    assert_eq!(rejected.problem().faults[0].field, "actors");
+    let described = json(&server, "/api/v1/openapi.json").await;
+    let kinds = described["components"]["schemas"]["HandMove"]["oneOf"].as_array().unwrap();
+    let actors = kinds.iter().find_map(|kind| kind["properties"].get("actors")).unwrap();
+    assert_eq!(actors["minLength"], 1);
+}

@@ -2,7 +2,9 @@
 
 use lab::event::{Entry, Event};
 use lab::wire::{Frame, PROTOCOL, Parting};
-use tokio_tungstenite::tungstenite::Error as WsError;
+use tokio_tungstenite::tungstenite::protocol::frame::Frame as WsFrame;
+use tokio_tungstenite::tungstenite::protocol::frame::coding::{Data, OpCode};
+use tokio_tungstenite::tungstenite::{Error as WsError, Message};
 
 use super::client::{PATIENCE, QUICK, SLOW, Server};
 
@@ -189,6 +191,46 @@ async fn an_open_feed_does_not_hold_a_server_that_stops() {
         last = feed.next().await;
     }
     assert!(matches!(last, Some(Frame::Bye { code: Parting::Stopping, .. })), "{last:?}");
+    assert_eq!(feed.close_code().await, Some(1_001));
     drop(feed);
     tokio::time::timeout(PATIENCE, &mut server.served).await.expect("it stops").unwrap().unwrap();
+}
+
+#[tokio::test]
+async fn a_complete_feed_closes_normally() {
+    let server = Server::start().await;
+    let id = server.run(QUICK).await;
+    assert_eq!(server.feed(&id, 0).await.close_code().await, Some(1_000));
+}
+
+#[tokio::test]
+async fn an_invalid_client_message_gets_the_close_code_of_its_cause() {
+    let server = Server::start().await;
+    let id = server.run(SLOW).await;
+    let raw = |bytes: Vec<u8>, kind: Data| Message::Frame(WsFrame::message(bytes, OpCode::Data(kind), true));
+    for (message, code) in [
+        (raw(vec![b'a'; 2_000], Data::Text), 1_009),
+        (raw(vec![0xff], Data::Text), 1_007),
+        (raw(vec![b'a'], Data::Continue), 1_002),
+    ] {
+        let mut feed = server.feed(&id, 0).await;
+        assert!(matches!(feed.next().await, Some(Frame::Hello { .. })));
+        feed.send(message).await;
+        assert_eq!(feed.close_code().await, Some(code));
+    }
+}
+
+#[tokio::test]
+async fn a_rejected_handshake_names_the_supported_websocket_version() {
+    let server = Server::start().await;
+    let id = server.run(QUICK).await;
+    let headers = [
+        ("Connection", "Upgrade"),
+        ("Upgrade", "websocket"),
+        ("Sec-WebSocket-Key", "AAAAAAAAAAAAAAAAAAAAAA=="),
+        ("Sec-WebSocket-Version", "8"),
+    ];
+    let answer = server.send(&format!("GET /api/v1/runs/{id}/feed"), &headers, b"").await;
+    assert_eq!((answer.status, answer.header("sec-websocket-version")), (426, "13"), "{answer:?}");
+    assert_eq!(answer.header("upgrade"), "websocket");
 }

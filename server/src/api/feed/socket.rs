@@ -33,8 +33,19 @@ pub(in crate::api) enum Cut {
     Silent,
 }
 
-/// Why a client is sent away whose message was not read.
-const UNHEARD: &str = "a client message was too long or invalid";
+/// The close code and reason for a message that could not be read (RFC 6455, section 7.4.1).
+///
+/// axum does not export the type of the underlying error, so its text is matched. Black-box tests cover each case.
+fn rejection(error: &axum::Error) -> (u16, &'static str) {
+    let text = error.to_string();
+    if text.starts_with("Space limit exceeded") {
+        (close_code::SIZE, "the message is too long")
+    } else if text.starts_with("UTF-8") {
+        (close_code::INVALID, "the text is not valid UTF-8")
+    } else {
+        (close_code::PROTOCOL, "the frame violates the websocket protocol")
+    }
+}
 
 /// The client's delivery options.
 #[derive(Debug, Clone, Copy)]
@@ -111,10 +122,10 @@ impl FeedSocket {
                 // The content is ignored. With flow control, a client that answers pings but requests no entries counts as
                 // silent; otherwise its feed would never end.
                 Some(Ok(Message::Close(_))) => Err(Cut::Closed),
-                Some(Err(_)) => {
-                    // If it was no break, the client sent what is not taken: too much, or no websocket at all.
-                    let frame = CloseFrame { code: close_code::POLICY, reason: UNHEARD.into() };
-                    self.post(Message::Close(Some(frame))).await.and(Err(Cut::Gone))
+                Some(Err(error)) => {
+                    // If the connection itself broke, this send fails too.
+                    let (code, reason) = rejection(&error);
+                    self.send_close(code, reason).await.and(Err(Cut::Gone))
                 }
                 None => Err(Cut::Gone),
                 Some(Ok(message)) => {
@@ -127,17 +138,16 @@ impl FeedSocket {
             },
             _ = self.pings.tick() => {
                 if self.heard_at.elapsed() > SILENCE_MAX {
-                    return Err(Cut::Silent);
+                    return self.send_close(close_code::POLICY, "the client was silent for too long").await.and(Err(Cut::Silent));
                 }
                 self.post(Message::Ping(Default::default())).await
             }
         }
     }
 
-    /// Says that this was all, and waits for the client to hang up, so that it surely has the last frame.
-    pub(in crate::api) async fn close(&mut self) -> Result<(), Cut> {
-        let frame = CloseFrame { code: close_code::NORMAL, reason: Default::default() };
-        self.post(Message::Close(Some(frame))).await?;
+    /// Sends a close frame and waits for the client to disconnect, so that it receives the last frame.
+    pub(in crate::api) async fn close(&mut self, code: u16) -> Result<(), Cut> {
+        self.send_close(code, "").await?;
         self.hang_up().await
     }
 
@@ -145,6 +155,10 @@ impl FeedSocket {
     pub(in crate::api) async fn hang_up(&mut self) -> Result<(), Cut> {
         let hung_up = async { while let Some(Ok(_)) = self.socket.recv().await {} };
         timeout(CLOSE_MAX, hung_up).await.map_err(|_| Cut::Slow)
+    }
+
+    async fn send_close(&mut self, code: u16, reason: &'static str) -> Result<(), Cut> {
+        self.post(Message::Close(Some(CloseFrame { code, reason: reason.into() }))).await
     }
 
     async fn post(&mut self, message: Message) -> Result<(), Cut> {

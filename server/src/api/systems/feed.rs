@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use axum::extract::State;
-use axum::extract::ws::WebSocketUpgrade;
 use axum::extract::ws::rejection::WebSocketUpgradeRejection;
+use axum::extract::ws::{WebSocketUpgrade, close_code};
 use axum::http::HeaderMap;
 use axum::response::Response;
 use engine::system::Watcher;
@@ -48,18 +48,18 @@ async fn send_frames(
     mut watcher: Watcher,
     stop: CancellationToken,
 ) -> Result<(), Cut> {
-    loop {
+    let code = loop {
         tokio::select! {
             heard = socket.listen() => heard?,
             frame = watcher.next() => match frame {
                 Some(frame) => socket.send(frame.as_ref().to_owned()).await?,
-                None => break,
+                None => break close_code::NORMAL,
             },
             () = stop.cancelled() => {
                 socket.tell(&Frame::Stopped { reason: "The server has stopped.".into() }).await?;
-                break;
+                break close_code::AWAY;
             }
         }
-    }
-    socket.close().await
+    };
+    socket.close(code).await
 }
