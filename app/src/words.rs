@@ -57,7 +57,7 @@ use lab::verdict::Ruling;
 /// The product.
 pub const NAME: &str = "Interleave";
 
-/// The same words at the beginning of a line.
+/// Capitalises the first letter.
 pub fn capital(mut words: String) -> String {
     if let Some(first) = words.get_mut(..1) {
         first.make_ascii_uppercase();
@@ -70,11 +70,13 @@ pub fn titled(title: &str) -> String {
     format!("{title} \u{b7} {NAME}")
 }
 
-/// Without scripts, nothing can start a run.
-pub const NO_SCRIPT: &str = "Starting a run needs JavaScript, because no plain link may start one. Without it you can choose a spec here, read finished runs, and start runs with the program: interleave run SPEC.json";
-/// The heading where an address names a lab that is not here.
+/// Shown without JavaScript.
+pub const NO_SCRIPT: &str = "Starting a run needs JavaScript, because a plain link must not start one. \
+    Without it you can choose settings, read finished runs, and start runs from the command line: interleave run \
+    SPEC.json";
+/// The heading for an unknown lab.
 pub const NO_SUCH_LAB: &str = "No such lab";
-/// On the button that starts runs, while they go on.
+/// The label of the run button during a run.
 pub const RUNNING: &str = "Running";
 
 /// Why no run was started.
@@ -82,11 +84,11 @@ pub fn not_started(why: &str) -> String {
     format!("Not started. {why}")
 }
 
-/// Stops what plays.
+/// Pauses a replay.
 pub const PAUSE: &str = "Pause";
-/// To what comes before.
+/// Shows the previous page of a list.
 pub const EARLIER: &str = "Earlier";
-/// To what comes after.
+/// Shows the next page of a list.
 pub const LATER: &str = "Later";
 
 /// An entry by its number.
@@ -94,49 +96,49 @@ pub fn entry(seq: u64) -> String {
     format!("Entry {seq}")
 }
 
-/// The same as a sentence cites it.
+/// A reference to an entry within a sentence.
 pub fn cited(seq: u64) -> String {
     format!("#{seq}")
 }
 
-/// What is chosen: a situation.
+/// The label of the scenario.
 pub const SCENARIO: &str = "Scenario";
-/// What is chosen: how an actor goes about it.
+/// The label of the strategy.
 pub const STRATEGY: &str = "Strategy";
-/// What is chosen: where the statements run.
+/// The label of the database.
 pub const DATABASE: &str = "Database";
-/// What is chosen: who keeps the messages.
+/// The label of the broker.
 pub const BROKER: &str = "Broker";
-/// What is chosen: who grants leases.
+/// The label of the lock service.
 pub const LOCK_SERVICE: &str = "Lock service";
-/// What is chosen: who decides who moves next.
-pub const ORDER: &str = "Order";
-/// What is chosen: how long a step stays on screen.
-pub const PACE: &str = "Pace";
-/// What is chosen: where every draw comes from.
+/// The label of the schedule.
+pub const ORDER: &str = "Schedule";
+/// The label of the playback speed.
+pub const PACE: &str = "Speed";
+/// The label of the random seed.
 pub const SEED: &str = "Seed";
 
-/// Over what a run was asked.
-pub const ASKED: &str = "What was asked";
-/// Over the story of a run.
-pub const STORY: &str = "Story";
-/// Over what a strategy promised, in a story.
-pub const PROMISED: &str = "What it promised";
+/// The heading of a run's settings.
+pub const ASKED: &str = "Settings";
+/// The heading of a run's explanation.
+pub const STORY: &str = "Explanation";
+/// The heading of the guarantees in an explanation.
+pub const PROMISED: &str = "Guarantees";
 
-/// A figure: writes that found the row changed.
+/// The number of writes that found their row changed.
 pub const CONFLICTS: &str = "Conflicts";
-/// A figure: attempts after the first.
+/// The number of attempts after the first.
 pub const RETRIES: &str = "Retries";
-/// A figure: what was sent for nothing.
-pub const WASTED: &str = "Statements wasted";
-/// A figure: how often somebody waited for a lock.
-pub const LOCK_WAITS: &str = "Waits for a lock";
-/// A figure: the time of the whole run.
-pub const FIRST_TO_LAST: &str = "From first to last";
-/// A figure, and a kind of hardship: processes that died.
+/// The number of statements in failed attempts.
+pub const WASTED: &str = "Wasted statements";
+/// The number of lock waits.
+pub const LOCK_WAITS: &str = "Lock waits";
+/// The duration of the run.
+pub const FIRST_TO_LAST: &str = "Total time";
+/// The number of crashes.
 pub const CRASHES: &str = "Crashes";
 
-/// The word for a ruling.
+/// The name of a ruling, which is also the value of `data-ruling`.
 pub fn ruling(ruling: Ruling) -> &'static str {
     match ruling {
         Ruling::Holds => "holds",

@@ -3,6 +3,7 @@
 use std::path::Path;
 use std::process::Command;
 
+use engine::broker::nats::Nats;
 use engine::store::postgres::Database;
 use engine::{Config, Lab, script};
 use lab::catalog::Catalog;
@@ -197,11 +198,34 @@ async fn one(engines: &Engines, spec: &str) -> Vec<Finding> {
                 })
             });
             let log: Vec<Finding> = log.collect();
+            let permissions = nats_permissions(engines).await;
+            // Without its permissions, a test run would only wait for a timeout.
+            if let Some(Err(failure)) = permissions {
+                return vec![shown, Err(failure)];
+            }
             let tried = trial(engines, spec).await;
-            [shown, tried].into_iter().chain(room(engines).await.map(Ok)).chain(log).collect()
+            [shown]
+                .into_iter()
+                .chain(permissions)
+                .chain([tried])
+                .chain(room(engines).await.map(Ok))
+                .chain(log)
+                .collect()
         }
         Err(failure) => vec![Err(failure)],
     }
+}
+
+/// Whether the NATS user may do everything that a run needs; `None` without a NATS.
+async fn nats_permissions(engines: &Engines) -> Option<Finding> {
+    let url = engines.nats.as_ref()?;
+    let missing = async { Nats::reach(url).await?.missing_permissions().await };
+    let sentence = match missing.await {
+        Ok(missing) if missing.is_empty() => return Some(Ok("the NATS user has all permissions".into())),
+        Ok(missing) => format!("the NATS user may not {}; see docs/engines.md", missing.join(", ")),
+        Err(error) => error.into_sentence(),
+    };
+    Some(Err(Failure { exit: Exit::NoEngine, sentence }))
 }
 
 /// Whether SQL scripts can run on the given servers. The labs work without that, so only MySQL fails over it.

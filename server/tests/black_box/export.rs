@@ -202,7 +202,7 @@ impl<'a> Room<'a> {
                 continue;
             }
             let said = terminal_of.prompt().await;
-            if words.starts_with("When everybody is done") {
+            if words.starts_with("At the end") {
                 last = said;
             }
         }
