@@ -22,7 +22,7 @@ test('a room votes, the count changes in its place, and n shows who was right', 
     await teacher.getByRole('listitem').getByRole('button').first().click();
     await expect(teacher.locator('.count')).toHaveText('0 votes');
     await teacher.evaluate(() => (document.body.dataset.stays = 'yes'));
-    await phone.getByRole('button', { name: WORDING.itBreaks }).click();
+    await phone.getByRole('button', { name: WORDING.voteNo, exact: true }).click();
     await expect(teacher.locator('.count')).toHaveText('1 vote');
     await expect(teacher.locator('body')).toHaveAttribute('data-stays', 'yes');
 

@@ -111,7 +111,8 @@ export const WORDING = {
   tryAgain: 'Try again from the start',
   forgetChallenges: 'Reset my progress',
   allSettings: 'All settings',
-  voteLink: 'Say what will happen',
+  voteLink: 'Vote',
+  voteNo: 'No',
   askTheRoom: 'Ask the room',
   itBreaks: 'It breaks',
   whoWasRight: 'Who was right?',
@@ -131,7 +132,7 @@ export const WORDING = {
   noAnswer: 'The server did not answer',
   needsScripts: /Starting a run needs JavaScript/,
   sqliteSteps: 'Reproduce in sqlite3',
-  noSteps: 'No steps to type',
+  noSteps: 'Cannot export this run',
   backToRun: 'Back to the run',
 } as const;
 

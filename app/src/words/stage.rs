@@ -194,7 +194,7 @@ pub const MESSAGES: &str = "messages";
 pub const SHARED_QUEUE: &str = "shared queue";
 /// The note below such a run.
 pub const SHARED: &str = "The consumers share partition 0 as one queue: the next message goes to the first \
-    consumer that asks. A Kafka partition has only one consumer.";
+    consumer that asks. In a Kafka consumer group, a partition has one consumer.";
 /// The note below a run with tables on both sides of the broker.
 pub const ONE_DATABASE: &str = "The tables of both services are in one database, but no transaction spans them. \
     On SQLite they share its write lock.";

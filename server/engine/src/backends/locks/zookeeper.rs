@@ -1,9 +1,9 @@
 //! Implements the lock service on a ZooKeeper ensemble.
 //!
-//! The recipe is ZooKeeper's own (<https://zookeeper.apache.org/doc/r3.8.0/recipes.html#sc_recipes_Locks>): each asker
-//! makes an ephemeral, numbered node under the lock's name; the lowest number holds the lock. The nodes of a client
-//! vanish with its session, which the servers end when they have not heard of it for too long. The number is the
-//! fencing token: it rises with every asker of a name.
+//! Each client creates an ephemeral sequential node under the lock's name, and the lowest number holds the lock. That
+//! number is the fencing token. A client's nodes are deleted when its session expires. Unlike ZooKeeper's lock recipe
+//! (<https://zookeeper.apache.org/doc/r3.8.0/recipes.html#sc_recipes_Locks>), a waiting client polls instead of
+//! watching its predecessor.
 
 mod client;
 mod leftovers;
