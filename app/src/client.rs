@@ -5,7 +5,7 @@
 #[cfg(feature = "hydrate")]
 mod feed;
 
-use lab::explore::Explored;
+use lab::explore::Reduced;
 use lab::hand::{HandMove, Offer};
 use lab::matrix::Matrix;
 use lab::spec::{Fault, Spec};
@@ -41,7 +41,7 @@ pub async fn matrix(spec: &Spec) -> Result<Matrix, Problem> {
 ///
 /// # Errors
 /// As [`start`].
-pub async fn explore(spec: &Spec) -> Result<Explored, Problem> {
+pub async fn explore(spec: &Spec) -> Result<Reduced, Problem> {
     #[cfg(feature = "hydrate")]
     return browser::explore(spec).await;
     #[cfg(not(feature = "hydrate"))]
@@ -174,7 +174,7 @@ mod browser {
     use crate::draft::encode;
 
     use super::{
-        Explored, Followed, HandMove, Look, Matrix, Offer, Problem, RunSummary, Spec, Sweep,
+        Followed, HandMove, Look, Matrix, Offer, Problem, Reduced, RunSummary, Spec, Sweep,
         unreachable_problem, words,
     };
 
@@ -188,8 +188,8 @@ mod browser {
         told(ask(Method::POST, "/api/v1/matrix", json(spec)).await)
     }
 
-    pub(super) async fn explore(spec: &Spec) -> Result<Explored, Problem> {
-        told(ask(Method::POST, "/api/v1/explore", json(spec)).await)
+    pub(super) async fn explore(spec: &Spec) -> Result<Reduced, Problem> {
+        told(ask(Method::POST, "/api/v1/explore?reduce=true", json(spec)).await)
     }
 
     pub(super) async fn sweep(spec: &Spec) -> Result<Sweep, Problem> {

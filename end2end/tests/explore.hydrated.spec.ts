@@ -9,7 +9,8 @@ test('four of six orders lose an update without protection, none under the cure,
   await lab.at('try-orders').click();
   const sums = lab.at('order-sums').locator('li');
   await expect(sums).toHaveText([/^Unprotected.*SQLite\D+1\D+2\D+6\D*$/]);
-  await expect(lab.at('orders').locator('li')).toHaveCount(6);
+  // One line for each class of equivalent interleavings.
+  await expect(lab.at('orders').locator('li')).toHaveText([/and 3 equivalent/, /and 1 equivalent/]);
   await expect(lab.at('orders').locator('li').first()).toContainText('buyer-1 read · buyer-2 read');
   const { violations } = await new AxeBuilder({ page: lab.page }).analyze();
   expect(violations.map(({ id, nodes }) => `${id}: ${nodes.map(({ target }) => target).join(' ')}`)).toEqual([]);
@@ -20,7 +21,7 @@ test('four of six orders lose an update without protection, none under the cure,
   await expect(sums.last()).toHaveText(/^Atomic update.*SQLite\D+1\D+2\D+2\D*$/);
   // What was found before stays beside it.
   await expect(sums).toHaveCount(2);
-  await lab.another(() => lab.at('order-2').click());
+  await lab.another(() => lab.at('order-1').click());
   await lab.rules('no-lost-update', 'holds');
 });
 
@@ -30,7 +31,7 @@ test('of the orders of two events those in which the view goes back come first, 
   await lab.open('/labs/messages?strategy=arrival-order&consumers=2&orders=1&steps=2&pace=instant');
   await lab.page.locator('.matrix summary', { hasText: WORDING.allInterleavings }).click();
   await lab.at('try-orders').click();
-  await expect(lab.at('order-sums').locator('li')).toContainText([/174\D+192/]);
+  await expect(lab.at('order-sums').locator('li')).toContainText([/46\D+58/]);
   // No more than thirty are listed, and one line says that there are more.
   await expect(lab.at('orders').locator('li')).toHaveCount(31);
   await lab.another(() => lab.at('order-1').click());

@@ -18,10 +18,15 @@ pub const AND: &str = ", ";
 pub const THEN: &str = " · ";
 
 /// The number of interleavings that pass; `run` describes the settings.
-pub fn survived(run: &str, fine: usize, all: usize, is_all: bool) -> String {
-    let orders = count(all as u64, "interleaving", "interleavings");
+pub fn survived(run: &str, fine: u64, all: u64, is_all: bool) -> String {
+    let orders = count(all, "interleaving", "interleavings");
     let rest = if is_all { "" } else { "; there are more" };
     format!("{run}: holds in {fine} of {orders}{rest}")
+}
+
+/// Follows an interleaving that also represents this many others.
+pub fn equivalent(others: u64) -> String {
+    if others == 0 { String::new() } else { format!(" (and {others} equivalent)") }
 }
 
 /// Ends a truncated list; the command follows.

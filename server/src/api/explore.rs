@@ -3,19 +3,21 @@
 use axum::extract::State;
 use axum::http::Method;
 use axum::routing::post;
-use lab::explore::Explored;
+use lab::explore::Reduced;
 
 use super::many_runs::Given;
 use super::query::Pairs;
 use super::spec::SpecBody;
 use super::token::Session;
 use super::{examples, many_runs};
-use crate::calls::{Answer, Call, Content, Limit};
+use crate::calls::{Answer, Call, Content, Limit, Parameter, Takes};
 use crate::problem::ApiError;
 use crate::state::AppState;
 
 /// The most runs for one answer: the asker waits for all of them.
 const ORDERS_MAX: usize = 250;
+/// The values of `reduce`; the first is the default.
+const REDUCE: [&str; 2] = ["false", "true"];
 
 /// `POST /explore`.
 pub const EXPLORE: Call = Call {
@@ -28,7 +30,11 @@ pub const EXPLORE: Call = Call {
            move; whoever looks for messages or leases again and again looks when its time comes, and then these are not \
            all orders. The schedule of the spec is not asked. Every order brings its spec, so any of them can be started and watched. Nothing of these runs is kept. \
            Whoever hangs up breaks them off.",
-    query: &[],
+    query: &[Parameter {
+        name: "reduce",
+        text: "Runs only one of each class of equivalent interleavings. `counts` has the size of each class.",
+        takes: Takes::Name(&REDUCE),
+    }],
     body: Some(Content {
         media: "application/json",
         schema: Some("SpecDraft"),
@@ -58,11 +64,17 @@ pub const EXPLORE: Call = Call {
 async fn explore(
     State(state): State<AppState>,
     session: Session,
-    query: Pairs,
+    mut query: Pairs,
     SpecBody(spec): SpecBody,
-) -> Result<Given<Explored>, ApiError> {
+) -> Result<Given<Reduced>, ApiError> {
+    let reduce = query.name("reduce", &REDUCE) == "true";
     query.end()?;
-    let exploring = state.lab.explore(&spec, ORDERS_MAX);
+    let exploring = async {
+        if reduce {
+            return state.lab.explore_reduced(&spec, ORDERS_MAX).await;
+        }
+        state.lab.explore(&spec, ORDERS_MAX).await.map(Reduced::from)
+    };
     let explored = state.trials.take_turn(&state.stop, exploring).await?;
     Ok(many_runs::given(&session, explored))
 }

@@ -7,7 +7,7 @@ use axum::http::Method;
 use axum::routing::get;
 use lab::catalog::Catalog;
 use lab::event::Entry;
-use lab::explore::Explored;
+use lab::explore::Reduced;
 use lab::hand::{HandMove, Offer};
 use lab::matrix::Matrix;
 use lab::spec::Spec;
@@ -249,7 +249,7 @@ fn schemas() -> Map<String, Value> {
     let mut generator: SchemaGenerator = settings.into_generator();
     generator.subschema_for::<Catalog>();
     generator.subschema_for::<Entry>();
-    generator.subschema_for::<Explored>();
+    generator.subschema_for::<Reduced>();
     generator.subschema_for::<Followed>();
     generator.subschema_for::<Frame>();
     generator.subschema_for::<HandMove>();

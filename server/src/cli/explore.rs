@@ -1,6 +1,6 @@
 //! `interleave explore`: runs a spec in every interleaving and prints the outcomes.
 
-use lab::explore::{Explored, Order};
+use lab::explore::{Order, Reduced};
 use lab::spec::Spec;
 
 use super::arguments::ExploreArguments;
@@ -35,25 +35,26 @@ async fn try_all(
     headless: &Headless,
     specs: &[Spec],
     arguments: &ExploreArguments,
-) -> Result<Vec<(String, Explored)>, Failure> {
+) -> Result<Vec<(String, Reduced)>, Failure> {
     let mut all = Vec::new();
     for spec in specs {
-        let explored =
-            headless.explore(spec, usize::try_from(arguments.orders).unwrap_or(usize::MAX)).await?;
-        warn(&format!("{}: {} runs.", spec.strategy, explored.orders.len()));
+        let explored = headless
+            .explore(spec, usize::try_from(arguments.orders).unwrap_or(usize::MAX), arguments.reduce)
+            .await?;
+        warn(&format!("{}: {} runs.", spec.strategy, explored.runs));
         all.push((spec.strategy.clone(), explored));
     }
     Ok(all)
 }
 
-fn table(strategy: &str, explored: &Explored) -> String {
-    let fine = explored.orders.iter().filter(|order| order.is_fine()).count();
-    let count = explored.orders.len();
+fn table(strategy: &str, explored: &Reduced) -> String {
+    let (fine, count) = (explored.count(Order::is_fine), explored.total());
     let rest = if explored.is_all { "" } else { "; there are more, which were not tried (raise --orders)" };
     let orders = if count == 1 { "interleaving" } else { "interleavings" };
     let mut text = format!("{strategy}: holds in {fine} of {count} {orders}{rest}\n");
-    for order in &explored.orders {
-        let turns = order.turns("; ");
+    for (order, count) in explored.orders.iter().zip(&explored.counts) {
+        let equivalent = if *count > 1 { format!(" (and {} equivalent)", count - 1) } else { String::new() };
+        let turns = order.turns("; ") + &equivalent;
         text += &format!(
             "  {turns}: {}\n",
             matrix::outcome(&order.broken, &order.undecided, order.needs_a_person)

@@ -5,7 +5,7 @@ use std::pin::pin;
 use engine::matrix::MatrixError;
 use engine::{Config, Lab};
 use lab::event::Entry;
-use lab::explore::Explored;
+use lab::explore::Reduced;
 use lab::matrix::Point;
 use lab::spec::Spec;
 use tokio_util::sync::CancellationToken;
@@ -76,8 +76,19 @@ impl Headless {
     }
 
     /// Runs a spec in every interleaving, up to `orders_max`.
-    pub(super) async fn explore(&self, spec: &Spec, orders_max: usize) -> Result<Explored, Failure> {
-        let runs = self.lab.explore(spec, orders_max);
+    pub(super) async fn explore(
+        &self,
+        spec: &Spec,
+        orders_max: usize,
+        reduce: bool,
+    ) -> Result<Reduced, Failure> {
+        let search = async {
+            if reduce {
+                return self.lab.explore_reduced(spec, orders_max).await;
+            }
+            self.lab.explore(spec, orders_max).await.map(Reduced::from)
+        };
+        let runs = search;
         let runs = progress::show(&self.lab, &spec.strategy, Some(orders_max as u64), runs);
         self.many(runs, "The exploration was interrupted.").await
     }

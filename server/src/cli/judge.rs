@@ -21,6 +21,7 @@ fn judge_file(arguments: &JudgeArguments) -> Result<Exit, Failure> {
     let mut header: Option<Header> = None;
     let mut written: Option<Verdict> = None;
     let mut cut: Option<String> = None;
+    let mut skipped = Vec::new();
     let mut soundness = Soundness::default();
     journal::read(&arguments.journal, |mut entry| {
         if let Event::Header(header) = &mut entry.event {
@@ -30,6 +31,7 @@ fn judge_file(arguments: &JudgeArguments) -> Result<Exit, Failure> {
         soundness.see(&entry);
         match entry.event {
             Event::Header(found) => header = header.take().or(Some(*found)),
+            Event::Departed { .. } => skipped.push(entry),
             Event::Interrupted { reason } => cut = Some(reason),
             Event::Verdict(found) => written = Some(*found),
             _ => {}
@@ -56,7 +58,7 @@ fn judge_file(arguments: &JudgeArguments) -> Result<Exit, Failure> {
         true => (header, verdict, cut),
         false => single_line::all_texts(&(header, verdict, cut))?,
     };
-    let beside = Beside { cut: cut.as_deref(), story: None, written_agrees: agrees };
+    let beside = Beside { cut: cut.as_deref(), story: None, written_agrees: agrees, entries: &skipped };
     table::report(&header, &verdict, beside, &arguments.verdict)
 }
 

@@ -195,15 +195,15 @@ async fn try_orders(
         let Some(spec) = explore::smallest(scenario, card, engine).filter(|_| !meant.is_empty()) else {
             continue;
         };
-        let explored = headless.explore(&spec, ORDERS_MAX).await?;
-        let count = explored.orders.len();
+        let explored = headless.explore(&spec, ORDERS_MAX, true).await?;
+        let count = explored.total();
         say(&format!(
             "  {}/{engine}  {count} interleavings{}\n",
             card.name,
             if explored.is_all { "" } else { ", not all" }
         ));
         for proof in &mut meant {
-            proof.orders = explored.is_all.then_some(count as u64);
+            proof.orders = explored.is_all.then_some(count);
             if !explored.orders.iter().all(|order| order.keeps(&proof.invariant)) {
                 proof.proved = false;
                 say(&format!(

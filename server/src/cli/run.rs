@@ -62,7 +62,7 @@ pub(super) async fn run(arguments: RunArguments) -> Result<Exit, Failure> {
         _ => None,
     });
     let story = lab::story::tell(&entries, &catalog);
-    let beside = Beside { cut, story: story.as_ref(), written_agrees: None };
+    let beside = Beside { cut, story: story.as_ref(), written_agrees: None, entries: &entries };
     report(header, &lab::checks::judge(&entries), beside, &arguments.verdict)
 }
 

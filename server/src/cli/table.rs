@@ -1,7 +1,7 @@
 //! Prints a verdict as a table or as JSON.
 
 use lab::checks::money_conserved;
-use lab::event::Header;
+use lab::event::{Entry, Event, Header};
 use lab::price::Price;
 use lab::story::{Kept, Pledge, Story};
 use lab::verdict::{Judgement, Ruling, Verdict};
@@ -20,13 +20,15 @@ pub(super) struct Beside<'a> {
     pub story: Option<&'a Story>,
     /// For a journal that is judged again: whether its recorded verdict agrees.
     pub written_agrees: Option<bool>,
+    /// Its journal, or at least the entries about skipped choices.
+    pub entries: &'a [Entry],
 }
 
 /// Prints a verdict, and returns the exit code for the expectation.
 pub(super) fn report(
     header: &Header,
     verdict: &Verdict,
-    Beside { cut, story, written_agrees }: Beside<'_>,
+    Beside { cut, story, written_agrees, entries }: Beside<'_>,
     arguments: &VerdictArguments,
 ) -> Result<Exit, Failure> {
     let is_cut = cut.is_some();
@@ -34,10 +36,16 @@ pub(super) fn report(
     expectation.check(&header.invariants)?;
     let exit = expectation.exit(verdict, is_cut);
     let outcome = Outcome::of(verdict, is_cut).name();
+    let skipped = entries.iter().filter_map(|entry| match &entry.event {
+        Event::Departed { choice, reason } => Some((choice, reason)),
+        _ => None,
+    });
     if arguments.json {
         let is_expected = exit == Exit::Fine;
         let mut json =
             json!({ "outcome": outcome, "as_expected": is_expected, "interrupted": cut, "verdict": verdict });
+        json["skipped_choices"] =
+            skipped.map(|(choice, reason)| json!({ "choice": choice, "reason": reason })).collect();
         if let Some(story) = story {
             json["story"] = json!(story);
         }
@@ -46,6 +54,9 @@ pub(super) fn report(
         }
         say_to_programs(&format!("{json:#}\n"));
     } else {
+        for (choice, reason) in skipped {
+            warn(&format!("The choice {choice} was skipped: {reason}.").replace(char::is_control, " "));
+        }
         if let Some(reason) = cut {
             warn(&format!("The run was interrupted: {}.", reason.trim_end_matches('.')));
         }

@@ -429,6 +429,12 @@ fn every_order_of_steps_is_tried_and_told() {
     // What holds in those that were tried may break in the others.
     said.check_all(&["explore", show(&spec), "--orders", "1"], 3, &["1 of 1"]);
     insta::assert_snapshot!(said);
+    std::fs::write(&spec, r#"{"strategy":"unprotected"}"#).unwrap();
+    said.check_all(&["explore", show(&spec), "--reduce"], 1, &["2 of 6", "and 3 equivalent"]);
+    std::fs::write(&spec, r#"{"lab":"messages","strategy":"version-ignore-stale"}"#).unwrap();
+    said.check_all(&["explore", show(&spec)], 0, &["58 of 58"]);
+    std::fs::write(&spec, r#"{"schedule":{"kind":"recorded","choices":["buyer-1/lock#1"]}}"#).unwrap();
+    said.check_all(&["run", show(&spec), "--json"], 0, &["skipped_choices", "buyer-1/lock#1"]);
 }
 
 #[test]

@@ -40,3 +40,13 @@ async fn a_run_that_is_too_long_is_refused_with_the_field() {
     assert_eq!(answer.status, 422, "{answer:?}");
     assert_eq!(answer.problem().faults[0].field, "workload");
 }
+
+#[tokio::test]
+async fn a_reduced_search_counts_every_interleaving() {
+    let server = Server::start().await;
+    let spec = json!({ "strategy": "unprotected", "workload": { "buyers": 4, "quantity": 4 } }).to_string();
+    let headers = [("Content-Type", "application/json")];
+    let answer = server.send("POST /api/v1/explore?reduce=true", &headers, spec.as_bytes()).await;
+    let reduced: lab::explore::Reduced = answer.json();
+    assert_eq!((reduced.is_all, reduced.runs, reduced.total()), (true, 24, 2_520));
+}

@@ -1,7 +1,7 @@
 //! Runs the form's spec in every interleaving and links to each run.
 
 use lab::catalog::Catalog;
-use lab::explore::{Explored, Order};
+use lab::explore::{Order, Reduced};
 use lab::matrix::Point;
 use lab::spec::Spec;
 use leptos::prelude::*;
@@ -48,11 +48,16 @@ fn try_all(trying: Trying, workbench: Workbench) {
 }
 
 /// How many orders the run survives, and the orders: what broke comes first.
-fn column(workbench: Workbench, spec: &Spec, Explored { orders, is_all }: Explored) -> Column {
-    let (fine, broken): (Vec<_>, Vec<_>) = orders.into_iter().partition(Order::is_fine);
+fn column(workbench: Workbench, spec: &Spec, found: Reduced) -> Column {
+    let (passed, total) = (found.count(Order::is_fine), found.total());
+    let (fine, broken): (Vec<_>, Vec<_>) =
+        found.orders.into_iter().zip(found.counts).partition(|(order, _)| order.is_fine());
     let run = workbench.form.shelf.with_value(|catalog| told(spec, catalog));
-    let title = words::survived(&run, fine.len(), fine.len() + broken.len(), is_all);
-    Column { title, points: broken.into_iter().chain(fine).map(|order| point(order, spec)).collect() }
+    let title = words::survived(&run, passed, total, found.is_all);
+    Column {
+        title,
+        points: broken.into_iter().chain(fine).map(|(order, count)| point(order, count, spec)).collect(),
+    }
 }
 
 /// The strategy, the settings and the injected faults.
@@ -67,8 +72,8 @@ fn told(spec: &Spec, catalog: &Catalog) -> String {
 }
 
 /// An interleaving for display: its turns and its result, to be played at the form's speed.
-fn point(order: Order, form: &Spec) -> Point {
-    let at = order.turns(words::THEN);
+fn point(order: Order, count: u64, form: &Spec) -> Point {
+    let at = order.turns(words::THEN) + &words::equivalent(count.saturating_sub(1));
     let spec = Spec { pace: form.pace, ..order.spec };
     Point { at, spec, broken: order.broken, undecided: order.undecided, needs_a_person: order.needs_a_person }
 }

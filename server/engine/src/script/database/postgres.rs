@@ -46,7 +46,7 @@ pub struct Scratch {
 
 impl Scratch {
     pub async fn create(url: &str, untrusted: bool) -> Result<Self, Failure> {
-        let admin_target = Target::parse(url)?;
+        let admin_target = Target::resolve(url).await?;
         let mut admin = patiently(admin_target.connect()).await?;
         let version = admin.query("select split_part(current_setting('server_version'), ' ', 1)").await?;
         let name = super::scratch_name();

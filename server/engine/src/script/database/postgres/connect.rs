@@ -1,7 +1,5 @@
 //! Opens a connection to PostgreSQL: the socket, TLS and authentication.
 
-use std::str::FromStr;
-
 use postgres_protocol::authentication::md5_hash;
 use postgres_protocol::authentication::sasl::{ChannelBinding, SCRAM_SHA_256, ScramSha256};
 use postgres_protocol::message::backend::Message;
@@ -13,11 +11,12 @@ use sqlx_core::net::tls::{self, CertificateInput, TlsConfig};
 use sqlx_core::net::{self, Socket, SocketIntoBox};
 
 use super::wire::{Connection, error_of};
+use crate::backends::store::postgres::resolve_url;
 use crate::script::Failure;
 
 type Error = Box<dyn std::error::Error>;
 
-/// A server, a database and a login. sqlx reads the URL, so it means what it means to the labs.
+/// A server, a database and a login. The URL means what it means to the labs.
 #[derive(Clone)]
 pub struct Target {
     pub options: PgConnectOptions,
@@ -27,9 +26,8 @@ pub struct Target {
 }
 
 impl Target {
-    pub fn parse(url: &str) -> Result<Self, Failure> {
-        let options = PgConnectOptions::from_str(url)
-            .map_err(|error| Failure::Engine(format!("The URL of PostgreSQL cannot be read: {error}.")))?;
+    pub async fn resolve(url: &str) -> Result<Self, Failure> {
+        let options = resolve_url(url).await.map_err(|error| Failure::Engine(error.to_string()))?;
         let url = plain_url(&options);
         let password =
             percent_encoding::percent_decode_str(url.password().unwrap_or_default()).decode_utf8_lossy();
