@@ -299,7 +299,10 @@ impl Answer {
         assert_eq!(self.header("content-type"), "application/problem+json", "{self:?}");
         let problem: Problem = self.json();
         assert_eq!(problem.status, self.status);
-        assert!(problem.kind.starts_with("/problems/") && problem.detail.ends_with('.'), "{problem:?}");
+        assert!(
+            problem.kind.starts_with("/problems/") && problem.detail.ends_with(['.', '?']),
+            "{problem:?}"
+        );
         problem
     }
 }

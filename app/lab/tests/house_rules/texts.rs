@@ -5,8 +5,7 @@ use std::ops::Range;
 use super::{check, files};
 
 /// What looks like a text and is none.
-const NO_TEXTS: [(&str, &str); 12] = [
-    ("button primary", "a list of CSS classes"),
+const NO_TEXTS: [(&str, &str); 11] = [
     ("Enter", "the browser's name of a key"),
     ("Escape", "the browser's name of a key"),
     ("Home", "the browser's name of a key"),

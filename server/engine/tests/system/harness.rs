@@ -16,6 +16,10 @@ const WAIT_MAX: Duration = Duration::from_secs(60);
 
 pub type Row = BTreeMap<String, Value>;
 
+pub fn postgres_url() -> String {
+    std::env::var("INTERLEAVE_TEST_POSTGRES").expect("./dev test starts a PostgreSQL")
+}
+
 /// A lab with every engine, in a folder that goes with it.
 pub struct Server {
     pub systems: Systems,
@@ -24,12 +28,16 @@ pub struct Server {
 
 impl Server {
     pub async fn start(limits: Limits) -> Self {
+        Self::on_postgres(limits, postgres_url()).await
+    }
+
+    pub async fn on_postgres(limits: Limits, url: String) -> Self {
         let engine =
             |name: &str| Some(std::env::var(name).unwrap_or_else(|_| panic!("./dev test sets {name}")));
         let folder = std::env::temp_dir().join(format!("interleave-system-{}", uuid::Uuid::now_v7()));
         let config = Config {
             data: folder.clone(),
-            postgres: engine("INTERLEAVE_TEST_POSTGRES"),
+            postgres: Some(url),
             nats: engine("INTERLEAVE_TEST_NATS"),
             zookeeper: engine("INTERLEAVE_TEST_ZOOKEEPER"),
         };

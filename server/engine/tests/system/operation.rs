@@ -9,7 +9,7 @@ use lab::system::{Frame, OrderRequest, Settings, State};
 use serde_json::json;
 use sqlx::Connection;
 
-use crate::harness::{Server, number};
+use crate::harness::{Server, number, postgres_url};
 
 fn request(product: &str, customer: &str) -> OrderRequest {
     OrderRequest { product: Some(product.into()), customer: Some(customer.into()) }
@@ -111,7 +111,13 @@ async fn a_reset_empties_the_tables_and_keeps_the_settings_and_the_watchers() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_system_recovers_from_a_cut_and_from_losing_every_connection() {
-    let server = Server::start(Limits::default()).await;
+    // A database of its own: the other tests' labs would sweep a schema that is without its owner for a moment.
+    let name = format!("recovery_{}", uuid::Uuid::now_v7().simple());
+    let mut admin = sqlx::PgConnection::connect(&postgres_url()).await.expect("a connection");
+    let create = sqlx::AssertSqlSafe(format!("create database {name} template template0"));
+    sqlx::raw_sql(create).execute(&mut admin).await.expect("a database");
+    let url = format!("{}/{name}", postgres_url().rsplit_once('/').expect("a URL with a database").0);
+    let server = Server::on_postgres(Limits::default(), url.clone()).await;
     let shop =
         server.shop(json!({ "engine": { "store": "postgres" }, "traffic": { "orders_per_s": 50 } })).await;
     let more_orders = async || {
@@ -127,7 +133,6 @@ async fn a_system_recovers_from_a_cut_and_from_losing_every_connection() {
     more_orders().await;
 
     // As in a restart of the server, the connection that owns the schema goes too.
-    let url = std::env::var("INTERLEAVE_TEST_POSTGRES").expect("a PostgreSQL");
     let mut admin = sqlx::PgConnection::connect(&url).await.expect("a connection");
     let schema = format!("interleave_run_{}", shop.id().replace('-', ""));
     let end_owner = "select count(pg_terminate_backend(pid, 5000)) from pg_locks where locktype = 'advisory' \

@@ -50,7 +50,8 @@ async fn send_frames(
 ) -> Result<(), Cut> {
     let code = loop {
         tokio::select! {
-            heard = socket.listen() => heard?,
+            // The watcher first, so that a system's own last frame is not followed by a second one.
+            biased;
             frame = watcher.next() => match frame {
                 Some(frame) => socket.send(frame.as_ref().to_owned()).await?,
                 None => break close_code::NORMAL,
@@ -59,6 +60,7 @@ async fn send_frames(
                 socket.tell(&Frame::Stopped { reason: "The server has stopped.".into() }).await?;
                 break close_code::AWAY;
             }
+            heard = socket.listen() => heard?,
         }
     };
     socket.close(code).await
