@@ -45,24 +45,24 @@ pub enum ApiError {
     NoSuchRun(String),
     #[error("There is nothing at {0}.")]
     NoSuchPath(String),
-    #[error("{path} does not take {method}.")]
+    #[error("{path} does not support {method}.")]
     WrongMethod { method: String, path: String },
-    #[error("The body is {0}; this call takes application/json.")]
+    #[error("The content type is {0}; this call requires application/json.")]
     NotJson(String),
-    #[error("The body is larger than {max} bytes, the most that this call takes.")]
+    #[error("The body exceeds this call's limit of {max} bytes.")]
     TooLarge { max: usize },
-    #[error("The body broke off before its end: {0}.")]
+    #[error("The request body is incomplete: {0}.")]
     BrokenBody(String),
-    #[error("after is {after}, but the journal ends at {end}; ask for what comes after {end} or less.")]
+    #[error("after is {after}, but the journal ends at {end}; use {end} or less.")]
     AfterEnd { after: u64, end: u64 },
-    #[error("The run {0} goes on; cancel it first, then forget it.")]
+    #[error("Run {0} is still running; cancel it before you delete it.")]
     StillRunning(String),
-    #[error("The run {0} goes on; its story is told when it is over.")]
+    #[error("Run {0} is still running; its explanation is available when it has finished.")]
     NotOver(String),
-    #[error("The run {0} is over already; there is nothing to cancel.")]
+    #[error("Run {0} has already finished; there is nothing to cancel.")]
     AlreadyOver(String),
     #[error(
-        "Pinned runs may take {} MiB together, and with this one they would take more; unpin another one, or save this one as a file.",
+        "Pinning this run would exceed the limit of {} MiB; unpin another run, or export this one.",
         .max >> 20
     )]
     PinsFull { max: i64 },
@@ -78,21 +78,19 @@ pub enum ApiError {
     MoveRefused(String),
     #[error("{0}")]
     MoveIdTaken(String),
-    #[error("This server is not addressed as {found}; use {expected}.")]
+    #[error("The host name {found} is not allowed; use {expected}.")]
     ForeignHost { found: String, expected: String },
     #[error("Pages from {found} may not do this; only this server's own pages may.{remedy}")]
     ForeignOrigin { found: String, remedy: &'static str },
-    #[error("All {0} live feeds are taken; close one and try again, or read the journal.")]
+    #[error("All {0} live feeds are in use; close one and try again, or download the journal.")]
     FeedsTaken(usize),
-    #[error("The feed is a websocket: {0}.")]
+    #[error("The feed requires a websocket handshake: {0}.")]
     NotAWebsocket(String),
-    #[error("In a shared lab this is for its teacher alone; open the teacher's link first.")]
+    #[error("On a shared server only the teacher may do this; open the teacher's link first.")]
     NotToldHere,
-    #[error(
-        "This lab is shared: open /join and type the join code, or send it in the header interleave-join."
-    )]
+    #[error("This server is shared: enter the join code at /join, or send it in the interleave-join header.")]
     NotJoined,
-    #[error("The run {0} is somebody else's; whoever started it or the teacher may do this.")]
+    #[error("Only the owner of run {0} or the teacher may do this.")]
     NotYours(String),
     #[error(transparent)]
     System(#[from] SystemProblem),
@@ -108,13 +106,13 @@ impl ApiError {
     /// Status, stable name and title.
     fn face(&self) -> (StatusCode, &'static str, &'static str) {
         match self {
-            Self::BadSpec(_) => (StatusCode::UNPROCESSABLE_ENTITY, "bad-spec", "The spec is wrong"),
-            Self::BadQuery(_) => (StatusCode::BAD_REQUEST, "bad-query", "The query is wrong"),
+            Self::BadSpec(_) => (StatusCode::UNPROCESSABLE_ENTITY, "bad-spec", "Invalid spec"),
+            Self::BadQuery(_) => (StatusCode::BAD_REQUEST, "bad-query", "Invalid query"),
             Self::EngineMissing(_) => {
-                (StatusCode::UNPROCESSABLE_ENTITY, "engine-missing", "No such engine here")
+                (StatusCode::UNPROCESSABLE_ENTITY, "engine-missing", "Engine not configured")
             }
             Self::EngineUnreachable(_) => {
-                (StatusCode::SERVICE_UNAVAILABLE, "engine-unreachable", "The engine does not answer")
+                (StatusCode::SERVICE_UNAVAILABLE, "engine-unreachable", "Engine unreachable")
             }
             Self::QueueFull(_) => (StatusCode::TOO_MANY_REQUESTS, "queue-full", "The queue is full"),
             Self::NoRoom(_) => (StatusCode::INSUFFICIENT_STORAGE, "no-room", "The disk is full"),
@@ -124,35 +122,33 @@ impl ApiError {
             Self::WrongMethod { .. } => (StatusCode::METHOD_NOT_ALLOWED, "wrong-method", "Wrong method"),
             Self::NotJson(_) => (StatusCode::UNSUPPORTED_MEDIA_TYPE, "not-json", "Not JSON"),
             Self::TooLarge { .. } => (StatusCode::PAYLOAD_TOO_LARGE, "too-large", "Too large"),
-            Self::BrokenBody(_) => (StatusCode::BAD_REQUEST, "broken-body", "The body broke off"),
+            Self::BrokenBody(_) => (StatusCode::BAD_REQUEST, "broken-body", "Incomplete body"),
             Self::AfterEnd { .. } => {
                 (StatusCode::RANGE_NOT_SATISFIABLE, "after-end", "Beyond the journal's end")
             }
-            Self::StillRunning(_) => (StatusCode::CONFLICT, "still-running", "The run goes on"),
-            Self::NotOver(_) => (StatusCode::CONFLICT, "not-over", "The run goes on"),
-            Self::AlreadyOver(_) => (StatusCode::CONFLICT, "already-over", "The run is over"),
-            Self::PinsFull { .. } => (StatusCode::CONFLICT, "pins-full", "Too much is pinned"),
-            Self::NotExportable(_) => (StatusCode::CONFLICT, "not-exportable", "Not as this"),
-            Self::BadMove(_) => (StatusCode::UNPROCESSABLE_ENTITY, "bad-move", "The move is wrong"),
-            Self::NoHand(_) => (StatusCode::CONFLICT, "no-hand", "Nothing to take in hand"),
-            Self::OfferPassed(_) => (StatusCode::CONFLICT, "offer-passed", "The run has moved on"),
-            Self::MoveRefused(_) => (StatusCode::CONFLICT, "move-refused", "Not now"),
-            Self::MoveIdTaken(_) => (StatusCode::CONFLICT, "move-id-taken", "The move's id is taken"),
+            Self::StillRunning(_) => (StatusCode::CONFLICT, "still-running", "Still running"),
+            Self::NotOver(_) => (StatusCode::CONFLICT, "not-over", "Still running"),
+            Self::AlreadyOver(_) => (StatusCode::CONFLICT, "already-over", "Already finished"),
+            Self::PinsFull { .. } => (StatusCode::CONFLICT, "pins-full", "Pin limit reached"),
+            Self::NotExportable(_) => (StatusCode::CONFLICT, "not-exportable", "Cannot export"),
+            Self::BadMove(_) => (StatusCode::UNPROCESSABLE_ENTITY, "bad-move", "Invalid action"),
+            Self::NoHand(_) => (StatusCode::CONFLICT, "no-hand", "Manual control unavailable"),
+            Self::OfferPassed(_) => (StatusCode::CONFLICT, "offer-passed", "Stale offer"),
+            Self::MoveRefused(_) => (StatusCode::CONFLICT, "move-refused", "Action not possible now"),
+            Self::MoveIdTaken(_) => (StatusCode::CONFLICT, "move-id-taken", "Duplicate move_id"),
             Self::ForeignHost { .. } => {
                 (StatusCode::MISDIRECTED_REQUEST, "foreign-host", "Unknown host name")
             }
-            Self::ForeignOrigin { .. } => (StatusCode::FORBIDDEN, "foreign-origin", "Foreign page"),
-            Self::FeedsTaken(_) => (StatusCode::SERVICE_UNAVAILABLE, "feeds-taken", "All feeds are taken"),
-            Self::NotAWebsocket(_) => {
-                (StatusCode::UPGRADE_REQUIRED, "not-a-websocket", "A websocket is needed")
-            }
+            Self::ForeignOrigin { .. } => (StatusCode::FORBIDDEN, "foreign-origin", "Origin not allowed"),
+            Self::FeedsTaken(_) => (StatusCode::SERVICE_UNAVAILABLE, "feeds-taken", "Too many feeds"),
+            Self::NotAWebsocket(_) => (StatusCode::UPGRADE_REQUIRED, "not-a-websocket", "Websocket required"),
             Self::NotJoined => (StatusCode::UNAUTHORIZED, "not-joined", "Not joined"),
-            Self::NotYours(_) => (StatusCode::FORBIDDEN, "not-yours", "Not yours"),
-            Self::NotToldHere => (StatusCode::FORBIDDEN, "not-told-here", "Not told here"),
+            Self::NotYours(_) => (StatusCode::FORBIDDEN, "not-yours", "Not the owner"),
+            Self::NotToldHere => (StatusCode::FORBIDDEN, "not-told-here", "Teacher only"),
             Self::System(problem) => problem.face(),
             Self::Script(problem) => problem.face(),
-            Self::Stopping => (StatusCode::SERVICE_UNAVAILABLE, "stopping", "The server stops"),
-            Self::Broken(_) => (StatusCode::INTERNAL_SERVER_ERROR, "broken", "The lab broke"),
+            Self::Stopping => (StatusCode::SERVICE_UNAVAILABLE, "stopping", "Server stopping"),
+            Self::Broken(_) => (StatusCode::INTERNAL_SERVER_ERROR, "broken", "Internal error"),
         }
     }
 
@@ -160,7 +156,7 @@ impl ApiError {
     pub fn problem(&self) -> Problem {
         let (status, name, title) = self.face();
         let detail = match self {
-            Self::Broken(_) => "The lab itself broke; the server's log says how.".to_owned(),
+            Self::Broken(_) => "An internal error occurred; see the server log.".to_owned(),
             other => other.to_string(),
         };
         let faults = match self {
@@ -190,7 +186,11 @@ impl ApiError {
                 problem.retry_after_s().map(|wait| (header::RETRY_AFTER, wait.into())).into_iter().collect()
             }
             Self::NotAWebsocket(_) => {
-                vec![(header::UPGRADE, text("websocket")), (header::CONNECTION, text("upgrade"))]
+                vec![
+                    (header::UPGRADE, text("websocket")),
+                    (header::CONNECTION, text("upgrade")),
+                    (header::SEC_WEBSOCKET_VERSION, text("13")),
+                ]
             }
             Self::NotJoined => vec![(header::WWW_AUTHENTICATE, text(JOIN_CHALLENGE))],
             _ => Vec::new(),
@@ -261,7 +261,7 @@ pub fn examples() -> Vec<ApiError> {
         ApiError::NotOver(id()),
         ApiError::AlreadyOver(id()),
         ApiError::PinsFull { max: engine::PINNED_BYTES_MAX },
-        ApiError::NotExportable(format!("The run {} goes on; take it out when it is over.", id())),
+        ApiError::NotExportable(format!("Run {} is still running; export it when it has finished.", id())),
         ApiError::BadMove(fault("actor", "actor is \"buyer-9\"; this run has buyer-1, buyer-2.")),
         HandRefusal::NoHand("This run is live: nobody decides who moves next.".into()).into(),
         HandRefusal::Passed { expect: 3, number: 4 }.into(),

@@ -1,5 +1,6 @@
 //! `GET /openapi.json`: builds the OpenAPI 3.1 document from the calls' declarations.
 
+mod constraints;
 mod spec_schema;
 
 use axum::Json;
@@ -44,7 +45,7 @@ pub const OPENAPI: Call = Call {
     id: "getOpenapi",
     method: Method::GET,
     path: "/api/v1/openapi.json",
-    summary: "This documentation for programs",
+    summary: "Get this API reference as OpenAPI",
     text: "OpenAPI 3.1.",
     query: &[],
     body: None,
@@ -76,8 +77,8 @@ pub fn document() -> Value {
         "components": {
             "schemas": schemas(),
             "securitySchemes": {
-                "joinCode": key(share::JOIN, "The join code of a shared lab."),
-                "teacherKey": key(share::TEACHER, "The key in the teacher's link to a shared lab."),
+                "joinCode": key(share::JOIN, "The join code of a shared server."),
+                "teacherKey": key(share::TEACHER, "The key from the teacher's link of a shared server."),
             },
         },
     })
@@ -133,12 +134,13 @@ fn parameters(call: &Call) -> Vec<Value> {
         json!({ "name": "id", "in": "path", "required": true, "description": text, "schema": schema })
     });
     let token = call.refusals.contains(&NOT_YOURS).then(|| {
-        let text = "The token that the answer to POST /api/v1/runs had in this header. Browsers have it as a cookie; a lab that \
-                    is not shared asks nobody for it.";
+        let text = "The token that POST /api/v1/runs returned in this header. Browsers have it as a cookie; \
+                    only a shared server requires it.";
         let schema = json!({ "type": "string" });
         json!({ "name": TOKEN_HEADER.as_str(), "in": "header", "required": false, "description": text, "schema": schema })
     });
-    id.into_iter().chain(token).chain(call.query.iter().map(parameter)).collect()
+    let query = call.query.iter().map(|key| constraints::apply(call, key.name, parameter(key)));
+    id.into_iter().chain(token).chain(query).collect()
 }
 
 /// The path parameters and headers of a call on a system.

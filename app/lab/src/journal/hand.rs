@@ -227,6 +227,7 @@ pub enum Deed {
     /// In a live run: all actors of a kind are at work for this share of their time from now on.
     Load {
         /// Their name without a number: `buyer`, `relay`.
+        #[cfg_attr(feature = "schema", schemars(length(min = 1)))]
         actors: String,
         /// The share, in per cent.
         #[cfg_attr(feature = "schema", schemars(range(min = LOAD_MIN, max = LOAD_FULL)))]

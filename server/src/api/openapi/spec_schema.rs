@@ -13,10 +13,10 @@ const PLACE: &str = "^[^/]+/[^#]+#[0-9]+(@[0-9]+)?$";
 
 /// The schema, made from those of what the server answers: every field may be left out, and none may be added.
 pub(super) fn spec(schemas: &Map<String, Value>) -> Option<Value> {
-    let mut draft = of_free_fields(schemas.get("Spec")?, "A spec; what is left out takes its default.");
+    let mut draft = of_free_fields(schemas.get("Spec")?, "A spec. Omitted fields take their defaults.");
     let catalog = engine::catalog::catalog(Missing::default());
     let fields = &mut draft["properties"];
-    fields["engine"] = of_free_fields(schemas.get("Engines")?, "The engine behind each port.");
+    fields["engine"] = of_free_fields(schemas.get("Engines")?, "The database, broker and lock service.");
     for port in PORTS {
         let engines = catalog.engines.iter().filter(|card| card.port == port);
         fields["engine"]["properties"][port]["enum"] = names(engines.map(|card| &card.name));
@@ -27,14 +27,14 @@ pub(super) fn spec(schemas: &Map<String, Value>) -> Option<Value> {
     fields["strategy"]["enum"] = names(catalog.strategies.iter().map(|card| &card.name));
     fields["retry"] = of_free_fields(
         schemas.get("Retry")?,
-        "How failed attempts are repeated; the catalog names the policies.",
+        "How failed attempts are retried; the catalog lists the policies.",
     );
     let number = fields["workload"]["additionalProperties"].take();
     fields["workload"]["additionalProperties"] =
         json!({ "anyOf": [number, { "type": "string", "description": "A value that the catalog names." }] });
     fields["hardships"] = json!({
         "type": "array",
-        "description": "The trouble that is injected.",
+        "description": "The injected faults.",
         "items": hardship(schemas)?,
         "maxItems": HARDSHIPS_MAX,
     });
@@ -49,22 +49,23 @@ fn names<'a>(names: impl Iterator<Item = &'a String>) -> Value {
 }
 
 fn hardship(schemas: &Map<String, Value>) -> Option<Value> {
-    let mut hardship = of_free_fields(schemas.get("Hardship")?, "One injected trouble.");
-    let mut place = of_free_fields(schemas.get("Selector")?, "The same, field by field.");
+    let mut hardship = of_free_fields(schemas.get("Hardship")?, "One injected fault.");
+    let mut place = of_free_fields(schemas.get("Selector")?, "The fault's location as an object.");
     place["required"] = json!(["actor", "step"]);
     place["properties"]["nth"] = json!({
         "type": "integer", "minimum": 1, "maximum": OPERATIONS_MAX, "default": 1,
-        "description": "The how-many-th step with this label by this actor, or event about this.",
+        "description": "Which occurrence of this actor's step, or of this entity's event, counting from 1.",
     });
     let word = json!({
         "type": "string", "pattern": PLACE, "examples": ["buyer-1/write#2", "order-7/event#2", "buyer-1/write#1@3000"],
-        "description": "A place as one word; behind an @ for how many milliseconds it lasts, in place of for_ms.",
+        "description": "The fault's location as a string. An optional @ suffix gives the duration in \
+                        milliseconds, instead of for_ms.",
     });
     hardship["required"] = json!(["at"]);
     hardship["properties"]["at"] = json!({ "oneOf": [word, place] });
     hardship["properties"]["for_ms"] = json!({
         "type": "integer", "minimum": 1, "maximum": LASTS_MS_MAX,
-        "description": "For how long, in milliseconds of run time; only for a crash, a pause and a late-message.",
+        "description": "The duration in milliseconds of run time; only for crash, pause and late-message.",
     });
     Some(hardship)
 }
