@@ -21,6 +21,7 @@ use crate::live::{Each, effect, piece, piece_when, soon};
 use crate::parts::Shelf;
 use crate::parts::connection::ConnectionState;
 use crate::parts::entries::EntriesPanel;
+use crate::parts::example_link;
 use crate::parts::hand_panel::HandPanel;
 use crate::parts::inspector::Inspector;
 use crate::parts::outage_panel::OutagePanel;
@@ -167,7 +168,7 @@ fn StrategyFacts(card: StrategyCard, scenario: String, shelf: Shelf) -> impl Int
         view! {
             <div>
                 <dt>{label}</dt>
-                <dd>{text}</dd>
+                <dd>{example_link::linked(&text)}</dd>
             </div>
         }
     });

@@ -10,3 +10,5 @@ pub const COSTS: &str = "Cost";
 pub const FAILS: &str = "How it can still fail";
 /// Precedes the path of the source file.
 pub const SOURCE: &str = "Source code: ";
+/// Stands for the address of a playground example.
+pub const EXAMPLE: &str = "the example in the SQL playground";

@@ -3,6 +3,7 @@
 use leptos::prelude::*;
 
 use crate::live::Each;
+use crate::parts::example_link;
 use crate::words::glossary;
 
 /// Paragraphs. One that is code from end to end is a block of its own.
@@ -31,8 +32,11 @@ fn piece((mark, text): (Option<char>, &str)) -> AnyView {
     }
 }
 
-/// A piece, as a link if it is a term of the glossary.
+/// A piece, as a link if it is a term of the glossary or the address of an example.
 fn linked((mark, text): (Option<char>, &str)) -> AnyView {
+    if text.starts_with(example_link::EXAMPLE) {
+        return example_link::linked(text);
+    }
     match glossary::find(text).filter(|_| mark == Some('*')) {
         Some(term) => view! { <a href=term.address()>{piece((mark, text))}</a> }.into_any(),
         None => piece((mark, text)),

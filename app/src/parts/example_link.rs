@@ -1,0 +1,14 @@
+//! Turns the address of a playground example at the end of a text into a link.
+
+use leptos::prelude::*;
+
+/// How such an address begins.
+pub const EXAMPLE: &str = "/sql?example=";
+
+/// The text, with its example as a link if it ends with one.
+pub fn linked(text: &str) -> AnyView {
+    let Some((before, address)) = text.find(EXAMPLE).map(|at| text.split_at(at)) else {
+        return text.to_owned().into_any();
+    };
+    view! { {before.to_owned()}<a href=address.to_owned()>{crate::words::strategy::EXAMPLE}</a> }.into_any()
+}
