@@ -42,6 +42,10 @@ fn said(sentence: &Sentence, catalog: &Catalog) -> String {
     for card in &catalog.invariants {
         text = text.replace(&format!("\u{201c}{}\u{201d}", card.title), "");
     }
+    // With an article it is the role, not the actor of that name.
+    for role in ["The relay", "the relay", "No relay"] {
+        text = text.replace(role, "");
+    }
     for count in &sentence.counts {
         text = text.replacen(&format!("{} times", count.times), "", 1);
     }
