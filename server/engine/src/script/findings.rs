@@ -145,6 +145,12 @@ impl Findings {
         let is_better = self.may_replace(&run, &ending);
         *(if is_stress { &mut self.stress_runs } else { &mut self.runs }) += 1;
         self.had_several_waiters |= run.had_several_waiters;
+        if let Some(line) = harness.undivided_call {
+            self.give_up(format!(
+                "the procedure on line {line} may be several transactions, but it ran as one step; \
+                 put its statements into the session"
+            ));
+        }
         for error in run.steps.iter().filter_map(|step| step.error.as_ref()).chain(&run.errors) {
             if let Some(known) = self.errors.iter_mut().find(|known| known.code == error.code) {
                 known.count += 1;
@@ -230,9 +236,13 @@ impl Findings {
                 "Several sessions waited at once; the database chose the order in which they woke.".into(),
             );
         }
-        if harness.script.mentions(&["lock_timeout", "lock_wait_timeout", "statement_timeout"])
-            && harness.conflicts.opaque.is_some()
-        {
+        // The setup's own SETs, which every dump has, do not reach the sessions.
+        let setup = harness.script.setup.iter().filter(|statement| !statement.starts_with(&["set"]));
+        let has_timeout = setup.chain(harness.script.statements()).any(|statement| {
+            let sql = statement.sql.to_lowercase();
+            ["lock_timeout", "lock_wait_timeout", "statement_timeout"].iter().any(|name| sql.contains(name))
+        });
+        if has_timeout && harness.conflicts.opaque.is_some() {
             notes.push("The moments at which timeouts expire are not enumerated.".into());
         }
         if let Some(reason) = harness.conflicts.opaque.as_ref().filter(|_| harness.options.reduce) {

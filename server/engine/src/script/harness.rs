@@ -21,6 +21,8 @@ pub struct Harness<'a> {
     pub detects_deadlocks_at_once: bool,
     /// Runs that have started, serial orders included.
     pub runs: u64,
+    /// The line of a procedure call that ran as one step, although it may be several transactions.
+    pub undivided_call: Option<usize>,
     /// Runs the setup and the invariants, under the script's login.
     keeper: Option<Connection>,
     restore: Option<Restore>,
@@ -53,6 +55,7 @@ impl<'a> Harness<'a> {
             conflicts: Conflicts::default(),
             detects_deadlocks_at_once: false,
             runs: 0,
+            undivided_call: None,
             keeper: None,
             restore: None,
             is_fresh: true,
@@ -171,10 +174,6 @@ impl<'a> Harness<'a> {
     /// Whether a statement outside a transaction takes two steps, itself and its commit. Besides the writes, that is a
     /// call of the script's own code, as long as that code runs in one transaction anyway.
     pub fn may_write(&self, statement: &Statement) -> bool {
-        let ends_transactions = |other: &Statement| {
-            let sql = other.sql.to_lowercase();
-            sql.contains("commit") || sql.contains("rollback")
-        };
         match statement.kind {
             Kind::Write => true,
             Kind::Read => statement
@@ -185,7 +184,8 @@ impl<'a> Harness<'a> {
                 if self.script.database == Database::Postgres
                     && statement.tokens[0].is_any(&["call", "do"]) =>
             {
-                !statement.has(";") && !self.script.setup.iter().chain([statement]).any(ends_transactions)
+                let procedures = self.script.setup.iter().filter(|other| other.has("procedure"));
+                !statement.has(";") && !procedures.chain([statement]).any(Statement::body_ends_transactions)
             }
             _ => false,
         }

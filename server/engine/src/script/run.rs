@@ -189,7 +189,11 @@ impl<'h, 'a> Run<'h, 'a> {
         let (job, place) = match session.next {
             Next::Statement(statement) => {
                 let sql = statement.render(script.database, |name| session.variable(name))?;
-                let begins = self.mode == Mode::Scheduled && autocommits && self.harness.may_write(statement);
+                let stands_alone = self.mode == Mode::Scheduled && autocommits;
+                let begins = stands_alone && self.harness.may_write(statement);
+                if stands_alone && !begins && statement.calls_procedure(script.database) {
+                    self.harness.undivided_call.get_or_insert(statement.place.line);
+                }
                 (
                     Job { sql, hints: Hints::of(statement, Keep::Result), begins, rolls_back: true },
                     statement.place,

@@ -33,19 +33,27 @@ pub struct Serial {
     /// The state after each order; none if the order cannot run.
     states: HashMap<Vec<Unit>, Option<String>>,
     has_probed: bool,
+    /// Whether a default of some column calls a sequence, a clock or a random function.
+    has_generated: bool,
+    /// Random numbers may be equal by chance; numbers that come from sequences are equal only if they are copies.
+    counts_distinct_numbers: bool,
 }
 
 impl Serial {
     /// Call it before the first run.
     pub async fn new(harness: &mut Harness<'_>) -> Result<Self, Failure> {
-        let mut ignored = BTreeSet::new();
+        let (script, mut ignored, mut has_generated) = (harness.script, BTreeSet::new(), false);
         for relation in harness.catalog.relations.iter().filter(|relation| relation.has_rows) {
-            let rowid = relation.rowid.iter().filter(|column| takes_rowids(harness.script, relation, column));
-            ignored.extend(
-                relation.generated.iter().chain(rowid).map(|column| (relation.name.clone(), column.clone())),
-            );
+            has_generated |= !relation.generated.is_empty();
+            // The race may be about a column that a session sets, whatever its default is.
+            let is_unassigned = |column: &&String| !script.statements().any(|one| one.assigns(column));
+            let generated = relation.generated.iter().filter(is_unassigned);
+            let rowid = relation.rowid.iter().filter(|column| takes_rowids(script, relation, column));
+            ignored.extend(generated.chain(rowid).map(|column| (relation.name.clone(), column.clone())));
         }
-        Ok(Self { ignored, initial: harness.tables(true).await?, ..Self::default() })
+        let counts_distinct_numbers = !script.mentions(&["random(", "rand("]);
+        let initial = harness.tables(true).await?;
+        Ok(Self { ignored, initial, has_generated, counts_distinct_numbers, ..Self::default() })
     }
 
     pub fn ignored_columns(&self) -> Vec<String> {
@@ -123,7 +131,7 @@ impl Serial {
     ) -> Result<bool, Failure> {
         let script = harness.script;
         let has_clock = script.mentions(&VOLATILE) || script.mentions(&["time(", "date(", "julianday("]);
-        if !has_clock && self.ignored.is_empty() {
+        if !has_clock && !self.has_generated && self.ignored.is_empty() {
             return Ok(false);
         }
         if has_clock && script.database != Database::Postgres {
@@ -147,7 +155,8 @@ impl Serial {
         Ok(!self.has_probed)
     }
 
-    /// A hash of the tables without the new values of ignored columns.
+    /// A hash of the tables without the new values of ignored columns. Of new whole numbers it keeps how many differ, so
+    /// that a number that was given out twice shows.
     pub fn state(&self, tables: &[Table]) -> String {
         let mut hasher = DefaultHasher::new();
         for table in tables {
@@ -158,9 +167,13 @@ impl Serial {
                 if self.ignored.contains(&(table.name.clone(), column.clone())) {
                     let old: HashSet<_> = initial.iter().flat_map(|initial| values(initial, index)).collect();
                     // Setup rows may have new values in each run too; only whole numbers are taken for stable keys.
-                    let is_key = |cell: &str| {
-                        old.contains(&Some(cell)) && cell.len() < 10 && cell.parse::<i64>().is_ok()
-                    };
+                    let is_number = |cell: &str| cell.len() < 10 && cell.parse::<i64>().is_ok();
+                    let is_key = |cell: &str| old.contains(&Some(cell)) && is_number(cell);
+                    if self.counts_distinct_numbers {
+                        let numbers =
+                            values(table, index).into_iter().flatten().filter(|cell| is_number(cell));
+                        numbers.collect::<HashSet<_>>().len().hash(&mut hasher);
+                    }
                     for cell in rows.iter_mut().filter_map(|row| row.get_mut(index)) {
                         *cell = cell.map(|text| if is_key(text) { text } else { "" });
                     }

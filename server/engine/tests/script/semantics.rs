@@ -143,8 +143,9 @@ async fn a_routine_that_checks_and_inserts_races_like_a_write() {
     let body = "insert into t select 1 where not exists (select from t)";
     for call in ["select f()".to_owned(), "call p()".to_owned(), format!("do $$ begin {body}; end $$")] {
         let text = format!(
-            "-- @setup\ncreate table t (n int);\ncreate function f() returns void language sql as '{body}';\n\
-             create procedure p() language sql as '{body}';\n-- @session a x2\n{call};\n\
+            "-- @setup\ncreate table t (n int, committed_at date);\n\
+             create function f() returns void language sql as '{body}';\n\
+             create procedure p() language sql as '{body} /* the caller will commit */';\n-- @session a x2\n{call};\n\
              -- @invariant one row\nselect count(*) <= 1 from t"
         );
         assert_eq!(check(&text, Database::Postgres).await.verdict, Verdict::Broken, "{call}");
@@ -216,4 +217,27 @@ async fn a_replay_that_diverges_makes_the_search_incomplete() {
     let report = try_check(&text, Database::Sqlite, &Options { max_runs: 200, ..options() }).await.unwrap();
     assert_eq!(report.verdict, Verdict::Undecided);
     assert!(report.incomplete_reason.unwrap().contains("diverged"));
+}
+
+#[tokio::test]
+async fn a_procedure_that_may_be_several_transactions_leaves_the_verdict_undecided() {
+    let insert = "if not exists (select 1 from t) then insert into t values (1); end if;";
+    for (database, routine) in [
+        (Database::Mysql, format!("begin {insert} end")),
+        (Database::Postgres, format!("language plpgsql as $body$ begin {insert} commit; end $body$")),
+    ] {
+        let text = format!(
+            "-- @setup\ncreate table t (n int);\ncreate procedure p() {routine};\n-- @session a x2\ncall p();\n\
+             -- @invariant one row\nselect count(*) <= 1 from t"
+        );
+        assert_eq!(check(&text, database).await.verdict, Verdict::Undecided, "{routine}");
+    }
+}
+
+#[tokio::test]
+async fn rows_can_be_inserted_after_a_dump_that_empties_the_search_path() {
+    let dump = "-- @setup\nSELECT pg_catalog.set_config('search_path', '', false);\n\
+        CREATE TABLE public.t (n int);\ninsert into t values (0);\n\
+        -- @session a x2\nupdate t set n = n + 1;\n-- @invariant both\nselect n = 2 from t";
+    assert_eq!(check(dump, Database::Postgres).await.verdict, Verdict::Holds);
 }

@@ -59,3 +59,26 @@ async fn columns_from_sequences_clocks_and_random_values_are_left_out_and_named(
     assert_eq!(report.verdict, Verdict::Holds, "{report:?}");
     assert_eq!(report.ignored_columns, ["log.at", "log.id", "log.token"]);
 }
+
+#[tokio::test]
+async fn a_lost_update_shows_in_a_column_whose_default_is_a_clock() {
+    let text = "-- @setup
+        create table plans (id int primary key, paid_until date not null default current_date);
+        insert into plans values (1, '2030-01-01');
+        -- @session a x2
+        select paid_until from plans where id = 1 \\gset
+        update plans set paid_until = :paid_until::date + 30 where id = 1;";
+    assert_eq!(check(text, Database::Postgres).await.verdict, Verdict::Broken);
+}
+
+#[tokio::test]
+async fn a_number_that_is_derived_from_a_sequence_and_given_out_twice_shows() {
+    let text = "-- @setup
+        create table invoices (id serial primary key, number int);
+        -- @session a x2
+        begin;
+        select coalesce(max(id), 0) + 1 as n from invoices \\gset
+        insert into invoices (number) values (:n);
+        commit;";
+    assert_eq!(check(text, Database::Postgres).await.verdict, Verdict::Broken);
+}

@@ -227,7 +227,12 @@ impl Connection {
     }
 
     fn explain(&self, sql: &str, error: &rusqlite::Error) -> SqlError {
-        let message = error.to_string();
+        let message = match error {
+            rusqlite::Error::InvalidParameterCount(..) => {
+                "the statement has a placeholder such as ? or $1; write a value or a :variable instead".into()
+            }
+            _ => error.to_string(),
+        };
         let has = |pieces: &[&str]| pieces.iter().any(|piece| message.contains(piece));
         let (code, cause) = match error.sqlite_error_code() {
             Some(ErrorCode::DatabaseBusy) => ("SQLITE_BUSY", Cause::Conflict),

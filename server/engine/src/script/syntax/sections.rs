@@ -88,12 +88,14 @@ fn statements(text: &str, mut tokens: &[Token]) -> Result<Vec<Statement>, Script
     Ok(statements)
 }
 
-/// What a dump says about roles and the public schema does not apply to a scratch database.
+/// What a dump says about roles and the public schema does not apply to a scratch database. Its empty search path would
+/// hide the tables from the INSERTs that follow it.
 fn is_skipped(statement: &Statement) -> bool {
     statement.starts_with(&["grant"])
         || statement.starts_with(&["revoke"])
         || statement.starts_with(&["alter", "default", "privileges"])
         || statement.starts_with(&["create", "schema", "public"])
+        || statement.sql == "SELECT pg_catalog.set_config('search_path', '', false)"
         || statement.starts_with(&["alter"]) && statement.has_pair("owner", "to") && !statement.has("rename")
 }
 

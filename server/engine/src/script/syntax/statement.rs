@@ -3,7 +3,7 @@
 use std::collections::HashSet;
 use std::ops::Range;
 
-use super::tokens::{Class, Token};
+use super::tokens::{Class, Token, tokenize};
 use crate::script::failure::{Place, clip};
 use crate::script::limits::RESULT_BYTES_MAX;
 use crate::script::value::Value;
@@ -66,6 +66,38 @@ impl Statement {
 
     pub fn has_pair(&self, first: &str, second: &str) -> bool {
         self.tokens.windows(2).any(|pair| pair[0].is(first) && pair[1].is(second))
+    }
+
+    /// Whether it is a CALL, or PostgreSQL's DO.
+    pub fn calls_procedure(&self, database: Database) -> bool {
+        self.starts_with(&["call"]) || database == Database::Postgres && self.starts_with(&["do"])
+    }
+
+    /// Whether the quoted body of this PostgreSQL procedure or DO block has a COMMIT or a ROLLBACK.
+    pub fn body_ends_transactions(&self) -> bool {
+        let mut bodies = self.tokens.iter().filter_map(|token| match token.class {
+            Class::String => Some(token.text.as_str()),
+            Class::Other => {
+                let (tag, rest) = token.text.strip_prefix('$')?.split_once('$')?;
+                rest.strip_suffix(&format!("${tag}$"))
+            }
+            _ => None,
+        });
+        bodies.any(|body| match tokenize(body, Place::START, Database::Postgres) {
+            Ok(tokens) => tokens.iter().any(|token| token.is_any(&["commit", "rollback"])),
+            // A body in another language.
+            Err(_) => ["commit", "rollback"].iter().any(|word| body.to_lowercase().contains(word)),
+        })
+    }
+
+    /// Whether it has `SET column = ...`.
+    pub fn assigns(&self, column: &str) -> bool {
+        let column = column.to_lowercase();
+        self.has("update")
+            && self
+                .tokens
+                .windows(3)
+                .any(|three| three[0].is_any(&["set", ","]) && three[1].text == column && three[2].is("="))
     }
 
     /// The SQL with a literal in place of each variable.
