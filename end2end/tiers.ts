@@ -20,7 +20,7 @@ const FAST: Record<string, string[]> = {
   'feed.hydrated': ['a dropped websocket', 'a server that goes away', "a server's refusal"],
   'filter.hydrated': ['the list narrowed'],
   'flow.hydrated': ['sent twice is a fork'],
-  'impatient.hydrated': ['what is chosen before the page lives', 'a stop that comes before'],
+  'impatient.hydrated': ['what is chosen before the page lives', 'Break it, pressed before', 'a stop that comes before'],
   'labs.hydrated': ['the classic failure breaks', 'a crash that is typed', 'an outbox grows'],
   'lessons.hydrated': ['an answer starts the run', 'plays all of a lesson'],
   'live.hydrated': ['each entry is told as it comes', 'an address from elsewhere', 'relay of a live run crash', 'a slider sets the load'],

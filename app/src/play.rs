@@ -81,7 +81,7 @@ pub fn Play(
         starting.start(spec.clone(), shelf);
     };
     view! {
-        <a class=class href=href data-testid=testid on:click=play>
+        <a class=class href=href data-testid=testid data-starts-run="" on:click=play>
             {children()}
         </a>
     }

@@ -31,6 +31,22 @@
             await new Promise((drawn) => setTimeout(drawn));
         }
     });
+    // A press on a link that starts a run waits for the program, which starts it. A second press follows the link.
+    let held;
+    const hold = (event) => {
+        const link = event.target.closest("[data-starts-run]");
+        if (!link || held || event.ctrlKey || event.metaKey || event.shiftKey) return;
+        event.preventDefault();
+        held = link;
+        link.setAttribute("aria-busy", "true");
+    };
+    const release = () => {
+        removeEventListener("click", hold, true);
+        held?.removeAttribute("aria-busy");
+        held?.click();
+    };
+    addEventListener("click", hold, true);
+    addEventListener("listening", release, { once: true });
     const wake = () => {
         // Both come at once, not one after the other.
         const program = fetch("WASM", { credentials: "same-origin" });
@@ -38,6 +54,7 @@
             .then((glue) => glue.default({ module_or_path: program }).then(() => glue.hydrate()))
             .catch((error) => {
                 fallen();
+                release();
                 throw error;
             });
     };

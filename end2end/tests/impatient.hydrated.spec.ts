@@ -24,6 +24,14 @@ test('what is chosen before the page lives stays chosen', async ({ lab }) => {
   expect((await lab.ends()).spec).toMatchObject({ strategy: 'optimistic', workload: { buyers: 3 } });
 });
 
+test('Break it, pressed before the page lives, starts the run', async ({ lab }) => {
+  const letGo = await holdBack(lab, '**/*.wasm');
+  await lab.page.goto('/');
+  await lab.at('play-classic').click();
+  letGo();
+  await expect(lab.page).toHaveURL(/\/labs\/concurrency\?.*run=/);
+});
+
 test('strategies that are ticked before the comparison lives stay ticked', async ({ lab }) => {
   const letGo = await holdBack(lab, '**/*-later.wasm');
   await lab.page.goto('/compare?lab=concurrency&strategies=unprotected,optimistic&seed=1');

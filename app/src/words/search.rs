@@ -26,7 +26,7 @@ pub const PAGES: [(&str, &str, &str); 3] = [
     (
         "/dashboard",
         "Dashboard",
-        "A live shop: trigger bursts, reorderings, duplicates, crashes and outages, and watch the outbox drain.",
+        "A live shop: trigger bursts, reorderings, duplicates, crashes and outages, hold a flash sale, and watch the outbox drain.",
     ),
     (
         "/sql",

@@ -115,6 +115,7 @@ pub(super) fn deed(entry: &Entry) -> String {
             let is_own = entry.operation.as_ref() == Some(overwrote);
             let over =
                 if is_own { ", after its own write".into() } else { writer("after the write of", overwrote) };
+            let when = if *committed || is_own { when } else { "; its own write is not committed yet" };
             format!("writes {row}: {}{}{over}{when}.", now.amount, left(row))
         }
         Event::Conflict { row, expected, found, found_op } => {

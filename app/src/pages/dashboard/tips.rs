@@ -37,6 +37,10 @@ pub fn tips(shop: Shop) -> AnyView {
             if shop.down.with_untracked(|down| down.cut.contains(&Link::Broker)) {
                 shop.act(Action::Restore { target: Link::Broker });
             }
+            // The lost updates of the first experiment would seem to come from the outage of the second.
+            if place == 0 {
+                shop.act(Action::Reset {});
+            }
             return go_to(place + 1);
         }
         shop.set_protections(protections.into());

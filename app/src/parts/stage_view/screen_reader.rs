@@ -67,6 +67,7 @@ pub fn Spoken(
     // The entry that was said last, and how many were passed over for it.
     let last = StoredValue::new((0, 0));
     effect(move || {
+        replay.run.track();
         looked_at(replay, None);
         let is_asked = replay.offer.with(|offer| offer.as_ref().is_some_and(|offer| offer.may_choose));
         let pause = match replay.playing.get() || replay.is_followed() && !is_asked {

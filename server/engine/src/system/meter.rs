@@ -40,7 +40,7 @@ impl Meter {
         let (kind, text) = match &entry.event {
             Event::Conflict { row, .. } => (
                 NoticeKind::Prevented,
-                format!("Version conflict on {}: order {order} wrote nothing.", row.key),
+                format!("Version conflict on {}: an attempt of order {order} was rolled back.", row.key),
             ),
             Event::Fenced { row, .. } => (
                 NoticeKind::Prevented,
@@ -62,9 +62,10 @@ impl Meter {
             Event::Stored { row, .. } if row.table == INBOX => {
                 (NoticeKind::Prevented, format!("The inbox dropped a duplicate event of order {order}."))
             }
-            Event::Stored { .. } => {
-                (NoticeKind::Prevented, format!("The version check ignored a stale event of order {order}."))
-            }
+            Event::Stored { .. } => (
+                NoticeKind::Prevented,
+                format!("The version check kept a late or repeated event out of the view of order {order}."),
+            ),
             Event::DeadLettered(letter) => {
                 let times = letter.deliveries;
                 (
