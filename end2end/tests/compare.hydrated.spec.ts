@@ -129,7 +129,7 @@ test('throughput against contention is measured for each strategy that is chosen
   await lab.at('sweep').click();
   const plot = lab.at('sweep-plot').getByRole('img');
   await expect(plot).toHaveAttribute('aria-label', /Atomic update.*; Optimistic/);
-  await expect(lab.at('sweep-latency').getByRole('img')).toHaveAttribute('aria-label', /^ms within.*Optimistic[^;]*: \d+(, \d+){4}$/);
+  await expect(lab.at('sweep-latency').getByRole('img')).toHaveAttribute('aria-label', /^p95 latency.*Optimistic[^;]*: \d+(, \d+){4}$/);
   await expect(lab.page.locator('.sweep .fault')).toBeEmpty();
 });
 
