@@ -264,7 +264,7 @@ test('runs that part by what becomes of one write say so', async ({ lab }) => {
 test('whoever asks again and again for a lease has waited once', async ({ lab }) => {
   await lab.open('/compare?lab=concurrency&scenario=stock&strategies=row-lock,distributed-lock&buyers=4&quantity=4');
   await lab.at('run').click();
-  await expect(lab.page.getByRole('row', { name: /^Waits/ }).getByRole('cell')).toHaveText(['3', '3']);
+  await expect(lab.page.getByRole('row', { name: /^Lock waits/ }).getByRole('cell')).toHaveText(['3', '3']);
 });
 
 test('a single strategy gets another one beside it, also where the database lacks the usual one', async ({ lab }) => {

@@ -38,7 +38,7 @@ test('a seeded run with row locks shows who waits for whom', async ({ lab }) => 
   await expect(lab.at('entries').locator('[data-event="blocked"]').first()).toContainText(
     /buyer-\d.*sku-001.*buyer-\d/,
   );
-  await expect(lab.at('stage-summary')).toContainText(/\d waits?/);
+  await expect(lab.at('stage-summary')).toContainText(/\d observed waits?/);
   await expect(lab.at('verdict')).toContainText(WORDING.allHold);
 });
 

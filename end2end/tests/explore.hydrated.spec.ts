@@ -42,5 +42,5 @@ test('a line names knobs and retries that are not the usual ones', async ({ lab 
   await lab.open('/labs/concurrency?strategy=optimistic&crashes=1&seed=7&retry.policy=none&pace=instant');
   await lab.page.locator('.matrix summary', { hasText: WORDING.allInterleavings }).click();
   await lab.at('try-orders').click();
-  await expect(lab.at('order-sums')).toContainText(/SQLite \(embedded\), Retries none, .*Crashes 1, Seed 7: /);
+  await expect(lab.at('order-sums')).toContainText(/SQLite \(embedded\), Retries none, .*Crash rate 1, Seed 7: /);
 });
