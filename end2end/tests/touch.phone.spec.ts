@@ -172,12 +172,12 @@ test('what breaks a live run is in view together with its picture', async ({ lab
   const button = (name: string) => lab.page.getByRole('button', { name, exact: true });
   await expect(button('Cut the broker')).toBeInViewport({ ratio: 1 });
   await button('Cut the broker').tap();
-  await expect(button('Mend the broker')).toBeInViewport({ ratio: 1 });
+  await expect(button('Heal the broker')).toBeInViewport({ ratio: 1 });
   await expect(lab.page.locator('.stage canvas').first()).toBeInViewport();
   await button('Crash warehouse').focus();
   await expect(button('Crash warehouse')).toBeInViewport({ ratio: 0.9 });
   await button('Stop').tap();
-  await expect(button('Mend the broker')).toBeHidden();
+  await expect(button('Heal the broker')).toBeHidden();
 });
 
 test("what breaks a live run is in view on the run's own page, too", async ({ lab }) => {
@@ -189,8 +189,8 @@ test("what breaks a live run is in view on the run's own page, too", async ({ la
   const button = (name: string) => lab.page.getByRole('button', { name, exact: true });
   await expect(button('Cut the broker')).toBeInViewport({ ratio: 1 });
   await button('Cut the broker').tap();
-  await expect(button('Mend the broker')).toBeInViewport({ ratio: 1 });
+  await expect(button('Heal the broker')).toBeInViewport({ ratio: 1 });
   await expect(lab.page.locator('.stage canvas').first()).toBeInViewport();
   await lab.page.request.post(new URL(`/api/v1/runs/${id}/cancel`, lab.page.url()).href, { data: {} });
-  await expect(button('Mend the broker')).toBeHidden();
+  await expect(button('Heal the broker')).toBeHidden();
 });
