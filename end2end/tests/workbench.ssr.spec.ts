@@ -76,7 +76,10 @@ test.describe('workbench', () => {
       await lab.page.goto(`/labs/${name}?scenario=${scenario}&strategy=${card.name}`);
       const story = lab.page.locator('#about');
       await expect(story).toContainText(card.idea);
-      await expect(story).toContainText(card.fails);
+      // The address of an example at the end of the text is shown as a link.
+      const [fails, example] = card.fails.split('/sql?example=');
+      await expect(story).toContainText(fails!);
+      if (example) await expect(story.locator(`a[href="/sql?example=${example}"]`)).toBeVisible();
       await expect(lab.at('promises').getByRole('row')).not.toHaveCount(1);
       const source = lab.at('source');
       await source.locator('summary').click();
