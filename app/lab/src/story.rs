@@ -19,6 +19,7 @@ mod delivery_order;
 mod delivery_tracker;
 mod excerpt;
 mod guarantees;
+mod held_back_rows;
 mod intermediate_state;
 mod invariant_held;
 mod key_affinity;
@@ -31,7 +32,7 @@ mod overlap;
 mod parked_rows;
 mod partial_commits;
 mod phrases;
-
+mod refetch;
 mod saga;
 mod serialized_requests;
 mod skipped_writes;

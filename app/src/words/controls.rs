@@ -215,7 +215,7 @@ pub fn remove(fault: &str) -> String {
 }
 
 /// The families of strategies, each with the prefixes of its members' names. The first match counts.
-const FAMILIES: [(&str, &[&str]); 20] = [
+const FAMILIES: [(&str, &[&str]); 21] = [
     ("No protection", &["unprotected", "none", "no-", "arrival-order"]),
     ("Single statement", &["relative-update", "check-constraint", "atomic-update"]),
     ("Isolation levels", &["transaction-only", "read-", "repeatable-read", "serializable"]),
@@ -228,6 +228,7 @@ const FAMILIES: [(&str, &[&str]); 20] = [
     ("Sagas", &["compensation-", "saga-"]),
     ("Idempotent writes", &["natural", "version-gate"]),
     ("Timestamps and versions", &["newest-timestamp", "version-"]),
+    ("Refetch from the source", &["refetch"]),
     ("Partitioning by key", &["partitioned"]),
     ("Deduplication outside the transaction", &["memory-cache", "broker-window", "dedup-", "effect-"]),
     ("Inbox", &["inbox"]),

@@ -136,6 +136,7 @@ impl Alone {
             doomed: Crashes::new(&[]),
             locks: None,
             account: None,
+            source: None,
             told: Told::default(),
             replies: Replies::default(),
             requests: Requests::default(),

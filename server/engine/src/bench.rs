@@ -26,6 +26,7 @@ mod redrive;
 mod requests;
 mod restarts;
 mod rows;
+mod source;
 mod source_lines;
 mod stages;
 mod standing;
@@ -80,11 +81,12 @@ pub use leases::Lease;
 pub(crate) use leases::{LEASE_KNOB, LEASE_TABLE};
 pub(crate) use messages::{LookedOver, SECOND_HOP_KNOB, STAMP};
 pub(crate) use notifications::UNASKED_KNOB;
-pub(crate) use outbox::{MARK_TOGETHER_KNOB, OUTBOX_TABLE, REMOVES_SENT_KNOB};
+pub(crate) use outbox::{MARK_TOGETHER_KNOB, OUTBOX_TABLE, OUTBOX_WITH_XID_TABLE, REMOVES_SENT_KNOB};
 pub use outbox::{Sent, event_of, is_parked, is_readable, order_of, place_of};
 pub(crate) use records::{PROGRESS_TABLE, fields, integer};
 pub(crate) use requests::Reply;
 pub use requests::{Asked, REQUESTS_TABLE, Requests};
+pub use source::Source;
 pub use source_lines::Bench;
 pub(crate) use stages::{HANDED_ON_KNOB, QUEUE_KNOB, RECEIPT_KNOB, REQUEST_KNOB, SEQUENCE_KNOB};
 pub use stages::{HandsOn, Recognises};
@@ -124,6 +126,8 @@ pub struct Tools {
     leases: Leases,
     /// The run's account at the payment provider, where a charge is a call.
     account: Option<Account>,
+    /// The source of the orders, where consumers fetch from it.
+    source: Option<Source>,
     replies: Replies,
     requests: Requests,
     serving: Serving,
@@ -150,6 +154,7 @@ impl Tools {
             outbox: RelayProgress::default(),
             leases: Leases::new(seat.locks),
             account: seat.account,
+            source: seat.source,
             replies: seat.replies,
             requests: seat.requests,
             serving: Serving::default(),

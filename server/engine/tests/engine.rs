@@ -70,6 +70,8 @@ mod opened;
 mod outages;
 #[path = "engine/outbox.rs"]
 mod outbox;
+#[path = "engine/owner_check.rs"]
+mod owner_check;
 #[path = "engine/owners.rs"]
 mod owners;
 #[path = "engine/partitions.rs"]
@@ -88,6 +90,8 @@ mod raft_runs;
 mod reasons;
 #[path = "engine/recount.rs"]
 mod recount;
+#[path = "engine/refetch.rs"]
+mod refetch;
 #[path = "engine/refusals.rs"]
 mod refusals;
 #[path = "engine/reproducible.rs"]
@@ -112,6 +116,8 @@ mod strikes;
 mod tables;
 #[path = "engine/told.rs"]
 mod told;
+#[path = "engine/transaction_cursor.rs"]
+mod transaction_cursor;
 #[path = "engine/transfer.rs"]
 mod transfer;
 #[path = "engine/tray.rs"]

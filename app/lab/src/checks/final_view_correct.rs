@@ -130,6 +130,10 @@ fn evidence(history: &History, source: &Source<'_>, view: Option<&Record>) -> Ve
     let mut pieces = vec![Evidence { seq: source.last.seq, sentence }];
     let sentence = format!("At the end {} is shown as {}.", message.key, words(view));
     let damage = Evidence { seq: history.seq_of(VIEW, &message.key), sentence };
+    if let Some(stale) = replaced_by_stale_fetch(mail, message) {
+        pieces.extend(stale.into_iter().chain([damage]));
+        return pieces;
+    }
     // An event that was never delivered cannot have been applied late or overwritten.
     if let Some(blocked) = mail.blocked(source.last) {
         pieces.extend(mail.passage.detour(blocked.seq));
@@ -180,6 +184,17 @@ fn evidence(history: &History, source: &Source<'_>, view: Option<&Record>) -> Ve
     }
     pieces.push(damage);
     pieces
+}
+
+/// How the latest state was last overwritten, if it was by an older one that had been fetched from the source.
+fn replaced_by_stale_fetch(mail: &Mail, latest: &Message) -> Option<Vec<Evidence>> {
+    let replaces_latest = |write: &&Stored| {
+        let (replaced, written) = write.versions;
+        write.row.key == latest.key
+            && replaced.unsigned_abs() == latest.source_version()
+            && written < replaced
+    };
+    mail.stale_fetch(mail.stored.iter().rfind(replaces_latest)?)
 }
 
 fn told(stored: &Stored) -> Evidence {

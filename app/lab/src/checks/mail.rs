@@ -1,6 +1,7 @@
 //! Collects which messages were published and delivered, and which records were committed.
 
 mod faults;
+mod fetches;
 mod redelivery;
 mod relay;
 mod traces;
@@ -21,7 +22,7 @@ use crate::journal::event::{
 };
 use crate::journal::verdict::Evidence;
 use crate::spec::knobs::ACKNOWLEDGED;
-use crate::spec::names::{EVENT, ORDERS, OUTBOX, PARKED, PREVIOUS_EVENT, REVISION, SENT, VIEW};
+use crate::spec::names::{EVENT, ORDERS, OUTBOX, PARKED, PREVIOUS_EVENT, REVISION, SENT, SOURCE, VIEW};
 use crate::spec::partitions::retry_partition;
 
 /// From this status on a service has refused.
@@ -64,6 +65,8 @@ pub struct Mail {
     pub(super) unanswered: Vec<Stored>,
     /// By actor: the row of the view that it has looked at last, and when.
     looked: HashMap<Text, (Text, u64)>,
+    /// By actor: the entry in which it fetched an order from the source, until it writes that state.
+    fetched: HashMap<Text, u64>,
     /// By message: when its consumer first found the view at its version or a later one, and at which.
     late: HashMap<Text, (u64, i64)>,
 }
@@ -124,6 +127,8 @@ pub struct Stored {
     pub committed: u64,
     /// The entry in which its writer had looked at the row of the view before; 0 where it had not.
     pub looked: u64,
+    /// The entry in which its writer had fetched the written state from the source; 0 where it wrote the event's own.
+    pub fetched: u64,
     /// The place of the next write for the same message or operation, from 1; 0 where there is none.
     next: usize,
 }
@@ -205,6 +210,7 @@ impl Mail {
             }
             Event::Delivered { .. } => self.delivered(entry, actor()),
             Event::Looked { row, found } if row.table == VIEW => self.looked(entry, row, found.as_ref()),
+            Event::Looked { row, .. } if row.table == SOURCE => drop(self.fetched.insert(actor(), entry.seq)),
             Event::Stored { .. } => self.stored(entry, actor()),
             Event::Committed => {
                 let open = self.open.remove(entry.actor.as_deref().unwrap_or_default());
@@ -378,6 +384,7 @@ impl Mail {
             versions: (number(now, "previous_version"), number(now, "version")),
             committed: entry.seq,
             looked: self.looked.get(&actor).filter(|(key, _)| *key == row.key).map_or(0, |(_, seq)| *seq),
+            fetched: self.fetched.remove(&actor).unwrap_or_default(),
             next: 0,
         };
         if *committed {

@@ -1,8 +1,8 @@
 //! Checks that no event is lost.
 //!
-//! With a view, every published event must be applied, superseded by a newer full document of its order, or
-//! in the dead-letter queue. Where orders are placed, every committed change must have its event at the
-//! broker or a parked row in the outbox.
+//! With a view, every published event must be applied, superseded by a newer full document of its order,
+//! included in a state that was fetched from the source, or in the dead-letter queue. Where orders are placed,
+//! every committed change must have its event at the broker or a parked row in the outbox.
 //!
 //! The check applies only once all actors are idle, because until then an event may just be late.
 
@@ -77,10 +77,17 @@ fn untold(mail: &Mail) -> Vec<&Published> {
         let version = newest.entry(&applied.message.key).or_default();
         *version = (*version).max(applied.message.version);
     }
+    // A state that was fetched from the source includes every event up to its own.
+    let mut fetched: HashMap<&str, u64> = HashMap::new();
+    for write in mail.stored.iter().filter(|write| write.fetched > 0) {
+        let version = fetched.entry(&write.row.key).or_default();
+        *version = (*version).max(write.versions.1.unsigned_abs());
+    }
     let is_told = |published: &&Published| {
         let message = &published.message;
+        let is_fetched = fetched.get(message.key.as_str()).is_some_and(|newest| *newest >= message.version);
         let superseded = newest.get(message.key.as_str()).is_some_and(|newest| *newest > message.version);
-        superseded && message.body.contains_key(WHOLE) || dead.contains(message.id.as_str())
+        superseded && message.body.contains_key(WHOLE) || is_fetched || dead.contains(message.id.as_str())
     };
     others.into_iter().filter(|published| !is_told(published)).collect()
 }

@@ -121,6 +121,9 @@ fn told(published: &Published) -> Evidence {
 
 fn evidence(history: &History, stored: &Stored) -> Vec<Evidence> {
     let mail = &history.mail;
+    if let Some(pieces) = mail.stale_fetch(stored) {
+        return pieces;
+    }
     let mut pieces = Vec::new();
     let (previous, version) = stored.versions;
     let newer = newer(mail, stored);

@@ -24,7 +24,7 @@ pub use data::{Asked, Basis, Counter, CounterRow, Lock, Outcome, Reason, Refusal
 pub use entry::{ENTRIES_MAX, Entry, SOURCE_BYTES};
 pub use header::Header;
 pub use in_flight::Tray;
-pub use lease::{FenceRaised, LeaseReleased};
+pub use lease::{FenceRaised, FreedLease, LeaseReleased};
 pub use load::Load;
 pub use message::{Effect, Fields, Message, Pruned, Record};
 pub use outage::{CutOff, Manner, OutageBegan, OutageEnded, Port, Reconnected};

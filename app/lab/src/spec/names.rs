@@ -18,6 +18,8 @@ pub const PARCELS: &str = "parcels";
 pub const SAGAS: &str = "sagas";
 /// The table of orders as readers see them.
 pub const VIEW: &str = "order_view";
+/// The simulated API from which a consumer fetches an order's current state. It is not in the database.
+pub const SOURCE: &str = "source";
 /// The table of events that wait for their predecessors.
 pub const BUFFER: &str = "buffer";
 /// The table of how far each order has come, as its consumer knows.
@@ -52,6 +54,8 @@ pub const STAMP: &str = "stamp_us";
 /// The field with an event's source version, where that differs from its position because the source restarted its
 /// numbering.
 pub const SOURCE_VERSION: &str = "source_version";
+/// The column of the view, and the field of an order's full state, that counts the order's events.
+pub const STEPS: &str = "steps";
 /// The column that keeps what a service's row said before.
 pub const PREVIOUS_STATE: &str = "previous_state";
 

@@ -121,7 +121,7 @@ pub(super) fn sentences(
         .filter(|_| card.is_some_and(breaks_by_standstill));
 
     let texts = covered
-        .chain(overrun)
+        .chain(seen.caveats.leases.freed_by_another().or(overrun))
         .chain(crash_loop(seen))
         .chain(dead_letter(seen))
         .chain(unprotected_writer(seen));
@@ -137,17 +137,24 @@ fn breaks_by_standstill(card: &StrategyCard) -> bool {
 }
 
 /// Why an unapplied event does not count as lost.
-const COVERED: &str = "Nothing broke only because a later event carried the full state.";
+fn covered(seen: &Seen) -> &'static str {
+    if seen.refetch.is_used {
+        "Nothing broke only because the full state was fetched for another event."
+    } else {
+        "Nothing broke only because a later event carried the full state."
+    }
+}
 
 fn dropped(seen: &Seen) -> Option<String> {
     let [ack, crash] =
         seen.caveats.dropped.iter().find(|[ack, _]| seen.mishaps.is_nowhere(operation(ack)))?;
     Some(format!(
-        "{} acknowledged {} [{}] and crashed before applying it [{}]. {COVERED}",
+        "{} acknowledged {} [{}] and crashed before applying it [{}]. {}",
         who(ack),
         operation(ack),
         ack.seq,
-        crash.seq
+        crash.seq,
+        covered(seen)
     ))
 }
 
@@ -155,7 +162,7 @@ fn never_handled(seen: &Seen) -> Option<String> {
     let entry = seen.sight(Counted::Stuck)?.first.last()?;
     let Event::Stuck(stuck) = &entry.event else { return None };
     let message = Some(&stuck.message).filter(|message| seen.mishaps.is_nowhere(message))?;
-    Some(format!("{message} was never applied [{}]. {COVERED}", entry.seq))
+    Some(format!("{message} was never applied [{}]. {}", entry.seq, covered(seen)))
 }
 
 /// The first event that was wrongly discarded as stale and never applied: the view's last write, and the skipped one.
@@ -168,12 +175,13 @@ fn turned_away(seen: &Seen) -> Option<String> {
     let [shown, left] = thrown_away(seen)?;
     let why = if compares_stamps(left) { " by its timestamp" } else { "" };
     Some(format!(
-        "{} discarded {}{why} [{}], although it is newer than {} [{}]. {COVERED}",
+        "{} discarded {}{why} [{}], although it is newer than {} [{}]. {}",
         who(left),
         operation(left),
         left.seq,
         operation(shown),
-        shown.seq
+        shown.seq,
+        covered(seen)
     ))
 }
 

@@ -10,7 +10,7 @@ use crate::journal::hand::TrayAct;
 use crate::spec::Spec;
 use crate::spec::names::{
     BUFFER, CANCELLED, EVENT, INBOX, LEDGER, ORDERS, OUTBOX, PARCELS, PARKED, PAYMENTS, PROGRESS,
-    RESERVATIONS, SHIPMENTS, TAKEN, TEST, VIEW, WAITS,
+    RESERVATIONS, SHIPMENTS, SOURCE, TAKEN, TEST, VIEW, WAITS,
 };
 
 /// The lowest HTTP status of a refusal.
@@ -236,6 +236,9 @@ fn on_rows(entry: &Entry) -> Option<String> {
         Event::Looked { row, found: None } => {
             let table = if row.table == VIEW { "view" } else { &row.table };
             format!("did not find {} in the {table}", row.key)
+        }
+        Event::Looked { row, found: Some(state) } if row.table == SOURCE => {
+            format!("fetched {} as {}", row.key, field(state, "status")?)
         }
         Event::Looked { row, found: Some(found) } => match number(found, "version") {
             Some(version) => format!("read version {version} of {}", row.key),

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use super::phrases::{message, operation, read, wrote};
+use super::phrases::{fetched, message, operation, read, stored, wrote};
 use crate::journal::event::{Basis, Entry, Event};
 use crate::journal::verdict::Verdict;
 use crate::spec::names::request_of;
@@ -73,6 +73,13 @@ impl Excerpt {
         let row = wrote(write)?.row;
         self.own_before(write)
             .find(|other| other.operation == write.operation && read(other).is_some_and(|(of, _)| of == row))
+    }
+
+    /// The fetch from the source whose response a write stored.
+    pub fn fetch_for<'a>(&'a self, write: &'a Entry) -> Option<&'a Entry> {
+        stored(write)?;
+        let previous = self.own_before(write).find(|own| own.step.is_some() && own.step != write.step);
+        previous.filter(|own| fetched(own).is_some())
     }
 
     /// The write that this one replaced without having read it.

@@ -168,10 +168,16 @@ pub(super) fn sentences(
     if seen.any(&[Counted::Outages]) {
         kinds.sort_by_key(|of| *of != Counted::KeptInOutbox);
     }
-    let outbox = protection::of_outbox(spec, catalog, seen);
-    let outbox = outbox.map(|text| Sentence::new(Kind::Protection, text, held.to_vec()));
+    let tracked = [
+        protection::of_outbox(spec, catalog, seen),
+        seen.caveats.leases.owner_check(),
+        seen.refetch.waited(),
+        seen.refetch.newer_state(),
+    ];
+    let tracked =
+        tracked.into_iter().flatten().map(|text| Sentence::new(Kind::Protection, text, held.to_vec()));
     let found = kinds.iter().filter_map(|of| protection::sentence(*of, seen.sight(*of)?, spec, held));
-    let mut guards: Vec<Sentence> = overlap.into_iter().chain(outbox).chain(found).collect();
+    let mut guards: Vec<Sentence> = overlap.into_iter().chain(tracked).chain(found).collect();
     guards.extend(refused_insert(spec, seen, held).into_iter().chain(retried(spec, seen, held)));
     guards.retain(|guard| !guard.entries.iter().all(|seq| said.contains(seq)));
     // A deadlock leads, since it is what the reader would want to fix.

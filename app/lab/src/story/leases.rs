@@ -1,10 +1,15 @@
-//! Tracks leases that expired while their holder kept writing or had crashed.
+//! Tracks leases that expired while their holder kept writing, had crashed, or had yet to release them.
 
 use std::collections::BTreeMap;
 
 use super::phrases::who;
-use crate::journal::event::{Entry, Event, LeaseReleased, Text};
+use crate::journal::event::{Entry, Event, FreedLease, LeaseReleased, Text};
 use crate::spec::knobs;
+
+/// The remark on a cause in which a release ended another holder's lease.
+pub(super) const NO_OWNER_CHECK: &str = "The release had no owner check.";
+/// The condition by which a release in the lease table checks its owner.
+const OWNER_CHECK: &str = " and token = ";
 
 /// Follows who believes to have a lease, until there is an example of each.
 #[derive(Debug, Default)]
@@ -24,6 +29,10 @@ pub(super) struct Leases {
     given_up: Option<[Entry; 2]>,
     /// The first who died with a lease: its grant, its crash, and the next grant of that lease, once there is one.
     died: Vec<Entry>,
+    /// The first release that ended another holder's lease.
+    freed: Option<Entry>,
+    /// The first late release that an owner check made harmless: the next holder's grant, and the release.
+    checked: Option<[Entry; 2]>,
 }
 
 /// A lease, and what came since it was granted.
@@ -37,6 +46,8 @@ struct Held {
     is_gone: bool,
     /// The holder's write after it was gone, or else after the latest thing by which it may be.
     write: Option<Entry>,
+    /// Whether the holder has taken no step since a pause.
+    has_just_resumed: bool,
 }
 
 impl Held {
@@ -51,6 +62,7 @@ impl Leases {
     pub fn see(&mut self, entry: &Entry) {
         self.see_run(entry);
         let Some(actor) = &entry.actor else { return };
+        self.see_late_release(actor, entry);
         match &entry.event {
             Event::LeaseGranted { .. } => {
                 let others = self.held.values_mut().filter(|held| name(&held.grant) == name(entry));
@@ -58,7 +70,13 @@ impl Leases {
                 if matches!(self.died.as_slice(), [grant, _] if name(grant) == name(entry)) {
                     self.died.push(entry.clone());
                 }
-                let held = Held { grant: entry.clone(), was_silent: false, is_gone: false, write: None };
+                let held = Held {
+                    grant: entry.clone(),
+                    was_silent: false,
+                    is_gone: false,
+                    write: None,
+                    has_just_resumed: false,
+                };
                 self.held.insert(actor.clone(), held);
             }
             Event::Paused { for_us } if *for_us >= self.lease_us => {
@@ -79,6 +97,43 @@ impl Leases {
             }
             _ => {}
         }
+    }
+
+    /// Notes a release that came while another actor held the lease.
+    fn see_late_release(&mut self, actor: &Text, entry: &Entry) {
+        if self.freed.is_none() && freed(entry).is_some() {
+            self.freed = Some(entry.clone());
+        }
+        let Some(own) = self.held.get_mut(actor) else { return };
+        let has_just_resumed =
+            std::mem::replace(&mut own.has_just_resumed, matches!(entry.event, Event::Paused { .. }));
+        let Event::LeaseReleased(LeaseReleased { lease, was_held: false, .. }) = &entry.event else { return };
+        let has_check = entry.sql.iter().any(|sql| sql.text.contains(OWNER_CHECK));
+        if self.checked.is_none() && has_just_resumed && has_check {
+            let is_current =
+                |grant: &&Entry| name(grant) == Some(lease) && until_us(grant) > Some(entry.at_us);
+            let current = self.held.values().map(|held| &held.grant).find(is_current);
+            self.checked = current.map(|grant| [grant.clone(), entry.clone()]);
+        }
+    }
+
+    /// Describes a release that ended another holder's lease, in a run in which nothing broke.
+    pub fn freed_by_another(&self) -> Option<String> {
+        let release = self.freed.as_ref()?;
+        let (actor, holder) = (who(release), &freed(release)?.holder);
+        Some(format!("{actor} released {holder}'s lease [{}]. Nothing broke, but only by luck.", release.seq))
+    }
+
+    /// Describes a late release that the owner check ignored.
+    pub fn owner_check(&self) -> Option<String> {
+        let [grant, release] = self.checked.as_ref()?;
+        Some(format!(
+            "{}'s lease had expired, and {} held the next one [{}]. The owner check matched no row, so the late release changed nothing [{}].",
+            who(release),
+            who(grant),
+            grant.seq,
+            release.seq
+        ))
     }
 
     /// Takes what is no actor's doing into account.
@@ -163,4 +218,10 @@ pub(super) fn name(grant: &Entry) -> Option<&Text> {
 fn until_us(grant: &Entry) -> Option<u64> {
     let Event::LeaseGranted { until_us, .. } = grant.event else { return None };
     until_us
+}
+
+/// The other holder's lease that a release ended.
+pub(super) fn freed(release: &Entry) -> Option<&FreedLease> {
+    let Event::LeaseReleased(LeaseReleased { freed, .. }) = &release.event else { return None };
+    freed.as_ref()
 }

@@ -11,6 +11,7 @@ use super::caveat::Caveats;
 use super::crash_rollbacks::Undone;
 use super::delayed_messages::Queue;
 use super::delivery_order::Post;
+use super::held_back_rows::HeldBackRows;
 use super::intermediate_state::Glimpse;
 use super::key_affinity::Apart;
 use super::late_commit::LateCommit;
@@ -19,6 +20,7 @@ use super::overlap::Overlap;
 use super::parked_rows::Behind;
 use super::partial_commits::Lasting;
 use super::phrases::{self, step};
+use super::refetch::Refetch;
 use super::saga::Saga;
 use super::serialized_requests::Turns;
 use super::skipped_writes::Looked;
@@ -77,6 +79,10 @@ pub(super) struct Seen {
     pub retried: Vec<Entry>,
     /// An outbox row that committed late.
     pub late_commit: LateCommit,
+    /// An outbox row that waited for an older transaction.
+    pub held_back: HeldBackRows,
+    /// What consumers fetched from the source.
+    pub refetch: Refetch,
     /// By product: the units in stock at the start, and the units requested.
     pub stock: BTreeMap<Text, (i64, i64)>,
     /// The consumers.
@@ -144,6 +150,8 @@ impl Seen {
             self.refused_insert = Some(entry.clone());
         }
         self.late_commit.see(entry);
+        self.held_back.see(entry);
+        self.refetch.see(entry);
         self.demand(entry);
         self.retry(entry);
         self.glimpse.see(entry);

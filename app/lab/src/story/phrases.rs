@@ -1,6 +1,7 @@
 //! Reads the parts of an entry that sentences need, and joins words.
 
 use crate::journal::event::{Counter, Effect, Entry, Event, FenceRaised, Fields, Message, RowRef, Value};
+use crate::spec::names::SOURCE;
 
 /// The entry's actor.
 pub(super) fn who(entry: &Entry) -> &str {
@@ -48,6 +49,14 @@ pub(super) struct Stored<'a> {
 pub(super) fn stored(entry: &Entry) -> Option<Stored<'_>> {
     match &entry.event {
         Event::Stored { row, effect, now, .. } => Some(Stored { row, effect: *effect, now }),
+        _ => None,
+    }
+}
+
+/// The order that an entry fetched from the source, and its state.
+pub(super) fn fetched(entry: &Entry) -> Option<(&RowRef, &Fields)> {
+    match &entry.event {
+        Event::Looked { row, found: Some(state) } if row.table == SOURCE => Some((row, state)),
         _ => None,
     }
 }

@@ -1,7 +1,7 @@
 //! Describes in plain words a step that an actor did not reach, such as `ack`.
 
 /// Steps, and what is done in each. A name that means one thing to a relay and another to a saga is not here.
-const DEEDS: [(&str, &str); 18] = [
+const DEEDS: [(&str, &str); 19] = [
     ("ack", "acknowledge"),
     ("answer", "read the response"),
     ("apply", "apply the event"),
@@ -9,6 +9,7 @@ const DEEDS: [(&str, &str); 18] = [
     ("call", "call the provider"),
     ("charge", "charge"),
     ("commit", "commit"),
+    ("fetch", "fetch the order"),
     ("mark", "mark the row as sent"),
     ("pay", "take the payment"),
     ("publish", "publish"),

@@ -9,6 +9,7 @@ mod stages;
 pub(super) use fixes::is_own;
 
 use super::guarantees::Circumstances;
+use super::leases::NO_OWNER_CHECK;
 use super::observations::{OUTSIDER, Seen};
 use super::{Counted, Kind, STEPS_MAX, Sentence, Step};
 use crate::journal::verdict::{Ruling, Verdict};
@@ -20,6 +21,9 @@ use crate::spec::{Hardship, HardshipKind, Spec};
 
 /// The strategy that prevents deadlocks by lock ordering.
 const KEY_ORDER: &str = "locks-on-all-read";
+/// The lease strategy whose release checks the owner, and the step in which it does.
+const OWNER_CHECKED: &str = "distributed-lock";
+const RELEASE: &str = "release";
 /// Servers, including ours, refuse longer addresses.
 const ADDRESS_MAX: usize = 8_000;
 /// Parameters for the number of concurrent actors, each with a value worth trying.
@@ -80,6 +84,9 @@ pub(super) fn steps(
         .collect();
     let is_untested = why.iter().any(|sentence| sentence.kind == Kind::Untested);
     let mut steps = if broken.is_empty() { asked.harder(is_untested) } else { asked.remedies(&broken) };
+    if why.iter().any(|sentence| sentence.kind == Kind::Cause && sentence.text.contains(NO_OWNER_CHECK)) {
+        steps.splice(0..0, asked.owner_check());
+    }
     steps.truncate(STEPS_MAX - 1);
     steps.push(asked.compare(verdict.is_broken()));
     // A recorded order may have more choices than an address can hold.
@@ -141,6 +148,19 @@ impl Asked<'_> {
         })
     }
 
+    /// After a release that ended another holder's lease: the same run with an owner check. It guarantees no
+    /// invariant, so it is not among the fixes.
+    fn owner_check(&self) -> Option<Step> {
+        let card = self.catalog.strategy(&self.spec.scenario, OWNER_CHECKED)?;
+        let (again, same) = self.again();
+        let text = "A release that matches only the holder's own token cannot end another holder's lease. It does \
+                    not stop a late write, which needs a fencing token.";
+        let spec = Spec { strategy: card.name.clone(), ..again };
+        let step = self.step(self.titled("Check the owner on release", same), text.to_owned(), &spec);
+        // A button has no room for the warning.
+        Some(Step { spec: None, ..step })
+    }
+
     /// Runs that test the strategy harder than this one did.
     fn harder(&self, is_untested: bool) -> Vec<Step> {
         let card = self.catalog.strategy(&self.spec.scenario, &self.spec.strategy);
@@ -176,7 +196,10 @@ impl Asked<'_> {
     /// differ. Long think time expires a lease in a table, but not a session.
     fn on_these_engines(&self, witness: &Spec) -> (Spec, String) {
         let mut witness = witness.clone();
-        if witness.hardships.iter().any(|hardship| hardship.kind == HardshipKind::Pause) {
+        // A late release does harm only in the lease table.
+        let needs_only_a_pause =
+            |fault: &Hardship| fault.kind == HardshipKind::Pause && fault.at.step != RELEASE;
+        if witness.hardships.iter().any(needs_only_a_pause) {
             witness.engine.locks.clone_from(&self.spec.engine.locks);
         }
         let (own, other) = (&self.spec.engine, &witness.engine);

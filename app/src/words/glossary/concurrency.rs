@@ -53,6 +53,9 @@ pub(super) const TERMS: &[Term] = &[
     term("Distributed lock", "A lock that a service outside the transaction grants. It expires, so its holder can lose it without knowing.")
         .also(&["lease", "mutex", "ephemeral node (ZooKeeper)", "Redlock (Redis)"])
         .taught("leases", &["stock/distributed-lock"]),
+    term("Owner check", "A release that succeeds only for the lock's current holder. Without it, a holder whose lease has expired releases the next holder's lock. It does not stop a late write.")
+        .also(&["safe release", "compare-and-delete (Redis)"])
+        .taught("leases", &["stock/distributed-lock", "stock/distributed-lock-no-owner-check"]),
     term("Fencing token", "A number that rises with every grant of a lock. The data store refuses a write with an older token, which stops a holder whose lease has expired.")
         .also(&["epoch", "fence", "zombie fencing (Kafka)"])
         .taught("leases", &["stock/distributed-lock-fenced", "stock/single-writer-fenced"]),

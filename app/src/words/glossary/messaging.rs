@@ -39,6 +39,9 @@ pub(super) const TERMS: &[Term] = &[
     term("Event versioning", "The source numbers the events of each entity. The consumer ignores an event that is not newer than its state, or buffers one that came early.")
         .also(&["version", "version check", "sequence number", "resequencer"])
         .taught("out-of-order", &["order-status/version-ignore-stale", "order-status/version-buffer", "order-status/version-requeue"]),
+    term("Refetch", "A handler ignores an event's payload and fetches the current state from the source. Two handlers can still write the older state last, unless a lock covers the fetch and the write.")
+        .also(&["webhook", "event notification", "thin event (Stripe)"])
+        .taught("out-of-order", &["order-status/refetch", "order-status/refetch-locked"]),
     term("Delta", "An event that holds only a change, so every one must be applied. An event with the full state replaces all earlier ones.")
         .also(&["full state", "event-carried state transfer"])
         .taught("out-of-order", &["order-status/version-buffer"]),
@@ -78,6 +81,9 @@ pub(super) const TERMS: &[Term] = &[
     term("Relay", "The process that publishes the outbox's rows and marks them as sent.")
         .also(&["polling publisher", "message relay", "LISTEN/NOTIFY (PostgreSQL)"])
         .taught("relay", &["order-placed/outbox-polling", "order-placed/outbox-notify", "order-placed/outbox-last-id"]),
+    term("Outbox cursor", "A relay remembers its position instead of marking rows. On PostgreSQL, a cursor by row id skips a row that commits late. A cursor by transaction id that stays below the oldest running transaction does not.")
+        .also(&["sequence gap", "xmin (PostgreSQL)", "pg_current_snapshot (PostgreSQL)", "xid8 (PostgreSQL)"])
+        .taught("relay", &["order-placed/outbox-last-id", "order-placed/outbox-transaction-id"]),
     term("Change data capture", "A relay reads committed changes from the database's log instead of polling a table.")
         .also(&["CDC", "log tailing", "connector (Debezium)", "logical decoding and replication slot (PostgreSQL)", "binlog (MySQL)"])
         .taught("relay", &["order-placed/outbox-cdc"]),

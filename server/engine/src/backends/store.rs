@@ -142,6 +142,15 @@ pub enum Statement {
         /// What happens to records that another transaction has locked.
         locking: Locking,
     },
+    /// Read the records whose transaction is older than every running one, by transaction ID and then by number.
+    BelowXmin {
+        /// Which table. It is numbered, and has a [`Column::TransactionId`].
+        table: &'static Table,
+        /// Only records that come after the one with this key.
+        after: Option<Text>,
+        /// At most so many.
+        limit: u64,
+    },
     /// Mark records that wait as taken, and read them, in one statement.
     Claim {
         /// Which table.
@@ -194,7 +203,7 @@ impl Statement {
             | Self::Look { row } => Some(format_smolstr!("{row}")),
             Self::Find { product, .. } => Some(format_smolstr!("{product}")),
             Self::TakeLock { name } => Some(name.clone()),
-            Self::Waiting { table, .. } => Some(table.name.into()),
+            Self::Waiting { table, .. } | Self::BelowXmin { table, .. } => Some(table.name.into()),
             Self::Put(put) => Some(format_smolstr!("{}", put.row)),
             _ => None,
         }

@@ -203,7 +203,7 @@ impl Tools {
         self.rows.sees_uncommitted = isolation == Isolation::ReadUncommitted && self.is_on_sqlite();
     }
 
-    fn is_on_sqlite(&self) -> bool {
+    pub(super) fn is_on_sqlite(&self) -> bool {
         self.spec.engine.store == "sqlite"
     }
 }

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use lab::spec::Spec;
 
-use super::{Replies, Requests, Told};
+use super::{Replies, Requests, Source, Told};
 use crate::backends::broker::network::Network;
 use crate::backends::locks::LockService;
 use crate::backends::outages::Outages;
@@ -31,6 +31,8 @@ pub struct Seat {
     pub locks: Option<Arc<dyn LockService>>,
     /// The run's account at the payment provider, if it has one.
     pub account: Option<Account>,
+    /// The source of the orders, if consumers fetch from it.
+    pub source: Option<Source>,
     /// What the journal contains so far.
     pub told: Told,
     /// Answers on their way.

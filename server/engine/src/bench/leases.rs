@@ -5,7 +5,7 @@
 
 use std::sync::Arc;
 
-use lab::event::{Counter, Event, FenceRaised, LeaseReleased, RowRef, Text, Value};
+use lab::event::{Counter, Event, FenceRaised, FreedLease, LeaseReleased, RowRef, Text, Value};
 use smol_str::format_smolstr;
 
 use super::records::{fields, integer};
@@ -188,7 +188,8 @@ impl Tools {
             };
             let was_held = given_back == GivenBack::Held;
             let (lease, token) = (lease.name.clone(), lease.token);
-            draft.event = Event::LeaseReleased(LeaseReleased { lease, token, was_held, no_majority });
+            draft.event =
+                Event::LeaseReleased(LeaseReleased { lease, token, was_held, no_majority, freed: None });
             return Ok(self.turn.answered(draft, Held::Same).await.map(drop)?);
         }
         let statement = Statement::Put(Put {
@@ -199,9 +200,54 @@ impl Tools {
         let event = |_: &Self, answer: &Answer| {
             let was_held = !answer.records.is_empty();
             let (lease, token) = (lease.name.clone(), lease.token);
-            (Event::LeaseReleased(LeaseReleased { lease, token, was_held, no_majority: None }), Vec::new())
+            (
+                Event::LeaseReleased(LeaseReleased {
+                    lease,
+                    token,
+                    was_held,
+                    no_majority: None,
+                    freed: None,
+                }),
+                Vec::new(),
+            )
         };
         self.step("release", &statement, event).await.map(drop)
+    }
+
+    /// Ends the current lease of this name, even a later holder's. Only the lease table can do that: a client of
+    /// ZooKeeper or Raft releases its own place in the queue.
+    ///
+    /// # Errors
+    /// As [`Tools::acquire`].
+    pub async fn release_without_owner_check(&mut self, lease: &Lease) -> Result<(), Halt> {
+        if self.leases.service.is_some() {
+            return self.release(lease).await;
+        }
+        // An expired lease counts as absent, like an expired key in Redis.
+        let statement = |now_us: u64| {
+            Statement::Put(Put {
+                row: RowRef { table: LEASE_TABLE.name.into(), key: lease.name.clone() },
+                fields: fields([("until_us", Value::Integer(0))]),
+                when_there: WhenThere::ChangeIfAbove("until_us", i64::try_from(now_us).unwrap_or(i64::MAX)),
+            })
+        };
+        let event = |_: &Self, answer: &Answer| {
+            let ended = answer.records.first();
+            let ended =
+                ended.map(|row| FreedLease { holder: row.text("holder").into(), token: row.number("token") });
+            let released = LeaseReleased {
+                lease: lease.name.clone(),
+                token: lease.token,
+                was_held: token(answer) == Some(lease.token),
+                no_majority: None,
+                freed: ended.filter(|ended| ended.token != lease.token),
+            };
+            (Event::LeaseReleased(released), Vec::new())
+        };
+        let need = self.database.session.need(&statement(self.now_us));
+        self.steps.about = Some(lease.name.clone());
+        let draft = self.come_to_database("release", need.clone()).await?;
+        self.carry_out(draft, need, &statement(self.now_us), event).await.map(drop)
     }
 
     /// Raises the row's fence to the lease's token and reads the row; `None` if a higher token has been there.

@@ -94,6 +94,7 @@ impl Tools {
         self.rest_before(Work::Publication).await;
         self.steps.about = Some(message.id.clone());
         let mut draft = self.come_to("publish", None).await?;
+        self.source.iter().for_each(|source| source.record(message));
         let step = draft.step.clone().unwrap_or_default();
         // What is sent again was stamped when it was sent first.
         let sent_us = self.messages.first_sent_us(&message.id).unwrap_or(self.now_us);

@@ -5,13 +5,28 @@ use lab::names::{EVENT, ORDERS, OUTBOX, PARKED, PREVIOUS_EVENT, REVISION, SENT, 
 
 use super::records::{fields, integer};
 use super::{Halt, Tools};
-use crate::backends::store::table::{Overwrite, PLACE};
+use crate::backends::store::table::{Overwrite, PLACE, XID};
 use crate::backends::store::{Answer, Claim, Column, Locking, Mark, Statement, Table, WhenThere, Which};
 
 /// The outbox: what is still to be sent, in the order in which the engine numbered it.
 pub(crate) static OUTBOX_TABLE: Table = Table {
     name: OUTBOX,
     columns: &[
+        ("key", Column::Text),
+        (REVISION, Column::Integer),
+        ("status", Column::Text),
+        ("state", Column::Text),
+        ("claimed_by", Column::Text),
+        ("until_us", Column::Integer),
+    ],
+    numbered: true,
+};
+
+/// The outbox of a relay that reads by transaction ID.
+pub(crate) static OUTBOX_WITH_XID_TABLE: Table = Table {
+    name: OUTBOX,
+    columns: &[
+        (XID, Column::TransactionId),
         ("key", Column::Text),
         (REVISION, Column::Integer),
         ("status", Column::Text),
@@ -204,6 +219,18 @@ impl Tools {
     /// As [`Tools::write_order`].
     pub async fn numbered_after(&mut self, place: i64, limit: u64) -> Result<Vec<Record>, Halt> {
         self.rows_of_outbox(Which::After(place), limit, Locking::None).await
+    }
+
+    /// The rows of the outbox after this one, in the order of their transaction IDs and then their numbers, at most this
+    /// many. A row is left out until every older transaction has ended.
+    ///
+    /// # Errors
+    /// As [`Tools::write_order`], and when a transaction outside the run stays open for too long.
+    pub async fn below_xmin_after(&mut self, last: Option<&Record>, limit: u64) -> Result<Vec<Record>, Halt> {
+        self.begin_with_rows();
+        let after = last.map(|last| last.row.key.clone());
+        let statement = Statement::BelowXmin { table: &OUTBOX_WITH_XID_TABLE, after, limit };
+        Ok(self.step("claim", &statement, claimed).await?.0.records)
     }
 
     /// The parked rows of the outbox.

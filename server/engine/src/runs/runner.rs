@@ -21,7 +21,8 @@ use crate::backends::outages::Outages;
 use crate::backends::provider::{self, Account};
 use crate::backends::store::{Contents, Ground, Layout, LockWatch, Logged, PortError, Session, Table};
 use crate::bench::{
-    ACKNOWLEDGED_KNOB, Bench, INBOX_TABLE, LEASE_TABLE, OUTBOX_TABLE, Replies, Requests, Seat, Told,
+    ACKNOWLEDGED_KNOB, Bench, INBOX_TABLE, LEASE_TABLE, OUTBOX_TABLE, OUTBOX_WITH_XID_TABLE, Replies,
+    Requests, Seat, Source, Told,
 };
 use crate::content::scenarios::order_placed::{NUMBERS_AGAIN, SLOT_LATE};
 use crate::content::scenarios::{self, Actor, Role, Scenario};
@@ -249,6 +250,7 @@ impl Run {
             doomed: doomed.clone(),
             locks: self.locks.clone(),
             account: self.account.clone(),
+            source: strategy.about.fetches.then(Source::default),
             told: Told::default(),
             replies: Replies::default(),
             requests: Requests::default(),
@@ -318,7 +320,10 @@ pub(super) fn time_limit(spec: &Spec) -> Duration {
 fn tables(scenario: &Scenario, strategy: &Strategy, has_lease_table: bool) -> Vec<&'static Table> {
     let leases = (strategy.about.leases && has_lease_table).then_some(&LEASE_TABLE);
     let inbox = strategy.keeps_inbox().then_some(&INBOX_TABLE);
-    scenario.tables.iter().copied().chain(leases).chain(inbox).collect()
+    let has_xid = |table: &Table| strategy.about.by_transaction && *table == OUTBOX_TABLE;
+    let own =
+        scenario.tables.iter().map(|&table| if has_xid(table) { &OUTBOX_WITH_XID_TABLE } else { table });
+    own.chain(leases).chain(inbox).collect()
 }
 
 /// What of the database's log is read: the outbox, where the strategy has a slot.

@@ -26,6 +26,10 @@ pub struct About {
     pub by_key: bool,
     /// Whether its relay uses the last sent row's ID as a cursor.
     pub by_number: bool,
+    /// Whether its relay uses the last sent row's transaction ID as a cursor.
+    pub by_transaction: bool,
+    /// Whether its consumers fetch an order's state from the source, instead of reading it from the event.
+    pub fetches: bool,
     /// Whether it orders messages by timestamp.
     pub by_clock: bool,
     /// Whether it buffers early events.
@@ -64,6 +68,8 @@ impl About {
         never_below_zero: false,
         by_key: false,
         by_number: false,
+        by_transaction: false,
+        fetches: false,
         by_clock: false,
         buffers: false,
         gives_back: false,

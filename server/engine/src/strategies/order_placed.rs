@@ -7,6 +7,7 @@ registry! {
     publish_after_commit,
     publish_before_commit,
     outbox_last_id,
+    outbox_transaction_id,
     outbox_polling,
     ; place_listening:
     outbox_notify,

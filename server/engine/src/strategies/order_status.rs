@@ -10,6 +10,8 @@ registry! {
     version_ignore_stale,
     version_buffer,
     version_requeue,
+    refetch,
+    refetch_locked,
     partitioned,
     partitioned_versioned,
 }
@@ -38,3 +40,37 @@ const OLDER_LOOKS_NEWER: &[&str] = &[
 const EPOCH: &str = "the source resets its versions with a new epoch: the preceding version is unknown";
 /// The second event has version 1001, and waits for 1000.
 const NO_PREDECESSOR: &[&str] = &["numbering=2", "consumers=1", "publisher/publish#1", "publisher/publish#2"];
+
+/// The first consumer fetches before the order is paid, and writes after the second one.
+pub(crate) const OLDER_FETCH_WRITTEN_LAST: &[&str] = &[
+    "publisher/publish#1",
+    "consumer-1/receive#1",
+    "consumer-1/fetch#1",
+    "publisher/publish#2",
+    "consumer-2/receive#1",
+    "consumer-2/fetch#1",
+    "consumer-2/apply#1",
+    "consumer-1/apply#1",
+];
+
+/// The faults under which the strategies that fetch are tested.
+const FETCH_TRIAL: &[&str] = &[
+    "consumers=3",
+    "orders=2",
+    "steps=4",
+    "deltas=1",
+    "held_back=30",
+    "doubled=20",
+    "lost_messages=20",
+    "lost_acks=30",
+    "crashes=5",
+    "pauses=5",
+];
+/// The assumptions under which a fetch loses no event.
+const FETCHED_AFTER_CHANGE: &str = "a fetch returns the source's latest state; events are readable; the \
+    broker redelivers unacknowledged events";
+/// The assumption under which a handler that fetches runs twice.
+const FETCHED_AGAIN: &str = "an ack is lost: the state is fetched and written again, which is harmless \
+    unless the handler has other effects";
+/// The counterexample for [`FETCHED_AGAIN`].
+const ACK_LOST: &[&str] = &["consumers=1", "lost_acks=100", "publisher/publish#1", "consumer-1/receive#1"];

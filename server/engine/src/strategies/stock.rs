@@ -19,6 +19,7 @@ registry! {
     advisory_lock_with_read,
     optimistic,
     distributed_lock,
+    distributed_lock_no_owner_check,
     distributed_lock_fenced_late,
     distributed_lock_fenced,
     ; buy_as_chosen:
@@ -37,3 +38,27 @@ const TAKES_NO_PART: &str = "one writer bypasses the strategy: it writes without
 /// The unprotected writer reads before the first lease holder and writes after it.
 const WRITES_PAST_THE_LEASE: &[&str] =
     &["outsider=1", "outsider/read#1", "buyer-1/acquire#1", "buyer-1/read#1", "buyer-1/write#1"];
+/// The first holder sells in time, and pauses before its release. The second polls until that lease has
+/// expired, and is between its read and its write when the release arrives. The third then asks for the
+/// lease.
+pub(crate) const RELEASES_LATE: &[&str] = &[
+    "buyers=3",
+    "quantity=2",
+    "think_ms=0",
+    "pause buyer-1/release#1",
+    "buyer-1/acquire#1",
+    "buyer-1/read#1",
+    "buyer-1/write#1",
+    "buyer-2/acquire#1",
+    "buyer-2/acquire#2",
+    "buyer-2/acquire#3",
+    "buyer-2/acquire#4",
+    "buyer-2/acquire#5",
+    "buyer-2/acquire#6",
+    "buyer-2/acquire#7",
+    "buyer-2/read#1",
+    "buyer-1/release#1",
+    "buyer-3/acquire#1",
+    "buyer-3/read#1",
+    "buyer-2/write#1",
+];

@@ -329,6 +329,7 @@ async fn benches(
         doomed: Crashes::new(names),
         locks: locks.clone(),
         account: None,
+        source: None,
         told: Told::default(),
         replies: Replies::default(),
         requests: Requests::default(),

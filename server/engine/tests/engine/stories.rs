@@ -108,6 +108,19 @@ pub fn check(place: &str, entries: &[Entry], catalog: &Catalog) -> Story {
     story
 }
 
+/// The first counterexample of a strategy for an invariant on a store, at instant pace.
+pub fn counterexample(catalog: &Catalog, strategy: &str, invariant: &str, store: &str) -> Spec {
+    let card = catalog.strategies.iter().find(|card| card.name == strategy).expect("it is in the catalog");
+    let mut cells = card.promises.iter().filter(|cell| cell.invariant == invariant && cell.engine == store);
+    Spec { pace: Pace::Instant, ..cells.find_map(|cell| cell.witness.clone()).expect("a counterexample") }
+}
+
+/// What a story says happened, and the titles of its suggestions, one on each line.
+pub fn wording(story: &Story) -> String {
+    let why = story.why.iter().map(|sentence| sentence.text.as_str());
+    why.chain(story.next.iter().map(|step| step.title.as_str())).collect::<Vec<_>>().join("\n")
+}
+
 /// The spec behind the address of a workbench; none for another page.
 pub fn spec_at(address: &str, catalog: &Catalog) -> Option<Spec> {
     let (lab, query) = address.strip_prefix("/labs/")?.split_once('?')?;

@@ -86,6 +86,7 @@ async fn bench(ground: &Arc<dyn Ground>, number: usize) -> (Bench, mpsc::Receive
         doomed: Crashes::new(&[]),
         locks: None,
         account: None,
+        source: None,
         told: Told::default(),
         replies: Replies::default(),
         requests: Requests::default(),

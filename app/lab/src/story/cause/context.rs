@@ -5,7 +5,9 @@ use super::{Run, repeats};
 use crate::journal::event::{Effect, Entry, Event, Fields};
 use crate::spec::names::{BUFFER, EVENT, OUTBOX, VIEW, WAITS};
 use crate::story::clause::{Clause, name};
-use crate::story::phrases::{compares_stamps, field, message, number, operation, stored, who, wrote};
+use crate::story::phrases::{
+    compares_stamps, fetched, field, message, number, operation, stored, who, wrote,
+};
 
 /// An entry's clause, with what the other steps add to it.
 pub(super) fn in_context(run: Run<'_>, entry: &Entry, steps: &[&Entry]) -> Option<Clause> {
@@ -18,6 +20,9 @@ pub(super) fn in_context(run: Run<'_>, entry: &Entry, steps: &[&Entry]) -> Optio
             actor,
             format!("overwrote {other}'s write, setting {row} to {}", write.amount),
         ));
+    }
+    if run.excerpt.fetch_for(entry).is_some() {
+        return Some(Clause::new(actor, wrote_fetched(entry, steps)?));
     }
     let earlier = || steps.iter().filter(|step| step.seq < entry.seq);
     let id = operation(entry);
@@ -70,6 +75,19 @@ pub(super) fn in_context(run: Run<'_>, entry: &Entry, steps: &[&Entry]) -> Optio
     };
     clause.as_mut()?.predicate += &suffix;
     clause
+}
+
+/// A write of a state that was fetched from the source, and so need not be that of the event being handled.
+fn wrote_fetched(entry: &Entry, steps: &[&Entry]) -> Option<String> {
+    let write = stored(entry)?;
+    let (order, status) = (&write.row.key, field(write.now, "status")?);
+    Some(if number(write.now, "previous_version") > number(write.now, "version") {
+        format!("overwrote {order} with the older state, {status}")
+    } else if steps.iter().any(|step| fetched(step).is_some()) {
+        format!("wrote {status} to the view")
+    } else {
+        format!("wrote the fetched state for {}", operation(entry))
+    })
 }
 
 /// Whether a write raised the view's version by more than one.

@@ -2,11 +2,19 @@
 
 use super::steps::previous_write;
 use super::{Run, repeats};
-use crate::checks::{joint_limit_kept, no_event_lost, outbox_drained};
+use crate::checks::{
+    final_view_correct, joint_limit_kept, no_event_lost, order_kept_per_key, outbox_drained,
+    view_never_goes_back,
+};
 use crate::journal::event::{Effect, Entry, Event, Message};
 use crate::spec::knobs;
-use crate::spec::names::{EVENT, INBOX, ORDERS, OUTBOX, PLACE, PROGRESS, STAMP, VIEW, WAITS};
-use crate::story::phrases::{compares_stamps, field, message, number, operation, read, stored, who, wrote};
+use crate::spec::names::{
+    EVENT, INBOX, ORDERS, OUTBOX, PLACE, PROGRESS, SHIPMENTS, STAMP, STEPS, VIEW, WAITS,
+};
+use crate::story::phrases::{
+    compares_stamps, fetched, field, message, number, operation, read, stored, who, wrote,
+};
+use crate::story::{held_back_rows, leases};
 
 /// The most remarks on one cause.
 const REMARKS_MAX: usize = 2;
@@ -14,8 +22,12 @@ const REMARKS_MAX: usize = 2;
 /// The remarks that apply to these steps.
 pub(super) fn of<'a>(run: Run<'a>, invariant: &str, steps: &[&'a Entry]) -> Vec<String> {
     let is_unsent = [no_event_lost::CHECK.name, outbox_drained::CHECK.name].contains(&invariant);
+    let is_of_view = [final_view_correct::CHECK.name, view_never_goes_back::CHECK.name].contains(&invariant);
     let remarks = [
         unprotected_writer(run, steps),
+        steps.iter().find_map(|step| leases::freed(step)).map(|_| leases::NO_OWNER_CHECK.to_owned()),
+        stale_fetch(run, steps).filter(|_| is_of_view),
+        transaction_order(run, steps).filter(|_| invariant == order_kept_per_key::CHECK.name),
         misleading_order(run, steps),
         different_partitions(run, steps),
         skipped_by_id(run, steps).filter(|_| is_unsent),
@@ -44,6 +56,31 @@ fn unprotected_writer(run: Run<'_>, steps: &[&Entry]) -> Option<String> {
     let writes = |step: &&&Entry| repeats::is_effect(step) || stored(step).is_some();
     steps.iter().filter(writes).find(|step| step.actor.as_ref() == Some(outsider) && !is_superseded(step))?;
     Some(format!("{outsider} is an unprotected writer: it bypasses the strategy."))
+}
+
+/// Two handlers fetched the same order, and the one with the older response wrote last.
+fn stale_fetch<'a>(run: Run<'a>, steps: &[&'a Entry]) -> Option<String> {
+    let writes: Vec<_> =
+        steps.iter().filter_map(|step| Some((*step, run.excerpt.fetch_for(step)?))).collect();
+    let position = |fetch: &Entry| number(fetched(fetch)?.1, STEPS);
+    let [(_, one), (_, other)] = writes[..] else { return None };
+    (one.actor != other.actor && position(one) != position(other)).then(|| {
+        "No lock covered the fetch and the write, so the older response was written last.".to_owned()
+    })
+}
+
+/// A relay that reads by transaction id published two events of one order against their revisions.
+fn transaction_order(run: Run<'_>, steps: &[&Entry]) -> Option<String> {
+    run.excerpt.all().find(|entry| held_back_rows::reads_below_xmin(entry))?;
+    let is_published = |entry: &&Entry| matches!(entry.event, Event::Published { .. });
+    let first = |id: String| run.excerpt.all().filter(is_published).find(|entry| operation(entry) == id);
+    let shipments = steps.iter().filter_map(|step| stored(step)).filter(|it| it.row.table == SHIPMENTS);
+    let sent: Vec<&Entry> = shipments.filter_map(|it| first(field(it.now, EVENT)?)).collect();
+    let [newer, older] = sent[..] else { return None };
+    (newer.seq < older.seq).then(|| {
+        "The relay sorts by transaction id, which is assigned at the first write and not at the commit."
+            .to_owned()
+    })
 }
 
 /// The delivery behind a step, with its message.

@@ -36,7 +36,10 @@ pub(super) fn select<'a>(run: Run<'a>, evidence: &[&'a Entry]) -> Vec<Link<'a>> 
         entries.extend(repeat.entries);
         special.extend(repeat.clauses);
     }
-    special.extend(expired_lease(run, &mut entries));
+    match freed_lease(run, &mut entries) {
+        Some(clauses) => special.extend(clauses),
+        None => special.extend(expired_lease(run, &mut entries)),
+    }
     special.extend(held_claim(run, &mut entries));
     let implied: Vec<&Entry> = entries.iter().filter_map(|entry| implied_by(run, entry, &entries)).collect();
     entries.extend(implied);
@@ -125,8 +128,8 @@ pub(super) fn previous_write<'a>(run: Run<'a>, entry: &'a Entry) -> Option<&'a E
     earlier.find(|other| stored(other).is_some_and(|it| it.row == row && it.effect != Effect::Unchanged))
 }
 
-/// The grant that took a lease from one of two writers before it committed. Adds the pause or outage that cost it.
-fn expired_lease<'a>(run: Run<'a>, entries: &mut Vec<&'a Entry>) -> Option<(&'a Entry, Clause)> {
+/// The writes among these entries, each after the grant under which it was made, in the order of the grants.
+fn holders<'a>(run: Run<'a>, entries: &[&'a Entry]) -> Option<Vec<(&'a Entry, &'a Entry)>> {
     let grant_for = |write: &'a Entry| {
         let mut own = run.excerpt.own_before(write);
         let last =
@@ -136,7 +139,37 @@ fn expired_lease<'a>(run: Run<'a>, entries: &mut Vec<&'a Entry>) -> Option<(&'a 
     let writes: Vec<&Entry> = entries.iter().copied().filter(|entry| wrote(entry).is_some()).collect();
     // A lease does not exclude a writer that never asked for it.
     let grants: Vec<&Entry> = writes.iter().map(|write| grant_for(write)).collect::<Option<_>>()?;
-    let (grant, write) = grants.iter().copied().zip(writes).min_by_key(|(grant, _)| grant.seq)?;
+    let mut holders: Vec<_> = grants.into_iter().zip(writes).collect();
+    holders.sort_by_key(|(grant, _)| grant.seq);
+    Some(holders)
+}
+
+/// A writer's grant, the late release by an earlier holder that ended it, and the other writer's grant. Adds the
+/// pause that made the release late.
+fn freed_lease<'a>(run: Run<'a>, entries: &mut Vec<&'a Entry>) -> Option<[(&'a Entry, Clause); 3]> {
+    let [(grant, write), .., (next, _)] = holders(run, entries)?[..] else { return None };
+    let Event::LeaseGranted { lease, token, .. } = &grant.event else { return None };
+    // A release after the write let no buyer in too early.
+    let is_before_write = |entry: &Entry| entry.seq < write.seq || !run.spec.is_scheduled();
+    // The token identifies the release, because a live run may record it before the grant.
+    let release = run.excerpt.all().find(|entry| {
+        matches!(&entry.event, Event::LeaseReleased(released) if released.lease == *lease)
+            && leases::freed(entry).is_some_and(|freed| freed.token == *token)
+            && is_before_write(entry)
+    })?;
+    let mut while_held = run.excerpt.own_before(release).take_while(|own| leases::name(own).is_none());
+    entries.extend(while_held.find(|own| matches!(own.event, Event::Paused { .. })));
+    let (late, holder) = (who(release), who(grant));
+    Some([
+        (grant, Clause::new(holder, format!("acquired the lease after {late}'s had ended"))),
+        (release, Clause::new(late, format!("released {holder}'s lease"))),
+        (next, Clause::new(who(next), "acquired the lease")),
+    ])
+}
+
+/// The grant that took a lease from one of two writers before it committed. Adds the pause or outage that cost it.
+fn expired_lease<'a>(run: Run<'a>, entries: &mut Vec<&'a Entry>) -> Option<(&'a Entry, Clause)> {
+    let (grant, write) = *holders(run, entries)?.first()?;
     let is_end = |entry: &&Entry| {
         entry.actor == write.actor
             && matches!(entry.event, Event::Committed | Event::Wrote { committed: true, .. })

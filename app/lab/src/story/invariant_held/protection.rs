@@ -50,11 +50,17 @@ pub(super) fn label(of: Counted) -> Option<&'static str> {
 
 /// Protections of an outbox that take several entries to see.
 pub(super) fn of_outbox(spec: &Spec, catalog: &Catalog, seen: &Seen) -> Option<String> {
+    if let Some(text) = seen.held_back.describe().filter(|_| spec.is_scheduled()) {
+        return Some(text);
+    }
     if let Some([insert, passed, commit, sent]) = &seen.late_commit.found {
         let card = catalog.strategy(&spec.scenario, &spec.strategy);
         let reason = match card.filter(|card| card.unused.iter().any(|knob| knob == NUMBERS_AGAIN)) {
             Some(card) if card.source.contains(".peek_log(") => {
                 ": it reads the log in commit order, not by id"
+            }
+            Some(card) if card.source.contains(".below_xmin_after(") => {
+                ": it sorts by transaction id, not by row id"
             }
             Some(_) => ": it selects rows by state, not by id",
             None => "",

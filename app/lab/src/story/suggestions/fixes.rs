@@ -26,6 +26,10 @@ const OWN_KNOBS: [&str; 8] = [
 /// The one value of a parameter that protects: a source that restarts its numbering with an epoch.
 const OWN_VALUE: (&str, u64) = ("numbering", 2);
 
+/// Strategies, each with the fix that keeps its design. That fix is suggested first.
+const CLOSEST_FIXES: [(&str, &str); 2] =
+    [("outbox-last-id", "outbox-transaction-id"), ("refetch", "refetch-locked")];
+
 /// A strategy that guarantees what broke.
 struct Cure<'a> {
     card: &'a StrategyCard,
@@ -91,6 +95,7 @@ impl Asked<'_> {
             if is_smaller { anew.cure(card, broken, Same::Askers) } else { Some(cure) }
         };
         let mut cures: Vec<Cure<'_>> = cards.filter_map(cure).collect();
+        let is_closest = |cure: &Cure<'_>| CLOSEST_FIXES.contains(&(&self.spec.strategy, &cure.card.name));
         // The most important criterion comes first. One that no candidate meets is ignored.
         let virtues: [fn(&Cure<'_>) -> bool; 10] = [
             |cure| cure.is_promised,
@@ -107,7 +112,9 @@ impl Asked<'_> {
         for has_it in virtues {
             if cures.iter().any(has_it) {
                 // The scenario's own fix is tested best, and stays unless it needs a fault removed.
-                let is_known = |cure: &Cure<'_>| cure.is_promised && cure.card.name == self.scenario.cure;
+                let is_known = |cure: &Cure<'_>| {
+                    cure.is_promised && (cure.card.name == self.scenario.cure || is_closest(cure))
+                };
                 let is_as_it_was =
                     |cure: &Cure<'_>| cure.settings.iter().all(|(knob, value)| is_own(&knob.name, *value));
                 cures.retain(|cure| has_it(cure) || is_known(cure) && is_as_it_was(cure));
@@ -119,6 +126,7 @@ impl Asked<'_> {
             let name = &cure.card.name;
             (
                 *name != self.spec.strategy,
+                !is_closest(cure),
                 has_leases && !cure.card.leases,
                 *name != self.scenario.cure,
                 cure.breaches,

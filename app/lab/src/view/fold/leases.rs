@@ -165,6 +165,11 @@ impl Stage {
                 self.begin(lane, span);
                 self.leases.ends.insert(lease.clone(), (lane, until_us.unwrap_or(u64::MAX)));
             }
+            Event::LeaseReleased(LeaseReleased { lease, freed: Some(freed), .. })
+                if self.leases.latest.get(lease).is_some_and(|(token, _)| *token == freed.token) =>
+            {
+                self.end_lease(lease, entry);
+            }
             // In a live run the next one's grant may be written down first: that lease is not the one that is given back.
             Event::LeaseReleased(LeaseReleased { lease, no_majority: None, .. })
                 if self.leases.ends.get(lease).is_some_and(|(holder, _)| *holder == lane) =>
@@ -244,6 +249,9 @@ pub(super) fn shape(event: &Event) -> Option<(MarkKind, String, Option<String>)>
         }
         Event::LeaseReleased(LeaseReleased { no_majority: Some(_), .. }) => {
             (MarkKind::Unreached, "no majority".into(), None)
+        }
+        Event::LeaseReleased(LeaseReleased { freed: Some(freed), .. }) => {
+            (MarkKind::Note, format!("releases {}'s lease", freed.holder), None)
         }
         Event::LeaseReleased(_) => (MarkKind::Note, "lease had expired".into(), None),
         Event::FenceRaised(FenceRaised { row, found: Some(found), .. }) => {

@@ -9,7 +9,7 @@ use crate::journal::event::{
 };
 use crate::journal::hand::TrayAct;
 use crate::spec::names::{
-    CANCELLED, DEAD_LETTERS, DECLINED, OUTBOX, PREVIOUS_STATE, SAGAS, SENT, TAKEN, VIEW,
+    CANCELLED, DEAD_LETTERS, DECLINED, OUTBOX, PREVIOUS_STATE, SAGAS, SENT, SOURCE, TAKEN, VIEW,
 };
 
 /// The lane of the partition of what is tried again beside the others.
@@ -106,6 +106,13 @@ impl Stage {
     }
 
     fn looked(&mut self, lane: usize, entry: &Entry, row: &RowRef, found: Option<&Fields>) {
+        // The source is not a table, so it has no lane.
+        if row.table == SOURCE
+            && let Some(Value::Text(status)) = found.and_then(|found| found.get("status"))
+        {
+            self.mark(lane, None, entry, MarkKind::Read, &format!("fetches {status}"));
+            return;
+        }
         let own = self.lane(&row.to_string());
         let name = if row.table == VIEW { row.to_string() } else { row.table.to_string() };
         let table = own.unwrap_or_else(|| self.lane_of(&name));

@@ -307,6 +307,7 @@ mod tests {
             token: 1,
             was_held: true,
             no_majority: None,
+            freed: None,
         });
         stage.see(&entry(3, "a", released));
         assert!(stage.waits.arrows().is_empty());

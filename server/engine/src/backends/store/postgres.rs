@@ -21,6 +21,7 @@ mod session;
 mod slot;
 mod sql;
 mod watchdog;
+mod xmin;
 
 use std::sync::Arc;
 

@@ -115,7 +115,11 @@ pub(super) fn effect(put: &Put, returned: Option<&Record>) -> Effect {
     let Some(record) = returned else { return Effect::Unchanged };
     let was_there = match &put.when_there {
         WhenThere::Refuse | WhenThere::Leave => false,
-        WhenThere::Change | WhenThere::Revise(_) | WhenThere::ChangeIf(..) | WhenThere::Advance(..) => true,
+        WhenThere::Change
+        | WhenThere::Revise(_)
+        | WhenThere::ChangeIf(..)
+        | WhenThere::ChangeIfAbove(..)
+        | WhenThere::Advance(..) => true,
         WhenThere::Overwrite(how) => {
             how.keep.iter().any(|(_, to)| record.fields.get(*to) != put.fields.get(*to))
         }

@@ -33,7 +33,8 @@ impl RecordWrites {
 /// Whether two writes differ in their values alone.
 fn is_alike(one: &Put, other: &Put) -> bool {
     let are_conditions_alike = match (&one.when_there, &other.when_there) {
-        (WhenThere::ChangeIf(one, _), WhenThere::ChangeIf(other, _)) => one == other,
+        (WhenThere::ChangeIf(one, _), WhenThere::ChangeIf(other, _))
+        | (WhenThere::ChangeIfAbove(one, _), WhenThere::ChangeIfAbove(other, _)) => one == other,
         (WhenThere::Advance(one, _, how), WhenThere::Advance(other, _, other_how)) => {
             one == other && how == other_how
         }
@@ -42,13 +43,16 @@ fn is_alike(one: &Put, other: &Put) -> bool {
     are_conditions_alike && one.row.table == other.row.table && one.fields.keys().eq(other.fields.keys())
 }
 
-/// How a row that is there is changed, and the value that a column must hold for it; `None` where a row is inserted.
+/// How a row that is there is changed, and the value that a column is compared with; `None` where a row is inserted.
 fn change_of(when_there: &WhenThere) -> Option<(Overwrite, Option<(&'static str, Value)>)> {
     match when_there {
         WhenThere::Refuse | WhenThere::Leave | WhenThere::Overwrite(_) => None,
         WhenThere::Change => Some((Overwrite::default(), None)),
         WhenThere::Revise(how) => Some((how.clone(), None)),
         WhenThere::ChangeIf(column, value) => Some((Overwrite::default(), Some((column, value.clone())))),
+        WhenThere::ChangeIfAbove(column, number) => {
+            Some((Overwrite::default(), Some((column, Value::Integer(*number)))))
+        }
         WhenThere::Advance(column, number, how) => {
             Some((how.clone(), Some((column, Value::Integer(*number)))))
         }
@@ -107,6 +111,7 @@ fn change(put: &Put, how: &Overwrite, only_if: Option<&str>) -> String {
         place += 1;
     }
     how.keep.iter().for_each(|(from, to)| set.add(format_args!("{to} = {from}")));
-    let guard = only_if.map(|column| format!(" and {column} = ${}", place + 1)).unwrap_or_default();
+    let operator = if matches!(put.when_there, WhenThere::ChangeIfAbove(..)) { ">" } else { "=" };
+    let guard = only_if.map(|column| format!(" and {column} {operator} ${}", place + 1)).unwrap_or_default();
     format!("update {} set {set} where {KEY} = ${place}{guard} returning *", put.row.table)
 }

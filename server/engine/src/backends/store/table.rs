@@ -8,6 +8,9 @@ pub use lab::names::PLACE;
 /// The column of a table's key, a text.
 pub const KEY: &str = "id";
 
+/// The name of a table's [`Column::TransactionId`].
+pub const XID: &str = "xid";
+
 /// A table. Its key is the text column `id`.
 #[derive(Debug, PartialEq, Eq)]
 pub struct Table {
@@ -26,6 +29,9 @@ pub enum Column {
     Integer,
     /// Texts.
     Text,
+    /// The ID of the transaction that inserted the row, set by the database. PostgreSQL only. Records leave it out,
+    /// because it differs from run to run.
+    TransactionId,
 }
 
 /// Which records of a table wait.
@@ -76,6 +82,8 @@ pub enum WhenThere {
     ChangeIf(&'static str, Value),
     /// The same, adding to some columns and keeping others' old values.
     Advance(&'static str, i64, Overwrite),
+    /// It is changed if this column holds a higher number; else nothing is written.
+    ChangeIfAbove(&'static str, i64),
 }
 
 /// Claiming pending records sets their columns `claimed_by` and `until_us`.

@@ -2,11 +2,13 @@
 
 use super::Told::{AllHold, Breaks, Times};
 use super::{Plan, Scene};
+use crate::strategies::stock::RELEASES_LATE;
 
 pub(super) const LESSON: Plan = Plan {
     name: "leases",
     title: "Distributed locks and fencing tokens",
-    aim: "Why a lease alone does not protect a row, and how a fencing token rejects a late write.",
+    aim: "Why a lease alone does not protect a row, how a fencing token rejects a late write, and why a \
+          release must check its owner.",
     challenge: "the-late-fence",
     parts: &[
         Scene {
@@ -87,6 +89,52 @@ pub(super) const LESSON: Plan = Plan {
                 Times("retry-planned", "buyer-2", 1),
                 Times("wrote", "", 1),
             ],
+        },
+        Scene {
+            text: &[
+                "A holder can also be late with its release. Many locks are released by name alone, such as \
+                 a Redis key with a plain `DEL`. Here a lease table models such a lock.",
+                "Three buyers want two units. Buyer 1 buys one within its lease, and pauses before the \
+                 release.",
+            ],
+            scenario: "stock",
+            strategy: "distributed-lock-no-owner-check",
+            given: RELEASES_LATE,
+            question: "The lease expires, and buyer 2 acquires it and reads `1`. Buyer 1 resumes and \
+                       releases. Buyer 3 then asks for the lease. What happens?",
+            answers: &[
+                ("Buyer 3 waits for buyer 2", Times("lease-refused", "buyer-3", 1)),
+                ("Buyer 3 gets the lease, and three units are sold", Breaks("no-oversell")),
+            ],
+            right: 1,
+            after: &[
+                "Buyer 1 released buyer 2's lease. Buyers 2 and 3 then both read `1`, and both sold the \
+                 last unit. Neither of them ran out of time.",
+            ],
+            shows: &[Breaks("no-lost-update"), Times("paused", "", 1), Times("wrote", "", 3)],
+        },
+        Scene {
+            text: &[
+                "An *owner check* gives each grant a unique value, and the release names it: `where token = \
+                 $1`. The check and the release must be one atomic step. In Redis, a script compares the \
+                 value and deletes the key.",
+            ],
+            scenario: "stock",
+            strategy: "distributed-lock",
+            given: RELEASES_LATE,
+            question: "Buyer 1 sends the same late release, and buyer 3 asks for the lease. What happens?",
+            answers: &[
+                ("Buyer 3 waits for buyer 2", Times("lease-refused", "buyer-3", 1)),
+                ("Buyer 3 gets the lease, and three units are sold", Breaks("no-oversell")),
+            ],
+            right: 0,
+            after: &[
+                "The late release matched no row, so buyer 2 kept its lease. Buyer 3 waited, and found the \
+                 product sold out.",
+                "The owner check protects the lock, not the data. The first part of this lesson had it too, \
+                 and the late write still succeeded. That needs the fencing token.",
+            ],
+            shows: &[AllHold, Times("lease-released", "buyer-1", 1), Times("wrote", "", 2)],
         },
     ],
 };

@@ -2,6 +2,7 @@
 
 use super::Told::{AllHold, Breaks, Times};
 use super::{Plan, Scene};
+use crate::strategies::order_status::OLDER_FETCH_WRITTEN_LAST;
 
 /// The second event is applied first.
 const OVERTAKEN: [&str; 6] = [
@@ -35,7 +36,8 @@ const PUT_ASIDE: [&str; 11] = [
 pub(super) const LESSON: Plan = Plan {
     name: "out-of-order",
     title: "Out-of-order events",
-    aim: "Why events arrive out of order, how a version check helps, and why deltas need more.",
+    aim: "Why events arrive out of order, how a version check helps, and what to do with deltas or without \
+          versions.",
     challenge: "small-steps-safe",
     parts: &[
         Scene {
@@ -196,6 +198,47 @@ pub(super) const LESSON: Plan = Plan {
                  version 1000. Try it in the lab.",
             ],
             shows: &[Times("stored", "", 2), Times("acked", "", 2)],
+        },
+        Scene {
+            text: &[
+                "Many *webhooks* have no version. Stripe, for example, does not guarantee the order of its \
+                 events. A common answer is to ignore the payload, and *fetch* the current state from the \
+                 source's API.",
+                "Here the broker models the webhooks, and the API is simulated. The lab still numbers the \
+                 states for its checks, but the consumers do not compare those numbers.",
+            ],
+            scenario: "order-status",
+            strategy: "refetch",
+            given: OLDER_FETCH_WRITTEN_LAST,
+            question: "Consumer 1 fetches the order. The order is then paid, and consumer 2 fetches and \
+                       writes it before consumer 1 writes. What is the final status?",
+            answers: &[("*paid*", AllHold), ("*placed*", Breaks("final-view-correct"))],
+            right: 1,
+            after: &[
+                "Each response was current when it was fetched. Consumer 1's was stale by the time it was \
+                 written. After a fetch the order of deliveries no longer matters, but two handlers can \
+                 still race.",
+            ],
+            shows: &[Breaks("view-never-goes-back"), Times("looked", "", 2), Times("stored", "", 2)],
+        },
+        Scene {
+            text: &["Now each consumer takes a lock before it fetches, and holds it until its write is \
+                 committed. This run uses SQLite's write lock. On PostgreSQL, the strategy takes an \
+                 advisory lock on the order."],
+            scenario: "order-status",
+            strategy: "refetch-locked",
+            given: OLDER_FETCH_WRITTEN_LAST,
+            question: "Consumer 1 is slow again, and the order is paid after its fetch. What is the final \
+                       status?",
+            answers: &[("*paid*", AllHold), ("*placed*", Breaks("final-view-correct"))],
+            right: 0,
+            after: &[
+                "Consumer 2 waited for the lock, and fetched after consumer 1 had committed. So the last \
+                 write has the newest state. A lock around the write alone would not help.",
+                "The lock is held during a call to another service, so give that call a timeout. The source \
+                 must also return its latest state, and not a cached one.",
+            ],
+            shows: &[Times("blocked", "consumer-2", 1), Times("looked", "", 2), Times("committed", "", 2)],
         },
     ],
 };

@@ -1,13 +1,28 @@
-//! A lesson on the outbox relay: its duplicates, and draining after an outage.
+//! A lesson on the outbox relay: its duplicates, draining after an outage, and cursors.
 
 use super::Told::{AllHold, Breaks, Times};
 use super::{Plan, Scene};
 
+/// The first service takes ID 1 and commits after the relay has polled.
+const COMMITS_LATE: &[&str] = &[
+    "store=postgres",
+    "services=2",
+    "service-1/begin#1",
+    "service-1/order#1",
+    "service-1/outbox#1",
+    "service-2/begin#1",
+    "service-2/order#1",
+    "service-2/outbox#1",
+    "service-2/commit#1",
+    "relay/claim#1",
+    "service-1/commit#1",
+];
+
 pub(super) const LESSON: Plan = Plan {
     name: "relay",
     title: "Outbox relays",
-    aim: "Why a relay publishes some events twice, how the consumer handles that, and what happens in a \
-          broker outage.",
+    aim: "Why a relay publishes some events twice, what happens in a broker outage, and how a cursor can \
+          skip a row.",
     challenge: "the-relay-dies",
     parts: &[
         Scene {
@@ -82,6 +97,53 @@ pub(super) const LESSON: Plan = Plan {
                 Times("unreachable", "relay", 3),
                 Times("published", "relay", 2),
             ],
+        },
+        Scene {
+            text: &[
+                "Marking costs one write per row. A relay can keep a *cursor* instead: it remembers the \
+                 last ID that it sent, and selects higher IDs. This run is on PostgreSQL.",
+            ],
+            scenario: "order-placed",
+            strategy: "outbox-last-id",
+            given: COMMITS_LATE,
+            question: "Service 1 inserts row 1. Service 2 inserts row 2 and commits. The relay polls, and \
+                       then service 1 commits. Which rows are published?",
+            answers: &[("Both", AllHold), ("Only row 2", Breaks("no-event-lost"))],
+            right: 1,
+            after: &[
+                "PostgreSQL assigns an ID at the insert, but the row is visible only after the commit. The \
+                 cursor moved to 2, so no later poll returns row 1.",
+                "SQLite has one writer at a time, so its IDs follow commit order and this cannot happen.",
+            ],
+            shows: &[
+                Breaks("outbox-drained"),
+                Times("published", "relay", 1),
+                Times("committed", "service-1", 1),
+            ],
+        },
+        Scene {
+            text: &[
+                "Now each row also stores its transaction's ID, `pg_current_xact_id()`. A snapshot's *xmin* \
+                 is the ID of the oldest transaction that is still running.",
+                "The relay selects `where xid < pg_snapshot_xmin(pg_current_snapshot())`. It sorts by \
+                 transaction ID and row ID, and that pair is its cursor.",
+            ],
+            scenario: "order-placed",
+            strategy: "outbox-transaction-id",
+            given: COMMITS_LATE,
+            question: "The interleaving is the same. Which rows are published?",
+            answers: &[("Both", AllHold), ("Only row 2", Breaks("no-event-lost"))],
+            right: 0,
+            after: &[
+                "The first poll returned nothing, because service 1's older transaction was still open. \
+                 Every transaction below xmin has ended, so no row can appear behind the cursor.",
+                "The cost is delay. One long transaction that has written anything, in any database of the \
+                 server, holds back all newer rows.",
+                "Transaction IDs do not follow commit order either, because a transaction gets its ID at \
+                 its first write. Two events of one order can be swapped, so a consumer that needs their \
+                 order must compare versions.",
+            ],
+            shows: &[Times("published", "relay", 2), Times("claimed", "relay", 1)],
         },
     ],
 };

@@ -111,7 +111,7 @@ async fn tell(mut bench: Bench, strategy: &'static Strategy) -> Result<(), Error
     // Ignore parameters that the strategy does not use.
     let skew_us = if strategy.about.by_clock { spec.knob("clock_skew_ms") * 1_000 } else { 0 };
     let routed_by = if strategy.has_partitions() { spec.knob("routed_by") } else { 0 };
-    let numbering = spec.knob("numbering");
+    let numbering = if strategy.about.fetches { 0 } else { spec.knob("numbering") };
     let in_flight_max = spec.knob("in_flight");
     let mut in_flight = acting::InFlight::default();
     for step in 1..=steps {

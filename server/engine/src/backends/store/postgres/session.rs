@@ -11,10 +11,10 @@ use sqlx::{Arguments, AssertSqlSafe, Column, ColumnIndex, Connection, PgConnecti
 use super::counter_sql::CounterSql;
 use super::errors::{lost, refused};
 use super::pool::Lent;
-use super::{required_lock, slot, sql};
+use super::{required_lock, slot, sql, xmin};
 use crate::backends::store::counters::STOCK;
 use crate::backends::store::record_writes::RecordWrites;
-use crate::backends::store::table::{KEY, Put, Table};
+use crate::backends::store::table::{KEY, Put, Table, XID};
 use crate::backends::store::{
     Answer, Contents, Counters, Custom, Isolation, Layout, Locking, Need, OfSlot, PortError, Session,
     Statement, counter_sql, record_sql,
@@ -104,6 +104,7 @@ impl PostgresSession {
                 let sql = vec![record_sql::waiting(table, which, *limit, sql::row_lock(*locking))];
                 self.records(table, sql).await
             }
+            Statement::BelowXmin { table, after, limit } => self.below_xmin(table, after, *limit).await,
             Statement::Claim { table, which, limit, claim } => {
                 let lock = sql::row_lock(Locking::SkipLocked);
                 let sql = vec![record_sql::claim(table, which, *limit, claim, lock)];
@@ -174,6 +175,19 @@ impl PostgresSession {
         let rows = self.fetch(&sql).await?;
         let records = rows.iter().map(|row| record(table.name, row)).collect::<Result<_, _>>()?;
         Ok(Answer { sql, records: record_sql::in_order(records), ..Answer::default() })
+    }
+
+    async fn below_xmin(
+        &mut self,
+        table: &Table,
+        after: &Option<Text>,
+        limit: u64,
+    ) -> Result<Answer, PortError> {
+        xmin::wait_for_other_sessions(&mut self.connection, table).await?;
+        let sql = vec![xmin::read(table, after.as_ref(), limit)];
+        let rows = self.fetch(&sql).await?;
+        let records = rows.iter().map(|row| record(table.name, row)).collect::<Result<_, _>>()?;
+        Ok(Answer { sql, records, ..Answer::default() })
     }
 
     async fn insert(&mut self, insert: Sql) -> Result<Answer, PortError> {
@@ -359,10 +373,10 @@ fn unit_row(row: &PgRow) -> Result<(RowRef, Counter), PortError> {
     Ok((RowRef { table: STOCK.table.into(), key }, counter(row, 1)?))
 }
 
-/// A row of any table, column by column.
+/// A row of any table, column by column, without its transaction ID.
 fn record(table: &str, row: &PgRow) -> Result<Record, PortError> {
     let key = text(row, KEY)?;
-    let columns = row.columns().iter().filter(|column| column.name() != KEY);
+    let columns = row.columns().iter().filter(|column| ![KEY, XID].contains(&column.name()));
     let fields = columns.map(|column| Ok((column.name().into(), value(row, column)?)));
     let fields = fields.collect::<Result<_, PortError>>()?;
     Ok(Record { row: RowRef { table: table.into(), key }, fields })

@@ -5,7 +5,7 @@ use lab::names::{PARKED, WAITS};
 
 use crate::backends::store::counter_sql::{insert_row, plain};
 use crate::backends::store::counters::STOCK;
-use crate::backends::store::table::{Column, KEY, PLACE, Table};
+use crate::backends::store::table::{Column, KEY, PLACE, Table, XID};
 use crate::backends::store::{Counters, Isolation, Layout, Locking};
 
 /// What a run's database is made by: tables, then rows.
@@ -46,21 +46,26 @@ fn table_of(table: &Table) -> String {
         columns.push(format!("{PLACE} bigint not null generated always as identity (cache 1)"));
     }
     let kind = |column: &Column| match column {
-        Column::Integer => "bigint",
-        Column::Text => "text",
+        Column::Integer => "bigint not null",
+        Column::Text => "text not null",
+        Column::TransactionId => "xid8 not null default pg_current_xact_id()",
     };
-    columns.extend(table.columns.iter().map(|(name, column)| format!("{name} {} not null", kind(column))));
+    columns.extend(table.columns.iter().map(|(name, column)| format!("{name} {}", kind(column))));
     format!("create table {} ({}) with (autovacuum_enabled = off)", table.name, columns.join(", "))
 }
 
 /// The indexes of a numbered table whose rows have a state: those that wait, in their order, and those that hold up later
-/// ones of their key. Rows in any other state are in neither, however many there are.
+/// ones of their key. Rows in any other state are in neither, however many there are. A table with transaction IDs is
+/// read in their order instead.
 fn indexes(table: &Table) -> Vec<String> {
     let has = |column: &str| table.columns.iter().any(|(name, _)| *name == column);
     if !(table.numbered && has("state") && has("key")) {
         return Vec::new();
     }
     let name = table.name;
+    if has(XID) {
+        return vec![format!("create index {name}_by_transaction on {name} ({XID}, {PLACE})")];
+    }
     vec![
         format!("create index {name}_that_wait on {name} ({PLACE}) where state = '{WAITS}'"),
         format!("create index {name}_parked on {name} (key, {PLACE}) where state = '{PARKED}'"),

@@ -45,9 +45,9 @@ impl SqliteSession {
             Statement::Find { product, after, locking: Locking::None } => {
                 self.find(sql::find(&product.key, after.as_deref())).await
             }
-            Statement::Notify | Statement::Slot(_) => {
-                Err(PortError::Broken("SQLite has no notifications and no logical decoding".into()))
-            }
+            Statement::Notify | Statement::Slot(_) | Statement::BelowXmin { .. } => Err(PortError::Broken(
+                "SQLite has no notifications, logical decoding or transaction IDs".into(),
+            )),
             Statement::Write { row, amount, guard, sale } => {
                 let update = sql::write(row, *amount, *guard, &sale.operation);
                 self.write(update, row, sale).await

@@ -47,7 +47,7 @@ fn table_of(table: &Table, numbers_again: bool) -> String {
         columns.push(format!("{KEY} text primary key"));
     }
     let kind = |column: &Column| match column {
-        Column::Integer => "integer",
+        Column::Integer | Column::TransactionId => "integer",
         Column::Text => "text",
     };
     columns.extend(table.columns.iter().map(|(name, column)| format!("{name} {} not null", kind(column))));

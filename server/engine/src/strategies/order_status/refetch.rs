@@ -1,0 +1,45 @@
+//! Refetch: ignore the event's payload, and fetch the order's current state from the source.
+//!
+//! Idea: webhooks can arrive in any order, and often carry no version. The consumer uses only the order's ID,
+//! fetches the order, and writes what it gets. The broker models the webhooks, and the source is simulated.
+//! Guarantee: a late or duplicate event brings back no old state, because its payload is never written.
+//! Limits: a response can be stale by the time it is written. If two consumers handle one order at once, the
+//! one that fetched first can write last.
+
+use super::{
+    ACK_LOST, About, Cell, EVERY_STORE, FETCH_TRIAL, FETCHED_AFTER_CHANGE, FETCHED_AGAIN,
+    OLDER_FETCH_WRITTEN_LAST,
+};
+use crate::bench::{Bench, Delivery, Halt};
+
+const OVERLAP: &str = "two consumers handle one order at once, and the one that fetched first writes last";
+
+/// The strategy's description and guarantees.
+pub const ABOUT: About = About {
+    name: "refetch",
+    title: "Refetch from the source",
+    idea: "Ignore the event's payload. Fetch the order's current state from the simulated source, and write \
+           that.",
+    costs: "One call to the source per event.",
+    fails: "The order changes after one consumer has fetched it. Another consumer writes the new state, and \
+            the first overwrites it.",
+    mistake: true,
+    fetches: true,
+    ignores: &["numbering"],
+    trial: FETCH_TRIAL,
+    promises: &[
+        Cell::breaks("final-view-correct", EVERY_STORE, OVERLAP, OLDER_FETCH_WRITTEN_LAST),
+        Cell::breaks("view-never-goes-back", EVERY_STORE, OVERLAP, OLDER_FETCH_WRITTEN_LAST),
+        Cell::holds("no-event-lost", EVERY_STORE, FETCHED_AFTER_CHANGE),
+        Cell::breaks("none-applied-twice", EVERY_STORE, FETCHED_AGAIN, ACK_LOST),
+    ],
+    ..About::PLAIN
+};
+
+/// Handles one delivery.
+pub async fn handle(bench: &mut Bench, delivery: &Delivery) -> Result<(), Halt> {
+    let order = bench.fetch(&delivery.message.key).await?;
+    // Another consumer may have fetched and written a newer state by now.
+    bench.apply(&order).await?;
+    bench.ack(delivery).await
+}
