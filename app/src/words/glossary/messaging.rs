@@ -48,7 +48,7 @@ pub(super) const TERMS: &[Term] = &[
     term("Read model", "A table that consumers keep up to date from events.")
         .also(&["view", "projection", "materialized view", "CQRS"])
         .taught("out-of-order", &[]),
-    term("Partition", "An ordered part of a topic. All messages with one key go to the same partition, and one consumer handles them in order.")
+    term("Partition", "An ordered part of a topic. All messages with one key go to the same partition. Within a consumer group, one consumer handles them in order.")
         .also(&["partitioning", "partition key", "message key (Kafka)", "MessageGroupId (SQS FIFO)", "consistent hash exchange (RabbitMQ)", "shard (Kinesis)"])
         .taught("in-line", &["order-status/partitioned", "order-status/partitioned-versioned"]),
     term("Consumer group", "Consumers that share a topic, each owning some partitions. In a rebalance a partition moves, and its old owner may still be working on a message.")
