@@ -131,6 +131,24 @@ fn on_sqlite() -> Vec<Problem> {
             "Two withdrawals of 70 meet a balance of 100.",
             files!["overdraft", "overdraft-atomic-decrement", "overdraft-guarded-update"],
         ),
+        problem(
+            "expired-lease",
+            "Expired lease",
+            "A lease passes to a new holder while the old one is still at work.",
+            files!["expired-lease", "expired-lease-fence-on-write", "expired-lease-fence-first"],
+        ),
+        problem(
+            "stale-event",
+            "Stale event",
+            "Two consumers apply two events of one order to a view.",
+            files!["stale-event", "stale-event-read-first", "stale-event-version-check"],
+        ),
+        problem(
+            "saga-step",
+            "Saga step",
+            "A paid order is shipped and cancelled at the same time. A table stands for the services.",
+            files!["saga-step", "saga-step-check-after", "saga-step-log-first"],
+        ),
     ]
 }
 
@@ -176,6 +194,12 @@ fn on_postgres() -> Vec<Problem> {
             "Transfer deadlock",
             "Two transfers move money between the same accounts in opposite directions.",
             files!["transfer-deadlock", "transfer-lock-source-first", "transfer-lock-in-order"],
+        ),
+        problem(
+            "outbox-relays",
+            "Competing outbox relays",
+            "Two relays publish two events of one order. A table stands for the broker.",
+            files!["outbox-relays", "outbox-relays-skip-locked", "outbox-relays-oldest-per-key"],
         ),
     ]
 }

@@ -1,0 +1,20 @@
+-- Trust the lease
+-- A holder whose lease has expired overwrites the next holder's write.
+-- @database sqlite
+
+-- @setup
+create table lease (token int not null);
+create table stock (amount int not null, fence int not null);
+create table sale (buyer int not null);
+insert into lease values (0);
+insert into stock values (5, 0);
+
+-- @session holder x2
+-- A lease can expire at any moment, so the next holder always gets it.
+update lease set token = token + 1 returning token \gset
+select amount from stock \gset
+update stock set amount = :amount - 1;
+insert into sale values (:token);
+
+-- @invariant every sale is subtracted
+select amount + (select count(*) from sale) = 5 from stock;
