@@ -55,7 +55,7 @@ collect_crate_licenses() {
 
 test_install() {
     step "packages" need_for_browser_tests
-    step "node modules" need_node_modules
+    step "node modules" need_node_modules end2end
     package
     step "test the archive" test_archive
     step "test cargo install" test_cargo_install

@@ -1,0 +1,46 @@
+# shellcheck shell=bash
+# Sourced by ./dev: type-checks and tests the recipes' TypeScript and Python handlers. The product needs none of this.
+
+readonly RECIPES=app/recipes
+readonly RECIPES_PYTHON=$TOOLS/recipes-python
+
+# A virtual environment with the pinned packages. It is made anew when they change.
+need_recipes_python() {
+    local mark=$RECIPES_PYTHON/installed-for
+    if cmp -s "$RECIPES/requirements.txt" "$mark" && "$RECIPES_PYTHON/bin/python" -c 'import psycopg' 2>/dev/null; then
+        return
+    fi
+    python3 -c 'import ensurepip' 2>/dev/null || install_packages "testing the recipes" python3 python3-venv
+    python3 -c 'import sys; sys.exit(sys.version_info < (3, 11))' || fail "the recipes' tests need Python 3.11 or newer"
+    say "installing psycopg and mypy into $RECIPES_PYTHON"
+    python3 -m venv --clear "$RECIPES_PYTHON"
+    "$RECIPES_PYTHON/bin/pip" install --quiet --disable-pip-version-check --requirement "$RECIPES/requirements.txt"
+    cp "$RECIPES/requirements.txt" "$mark"
+}
+
+need_for_recipes() {
+    need_node_modules "$RECIPES"
+    need_recipes_python
+}
+
+check_recipe_types() {
+    local handler
+    "$RECIPES/node_modules/.bin/tsc" --project "$RECIPES"
+    # One at a time, because all have the same module name.
+    for handler in "$RECIPES"/*/handler.py; do
+        "$RECIPES_PYTHON/bin/mypy" --strict --no-error-summary --cache-dir "$RECIPES_PYTHON/mypy-cache" "$handler"
+    done
+}
+
+run_recipe_tests() (
+    keep_in_memory
+    export PYTHONDONTWRITEBYTECODE=1
+    server/engine/throwaway-postgres.sh "$RECIPES_PYTHON/bin/python" "$RECIPES/tests/test_recipes.py"
+)
+
+test_recipes() {
+    step "packages" need_postgres
+    step "recipe packages" need_for_recipes
+    step "recipe types" check_recipe_types
+    step "recipe tests" run_recipe_tests
+}

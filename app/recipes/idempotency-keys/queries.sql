@@ -1,0 +1,22 @@
+-- Claim a new key, or take over the same request from an attempt that died.
+-- This commits on its own. No row: skip to the last statement.
+insert into idempotency_keys as held (customer, key, fingerprint, locked_until)
+values (:customer, :key, :fingerprint, now() + interval '30 seconds')
+on conflict (customer, key) do update set locked_until = excluded.locked_until
+where held.response is null and held.locked_until <= now()
+  and held.fingerprint = excluded.fingerprint
+returning provider_key;
+
+-- Call the provider with provider_key, then store the outcome.
+begin;
+update idempotency_keys set response = :response
+where customer = :customer and key = :key and response is null;
+
+-- Only if that updated a row, and the card was charged:
+insert into payments (customer, amount, charge_id)
+values (:customer, :amount, :charge_id);
+commit;
+
+-- Another fingerprint: 422. No response yet: 409. Otherwise, the response.
+select fingerprint, response from idempotency_keys
+where customer = :customer and key = :key;

@@ -1,0 +1,35 @@
+from collections.abc import Callable
+from typing import TypedDict
+
+from psycopg import Connection
+
+
+class Message(TypedDict):
+    id: str
+    customer: str
+    amount: int
+
+
+def handle(
+    conn: Connection,  # opened with autocommit=True
+    message: Message,
+    ack: Callable[[], None],
+) -> None:
+    """Adds a message's amount to a balance once, however often it is delivered."""
+    with conn.transaction():
+        # A concurrent duplicate waits here until the first delivery has ended.
+        inserted = conn.execute(
+            """insert into inbox (consumer, message_id) values ('billing', %s)
+               on conflict do nothing""",
+            (message["id"],),
+        )
+        if inserted.rowcount == 1:
+            # The effect commits together with the inbox row, or neither does.
+            conn.execute(
+                """insert into balances (customer, amount) values (%s, %s)
+                   on conflict (customer) do update
+                   set amount = balances.amount + excluded.amount""",
+                (message["customer"], message["amount"]),
+            )
+    # Only after the commit, and for duplicates too.
+    ack()

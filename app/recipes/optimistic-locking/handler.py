@@ -1,0 +1,46 @@
+import random
+import time
+from typing import Literal
+
+from psycopg import Connection
+
+ATTEMPTS_MAX = 8
+
+
+def buy(
+    conn: Connection,  # opened with autocommit=True
+    order_id: str,
+    sku: str,
+) -> Literal["sold", "sold-out", "busy"]:
+    """Sells one unit. Repeating an order that was sold takes no second unit."""
+    for attempt in range(ATTEMPTS_MAX):
+        stock = conn.execute(
+            """select quantity, version,
+                      exists (select from sales where order_id = %s) as is_sold
+               from stock where sku = %s""",
+            (order_id, sku),
+        ).fetchone()
+        if stock is None:
+            raise LookupError("unknown product")
+        quantity, version, is_sold = stock
+        if is_sold:
+            return "sold"
+        if quantity < 1:
+            return "sold-out"
+
+        with conn.transaction():
+            updated = conn.execute(
+                """update stock set quantity = %s, version = version + 1
+                   where sku = %s and version = %s""",
+                (quantity - 1, sku, version),
+            )
+            if updated.rowcount == 1:
+                conn.execute(
+                    """insert into sales (order_id, sku) values (%s, %s)""",
+                    (order_id, sku),
+                )
+                return "sold"
+
+        # Another writer was first. Back off with jitter, then read again.
+        time.sleep(random.random() * 0.005 * 2**attempt)
+    return "busy"

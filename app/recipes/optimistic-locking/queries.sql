@@ -1,0 +1,12 @@
+-- Read without a lock. Stop if the order is already sold, or nothing is left.
+select quantity, version,
+       exists (select from sales where order_id = :order_id) as is_sold
+from stock where sku = :sku;
+
+begin;
+-- No row updated: the stock has changed. Skip the insert and read again.
+update stock set quantity = :new_quantity, version = version + 1
+where sku = :sku and version = :version;
+
+insert into sales (order_id, sku) values (:order_id, :sku);
+commit;

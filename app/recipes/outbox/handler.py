@@ -1,0 +1,65 @@
+from collections.abc import Callable
+
+from psycopg import Connection
+from psycopg.types.json import Jsonb
+
+# Takes an event's ID, key and payload. Returns once the broker has confirmed
+# the event, and raises otherwise.
+Publish = Callable[[str, str, object], None]
+
+# Every `conn` is opened with autocommit=True.
+
+
+def place_order(conn: Connection, order_id: str) -> None:
+    with conn.transaction():
+        placed = conn.execute(
+            """insert into orders (id, status) values (%s, 'placed')
+               on conflict do nothing""",
+            (order_id,),
+        )
+        if placed.rowcount == 1:
+            add_event(conn, order_id, "placed")
+
+
+def cancel_order(conn: Connection, order_id: str) -> None:
+    with conn.transaction():
+        cancelled = conn.execute(
+            """update orders set status = 'cancelled'
+               where id = %s and status = 'placed'""",
+            (order_id,),
+        )
+        if cancelled.rowcount == 1:
+            add_event(conn, order_id, "cancelled")
+
+
+def add_event(conn: Connection, order_id: str, status: str) -> None:
+    """Call this after writing the order: its row lock keeps its events in order."""
+    conn.execute(
+        """insert into outbox (key, payload) values (%s, %s)""",
+        (order_id, Jsonb({"orderId": order_id, "status": status})),
+    )
+
+
+def relay(conn: Connection, batch_size: int, publish: Publish) -> int:
+    """Publishes one batch and returns its size. Call it in a loop; pause after 0."""
+    with conn.transaction():
+        # NOT EXISTS takes only the oldest event of each key, so that a relay
+        # cannot overtake the one whose rows it skips.
+        rows = conn.execute(
+            """with batch as materialized (
+                 select id from outbox
+                 where not exists (
+                   select from outbox earlier
+                   where earlier.key = outbox.key and earlier.id < outbox.id
+                 )
+                 order by id limit %s
+                 for update skip locked
+               )
+               delete from outbox using batch where outbox.id = batch.id
+               returning event_id, key, payload""",
+            (batch_size,),
+        ).fetchall()
+        # A crash or an error rolls the delete back, and the batch is sent again.
+        for event_id, key, payload in rows:
+            publish(str(event_id), key, payload)
+        return len(rows)

@@ -1,0 +1,26 @@
+-- The service: write the order first, and add an event if a row was written.
+begin;
+insert into orders (id, status) values (:id, 'placed') on conflict do nothing;
+insert into outbox (key, payload) values (:id, :payload);
+commit;
+
+begin;
+update orders set status = 'cancelled' where id = :id and status = 'placed';
+insert into outbox (key, payload) values (:id, :payload);
+commit;
+
+-- The relay: take the oldest event of each key that no other relay has.
+begin;
+with batch as materialized (
+  select id from outbox
+  where not exists (
+    select from outbox earlier
+    where earlier.key = outbox.key and earlier.id < outbox.id
+  )
+  order by id limit :batch_size
+  for update skip locked
+)
+delete from outbox using batch where outbox.id = batch.id
+returning event_id, key, payload;
+-- Publish the rows, and wait for the broker to confirm them. Only then:
+commit;

@@ -1,0 +1,97 @@
+"""Tests the recipe for a fenced lease. A lease expires when the test moves its time, so no test waits for one."""
+
+from harness import Call, Mutation, World, check, scenario, without
+
+RECIPE = "fenced-lease"
+NO_LOST_WRITE = "the document has the work of each worker that was told so, and no other"
+ONE_HOLDER = "a lease has one holder"
+TAKEOVER = "an expired lease is taken over"
+READ, WRITE = "update documents set fence", "update documents set body"
+
+
+def start(world: World, letter: str) -> Call:
+    def work(body: str) -> str:
+        return body + letter
+
+    world.sql("insert into documents values ('d', '') on conflict do nothing")
+    return world.start("rewrite", "d", work)
+
+
+def let_time_pass(world: World) -> None:
+    world.sql("update leases set expires_at = expires_at - interval '1 hour'")
+
+
+def hold_lease(world: World) -> None:
+    """Keeps the lease valid, however slow the machine is."""
+    check("a new lease is valid", world.value("select expires_at > now() - interval '10 minutes' from leases"), True)
+    world.sql("update leases set expires_at = expires_at + interval '30 minutes'")
+
+
+def check_outcome(world: World, old: object, new: object) -> None:
+    check(NO_LOST_WRITE, (old, new, world.value("select body from documents")), ("lease-lost", "done", "new"))
+
+
+@scenario(RECIPE, without("the fence", NO_LOST_WRITE, ("and fence = ", "and 0 < ")))
+def a_paused_holder_cannot_overwrite_its_successor(world: World) -> None:
+    old = start(world, "old").until(WRITE)
+    let_time_pass(world)
+    new = start(world, "new").result()
+    check_outcome(world, old.result(), new)
+
+
+# The read leaves the fence alone, and the write raises it.
+FENCE_ON_WRITE_ONLY = Mutation(
+    "raising the fence before the read",
+    NO_LOST_WRITE,
+    [
+        ("set fence = $1 where", "set fence = fence where"),
+        ("set body = $1 where id = $2 and fence = $3", "set body = $1, fence = $3 where id = $2 and fence <= $3"),
+    ],
+    [
+        ("set fence = %s where", "set fence = fence + 0 * %s where"),
+        ("set body = %s where id = %s and fence = %s", "set body = %s, fence = %s where id = %s and fence <= %s"),
+        ("(body, document_id, token)", "(body, token, document_id, token)"),
+    ],
+)
+
+
+@scenario(RECIPE, FENCE_ON_WRITE_ONLY)
+def a_paused_holder_cannot_write_after_its_successor_has_read(world: World) -> None:
+    old = start(world, "old").until(WRITE)
+    let_time_pass(world)
+    new = start(world, "new").until(WRITE)
+    check_outcome(world, old.result(), new.result())
+
+
+@scenario(RECIPE, without("the comparison of tokens", NO_LOST_WRITE, ("and fence < ", "and 0::bigint < ")))
+def a_paused_holder_cannot_lower_the_fence(world: World) -> None:
+    old = start(world, "old").until(READ)
+    let_time_pass(world)
+    new = start(world, "new").until(WRITE)
+    check_outcome(world, old.result(), new.result())
+
+
+@scenario(
+    RECIPE,
+    without("the expiry check", ONE_HOLDER, ("leases.expires_at <= now()", "true")),
+    without("the owner check", ONE_HOLDER, ("and token = ", "and 0 < ")),
+)
+def a_duplicate_job_is_refused_even_after_a_late_release(world: World) -> None:
+    old = start(world, "old").until(WRITE)
+    let_time_pass(world)
+    new = start(world, "new").until(WRITE)
+    hold_lease(world)
+    late = old.result()
+    check(ONE_HOLDER, start(world, "new").result(), "busy")
+    check_outcome(world, late, new.result())
+    check("a released lease is free", start(world, "next").result(), "done")
+
+
+@scenario(RECIPE, without("the expiry", TAKEOVER, ("now() + interval '30 seconds'", "'infinity'")))
+def the_lease_of_a_killed_holder_expires(world: World) -> None:
+    start(world, "old").until(WRITE).kill()
+    hold_lease(world)
+    check(ONE_HOLDER, start(world, "new").result(), "busy")
+    let_time_pass(world)
+    check(TAKEOVER, start(world, "new").result(), "done")
+    check(NO_LOST_WRITE, world.value("select body from documents"), "new")

@@ -1,0 +1,124 @@
+"""Tests the recipe for idempotency keys."""
+
+from harness import Call, World, check, scenario, without, without_transaction
+
+RECIPE = "idempotency-keys"
+ONE_CHARGE = "the card is charged once"
+ONE_PAYMENT = "one payment is recorded"
+IN_PROGRESS = "a request in progress answers 409"
+OTHER_REQUEST = "another request with the same key answers 422"
+REPLAY = "a retry gets the first response"
+PAID = {"status": 201, "chargeId": "charge-1"}
+# The provider declines this amount.
+DECLINED = 13
+
+
+class Shop:
+    """The handler with a payment provider that charges once for each key."""
+
+    def __init__(self, world: World) -> None:
+        self.world = world
+        self.charges: dict[str, str | None] = {}
+        self.calls = 0
+        self.loses_response = False
+
+    def charge(self, key: str, amount: int) -> str | None:
+        self.calls += 1
+        self.charges.setdefault(key, None if amount == DECLINED else f"charge-{len(self.charges) + 1}")
+        if self.loses_response:
+            raise TimeoutError
+        return self.charges[key]
+
+    def pay(self, amount: int = 50, customer: str = "c1") -> Call:
+        return self.world.start("pay", customer, "key-1", amount, self.charge)
+
+    def hold_claim(self) -> None:
+        """Keeps the claim valid, however slow the machine is."""
+        self.world.sql("update idempotency_keys set locked_until = locked_until + interval '30 minutes'")
+
+    def let_time_pass(self) -> None:
+        self.world.sql("update idempotency_keys set locked_until = locked_until - interval '1 hour'")
+
+    def check_paid_once(self) -> None:
+        check(ONE_CHARGE, list(self.charges.values()), ["charge-1"])
+        check(ONE_PAYMENT, self.world.sql("select amount, charge_id from payments"), [(50, "charge-1")])
+
+
+NEW_PROVIDER_KEY = without(
+    "the stored provider key", ONE_CHARGE, ("returning provider_key", "returning gen_random_uuid() as provider_key")
+)
+
+
+@scenario(RECIPE, without("the claim", IN_PROGRESS, ("held.locked_until <= now()", "true")))
+def a_concurrent_duplicate_gets_409(world: World) -> None:
+    shop = Shop(world)
+    first = shop.pay().until("charge")
+    shop.hold_claim()
+    check(IN_PROGRESS, shop.pay().result(), {"status": 409})
+    check(REPLAY, (first.result(), shop.pay().result()), (PAID, PAID))
+    shop.check_paid_once()
+
+
+@scenario(RECIPE, without("the stored response", "a retry does not reach the provider", ("held.response is null", "true")))
+def a_later_duplicate_gets_the_stored_response(world: World) -> None:
+    shop = Shop(world)
+    for _ in range(2):
+        check(REPLAY, shop.pay().result(), PAID)
+        check(REPLAY, shop.pay(DECLINED, customer="c2").result(), {"status": 402})
+        shop.let_time_pass()
+    check("a retry does not reach the provider", shop.calls, 2)
+    check(ONE_PAYMENT, world.sql("select customer from payments"), [("c1",)])
+
+
+@scenario(
+    RECIPE,
+    without("the fingerprint", OTHER_REQUEST, (", amount]", "]")),
+    without("the fingerprint in the takeover", ONE_CHARGE, ("held.fingerprint = excluded.fingerprint", "true")),
+)
+def a_key_cannot_be_used_for_another_request(world: World) -> None:
+    shop = Shop(world)
+    first = shop.pay().until("charge")
+    shop.let_time_pass()
+    check(OTHER_REQUEST, shop.pay(99).result(), {"status": 422})
+    check(ONE_CHARGE, shop.charges, {})
+    check(REPLAY, first.result(), PAID)
+    check(OTHER_REQUEST, shop.pay(99).result(), {"status": 422})
+    shop.check_paid_once()
+
+
+@scenario(
+    RECIPE,
+    NEW_PROVIDER_KEY,
+    without("the expiry", ONE_PAYMENT, ("now() + interval '30 seconds'", "'infinity'")),
+    without_transaction(ONE_PAYMENT),
+)
+def a_retry_recovers_from_a_kill_after_the_charge(world: World) -> None:
+    shop = Shop(world)
+    shop.pay().until("insert into payments").kill()
+    shop.let_time_pass()
+    response = shop.pay().result()
+    shop.check_paid_once()
+    check(REPLAY, response, PAID)
+
+
+@scenario(RECIPE, NEW_PROVIDER_KEY)
+def a_timeout_is_not_stored_as_a_result(world: World) -> None:
+    shop = Shop(world)
+    shop.loses_response = True
+    check("a timeout is raised", list(shop.pay().ending()), ["raised"])
+    shop.loses_response = False
+    shop.let_time_pass()
+    response = shop.pay().result()
+    shop.check_paid_once()
+    check(REPLAY, response, PAID)
+
+
+@scenario(RECIPE, without("the check for a response", ONE_PAYMENT, (" and response is null", "")))
+def a_slow_attempt_and_its_successor_record_one_payment(world: World) -> None:
+    shop = Shop(world)
+    slow = shop.pay().until("begin")
+    shop.let_time_pass()
+    successor = shop.pay().until("commit")
+    check("the slow attempt waits", slow.proceed(), "blocked")
+    check(REPLAY, (successor.result(), slow.result()), (PAID, PAID))
+    shop.check_paid_once()

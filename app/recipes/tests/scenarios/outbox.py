@@ -1,0 +1,134 @@
+"""Tests the recipe for an outbox and its relay."""
+
+from harness import Call, Mutation, World, check, scenario, without, without_transaction
+
+RECIPE = "outbox"
+PUBLISHED = "the broker has the events of all committed changes, and no others"
+IN_ORDER = "the events of an order arrive in order"
+NO_WAIT = "a relay does not wait for another"
+SAME_ID = "an event keeps its ID when it is sent again"
+LIMIT = "a batch keeps to its limit"
+
+
+class Broker:
+    """Keeps what relays publish."""
+
+    def __init__(self, world: World) -> None:
+        self.world, self.is_down = world, False
+        self.ids: list[str] = []
+        self.events: list[str] = []
+
+    def publish(self, event_id: str, key: str, payload: dict) -> None:
+        if self.is_down:
+            raise TimeoutError
+        check("the key is the order", key, payload["orderId"])
+        self.ids.append(event_id)
+        self.events.append(f"{key} {payload['status']}")
+
+    def relay(self, batch_size: int = 10) -> Call:
+        return self.world.start("relay", batch_size, self.publish)
+
+    def drain(self) -> list[str]:
+        for _ in range(10):
+            if self.relay().result() == 0:
+                return self.events
+        raise RuntimeError("the outbox does not drain")
+
+
+@scenario(RECIPE, without_transaction(PUBLISHED))
+def a_kill_between_the_order_and_its_event_loses_nothing(world: World) -> None:
+    world.start("place_order", "o1").until("insert into outbox").kill()
+    world.run("place_order", "o1")
+    check(PUBLISHED, Broker(world).drain(), ["o1 placed"])
+
+
+@scenario(RECIPE, Mutation("the row count", PUBLISHED, [(".rowCount === 1", "")], [(".rowcount == 1", "")]))
+def duplicate_requests_add_one_event(world: World) -> None:
+    for request in ("place_order", "cancel_order"):
+        first, duplicate = world.start(request, "o1").until("commit"), world.start(request, "o1")
+        check("the duplicate waits", duplicate.proceed(), "blocked")
+        first.result()
+        duplicate.result()
+    check(PUBLISHED, Broker(world).drain(), ["o1 placed", "o1 cancelled"])
+
+
+# The relay remembers the highest ID that it has sent, in a sequence, and asks only for higher ones.
+CURSOR = without(
+    "selecting all unsent rows",
+    PUBLISHED,
+    ("where not exists (", "where id > (select last_value from last_sent) and not exists ("),
+    ("returning event_id, key, payload", "returning event_id, key || left(setval('last_sent', outbox.id)::text, 0) as key, payload"),
+)
+
+
+@scenario(RECIPE, CURSOR)
+def an_event_that_commits_late_is_published(world: World) -> None:
+    world.sql("create sequence last_sent minvalue 0")
+    broker = Broker(world)
+    late = world.start("place_order", "o1").until("commit")
+    world.run("place_order", "o2")
+    check("an uncommitted event is not published", broker.drain(), ["o2 placed"])
+    late.result()
+    check(PUBLISHED, broker.drain(), ["o2 placed", "o1 placed"])
+
+
+@scenario(
+    RECIPE,
+    without("the oldest event of each key", IN_ORDER, ("earlier.id < outbox.id", "false")),
+    without("skipping locked rows", NO_WAIT, ("for update skip locked", "for update")),
+)
+def competing_relays_keep_the_order_of_each_key(world: World) -> None:
+    for request, order in (("place_order", "o1"), ("cancel_order", "o1"), ("place_order", "o2")):
+        world.run(request, order)
+    broker = Broker(world)
+    slow = broker.relay(1).until("publish")
+    check(NO_WAIT, broker.relay().proceed(), "ended")
+    slow.result()
+    check(IN_ORDER, [event for event in broker.drain() if event.startswith("o1")], ["o1 placed", "o1 cancelled"])
+    check(PUBLISHED, broker.events, ["o2 placed", "o1 placed", "o1 cancelled"])
+
+
+@scenario(
+    RECIPE,
+    without_transaction(PUBLISHED),
+    without("the stored event ID", SAME_ID, ("returning event_id,", "returning gen_random_uuid() as event_id,")),
+)
+def the_batch_of_a_killed_relay_is_sent_again(world: World) -> None:
+    world.run("place_order", "o1")
+    world.run("place_order", "o2")
+    broker = Broker(world)
+    broker.relay().until("publish").step().kill()
+    check(PUBLISHED, set(broker.drain()), {"o1 placed", "o2 placed"})
+    check(SAME_ID, (len(broker.ids), len(set(broker.ids))), (3, 2))
+
+
+@scenario(RECIPE, without_transaction(PUBLISHED))
+def an_outage_of_the_broker_or_the_database_loses_nothing(world: World) -> None:
+    world.run("place_order", "o1")
+    broker = Broker(world)
+    broker.is_down = True
+    check("the failure is raised", list(broker.relay().ending()), ["raised"])
+    check(PUBLISHED, world.value("select count(*) from outbox"), 1)
+    disconnected = broker.relay().until("publish")
+    disconnected.disconnect_sessions()
+    check("the failure is raised", list(disconnected.ending()), ["raised"])
+    broker.is_down = False
+    check(PUBLISHED, broker.drain(), ["o1 placed"])
+
+
+SUBQUERY = without(
+    "the materialized CTE",
+    LIMIT,
+    ("with batch as materialized (", "delete from outbox where id in ("),
+    ("delete from outbox using batch where outbox.id = batch.id", ""),
+)
+
+
+@scenario(RECIPE, SUBQUERY)
+def a_batch_keeps_to_its_limit_when_the_statistics_are_stale(world: World) -> None:
+    # The planner expects one row, as it does after a quiet period, and runs a subquery again for each row that it finds.
+    add = "insert into outbox (key, payload) select n, jsonb_build_object('orderId', n::text, 'status', 'placed')"
+    world.sql("alter table outbox set (autovacuum_enabled = false)")
+    world.sql(f"{add} from generate_series(1, 1) n; analyze outbox")
+    world.sql(f"{add} from generate_series(2, 12) n")
+    check(LIMIT, Broker(world).relay(4).result(), 4)

@@ -1,0 +1,114 @@
+"""Tests the recipe for a saga."""
+
+from harness import Call, Mutation, World, check, scenario, without
+
+RECIPE = "saga"
+EFFECTS = "each step takes effect once, and a failed order is undone"
+FORWARD = "the state never goes back"
+RESUMED = "a stalled saga is found"
+SHIPPED = ["reserve", "charge", "ship"]
+NEW_KEY = Mutation(
+    "a stable key",
+    EFFECTS,
+    [("':' + saga.state", "':' + crypto.randomUUID()")],
+    [('":" + state', '":" + __import__("uuid").uuid4().hex')],
+)
+
+
+class Services:
+    """Act once for each key, and repeat their first answer."""
+
+    def __init__(self, world: World, refused: tuple[str, ...] = ()) -> None:
+        self.world, self.refused = world, refused
+        self.answers: dict[str, bool] = {}
+        self.effects: list[str] = []
+        self.calls = 0
+        self.times_out = ""
+
+    def call(self, step: str, _order: str, key: str) -> bool:
+        self.calls += 1
+        if key not in self.answers:
+            self.answers[key] = step not in self.refused
+            self.effects += [step] if self.answers[key] else []
+        if step == self.times_out:
+            raise TimeoutError
+        return self.answers[key]
+
+    def start(self, order: str = "o1") -> Call:
+        return self.world.start("run", order, self.call)
+
+    def resume_stalled(self) -> list:
+        self.world.sql("update sagas set updated_at = updated_at - interval '1 hour'")
+        return [self.start(order).result() for order in self.world.run("stalled")]
+
+
+def after_the_charge(call: Call) -> Call:
+    """Stops when the second service has acted, before its answer is stored."""
+    return call.until("call").step().until("call").step()
+
+
+@scenario(
+    RECIPE,
+    Mutation("the refund", EFFECTS, [("refused: 'refund'", "refused: 'release'")], [('"refused": "refund"', '"refused": "release"')]),
+)
+def a_refusal_is_compensated_in_reverse_order(world: World) -> None:
+    cases = [
+        ((), "completed", SHIPPED),
+        (("reserve",), "cancelled", []),
+        (("charge",), "cancelled", ["reserve", "release"]),
+        (("ship",), "cancelled", ["reserve", "charge", "refund", "release"]),
+        (("ship", "refund"), "needs-attention", ["reserve", "charge"]),
+        (("charge", "release"), "needs-attention", ["reserve"]),
+    ]
+    for number, (refused, ending, effects) in enumerate(cases):
+        services = Services(world, refused)
+        check(EFFECTS, (services.start(f"o{number}").result(), services.effects), (ending, effects))
+    check("a saga that has ended is left alone", Services(world).resume_stalled(), [])
+
+
+@scenario(RECIPE, NEW_KEY, without("the state check", FORWARD, ("and state = ", "and '' <> ")))
+def two_coordinators_take_each_step_once(world: World) -> None:
+    services = Services(world)
+    slow = after_the_charge(services.start())
+    check(FORWARD, services.start().result(), "completed")
+    slow.step()
+    check(FORWARD, world.value("select state from sagas"), "completed")
+    check(EFFECTS, (slow.result(), services.effects), ("completed", SHIPPED))
+
+
+@scenario(RECIPE, without("joining the saga", FORWARD, ("on conflict do nothing", "on conflict (order_id) do update set state = 'reserve'")))
+def a_duplicate_request_calls_no_service(world: World) -> None:
+    services = Services(world)
+    endings = services.start().result(), services.start().result()
+    check(FORWARD, (endings, services.calls), (("completed", "completed"), 3))
+
+
+@scenario(RECIPE, NEW_KEY, without("the search for stalled sagas", RESUMED, ("updated_at < now()", "false and updated_at < now()")))
+def a_saga_is_resumed_after_a_kill(world: World) -> None:
+    services = Services(world)
+    after_the_charge(services.start()).kill()
+    check(RESUMED, services.resume_stalled(), ["completed"])
+    check(EFFECTS, services.effects, SHIPPED)
+
+
+TIMEOUT_AS_REFUSAL = Mutation(
+    "retrying a timeout",
+    EFFECTS,
+    [("orderId, key);", "orderId, key).catch(() => false);")],
+    [
+        (
+            "is_done = call(state, order_id, key)",
+            "try: is_done = call(state, order_id, key)\n        except RuntimeError: is_done = False",
+        )
+    ],
+)
+
+
+@scenario(RECIPE, TIMEOUT_AS_REFUSAL)
+def a_timeout_is_retried_and_not_compensated(world: World) -> None:
+    services = Services(world)
+    services.times_out = "charge"
+    services.start().ending()
+    services.times_out = ""
+    services.resume_stalled()
+    check(EFFECTS, (world.value("select state from sagas"), services.effects), ("completed", SHIPPED))
