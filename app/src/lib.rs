@@ -8,7 +8,7 @@
 //! - [`later`]: the lazily loaded parts.
 //! - [`live`]: reactive building blocks for views.
 //! - [`page_data`]: the data that the server embeds in a document.
-//! - `scripts`: the inline scripts that apply the theme and load the wasm.
+//! - `scripts`: the inline scripts that apply the theme, load the wasm and copy a recipe's files.
 //! - [`words`]: user-facing text; [`testids`]: the names that browser tests use.
 
 // Views are deeply nested types.
@@ -45,13 +45,14 @@ use leptos_meta::{HashedStylesheet, MetaTags, provide_meta_context};
 use crate::later::{Later, WHOLE, later};
 use crate::page_data::{Page, Visit};
 use crate::pages::frame::Frame;
-use crate::pages::{glossary, home, labs, lost, runs, search, workbench};
+use crate::pages::{glossary, home, labs, lost, recipes, runs, search, symptoms, workbench};
 
 /// The document around the app, for the server. A lab that `is_shared` has a way to its class on every page.
 #[cfg(feature = "ssr")]
 pub fn shell(options: LeptosOptions, visit: Visit, is_shared: bool) -> impl IntoView {
     provide_meta_context();
     let carried = visit.carried();
+    let has_files = visit.page == Page::Recipe;
     view! {
         <!DOCTYPE html>
         <html lang="en" data-shared=is_shared>
@@ -71,6 +72,7 @@ pub fn shell(options: LeptosOptions, visit: Visit, is_shared: bool) -> impl Into
                 />
                 <HashedStylesheet options=options.clone() id="style" />
                 <scripts::StartScript options />
+                {has_files.then(|| view! { <scripts::CopyScript /> })}
                 <MetaTags />
             </head>
             <body>
@@ -98,6 +100,9 @@ fn page(Visit { page, name, query, parcel }: Visit) -> AnyView {
         Page::Labs => live::fixed(WHOLE, || labs::show(parcel)),
         Page::Search => live::fixed(WHOLE, search::show),
         Page::Glossary => live::fixed(WHOLE, glossary::show),
+        Page::Recipes => live::fixed(WHOLE, recipes::list),
+        Page::Recipe => live::fixed(WHOLE, || recipes::show(&name)),
+        Page::Symptoms => live::fixed(WHOLE, symptoms::show),
         Page::Missing => lost::no_such_page(),
     }
 }

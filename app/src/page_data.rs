@@ -20,7 +20,7 @@ pub const CARRIER: &str = "visit";
 pub struct Visit {
     /// Which page.
     pub page: Page,
-    /// The lab, run or lesson that the path names; empty where it names none.
+    /// The lab, run, lesson or recipe that the path names; empty where it names none.
     pub name: String,
     /// What the address says after its path.
     pub query: Pairs,
@@ -57,6 +57,12 @@ pub enum Page {
     Search,
     /// The glossary.
     Glossary,
+    /// All recipes.
+    Recipes,
+    /// One recipe.
+    Recipe,
+    /// The symptoms.
+    Symptoms,
     /// What is at any other address.
     Missing,
 }

@@ -1,4 +1,4 @@
-//! Renders the document's two inline scripts, which apply the theme and load the wasm.
+//! Renders the document's inline scripts, which apply the theme, load the wasm and copy a recipe's files.
 
 use std::fs;
 use std::path::Path;
@@ -12,6 +12,12 @@ use leptos::prelude::*;
 #[component]
 pub fn ThemeScript() -> impl IntoView {
     view! { <script nonce=use_nonce() inner_html=include_str!("theme.js")></script> }
+}
+
+/// Operates the copy buttons of a recipe, whose page the program does not hydrate.
+#[component]
+pub fn CopyScript() -> impl IntoView {
+    view! { <script nonce=use_nonce() inner_html=include_str!("copy.js")></script> }
 }
 
 /// Starts the program after the first paint. Leptos' own scripts ask for it before: on a slow line it then keeps the

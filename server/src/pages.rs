@@ -22,12 +22,15 @@ use crate::site;
 use crate::state::AppState;
 
 /// Where the pages are.
-const PATHS: [(&str, Page); 13] = [
+const PATHS: [(&str, Page); 16] = [
     ("/", Page::Home),
     ("/dashboard", Page::Dashboard),
     ("/sql", Page::Playground),
     ("/search", Page::Search),
     ("/glossary", Page::Glossary),
+    ("/symptoms", Page::Symptoms),
+    ("/recipes", Page::Recipes),
+    ("/recipes/{recipe}", Page::Recipe),
     ("/labs", Page::Labs),
     ("/labs/{lab}", Page::Workbench),
     ("/runs", Page::Runs),

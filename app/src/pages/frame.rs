@@ -6,7 +6,7 @@ use leptos::prelude::*;
 
 use super::dashboard::PAGE as DASHBOARD;
 use super::lessons::PAGE as LESSONS;
-use super::{glossary, labs, playground, search};
+use super::{glossary, labs, playground, recipes, search, symptoms};
 use crate::browser;
 use crate::live::press;
 use crate::parts::challenge::PAGE;
@@ -51,6 +51,8 @@ pub fn Frame(
                 <a href="/api/docs">{words::API}</a>
             </p>
             <div class="site-tools">
+                <a class="button quiet-button" href=symptoms::PAGE>{crate::words::symptoms::SHORT}</a>
+                <a class="button quiet-button" href=recipes::PAGE>{crate::words::recipes::TITLE}</a>
                 <a class="button quiet-button" href=glossary::PAGE>{crate::words::glossary::TITLE}</a>
                 <button
                     type="button"
@@ -91,6 +93,9 @@ fn Navigation() -> impl IntoView {
             <a class="button quiet-button" href=labs::PAGE data-testid="to-labs">{search_words::LABS}</a>
             <a class="button quiet-button" href=LESSONS data-testid=testids::LESSONS>{lesson::TITLE}</a>
             <a class="button quiet-button" href=PAGE data-testid=testids::CHALLENGES>{CHALLENGES}</a>
+            <a class="button quiet-button to-recipes" href=recipes::PAGE data-testid="to-recipes">
+                {crate::words::recipes::TITLE}
+            </a>
             <a class="button quiet-button to-class" href="/class">{words::CLASS}</a>
         </nav>
         <form class="site-search" role="search" action=search::PAGE method="get">

@@ -14,7 +14,9 @@ use self::shortcuts::Shortcuts;
 use super::dashboard::PAGE as DASHBOARD;
 use super::frame::entitle;
 use super::lessons::PAGE as LESSONS;
+use super::recipes::PAGE as RECIPES;
 use super::runs::PAGE as RUNS;
+use super::symptoms::PAGE as SYMPTOMS;
 use crate::live::{Each, piece, text};
 use crate::page_data::{Parcel, Shown};
 use crate::parts::Shelf;
@@ -24,7 +26,7 @@ use crate::stage::axis::Axis;
 use crate::stage::picture::{Breach, Look, Picture};
 use crate::stage::svg::still;
 use crate::testids;
-use crate::words::{dashboard, home as words, summary};
+use crate::words::{dashboard, home as words, recipes, summary, symptoms};
 
 /// The width of a card's picture, in the units of its own drawing.
 const PICTURE_WIDTH: f64 = 760.0;
@@ -71,11 +73,15 @@ pub fn show(Parcel { catalog, shown, .. }: Parcel) -> AnyView {
             </div>
             {first}
             <Shortcuts shelf />
-            <ul class="home-ways home-labs" aria-label=words::LABS>{index}</ul>
+            <div class="home-index">
+                <ul class="home-ways home-labs" aria-label=words::LABS>{index}</ul>
+                <p>{symptoms::INVITATION}<a href=SYMPTOMS data-testid="to-symptoms">{symptoms::TITLE}</a></p>
+            </div>
             {cards.each()}
             <ul class="home-ways">
                 <li><a href=LESSONS>{words::LESSONS}</a></li>
                 <li><a href=PAGE>{words::CHALLENGES}</a></li>
+                <li><a href=RECIPES>{recipes::FROM_HOME}</a></li>
                 <li><a href=RUNS>{words::RUNS}</a></li>
             </ul>
         </div>

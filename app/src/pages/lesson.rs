@@ -13,6 +13,7 @@ use self::scene::Scene;
 use super::frame::entitle;
 use super::lessons::PAGE;
 use super::lost::{Lost, unreadable};
+use super::recipes;
 use crate::address;
 use crate::browser::{self, Kept};
 use crate::draft::PRESENT_KEY;
@@ -90,7 +91,7 @@ fn part_of(lesson: &str, part: usize) -> String {
     format!("{lesson}/{part}")
 }
 
-/// Links to the next lesson, the challenge, and the workbench.
+/// Links to the next lesson, the challenge, the workbench and the recipe.
 fn onward(place: usize, lesson: &Lesson, shelf: Shelf) -> Vec<AnyView> {
     let link = |testid: &'static str, href: String, words: String| {
         let is_next = testid == testids::LESSON_NEXT;
@@ -109,7 +110,10 @@ fn onward(place: usize, lesson: &Lesson, shelf: Shelf) -> Vec<AnyView> {
     });
     let lab = shelf.with_value(|catalog| lab_title(catalog, &lesson.lab));
     let lab = link(testids::LESSON_LAB, format!("/labs/{}", lesson.lab), words::lab(&lab));
-    next.into_iter().chain(challenge).chain([lab]).collect()
+    let recipe = recipes::links::of_lesson(&lesson.name).map(|name| {
+        link("lesson-recipe", recipes::address(name), crate::words::recipes::TAKE_HOME.to_owned())
+    });
+    next.into_iter().chain(challenge).chain([lab]).chain(recipe).collect()
 }
 
 fn lab_title(catalog: &Catalog, name: &str) -> String {

@@ -11,6 +11,7 @@ use leptos::prelude::*;
 use self::key_sql::KeySql;
 use self::live_metrics::LiveMetrics;
 use super::crash_points::{Asked, CrashPoints};
+use super::recipes;
 use super::what_if::WhatIf;
 use crate::address;
 use crate::browser;
@@ -172,9 +173,17 @@ fn StrategyFacts(card: StrategyCard, scenario: String, shelf: Shelf) -> impl Int
             </div>
         }
     });
+    let recipe = recipes::links::of_strategy(&scenario, &card.name).map(|name| {
+        view! {
+            <div>
+                <dt>{crate::words::recipes::IN_YOUR_SERVICE}</dt>
+                <dd><a href=recipes::address(name) data-testid="strategy-recipe">{crate::words::recipes::TAKE_HOME}</a></dd>
+            </div>
+        }
+    });
     view! {
         <h3>{card.title.clone()}</h3>
-        <dl class="strategy-facts">{facts.each()}</dl>
+        <dl class="strategy-facts">{facts.each()}{recipe}</dl>
         <Promises card=card.clone() scenario shelf />
         <SourceFile path=card.source_path text=card.source />
     }

@@ -5,12 +5,12 @@ pub const TITLE: &str = "Search";
 /// In the empty field.
 pub const PLACEHOLDER: &str = "Search (/)";
 /// The label of the field on the search page.
-pub const FIELD: &str = "Search lessons, strategies, settings and the glossary";
+pub const FIELD: &str = "Search symptoms, lessons, recipes, strategies and the glossary";
 /// Before the example queries.
 pub const TRY: &str = "Try: ";
 /// Queries that show what can be found.
-pub const EXAMPLES: [&str; 6] =
-    ["optimistic locking", "DLQ", "dual write", "visibility timeout", "Debezium", "upsert"];
+pub const EXAMPLES: [&str; 7] =
+    ["charged twice", "optimistic locking", "DLQ", "dual write", "visibility timeout", "Debezium", "upsert"];
 /// The kind of a glossary hit.
 pub const TERM: &str = "Glossary";
 /// The kind of a lesson hit.
@@ -22,7 +22,7 @@ pub const SCENARIO: &str = "Lab";
 /// The kind of a hit that is another page.
 pub const PAGE: &str = "Page";
 /// Pages that search finds, with their address, title and description.
-pub const PAGES: [(&str, &str, &str); 3] = [
+pub const PAGES: [(&str, &str, &str); 5] = [
     (
         "/dashboard",
         "Dashboard",
@@ -33,6 +33,8 @@ pub const PAGES: [(&str, &str, &str); 3] = [
         "SQL playground",
         "Paste your own transactions and find the race that breaks them, on SQLite, PostgreSQL, MySQL or MariaDB.",
     ),
+    ("/symptoms", super::symptoms::TITLE, super::symptoms::ABOUT),
+    ("/recipes", super::recipes::TITLE, super::recipes::ABOUT),
     ("/api/docs", "HTTP API", "Every route, with its OpenAPI description, for curl, k6 and Playwright."),
 ];
 /// The title of the list of labs.

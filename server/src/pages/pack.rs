@@ -54,6 +54,9 @@ pub(super) async fn pack(state: &AppState, page: Page, name: &str, query: &[(Str
         | Page::Labs
         | Page::Search
         | Page::Glossary
+        | Page::Recipes
+        | Page::Recipe
+        | Page::Symptoms
         | Page::Missing => (None, Course::Nothing),
     };
     Parcel { catalog: excerpt(&lab.catalog(), in_depth, course), shown, problem }

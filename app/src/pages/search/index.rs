@@ -1,10 +1,10 @@
-//! Lists everything that search can find: glossary terms, lessons, labs, strategies, settings and challenges.
+//! Lists everything that search can find: glossary terms, lessons, symptoms, recipes, labs, strategies, settings and challenges.
 
 use lab::catalog::{Catalog, ScenarioCard};
 use lab::query::{encode, workbench_address};
 
 use crate::draft::CHALLENGE_KEY;
-use crate::pages::lessons;
+use crate::pages::{lessons, recipes, symptoms};
 use crate::words::glossary::{self, Term};
 use crate::words::search as words;
 
@@ -63,6 +63,7 @@ pub fn documents(catalog: &Catalog) -> Vec<Document> {
             )
         }
     }));
+    all.extend(symptoms_and_recipes());
     all.extend(
         words::PAGES.map(|(address, title, summary)| document(words::PAGE, title, summary, address.into())),
     );
@@ -92,6 +93,23 @@ pub fn documents(catalog: &Catalog) -> Vec<Document> {
         document(words::CHALLENGE, &challenge.title, &challenge.setting, address)
     }));
     all
+}
+
+fn symptoms_and_recipes() -> impl Iterator<Item = Document> {
+    use crate::words::{recipes as recipe_words, symptoms as symptom_words};
+
+    let owned = |names: &[&str]| -> Vec<String> { names.iter().map(|name| (*name).to_owned()).collect() };
+    let symptoms = symptom_words::all().map(move |symptom| Document {
+        names: owned(symptom.also),
+        body: symptom.fix.to_owned(),
+        ..document(symptom_words::KIND, symptom.title, symptom.cause, symptoms::address(symptom))
+    });
+    let recipes = recipe_words::RECIPES.iter().map(move |recipe| Document {
+        names: [owned(recipe.also), owned(&[recipe_words::TAKE_HOME])].concat(),
+        body: [recipe.steps, recipe.pitfalls].concat().join(" "),
+        ..document(recipe_words::KIND, recipe.title, recipe.summary, recipes::address(recipe.name))
+    });
+    symptoms.chain(recipes)
 }
 
 /// Each setting once, in the first scenario that has it.

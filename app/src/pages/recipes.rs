@@ -1,0 +1,162 @@
+//! Renders the list of recipes and each recipe on the server.
+
+mod highlight;
+pub mod links;
+
+use lab::catalog::Catalog;
+use leptos::prelude::*;
+
+use self::highlight::{Language, highlighted};
+use super::frame::entitle;
+use super::lost::Lost;
+use super::search::whole_catalog;
+use super::{lessons, symptoms};
+use crate::live::Each;
+use crate::parts::example_link::EXAMPLE;
+use crate::words::recipes::{self as words, Recipe};
+use crate::words::symptoms as symptom_words;
+
+/// The address of the list.
+pub const PAGE: &str = "/recipes";
+/// The file that the TypeScript handlers with a transaction import.
+const TRANSACTION: &str = include_str!("../../recipes/transaction.ts");
+
+/// The address of one recipe.
+pub fn address(name: &str) -> String {
+    format!("{PAGE}/{name}")
+}
+
+/// A text whose code stands between backticks.
+pub(super) fn with_code(text: &str) -> Vec<AnyView> {
+    let piece = |(place, piece): (usize, &str)| match place % 2 {
+        0 => piece.to_owned().into_any(),
+        _ => view! { <code>{piece.to_owned()}</code> }.into_any(),
+    };
+    text.split('`').enumerate().map(piece).collect()
+}
+
+/// All recipes.
+pub fn list() -> AnyView {
+    entitle(|| crate::words::titled(words::TITLE));
+    let cards = words::RECIPES.iter().map(|recipe| {
+        view! {
+            <li>
+                <article class="challenge-card recipe-card panel">
+                    <h2><a href=address(recipe.name) data-testid="recipe-link">{recipe.title}</a></h2>
+                    <div>
+                        <p>{recipe.summary}</p>
+                        <p class="quiet">{recipe.when}</p>
+                    </div>
+                </article>
+            </li>
+        }
+    });
+    view! {
+        <div class="challenges">
+            <div class="home-head">
+                <h1>{words::TITLE}</h1>
+                <p>{words::ABOUT}</p>
+                <p>{words::UNSURE}<a href=symptoms::PAGE>{symptom_words::TITLE}</a></p>
+            </div>
+            <ul class="challenge-cards">{cards.each()}</ul>
+            <p class="quiet">{words::TESTED}</p>
+        </div>
+    }
+    .into_any()
+}
+
+/// The recipe with this name, or a page that says that there is none.
+pub fn show(name: &str) -> AnyView {
+    let Some(recipe) = words::find(name) else {
+        return view! { <Lost title=words::NO_RECIPE sentence=words::NO_RECIPE_WHY status=404 /> }.into_any();
+    };
+    entitle(|| crate::words::titled(&words::named(recipe.title)));
+    let items = |texts: &[&str]| texts.iter().map(|text| view! { <li>{with_code(text)}</li> }).each();
+    let related = symptom_words::all().filter(|symptom| symptom.recipe == recipe.name);
+    let related =
+        related.map(|symptom| view! { <li><a href=symptoms::address(symptom)>{symptom.title}</a></li> });
+    let ways = whole_catalog().map(|catalog| ways_to_try(recipe, &catalog));
+    let sections = [("sql", words::SQL), ("typescript", words::TYPESCRIPT), ("python", words::PYTHON)];
+    let jumps = sections.map(|(id, title)| view! { <a class="button" href=format!("#{id}")>{title}</a> });
+    let code = sections.into_iter().zip(files(recipe)).map(|((id, title), files)| {
+        view! { <section aria-labelledby=id><h2 id=id>{title}</h2>{files}</section> }
+    });
+    view! {
+        <article class="recipe">
+            <header>
+                <p class="quiet"><a href=PAGE>{words::ALL}</a></p>
+                <h1>{recipe.title}</h1>
+                <p>{recipe.summary}" "{recipe.when}</p>
+                <nav class="reference-links" aria-label=words::SECTIONS>{jumps.each()}</nav>
+            </header>
+            <div class="recipe-notes">
+                <h2>{words::STEPS}</h2>
+                <ol>{items(recipe.steps)}</ol>
+                <h2>{words::PITFALLS}</h2>
+                <ul data-testid="recipe-pitfalls">{items(recipe.pitfalls)}</ul>
+                <h2>{words::TRY}</h2>
+                <ul class="recipe-links">{ways}</ul>
+                <h2>{words::SYMPTOMS}</h2>
+                <ul class="recipe-links">{related.each()}</ul>
+            </div>
+            <div class="recipe-code">
+                {code.each()}
+                <p class="quiet">{words::TESTED}</p>
+            </div>
+        </article>
+    }
+    .into_any()
+}
+
+/// Links to the lab, the playground and the lessons.
+fn ways_to_try(recipe: &Recipe, catalog: &Catalog) -> Vec<AnyView> {
+    let link = |testid: &'static str, href: String, text: String| {
+        view! { <li><a href=href data-testid=testid>{text}</a></li> }.into_any()
+    };
+    let mut ways = Vec::new();
+    if let Some(symptom) = symptom_words::all().find(|symptom| symptom.name == recipe.symptom) {
+        let [failing, fixed] = symptoms::run_addresses(symptom, catalog);
+        ways.push(link("recipe-bug", failing, words::LAB_BUG.to_owned()));
+        ways.push(link("recipe-fix", fixed, words::LAB_FIX.to_owned()));
+    }
+    ways.push(link("recipe-example", format!("{EXAMPLE}{}", recipe.example), words::PLAYGROUND.to_owned()));
+    let taught = catalog.lessons.iter().filter(|lesson| links::of_lesson(&lesson.name) == Some(recipe.name));
+    ways.extend(taught.map(|lesson| {
+        link("recipe-lesson", format!("{}/{}", lessons::PAGE, lesson.name), words::lesson(&lesson.title))
+    }));
+    ways
+}
+
+/// The contents of the sections for SQL, TypeScript and Python.
+fn files(&Recipe { name, files, .. }: &Recipe) -> [Vec<AnyView>; 3] {
+    let own = |file_name: &str, text, language| file(format!("{name}/{file_name}"), text, language);
+    let autocommit = view! { <p class="quiet">{with_code(words::AUTOCOMMIT)}</p> };
+    let mut typescript = vec![own("handler.ts", files.typescript, Language::TypeScript)];
+    if files.typescript.contains("../transaction.js") {
+        typescript.push(file("transaction.ts".to_owned(), TRANSACTION, Language::TypeScript));
+    }
+    [
+        vec![
+            own("schema.sql", files.schema, Language::Sql),
+            own("queries.sql", files.queries, Language::Sql),
+        ],
+        typescript,
+        vec![autocommit.into_any(), own("handler.py", files.python, Language::Python)],
+    ]
+}
+
+/// One file with its button, which `copy.js` operates.
+fn file(path: String, text: &'static str, language: Language) -> AnyView {
+    let (label, name) = (words::copy(&path), path.clone());
+    view! {
+        <div class="recipe-file" data-testid="recipe-file" data-path=path.clone()>
+            <div class="recipe-file-head">
+                <h3><code>{name}</code></h3>
+                <span class="quiet" role="status" data-copied=words::COPIED data-selected=words::SELECTED></span>
+                <button type="button" class="button" aria-label=label data-copy="">{words::COPY}</button>
+            </div>
+            <pre tabindex="0" role="group" aria-label=path.clone()><code>{highlighted(text, language)}</code></pre>
+        </div>
+    }
+    .into_any()
+}

@@ -1,0 +1,120 @@
+//! Texts for the recipes: code for a reader's own service.
+
+mod list;
+
+pub use list::RECIPES;
+
+/// The title of the list, and the links to it.
+pub const TITLE: &str = "Recipes";
+/// Below the title.
+pub const ABOUT: &str = "The fixes from the labs, as code for your own service: a PostgreSQL schema, the SQL, and a short \
+    handler in TypeScript and in Python.";
+/// How far the code can be trusted.
+pub const TESTED: &str = "Our tests run these handlers on PostgreSQL at READ COMMITTED, with concurrent requests, \
+    duplicates and a killed process. Each test fails when its protection is removed.";
+/// Before the link to the symptoms.
+pub const UNSURE: &str = "Not sure which one you need? ";
+/// The link from a recipe to the list.
+pub const ALL: &str = "All recipes";
+/// The link from the home page.
+pub const FROM_HOME: &str = "Recipes: the fixes in SQL, TypeScript and Python";
+/// The link from a strategy or a lesson.
+pub const TAKE_HOME: &str = "Recipe: SQL, TypeScript and Python";
+/// The label of that link on a strategy's card.
+pub const IN_YOUR_SERVICE: &str = "In your own service";
+/// The kind of a search hit.
+pub const KIND: &str = "Recipe";
+
+/// The heading of the steps.
+pub const STEPS: &str = "How it works";
+/// The heading of the pitfalls.
+pub const PITFALLS: &str = "Pitfalls";
+/// The heading of the links to the lab, the playground and the lesson.
+pub const TRY: &str = "Try it";
+/// The heading of the symptoms that lead here.
+pub const SYMPTOMS: &str = "Related symptoms";
+/// Starts the run that fails.
+pub const LAB_BUG: &str = "The bug in the lab";
+/// Starts the run with the fix.
+pub const LAB_FIX: &str = "The fix in the lab";
+/// Opens the example.
+pub const PLAYGROUND: &str = "The pattern in the SQL playground";
+/// Names the links to the sections of a recipe.
+pub const SECTIONS: &str = "Sections";
+/// The heading of the schema and the statements.
+pub const SQL: &str = "Schema and SQL";
+/// The heading of the handler for `pg`.
+pub const TYPESCRIPT: &str = "TypeScript (pg)";
+/// The heading of the handler for `psycopg`.
+pub const PYTHON: &str = "Python (psycopg 3)";
+/// Below it.
+pub const AUTOCOMMIT: &str = "Connect with `autocommit=True`. Otherwise an earlier statement opens a transaction, and \
+    `conn.transaction()` then only sets a savepoint and commits nothing.";
+/// The button beside a file.
+pub const COPY: &str = "Copy";
+/// After it has copied.
+pub const COPIED: &str = "Copied";
+/// Where the browser offers no clipboard.
+pub const SELECTED: &str = "Selected; copy it with your browser";
+/// The heading for an unknown recipe.
+pub const NO_RECIPE: &str = "No such recipe";
+/// Below it.
+pub const NO_RECIPE_WHY: &str = "This address names no recipe. The list of recipes is at /recipes.";
+
+/// The link to a recipe, and its page's title.
+pub fn named(title: &str) -> String {
+    format!("Recipe: {title}")
+}
+
+/// The link to a lesson.
+pub fn lesson(title: &str) -> String {
+    format!("Lesson: {title}")
+}
+
+/// The accessible name of a file's button.
+pub fn copy(file: &str) -> String {
+    format!("{COPY} {file}")
+}
+
+/// One pattern, with its code. In its texts, code stands between backticks.
+#[derive(Debug, Clone, Copy)]
+pub struct Recipe {
+    /// Its name in the address, and its folder in `app/recipes`.
+    pub name: &'static str,
+    /// The pattern's usual name.
+    pub title: &'static str,
+    /// What it does, in one sentence.
+    pub summary: &'static str,
+    /// Other words for it, which search matches.
+    pub also: &'static [&'static str],
+    /// When to choose it.
+    pub when: &'static str,
+    /// How it works.
+    pub steps: &'static [&'static str],
+    /// What goes wrong in practice.
+    pub pitfalls: &'static [&'static str],
+    /// The symptom whose runs show it in the lab.
+    pub symptom: &'static str,
+    /// The playground's example of it.
+    pub example: &'static str,
+    /// Its code.
+    pub files: Files,
+}
+
+/// The contents of a recipe's folder.
+#[derive(Debug, Clone, Copy)]
+pub struct Files {
+    /// `schema.sql`.
+    pub schema: &'static str,
+    /// `queries.sql`: the statements of both handlers.
+    pub queries: &'static str,
+    /// `handler.ts`.
+    pub typescript: &'static str,
+    /// `handler.py`.
+    pub python: &'static str,
+}
+
+/// The recipe with this name.
+pub fn find(name: &str) -> Option<&'static Recipe> {
+    RECIPES.iter().find(|recipe| recipe.name == name)
+}

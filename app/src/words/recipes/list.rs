@@ -1,0 +1,236 @@
+//! Lists the recipes. Their code is in `app/recipes`, where its tests run it.
+
+use super::{Files, Recipe};
+
+macro_rules! files {
+    ($name:literal) => {
+        Files {
+            schema: include_str!(concat!("../../../recipes/", $name, "/schema.sql")),
+            queries: include_str!(concat!("../../../recipes/", $name, "/queries.sql")),
+            typescript: include_str!(concat!("../../../recipes/", $name, "/handler.ts")),
+            python: include_str!(concat!("../../../recipes/", $name, "/handler.py")),
+        }
+    };
+}
+
+/// The recipes, in the order of the labs.
+pub const RECIPES: &[Recipe] = &[
+    Recipe {
+        name: "optimistic-locking",
+        title: "Optimistic locking",
+        summary: "Write a row only if it has not changed since you read it.",
+        also: &["compare and swap", "version column", "lost update"],
+        when: "Use it when conflicts are rare, or when a person or a slow call comes between the read and the \
+            write.",
+        steps: &[
+            "Read the row and its version, without a lock.",
+            "Compute the new value in the application.",
+            "Update the row only if it still has that version, and raise the version.",
+            "If no row was updated, read again and retry.",
+        ],
+        pitfalls: &[
+            "An UPDATE that matches no row is not an error. Check the row count, or the conflict goes unnoticed.",
+            "Every writer must raise the version, including scripts and admin tools.",
+            "Retry from the read. Repeating only the write fails again, or stores a stale value.",
+            "If a person made the change in a form, do not retry. Report the conflict and show the newer data.",
+            "On a hot row most attempts are wasted. Use one atomic UPDATE or a row lock there.",
+            "The version protects only its own row. A rule that reads other rows can still break through write \
+                skew.",
+        ],
+        symptom: "oversold",
+        example: "optimistic-locking-retry",
+        files: files!("optimistic-locking"),
+    },
+    Recipe {
+        name: "row-locks",
+        title: "Row locks",
+        summary: "Lock the rows that a decision depends on, so that other writers wait.",
+        also: &["pessimistic locking", "select for update", "deadlock"],
+        when: "Use it when conflicts are common, or when a rule needs several rows or statements. If the rule \
+            fits into one UPDATE or a constraint, prefer that.",
+        steps: &[
+            "Begin a transaction.",
+            "Lock every row that the rule reads or changes, in key order.",
+            "Check the rule against the values that the locking read returned.",
+            "Write and commit. The commit releases the locks.",
+        ],
+        pitfalls: &[
+            "A lock ends with its transaction. In autocommit mode, a locking read protects nothing.",
+            "Two transactions that lock the same rows in different orders can deadlock. PostgreSQL then aborts \
+                one with 40P01; retry all of it.",
+            "`for update` also blocks inserts that reference the row by a foreign key. `for no key update` does \
+                not, and is enough unless you delete the row or change its key.",
+            "A row that does not exist cannot be locked. Use a unique constraint, or lock a parent row.",
+            "Do not call other services while you hold the locks, and set `lock_timeout` so that waiting \
+                requests cannot use up the pool.",
+        ],
+        symptom: "balance-mismatch",
+        example: "transfer-lock-in-order",
+        files: files!("row-locks"),
+    },
+    Recipe {
+        name: "fenced-lease",
+        title: "Fenced lease",
+        summary: "Give one worker a lock that expires, and reject its writes once its successor has read.",
+        also: &["distributed lock", "fencing token", "leader election"],
+        when: "Use it for work that takes too long to hold a transaction open, such as a scheduled job.",
+        steps: &[
+            "Acquire the lease if it has expired. Each acquisition gets a higher token.",
+            "Store the token in the protected row, in the statement that reads it.",
+            "Do the work, then write only if the row still has your token.",
+            "Release the lease only if it still has your token.",
+        ],
+        pitfalls: &[
+            "A lease alone is not enough. A paused worker can wake up after the expiry, and checking the time \
+                before the write leaves the same gap.",
+            "Raise the fence before or with the read. If only the write raises it, the old holder can still \
+                write between the new holder's read and write.",
+            "The fence protects this row only. Two workers can run `work` at the same time, so its calls to \
+                other systems need idempotency keys.",
+            "A lease does not deduplicate. A job that is delivered again after the release runs again.",
+            "Choose a lease that is longer than the work, or renew it. Otherwise workers can keep displacing \
+                each other, and none finishes.",
+        ],
+        symptom: "two-lock-holders",
+        example: "expired-lease-fence-first",
+        files: files!("fenced-lease"),
+    },
+    Recipe {
+        name: "idempotency-keys",
+        title: "Idempotency keys",
+        summary: "Answer a retried request with the stored response, without charging again.",
+        also: &["Idempotency-Key header", "safe retries", "request fingerprint"],
+        when: "Use it for an API call with an effect outside your database. If all effects are in the database, \
+            insert the key in their transaction, as the inbox does.",
+        steps: &[
+            "Claim the key, with a fingerprint of the request, and commit.",
+            "Call the provider with a key that is stored with the claim.",
+            "Store the response and the payment in one transaction.",
+            "A retry gets the stored response, 409 while the claim is held, or 422 if its request differs.",
+            "If an attempt dies, its claim expires after 30 seconds. The next retry takes over with the same \
+                provider key.",
+        ],
+        pitfalls: &[
+            "The client must create the key once and send it with every retry. A key for each attempt protects \
+                nothing.",
+            "The takeover is safe only if the provider deduplicates too, and only for as long as it keeps its \
+                keys.",
+            "A timeout is not a decline: the card may have been charged. Store no response, and let a retry \
+                find out.",
+            "409 is not a result. The client must retry later with the same key, and a consumer must not \
+                acknowledge its message.",
+            "Put every field that affects the outcome into the fingerprint, and scope keys to the authenticated \
+                customer.",
+            "If the client gives up after a crash, a charge can be left without a payment. Reconcile old keys \
+                that have no response, and delete finished keys only after the last possible retry.",
+        ],
+        symptom: "charged-twice",
+        example: "double-charge-claim-key",
+        files: files!("idempotency-keys"),
+    },
+    Recipe {
+        name: "inbox",
+        title: "Inbox",
+        summary: "Apply a message once, however often the broker delivers it.",
+        also: &["idempotent consumer", "deduplication table", "processed messages"],
+        when: "Use it when a consumer's effect is a write to your own database.",
+        steps: &[
+            "Begin a transaction and insert the message ID.",
+            "If the ID was new, apply the effect in the same transaction.",
+            "Commit, then acknowledge.",
+        ],
+        pitfalls: &[
+            "The inbox row must commit with the effect. Committed earlier, a crash loses the effect; committed \
+                later, a crash repeats it.",
+            "Let the insert decide. With a SELECT first, two concurrent deliveries can both find nothing.",
+            "Use an ID that the producer assigned. The broker's own ID or offset can change when the producer \
+                sends again.",
+            "A rollback does not undo an email or an HTTP call. Write those to an outbox, or send an \
+                idempotency key.",
+            "Delete old IDs only after the last possible redelivery, including replays from a dead-letter queue.",
+        ],
+        symptom: "job-ran-twice",
+        example: "double-charge-claim-key",
+        files: files!("inbox"),
+    },
+    Recipe {
+        name: "version-check",
+        title: "Version check",
+        summary: "Ignore an event that is older than what you have already stored.",
+        also: &["out-of-order events", "conditional upsert", "read model"],
+        when: "Use it for a copy of another service's data, when each event carries the whole state.",
+        steps: &[
+            "The owner of the data raises a version with each change, and sends it in the event.",
+            "One upsert writes the event only if its version is higher than the stored one.",
+            "Acknowledge the event, whether it was applied or skipped.",
+        ],
+        pitfalls: &[
+            "Skipping is safe only for events that carry the whole state. A delta such as \"add 5\" needs an \
+                inbox, or a buffer that applies versions in sequence.",
+            "Compare in the statement that writes. After a separate SELECT, two consumers can both pass the \
+                check.",
+            "A timestamp is not a version. Clocks differ between machines, and two changes can have the same \
+                time.",
+            "Keep the row and its version when the order is deleted. Otherwise a late event creates it again.",
+            "Intermediate versions can be skipped, so do not attach effects such as emails to them.",
+        ],
+        symptom: "status-went-back",
+        example: "stale-event-version-check",
+        files: files!("version-check"),
+    },
+    Recipe {
+        name: "outbox",
+        title: "Outbox and relay",
+        summary: "Publish an event if, and only if, its transaction commits.",
+        also: &["transactional outbox", "polling publisher", "skip locked"],
+        when: "Use it whenever one request both changes the database and sends a message.",
+        steps: &[
+            "Write the order, then its event, in one transaction.",
+            "A relay locks and deletes a batch of events, and keeps its transaction open.",
+            "It publishes them, and commits once the broker has confirmed them all.",
+        ],
+        pitfalls: &[
+            "Delivery is at least once. After a crash the batch is sent again, so consumers need an inbox keyed \
+                by `event_id`.",
+            "`skip locked` alone lets one relay overtake another, and reorders the events of a key. `not \
+                exists` prevents that, at a price: a batch has one event for each key, and a long backlog of \
+                one key slows the query.",
+            "Write or lock the order before inserting its event. Otherwise two transactions can take IDs in one \
+                order and commit in the other.",
+            "Pick the batch in a `materialized` CTE. PostgreSQL may run the subquery of `where id in (select \
+                ... limit ...)` several times, and take more rows than the limit.",
+            "Do not poll for IDs above the last one sent. A transaction with a lower ID can commit later.",
+            "The transaction is open while the relay publishes, so give `publish` a timeout. An event that the \
+                broker always rejects fails every batch: alert on that, and move the events of its key aside.",
+        ],
+        symptom: "event-never-sent",
+        example: "outbox-relays-oldest-per-key",
+        files: files!("outbox"),
+    },
+    Recipe {
+        name: "saga",
+        title: "Saga",
+        summary: "Finish or undo a process that spans several services, even after a crash.",
+        also: &["compensation", "orchestration", "distributed transaction"],
+        when: "Use it when the steps cannot share a transaction, and all but the last can be undone.",
+        steps: &[
+            "Store the step before calling its service.",
+            "Call the service with a key made of the order and the step.",
+            "If it succeeds, store the next step. If it refuses, store the first compensation.",
+            "A timer resumes sagas that have stopped.",
+        ],
+        pitfalls: &[
+            "A timeout is not a refusal: the step may have happened. Retry it with the same key until the \
+                service answers.",
+            "Any step can be called twice, also by two coordinators at once. Each service must store its answer \
+                under the key, including a refusal, for as long as a saga can last.",
+            "A compensation can be refused too. Alert on `needs-attention`, and on sagas that stay stalled.",
+            "A saga has no isolation. Other requests see the reservation and the charge before it ends.",
+            "Do not cancel by overwriting the state while a call may be in flight. Wait for its answer, and \
+                then compensate.",
+        ],
+        symptom: "stuck-orders",
+        example: "saga-step-log-first",
+        files: files!("saga"),
+    },
+];

@@ -1,0 +1,61 @@
+//! Texts for the page that leads from an incident's symptom to its run, its fix and its recipe.
+
+mod list;
+
+pub use list::GROUPS;
+
+/// The page's title, and the link to it on the home page.
+pub const TITLE: &str = "Start from a symptom";
+/// The link in the footer.
+pub const SHORT: &str = "Symptoms";
+/// Before the link on the home page.
+pub const INVITATION: &str = "Debugging an incident? ";
+/// Below the title.
+pub const ABOUT: &str = "Find what you saw in production. Each symptom has a likely cause, a run that reproduces it on a \
+    real database, the same run with the fix, and code to take home.";
+/// Names the links to the groups.
+pub const GROUP_LINKS: &str = "Groups of symptoms";
+/// Precedes the cause.
+pub const CAUSE: &str = "Likely cause: ";
+/// Precedes the fix.
+pub const FIX: &str = "Fix: ";
+/// Starts the run that fails.
+pub const REPRODUCE: &str = "Reproduce it";
+/// Starts the run with the fix.
+pub const RUN_FIX: &str = "Run the fix";
+/// The kind of a search hit.
+pub const KIND: &str = "Symptom";
+
+/// Says that this server lacks the database of a symptom's runs.
+pub fn needs(database: &str, remedy: &str) -> String {
+    format!("These runs need {database}. {remedy}")
+}
+
+/// A failure in the words of an incident. `server/tests/symptoms.rs` executes both of its runs.
+#[derive(Debug, Clone, Copy)]
+pub struct Symptom {
+    /// Its anchor on the page.
+    pub name: &'static str,
+    /// What was observed.
+    pub title: &'static str,
+    /// Other words for it, which search matches.
+    pub also: &'static [&'static str],
+    /// What causes it in the run. Code stands between backticks.
+    pub cause: &'static str,
+    /// What fixes it.
+    pub fix: &'static str,
+    /// The run that fails, as the query of a lab's address without percent-encoding. It names its `scenario`, and
+    /// `choices` implies a recorded schedule.
+    pub run: &'static str,
+    /// The invariant that this run breaks.
+    pub breaks: &'static str,
+    /// The keys of `run` that the fix replaces or adds.
+    pub fixed_by: &'static str,
+    /// The name of the recipe, or empty if none fits.
+    pub recipe: &'static str,
+}
+
+/// Every symptom, in the order of the page.
+pub fn all() -> impl Iterator<Item = &'static Symptom> {
+    GROUPS.iter().flat_map(|(_, symptoms)| symptoms.iter())
+}

@@ -1,0 +1,332 @@
+//! Lists the symptoms. To add one, copy the nearest; the page, search and the tests pick it up.
+
+use super::Symptom;
+
+/// The symptoms under their headings.
+pub const GROUPS: &[(&str, &[Symptom])] = &[
+    ("Something happened twice", DUPLICATES),
+    ("The numbers are wrong", NUMBERS),
+    ("Old data replaced new data", ORDER),
+    ("Something is missing", MISSING),
+];
+
+const DUPLICATES: &[Symptom] = &[
+    Symptom {
+        name: "charged-twice",
+        title: "Customers were charged twice",
+        also: &["double charge", "duplicate payment", "billed twice"],
+        cause: "The payment provider charged the card, but its response was lost. The retry looked like a new \
+            payment.",
+        fix: "Send an idempotency key, so that the provider answers the retry with the stored response.",
+        run: "scenario=payments&strategy=none&effect=provider-call&lost-answer=consumer-1/call#1&choices=",
+        breaks: "no-double-charge",
+        fixed_by: "strategy=idempotency-key",
+        recipe: "idempotency-keys",
+    },
+    Symptom {
+        name: "key-per-attempt",
+        title: "We send an idempotency key and still charge twice",
+        also: &["idempotency key does not work", "new UUID on retry"],
+        cause: "The key is generated for each attempt, so the provider cannot recognise a retry.",
+        fix: "Use the message's ID as the key, or store a key before the first attempt.",
+        run: "scenario=payments&strategy=idempotency-key-attempt&effect=provider-call&\
+            lost-answer=consumer-1/call#1&choices=",
+        breaks: "no-double-charge",
+        fixed_by: "strategy=idempotency-key",
+        recipe: "idempotency-keys",
+    },
+    Symptom {
+        name: "two-orders",
+        title: "One checkout created two orders",
+        also: &["duplicate orders", "double submit", "client retry after a timeout"],
+        cause: "The order was committed, but the response never reached the client, which sent the request \
+            again.",
+        fix: "Store the request's idempotency key in the order's transaction, and answer retries from it.",
+        run: "scenario=shop&strategy=outbox-alone&lost-answer=customer-1/request#1&choices=",
+        breaks: "no-double-order",
+        fixed_by: "strategy=every-stage",
+        recipe: "idempotency-keys",
+    },
+    Symptom {
+        name: "job-ran-twice",
+        title: "A job ran twice after a deploy",
+        also: &["message processed twice", "duplicate job after a restart", "worker killed"],
+        cause: "The worker was stopped after it did the work and before it acknowledged. The broker delivered \
+            the message again.",
+        fix: "Insert the message ID into an inbox, in the same transaction as the work.",
+        run: "scenario=payments&strategy=none&crash=consumer-1/ack#1&choices=",
+        breaks: "no-double-charge",
+        fixed_by: "strategy=inbox",
+        recipe: "inbox",
+    },
+    Symptom {
+        name: "dedup-cache",
+        title: "Duplicates came back when we added a second consumer",
+        also: &["deduplication cache misses", "scaled out"],
+        cause: "Each consumer remembers message IDs in its own memory, and the duplicate went to the other one.",
+        fix: "Keep the IDs in the database that all consumers write to.",
+        run: "scenario=payments&strategy=memory-cache&consumers=2&lost-confirm=publisher/publish#1&\
+            choices=publisher/publish#1,publisher/publish#2,consumer-1/receive#1,consumer-2/receive#1",
+        breaks: "no-double-charge",
+        fixed_by: "strategy=inbox",
+        recipe: "inbox",
+    },
+    Symptom {
+        name: "shipped-twice",
+        title: "An order shipped twice, although we have an outbox",
+        also: &["event published twice", "duplicate events"],
+        cause: "The relay crashed after it published the event and before it recorded that. An outbox delivers \
+            at least once.",
+        fix: "Give the consumer an inbox.",
+        run: "scenario=order-placed&strategy=outbox-polling&keeps_inbox=0&crash=relay/mark#1&choices=",
+        breaks: "no-double-effect",
+        fixed_by: "keeps_inbox=1",
+        recipe: "inbox",
+    },
+];
+
+const NUMBERS: &[Symptom] = &[
+    Symptom {
+        name: "oversold",
+        title: "We sold the last item twice",
+        also: &["oversold", "overselling", "overbooked"],
+        cause: "Two requests read the same stock before either wrote, so both passed the check.",
+        fix: "Write only if the row still has the version that was read.",
+        run: "scenario=stock&strategy=unprotected&choices=buyer-1/read#1,buyer-2/read#1,buyer-1/write#1,\
+            buyer-2/write#1",
+        breaks: "no-oversell",
+        fixed_by: "strategy=optimistic",
+        recipe: "optimistic-locking",
+    },
+    Symptom {
+        name: "negative-stock",
+        title: "Stock went negative",
+        also: &["negative inventory", "quantity below zero"],
+        cause: "The UPDATE subtracts atomically, but does not check that enough is left.",
+        fix: "Put the check into the UPDATE, `where quantity >= 1`, and test the row count. For a rule that \
+            needs more than one statement, lock the row.",
+        run: "scenario=stock&strategy=relative-update&choices=buyer-1/write#1,buyer-2/write#1",
+        breaks: "no-oversell",
+        fixed_by: "strategy=atomic-update",
+        recipe: "row-locks",
+    },
+    Symptom {
+        name: "overwritten",
+        title: "One update silently overwrote another",
+        also: &["counter is off", "changes disappeared", "count drifts under load"],
+        cause: "Both requests read the row, computed a new value in the application and wrote it back. The \
+            second write replaced the first.",
+        fix: "Check a version column in the UPDATE, and read again if no row matched.",
+        run: "scenario=stock&strategy=unprotected&quantity=5&choices=buyer-1/read#1,buyer-2/read#1,\
+            buyer-1/write#1,buyer-2/write#1",
+        breaks: "no-lost-update",
+        fixed_by: "strategy=optimistic",
+        recipe: "optimistic-locking",
+    },
+    Symptom {
+        name: "transaction-not-enough",
+        title: "It is in a transaction, and updates still get lost",
+        also: &["race condition inside a transaction"],
+        cause: "At READ COMMITTED, PostgreSQL's default, a plain SELECT locks no row. Both transactions read \
+            the same value.",
+        fix: "Read the row with `for update`.",
+        run: "scenario=stock&strategy=transaction-only&engine.store=postgres&choices=buyer-1/begin#1,\
+            buyer-2/begin#1,buyer-1/read#1,buyer-2/read#1",
+        breaks: "no-lost-update",
+        fixed_by: "strategy=row-lock",
+        recipe: "row-locks",
+    },
+    Symptom {
+        name: "balance-mismatch",
+        title: "A balance does not match its ledger",
+        also: &["money disappeared", "reconciliation fails", "double spend"],
+        cause: "Two transfers read the same balance. Both were booked, and one new balance overwrote the other.",
+        fix: "Lock the accounts, in key order, before reading them.",
+        run: "scenario=transfer&strategy=unprotected&orders=single&choices=teller-1/read#1,teller-1/read#2,\
+            teller-2/read#1,teller-2/read#2",
+        breaks: "money-conserved",
+        fixed_by: "strategy=locks-on-all-read",
+        recipe: "row-locks",
+    },
+    Symptom {
+        name: "limit-exceeded",
+        title: "Two withdrawals both passed the limit check",
+        also: &["credit limit exceeded", "overdrawn", "quota exceeded"],
+        cause: "The limit spans two rows. Each withdrawal read both and changed a different one, so neither saw \
+            a conflict. This is write skew.",
+        fix: "Check and raise the version of every row that the rule reads, or lock them all.",
+        run: "scenario=transfer&strategy=versions-of-moved&choices=teller-1/read#1,teller-1/read#2,\
+            teller-1/read#3,teller-2/read#1,teller-2/read#2,teller-2/read#3",
+        breaks: "joint-limit-kept",
+        fixed_by: "strategy=versions-of-all-read",
+        recipe: "row-locks",
+    },
+    Symptom {
+        name: "two-lock-holders",
+        title: "Two workers held the same lock",
+        also: &["lock expired", "Redis lock timeout", "GC pause"],
+        cause: "The first worker paused for longer than its lease. It woke up and wrote, although the lock had \
+            a new holder.",
+        fix: "Store a fencing token in the row before reading, and write only if it is still there.",
+        run: "scenario=stock&strategy=distributed-lock&pause=buyer-1/write#1&choices=",
+        breaks: "no-lost-update",
+        fixed_by: "strategy=distributed-lock-fenced",
+        recipe: "fenced-lease",
+    },
+    Symptom {
+        name: "zombie-consumer",
+        title: "The old consumer kept writing after a rebalance",
+        also: &["zombie consumer", "split brain"],
+        cause: "The broker moved the partition while its consumer was paused. The consumer then finished the \
+            message that it already had.",
+        fix: "Use the partition's generation as a fencing token, and keep an inbox for the redelivered message.",
+        run: "scenario=stock&strategy=single-writer&partitions=1&rebalance=1&pause=consumer-1/write#1&\
+            choices=buyer-1/publish#1,buyer-2/publish#1,consumer-1/receive#1,consumer-1/read#1",
+        breaks: "no-lost-update",
+        fixed_by: "strategy=single-writer-fenced",
+        recipe: "fenced-lease",
+    },
+];
+
+const ORDER: &[Symptom] = &[
+    Symptom {
+        name: "status-went-back",
+        title: "The status went back to pending",
+        also: &["status reverted", "webhooks arrive out of order", "stale status"],
+        cause: "Two consumers handled two events of one order at the same time. The older event was written \
+            last.",
+        fix: "Give each event a version, and apply it only if it is newer than the row.",
+        run: "scenario=order-status&strategy=arrival-order&choices=publisher/publish#1,publisher/publish#2,\
+            consumer-1/receive#1,consumer-2/receive#1,consumer-2/apply#1,consumer-1/apply#1",
+        breaks: "view-never-goes-back",
+        fixed_by: "strategy=version-ignore-stale",
+        recipe: "version-check",
+    },
+    Symptom {
+        name: "newer-update-ignored",
+        title: "The newest update was ignored as stale",
+        also: &["wrong timestamp", "clock drift"],
+        cause: "The consumer compares timestamps. The newer event came from a machine whose clock was behind.",
+        fix: "Compare a version that the order's owner increments, not a time.",
+        run: "scenario=order-status&strategy=newest-timestamp&clock_skew_ms=50&consumers=1&\
+            choices=publisher/publish#1,publisher/publish#2",
+        breaks: "final-view-correct",
+        fixed_by: "strategy=version-ignore-stale",
+        recipe: "version-check",
+    },
+    Symptom {
+        name: "redrive-overwrote",
+        title: "Replaying dead letters overwrote newer data",
+        also: &["old message replayed"],
+        cause: "Later events were applied while the failed one waited in the dead-letter queue. It came back \
+            behind them.",
+        fix: "Add a version check, even if the topic is partitioned by key.",
+        run: "scenario=order-status&strategy=partitioned&consumers=1&deliveries_max=1&redrive=1&\
+            poison=publisher/publish#1&choices=publisher/publish#1,publisher/publish#2",
+        breaks: "view-never-goes-back",
+        fixed_by: "strategy=partitioned-versioned",
+        recipe: "version-check",
+    },
+    Symptom {
+        name: "second-relay",
+        title: "Events arrive out of order since we run two relays",
+        also: &["updated before created", "competing relays"],
+        cause: "Each relay claimed one event of the same order, and the relay with the later event published \
+            first.",
+        fix: "Let only one relay at a time publish the events of a key.",
+        run: "scenario=order-placed&strategy=outbox-competing-leases&changes=1&relays=2&\
+            choices=service-1/begin#1,service-1/order#1,service-1/outbox#1,service-1/commit#1,relay-1/claim#1,\
+            service-1/begin#2,service-1/change#1,service-1/outbox#2,service-1/commit#2,relay-2/claim#1,\
+            relay-2/publish#1",
+        breaks: "order-kept-per-key",
+        fixed_by: "strategy=outbox-competing-by-key",
+        recipe: "outbox",
+    },
+];
+
+const MISSING: &[Symptom] = &[
+    Symptom {
+        name: "event-never-sent",
+        title: "The order is in the database, but no event was sent",
+        also: &["missing event", "downstream never notified", "services out of sync"],
+        cause: "The service crashed between its commit and its publish. The database and the broker share no \
+            transaction.",
+        fix: "Write the event to an outbox table in the order's transaction, and let a relay publish it.",
+        run: "scenario=order-placed&strategy=publish-after-commit&crash=service-1/publish#1,relay/publish#1&\
+            choices=",
+        breaks: "no-event-lost",
+        fixed_by: "strategy=outbox-polling",
+        recipe: "outbox",
+    },
+    Symptom {
+        name: "event-without-order",
+        title: "We got an event for an order that does not exist",
+        also: &["record not found in the consumer", "ghost event"],
+        cause: "The service published inside its transaction, and the transaction then rolled back.",
+        fix: "Publish from an outbox, where only committed events are visible.",
+        run: "scenario=order-placed&strategy=publish-before-commit&crash=service-1/commit#1&choices=",
+        breaks: "no-phantom",
+        fixed_by: "strategy=outbox-polling",
+        recipe: "outbox",
+    },
+    Symptom {
+        name: "relay-skipped-row",
+        title: "The poller skips a row now and then",
+        also: &["gap in IDs", "outbox row never published"],
+        cause: "The poller asks for IDs above the last one it saw. A transaction with a lower ID committed \
+            later.",
+        fix: "Select the rows that are still unsent, not the rows after a cursor.",
+        run: "scenario=order-placed&strategy=outbox-last-id&engine.store=postgres&services=2&\
+            choices=service-1/begin#1,service-1/order#1,service-1/outbox#1,service-2/begin#1,service-2/order#1,\
+            service-2/outbox#1,service-2/commit#1,relay/claim#1,relay/publish#1,service-1/commit#1",
+        breaks: "no-event-lost",
+        fixed_by: "strategy=outbox-polling",
+        recipe: "outbox",
+    },
+    Symptom {
+        name: "message-vanished",
+        title: "Messages vanish when a consumer crashes",
+        also: &["lost messages", "auto ack"],
+        cause: "The consumer acknowledges each message on receipt. After the crash, the broker had nothing to \
+            deliver again.",
+        fix: "Acknowledge after the commit, and use an inbox for the duplicates that this allows.",
+        run: "scenario=payments&strategy=inbox&acknowledged=before&crash=consumer-1/charge#1&choices=",
+        breaks: "no-missing-charge",
+        fixed_by: "acknowledged=after",
+        recipe: "inbox",
+    },
+    Symptom {
+        name: "marked-not-done",
+        title: "A message is marked as processed, but nothing happened",
+        also: &["skipped as a duplicate", "never charged"],
+        cause: "The consumer committed the message ID and crashed before the work. The redelivery was skipped \
+            as a duplicate.",
+        fix: "Commit the ID and the work in one transaction.",
+        run: "scenario=payments&strategy=dedup-then-effect&crash=consumer-1/charge#1&choices=",
+        breaks: "no-missing-charge",
+        fixed_by: "strategy=inbox",
+        recipe: "inbox",
+    },
+    Symptom {
+        name: "stuck-orders",
+        title: "Orders are stuck in processing after a restart",
+        also: &["stock stays reserved", "half-finished workflow"],
+        cause: "The coordinator kept its progress in memory, and crashed between two services.",
+        fix: "Store each step before calling it, and resume unfinished orders from that log.",
+        run: "scenario=checkout&strategy=compensation-in-memory&crash=coordinator-1/pay#1&choices=",
+        breaks: "no-order-half-way",
+        fixed_by: "strategy=saga-log",
+        recipe: "saga",
+    },
+    Symptom {
+        name: "paid-not-shipped",
+        title: "The order was cancelled, but the customer still paid",
+        also: &["paid but never shipped", "no refund"],
+        cause: "Shipping refused the order after the payment had succeeded. Nothing undid the earlier steps.",
+        fix: "Give each step a compensation, and run them in reverse order.",
+        run: "scenario=checkout&strategy=no-compensation&unshippable=100&choices=",
+        breaks: "nobody-charged-for-nothing",
+        fixed_by: "strategy=saga-log",
+        recipe: "saga",
+    },
+];

@@ -1,0 +1,32 @@
+// The recipes and the symptoms without scripts.
+import { readFileSync } from 'node:fs';
+
+import { expect, test } from './lab.js';
+
+test('every recipe shows its files as they are in the repository', async ({ lab, page }) => {
+  await page.goto('/recipes');
+  const links = await lab.at('recipe-link').all();
+  expect(links).toHaveLength(8);
+  for (const address of await Promise.all(links.map((link) => link.getAttribute('href')))) {
+    await page.goto(address!);
+    const files = await lab.at('recipe-file').all();
+    expect(files.length).toBeGreaterThanOrEqual(4);
+    for (const file of files) {
+      const path = new URL(`../../app/recipes/${await file.getAttribute('data-path')}`, import.meta.url);
+      expect(await file.locator('pre').textContent()).toBe(readFileSync(path, 'utf8'));
+    }
+    await expect(page.locator('[data-copy]:visible')).toHaveCount(0);
+  }
+});
+
+test('an unknown recipe is not found', async ({ lab, page }) => {
+  lab.watch.allow(/status of 404/);
+  expect((await page.goto('/recipes/nothing'))?.status()).toBe(404);
+});
+
+test('a symptom opens the lab with its settings', async ({ lab, page }) => {
+  await page.goto('/');
+  await lab.at('to-symptoms').click();
+  await page.locator('#negative-stock').getByTestId('symptom-run').click();
+  await expect(page.locator('select[name="strategy"]')).toHaveValue('relative-update');
+});

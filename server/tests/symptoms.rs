@@ -1,0 +1,115 @@
+//! Executes the runs behind every symptom, and checks the links of symptoms and recipes.
+#![expect(clippy::unwrap_used, reason = "in a test, a panic is the report")]
+
+use std::collections::BTreeSet;
+
+use app::address::Pairs;
+use app::draft::PAGE_KEYS;
+use app::pages::recipes::{self, links};
+use app::pages::search::index::documents;
+use app::pages::search::rank::search;
+use app::pages::symptoms::{address, run_addresses};
+use app::words::recipes::{RECIPES, find};
+use app::words::symptoms;
+use axum::extract::Query;
+use axum::http::Uri;
+use engine::catalog::{Missing, catalog};
+use engine::script::examples::{self, Role};
+use engine::{Config, Lab};
+use lab::event::Event;
+use lab::spec::{Pace, Spec};
+use lab::verdict::{Ruling, Verdict};
+
+/// Runs the spec in a lab's address, as the page reads it.
+async fn verdict(lab: &Lab, address: &str) -> Verdict {
+    let uri: Uri = address.parse().unwrap();
+    let Query(pairs) = Query::<Pairs>::try_from_uri(&uri).unwrap();
+    let spec = lab::query::read(uri.path().trim_start_matches("/labs/"), &pairs, &PAGE_KEYS, &lab.catalog());
+    let spec = spec.unwrap_or_else(|faults| panic!("{address}: {faults:?}"));
+    let entries = lab.run_headless(Spec { pace: Pace::Instant, ..spec }, |_| ()).await.unwrap();
+    match &entries.last().unwrap().event {
+        Event::Verdict(verdict) => (**verdict).clone(),
+        other => panic!("{address} ends with {other:?}"),
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn every_symptom_breaks_its_invariant_and_its_fix_keeps_all() {
+    let postgres = std::env::var("INTERLEAVE_TEST_POSTGRES")
+        .expect("INTERLEAVE_TEST_POSTGRES names no PostgreSQL; run ./dev test rust, which starts one");
+    let data = std::env::temp_dir().join(format!("interleave-symptoms-{}", uuid::Uuid::new_v4()));
+    let config = Config { data: data.clone(), postgres: Some(postgres), nats: None, zookeeper: None };
+    let lab = Lab::open(config).await.unwrap();
+    let mut wrong = Vec::new();
+    for symptom in symptoms::all() {
+        let [failing, fixed] = run_addresses(symptom, &lab.catalog());
+        let (failing, fixed) = (verdict(&lab, &failing).await, verdict(&lab, &fixed).await);
+        if failing.on(symptom.breaks).map(|judgement| judgement.ruling) != Some(Ruling::Broken) {
+            wrong.push(format!("{} does not break {}: {:?}", symptom.name, symptom.breaks, failing.broken()));
+        }
+        if !fixed.holds() {
+            wrong.push(format!(
+                "{} is not fixed: {:?} {:?}",
+                symptom.name,
+                fixed.broken(),
+                fixed.undecided()
+            ));
+        }
+    }
+    lab.close().await;
+    std::fs::remove_dir_all(data).unwrap();
+    assert!(wrong.is_empty(), "{wrong:#?}");
+}
+
+#[test]
+fn every_link_of_a_symptom_or_a_recipe_leads_somewhere() {
+    let catalog = catalog(Missing::default());
+    let names: BTreeSet<&str> = symptoms::all().map(|symptom| symptom.name).collect();
+    assert_eq!(names.len(), symptoms::all().count());
+    for symptom in symptoms::all() {
+        assert!(symptom.recipe.is_empty() || find(symptom.recipe).is_some(), "{}", symptom.name);
+    }
+    for recipe in RECIPES {
+        let symptom = symptoms::all().find(|symptom| symptom.name == recipe.symptom);
+        assert_eq!(symptom.map(|symptom| symptom.recipe), Some(recipe.name));
+        assert_eq!(examples::find(recipe.example).map(|it| it.role), Some(Role::Fix), "{}", recipe.name);
+    }
+    for (path, recipe) in links::STRATEGIES {
+        let (scenario, strategy) = path.split_once('/').unwrap();
+        assert!(catalog.strategy(scenario, strategy).is_some() && find(recipe).is_some(), "{path}");
+    }
+    for (name, recipe) in links::LESSONS {
+        assert!(catalog.lessons.iter().any(|it| it.name == *name) && find(recipe).is_some(), "{name}");
+    }
+}
+
+#[test]
+fn the_recipes_that_are_shown_are_those_that_are_tested() {
+    let folder = std::fs::read_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/../app/recipes")).unwrap();
+    let tested = folder.map(Result::unwrap).filter(|entry| entry.path().join("schema.sql").exists());
+    let tested: BTreeSet<String> = tested.map(|entry| entry.file_name().into_string().unwrap()).collect();
+    assert_eq!(tested, RECIPES.iter().map(|recipe| recipe.name.to_owned()).collect());
+}
+
+#[test]
+fn search_finds_every_symptom_and_recipe_and_the_words_of_an_incident() {
+    let all = documents(&catalog(Missing::default()));
+    let found = |query: &str| -> Vec<String> {
+        search(all.clone(), query).into_iter().map(|document| document.address).collect()
+    };
+    for symptom in symptoms::all() {
+        assert_eq!(found(symptom.title)[0], address(symptom));
+    }
+    for recipe in RECIPES {
+        assert_eq!(found(&format!("{} recipe", recipe.title))[0], recipes::address(recipe.name));
+    }
+    let incidents = [
+        ("customer charged twice", "charged-twice"),
+        ("negative inventory", "negative-stock"),
+        ("status back to pending", "status-went-back"),
+        ("job runs twice after deploy", "job-ran-twice"),
+    ];
+    for (query, name) in incidents {
+        assert_eq!(found(query)[0], format!("/symptoms#{name}"), "{query}");
+    }
+}
