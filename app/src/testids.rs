@@ -80,6 +80,8 @@ pub const LOST_ANSWER: &str = "lost-answer";
 pub const LATE_ANSWER: &str = "late-answer";
 /// The list of lost confirmations.
 pub const LOST_CONFIRM: &str = "lost-confirm";
+/// The field for failed sends.
+pub const FAILED_SEND: &str = "failed-send";
 /// The lists of messages that are late, doubled or lost, and of lost acknowledgements.
 pub const MESSAGES: [&str; 4] = ["late-message", "double-message", "lost-message", "lost-ack"];
 /// The faults of a live run. Its buttons are `cut-PORT`, `stall-PORT` and `lift-PORT`, and its sliders `load-ACTORS`.

@@ -181,6 +181,12 @@ impl Spec {
         self.workload.get(name).copied().unwrap_or_default()
     }
 
+    /// The broker's ack timeout, in microseconds of run time.
+    pub fn ack_timeout_us(&self) -> u64 {
+        let ms = self.workload.get(knobs::ACK_TIMEOUT_MS).copied().unwrap_or(knobs::ACK_TIMEOUT_MS_DEFAULT);
+        ms.saturating_mul(1_000 * self.stretch())
+    }
+
     /// Adds a fault, unless one of its kind is listed for that place. Returns false if the list is full.
     pub fn add_hardship(&mut self, hardship: Hardship) -> bool {
         let is_listed =

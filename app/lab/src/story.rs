@@ -229,7 +229,7 @@ pub enum Counted {
     TakenUp,
     /// `paused`.
     Standstills,
-    /// `ack-lost`, `confirm-lost`, `no-answer`, a message that the network lost, and `cut-off` where no outage had begun.
+    /// `ack-lost`, `confirm-lost`, `send-failed`, `no-answer`, a message that the network lost, and `cut-off` where no outage had begun.
     Losses,
     /// `stored` as declined in a service's table.
     Declined,
@@ -301,6 +301,14 @@ pub enum Counted {
     Stuck,
     /// `stored` as cancelled in a service's table, where it had been taken.
     TakenBack,
+    /// `ack-extended`.
+    Heartbeats,
+    /// `out-of-sequence`.
+    OutOfSequence,
+    /// `call-answered` with status 409.
+    InProgress,
+    /// `commit-refused`.
+    CommitsRefused,
 }
 
 /// Something to try next.

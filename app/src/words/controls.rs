@@ -60,12 +60,19 @@ pub const LOST_ANSWER: Field = [
     response to a commit can be lost only on PostgreSQL.",
 ];
 /// The field for late responses.
-pub const LATE_ANSWER: Field =
-    ["Delay a response", "One per line, such as {at}. The response arrives after the broker's ack timeout."];
+pub const LATE_ANSWER: Field = [
+    "Delay a response",
+    "One per line, such as {at}. The provider takes 600 ms, longer than the default ack timeout.",
+];
 /// The field for lost publisher confirms.
 pub const LOST_CONFIRM: Field = [
     "Lose a publisher confirm",
     "One per line, such as {at}. The broker stores the message, but the publisher gets no confirm.",
+];
+/// The field for failed sends.
+pub const FAILED_SEND: Field = [
+    "Fail a send",
+    "One per line, such as {at}. The message does not reach the broker, and the publisher retries it.",
 ];
 /// The field for poison messages.
 pub const POISON: Field = [
@@ -84,7 +91,7 @@ pub const DOUBLE_MESSAGE: Field =
 /// The field for dropped deliveries.
 pub const LOST_MESSAGE: Field = [
     "Drop a delivery",
-    "One per line, such as {at}. The first delivery is lost, and the broker redelivers after 500 ms.",
+    "One per line, such as {at}. The first delivery is lost, and the broker redelivers after the ack timeout.",
 ];
 /// The field for dropped acks.
 pub const LOST_ACK: Field =
@@ -215,7 +222,7 @@ pub fn remove(fault: &str) -> String {
 }
 
 /// The families of strategies, each with the prefixes of its members' names. The first match counts.
-const FAMILIES: [(&str, &[&str]); 21] = [
+const FAMILIES: [(&str, &[&str]); 23] = [
     ("No protection", &["unprotected", "none", "no-", "arrival-order"]),
     ("Single statement", &["relative-update", "check-constraint", "atomic-update"]),
     ("Isolation levels", &["transaction-only", "read-", "repeatable-read", "serializable"]),
@@ -230,6 +237,8 @@ const FAMILIES: [(&str, &[&str]); 21] = [
     ("Timestamps and versions", &["newest-timestamp", "version-"]),
     ("Refetch from the source", &["refetch"]),
     ("Partitioning by key", &["partitioned"]),
+    ("Models of Kafka clients", &["idempotent-producer", "offsets-"]),
+    ("Fewer redeliveries", &["heartbeat"]),
     ("Deduplication outside the transaction", &["memory-cache", "broker-window", "dedup-", "effect-"]),
     ("Inbox", &["inbox"]),
     ("Idempotency keys", &["idempotency-key"]),

@@ -111,7 +111,15 @@ pub fn done(entry: &Entry) -> Option<String> {
         Event::DeadLettered(_) => "dead-letters it".into(),
         Event::Delivered { delivery: 1, .. } => "receives it".into(),
         Event::Delivered { delivery, .. } => format!("gets delivery {delivery}"),
+        Event::Nacked { .. } if step(entry) == "seek" => "fails, and seeks back".into(),
         Event::Nacked { .. } => "nacks it".into(),
+        Event::Skipped { .. } => "fails, and reads on".into(),
+        Event::SendFailed { .. } => "the send fails".into(),
+        Event::AckExtended { .. } => "sends a heartbeat".into(),
+        Event::CommitRefused { .. } => "its offset commit is refused".into(),
+        Event::Acked { .. } if let Some(offset) = entry.raw.get(lab::event::COMMITTED_OFFSET) => {
+            format!("commits offset {offset}")
+        }
         Event::Acked { .. } => "acknowledges".into(),
         Event::AckLost { .. } => "its ack is lost".into(),
         Event::ConfirmLost { .. } => "the publisher confirm is lost".into(),

@@ -138,6 +138,7 @@ pub fn trouble(kind: HardshipKind) -> String {
         HardshipKind::LostAnswer => "its response will be lost",
         HardshipKind::LateAnswer => "its response will be late",
         HardshipKind::LostConfirm => "its confirm will be lost",
+        HardshipKind::FailedSend => "the send will fail",
         HardshipKind::Poison => "the message will be poisoned",
         _ => "an outage begins here",
     };

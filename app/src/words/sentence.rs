@@ -2,6 +2,7 @@
 
 mod answer;
 mod call;
+mod client;
 mod contents;
 mod fields;
 mod lease;
@@ -68,6 +69,11 @@ pub fn of(entry: &Entry) -> String {
         Event::FinalRead { rows, sales, records, more } => {
             let rest = if *more { "; continued in the next entry" } else { "" };
             format!("At the end, {}{rest}.", contents::told(rows, sales, records))
+        }
+        Event::SetAside { message, delivery } => {
+            format!(
+                "NATS made delivery {delivery} of {message}, which the run set aside: no consumer received it."
+            )
         }
         Event::ServiceRead { records, .. } => {
             let charges = if records.is_empty() { "no charges".to_owned() } else { tables(records) };
@@ -191,6 +197,7 @@ fn mailed(entry: &Entry) -> String {
         Event::Delivered { message, delivery, .. } => {
             format!("receives {} (delivery {delivery}).", message.id)
         }
+        _ if let Some(sentence) = client::of(entry) => sentence,
         Event::Acked { message } => format!("acknowledges {message}."),
         Event::AckLost { message } => {
             format!("acknowledges {message}, but the ack is lost; the broker will redeliver it.")

@@ -85,6 +85,7 @@ pub fn spec(spec: &Spec, catalog: &Catalog) -> Vec<(String, String)> {
         ("lost-answer", "Response lost at"),
         ("late-answer", "Response delayed at"),
         ("lost-confirm", "Confirm lost at"),
+        ("failed-send", "Send fails at"),
         ("poison", "Poison published at"),
         ("late-message", "Delayed message"),
         ("double-message", "Duplicated message"),

@@ -9,7 +9,7 @@ pub const TITLE: &str = "In-flight messages";
 /// The introduction.
 pub const ABOUT: &str = "These messages are in the simulated network; the next consumer receives the \
     first one. Reorder with Earlier and Later, or drag. Hold keeps a message here. Duplicate delivers it twice. \
-    After Drop or Drop ack, the broker redelivers it in 500 ms of run time, if attempts are left.";
+    After Drop or Drop ack, the broker redelivers it after the ack timeout, if attempts are left.";
 
 /// The state of an in-flight message.
 pub fn card(at: &CardAt, partition: Option<u64>, loses_ack: bool) -> String {

@@ -22,6 +22,7 @@ pub fn had(hardship: &Hardship) -> &'static str {
         HardshipKind::LostAnswer => "the response were lost",
         HardshipKind::LateAnswer => "the response were late",
         HardshipKind::LostConfirm => "the confirm were lost",
+        HardshipKind::FailedSend => "the send failed",
         HardshipKind::Poison => "it were a poison message",
         HardshipKind::LateMessage => "it were delayed",
         HardshipKind::DoubleMessage => "it were duplicated",

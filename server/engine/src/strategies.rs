@@ -214,7 +214,7 @@ impl Strategy {
 
     /// Whether it may acknowledge a message before handling it. An acknowledged message cannot be requeued.
     pub fn may_ack_first(&self) -> bool {
-        !self.waits_in_order()
+        !self.waits_in_order() && !self.about.commits_offsets
     }
 
     /// Whether its relay listens for notifications.

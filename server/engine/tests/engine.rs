@@ -1,5 +1,7 @@
 //! The engine's tests, in one binary so that they link once.
 
+#[path = "engine/ack_timeout.rs"]
+mod ack_timeout;
 #[path = "engine/acknowledged.rs"]
 mod acknowledged;
 #[path = "engine/anomalies.rs"]
@@ -44,6 +46,8 @@ mod guest;
 mod harness;
 #[path = "engine/journal.rs"]
 mod journal;
+#[path = "engine/kafka.rs"]
+mod kafka;
 #[path = "engine/leases.rs"]
 mod leases;
 #[path = "engine/lessons.rs"]

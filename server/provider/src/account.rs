@@ -42,6 +42,8 @@ struct Kept {
     order: Order,
     answer: Answer,
     since_us: u64,
+    /// When the request that stored the key finishes executing.
+    done_us: u64,
 }
 
 /// One account.
@@ -59,11 +61,15 @@ impl Account {
     }
 
     /// Charges, unless the key says that this was done. The key's answer is kept with the charge, under one lock: there
-    /// is no moment with one and without the other.
-    pub(crate) fn charge(&mut self, order: Order, key: Option<&str>, at_us: u64) -> Answer {
+    /// is no moment with one and without the other. The request executes for `takes_us`, during which another one with its
+    /// key gets 409, as in the IETF draft on the `Idempotency-Key` header.
+    pub(crate) fn charge(&mut self, order: Order, key: Option<&str>, at_us: u64, takes_us: u64) -> Answer {
         if let Some(kept) = key.and_then(|key| self.kept(key, at_us)) {
             if kept.order != order {
                 return refusal(422, "the idempotency key belongs to another request");
+            }
+            if at_us < kept.done_us {
+                return refusal(409, "a request with this idempotency key is still executing");
             }
             return Answer { replayed: true, ..kept.answer.clone() };
         }
@@ -72,7 +78,9 @@ impl Account {
         }
         let answer = self.write(order.clone(), key, at_us);
         if let Some(key) = key {
-            self.kept.insert(key.to_owned(), Kept { order, answer: answer.clone(), since_us: at_us });
+            let done_us = if takes_us == 0 { 0 } else { at_us.saturating_add(takes_us) };
+            self.kept
+                .insert(key.to_owned(), Kept { order, answer: answer.clone(), since_us: at_us, done_us });
         }
         answer
     }
@@ -134,8 +142,8 @@ mod tests {
     #[test]
     fn the_same_key_and_body_get_the_kept_answer_and_charge_nothing() {
         let mut account = Account::new(None);
-        let first = account.charge(order(5), Some("k"), 0);
-        let second = account.charge(order(5), Some("k"), 9);
+        let first = account.charge(order(5), Some("k"), 0, 0);
+        let second = account.charge(order(5), Some("k"), 9, 0);
         assert_eq!((first.status, second.status, second.replayed), (201, 201, true));
         assert_eq!((first.body, account.charges.len()), (second.body, 1));
     }
@@ -143,16 +151,24 @@ mod tests {
     #[test]
     fn the_same_key_with_another_body_is_refused() {
         let mut account = Account::new(None);
-        account.charge(order(5), Some("k"), 0);
-        assert_eq!(account.charge(order(6), Some("k"), 1).status, 422);
+        account.charge(order(5), Some("k"), 0, 0);
+        assert_eq!(account.charge(order(6), Some("k"), 1, 0).status, 422);
         assert_eq!(account.charges.len(), 1);
+    }
+
+    #[test]
+    fn the_same_key_gets_409_while_the_first_request_executes() {
+        let mut account = Account::new(None);
+        account.charge(order(5), Some("k"), 0, 10);
+        let [during, after] = [9, 10].map(|at_us| account.charge(order(5), Some("k"), at_us, 0));
+        assert_eq!((during.status, after.status, after.replayed, account.charges.len()), (409, 201, true, 1));
     }
 
     #[test]
     fn a_key_is_forgotten_after_its_time_and_charges_again() {
         let mut account = Account::new(Some(10));
         for at_us in [0, 10, 21] {
-            account.charge(order(5), Some("k"), at_us);
+            account.charge(order(5), Some("k"), at_us, 0);
         }
         assert_eq!(account.charges.len(), 2);
     }
@@ -161,8 +177,8 @@ mod tests {
     fn a_set_charge_replaces_the_one_before() {
         let mut account = Account::new(None);
         let set = |amount| Order { sets: true, ..order(amount) };
-        assert_eq!(account.charge(set(5), None, 0).status, 201);
-        assert_eq!(account.charge(set(7), None, 0).status, 200);
+        assert_eq!(account.charge(set(5), None, 0, 0).status, 201);
+        assert_eq!(account.charge(set(7), None, 0, 0).status, 200);
         assert_eq!((account.charges.len(), account.charges[0].order.amount), (1, 7));
     }
 }

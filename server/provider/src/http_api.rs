@@ -23,6 +23,10 @@ pub const AT_US: &str = "lab-at-us";
 pub const LATE_US: &str = "lab-late-us";
 /// The header that asks for an answer that is lost: after the charge the connection is closed.
 pub const LOSE_ANSWER: &str = "lab-lose-answer";
+/// The header that says for how many microseconds of the provider's clock this request executes.
+pub const TAKES_US: &str = "lab-takes-us";
+/// The header that asks for this error status instead of a charge.
+pub const FAIL_WITH: &str = "lab-fail-with";
 /// In an answer: it was kept from an earlier request with the same key.
 pub const REPLAYED: &str = "idempotent-replayed";
 
@@ -68,7 +72,9 @@ impl Api {
         if headers.contains_key(KEY) && text(headers, KEY).is_none() {
             return refusal(400, "the idempotency key is empty or too long");
         }
-        let at_us = number(headers, AT_US).unwrap_or_default();
+        if let Some(status) = number(headers, FAIL_WITH).and_then(|status| u16::try_from(status).ok()) {
+            return refusal(status, "try again later");
+        }
         let body: Value = serde_json::from_slice(body).unwrap_or_default();
         let mut accounts = self.lock();
         match (method, path) {
@@ -78,7 +84,7 @@ impl Api {
                 Answer { status: 200, body: json!({}), replayed: false }
             }
             _ => match accounts.get_mut(account) {
-                Some(account) => serve(account, method, path, text(headers, KEY), at_us, &body),
+                Some(account) => serve(account, method, path, headers, &body),
                 None => refusal(401, "there is no such account"),
             },
         }
@@ -97,14 +103,7 @@ fn open(accounts: &mut HashMap<String, Account>, name: &str, body: &Value) -> An
     Answer { status: 201, body: json!({}), replayed: false }
 }
 
-fn serve(
-    account: &mut Account,
-    method: &Method,
-    path: &str,
-    key: Option<&str>,
-    at_us: u64,
-    body: &Value,
-) -> Answer {
+fn serve(account: &mut Account, method: &Method, path: &str, headers: &HeaderMap, body: &Value) -> Answer {
     let order = |payment: &str, sets| {
         let request = body["request"].as_str().filter(|name| is_name(name))?;
         let amount = body["amount"].as_i64()?;
@@ -121,7 +120,10 @@ fn serve(
         _ => return refusal(404, "there is no such thing here"),
     };
     match order {
-        Some(order) => account.charge(order, key, at_us),
+        Some(order) => {
+            let [at_us, takes_us] = [AT_US, TAKES_US].map(|name| number(headers, name).unwrap_or_default());
+            account.charge(order, text(headers, KEY), at_us, takes_us)
+        }
         None => refusal(400, "a charge has payment, request and amount"),
     }
 }

@@ -22,7 +22,7 @@ use tokio::task::JoinHandle;
 
 use http_api::Api;
 
-pub use http_api::{ACCOUNT, AT_US, KEY, LATE_US, LOSE_ANSWER, REPLAYED};
+pub use http_api::{ACCOUNT, AT_US, FAIL_WITH, KEY, LATE_US, LOSE_ANSWER, REPLAYED, TAKES_US};
 
 /// How many connections are served at the same time: several runs with all their actors.
 const CONNECTIONS_MAX: usize = 256;

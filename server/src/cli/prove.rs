@@ -118,7 +118,7 @@ async fn judge_everywhere(
     let mut proved = judge(headless, &card.name, cells, spec, seeds).await?;
     let has_messages = catalog.scenario(&spec.lab, &spec.scenario).is_some_and(|scenario| scenario.messages);
     let is_here = catalog.engines_of("broker").any(|engine| engine.name == NATS && engine.available);
-    if has_messages && is_here {
+    if has_messages && is_here && card.runs_on_broker(NATS) {
         let mut spec = spec.clone();
         spec.engine.broker = NATS.into();
         let through_nats = judge(headless, &card.name, cells, &spec, seeds).await?;

@@ -130,9 +130,11 @@ impl Payment<'_> {
         let mut charges = Vec::new();
         let mut unheard = Vec::new();
         let mut heard = 0;
-        for (place, call) in mail.calls.iter().enumerate().filter(|(_, call)| call.operation == id) {
+        let calls = mail.calls.iter().enumerate();
+        for (place, call) in calls.filter(|(_, call)| call.operation == id && !mail.is_deferred(call)) {
             let key = &call.request.key;
-            let is_known = mail.calls.iter().take(place).any(|earlier| earlier.request.key == *key);
+            let mut earlier = mail.calls.iter().take(place);
+            let is_known = earlier.any(|earlier| earlier.request.key == *key && !mail.is_deferred(earlier));
             if key.is_none() || !is_known {
                 charges.push(Charge::called(call, None));
                 continue;
@@ -175,10 +177,13 @@ impl Payment<'_> {
         troubles.filter(|trouble| trouble.is_refused).find_map(|refusal| {
             let before = || mail.calls.iter().filter(|call| call.seq < refusal.seq);
             let refused = before().rfind(|call| call.actor == refusal.actor)?;
-            let key = refused.request.key.as_ref()?;
+            let key = refused.request.key.as_ref().filter(|_| !mail.is_deferred(refused))?;
             // An expired key can be used again.
-            let has_key =
-                |call: &&Call| call.request.key.as_ref() == Some(key) && call.operation != refused.operation;
+            let has_key = |call: &&Call| {
+                call.request.key.as_ref() == Some(key)
+                    && call.operation != refused.operation
+                    && !mail.is_deferred(call)
+            };
             let first = before().filter(has_key).rfind(|call| call.seq < refused.seq)?;
             Some(vec![called(first), called(refused), refusal.evidence()])
         })
@@ -224,7 +229,8 @@ pub(super) fn asked_for(asked: &Published) -> Evidence {
 /// The committed writes and the calls that charged for these messages or tried to, in order.
 fn charging(mail: &Mail, ids: &[&str]) -> Vec<Evidence> {
     let mut pieces: Vec<Evidence> = ids.iter().flat_map(|id| writes(mail, id)).map(written).collect();
-    let calls = mail.calls.iter().filter(|call| ids.contains(&call.operation.as_str()));
+    let calls =
+        mail.calls.iter().filter(|call| ids.contains(&call.operation.as_str()) && !mail.is_deferred(call));
     pieces.extend(calls.map(called));
     pieces.sort_by_key(|piece| piece.seq);
     pieces

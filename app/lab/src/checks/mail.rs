@@ -18,7 +18,7 @@ use self::traces::Traces;
 use self::transit::Passage;
 use self::uncommitted::Announced;
 use crate::journal::event::{
-    Effect, Entry, Event, Fields, Message, NoAnswer, Record, Request, RowRef, Text, Value,
+    Effect, Entry, Event, Fields, Message, NoAnswer, Record, Request, RowRef, Text, Value, is_retryable,
 };
 use crate::journal::verdict::Evidence;
 use crate::spec::knobs::ACKNOWLEDGED;
@@ -47,6 +47,8 @@ pub struct Mail {
     pub passage: Passage,
     /// What was published in a transaction that came to nothing.
     pub announced: Announced,
+    /// The entries of the calls that a service did not execute, and asked to be retried.
+    deferred: HashSet<u64>,
     relays: Relays,
     /// What is known of each message by its id, and what was written for it.
     pub traces: Traces,
@@ -239,6 +241,9 @@ impl Mail {
                     format!("{} gets no confirmation for {message} from the broker.", actor()),
                 );
             }
+            Event::Skipped { .. } | Event::CommittedPast { .. } | Event::CommitRefused { .. } => {
+                self.uncommitted_offset(entry);
+            }
             Event::Tray(moved) => self.on_the_way(entry, moved),
             Event::Called { request, .. } => self.calls.push(Call {
                 seq: entry.seq,
@@ -247,6 +252,8 @@ impl Mail {
                 request: request.clone(),
             }),
             Event::CallAnswered { status, .. } if *status >= REFUSED_FROM => {
+                let call = self.calls.iter().rfind(|call| entry.actor.as_ref() == Some(&call.actor));
+                self.deferred.extend(call.filter(|_| is_retryable(*status)).map(|call| call.seq));
                 self.trouble(entry, format!("{}'s call is refused with {status}.", actor()));
             }
             Event::NoAnswer(NoAnswer { reason, .. }) => {
@@ -271,6 +278,11 @@ impl Mail {
             self.untouched.insert(actor.clone(), message.id.clone());
         }
         matches!(&entry.event, Event::Acked { message } if before.as_ref() == Some(message))
+    }
+
+    /// Whether the service did not execute a call, and asked for a retry.
+    pub(super) fn is_deferred(&self, call: &Call) -> bool {
+        self.deferred.contains(&call.seq)
     }
 
     /// The records of one table.

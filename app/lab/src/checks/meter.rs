@@ -93,6 +93,8 @@ impl Meter {
             Event::Acked { .. }
             | Event::AckLost { .. }
             | Event::Nacked { .. }
+            | Event::Skipped { .. }
+            | Event::CommitRefused { .. }
             | Event::DeadLettered(_)
             | Event::Stuck(_) => {
                 self.last_us = self.last_us.max(entry.at_us);

@@ -18,8 +18,11 @@ mod outbox;
 mod text;
 
 use crate::journal::verdict::Verdict;
-pub use broker::{DeadLettered, FAILED, Rebalanced, Redriven, Stuck, TOO_EARLY, TOO_FAR_AHEAD, UNREADABLE};
-pub use call::{NoAnswer, Request};
+pub use broker::{
+    BROKER_DELIVERIES, COMMITTED_OFFSET, DELIVERIES_SET_ASIDE, DeadLettered, FAILED, Rebalanced, Redriven,
+    Stuck, TOO_EARLY, TOO_FAR_AHEAD, TRY_LATER, UNREADABLE,
+};
+pub use call::{IN_PROGRESS, NoAnswer, Request, is_retryable};
 pub use data::{Asked, Basis, Counter, CounterRow, Lock, Outcome, Reason, Refusal, RowRef, Sale, Sql, Value};
 pub use entry::{ENTRIES_MAX, Entry, SOURCE_BYTES};
 pub use header::Header;
@@ -226,6 +229,58 @@ pub enum Event {
     KnownAlready {
         /// The message's id.
         message: Text,
+    },
+    /// A send failed before it reached the broker. The publisher retries it.
+    SendFailed {
+        /// The message's id.
+        message: Text,
+    },
+    /// The broker did not store a message of an idempotent producer, because it expected another sequence number. A
+    /// lower number is a duplicate, and is confirmed. A higher one follows a gap, and is retried.
+    OutOfSequence {
+        /// The message's id.
+        message: Text,
+        /// The number that the producer gave it, from 0 in each partition.
+        sequence: u64,
+        /// The number that the broker expected.
+        expected: u64,
+    },
+    /// A consumer's heartbeat restarted the ack timeout of the message that it is handling.
+    AckExtended {
+        /// The message's id.
+        message: Text,
+        /// When the timeout now expires, in microseconds of run time.
+        until_us: u64,
+    },
+    /// A consumer that commits offsets failed to process a message, and reads on without committing it.
+    Skipped {
+        /// The message's id.
+        message: Text,
+        /// Why it failed.
+        reason: String,
+    },
+    /// An offset commit covered a skipped message, so the broker will never redeliver it.
+    CommittedPast {
+        /// The skipped message's id.
+        message: Text,
+        /// The committed offset, which is that of the next message to read.
+        offset: u64,
+    },
+    /// The broker refused an offset commit, because the partition was reassigned after the delivery.
+    CommitRefused {
+        /// The message's id.
+        message: Text,
+        /// The generation in which it was delivered.
+        generation: u64,
+        /// The partition's generation now.
+        current: u64,
+    },
+    /// In a live run, NATS made a delivery that no consumer received. It is recorded when the run notices it.
+    SetAside {
+        /// The message's id.
+        message: Text,
+        /// The delivery count that NATS gave it, from 1.
+        delivery: u64,
     },
     /// The actor looked into its process's own memory.
     Recalled {

@@ -102,7 +102,7 @@ pub fn with(spec: &Spec, hardship: Hardship, moves: Vec<Choice>) -> Option<Spec>
         choices.truncate(struck.unwrap_or(choices.len()));
     }
     // The publisher repeats the step with the same message, so a fault on that message moves with it.
-    if matches!(hardship.kind, HardshipKind::Crash | HardshipKind::LostConfirm)
+    if matches!(hardship.kind, HardshipKind::Crash | HardshipKind::LostConfirm | HardshipKind::FailedSend)
         && hardship.at.actor == PUBLISHER
     {
         let Selector { actor, step, nth } = &hardship.at;
@@ -141,6 +141,7 @@ fn strikes_step(kind: HardshipKind, (step, event): (&str, &Event), spec: &Spec, 
         HardshipKind::LostAnswer if example.starts_with(COORDINATOR) => SERVED.contains(&step),
         HardshipKind::LostAnswer => matches!(event, Event::Called { .. }),
         HardshipKind::LostConfirm | HardshipKind::Poison => matches!(event, Event::Published { .. }),
+        HardshipKind::FailedSend => step == "publish" && matches!(event, Event::Published { .. }),
         _ => false,
     }
 }

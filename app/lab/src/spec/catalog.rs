@@ -15,6 +15,11 @@ use crate::spec::Spec;
 use challenge::Challenge;
 use lesson::Lesson;
 
+/// The name of the embedded broker in a spec.
+const EMBEDDED_BROKER: &str = "embedded";
+/// The strategies that model a feature of Kafka.
+const KAFKA_MODELS: [&str; 3] = ["idempotent-producer", "offsets-read-on", "offsets-seek-back"];
+
 /// Everything that a spec may name.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
@@ -308,6 +313,11 @@ impl StrategyCard {
         // One that breaks with other settings would say of a strategy that held that it was lucky.
         let cell = self.promises.iter().filter(is_here).find(|cell| cell.is_about(spec))?;
         Some((cell, cell.witness.as_ref()?))
+    }
+
+    /// Whether it runs on this broker. The models of Kafka need the embedded one.
+    pub fn runs_on_broker(&self, broker: &str) -> bool {
+        broker == EMBEDDED_BROKER || !KAFKA_MODELS.contains(&self.name.as_str())
     }
 
     /// Whether it plays in a scenario.

@@ -42,7 +42,7 @@ pub enum HardshipKind {
     Pause,
     /// The response to this step's call is lost: the service handles the call and closes the connection.
     LostAnswer,
-    /// The response to this step's call arrives after the broker's lease has expired.
+    /// The response to this step's call takes 600 ms, which is longer than the default ack timeout.
     LateAnswer,
     /// The broker accepts this message, or the one that this step publishes, but its confirmation is lost.
     LostConfirm,
@@ -64,6 +64,8 @@ pub enum HardshipKind {
     /// The actor's node of the lock service is partitioned from the other two for three leases, starting just before
     /// this step.
     CutNode,
+    /// This send fails before it reaches the broker, and the publisher retries it.
+    FailedSend,
 }
 
 /// A step or a message. `buyer-1/write#2` is the second write of buyer-1, and `order-7/event#2` is the second event
@@ -96,6 +98,7 @@ impl HardshipKind {
         Self::CutDatabase,
         Self::CutBroker,
         Self::CutNode,
+        Self::FailedSend,
     ];
 
     /// The kind of this name.
@@ -111,7 +114,7 @@ impl HardshipKind {
 
     /// Whether the fault applies to a publication, selected by its step or by its message.
     pub fn strikes_publication(self) -> bool {
-        matches!(self, Self::Poison | Self::LostConfirm)
+        matches!(self, Self::Poison | Self::LostConfirm | Self::FailedSend)
     }
 
     /// Whether the fault can have a duration.
@@ -122,7 +125,7 @@ impl HardshipKind {
 
 impl Hardship {
     /// The kinds, by their names in a spec.
-    pub const KINDS: [&'static str; 13] = [
+    pub const KINDS: [&'static str; 14] = [
         "crash",
         "pause",
         "lost-answer",
@@ -136,6 +139,7 @@ impl Hardship {
         "cut-database",
         "cut-broker",
         "cut-node",
+        "failed-send",
     ];
 
     /// The fault of this kind at this place; `None` for an unknown kind.

@@ -4,6 +4,10 @@
 
 /// When a consumer acknowledges a message: 0 after processing it, 1 before.
 pub const ACKNOWLEDGED: &str = "acknowledged";
+/// How long the broker waits for an acknowledgement before it redelivers.
+pub const ACK_TIMEOUT_MS: &str = "ack_timeout_ms";
+/// Its default, which also applies to a stored spec that lacks the parameter.
+pub const ACK_TIMEOUT_MS_DEFAULT: u64 = 500;
 /// Which anomaly the transactions are interleaved for.
 pub const ANOMALY: &str = "anomaly";
 /// How many take messages.
@@ -18,6 +22,8 @@ pub const DATABASE_MANNER: &str = "database_manner";
 pub const DELIVERIES_MAX: &str = "deliveries_max";
 /// What a charge is: 0 for a row of the ledger, 1 for a call to the provider.
 pub const EFFECT: &str = "effect";
+/// How many messages a publisher sends without waiting for their confirmations.
+pub const IN_FLIGHT: &str = "in_flight";
 /// When the last consumer joins.
 pub const JOINS_AT_MS: &str = "joins_at_ms";
 /// How long ids are kept; 0 for ever.

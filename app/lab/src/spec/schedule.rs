@@ -12,12 +12,12 @@ pub const NETWORK: &str = "network";
 pub const CHOICES_MAX: usize = 100_000;
 
 /// The step labels, in alphabetical order. A test checks that no run uses another; `wake` only lets time pass.
-pub const STEPS: [&str; 57] = [
+pub const STEPS: [&str; 59] = [
     "accept", "ack", "acquire", "advance", "answer", "apply", "begin", "buffer", "call", "change", "charge",
     "claim", "commit", "conclude", "connect", "drop", "fence", "fetch", "forbid", "forward", "key", "listen",
     "lock", "log", "look", "mark", "memorise", "mend", "nack", "notify", "order", "outbox", "park", "pay",
     "peek", "prune", "publish", "read", "recall", "receive", "recover", "redrive", "refund", "release",
-    "remember", "remove", "request", "reserve", "respond", "retry", "rollback", "ship", "slot", "unbuffer",
+    "remember", "remove", "request", "reserve", "respond", "retry", "rollback", "seek", "ship", "skip", "slot", "unbuffer",
     "version", "wake", "write",
 ];
 

@@ -69,7 +69,7 @@ impl<'a> Teller<'a> {
     /// Explains the entries seen so far.
     pub fn story(mut self) -> Story {
         self.forget_irrelevant();
-        let (spec, catalog, seen) = (self.spec, self.catalog, &self.seen);
+        let (spec, catalog, seen) = (&self.with_defaults(), self.catalog, &self.seen);
         let outsider = seen.outsider.as_ref().map(|(outsider, _)| outsider);
         let mut why = cause::sentences(Run { spec, catalog, excerpt: &self.excerpt, outsider }, self.verdict);
         let held = self.ruled(Ruling::Holds);
@@ -90,8 +90,9 @@ impl<'a> Teller<'a> {
             why.extend(self.undecided());
         }
 
-        let last = self.never_struck();
-        let room = SENTENCES_MAX - last.iter().len();
+        let last: Vec<Sentence> =
+            self.never_struck().into_iter().chain(notes::set_aside(spec, seen, &held)).collect();
+        let room = SENTENCES_MAX - last.len();
         // Every broken invariant is explained, however many there are.
         why.truncate(room.max(why.iter().filter(|sentence| sentence.kind == Kind::Cause).count()));
         for sentence in optional {
@@ -103,10 +104,19 @@ impl<'a> Teller<'a> {
                 why.push(sentence);
             }
         }
-        why.extend(last.filter(|_| why.len() < SENTENCES_MAX));
+        why.extend(last.into_iter().take(SENTENCES_MAX.saturating_sub(why.len())));
         let promise = guarantees::pledges(spec, self.verdict, catalog, seen, &self.excerpt);
         let next = suggestions::steps(spec, self.verdict, catalog, seen, self.choices.list(), &why);
         Story { promise, why, next }
+    }
+
+    /// The spec with the default of each parameter that was added after the run was stored.
+    fn with_defaults(&self) -> Spec {
+        let mut spec = self.spec.clone();
+        for knob in self.catalog.scenario(&spec.lab, &spec.scenario).iter().flat_map(|card| &card.knobs) {
+            spec.workload.entry(knob.name.clone()).or_insert(knob.default);
+        }
+        spec
     }
 
     /// Drops observations that mean nothing under the run's strategy.

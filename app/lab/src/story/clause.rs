@@ -4,7 +4,7 @@ use super::phrases::{Stored, field, number, operation, step, stored, who};
 use crate::checks::mail::Slot;
 use crate::journal::event::{
     Basis, Effect, Entry, Event, FenceRaised, Manner, Outcome, Reason, Refusal, RowRef, TOO_EARLY,
-    TOO_FAR_AHEAD, Tray, UNREADABLE,
+    TOO_FAR_AHEAD, TRY_LATER, Tray, UNREADABLE,
 };
 use crate::journal::hand::TrayAct;
 use crate::spec::Spec;
@@ -78,6 +78,10 @@ fn by_system(entry: &Entry, spec: &Spec) -> Option<Clause> {
         Event::AckLost { message } => Clause::new(format!("the acknowledgement of {message}"), "was lost"),
         Event::ConfirmLost { message } => {
             Clause::new(format!("the broker's confirmation of {message}"), "was lost")
+        }
+        Event::SendFailed { message } => Clause::new(format!("the send of {message}"), "failed"),
+        Event::CommitRefused { generation, .. } => {
+            broker(format!("refused {actor}'s commit from generation {generation}"))
         }
         Event::Tray(moved) => Clause::new("the network", in_transit(moved)?),
         Event::DeadLettered(letter) => {
@@ -177,10 +181,16 @@ fn on_messages(entry: &Entry) -> Option<String> {
         Event::Published { message, .. } => format!("published {}", message.id),
         Event::Delivered { message, .. } => format!("received {}", message.id),
         Event::Acked { message } => format!("acknowledged {message}"),
+        Event::Skipped { message, .. } => format!("skipped {message} after a failure"),
+        Event::CommittedPast { message, offset } => format!("committed offset {offset}, past {message}"),
+        Event::Nacked { message, .. } if step(entry) == "seek" => {
+            format!("failed to process {message} and went back to its offset")
+        }
         Event::Nacked { message, reason, .. } => match reason.as_str() {
             UNREADABLE => format!("rejected {message} as unreadable"),
             TOO_EARLY => format!("requeued {message} because its predecessor was missing"),
             TOO_FAR_AHEAD => format!("requeued {message} as too far ahead for the buffer"),
+            TRY_LATER => format!("returned {message} for a retry"),
             _ => format!("failed to process {message}"),
         },
         Event::Recalled { message, known: false } => format!("did not find {message} in its cache"),

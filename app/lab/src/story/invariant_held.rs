@@ -4,12 +4,12 @@ mod protection;
 mod writes;
 
 use super::clause::cited;
-use super::observations::{Seen, Sight};
+use super::observations::{CONSUMER, Seen, Sight};
 use super::phrases::{capitalised, listed, operation, who};
 use super::{Counted, Kind, Sentence};
 use crate::journal::event::{Entry, Event};
-use crate::spec::Spec;
 use crate::spec::catalog::Catalog;
+use crate::spec::{Spec, knobs};
 
 /// Invariants that a transaction can still break after it has waited for a row.
 pub(super) const HARMED_BY_WAITS: [&str; 3] = ["no-lost-write", "no-lost-update", "money-conserved"];
@@ -18,7 +18,7 @@ const FAULTS_MAX: usize = 3;
 /// The most protections that are described.
 const PROTECTIONS_MAX: usize = 2;
 /// The kinds of fault, those that cause others first.
-const FAULTS: [Counted; 12] = [
+const FAULTS: [Counted; 13] = [
     Counted::Outages,
     Counted::Crashes,
     Counted::Standstills,
@@ -26,6 +26,7 @@ const FAULTS: [Counted; 12] = [
     Counted::Unanswered,
     Counted::Declined,
     Counted::Rebalances,
+    Counted::CommitsRefused,
     Counted::Stuck,
     Counted::Overtaken,
     Counted::Doubled,
@@ -82,6 +83,8 @@ const FAMILIES: [Family; 5] = [
             Counted::KnownToInbox,
             Counted::KnownToBroker,
             Counted::KnownToProvider,
+            Counted::InProgress,
+            Counted::Heartbeats,
             Counted::KnownToMemory,
             Counted::KnownToRow,
             Counted::Gated,
@@ -97,6 +100,7 @@ const FAMILIES: [Family; 5] = [
         ],
         hazards: &[Counted::Overtaken, Counted::Doubled, Counted::TurnedAway],
         protections: &[
+            Counted::OutOfSequence,
             Counted::LeftAlone,
             Counted::LookedFirst,
             Counted::Buffered,
@@ -179,6 +183,7 @@ pub(super) fn sentences(
     let found = kinds.iter().filter_map(|of| protection::sentence(*of, seen.sight(*of)?, spec, held));
     let mut guards: Vec<Sentence> = overlap.into_iter().chain(tracked).chain(found).collect();
     guards.extend(refused_insert(spec, seen, held).into_iter().chain(retried(spec, seen, held)));
+    guards.extend(in_time(spec, seen, held));
     guards.retain(|guard| !guard.entries.iter().all(|seq| said.contains(seq)));
     // A deadlock leads, since it is what the reader would want to fix.
     let deadlock = seen.sight(Counted::Deadlocks).and_then(|sight| sight.first.last());
@@ -246,6 +251,24 @@ fn refused_insert(spec: &Spec, seen: &Seen, about: &[String]) -> Option<Sentence
 fn retried(spec: &Spec, seen: &Seen, about: &[String]) -> Option<Sentence> {
     let [failure, success] = seen.retried.as_slice() else { return None };
     let text = format!("{}, and a retry succeeded [{}].", cited(failure, spec)?, success.seq);
+    Some(Sentence::new(Kind::Protection, text, about.to_vec()))
+}
+
+/// A longer ack timeout outlasted a slow response or a process pause, so nothing was redelivered.
+fn in_time(spec: &Spec, seen: &Seen, about: &[String]) -> Option<Sentence> {
+    let timeout_ms = spec.knob(knobs::ACK_TIMEOUT_MS);
+    if timeout_ms <= knobs::ACK_TIMEOUT_MS_DEFAULT || seen.any(&[Counted::Doubled, Counted::Heartbeats]) {
+        return None;
+    }
+    let is_handling = |pause: &&Entry| pause.operation.is_some() && who(pause).starts_with(CONSUMER);
+    let pause = || seen.sight(Counted::Standstills)?.first.last().filter(is_handling);
+    let delay = seen.late_answer.as_ref().or_else(pause)?;
+    let text = format!(
+        "{} was slow with {} [{}], but the ack timeout of {timeout_ms} ms had not expired, so the broker did not redeliver it.",
+        who(delay),
+        operation(delay),
+        delay.seq
+    );
     Some(Sentence::new(Kind::Protection, text, about.to_vec()))
 }
 

@@ -112,3 +112,15 @@ fn departures(seen: &Seen, about: &[String]) -> Option<Sentence> {
     );
     Some(Sentence::new(Kind::Trouble, text, about.to_vec()).counting(Counted::Departures, sight.times))
 }
+
+/// The deliveries of NATS that the run did not pass to a consumer.
+pub(super) fn set_aside(spec: &Spec, seen: &Seen, about: &[String]) -> Option<Sentence> {
+    let (seq, made, unused) = seen.set_aside.filter(|(.., unused)| *unused > 0)?;
+    let reason = if spec.is_scheduled() {
+        "NATS keeps real time, while the virtual clock decides which delivery is due"
+    } else {
+        "no consumer received them, and the journal lists each"
+    };
+    let text = format!("NATS made {made} deliveries, and the run set {unused} aside [{seq}]: {reason}.");
+    Some(Sentence::new(Kind::Trouble, text, about.to_vec()))
+}

@@ -27,7 +27,9 @@ use super::skipped_writes::Looked;
 use super::snapshot::Snapshot;
 use super::version_gate::Gate;
 use crate::checks::mail::is_relay;
-use crate::journal::event::{Effect, Entry, Event, Header, Manner, Port, Refusal, Text};
+use crate::journal::event::{
+    BROKER_DELIVERIES, DELIVERIES_SET_ASIDE, Effect, Entry, Event, Header, Manner, Port, Refusal, Text,
+};
 use crate::journal::hand::NETWORK;
 use faults::Mishaps;
 use kinds::{counted, hardship};
@@ -36,7 +38,7 @@ use kinds::{counted, hardship};
 const REMEMBER: &str = "remember";
 
 /// How those are called who take messages, before their numbers.
-const CONSUMER: &str = "consumer-";
+pub(super) const CONSUMER: &str = "consumer-";
 
 /// An overlap has a read, another actor's write, and an attempted write.
 const OVERLAP_ENTRIES: usize = 3;
@@ -77,6 +79,10 @@ pub(super) struct Seen {
     pub refused_insert: Option<Entry>,
     /// The first send without an outbox that did not reach the broker, and the retry that did.
     pub retried: Vec<Entry>,
+    /// The first response of the provider that was late.
+    pub late_answer: Option<Entry>,
+    /// The final read of a run through NATS, with how many deliveries NATS made and how many were set aside.
+    pub set_aside: Option<(u64, u64, u64)>,
     /// An outbox row that committed late.
     pub late_commit: LateCommit,
     /// An outbox row that waited for an older transaction.
@@ -159,6 +165,9 @@ impl Seen {
         self.caveats.see(entry, &self.post);
         self.turns.see(entry);
         let late = self.mishaps.see(entry).then_some("late-answer");
+        if late.is_some() && self.late_answer.is_none() {
+            self.late_answer = Some(entry.clone());
+        }
         let kind = hardship(&entry.event).filter(|_| !self.is_of_outage(entry)).or(late);
         if let Some(kind) = kind.filter(|kind| !self.struck.contains(kind)) {
             self.struck.push(kind);
@@ -171,6 +180,12 @@ impl Seen {
 
             // What the seed or the spec does to a message is no move.
             Event::Tray(_) => self.was_tray_used |= entry.choice().is_some(),
+            Event::FinalRead { .. } => {
+                let count = |name: &str| entry.raw.get(name)?.parse::<u64>().ok();
+                if let Some((made, unused)) = count(BROKER_DELIVERIES).zip(count(DELIVERIES_SET_ASIDE)) {
+                    self.set_aside = Some((entry.seq, made, unused));
+                }
+            }
             Event::Interrupted { reason } => self.cut = Some((entry.seq, reason.clone())),
             Event::OutageBegan(outage) => {
                 self.was_out.insert(outage.port);

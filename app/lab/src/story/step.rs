@@ -1,7 +1,7 @@
 //! Describes in plain words a step that an actor did not reach, such as `ack`.
 
 /// Steps, and what is done in each. A name that means one thing to a relay and another to a saga is not here.
-const DEEDS: [(&str, &str); 19] = [
+const DEEDS: [(&str, &str); 21] = [
     ("ack", "acknowledge"),
     ("answer", "read the response"),
     ("apply", "apply the event"),
@@ -19,7 +19,9 @@ const DEEDS: [(&str, &str); 19] = [
     ("remember", "record the message id"),
     ("reserve", "reserve the goods"),
     ("respond", "respond"),
+    ("seek", "seek back"),
     ("ship", "ship"),
+    ("skip", "skip the event"),
     ("write", "write"),
 ];
 

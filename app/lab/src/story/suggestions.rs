@@ -1,6 +1,7 @@
 //! Suggests what to try next: a fix on the same schedule, a harder setting or a violated assumption.
 
 mod attempts;
+mod clients;
 mod fixes;
 mod isolation;
 mod same_schedule;
@@ -114,6 +115,14 @@ impl Asked<'_> {
         if let Some(cure) = self.cure_of_the_classic() {
             steps.retain(|step| step.text != cure.text);
             steps.insert(0, cure);
+        }
+        if let Some(seek) = asked.seek_back(broken) {
+            steps.retain(|step| step.text != seek.text);
+            steps.insert(0, seek);
+        }
+        // A setting treats the symptom, so it follows the best strategy.
+        if let Some(setting) = asked.one_in_flight(broken).or_else(|| asked.longer_ack_timeout(broken)) {
+            steps.insert(steps.len().min(1), setting);
         }
         if let Some(level) = asked.weakest_level(broken) {
             steps.retain(|step| step.title != level.title);

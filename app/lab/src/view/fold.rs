@@ -275,7 +275,12 @@ impl Stage {
                 // Who takes several messages at once works on all of them.
                 while self.close(lane, SpanKind::Operation, entry) {}
             }
-            Event::Acked { .. } | Event::AckLost { .. } | Event::Nacked { .. } | Event::DeadLettered(_) => {
+            Event::Acked { .. }
+            | Event::AckLost { .. }
+            | Event::Nacked { .. }
+            | Event::Skipped { .. }
+            | Event::CommitRefused { .. }
+            | Event::DeadLettered(_) => {
                 self.close(lane, SpanKind::Operation, entry);
             }
             Event::OperationEnded { .. } => drop(self.close(lane, SpanKind::Operation, entry)),

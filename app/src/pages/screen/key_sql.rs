@@ -97,9 +97,13 @@ fn rows<'a>(entries: impl DoubleEndedIterator<Item = &'a Entry>) -> Vec<Row> {
 fn step(entry: &Entry) -> Option<Vec<(Weight, String)>> {
     match entry.event {
         _ if !entry.sql.is_empty() => Some(shortened(&entry.sql)),
-        Event::Crashed | Event::AckLost { .. } | Event::ConfirmLost { .. } | Event::NoAnswer(_) => {
-            Some(vec![(Weight::Aside, words::comment(&flow::done(entry)?))])
-        }
+        Event::Crashed
+        | Event::AckLost { .. }
+        | Event::ConfirmLost { .. }
+        | Event::SendFailed { .. }
+        | Event::Skipped { .. }
+        | Event::CommittedPast { .. }
+        | Event::NoAnswer(_) => Some(vec![(Weight::Aside, words::comment(&flow::done(entry)?))]),
         _ => None,
     }
 }

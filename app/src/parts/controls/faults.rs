@@ -22,12 +22,13 @@ const ENTRIES_MAX: usize = 400;
 /// A kind of fault: its key in the query, the test id of its text field, and that field's texts.
 type Kind = (&'static str, &'static str, words::Field);
 
-const KINDS: [Kind; 13] = [
+const KINDS: [Kind; 14] = [
     ("crash", testids::CRASH, words::CRASH),
     ("pause", testids::PAUSE, words::STANDSTILL),
     ("lost-answer", testids::LOST_ANSWER, words::LOST_ANSWER),
     ("late-answer", testids::LATE_ANSWER, words::LATE_ANSWER),
     ("lost-confirm", testids::LOST_CONFIRM, words::LOST_CONFIRM),
+    ("failed-send", testids::FAILED_SEND, words::FAILED_SEND),
     ("poison", testids::POISON, words::POISON),
     ("late-message", testids::MESSAGES[0], words::LATE_MESSAGE),
     ("double-message", testids::MESSAGES[1], words::DOUBLE_MESSAGE),

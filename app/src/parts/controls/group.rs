@@ -30,11 +30,10 @@ impl Group {
             | "sequence" | "services" | "tellers" | "transaction" | "writing" => Self::Main,
             "balance" | "changes" | "corrections" | "pairs" | "partitions" | "products" | "purchases"
             | "relays" | "singles" | "steps" | "think_ms" | "transfers" => Self::Workload,
-            "clock_skew_ms" | "crashes" | "declined" | "doubled" | "failures" | "grows_at_ms"
-            | "held_back" | "joins_at_ms" | "late_answers" | "outsider" | "pauses" | "rebalance"
-            | "relay_killed_ms" | "sold_out" | "stuck" | "unanswered" | "unshippable" | "wrong_key" => {
-                Self::RandomFaults
-            }
+            "clock_skew_ms" | "crashes" | "declined" | "doubled" | "failed_sends" | "provider_errors"
+            | "failures" | "grows_at_ms" | "held_back" | "joins_at_ms" | "late_answers" | "outsider"
+            | "pauses" | "rebalance" | "relay_killed_ms" | "sold_out" | "stuck" | "unanswered"
+            | "unshippable" | "wrong_key" => Self::RandomFaults,
             _ if ["database_", "lost_", "outage_", "poison", "slot_"]
                 .iter()
                 .any(|start| name.starts_with(start)) =>

@@ -90,7 +90,13 @@ fn is_listed(entry: &Entry) -> bool {
             )
             || matches!(
                 entry.event,
-                Event::AckLost { .. } | Event::ConfirmLost { .. } | Event::Nacked { .. }
+                Event::AckLost { .. }
+                    | Event::ConfirmLost { .. }
+                    | Event::Nacked { .. }
+                    | Event::SendFailed { .. }
+                    | Event::OutOfSequence { .. }
+                    | Event::Skipped { .. }
+                    | Event::CommitRefused { .. }
             )
             || matches!(entry.event, Event::DeadLettered(_) | Event::Redriven(_))
             || matches!(entry.event, Event::LeaseGranted { .. } | Event::LeaseReleased(_));

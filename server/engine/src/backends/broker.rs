@@ -9,23 +9,26 @@
 //! Actors reach a broker through the simulated [`network`], which is the same before every broker.
 
 pub mod embedded;
+pub mod group;
 pub mod ledger;
 pub mod named;
 pub mod nats;
 pub mod network;
+pub(crate) mod producer;
 pub mod standing;
 mod topology;
 pub mod tray;
 
 use futures::future::BoxFuture;
-use lab::event::Message;
+use lab::event::{Message, Text};
 
 use crate::backends::store::PortError;
+use group::ConsumerGroup;
 pub use topology::{Topology, forwarder};
 use tray::Tray;
 
-/// How long a consumer may keep a message before it is handed out again, in microseconds of run time.
-pub const LEASE_US: u64 = 500_000;
+/// The default ack timeout, in microseconds of run time.
+pub const LEASE_US: u64 = lab::knobs::ACK_TIMEOUT_MS_DEFAULT * 1_000;
 /// The most messages that one run's broker keeps.
 pub const MESSAGES_MAX: usize = 300_000;
 
@@ -151,6 +154,24 @@ pub enum Refused {
     Lost(PortError),
 }
 
+/// A delivery that a real broker made, and that no consumer received.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct SetAside {
+    /// The message's id.
+    pub message: Text,
+    /// The broker's own delivery count for that message, from 1.
+    pub delivery: u64,
+}
+
+/// How many deliveries a real broker made in a run.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct DeliveryCount {
+    /// All of them, by the broker's own count.
+    pub made: u64,
+    /// Those that no consumer received.
+    pub set_aside: u64,
+}
+
 /// One run's share of a message broker. Times are run times in microseconds.
 pub trait Broker: Send + Sync {
     /// The broker and its version, with what a reader of the run must know.
@@ -195,6 +216,27 @@ pub trait Broker: Send + Sync {
         again_us: u64,
         reason: &'a str,
     ) -> BoxFuture<'a, Result<Option<DeadLetter>, PortError>>;
+    /// Restarts a delivery's ack timeout, and returns when it now expires. `None` if the message has been redelivered
+    /// or acknowledged since, or if the broker has no heartbeats.
+    fn extend<'a>(
+        &'a self,
+        _delivery: &'a Delivery,
+        _now_us: u64,
+    ) -> BoxFuture<'a, Result<Option<u64>, PortError>> {
+        Box::pin(async { Ok(None) })
+    }
+    /// The broker's offset commits, if it has them.
+    fn group(&self) -> Option<&dyn ConsumerGroup> {
+        None
+    }
+    /// Returns the deliveries that were set aside since the last call.
+    fn take_set_aside(&self) -> Vec<SetAside> {
+        Vec::new()
+    }
+    /// Counts a real broker's deliveries at the end of the run, and sets aside those that are left over.
+    fn count_deliveries(&self) -> BoxFuture<'_, Result<Option<DeliveryCount>, PortError>> {
+        Box::pin(async { Ok(None) })
+    }
     /// The dead letters, in the order of their source.
     fn dead_letters(&self) -> BoxFuture<'_, Result<Vec<DeadLetter>, PortError>>;
     /// Publishes a dead letter anew, behind everything that is there.

@@ -45,6 +45,15 @@ pub struct Circumstances {
     pub late_us: u64,
 }
 
+/// How the provider executes one call.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub(crate) struct Execution {
+    /// How long it takes, in microseconds of run time. Meanwhile the provider answers 409 to the same key.
+    pub takes_us: u64,
+    /// The status with which it fails without charging.
+    pub fails_with: Option<u16>,
+}
+
 /// What the provider answered.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Answered {
@@ -82,7 +91,17 @@ impl Account {
 
     /// Sends a request. It is on its way when this returns, and served whenever the provider comes to it.
     pub fn call(&self, request: &Request, circumstances: Circumstances) -> Call {
-        Call { task: tokio::spawn(exchange(self.clone(), request.clone(), circumstances)) }
+        self.call_with(request, circumstances, Execution::default())
+    }
+
+    /// The same for a call that is slow or fails.
+    pub(crate) fn call_with(
+        &self,
+        request: &Request,
+        circumstances: Circumstances,
+        execution: Execution,
+    ) -> Call {
+        Call { task: tokio::spawn(exchange(self.clone(), request.clone(), circumstances, execution)) }
     }
 
     /// The ledger, oldest charge first, with the request that asked for it.
@@ -113,7 +132,8 @@ impl Account {
 
     async fn ask(&self, method: &str, path: &str, body: Fields) -> Result<(Request, Bytes), PortError> {
         let request = Request { method: method.into(), path: path.into(), key: None, body };
-        let exchanged = exchange(self.clone(), request.clone(), Circumstances::default());
+        let exchanged =
+            exchange(self.clone(), request.clone(), Circumstances::default(), Execution::default());
         match tokio::time::timeout(PATIENCE, exchanged).await {
             Ok(Ok((answer, bytes))) if answer.status < 400 => Ok((request, bytes)),
             Ok(Ok((answer, _))) => {
@@ -134,11 +154,15 @@ impl Call {
     /// # Errors
     /// When the connection ends without one, or no answer comes in time.
     pub async fn answer(&mut self, at_most: Duration) -> Result<Answered, NoAnswer> {
-        match tokio::time::timeout(at_most, &mut self.task).await {
-            Ok(Ok(exchanged)) => exchanged.map(|(answered, _)| answered),
-            Ok(Err(error)) => Err(NoAnswer(error.to_string())),
-            Err(_) => Err(NoAnswer("no answer came in time".into())),
-        }
+        self.answer_within(at_most).await.unwrap_or_else(|| Err(NoAnswer("no answer came in time".into())))
+    }
+
+    /// The same, with `None` if the call is still on its way, and can be awaited again.
+    pub(crate) async fn answer_within(&mut self, at_most: Duration) -> Option<Result<Answered, NoAnswer>> {
+        Some(match tokio::time::timeout(at_most, &mut self.task).await.ok()? {
+            Ok(exchanged) => exchanged.map(|(answered, _)| answered),
+            Err(error) => Err(NoAnswer(error.to_string())),
+        })
     }
 }
 
@@ -153,11 +177,12 @@ async fn exchange(
     account: Account,
     request: Request,
     circumstances: Circumstances,
+    execution: Execution,
 ) -> Result<(Answered, Bytes), NoAnswer> {
     let lost = |_| NoAnswer("the connection was closed".into());
     let stream = TcpStream::connect(account.address).await.map_err(lost_io)?;
     let (mut sender, connection) = http1::handshake(TokioIo::new(stream)).await.map_err(lost)?;
-    let message = message(&account, &request, circumstances)?;
+    let message = message(&account, &request, circumstances, execution)?;
     let answered = async {
         let response = sender.send_request(message).await.map_err(lost)?;
         let status = response.status().as_u16();
@@ -179,6 +204,7 @@ fn message(
     account: &Account,
     request: &Request,
     circumstances: Circumstances,
+    execution: Execution,
 ) -> Result<hyper::Request<Full<Bytes>>, NoAnswer> {
     let mut message = hyper::Request::builder()
         .method(request.method.as_str())
@@ -192,6 +218,12 @@ fn message(
     }
     if circumstances.late_us > 0 {
         message = message.header(provider::LATE_US, circumstances.late_us);
+    }
+    if execution.takes_us > 0 {
+        message = message.header(provider::TAKES_US, execution.takes_us);
+    }
+    if let Some(status) = execution.fails_with {
+        message = message.header(provider::FAIL_WITH, status);
     }
     if circumstances.is_lost {
         message = message.header(provider::LOSE_ANSWER, "1");

@@ -5,14 +5,16 @@
 
 use std::time::Duration;
 
-use lab::event::{Effect, Event, Fields, Message, NoAnswer, Record, Refusal, Request, RowRef, Text, Value};
+use lab::event::{
+    Effect, Event, Fields, Message, NoAnswer, Record, Refusal, Request, RowRef, Text, Value, is_retryable,
+};
 use lab::names::{LEDGER, PAYMENTS};
 use lab::spec::HardshipKind;
 
 use super::records::fields;
 use super::{Delivery, Halt, Tools};
 use crate::Error;
-use crate::backends::provider::{Answered, CHARGES_PATH, Call, Circumstances};
+use crate::backends::provider::{Answered, CHARGES_PATH, Call, Circumstances, Execution};
 use crate::backends::store::WhenThere;
 use crate::backends::store::table::Overwrite;
 use crate::schedule::message::Held;
@@ -23,8 +25,12 @@ pub(super) const LOST_KNOB: &str = "lost_answers";
 const LATE_KNOB: &str = "late_answers";
 /// From this delivery on the seed loses no answer, so that every run ends.
 pub(super) const LOSSES_MAX: u64 = 4;
-/// The delay of a late answer, in microseconds of run time: longer than the broker's lease, so that another consumer
-/// has the message by then.
+/// The setting for calls that fail with a retryable status, likewise.
+const ERRORS_KNOB: &str = "provider_errors";
+/// The statuses of such calls, by turns.
+const ERRORS: [u16; 2] = [429, 503];
+/// How long a slow call executes, in microseconds of run time: longer than the default ack timeout, so that another
+/// consumer has the message by then.
 const LATE_US: u64 = 600_000;
 /// How long a consumer waits for an answer, in microseconds of run time.
 const PATIENCE_US: u64 = 2_000_000;
@@ -63,7 +69,7 @@ impl Tools {
             ]);
             let path = format!("{CHARGES_PATH}/{}", payment.key);
             let request = Request { method: "PUT".into(), path, key: None, body };
-            return self.ask_provider(request, delivery).await.map(drop);
+            return is_accepted(self.ask_provider(request, delivery).await?.status).map(drop);
         }
         let fields = self.payment_row(payment, payment.number("amount"), payment.version);
         let keep = &[("version", "previous_version")];
@@ -105,8 +111,16 @@ impl Tools {
     /// belongs to another request.
     ///
     /// # Errors
-    /// As [`Tools::charge`].
+    /// As [`Tools::charge`], and when the provider asks for a retry.
     pub async fn call_provider(&mut self, delivery: &Delivery, key: Option<&str>) -> Result<bool, Halt> {
+        is_accepted(self.post_charge(delivery, key).await?)
+    }
+
+    /// The same call, which returns the HTTP status of any response.
+    ///
+    /// # Errors
+    /// As [`Tools::charge`].
+    pub async fn post_charge(&mut self, delivery: &Delivery, key: Option<&str>) -> Result<u16, Halt> {
         let payment = &delivery.message;
         let body = fields([
             ("payment", Value::Text(payment.key.clone())),
@@ -115,7 +129,7 @@ impl Tools {
         ]);
         let (method, path, key) = ("POST".into(), CHARGES_PATH.into(), key.map(Text::from));
         let answered = self.ask_provider(Request { method, path, key, body }, delivery).await?;
-        Ok(answered.status < 400)
+        Ok(answered.status)
     }
 
     /// Writes a sentence for people into the journal.
@@ -144,27 +158,31 @@ impl Tools {
     async fn ask_provider(&mut self, request: Request, delivery: &Delivery) -> Result<Answered, Halt> {
         let mut draft = self.come_to("call", None).await?;
         let step = draft.step.clone().unwrap_or_default();
-        let late_us = if self.is_late(&step, delivery) { LATE_US * self.turn.stretch() } else { 0 };
+        let fails_with = self.error_status(&step, delivery);
+        let is_late = fails_with.is_none() && self.is_late(&step, delivery);
+        let late_us = if is_late { LATE_US * self.turn.stretch() } else { 0 };
         let is_virtual = self.turn.is_directed();
-        let is_lost = self.is_answer_lost(&step, delivery);
+        let is_lost = fails_with.is_none() && self.is_answer_lost(&step, delivery);
         let circumstances =
             Circumstances { at_us: self.now_us, is_lost, late_us: if is_virtual { 0 } else { late_us } };
         let account = self.account.clone();
         let account = account.ok_or_else(|| Halt::Broken(Error::new("this run has no payment provider")))?;
-        let mut call = account.call(&request, circumstances);
+        let mut call =
+            account.call_with(&request, circumstances, Execution { takes_us: late_us, fails_with });
         let patience = Duration::from_micros(PATIENCE_US * self.turn.stretch());
         // In virtual time, the request is served before any other actor moves.
         let early = if is_virtual { Some(call.answer(patience).await) } else { None };
         draft.event = Event::Called { request, to: None };
         self.turn.answered(draft, Held::Same).await?;
         if is_virtual && late_us > 0 {
-            self.turn.sleep(late_us).await?;
+            self.sleep_with_heartbeat(delivery, late_us).await?;
         }
-        self.take_answer(call, early, patience, is_lost).await
+        self.take_answer(delivery, call, early, patience, is_lost).await
     }
 
     async fn take_answer(
         &mut self,
+        delivery: &Delivery,
         mut call: Call,
         early: Option<Result<Answered, crate::backends::provider::NoAnswer>>,
         patience: Duration,
@@ -174,7 +192,7 @@ impl Tools {
         let mut draft = self.come_to("answer", None).await?;
         let answer = match early {
             Some(answer) => answer,
-            None => call.answer(patience).await,
+            None => self.answer_with_heartbeat(delivery, &mut call, patience).await?,
         };
         draft.event = match &answer {
             Ok(Answered { status, replayed, body }) => {
@@ -186,6 +204,17 @@ impl Tools {
         self.turn.answered(draft, Held::Same).await?;
         // Without an answer the outcome is unknown, so the message is not acknowledged and is redelivered.
         answer.map_err(|_| Halt::Refused(Refusal::TimedOut))
+    }
+
+    /// The status with which the seed makes this call fail, unless the spec names the call for another fault.
+    fn error_status(&self, step: &str, delivery: &Delivery) -> Option<u16> {
+        let is_named = [HardshipKind::LostAnswer, HardshipKind::LateAnswer]
+            .iter()
+            .any(|kind| self.is_asked_at(step, *kind));
+        let fails = !is_named
+            && delivery.number < LOSSES_MAX
+            && self.is_drawn("provider-error", delivery, ERRORS_KNOB);
+        fails.then(|| ERRORS[usize::from(delivery.number.is_multiple_of(2))])
     }
 
     fn is_answer_lost(&self, step: &str, delivery: &Delivery) -> bool {
@@ -201,6 +230,11 @@ impl Tools {
     fn is_drawn(&self, what: &str, delivery: &Delivery, knob: &str) -> bool {
         self.dice.below(&[what, &attempt_of(delivery)], 100) < self.spec.knob(knob)
     }
+}
+
+/// Whether the provider charged. A retryable status is an error, so that the message is not acknowledged.
+fn is_accepted(status: u16) -> Result<bool, Halt> {
+    if is_retryable(status) { Err(Halt::Refused(Refusal::Busy)) } else { Ok(status < 400) }
 }
 
 /// A name for one delivery of one copy of a message.

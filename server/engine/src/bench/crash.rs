@@ -176,7 +176,8 @@ impl Tools {
         Ok(began_us)
     }
 
-    /// A lease of the lock service or of the broker; where there are none, what counts as silence all the same.
+    /// The lock service's lease or the default ack timeout. A pause does not grow with the spec's ack timeout, so that a
+    /// longer one can be tried against the same fault.
     fn longest_lease_us(&self) -> u64 {
         let silence_us = LEASE_US * self.turn.stretch();
         match self.lease_us() {
@@ -201,7 +202,7 @@ impl Tools {
         self.rows.forget_reads();
         self.database.listener = None;
         self.memory.clear();
-        self.messages.reset_backoff();
+        self.messages.restart();
         draft.event = Event::Crashed;
         self.hand_in(draft, Held::Nothing, None).await.map(drop)
     }

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use hashbrown::HashMap;
+use hashbrown::{HashMap, HashSet};
 use lab::event::{DeadLettered, Event, FAILED, Message, Rebalanced, Stuck, Text, Tray, UNREADABLE, Value};
 use lab::hand::{NETWORK, TrayAct};
 use lab::spec::HardshipKind;
@@ -11,7 +11,8 @@ use super::causal_order::sender_heard;
 use super::{Delivery, Halt, Operation, Tools};
 use crate::Error;
 use crate::backends::broker::network::{Arrived, GivenBack, Network};
-use crate::backends::broker::{DeadLetter, Place, Prospect, Refused, Taken};
+use crate::backends::broker::producer::Sequences;
+use crate::backends::broker::{DeadLetter, Place, Prospect, Refused, SetAside, Taken};
 use crate::journal::recorder::Draft;
 use crate::schedule::live::Work;
 use crate::schedule::message::Held;
@@ -53,18 +54,32 @@ pub(super) struct Messages {
     pub network: Arc<Network>,
     /// Whether any actor of the run consumes messages.
     pub has_consumers: bool,
-    /// When each message whose confirmation was lost was first sent.
+    /// When each message that had to be sent again was first sent.
     unconfirmed: HashMap<Text, u64>,
     /// How many publishes in a row did not reach the broker.
     failures: u32,
+    /// The messages whose first send the seed has made fail.
+    pub failed_sends: HashSet<Text>,
+    /// The sequence numbers of an idempotent producer.
+    pub sequences: Option<Sequences>,
+    /// Whether the consumer sends heartbeats for its current delivery.
+    pub has_heartbeat: bool,
 }
 
 impl Messages {
     pub fn new(network: Arc<Network>, has_consumers: bool) -> Self {
-        Self { network, has_consumers, unconfirmed: HashMap::new(), failures: 0 }
+        Self {
+            network,
+            has_consumers,
+            unconfirmed: HashMap::new(),
+            failures: 0,
+            failed_sends: HashSet::new(),
+            sequences: None,
+            has_heartbeat: false,
+        }
     }
 
-    /// When a message was first sent, if its confirmation was lost.
+    /// When a message was first sent, if this is a retry.
     fn first_sent_us(&self, id: &Text) -> Option<u64> {
         self.unconfirmed.get(id).copied()
     }
@@ -73,8 +88,10 @@ impl Messages {
         self.failures = if reached_broker { 0 } else { self.failures + 1 };
     }
 
-    pub fn reset_backoff(&mut self) {
+    /// The process crashed.
+    pub fn restart(&mut self) {
         self.failures = 0;
+        self.sequences.iter_mut().for_each(Sequences::restart);
     }
 
     /// The polling interval, doubled for each further failure to reach the broker.
@@ -85,12 +102,20 @@ impl Messages {
 }
 
 impl Tools {
-    /// Publishes a message. False when the broker is unreachable or its confirmation is lost; in the second case, the
+    /// Publishes a message. False when it was not stored or its confirmation is lost; the
     /// publisher cannot know whether the message arrived.
     ///
     /// # Errors
     /// When the process dies, or the broker is full.
     pub async fn publish(&mut self, message: &Message) -> Result<bool, Halt> {
+        let is_confirmed = self.send_once(message).await?;
+        if let Some(sequences) = self.messages.sequences.as_mut().filter(|_| is_confirmed) {
+            sequences.confirmed(&message.id);
+        }
+        Ok(is_confirmed)
+    }
+
+    async fn send_once(&mut self, message: &Message) -> Result<bool, Halt> {
         self.rest_before(Work::Publication).await;
         self.steps.about = Some(message.id.clone());
         let mut draft = self.come_to("publish", None).await?;
@@ -99,6 +124,11 @@ impl Tools {
         // What is sent again was stamped when it was sent first.
         let sent_us = self.messages.first_sent_us(&message.id).unwrap_or(self.now_us);
         let message = self.poisoned(stamped(message, sent_us), &step);
+        if let Some((event, is_confirmed)) = self.stops_send(&message, &step) {
+            self.messages.unconfirmed.insert(message.id, sent_us);
+            draft.event = event;
+            return self.tell(draft).await.map(|()| is_confirmed);
+        }
         let now_us = self.now_us;
         let late_us = self.messages.network.late_us(&message, now_us);
         let is_lost = self.loses_confirmation(&message, &step);
@@ -121,6 +151,7 @@ impl Tools {
         match place {
             Ok(place) => {
                 self.messages.network.broker().published_as(place, seq);
+                self.messages.sequences.iter_mut().for_each(|sequences| sequences.stored(&id));
                 self.tell_held_back(&id, now_us, late_us).await?;
                 self.turn.changed();
                 self.confirm(id, is_lost, sent_us).await
@@ -176,6 +207,7 @@ impl Tools {
     pub(crate) async fn receive(&mut self, consumer: u64) -> Result<Option<Delivery>, Halt> {
         self.operation = Operation::default();
         self.batch.discard();
+        self.messages.has_heartbeat = false;
         self.rest_before(Work::Delivery).await;
         if !self.turn.is_directed() {
             return self.next_delivery(consumer).await;
@@ -246,7 +278,19 @@ impl Tools {
             }
         };
         self.tell(draft).await?;
+        self.tell_set_aside().await?;
         Ok(delivery)
+    }
+
+    /// Records the deliveries of a real broker that no consumer received. A scheduled run only counts them at its end,
+    /// because its journal must not depend on the broker's clock.
+    async fn tell_set_aside(&mut self) -> Result<(), Halt> {
+        for SetAside { message, delivery } in self.messages.network.broker().take_set_aside() {
+            if !self.turn.is_directed() {
+                self.turn.note(Draft::of_run(self.now_us, Event::SetAside { message, delivery })).await?;
+            }
+        }
+        Ok(())
     }
 
     /// Writes down what a consumer is handed, who learns only now what it works on.
@@ -286,35 +330,45 @@ impl Tools {
     pub async fn nack(&mut self, delivery: &Delivery, reason: &str) -> Result<(), Halt> {
         self.steps.about = Some(delivery.message.id.clone());
         let mut draft = self.come_to("nack", None).await?;
+        draft.event = self.give_back(delivery, reason).await?;
+        self.tell(draft).await
+    }
+
+    /// Returns a delivery to the broker, and says what became of it.
+    pub(super) async fn give_back(&mut self, delivery: &Delivery, reason: &str) -> Result<Event, Halt> {
         let given = self.messages.network.nack(delivery, self.now_us, reason).await.map_err(Halt::silent)?;
         let message = delivery.message.id.clone();
-        draft.event = match given {
+        Ok(match given {
             GivenBack::Again(again_us) => Event::Nacked { message, reason: reason.to_owned(), again_us },
             GivenBack::Dead(letter) => dead(letter),
             GivenBack::Lost => Event::AckLost { message },
-        };
-        self.tell(draft).await
+        })
+    }
+
+    /// Why this delivery cannot be processed: it is unreadable, or the seed makes its first attempt fail.
+    pub fn failure(&self, delivery: &Delivery) -> Option<&'static str> {
+        if !delivery.redriven && delivery.message.body.contains_key(POISON) {
+            return Some(UNREADABLE);
+        }
+        let is_first = delivery.attempt == 1 && !delivery.redriven;
+        let is_retried = self.messages.network.retry_partition() == Some(delivery.place.partition);
+        (is_first && !is_retried && self.draws(FAILURES_KNOB, &["failure", &delivery.message.id]))
+            .then_some(FAILED)
     }
 
     /// Checks a message before it is handled. An unreadable one is rejected, unless it was redriven, which implies
     /// that the consumers have been fixed. So is an event whose first handling fails for a transient reason, unless it
     /// goes to the retry topic, where it blocks no other message.
     pub(crate) async fn look_over(&mut self, delivery: &Delivery) -> Result<LookedOver, Halt> {
-        if !delivery.redriven && delivery.message.body.contains_key(POISON) {
-            return self.nack(delivery, UNREADABLE).await.map(|()| LookedOver::GivenBack);
-        }
-        let is_first = delivery.attempt == 1 && !delivery.redriven;
-        let is_retried = self.messages.network.retry_partition() == Some(delivery.place.partition);
-        if !is_first || is_retried || !self.draws(FAILURES_KNOB, &["failure", &delivery.message.id]) {
-            return Ok(LookedOver::Fine);
-        }
-        if self.spec.knob(RETRY_TOPIC_KNOB) == 1
+        let Some(reason) = self.failure(delivery) else { return Ok(LookedOver::Fine) };
+        if reason == FAILED
+            && self.spec.knob(RETRY_TOPIC_KNOB) == 1
             && let Some(partition) = self.messages.network.retry_partition()
             && self.retry_elsewhere(delivery, partition).await?
         {
             return self.ack(delivery).await.map(|()| LookedOver::TriedElsewhere);
         }
-        self.nack(delivery, FAILED).await.map(|()| LookedOver::GivenBack)
+        self.nack(delivery, reason).await.map(|()| LookedOver::GivenBack)
     }
 
     /// Publishes an event to the retry topic; false when the broker is unreachable.

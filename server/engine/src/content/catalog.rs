@@ -82,6 +82,11 @@ const PAIRS: [Pair; 8] = [
 const RAFT_NOTE: &str = "openraft runs real elections, quorums and log replication. Node state is in memory \
     and the network is simulated, so that a node can be partitioned off.";
 
+/// Which parts of a run through NATS are real.
+const NATS_NOTE: &str = "NATS stores, delivers and redelivers the messages. Interleave decides which consumer gets a \
+    delivery and when, simulates the network, and implements rebalances and dead letters. In a seeded, recorded or \
+    manual run, ack timeouts follow the virtual clock, and other redeliveries are counted and set aside.";
+
 /// The reason why each engine is unavailable, or `None` if it is available.
 #[derive(Debug, Clone, Default)]
 pub struct Missing {
@@ -260,7 +265,7 @@ fn engines(missing: &Missing) -> Vec<EngineCard> {
         card("store", "postgres", "PostgreSQL", missing.postgres),
         card("log", "logical-decoding", "Logical decoding (PostgreSQL WAL)", missing.log.as_deref()),
         card("broker", "embedded", "Embedded log (in memory)", None),
-        card("broker", "nats", "NATS JetStream", missing.nats),
+        EngineCard { note: NATS_NOTE.into(), ..card("broker", "nats", "NATS JetStream", missing.nats) },
         card("locks", "lease-table", "Lease table (in the run's database)", None),
         EngineCard { note: RAFT_NOTE.into(), ..card("locks", RAFT, "Raft (three in-process nodes)", None) },
         card("locks", ZOOKEEPER, "ZooKeeper (consensus)", missing.zookeeper),

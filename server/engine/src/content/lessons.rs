@@ -4,9 +4,11 @@
 //! unless the part is about another engine. A test checks the facts behind each explanation against the
 //! journal.
 
+mod ack_timeout;
 mod another_service;
 mod dead_letters;
 mod in_line;
+mod kafka;
 mod leases;
 mod levels;
 mod lost_update;
@@ -27,7 +29,7 @@ use crate::content::{catalog, scenarios};
 use crate::strategies;
 
 /// The registry, in teaching order.
-const ALL: [&Plan; 15] = [
+const ALL: [&Plan; 17] = [
     &lost_update::LESSON,
     &wait_your_turn::LESSON,
     &versions::LESSON,
@@ -38,8 +40,10 @@ const ALL: [&Plan; 15] = [
     &out_of_order::LESSON,
     &in_line::LESSON,
     &dead_letters::LESSON,
+    &kafka::LESSON,
     &once_more::LESSON,
     &another_service::LESSON,
+    &ack_timeout::LESSON,
     &two_systems::LESSON,
     &relay::LESSON,
     &whole_way::LESSON,

@@ -294,6 +294,7 @@ impl Run {
     async fn read_everything(&self, layout: &Layout, at_us: u64) -> Result<(), Error> {
         let sentence = |error: PortError| Error::new(error.into_sentence());
         self.broker.settled().await.map_err(sentence)?;
+        let raw = messages::close_deliveries(&self.spec, &*self.broker, &self.recorder, at_us).await?;
         let Contents { rows, sales, mut records, sql } = self.ground.contents(layout).await?;
         records.extend(self.broker.dead_letters().await.map_err(sentence)?.iter().map(dead_letter));
         let pages = sales.len().max(records.len()).div_ceil(PAGE).max(1);
@@ -305,7 +306,9 @@ impl Run {
                 records: records.next().unwrap_or_default().to_vec(),
                 more: page < pages,
             };
-            self.recorder.write(Draft { sql: sql.clone(), ..Draft::of_run(at_us, event) }).await?;
+            self.recorder
+                .write(Draft { sql: sql.clone(), raw: raw.clone(), ..Draft::of_run(at_us, event) })
+                .await?;
         }
         Ok(())
     }

@@ -10,6 +10,13 @@ use crate::content::scenarios;
 /// Whether the strategy exists on the engine that the spec names, with its settings.
 pub(super) fn has_meaning(spec: &Spec, catalog: &Catalog) -> Result<(), StartError> {
     let card = catalog.strategy(&spec.scenario, &spec.strategy);
+    if card.is_some_and(|card| !card.runs_on_broker(&spec.engine.broker)) {
+        let sentence = format!(
+            "{} is a model of Kafka, and runs only on the embedded broker. Set engine.broker to embedded.",
+            spec.strategy
+        );
+        return Err(StartError::missing("engine.broker", sentence));
+    }
     let is_not_here = |cell: &&Promise| cell.is_about(spec) && cell.value == PromiseValue::NotOnThisEngine;
     let Some(cell) = card.and_then(|card| card.promises.iter().find(is_not_here)) else { return Ok(()) };
     let (strategy, premises) = (&spec.strategy, &cell.premises);

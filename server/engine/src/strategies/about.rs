@@ -46,6 +46,10 @@ pub struct About {
     pub shares_cache: bool,
     /// Whether it stores message IDs in a transaction, which may use snapshot isolation.
     pub has_inbox: bool,
+    /// Whether its consumers commit offsets, which only the embedded broker models.
+    pub commits_offsets: bool,
+    /// Whether its publisher is an idempotent producer, which only the embedded broker models.
+    pub numbers_messages: bool,
     /// Parameters that have no effect under it, besides those that the scenario lists.
     pub ignores: &'static [&'static str],
     /// The faults under which its guarantees are tested, in the format of [`Cell::witness`].
@@ -78,6 +82,8 @@ impl About {
         batches: false,
         shares_cache: false,
         has_inbox: false,
+        commits_offsets: false,
+        numbers_messages: false,
         ignores: &[],
         trial: &[],
         promises: &[],

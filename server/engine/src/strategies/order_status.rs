@@ -14,6 +14,9 @@ registry! {
     refetch_locked,
     partitioned,
     partitioned_versioned,
+    idempotent_producer,
+    offsets_read_on,
+    offsets_seek_back,
 }
 
 /// The assumption that breaks every strategy based on versions.
@@ -74,3 +77,21 @@ const FETCHED_AGAIN: &str = "an ack is lost: the state is fetched and written ag
     unless the handler has other effects";
 /// The counterexample for [`FETCHED_AGAIN`].
 const ACK_LOST: &[&str] = &["consumers=1", "lost_acks=100", "publisher/publish#1", "consumer-1/receive#1"];
+
+/// The parameters that a consumer which commits offsets ignores.
+const NOT_WITH_OFFSETS: &[&str] = &["retry_topic", "together"];
+/// The partition's owner pauses while it holds the first event. The new owner applies both events and commits. Then
+/// the old owner resumes, writes, and tries to commit.
+const OLD_GENERATION: &[&str] = &[
+    "partitions=1",
+    "rebalance=1",
+    "pause consumer-1/apply#1",
+    "publisher/publish#1",
+    "publisher/publish#2",
+    "consumer-1/receive#1",
+];
+const WRITES_AFTER_REBALANCE: &str =
+    "a rebalance while the old owner is only paused: its commit is refused, but its write is not";
+/// The first send fails while the second event is in flight.
+const RETRY_LANDS_BEHIND: &[&str] =
+    &["in_flight=2", "consumers=1", "failed-send publisher/publish#1", "publisher/publish#1"];

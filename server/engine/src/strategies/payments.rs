@@ -40,6 +40,45 @@ const TROUBLE_AT_PROVIDER: &[&str] = &[
     "lost_answers=30",
     "late_answers=20",
 ];
+/// The faults of [`TROUBLE`], and process pauses.
+const TROUBLE_AND_PAUSES: &[&str] = &[
+    "consumers=2",
+    "payments=3",
+    "corrections=50",
+    "doubled=20",
+    "lost_messages=20",
+    "lost_acks=30",
+    "lost_confirms=30",
+    "held_back=30",
+    "crashes=8",
+    "pauses=5",
+];
+/// The faults of [`TROUBLE_AT_PROVIDER`], process pauses, and calls that fail with 429 or 503.
+const TROUBLE_AND_ERRORS: &[&str] = &[
+    "consumers=2",
+    "payments=3",
+    "corrections=50",
+    "doubled=20",
+    "lost_messages=20",
+    "lost_acks=30",
+    "lost_confirms=30",
+    "held_back=30",
+    "crashes=8",
+    "lost_answers=30",
+    "late_answers=20",
+    "pauses=5",
+    "provider_errors=20",
+];
+/// The assumption under which a slow call is made twice.
+const OUTLASTS_TIMEOUT: &str = "the call outlasts the ack timeout, and a second consumer gets the message";
+/// The provider takes 600 ms, and the broker redelivers after 500 ms.
+const SLOW_CALL: &[&str] =
+    &["consumers=2", "late-answer consumer-1/call#1", "publisher/publish#1", "consumer-1/receive#1"];
+/// The assumption under which a paused consumer's message is charged twice.
+const PAUSED: &str = "a process pause outlasts the ack timeout, and a second consumer gets the message";
+/// The consumer pauses for a second before the charge.
+const PAUSES_BEFORE_CHARGE: &[&str] =
+    &["consumers=2", "pause consumer-1/charge#1", "publisher/publish#1", "consumer-1/receive#1"];
 /// The assumption under which no charge is missing.
 const COMES_AGAIN: &str = "the broker redelivers unacknowledged messages";
 
@@ -58,6 +97,7 @@ const fn senseless(invariant: &'static str, why: &'static str) -> Cell {
 registry! {
     "payments" in "payments", charge:
     none,
+    heartbeat,
     memory_cache,
     ; charge_windowed:
     broker_window,

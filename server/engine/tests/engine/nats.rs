@@ -40,7 +40,10 @@ async fn every_witness_with_messages_breaks_through_nats_too() {
     let (lab, _folder) = open_at(nats_url()).await;
     let catalog = lab.catalog();
     for scenario in catalog.scenarios.iter().filter(|scenario| scenario.messages) {
-        let cells = catalog.strategies_of(&scenario.name).flat_map(|card| &card.promises);
+        let cells = catalog
+            .strategies_of(&scenario.name)
+            .filter(|card| card.runs_on_broker("nats"))
+            .flat_map(|card| &card.promises);
         let breaking = cells.filter(|cell| cell.engine == "sqlite" && cell.value == PromiseValue::Breaks);
         // Both tiers play every counterexample through the embedded broker (`promises`).
         let specs = sample(breaking, 5).map(|cell| {
@@ -61,7 +64,9 @@ async fn a_trial_through_nats_is_entry_for_entry_what_it_is_through_the_embedded
     let catalog = lab.catalog();
     for scenario in catalog.scenarios.iter().filter(|scenario| scenario.messages) {
         // These runs are slow: each lost acknowledgement waits for NATS' own clock.
-        for card in sample(catalog.strategies_of(&scenario.name), 4) {
+        for card in
+            sample(catalog.strategies_of(&scenario.name).filter(|card| card.runs_on_broker("nats")), 4)
+        {
             let on_sqlite = |cell: &&lab::catalog::Promise| cell.engine == "sqlite";
             let trial = card.promises.iter().filter(on_sqlite).find_map(|cell| cell.trial.as_ref());
             let Some(trial) = trial else { continue };

@@ -88,7 +88,7 @@ pub fn recount(of: Counted, entries: &[Entry]) -> u64 {
         Counted::Crashes => with(&|_, kind| kind == "crashed"),
         Counted::Departures => with(&|_, kind| kind == "departed"),
         Counted::Standstills => with(&|_, kind| kind == "paused"),
-        Counted::Losses => with(&is_loss) + answers_cut_off(entries),
+        Counted::Losses => with(&is_loss) + with(&|_, kind| kind == "send-failed") + answers_cut_off(entries),
         Counted::Declined => stored(&SERVICES, "inserted", "declined"),
         Counted::NotThere => too_early(&json),
         Counted::GaveUp => with(&|entry, _| entry["event"]["outcome"]["reason"] == "gave-up"),
@@ -118,6 +118,12 @@ pub fn recount(of: Counted, entries: &[Entry]) -> u64 {
         Counted::GivenBack => with(&|_, kind| kind == "nacked"),
         Counted::DeadLettered => with(&|_, kind| kind == "dead-lettered"),
         Counted::Stuck => with(&|_, kind| kind == "stuck"),
+        Counted::Heartbeats => with(&|_, kind| kind == "ack-extended"),
+        Counted::OutOfSequence => with(&|_, kind| kind == "out-of-sequence"),
+        Counted::InProgress => {
+            with(&|entry, kind| kind == "call-answered" && entry["event"]["status"] == 409)
+        }
+        Counted::CommitsRefused => with(&|_, kind| kind == "commit-refused"),
         Counted::Unresolved => unresolved(&json),
         Counted::Unanswered | Counted::TakenBack => {
             json.iter().filter(|entry| is_of_checkout(of, &entry["event"])).count() as u64

@@ -124,6 +124,22 @@ impl Mail {
         self.trouble_of(entry, message, words);
     }
 
+    /// A consumer that commits offsets skipped a message, committed past it, or had its commit refused.
+    pub(super) fn uncommitted_offset(&mut self, entry: &Entry) {
+        let actor = entry.actor.as_deref().unwrap_or_default();
+        let (message, words) = match &entry.event {
+            Event::Skipped { message, .. } => (message, format!("{actor} fails on {message} and reads on.")),
+            Event::CommittedPast { message, offset } => {
+                (message, format!("{actor} commits offset {offset}, which is past {message}."))
+            }
+            Event::CommitRefused { message, .. } => {
+                (message, format!("The broker refuses {actor}'s commit for {message}."))
+            }
+            _ => return,
+        };
+        self.trouble_of(entry, message, words);
+    }
+
     /// The network delayed a message, lost it or delivered it twice.
     pub(super) fn on_the_way(&mut self, entry: &Entry, moved: &Tray) {
         if let Some(words) = transit::on_the_way(moved) {

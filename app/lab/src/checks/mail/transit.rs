@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use hashbrown::{HashMap, HashSet};
 
-use crate::journal::event::{Entry, Event, Pruned, Redriven, Text, Tray};
+use crate::journal::event::{Entry, Event, Message, Pruned, Redriven, Text, Tray, is_retryable};
 use crate::journal::hand::TrayAct;
 use crate::journal::verdict::Evidence;
 use crate::spec::names::{PARCELS, PAYMENTS, RESERVATIONS};
@@ -37,8 +37,12 @@ pub struct Passage {
     looks: Vec<Remark>,
     /// Who read what a service had done already.
     rereads: Vec<Remark>,
+    /// Failed sends that await their retry, each with whether a later event of its key was stored meanwhile.
+    unsent: Vec<(Remark, bool)>,
     /// Idempotency keys that the provider was asked with.
     keys: HashSet<Text>,
+    /// By actor, the key that its latest call to the provider was the first to use.
+    new_keys: HashMap<Text, Text>,
     /// By actor, whether its latest call to the provider had a key that was known from an earlier one.
     is_repeated: HashMap<Text, bool>,
 }
@@ -90,6 +94,10 @@ impl Passage {
                 let words = format!("{actor} publishes {} on the retry topic.", message.id);
                 self.delay(remark(&message.id, words));
             }
+            Event::Published { message, .. } if !self.unsent.is_empty() => self.stored(message),
+            Event::SendFailed { message } => {
+                self.unsent.push((remark(message, format!("{actor}'s send of {message} fails.")), false));
+            }
             Event::Pruned(Pruned { table, rows, .. }) => {
                 let words = |id: &str| format!("{actor} deletes the expired id {id} from the {table}.");
                 self.lapses.extend(rows.iter().map(|id| remark(id, words(id))));
@@ -107,7 +115,17 @@ impl Passage {
             }
             Event::Called { request, to: None } => {
                 let is_repeated = request.key.as_ref().is_some_and(|key| !self.keys.insert(key.clone()));
+                match request.key.as_ref().filter(|_| !is_repeated) {
+                    Some(key) => self.new_keys.insert(actor.into(), key.clone()),
+                    None => self.new_keys.remove(actor),
+                };
                 self.is_repeated.insert(actor.into(), is_repeated);
+            }
+            // The provider stores no key for a request that it did not execute.
+            Event::CallAnswered { status, .. } if is_retryable(*status) => {
+                if let Some(key) = self.new_keys.remove(actor) {
+                    self.keys.remove(&key);
+                }
             }
             Event::CallAnswered { status: CREATED, replayed: false, .. }
                 if self.is_repeated.get(actor) == Some(&true) =>
@@ -141,6 +159,19 @@ impl Passage {
             }
 
             _ => {}
+        }
+    }
+
+    /// The broker stored a message. A failed send delays its message only if a later one overtook the retry.
+    fn stored(&mut self, message: &Message) {
+        let retried: Vec<_> =
+            self.unsent.extract_if(.., |(failed, _)| failed.message == message.id).collect();
+        if let Some((failed, _)) = retried.into_iter().find(|(_, is_overtaken)| *is_overtaken) {
+            self.delay(failed);
+        }
+        for (failed, is_overtaken) in &mut self.unsent {
+            let rest = failed.message.strip_prefix(message.key.as_str());
+            *is_overtaken |= rest.is_some_and(|rest| rest.starts_with('.'));
         }
     }
 

@@ -12,6 +12,15 @@ pub const FAILED: &str = "something that its handling needs did not answer";
 pub const TOO_FAR_AHEAD: &str = "too far ahead for the buffer";
 /// Why an event is given back that came before the one that it follows.
 pub const TOO_EARLY: &str = "its predecessor has not been applied";
+/// Why a message is given back whose call to the provider got a retryable status.
+pub const TRY_LATER: &str = "the provider asks for a retry";
+
+/// In the `raw` fields of an acknowledgement that is an offset commit: the offset of the next message to read.
+pub const COMMITTED_OFFSET: &str = "committed_offset";
+/// In the `raw` fields of a final read: how many deliveries NATS made, by its own count.
+pub const BROKER_DELIVERIES: &str = "broker_deliveries";
+/// Beside it: how many of those no consumer received.
+pub const DELIVERIES_SET_ASIDE: &str = "deliveries_set_aside";
 
 /// The broker moved a message to the dead-letter queue.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]

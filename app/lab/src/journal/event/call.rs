@@ -21,6 +21,14 @@ pub struct Request {
     pub body: Fields,
 }
 
+/// The status for a request whose idempotency key belongs to a request that is still executing.
+pub const IN_PROGRESS: u16 = 409;
+
+/// Whether a response asks the caller to try again later: 409, 429 and every 5xx.
+pub fn is_retryable(status: u16) -> bool {
+    matches!(status, IN_PROGRESS | 429 | 500..)
+}
+
 /// Why no answer came.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]

@@ -30,6 +30,9 @@ pub(super) fn of<'a>(run: Run<'a>, invariant: &str, steps: &[&'a Entry]) -> Vec<
         transaction_order(run, steps).filter(|_| invariant == order_kept_per_key::CHECK.name),
         misleading_order(run, steps),
         different_partitions(run, steps),
+        retry_behind(run, steps),
+        cumulative_offset(steps),
+        refused_commit(run, steps),
         skipped_by_id(run, steps).filter(|_| is_unsent),
         write_skew(run, steps).filter(|_| invariant == joint_limit_kept::CHECK.name),
         ineffective_lock(steps),
@@ -140,6 +143,51 @@ fn different_partitions<'a>(run: Run<'a>, steps: &[&'a Entry]) -> Option<String>
             )
         },
     )
+}
+
+/// The retry of a failed send was stored behind a later event of its key.
+fn retry_behind(run: Run<'_>, steps: &[&Entry]) -> Option<String> {
+    steps.iter().find_map(|failed| {
+        let Event::SendFailed { message: id } = &failed.event else { return None };
+        let sent = || {
+            let later = run.excerpt.between(failed.seq, u64::MAX);
+            later
+                .filter(|entry| entry.actor == failed.actor)
+                .filter_map(|entry| Some((entry.seq, message(entry)?)))
+        };
+        let (retried, own) = sent().find(|(_, message)| message.id == *id)?;
+        let (ahead, newer) = sent().find(|(_, other)| other.key == own.key && other.version > own.version)?;
+        (ahead < retried).then(|| {
+            format!(
+                "{} was already in flight [{ahead}], so the retry was stored behind it [{retried}].",
+                newer.id
+            )
+        })
+    })
+}
+
+/// A consumer that commits offsets expected a skipped message to be redelivered.
+fn cumulative_offset(steps: &[&Entry]) -> Option<String> {
+    let has = |is_it: fn(&Event) -> bool| steps.iter().any(|step| is_it(&step.event));
+    if has(|event| matches!(event, Event::CommittedPast { .. })) {
+        return Some("An offset commit covers every earlier event of its partition.".to_owned());
+    }
+    has(|event| matches!(event, Event::Skipped { .. }))
+        .then(|| "An uncommitted event is redelivered only after a restart or a rebalance.".to_owned())
+}
+
+/// The broker refused the commit that followed one of the writes.
+fn refused_commit<'a>(run: Run<'a>, steps: &[&'a Entry]) -> Option<String> {
+    let refusal = steps.iter().filter(|step| repeats::is_effect(step)).find_map(|write| {
+        let mut later = run.excerpt.between(write.seq, u64::MAX);
+        let next = later.find(|next| next.actor == write.actor && next.step.is_some())?;
+        matches!(next.event, Event::CommitRefused { .. }).then_some(next)
+    })?;
+    Some(format!(
+        "The broker refused {}'s offset commit [{}], but that does not undo its write.",
+        who(refusal),
+        refusal.seq
+    ))
 }
 
 /// A relay that polls by id had already sent an id at least as high as that of the unsent row.

@@ -230,6 +230,11 @@ fn implied_by<'a>(run: Run<'a>, entry: &'a Entry, steps: &[&Entry]) -> Option<&'
             };
             run.excerpt.own_before(entry).find(is_about).filter(|own| message(own).is_none())
         }
+        Event::CommittedPast { message, .. } => {
+            let is_skip =
+                |it: &&Entry| matches!(&it.event, Event::Skipped { message: id, .. } if id == message);
+            run.excerpt.before(entry).find(is_skip)
+        }
         Event::ConfirmLost { .. } => {
             let mut later = run.excerpt.between(entry.seq, u64::MAX);
             let next = later.find(|next| next.actor == entry.actor && next.step.is_some());

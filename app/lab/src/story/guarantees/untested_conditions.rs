@@ -10,8 +10,9 @@ use crate::story::observations::OUTSIDER;
 use crate::story::phrases::listed;
 use crate::story::suggestions::is_own;
 
-/// Time parameters that are no fault: think time, a lock timeout, and the start of an outage that may not be enabled.
-const CALM_KNOBS: [&str; 4] = ["lock_timeout_ms", "think_ms", "outage_at_ms", "database_at_ms"];
+/// Time parameters that are no fault: think time, timeouts, and the start of an outage that may not be enabled.
+const CALM_KNOBS: [&str; 5] =
+    [knobs::ACK_TIMEOUT_MS, "lock_timeout_ms", "think_ms", "outage_at_ms", "database_at_ms"];
 /// Outages that no trial has. They count as crashes, since the actor starts over and its messages are redelivered.
 /// The engine's `outages.rs` tests them separately.
 const OUTAGES: [&str; 2] = ["cut-database", "cut-broker"];
@@ -21,7 +22,7 @@ const CRASH_KNOBS: [&str; 2] = [DATABASE_OUTAGE_KNOB, knobs::RELAY_KILLED_MS];
 /// several.
 const TROUBLE_KNOBS: [&str; 2] = ["poison", "relays"];
 /// Parameters whose faults strike only calls.
-const CALL_KNOBS: [&str; 2] = ["lost_answers", "late_answers"];
+const CALL_KNOBS: [&str; 3] = ["lost_answers", "late_answers", "provider_errors"];
 /// The name of a parameter's value that leaves it to the seed.
 const DRAWN_WORD: &str = "drawn";
 /// The fault of a message that no consumer can read.
@@ -31,7 +32,7 @@ const REMEDY_KNOBS: [&str; 2] = [knobs::DELIVERIES_MAX, knobs::REDRIVE];
 
 /// Each kind of fault with the parameter that injects it at random. An actor cut off from the lock service loses its
 /// lease as a paused one does.
-const DRAWN: [(&str, &str); 11] = [
+const DRAWN: [(&str, &str); 12] = [
     ("crash", "crashes"),
     ("pause", "pauses"),
     ("cut-node", "pauses"),
@@ -42,6 +43,7 @@ const DRAWN: [(&str, &str); 11] = [
     ("lost-answer", "lost_answers"),
     ("late-answer", "late_answers"),
     ("lost-confirm", "lost_confirms"),
+    ("failed-send", "failed_sends"),
     ("poison", "poisoned"),
 ];
 

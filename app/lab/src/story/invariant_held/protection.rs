@@ -36,6 +36,9 @@ pub(super) fn label(of: Counted) -> Option<&'static str> {
         Counted::KnownToInbox | Counted::KnownToMemory | Counted::KnownToBroker => "duplicate id",
         Counted::KnownToRow => "changes nothing",
         Counted::KnownToProvider => "key matches",
+        Counted::InProgress => "still executing",
+        Counted::Heartbeats => "timeout extended",
+        Counted::OutOfSequence => "sequence checked",
         Counted::LeftAlone => "not newer: ignored",
         Counted::Buffered => "buffered",
         Counted::WaitedBehind | Counted::OneConsumer => "in order",
@@ -182,6 +185,10 @@ fn of_duplicates(of: Counted, example: &[Entry]) -> Option<String> {
         (Counted::KnownToProvider, _) => {
             format!("The idempotency key of {id} matched, so {actor} got the stored response [{seq}]")
         }
+        (Counted::InProgress, _) => {
+            format!("The first request with the key of {id} was still executing, so {actor} got 409 [{seq}]")
+        }
+        (Counted::Heartbeats, _) => format!("{actor}'s heartbeat extended the ack timeout of {id} [{seq}]"),
         (Counted::KnownToRow, Event::Stored { row, effect: Effect::Updated, .. }) => {
             format!("{actor} set {} to the amount that it already had [{seq}]", row.key)
         }
@@ -209,6 +216,12 @@ fn of_ordering(of: Counted, example: &[Entry], spec: &Spec) -> Option<String> {
     let (first, entry) = (example.first()?, example.last()?);
     let (actor, seq, id) = (who(entry), entry.seq, operation(entry));
     Some(match (of, &entry.event) {
+        (Counted::OutOfSequence, Event::OutOfSequence { sequence, expected, .. }) => {
+            let deed = if sequence < expected { "dropped the duplicate of" } else { "refused" };
+            format!(
+                "The broker expected sequence number {expected} and {deed} {id}, number {sequence} [{seq}]"
+            )
+        }
         (Counted::Buffered, _) => format!("{} until its predecessor arrived", cited(entry, spec)?),
         (Counted::GivenBack, _) => format!("{}, leaving it with the broker", cited(entry, spec)?),
         (Counted::WaitedBehind, _) => {

@@ -9,7 +9,7 @@ use crate::journal::event::{Effect, Entry, Event, Text};
 use crate::spec::names::{LEDGER, PAYMENTS, SHIPMENTS, VIEW};
 use crate::spec::{HARDSHIPS_MAX, Hardship, HardshipKind};
 
-/// The broker's ack timeout, in microseconds of run time. A response that takes longer is late.
+/// The default ack timeout, in microseconds of run time. A response that takes longer is late.
 const BROKER_WAITS_US: u64 = 500_000;
 
 /// The tables in which it shows that a message was acted upon.

@@ -1,7 +1,8 @@
 //! Classifies an entry without regard to earlier entries.
 
 use crate::journal::event::{
-    Effect, Entry, Event, FenceRaised, Fields, Outcome, Port, Reason, Refusal, RowRef, Value,
+    Effect, Entry, Event, FenceRaised, Fields, IN_PROGRESS, Outcome, Port, Reason, Refusal, RowRef,
+    UNREADABLE, Value,
 };
 use crate::journal::hand::{KEEPS_ORDER, TrayAct};
 use crate::spec::names::{
@@ -21,6 +22,11 @@ pub(super) fn counted(entry: &Entry) -> Option<Counted> {
             Counted::Losses
         }
         Event::Tray(moved) if moved.act == TrayAct::Drop => Counted::Losses,
+        Event::SendFailed { .. } => Counted::Losses,
+        Event::AckExtended { .. } => Counted::Heartbeats,
+        Event::OutOfSequence { .. } => Counted::OutOfSequence,
+        Event::CommitRefused { .. } => Counted::CommitsRefused,
+        Event::CallAnswered { status: IN_PROGRESS, .. } => Counted::InProgress,
         // An unreachable broker or database is counted as an outage.
         Event::Unreachable { port } if port != Port::Broker.name() && port != Port::Database.name() => {
             Counted::Unanswered
@@ -103,6 +109,7 @@ pub(super) fn hardship(event: &Event) -> Option<&'static str> {
         Event::Paused { .. } => "pause",
         Event::NoAnswer { .. } | Event::CutOff(_) => "lost-answer",
         Event::ConfirmLost { .. } => "lost-confirm",
+        Event::SendFailed { .. } => "failed-send",
         Event::AckLost { .. } => "lost-ack",
         Event::Tray(moved) => match moved.act {
             TrayAct::Hold => "late-message",
@@ -111,6 +118,7 @@ pub(super) fn hardship(event: &Event) -> Option<&'static str> {
             _ => return None,
         },
         Event::DeadLettered(_) | Event::Stuck(_) => "poison",
+        Event::Skipped { reason, .. } if reason == UNREADABLE => "poison",
         Event::OutageBegan(outage) => match outage.port {
             Port::Database => "cut-database",
             Port::Broker => "cut-broker",

@@ -71,7 +71,11 @@ impl Asked<'_> {
     /// Strategies that guarantee what broke on this engine, the scenario's own fix first. Settings that a guarantee
     /// does not cover are changed to ones that it does.
     pub(super) fn cures(&self, broken: &[&str]) -> Vec<Step> {
-        let here = |card: &&StrategyCard| !card.mistake && !card.is_missing_on(&self.spec.engine.store);
+        let here = |card: &&StrategyCard| {
+            !card.mistake
+                && !card.is_missing_on(&self.spec.engine.store)
+                && card.runs_on_broker(&self.spec.engine.broker)
+        };
         let cards = self.catalog.strategies_of(&self.spec.scenario).filter(here);
         let (again, same) = self.again();
         // Without the random faults, for a guarantee that was never tested with them.

@@ -20,6 +20,7 @@ impl Hop<'_> {
     pub(super) fn is_unanswered(&self) -> bool {
         let lets_go = |event: &Event| {
             matches!(event, Event::Acked { .. } | Event::AckLost { .. } | Event::Nacked { .. })
+                || matches!(event, Event::Skipped { .. } | Event::CommitRefused { .. })
                 || matches!(
                     event,
                     Event::Crashed | Event::CutOff(_) | Event::DeadLettered(_) | Event::Stuck(_)

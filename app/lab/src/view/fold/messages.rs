@@ -4,8 +4,8 @@ use super::outbox::{ADVANCE, is_step};
 use super::row_values::Change;
 use super::{Arc, LaneKind, Mark, MarkKind, SpanKind, Stage, checkouts};
 use crate::journal::event::{
-    CutOff, DeadLettered, Effect, Entry, Event, Fields, Marked, Rebalanced, Record, Redriven, RowRef, Stuck,
-    Tray, Value,
+    COMMITTED_OFFSET, CutOff, DeadLettered, Effect, Entry, Event, Fields, Marked, Rebalanced, Record,
+    Redriven, RowRef, Stuck, Tray, Value,
 };
 use crate::journal::hand::TrayAct;
 use crate::spec::names::{
@@ -66,7 +66,8 @@ impl Stage {
             }
             Event::Acked { message } => {
                 let queue = self.leave(lane, message, entry);
-                self.mark(lane, queue, entry, MarkKind::Ack, "ack");
+                let label = entry.raw.get(COMMITTED_OFFSET).map(|offset| format!("offset {offset}"));
+                self.mark(lane, queue, entry, MarkKind::Ack, label.as_deref().unwrap_or("ack"));
             }
             Event::AckLost { .. } => {
                 self.mark(lane, None, entry, MarkKind::Lost, "ack lost");
@@ -184,7 +185,8 @@ impl Stage {
             Event::Nacked { message, .. } => {
                 let queue = self.in_hand.get(&lane).map(|(queue, _)| *queue);
                 let queue = queue.or_else(|| self.queues.get(message).copied());
-                self.mark(lane, queue, entry, MarkKind::Nack, "nack");
+                let label = if is_step(entry, "seek") { "seeks back" } else { "nack" };
+                self.mark(lane, queue, entry, MarkKind::Nack, label);
             }
             Event::DeadLettered(DeadLettered { message, .. }) => {
                 self.leave(lane, message, entry);
@@ -210,8 +212,31 @@ impl Stage {
                 let queue = self.lane_of(&partition_name(*partition, self.retry));
                 self.mark(lane, Some(queue), entry, MarkKind::Note, "takes over");
             }
-            _ => return false,
+            _ => return self.see_client(lane, entry),
         }
+        true
+    }
+
+    /// Draws what a producer or consumer client does besides publishing and acknowledging.
+    fn see_client(&mut self, lane: usize, entry: &Entry) -> bool {
+        let (kind, label) = match &entry.event {
+            Event::SendFailed { .. } => (MarkKind::Lost, "send failed"),
+            Event::OutOfSequence { sequence, expected, .. } if sequence < expected => {
+                (MarkKind::Insufficient, "duplicate")
+            }
+            Event::OutOfSequence { .. } => (MarkKind::Refused, "out of order"),
+            Event::AckExtended { .. } => (MarkKind::Note, "heartbeat"),
+            Event::Skipped { .. } => (MarkKind::Nack, "fails, reads on"),
+            Event::CommitRefused { .. } => (MarkKind::Refused, "commit refused"),
+            Event::CommittedPast { message, .. } => {
+                let queue = self.queues.get(message).copied();
+                let label = format!("{} lost", self.short(message));
+                self.mark(lane, queue, entry, MarkKind::Lost, &label);
+                return true;
+            }
+            _ => return false,
+        };
+        self.mark(lane, None, entry, kind, label);
         true
     }
 

@@ -6,6 +6,7 @@ use futures::future::BoxFuture;
 use lab::event::Message;
 use lab::hand::{Card, TrayMove};
 
+use super::group::{Commit, ConsumerGroup};
 use super::ledger::Ledger;
 use super::tray::{Tray, TrayDone, TrayRefused};
 use super::{Broker, DeadLetter, Delivery, Place, Prospect, Refused, Taken, Terms};
@@ -118,6 +119,18 @@ impl Broker for Embedded {
         Box::pin(async move { Ok(self.ledger().nack(delivery.place, again_us, reason)) })
     }
 
+    fn extend<'a>(
+        &'a self,
+        delivery: &'a Delivery,
+        now_us: u64,
+    ) -> BoxFuture<'a, Result<Option<u64>, PortError>> {
+        Box::pin(async move { Ok(self.ledger().extend(delivery, now_us)) })
+    }
+
+    fn group(&self) -> Option<&dyn ConsumerGroup> {
+        Some(self)
+    }
+
     fn dead_letters(&self) -> BoxFuture<'_, Result<Vec<DeadLetter>, PortError>> {
         Box::pin(async move { Ok(self.ledger().dead_letters()) })
     }
@@ -136,6 +149,24 @@ impl Broker for Embedded {
 
     fn tear_down(&self) -> BoxFuture<'_, Result<(), PortError>> {
         Box::pin(async { Ok(()) })
+    }
+}
+
+impl ConsumerGroup for Embedded {
+    fn commit(&self, delivery: &Delivery) -> Commit {
+        self.ledger().commit(delivery)
+    }
+
+    fn read_on(&self, delivery: &Delivery, is_processed: bool) {
+        self.ledger().read_on(delivery, is_processed);
+    }
+
+    fn is_current(&self, delivery: &Delivery) -> bool {
+        self.ledger().is_current(delivery)
+    }
+
+    fn restart(&self, consumer: u64, now_us: u64) {
+        self.ledger().restart(consumer, now_us);
     }
 }
 

@@ -5,6 +5,7 @@
 
 mod dead_letters;
 mod in_flight;
+mod offsets;
 mod ownership;
 mod queue;
 mod stored_message;
@@ -41,6 +42,8 @@ pub struct Ledger {
     given: Vec<u64>,
     /// How many copies of each message have been in flight.
     cards: HashMap<Text, u64>,
+    /// By partition: the slots of the messages that were read past without a commit, in order.
+    uncommitted: BTreeMap<u64, Vec<usize>>,
 }
 
 impl Ledger {
@@ -56,6 +59,7 @@ impl Ledger {
             owners: BTreeMap::new(),
             given: Vec::new(),
             cards: HashMap::new(),
+            uncommitted: BTreeMap::new(),
         }
     }
 
@@ -151,14 +155,30 @@ impl Ledger {
 
     /// Makes a delivered message due again, without counting an attempt. False if it has been redelivered since.
     pub fn release(&mut self, delivery: &Delivery, now_us: u64) -> bool {
-        let Some(at) = self.slot(delivery.place) else { return false };
-        let latest = self.deliveries_of_others(at) + self.kept[at].deliveries;
+        let Some(at) = self.in_hand(delivery) else { return false };
         let kept = &mut self.kept[at];
-        let is_in_hand = kept.state == State::Open && kept.leased && delivery.number == latest;
-        if is_in_hand {
-            (kept.leased, kept.from_us, kept.before) = (false, now_us, kept.before + 1);
-        }
-        is_in_hand
+        (kept.leased, kept.from_us, kept.before) = (false, now_us, kept.before + 1);
+        true
+    }
+
+    /// Restarts a delivery's ack timeout, and returns when it now expires. `None` if it has been redelivered since.
+    pub fn extend(&mut self, delivery: &Delivery, now_us: u64) -> Option<u64> {
+        let at = self.in_hand(delivery)?;
+        self.kept[at].from_us = now_us + self.terms.lease_us;
+        Some(self.kept[at].from_us)
+    }
+
+    /// The slot of a delivery's message, if this is its latest delivery and it is unacknowledged.
+    fn in_hand(&self, delivery: &Delivery) -> Option<usize> {
+        let at = self.slot(delivery.place)?;
+        let kept = &self.kept[at];
+        let latest = self.deliveries_of_others(at) + kept.deliveries;
+        (kept.state == State::Open && kept.leased && delivery.number == latest).then_some(at)
+    }
+
+    /// The id of the message that lies here.
+    pub fn id_at(&self, place: Place) -> Option<&Text> {
+        self.slot(place).map(|at| &self.kept[at].message.id)
     }
 
     /// It need not be handed out again.

@@ -15,6 +15,7 @@ mod permissions;
 mod port;
 mod run;
 mod standing;
+mod tally;
 mod tracking;
 
 use std::error::Error;

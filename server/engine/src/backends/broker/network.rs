@@ -15,7 +15,7 @@ use lab::spec::HardshipKind;
 
 use super::named::Named;
 use super::tray::Tray;
-use super::{Broker, DeadLetter, Delivery, Place, Prospect, Refused, Taken, Topology};
+use super::{Broker, DeadLetter, Delivery, LEASE_US, Place, Prospect, Refused, Taken, Topology};
 use crate::backends::outages::Outages;
 use crate::backends::store::PortError;
 
@@ -28,7 +28,8 @@ const LOSSES_MAX: u64 = 4;
 /// A message that is given back for the first time comes again after this, in microseconds of run time; each further
 /// time it takes twice as long.
 const AGAIN_MIN_US: u64 = 20_000;
-/// The longest delay: a little more than a lease, so that a wait for a crashed consumer's message outlasts it.
+/// The longest delay at the default ack timeout: a little more than that, so that a wait for a crashed consumer's message
+/// outlasts it. It grows with the timeout.
 const AGAIN_MAX_US: u64 = 640_000;
 
 /// What the network does, in per cent of the messages.
@@ -61,6 +62,8 @@ pub struct Network {
     stretch: u64,
     /// How often each message was published.
     published: Mutex<HashMap<Text, u64>>,
+    /// The longest delay of a rejected message, before it is stretched.
+    again_max_us: u64,
     /// Shared with every actor that may still publish.
     publishers: Arc<MayPublish>,
     /// In a scheduled run, the consumer number of each actor that is waiting for a message, by the actor's number.
@@ -121,6 +124,7 @@ impl Network {
             dice,
             stretch,
             published,
+            again_max_us: AGAIN_MAX_US,
             publishers: Arc::default(),
             receivers: Mutex::default(),
         }
@@ -129,6 +133,11 @@ impl Network {
     /// The same, with faults that name a message.
     pub fn with_named(self, named: Named) -> Self {
         Self { named, ..self }
+    }
+
+    /// The same, for a broker with this ack timeout in microseconds of run time.
+    pub(crate) fn with_ack_timeout(self, timeout_us: u64) -> Self {
+        Self { again_max_us: AGAIN_MAX_US.max(timeout_us / self.stretch * AGAIN_MAX_US / LEASE_US), ..self }
     }
 
     /// The faults that name a message.
@@ -332,7 +341,15 @@ impl Network {
     /// # Errors
     /// When a real broker does not answer.
     pub async fn ack(&self, deliveries: &[Delivery], now_us: u64) -> Result<bool, PortError> {
-        let Some(last) = deliveries.last() else { return Ok(true) };
+        if self.loses_ack(deliveries, now_us) {
+            return Ok(false);
+        }
+        self.broker.ack(deliveries).await.map(|()| true)
+    }
+
+    /// Whether the acknowledgement of these deliveries, or their offset commit, is lost. Called once for each.
+    pub(crate) fn loses_ack(&self, deliveries: &[Delivery], now_us: u64) -> bool {
+        let Some(last) = deliveries.last() else { return false };
         let name = ["lost-ack", &last.message.id, &last.number.to_string()];
         let is_drawn = last.number < LOSSES_MAX && self.dice.below(&name, 100) < self.troubles.lost_acks;
         let is_named = |delivery: &&Delivery| self.named.strikes(HardshipKind::LostAck, &delivery.message);
@@ -341,10 +358,15 @@ impl Network {
         let loses =
             |tray: &dyn Tray| deliveries.iter().filter(|delivery| tray.loses_ack(delivery)).count() > 0;
         let by_hand = self.broker.tray().is_some_and(loses);
-        if is_lost || by_hand || self.is_down(now_us) {
-            return Ok(false);
+        is_lost || by_hand || self.is_down(now_us)
+    }
+
+    /// Sends a heartbeat for a delivery, and returns when its ack timeout now expires, if it was extended.
+    pub(crate) async fn extend(&self, delivery: &Delivery, now_us: u64) -> Result<Option<u64>, PortError> {
+        if self.is_down(now_us) {
+            return Ok(None);
         }
-        self.broker.ack(deliveries).await.map(|()| true)
+        self.broker.extend(delivery, now_us).await
     }
 
     /// Gives a message back.
@@ -356,14 +378,14 @@ impl Network {
             return Ok(GivenBack::Lost);
         }
         let doublings = u32::try_from(delivery.attempt.saturating_sub(1)).unwrap_or(u32::MAX);
-        let wait_us = AGAIN_MIN_US.saturating_mul(2_u64.saturating_pow(doublings)).min(AGAIN_MAX_US);
+        let wait_us = AGAIN_MIN_US.saturating_mul(2_u64.saturating_pow(doublings)).min(self.again_max_us);
         let wait_us = wait_us * self.stretch;
         let dead = self.broker.nack(delivery, now_us + wait_us, reason).await?;
         Ok(dead.map_or(GivenBack::Again(wait_us), GivenBack::Dead))
     }
 
     /// The publisher's side decides where a message lies. A wrong key is one that no two messages share.
-    fn partition(&self, message: &Message, now_us: u64) -> u64 {
+    pub(crate) fn partition(&self, message: &Message, now_us: u64) -> u64 {
         let is_wrong = self.troubles.wrong_key > 0
             && self.dice.below(&["wrong-key", &message.id], 100) < self.troubles.wrong_key;
         let key = match message.text(ROUTE) {
@@ -396,7 +418,7 @@ impl Network {
         self.outages.broker_up_again(now_us)
     }
 
-    fn is_down(&self, now_us: u64) -> bool {
+    pub(crate) fn is_down(&self, now_us: u64) -> bool {
         self.up_again(now_us) != now_us
     }
 }

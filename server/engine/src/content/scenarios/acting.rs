@@ -7,7 +7,7 @@ use lab::catalog::Knob;
 use lab::event::Message;
 use lab::spec::Spec;
 
-use super::{Actor, Role, named};
+use super::{Actor, Role, knob, named};
 use crate::Error;
 use crate::backends::broker::forwarder;
 use crate::bench::{ACKNOWLEDGED_KNOB, Bench, Delivery, Halt, LookedOver, SECOND_HOP_KNOB};
@@ -30,6 +30,18 @@ pub(super) fn acknowledged() -> Knob {
          a failed or unreadable message is rejected before the early ack; a real auto-ack client would lose \
          it.",
         &[("after", "After handling"), ("before", "Before handling")],
+    )
+}
+
+/// The parameter for the broker's ack timeout. Its maximum is the default of SQS and NATS.
+pub(super) fn ack_timeout() -> Knob {
+    knob(
+        lab::knobs::ACK_TIMEOUT_MS,
+        "Ack timeout",
+        "How long the broker waits for an ack before it redelivers: the visibility timeout in SQS, ack wait in \
+         NATS, and max.poll.interval.ms in Kafka.",
+        "ms",
+        [100, 30_000, lab::knobs::ACK_TIMEOUT_MS_DEFAULT],
     )
 }
 
@@ -71,6 +83,23 @@ pub(super) async fn consume(mut bench: Bench, consumer: u64, handle: impl Handle
         }
     }
     bench.finish().await
+}
+
+/// Runs a consumer that commits offsets. Its strategy decides what to do with a message that fails.
+pub(super) async fn consume_log(mut bench: Bench, consumer: u64, handle: impl Handle) -> Result<(), Error> {
+    bench.start().await?;
+    loop {
+        let handled = match bench.receive(consumer).await {
+            Ok(Some(delivery)) => handle(&mut bench, &delivery).await,
+            Ok(None) => return bench.finish().await,
+            Err(halt) => Err(halt),
+        };
+        let has_crashed = matches!(handled, Err(Halt::Crashed));
+        go_on(&mut bench, handled).await?;
+        if has_crashed {
+            bench.resume_from_committed(consumer)?;
+        }
+    }
 }
 
 /// How a consumer handles a delivery.

@@ -64,6 +64,7 @@ fn about() -> About {
             ("pause", "consumer-1/apply#1"),
             ("poison", "publisher/publish#1"),
             ("lost-confirm", "publisher/publish#1"),
+            ("failed-send", "publisher/publish#1"),
             ("late-message", "order-1/event#1"),
             ("double-message", "order-1/event#2"),
             ("lost-message", "order-1/event#1"),
@@ -93,6 +94,9 @@ fn about() -> About {
 
 fn live(bench: Bench, strategy: &'static Strategy, actor: Actor) -> Life {
     match (actor.role, &strategy.play) {
+        (Role::Consumer(number), Play::Handle(handle)) if strategy.about.commits_offsets => {
+            Box::pin(acting::consume_log(bench, number, *handle))
+        }
         (Role::Consumer(number), Play::Handle(handle)) => Box::pin(acting::consume(bench, number, *handle)),
         (Role::Outsider(number), Play::Handle(handle)) => {
             Box::pin(acting::consume(bench, number as u64, *handle))
@@ -106,6 +110,9 @@ fn live(bench: Bench, strategy: &'static Strategy, actor: Actor) -> Life {
 /// Runs the publisher, which sends each step for every order.
 async fn tell(mut bench: Bench, strategy: &'static Strategy) -> Result<(), Error> {
     bench.start().await?;
+    if strategy.about.numbers_messages {
+        bench.number_messages();
+    }
     let spec = bench.spec();
     let (orders, steps, deltas) = (spec.knob("orders"), spec.knob("steps"), spec.knob("deltas") == 1);
     // Ignore parameters that the strategy does not use.

@@ -68,6 +68,7 @@ fn about() -> About {
         invariants: vec!["no-double-charge", "no-missing-charge"],
         hardships: &[
             ("crash", "consumer-1/receive#1"),
+            ("pause", "consumer-1/charge#1"),
             ("lost-confirm", "publisher/publish#1"),
             ("late-message", "payment-1/event#1"),
             ("double-message", "payment-1/event#1"),
@@ -116,6 +117,7 @@ fn knobs() -> Vec<Knob> {
         ),
         one_snapshot(),
         acting::acknowledged(),
+        acting::ack_timeout(),
         percent("lost_acks", "Lost acks", "Share of acks that the simulated network drops.", 100),
         percent(
             "lost_confirms",
@@ -139,7 +141,7 @@ fn knobs() -> Vec<Knob> {
             "lost_messages",
             "Lost messages",
             "Share of messages whose first delivery the simulated network drops. The broker redelivers \
-             after 500 ms.",
+             after the ack timeout.",
             100,
         ),
         percent(
@@ -151,9 +153,21 @@ fn knobs() -> Vec<Knob> {
         percent(
             "late_answers",
             "Late responses",
-            "Share of calls whose response arrives after the broker's ack timeout. A second consumer, if \
-             there is one, receives the message in the meantime.",
+            "Share of calls that the provider takes 600 ms to execute. If the ack timeout is shorter, a second \
+             consumer receives the message in the meantime.",
             100,
+        ),
+        percent(
+            "provider_errors",
+            "Provider errors",
+            "Share of calls that the provider rejects with 429 or 503, without charging.",
+            100,
+        ),
+        percent(
+            "pauses",
+            "Process pause rate",
+            "Chance that a process pauses before a step for one second, without noticing.",
+            50,
         ),
         knob(
             OUTSIDER_KNOB,

@@ -46,7 +46,10 @@ fn about() -> About {
         hardships: &[("pause", "buyer-1/read#1"), ("crash", "buyer-1/read#1"), (CUT_NODE, "buyer-1/read#1")],
         only: &[
             Only { by: |strategy| strategy.about.times_out, knobs: &[LOCK_TIMEOUT_KNOB] },
-            Only { by: Strategy::has_partitions, knobs: &["consumers", "partitions", "rebalance"] },
+            Only {
+                by: Strategy::has_partitions,
+                knobs: &["consumers", "partitions", "rebalance", lab::knobs::ACK_TIMEOUT_MS],
+            },
             Only {
                 by: Strategy::is_put_together,
                 knobs: &[TRANSACTION_KNOB, READING_KNOB, WRITING_KNOB, NO_ROW_KNOB],
@@ -196,11 +199,11 @@ fn of_single_writers() -> Vec<Knob> {
             "partitions",
             [1, 16, 2],
         ),
+        acting::ack_timeout(),
         knob(
             "rebalance",
             "Rebalance",
-            "Reassign a partition to the next consumer when its owner is silent for one lease duration (500 \
-             ms). Single-writer strategies only.",
+            "Reassign a partition to the next consumer when its owner is silent for the ack timeout. Single-writer strategies only.",
             "",
             [0, 1, 0],
         ),

@@ -1,24 +1,27 @@
-//! Configures a run's broker and simulated network, and reports its dead letters.
+//! Configures a run's broker and simulated network, and reports its deliveries and dead letters at the end.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use lab::dice::Dice;
-use lab::event::{Record, RowRef, Value};
+use lab::event::{BROKER_DELIVERIES, DELIVERIES_SET_ASIDE, Event, Record, RowRef, Value};
 use lab::names::DEAD_LETTERS;
 use lab::spec::Spec;
 
+use crate::Error;
 use crate::backends::broker::named::Named;
 use crate::backends::broker::network::{Network, Troubles};
-use crate::backends::broker::{Broker, DeadLetter, LEASE_US, Terms, Topology};
+use crate::backends::broker::{Broker, DeadLetter, SetAside, Terms, Topology};
 use crate::backends::outages::Outages;
 use crate::bench::{SECOND_HOP_KNOB, TOGETHER_KNOB, fields, kept_us};
+use crate::journal::recorder::{Draft, Recorder};
 use crate::strategies::Strategy;
 
 /// What the run's broker is asked to be.
 pub(crate) fn terms(spec: &Spec, strategy: &Strategy) -> Terms {
     Terms {
         topology: topology(spec, strategy),
-        lease_us: LEASE_US * spec.stretch(),
+        lease_us: spec.ack_timeout_us(),
         rebalances: spec.knob("rebalance") == 1,
         attempts_max: spec.knob("deliveries_max"),
         window_us: strategy.has_broker_window().then(|| kept_us(spec, spec.stretch()).unwrap_or(u64::MAX)),
@@ -57,6 +60,27 @@ pub(super) fn network(
     };
     Network::new(broker, topology(spec, strategy), troubles, outages, Dice::new(spec.seed), stretch)
         .with_named(Named::of(spec))
+        .with_ack_timeout(spec.ack_timeout_us())
+}
+
+/// Records the deliveries that a real broker has left over in a live run, and returns its counts for the final read.
+///
+/// The counts depend on the broker's clock, so they are raw fields, which two equal journals need not share.
+pub(super) async fn close_deliveries(
+    spec: &Spec,
+    broker: &dyn Broker,
+    recorder: &Recorder,
+    at_us: u64,
+) -> Result<BTreeMap<String, String>, Error> {
+    let count = broker.count_deliveries().await.map_err(|error| Error::new(error.into_sentence()))?;
+    if !spec.is_scheduled() {
+        for SetAside { message, delivery } in broker.take_set_aside() {
+            recorder.write(Draft::of_run(at_us, Event::SetAside { message, delivery })).await?;
+        }
+    }
+    let counts =
+        count.into_iter().flat_map(|it| [(BROKER_DELIVERIES, it.made), (DELIVERIES_SET_ASIDE, it.set_aside)]);
+    Ok(counts.map(|(name, count)| (name.to_owned(), count.to_string())).collect())
 }
 
 /// A dead letter as the final read shows it.

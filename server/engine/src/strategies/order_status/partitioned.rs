@@ -9,7 +9,7 @@
 //! write. With several events in flight, a resent event lands behind newer ones. An order spans two
 //! partitions after a wrong key, a new partition, a hop with another key, or a move to a retry topic.
 
-use super::{About, Cell, EVERY_STORE};
+use super::{About, Cell, EVERY_STORE, RETRY_LANDS_BEHIND};
 use crate::bench::{Bench, Delivery, Halt};
 
 /// The consumer applies the event and crashes before the ack.
@@ -118,7 +118,15 @@ pub const ABOUT: About = About {
     fails: "A crash before the ack causes a redelivery, and a delta is applied twice. A wrong key, a \
             publish retry or a redrive breaks the order.",
     by_key: true,
-    trial: &["consumers=3", "partitions=3", "orders=3", "steps=4", "held_back=30", "numbering=1"],
+    trial: &[
+        "consumers=3",
+        "partitions=3",
+        "orders=3",
+        "steps=4",
+        "held_back=30",
+        "numbering=1",
+        "failed_sends=30",
+    ],
     promises: &[
         Cell::holds(
             "final-view-correct",
@@ -143,6 +151,12 @@ pub const ABOUT: About = About {
             EVERY_STORE,
             "a failed event goes to a retry topic, and later events overtake it",
             RETRIED_BESIDE,
+        ),
+        Cell::breaks(
+            "final-view-correct",
+            EVERY_STORE,
+            "a send fails with two events in flight: its retry lands behind the second",
+            RETRY_LANDS_BEHIND,
         ),
         Cell::holds(
             "view-never-goes-back",
@@ -192,6 +206,12 @@ pub const ABOUT: About = About {
             EVERY_STORE,
             "a failed event goes to a retry topic, and later events overtake it",
             RETRIED_BESIDE,
+        ),
+        Cell::breaks(
+            "view-never-goes-back",
+            EVERY_STORE,
+            "a send fails with two events in flight: its retry lands behind the second",
+            RETRY_LANDS_BEHIND,
         ),
         Cell::holds(
             "no-event-lost",

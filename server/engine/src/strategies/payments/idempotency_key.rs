@@ -1,12 +1,15 @@
 //! Idempotency key: the provider deduplicates the calls.
 //!
 //! Idea: each call carries the request's ID as its key, which is the same on every delivery. The provider
-//! charges once per key, stores the response, and returns it to retries.
+//! charges once per key, stores the response, and returns it to retries. While the first request is still
+//! executing, it answers 409.
 //! Guarantee: each payment is charged once, despite crashes during the call, lost responses and concurrent
 //! consumers. The consumer stores nothing.
 //! Limits: a retry that arrives after the key has expired is charged again.
 
-use super::{About, Cell, EVERY_STORE, PROVIDER_CALL, Setting, TROUBLE_AT_PROVIDER, senseless};
+use lab::event::{TRY_LATER, is_retryable};
+
+use super::{About, Cell, EVERY_STORE, PROVIDER_CALL, Setting, TROUBLE_AND_ERRORS, senseless};
 use crate::bench::{Bench, Delivery, Halt};
 
 const NOT_IN_LEDGER: &str =
@@ -33,7 +36,7 @@ pub const ABOUT: About = About {
 /// The guarantees when a charge is a call to the provider.
 pub const AT_PROVIDER: Setting = Setting {
     knobs: PROVIDER_CALL,
-    trial: TROUBLE_AT_PROVIDER,
+    trial: TROUBLE_AND_ERRORS,
     promises: &[
         Cell::holds("no-double-charge", EVERY_STORE, PREMISES),
         Cell::breaks(
@@ -48,6 +51,10 @@ pub const AT_PROVIDER: Setting = Setting {
 
 /// Handles one delivery.
 pub async fn handle(bench: &mut Bench, delivery: &Delivery) -> Result<(), Halt> {
-    bench.call_provider(delivery, Some(&delivery.message.id)).await?;
+    let status = bench.post_charge(delivery, Some(&delivery.message.id)).await?;
+    // After 409, 429 or 5xx, the charge may never happen. An ack would end the retries.
+    if is_retryable(status) {
+        return bench.nack(delivery, TRY_LATER).await;
+    }
     bench.ack(delivery).await
 }

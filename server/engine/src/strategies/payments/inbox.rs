@@ -8,7 +8,7 @@
 
 use super::{
     ACKNOWLEDGED_FIRST, About, COMES_AGAIN, Cell, DIES_ACKNOWLEDGED, EVERY_STORE, PROVIDER_CALL, Setting,
-    TROUBLE, TROUBLE_AT_PROVIDER,
+    TROUBLE_AND_PAUSES, TROUBLE_AT_PROVIDER,
 };
 use crate::bench::{Bench, Delivery, Halt};
 
@@ -30,7 +30,7 @@ pub const ABOUT: About = About {
     costs: "One transaction and one row per payment.",
     fails: "When the effect is in another system, or when IDs are deleted too early.",
     has_inbox: true,
-    trial: TROUBLE,
+    trial: TROUBLE_AND_PAUSES,
     promises: &[
         Cell::holds("no-double-charge", EVERY_STORE, PREMISES),
         Cell::breaks("no-double-charge", EVERY_STORE, "IDs are deleted too early", COMES_AFTER_ITS_ID),

@@ -2,11 +2,12 @@
 //!
 //! Idea: receive a payment, charge, and acknowledge.
 //! Guarantee: no missing charge, because the broker redelivers unacknowledged messages.
-//! Limits: a crash before the ack, a lost ack or a lost provider response causes a second charge.
+//! Limits: a crash before the ack, a lost ack, a lost provider response or a handler that outlasts the ack
+//! timeout causes a second charge.
 
 use super::{
-    ACKNOWLEDGED_FIRST, About, COMES_AGAIN, Cell, DIES_ACKNOWLEDGED, EVERY_STORE, PROVIDER_CALL, Setting,
-    TROUBLE, TROUBLE_AT_PROVIDER,
+    ACKNOWLEDGED_FIRST, About, COMES_AGAIN, Cell, DIES_ACKNOWLEDGED, EVERY_STORE, OUTLASTS_TIMEOUT, PAUSED,
+    PAUSES_BEFORE_CHARGE, PROVIDER_CALL, SLOW_CALL, Setting, TROUBLE, TROUBLE_AT_PROVIDER,
 };
 use crate::bench::{Bench, Delivery, Halt};
 
@@ -32,6 +33,7 @@ pub const ABOUT: About = About {
             "a crash between the charge and the ack",
             DIES_BEFORE_ACK,
         ),
+        Cell::breaks("no-double-charge", EVERY_STORE, PAUSED, PAUSES_BEFORE_CHARGE),
         Cell::holds("no-missing-charge", EVERY_STORE, COMES_AGAIN),
         Cell::breaks("no-missing-charge", EVERY_STORE, ACKNOWLEDGED_FIRST, DIES_ACKNOWLEDGED),
     ],
@@ -49,6 +51,7 @@ pub const AT_PROVIDER: Setting = Setting {
             "a crash during the call: the provider has already charged",
             DIES_IN_THE_CALL,
         ),
+        Cell::breaks("no-double-charge", EVERY_STORE, OUTLASTS_TIMEOUT, SLOW_CALL),
         Cell::holds("no-missing-charge", EVERY_STORE, COMES_AGAIN),
     ],
 };

@@ -198,7 +198,7 @@ impl Ledger {
     }
 
     /// A free rank directly before a message.
-    fn rank_before(&mut self, at: usize) -> u64 {
+    pub(super) fn rank_before(&mut self, at: usize) -> u64 {
         if let Some(rank) = self.line.room_before(self.kept[at].rank) {
             return rank;
         }

@@ -83,6 +83,7 @@ impl Ledger {
         }
         let generation = generation + 1;
         self.owners.insert(partition, (to, generation));
+        self.rewind(partition, now_us);
         Some(Taken::Moved { partition, from, generation, joined })
     }
 }

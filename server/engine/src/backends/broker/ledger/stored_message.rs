@@ -49,6 +49,8 @@ pub(super) enum State {
     Dead(String),
     /// It keeps its place and is not handed out any more.
     Stuck,
+    /// Its consumer has read past it, and has not committed its offset.
+    Uncommitted { is_processed: bool },
 }
 
 impl Kept {

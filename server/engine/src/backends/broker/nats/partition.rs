@@ -29,6 +29,8 @@ pub(super) struct Asked {
     stream: pull::Stream,
     /// When the server was heard of last.
     heard: Instant,
+    /// The consumer's own number of the last delivery that this request fetched.
+    pub sequence: u64,
 }
 
 /// One partition.
@@ -77,7 +79,7 @@ impl Partition {
             None => {
                 let at_once = usize::try_from(self.asked_for).unwrap_or(usize::MAX);
                 let asking = self.consumer.stream().max_messages_per_batch(at_once).messages();
-                Asked { stream: timeout(TURN_MAX, asking).await??, heard: Instant::now() }
+                Asked { stream: timeout(TURN_MAX, asking).await??, heard: Instant::now(), sequence: 0 }
             }
         };
         let Ok(next) = timeout(TURN_MAX, asked.stream.next()).await else {
@@ -85,7 +87,8 @@ impl Partition {
             return Ok(None);
         };
         let next = next.ok_or("it ended the request")??;
-        *handed = Some(Asked { heard: Instant::now(), ..asked });
+        let sequence = next.info()?.consumer_sequence;
+        *handed = Some(Asked { heard: Instant::now(), sequence, ..asked });
         Ok(Some(next))
     }
 }

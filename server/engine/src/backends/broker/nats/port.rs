@@ -9,14 +9,16 @@ use lab::event::Message;
 
 use super::NatsRun;
 use crate::backends::broker::tray::Tray;
-use crate::backends::broker::{Broker, DeadLetter, Delivery, Place, Prospect, Refused, Taken};
+use crate::backends::broker::{
+    Broker, DeadLetter, Delivery, DeliveryCount, Place, Prospect, Refused, SetAside, Taken,
+};
 use crate::backends::store::PortError;
 
 impl Broker for NatsRun {
     fn version(&self) -> String {
         let version = &self.nats.version;
         format!(
-            "{version}, JetStream; it hands out again by its own clock, not by the run time; its network is simulated"
+            "{version}, JetStream, which stores, delivers and redelivers; the run decides which delivery goes to which consumer, and when"
         )
     }
 
@@ -102,6 +104,34 @@ impl Broker for NatsRun {
             }
             Ok(dead)
         })
+    }
+
+    fn extend<'a>(
+        &'a self,
+        delivery: &'a Delivery,
+        now_us: u64,
+    ) -> BoxFuture<'a, Result<Option<u64>, PortError>> {
+        Box::pin(async move {
+            let until_us = self.tracker().ledger.extend(delivery, now_us);
+            if until_us.is_some() {
+                self.report_progress(delivery.place).await?;
+            }
+            Ok(until_us)
+        })
+    }
+
+    fn take_set_aside(&self) -> Vec<SetAside> {
+        let mut tracker = self.tracker();
+        let unused = tracker.tally.take_set_aside().into_iter();
+        unused
+            .filter_map(|(place, delivery)| {
+                Some(SetAside { message: tracker.ledger.id_at(place)?.clone(), delivery })
+            })
+            .collect()
+    }
+
+    fn count_deliveries(&self) -> BoxFuture<'_, Result<Option<DeliveryCount>, PortError>> {
+        Box::pin(async move { self.count().await.map(Some) })
     }
 
     fn dead_letters(&self) -> BoxFuture<'_, Result<Vec<DeadLetter>, PortError>> {

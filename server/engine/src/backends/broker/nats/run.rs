@@ -19,7 +19,9 @@ use tokio::time::Instant;
 use super::partition::Partition;
 use super::tracking::Tracker;
 use super::{Nats, PREFIX};
-use crate::backends::broker::{DeadLetter, Delivery, MESSAGES_MAX, Place, Refused, Taken, Terms};
+use crate::backends::broker::{
+    DeadLetter, Delivery, DeliveryCount, MESSAGES_MAX, Place, Refused, Taken, Terms,
+};
 use crate::backends::store::PortError;
 
 /// How long NATS may be away in the middle of a run before the run is broken off: some times as long as the client waits
@@ -171,7 +173,7 @@ impl NatsRun {
         }
         let Some(handed) = self.fetch(delivery.place, is_open).await? else { return Ok(None) };
         delivery.message = read(&handed.payload)?;
-        self.tracker().in_hand.insert(delivery.place, handed);
+        self.tracker().receive(delivery.place, handed);
         Ok(Some(delivery))
     }
 
@@ -263,6 +265,30 @@ impl NatsRun {
             client.request(last.clone(), kind.into()).await.map_err(|error| error.to_string())
         };
         self.insist(told).await.map(drop)
+    }
+
+    /// Tells NATS that a consumer is still working on a message, which restarts its ack wait.
+    pub(super) async fn report_progress(&self, place: Place) -> Result<(), PortError> {
+        let reply = self.tracker().in_hand.get(&place).and_then(|handed| handed.reply.clone());
+        let (Some(reply), client) = (reply, self.nats.client()) else { return Ok(()) };
+        self.insist(|| client.request(reply.clone(), AckKind::Progress.into())).await.map(drop)
+    }
+
+    /// Asks NATS how many deliveries it made, and fetches those that are still on their way.
+    pub(super) async fn count(&self) -> Result<DeliveryCount, PortError> {
+        let mut made = 0;
+        for partition in &self.partitions {
+            let last = self.insist(|| partition.consumer.get_info()).await?.delivered.consumer_sequence;
+            made += last;
+            let mut turn = partition.handed.lock().await;
+            while turn.as_ref().is_some_and(|asked| asked.sequence < last) {
+                let Ok(Some(handed)) = partition.next(&mut turn).await else { break };
+                self.tracker().lay_aside(handed)?;
+            }
+        }
+        let mut tracker = self.tracker();
+        tracker.tally.close();
+        Ok(DeliveryCount { made, set_aside: made.saturating_sub(tracker.tally.received) })
     }
 
     pub(super) async fn bury(&self, letter: &DeadLetter) -> Result<(), PortError> {

@@ -5,12 +5,14 @@ use std::collections::HashMap;
 use async_nats::jetstream::Message as Handed;
 use lab::event::{Message, Text};
 
+use super::tally::Tally;
 use crate::backends::broker::ledger::Ledger;
 use crate::backends::broker::{Place, Terms};
 use crate::backends::store::PortError;
 
 pub(super) struct Tracker {
     pub ledger: Ledger,
+    pub tally: Tally,
     /// By its number in the stream.
     pub places: HashMap<u64, Place>,
     /// Handed out by NATS, and not due yet.
@@ -30,6 +32,7 @@ impl Tracker {
     pub fn new(terms: Terms) -> Self {
         Self {
             ledger: Ledger::new(terms),
+            tally: Tally::default(),
             places: HashMap::new(),
             aside: HashMap::new(),
             in_hand: HashMap::new(),
@@ -61,11 +64,18 @@ impl Tracker {
         let place = place.ok_or_else(|| {
             PortError::Broken("NATS delivered a message that this run did not publish".into())
         })?;
+        self.tally.fetched(place, info.delivered.unsigned_abs());
         if self.ledger.is_done(place) {
             return Ok(Some(handed));
         }
         self.aside.insert(place, handed);
         Ok(None)
+    }
+
+    /// A consumer receives this delivery.
+    pub fn receive(&mut self, place: Place, handed: Handed) {
+        self.tally.receive(place, handed.info().map_or(0, |info| info.delivered.unsigned_abs()));
+        self.in_hand.insert(place, handed);
     }
 
     /// Removes and returns the latest delivery of a message.

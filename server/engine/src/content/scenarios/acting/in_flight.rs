@@ -28,6 +28,11 @@ impl InFlight {
         match bench.publish(event).await {
             Ok(true) => {}
             Ok(false) => self.unconfirmed.push_back((self.published, event.clone())),
+            // The broker would refuse it ahead of the older ones, for ever.
+            Err(halt) if bench.numbers_messages() => {
+                go_on(bench, Err(halt)).await?;
+                self.unconfirmed.push_back((self.published, event.clone()));
+            }
             Err(halt) => {
                 go_on(bench, Err(halt)).await?;
                 publish(bench, event).await?;

@@ -10,6 +10,7 @@ use crate::content::scenarios::{broker_outage, database_outage, knob};
 pub(super) fn all() -> Vec<Knob> {
     let mut knobs = work();
     knobs.extend(relays());
+    knobs.push(crate::content::scenarios::acting::ack_timeout());
     knobs.extend(outbox());
     knobs.extend(consumer());
     knobs.extend(broker_outage());

@@ -56,6 +56,7 @@ fn work() -> Vec<Knob> {
             [1, 500, 1],
         ),
         acting::acknowledged(),
+        acting::ack_timeout(),
         named(
             "second_hop",
             "Second hop",
@@ -109,16 +110,16 @@ fn network() -> Vec<Knob> {
             "lost_messages",
             "Lost messages",
             "Share of messages whose first delivery the simulated network drops. The broker redelivers \
-             after 500 ms.",
+             after the ack timeout.",
             "%",
             [0, 100, 0],
         ),
         knob(
             "lost_acks",
             "Lost acks",
-            "Share of acks that the simulated network drops. The broker redelivers after 500 ms, and the \
-             partition waits, as in a queue. A Kafka consumer group commits offsets instead: it reads on, \
-             and sees the event again only after a restart or a rebalance.",
+            "Share of acks that the simulated network drops. The broker redelivers after the ack timeout, \
+             and the partition waits, as in a queue. A consumer that commits offsets reads on, and sees the \
+             event again only after a restart or a rebalance.",
             "%",
             [0, 100, 0],
         ),
@@ -126,6 +127,13 @@ fn network() -> Vec<Knob> {
             "lost_confirms",
             "Lost publish confirmations",
             "Share of publishes that reach the broker but are not confirmed. The publisher sends them again.",
+            "%",
+            [0, 100, 0],
+        ),
+        knob(
+            "failed_sends",
+            "Failed sends",
+            "Share of events whose first send fails before it reaches the broker. The publisher sends them again.",
             "%",
             [0, 100, 0],
         ),
@@ -180,7 +188,7 @@ fn group() -> Vec<Knob> {
         knob(
             "rebalance",
             "Rebalance",
-            "Reassign a partition to the next consumer when its owner is silent for one lease duration.",
+            "Reassign a partition to the next consumer when its owner is silent for the ack timeout.",
             "",
             [0, 1, 0],
         ),
@@ -195,7 +203,7 @@ fn group() -> Vec<Knob> {
         knob(
             "pauses",
             "Process pause rate",
-            "Chance that a process pauses before a step for two lease durations, without noticing.",
+            "Chance that a process pauses before a step for one second, without noticing.",
             "%",
             [0, 50, 0],
         ),

@@ -155,9 +155,10 @@ fn trouble() -> Vec<Knob> {
             "lost_messages",
             "Lost messages",
             "Share of messages whose first delivery the simulated network drops. The broker redelivers \
-             after 500 ms.",
+             after the ack timeout.",
             100,
         ),
+        crate::content::scenarios::acting::ack_timeout(),
         percent("lost_acks", "Lost acks", "Share of acks that the simulated network drops.", 100),
         percent(
             "crashes",
@@ -168,13 +169,13 @@ fn trouble() -> Vec<Knob> {
         percent(
             "pauses",
             "Process pause rate",
-            "Chance that a process pauses before a step for two lease durations, without noticing.",
+            "Chance that a process pauses before a step for one second, without noticing.",
             20,
         ),
         knob(
             "rebalance",
             "Rebalance",
-            "Reassign a partition to the next consumer when its owner is silent for one lease duration.",
+            "Reassign a partition to the next consumer when its owner is silent for the ack timeout.",
             "",
             [0, 1, 0],
         ),

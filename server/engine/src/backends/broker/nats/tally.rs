@@ -1,0 +1,61 @@
+//! Accounts for every delivery that NATS makes: a consumer receives it, or it is set aside.
+
+use std::collections::BTreeMap;
+
+use crate::backends::broker::Place;
+
+/// The deliveries of one run. NATS numbers each message's deliveries, so a gap shows one that was never fetched.
+#[derive(Debug, Default)]
+pub(super) struct Tally {
+    /// By message: the highest delivery number that was fetched, and the highest that is accounted for.
+    numbers: BTreeMap<Place, (u64, u64)>,
+    /// Deliveries that were set aside, and are not yet recorded.
+    set_aside: Vec<(Place, u64)>,
+    /// How many deliveries went to a consumer.
+    pub received: u64,
+}
+
+impl Tally {
+    /// NATS made this delivery.
+    pub fn fetched(&mut self, place: Place, number: u64) {
+        let (fetched, _) = self.numbers.entry(place).or_default();
+        *fetched = number.max(*fetched);
+    }
+
+    /// A consumer receives this delivery, so the earlier ones that no consumer received were set aside.
+    pub fn receive(&mut self, place: Place, number: u64) {
+        let (_, accounted) = self.numbers.entry(place).or_default();
+        self.set_aside.extend((*accounted + 1..number).map(|unused| (place, unused)));
+        *accounted = number.max(*accounted);
+        self.received += 1;
+    }
+
+    /// The run is over, so every delivery that is left was set aside.
+    pub fn close(&mut self) {
+        for (place, (fetched, accounted)) in std::mem::take(&mut self.numbers) {
+            self.set_aside.extend((accounted + 1..=fetched).map(|unused| (place, unused)));
+        }
+    }
+
+    /// The deliveries that were set aside since the last call.
+    pub fn take_set_aside(&mut self) -> Vec<(Place, u64)> {
+        std::mem::take(&mut self.set_aside)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn each_delivery_is_received_or_set_aside_once() {
+        let place = Place { partition: 0, offset: 0 };
+        let mut tally = Tally::default();
+        tally.fetched(place, 3);
+        tally.receive(place, 3);
+        assert_eq!(tally.take_set_aside(), [(place, 1), (place, 2)]);
+        tally.fetched(place, 4);
+        tally.close();
+        assert_eq!((tally.take_set_aside(), tally.received), (vec![(place, 4)], 1));
+    }
+}

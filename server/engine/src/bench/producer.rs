@@ -1,0 +1,46 @@
+//! Decides whether a send gets to be stored: it may fail on its way, or have the wrong sequence number.
+
+use lab::event::{Event, Message};
+use lab::spec::HardshipKind;
+
+use super::Tools;
+use crate::backends::broker::producer::Sequences;
+
+/// The setting for sends that fail, in per cent of the messages.
+const FAILED_KNOB: &str = "failed_sends";
+
+impl Tools {
+    /// Makes this actor an idempotent producer.
+    pub(crate) fn number_messages(&mut self) {
+        self.messages.sequences = Some(Sequences::default());
+    }
+
+    /// Whether this actor is an idempotent producer.
+    pub(crate) fn numbers_messages(&self) -> bool {
+        self.messages.sequences.is_some()
+    }
+
+    /// Why the broker does not store this send, and whether the publisher gets a confirmation all the same. `None` if
+    /// nothing stops it.
+    pub(super) fn stops_send(&mut self, message: &Message, step: &str) -> Option<(Event, bool)> {
+        let (id, now_us) = (message.id.clone(), self.now_us);
+        let network = &self.messages.network;
+        let numbers =
+            self.messages.sequences.as_mut().map(|it| it.number(&id, network.partition(message, now_us)));
+        if self.send_fails(message, step) {
+            return Some((Event::SendFailed { message: id }, false));
+        }
+        let is_reached = !self.messages.network.is_down(now_us);
+        let (sequence, expected) =
+            numbers.filter(|(sequence, expected)| is_reached && sequence != expected)?;
+        Some((Event::OutOfSequence { message: id, sequence, expected }, sequence < expected))
+    }
+
+    /// Whether the spec or the seed makes this send fail. The seed does so once for a message at most.
+    fn send_fails(&mut self, message: &Message, step: &str) -> bool {
+        self.is_asked_at(step, HardshipKind::FailedSend)
+            || self.messages.network.named().strikes(HardshipKind::FailedSend, message)
+            || self.draws(FAILED_KNOB, &["failed-send", &message.id])
+                && self.messages.failed_sends.insert(message.id.clone())
+    }
+}

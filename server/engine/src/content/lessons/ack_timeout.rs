@@ -1,0 +1,127 @@
+//! A lesson on handlers that outlast the broker's ack timeout.
+
+use super::Told::{AllHold, Breaks, Times};
+use super::{Plan, Scene, Told};
+
+/// The provider takes 600 ms for the first call.
+const SLOW_CALL: &[&str] = &[
+    "effect=1",
+    "consumers=2",
+    "late-answer consumer-1/call#1",
+    "publisher/publish#1",
+    "consumer-1/receive#1",
+];
+const TOTALS: &[(&str, Told)] = &[
+    ("1000 cents", AllHold),
+    ("2000 cents", Breaks("no-double-charge")),
+    ("Nothing", Breaks("no-missing-charge")),
+];
+
+pub(super) const LESSON: Plan = Plan {
+    name: "ack-timeout",
+    title: "Ack timeouts and heartbeats",
+    aim: "Why a slow handler runs twice, what a longer timeout or a heartbeat fixes, and what they do not.",
+    challenge: "somebody-elses-machine",
+    parts: &[
+        Scene {
+            text: &[
+                "A broker redelivers a message that is not acknowledged within its *ack timeout*. SQS calls \
+                     it the visibility timeout, and NATS the ack wait. In Kafka, `max.poll.interval.ms` has the \
+                     same effect. Here it is 500 ms, and there are two consumers.",
+            ],
+            scenario: "payments",
+            strategy: "none",
+            given: SLOW_CALL,
+            question: "Nothing crashes and nothing is lost, but the provider takes 600 ms to charge 1000 cents. \
+                       What is the total charged?",
+            answers: TOTALS,
+            right: 1,
+            after: &[
+                "The broker cannot tell a slow consumer from a dead one. After 500 ms it gave the message to \
+                      the second consumer, while the first was still waiting for the provider.",
+            ],
+            shows: &[Times("crashed", "", 0), Times("delivered", "consumer-2", 1)],
+        },
+        Scene {
+            text: &["Raise the ack timeout to five seconds."],
+            scenario: "payments",
+            strategy: "none",
+            given: &[
+                "effect=1",
+                "consumers=2",
+                "ack_timeout_ms=5000",
+                "late-answer consumer-1/call#1",
+                "publisher/publish#1",
+                "consumer-1/receive#1",
+            ],
+            question: "The provider takes 600 ms again. What is the total charged?",
+            answers: TOTALS,
+            right: 0,
+            after: &[
+                "The ack arrived in time. But the timeout must now exceed your slowest call, and after a real \
+                      crash the message waits five seconds for its redelivery.",
+            ],
+            shows: &[Times("delivered", "", 1)],
+        },
+        Scene {
+            text: &[
+                "The timeout is 500 ms again. While it waits, the consumer now sends a *heartbeat*, which \
+                     restarts the timeout: `ChangeMessageVisibility` in SQS, an in-progress ack in NATS. Kafka's \
+                     heartbeats are different: they do not extend `max.poll.interval.ms`.",
+            ],
+            scenario: "payments",
+            strategy: "heartbeat",
+            given: SLOW_CALL,
+            question: "The provider takes 600 ms. What is the total charged?",
+            answers: TOTALS,
+            right: 0,
+            after: &[
+                "Each heartbeat gave the consumer another 500 ms. The timeout can stay short, so a crash is \
+                      still noticed quickly.",
+            ],
+            shows: &[Times("ack-extended", "consumer-1", 3), Times("delivered", "", 1)],
+        },
+        Scene {
+            text: &[
+                "The same consumer has a *process pause* of one second just before its call, as in a long \
+                     garbage collection.",
+            ],
+            scenario: "payments",
+            strategy: "heartbeat",
+            given: &[
+                "effect=1",
+                "consumers=2",
+                "pause consumer-1/call#1",
+                "publisher/publish#1",
+                "consumer-1/receive#1",
+            ],
+            question: "What is the total charged?",
+            answers: TOTALS,
+            right: 1,
+            after: &[
+                "A paused process sends no heartbeats. Timeouts and heartbeats make duplicates rarer; they \
+                      cannot prevent them. The handler must still be idempotent.",
+            ],
+            shows: &[Times("ack-extended", "", 0), Times("delivered", "consumer-2", 1)],
+        },
+        Scene {
+            text: &[
+                "There is no heartbeat now, but each call carries an *idempotency key*. The provider takes \
+                     600 ms, so the second consumer calls while the first request is still executing.",
+            ],
+            scenario: "payments",
+            strategy: "idempotency-key",
+            given: SLOW_CALL,
+            question: "What is the total charged?",
+            answers: TOTALS,
+            right: 0,
+            after: &[
+                "The provider had no response to replay yet, so it answered 409. The second consumer returned \
+                 the message to the broker instead of acknowledging it.",
+                "A 409 does not mean that the charge succeeded: the first request can still fail. Retry after \
+                 409, 429 and 5xx, with the same key.",
+            ],
+            shows: &[Times("acked", "consumer-1", 1), Times("acked", "consumer-2", 0)],
+        },
+    ],
+};
