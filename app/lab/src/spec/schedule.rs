@@ -17,8 +17,8 @@ pub const STEPS: [&str; 59] = [
     "claim", "commit", "conclude", "connect", "drop", "fence", "fetch", "forbid", "forward", "key", "listen",
     "lock", "log", "look", "mark", "memorise", "mend", "nack", "notify", "order", "outbox", "park", "pay",
     "peek", "prune", "publish", "read", "recall", "receive", "recover", "redrive", "refund", "release",
-    "remember", "remove", "request", "reserve", "respond", "retry", "rollback", "seek", "ship", "skip", "slot", "unbuffer",
-    "version", "wake", "write",
+    "remember", "remove", "request", "reserve", "respond", "retry", "rollback", "seek", "ship", "skip",
+    "slot", "unbuffer", "version", "wake", "write",
 ];
 
 /// Whether any step is called so.

@@ -3,6 +3,7 @@
 mod protection;
 mod writes;
 
+use super::builder::HEADER;
 use super::clause::cited;
 use super::observations::{CONSUMER, Seen, Sight};
 use super::phrases::{capitalised, listed, operation, who};
@@ -264,7 +265,7 @@ fn in_time(spec: &Spec, seen: &Seen, about: &[String]) -> Option<Sentence> {
     let pause = || seen.sight(Counted::Standstills)?.first.last().filter(is_handling);
     let delay = seen.late_answer.as_ref().or_else(pause)?;
     let text = format!(
-        "{} was slow with {} [{}], but the ack timeout of {timeout_ms} ms had not expired, so the broker did not redeliver it.",
+        "{} was slow with {} [{}], but the ack timeout of {timeout_ms} ms [{HEADER}] had not expired, so the broker did not redeliver it.",
         who(delay),
         operation(delay),
         delay.seq

@@ -28,6 +28,9 @@ pub(super) fn leased(entry: &Entry) -> String {
         Event::LeaseRefused { lease, .. } => {
             format!("requests the lease on {lease}, but another client holds it.")
         }
+        Event::LeaseReleased(LeaseReleased { lease, freed: Some(freed), .. }) => {
+            format!("releases the lease on {lease}, which {} holds by now.", freed.holder)
+        }
         Event::LeaseReleased(LeaseReleased { lease, was_held: true, .. }) => {
             format!("releases the lease on {lease}.")
         }

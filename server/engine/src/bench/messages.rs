@@ -117,6 +117,8 @@ impl Tools {
 
     async fn send_once(&mut self, message: &Message) -> Result<bool, Halt> {
         self.rest_before(Work::Publication).await;
+        // A message has its place in the sequence even if the process crashes before it is sent.
+        let numbers = self.sequence_numbers(message);
         self.steps.about = Some(message.id.clone());
         let mut draft = self.come_to("publish", None).await?;
         self.source.iter().for_each(|source| source.record(message));
@@ -124,7 +126,7 @@ impl Tools {
         // What is sent again was stamped when it was sent first.
         let sent_us = self.messages.first_sent_us(&message.id).unwrap_or(self.now_us);
         let message = self.poisoned(stamped(message, sent_us), &step);
-        if let Some((event, is_confirmed)) = self.stops_send(&message, &step) {
+        if let Some((event, is_confirmed)) = self.stops_send(&message, &step, numbers) {
             self.messages.unconfirmed.insert(message.id, sent_us);
             draft.event = event;
             return self.tell(draft).await.map(|()| is_confirmed);

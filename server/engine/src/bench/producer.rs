@@ -20,13 +20,21 @@ impl Tools {
         self.messages.sequences.is_some()
     }
 
+    /// An idempotent producer's number for a message, and the number that the broker expects.
+    pub(super) fn sequence_numbers(&mut self, message: &Message) -> Option<(u64, u64)> {
+        let sequences = self.messages.sequences.as_mut()?;
+        Some(sequences.number(&message.id, self.messages.network.partition(message, self.now_us)))
+    }
+
     /// Why the broker does not store this send, and whether the publisher gets a confirmation all the same. `None` if
     /// nothing stops it.
-    pub(super) fn stops_send(&mut self, message: &Message, step: &str) -> Option<(Event, bool)> {
+    pub(super) fn stops_send(
+        &mut self,
+        message: &Message,
+        step: &str,
+        numbers: Option<(u64, u64)>,
+    ) -> Option<(Event, bool)> {
         let (id, now_us) = (message.id.clone(), self.now_us);
-        let network = &self.messages.network;
-        let numbers =
-            self.messages.sequences.as_mut().map(|it| it.number(&id, network.partition(message, now_us)));
         if self.send_fails(message, step) {
             return Some((Event::SendFailed { message: id }, false));
         }

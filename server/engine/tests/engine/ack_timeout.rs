@@ -128,11 +128,14 @@ fn nats_counts(entries: &[Entry]) -> (usize, usize) {
     (count(BROKER_DELIVERIES), count(DELIVERIES_SET_ASIDE))
 }
 
-/// One consumer pauses with its message for longer than NATS waits.
-fn paused_consumer(schedule: &str, seed: u64) -> Value {
+/// The network delays the first payment for longer than NATS waits, and a third one is fetched in the meantime.
+fn delayed_payment(seed: u64) -> Value {
     json!({
-        "lab": "duplicates", "strategy": "inbox", "seed": seed, "schedule": { "kind": schedule },
-        "workload": { "payments": 3 }, "hardships": [{ "kind": "pause", "at": "consumer-1/ack#1", "for_ms": 1500 }],
+        "lab": "duplicates", "strategy": "inbox", "seed": seed, "workload": { "payments": 3 },
+        "hardships": [
+            { "kind": "late-message", "at": "payment-1/event#1", "for_ms": 3000 },
+            { "kind": "pause", "at": "publisher/publish#3", "for_ms": 2000 },
+        ],
     })
 }
 
@@ -140,9 +143,9 @@ fn paused_consumer(schedule: &str, seed: u64) -> Value {
 async fn a_live_run_records_every_delivery_that_nats_makes() {
     let (lab, _folder) = open_at(nats_url()).await;
     for seed in seeds(1, 5) {
-        let entries = run(&lab, through_nats(&spec(&lab, "sqlite", paused_consumer("live", seed)))).await;
+        let entries = run(&lab, through_nats(&spec(&lab, "sqlite", delayed_payment(seed)))).await;
         let (made, set_aside) = nats_counts(&entries);
-        assert!(made > 3, "NATS redelivers during the pause");
+        assert!(made > 3, "NATS redelivers the delayed payment");
         assert_eq!(
             (count(&entries, "delivered") + count(&entries, "set-aside"), count(&entries, "set-aside")),
             (made, set_aside)

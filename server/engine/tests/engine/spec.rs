@@ -93,8 +93,8 @@ async fn a_hardship_that_names_no_place_is_refused_with_the_way_to_write_one() {
     let nobody = json!([{ "kind": "crash", "at": { "step": "ack" } }]);
     messages += &check_refused(with(nobody), "hardships[0].at.actor", &[]).await;
     let none_here =
-        json!({ "lab": "duplicates", "hardships": [{ "kind": "pause", "at": "consumer-1/ack#1" }] });
-    messages += &check_refused(none_here, "hardships[0].kind", &["pause", "crash"]).await;
+        json!({ "lab": "duplicates", "hardships": [{ "kind": "poison", "at": "consumer-1/ack#1" }] });
+    messages += &check_refused(none_here, "hardships[0].kind", &["poison", "crash"]).await;
     insta::assert_snapshot!(messages);
 }
 
