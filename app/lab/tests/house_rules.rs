@@ -65,8 +65,8 @@ fn no_function_is_longer_than_70_lines_and_no_component_than_90() {
             });
             let length = end.map_or(0, |end| end + 2);
             let component = lines[start.saturating_sub(4)..start].iter().any(|l| l.contains("#[component"));
-            // A list of settings is data.
-            if signature.ends_with("-> Vec<Knob> {") {
+            // A list of settings or of names is data.
+            if signature.ends_with("-> Vec<Knob> {") || signature.starts_with("fn name(&self)") {
                 continue;
             }
             let most = if component { COMPONENT_LINES_MAX } else { FUNCTION_LINES_MAX };

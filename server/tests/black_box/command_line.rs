@@ -408,12 +408,12 @@ fn a_cell_is_proved_by_many_seeds_and_written_down_and_others_on_file_stay() {
         proved.iter().filter(|(strategy, of)| strategy == name && *of == seeds).count()
     };
     // With an effect of either kind; a witness takes one run, a promise as many as there are seeds.
-    let both = prove(&["inbox//sqlite", "none/no-double-charge/sqlite"], "3", "8 cells, 0 contradicted");
-    assert_eq!(both.len(), 8, "{both:?}");
-    assert_eq!((count(&both, "inbox", 3), count(&both, "none", 1)), (3, 2), "{both:?}");
+    let both = prove(&["inbox//sqlite", "none/no-double-charge/sqlite"], "3", "10 cells, 0 contradicted");
+    assert_eq!(both.len(), 10, "{both:?}");
+    assert_eq!((count(&both, "inbox", 3), count(&both, "none", 1)), (3, 4), "{both:?}");
     let again = prove(&["inbox//sqlite"], "2", "6 cells, 0 contradicted");
-    assert_eq!((count(&again, "inbox", 2), count(&again, "none", 1)), (3, 2), "{again:?}");
-    assert_eq!(again.len(), 8, "{again:?}");
+    assert_eq!((count(&again, "inbox", 2), count(&again, "none", 1)), (3, 4), "{again:?}");
+    assert_eq!(again.len(), 10, "{again:?}");
 }
 
 #[test]

@@ -251,11 +251,7 @@ impl Mail {
                 operation: entry.operation.clone().unwrap_or_default(),
                 request: request.clone(),
             }),
-            Event::CallAnswered { status, .. } if *status >= REFUSED_FROM => {
-                let call = self.calls.iter().rfind(|call| entry.actor.as_ref() == Some(&call.actor));
-                self.deferred.extend(call.filter(|_| is_retryable(*status)).map(|call| call.seq));
-                self.trouble(entry, format!("{}'s call is refused with {status}.", actor()));
-            }
+            Event::CallAnswered { status, .. } if *status >= REFUSED_FROM => self.refused(entry, *status),
             Event::NoAnswer(NoAnswer { reason, .. }) => {
                 self.trouble(entry, format!("{} gets no response: {reason}.", actor()));
             }
@@ -265,6 +261,14 @@ impl Mail {
             }
             _ => {}
         }
+    }
+
+    /// A service answered a call with an error status.
+    fn refused(&mut self, entry: &Entry, status: u16) {
+        let actor = entry.actor.as_deref().unwrap_or_default();
+        let call = self.calls.iter().rfind(|call| call.actor == actor);
+        self.deferred.extend(call.filter(|_| is_retryable(status)).map(|call| call.seq));
+        self.trouble(entry, format!("{actor}'s call is refused with {status}."));
     }
 
     /// Whether an entry acknowledges a message right after its delivery.

@@ -146,8 +146,7 @@ fn covered(seen: &Seen) -> &'static str {
 }
 
 fn dropped(seen: &Seen) -> Option<String> {
-    let [ack, crash] =
-        seen.caveats.dropped.iter().find(|[ack, _]| seen.mishaps.is_nowhere(operation(ack)))?;
+    let [ack, crash] = seen.caveats.dropped.iter().find(|[ack, _]| seen.faults.is_nowhere(operation(ack)))?;
     Some(format!(
         "{} acknowledged {} [{}] and crashed before applying it [{}]. {}",
         who(ack),
@@ -161,14 +160,14 @@ fn dropped(seen: &Seen) -> Option<String> {
 fn never_handled(seen: &Seen) -> Option<String> {
     let entry = seen.sight(Counted::Stuck)?.first.last()?;
     let Event::Stuck(stuck) = &entry.event else { return None };
-    let message = Some(&stuck.message).filter(|message| seen.mishaps.is_nowhere(message))?;
+    let message = Some(&stuck.message).filter(|message| seen.faults.is_nowhere(message))?;
     Some(format!("{message} was never applied [{}]. {}", entry.seq, covered(seen)))
 }
 
 /// The first event that was wrongly discarded as stale and never applied: the view's last write, and the skipped one.
 fn thrown_away(seen: &Seen) -> Option<[&Entry; 2]> {
     let [shown, left] = seen.sight(Counted::TurnedAway)?.first.as_slice() else { return None };
-    seen.mishaps.is_nowhere(operation(left)).then_some([shown, left])
+    seen.faults.is_nowhere(operation(left)).then_some([shown, left])
 }
 
 fn turned_away(seen: &Seen) -> Option<String> {
@@ -221,7 +220,7 @@ fn dead_letter(seen: &Seen) -> Option<String> {
             .get(*message)
             .is_none_or(|partition| !acknowledged.contains(&((*message).clone(), *partition)))
     };
-    let (message, seq) = seen.mishaps.left_letters().filter(is_open).min_by_key(|(_, seq)| *seq)?;
+    let (message, seq) = seen.faults.left_letters().filter(is_open).min_by_key(|(_, seq)| *seq)?;
     Some(format!(
         "{message} is still in the dead-letter queue [{seq}]. It does not count as lost, but it needs an operator."
     ))

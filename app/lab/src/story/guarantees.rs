@@ -157,7 +157,7 @@ impl Circumstances<'_> {
         if cell.witness.as_ref().is_some_and(has_outage) {
             return self.struck("cut-broker");
         }
-        self.may_meet(cell) && self.had(cell, |hardship| self.seen.mishaps.struck_at(hardship))
+        self.may_meet(cell) && self.had(cell, |hardship| self.seen.faults.struck_at(hardship))
     }
 
     /// Whether the evidence of a violation shows that it came about in this way; `None` if it does not say.
@@ -237,7 +237,7 @@ impl Circumstances<'_> {
         }
         let reason = if self.seen.caveats.standing.would_break(&cell.invariant) {
             "the order that would break it needs manual repair, so the check skips it"
-        } else if cell.invariant == no_event_lost::CHECK.name && self.seen.mishaps.left_letter().is_some() {
+        } else if cell.invariant == no_event_lost::CHECK.name && self.seen.faults.left_letter().is_some() {
             "an unprocessed event is in the dead-letter queue, which does not count as lost"
         } else if is_met {
             return None;

@@ -203,7 +203,7 @@ pub(super) fn sentences(
 /// Whether a dead letter had been processed already, so that dead-lettering it protected nothing.
 fn is_idle(of: Counted, seen: &Seen) -> bool {
     let first = seen.sight(of).filter(|_| of == Counted::DeadLettered).map(|sight| sight.first.as_slice());
-    matches!(first, Some([Entry { event: Event::DeadLettered(letter), .. }]) if seen.mishaps.is_done(&letter.message))
+    matches!(first, Some([Entry { event: Event::DeadLettered(letter), .. }]) if seen.faults.is_done(&letter.message))
 }
 
 /// A sentence from its first example, with the total if there were several.

@@ -31,7 +31,7 @@ use crate::journal::event::{
     BROKER_DELIVERIES, DELIVERIES_SET_ASIDE, Effect, Entry, Event, Header, Manner, Port, Refusal, Text,
 };
 use crate::journal::hand::NETWORK;
-use faults::Mishaps;
+use faults::FaultLog;
 use kinds::{counted, hardship};
 
 /// The step that inserts an id into the inbox.
@@ -98,7 +98,7 @@ pub(super) struct Seen {
     /// The kinds of actor that crashed or were paused: `service`.
     pub victims: BTreeSet<String>,
     /// Where faults struck, and which messages were dead-lettered.
-    pub mishaps: Mishaps,
+    pub faults: FaultLog,
     /// By actor: the entry with which it waited last. A step that is queued first and blocked then has waited once.
     waiting: BTreeMap<Text, Entry>,
     /// Operations on what was not there.
@@ -164,7 +164,7 @@ impl Seen {
         self.notice.see(entry);
         self.caveats.see(entry, &self.post);
         self.turns.see(entry);
-        let late = self.mishaps.see(entry).then_some("late-answer");
+        let late = self.faults.see(entry).then_some("late-answer");
         if late.is_some() && self.late_answer.is_none() {
             self.late_answer = Some(entry.clone());
         }
@@ -175,6 +175,11 @@ impl Seen {
         if let (Event::Crashed | Event::Paused { .. }, Some(actor)) = (&entry.event, &entry.actor) {
             self.victims.insert(role(actor).to_owned());
         }
+        self.circumstances(entry);
+    }
+
+    /// Notes how the run was set up, steered and ended.
+    fn circumstances(&mut self, entry: &Entry) {
         match &entry.event {
             Event::Departed { .. } => self.add(Counted::Departures, || vec![entry.clone()]),
 
@@ -322,7 +327,7 @@ impl Seen {
                 self.unresolved.insert(phrases::stored(entry).map(|order| order.row.key.clone()))
             }
             // A correction that came too early leaves the row as it is, too.
-            Counted::KnownToRow => self.times(of) == 0 && self.mishaps.is_done(phrases::operation(entry)),
+            Counted::KnownToRow => self.times(of) == 0 && self.faults.is_done(phrases::operation(entry)),
             Counted::LeftAlone => !self.post.is_newer(entry),
             Counted::Losses => !self.is_of_outage(entry),
             _ => true,

@@ -355,14 +355,14 @@ impl Asked<'_> {
         // Manual moves are not in the spec, and a seed may miss the interleaving of a live run, so both are replayed.
         // Random faults strike each strategy at its own steps, and stay as they are.
         let seen = self.circumstances.seen;
-        let is_telling = is_broken || seen.was_cut_by_hand || !seen.mishaps.struck().is_empty();
+        let is_telling = is_broken || seen.was_cut_by_hand || !seen.faults.struck().is_empty();
         let is_played_again =
             self.spec.schedule.is_by_hand() || !self.spec.is_scheduled() && !self.is_drawn() && is_telling;
         let again =
             is_played_again.then(|| self.again()).filter(|(_, same)| *same != same_schedule::Same::Seed);
         let is_unlisted = |struck: &Hardship| !self.spec.hardships.iter().any(|known| known.at == struck.at);
         let may_miss =
-            again.is_none() && !self.spec.is_scheduled() && seen.mishaps.struck().iter().any(is_unlisted);
+            again.is_none() && !self.spec.is_scheduled() && seen.faults.struck().iter().any(is_unlisted);
         let spec = again.map_or_else(|| self.for_all(), |(spec, _)| spec);
         let address = query::compare_address(&spec, &names, self.catalog);
         let text = if may_miss || seen.was_cut_by_hand || seen.was_tray_used {

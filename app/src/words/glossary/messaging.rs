@@ -11,7 +11,10 @@ pub(super) const TERMS: &[Term] = &[
         .taught("once-more", &[]),
     term("Visibility timeout", "How long a consumer may hold a message without acknowledging it. After that, another consumer can get it while the first still works.")
         .also(&["ack timeout", "ack wait (NATS)", "max.poll.interval.ms (Kafka)", "consumer_timeout (RabbitMQ)", "VisibilityTimeout (SQS)"])
-        .taught("once-more", &[]),
+        .taught("ack-timeout", &["payments/heartbeat"]),
+    term("Heartbeat", "A consumer's signal that it is still working on a message. It restarts the visibility timeout. A paused process sends none.")
+        .also(&["ChangeMessageVisibility (SQS)", "in-progress ack (NATS)"])
+        .taught("ack-timeout", &["payments/heartbeat"]),
     term("At-least-once delivery", "The broker redelivers a message until it is acknowledged. No message is lost, and any message can arrive twice.")
         .also(&["at least once", "redelivery", "duplicate message", "double charge", "standard queue (SQS)", "webhook retries (Stripe)"])
         .taught("once-more", &["payments/none"]),
@@ -54,6 +57,12 @@ pub(super) const TERMS: &[Term] = &[
     term("Consumer group", "Consumers that share a topic, each owning some partitions. In a rebalance a partition moves, and its old owner may still be working on a message.")
         .also(&["consumer", "rebalance", "group.id (Kafka)", "single active consumer (RabbitMQ)"])
         .taught("in-line", &["order-status/partitioned-versioned"]),
+    term("Offset", "A position in a partition. A consumer commits the offset of the next message to read, which marks every earlier message as finished.")
+        .also(&["committed offset", "seek (Kafka)", "CommitFailedException (Kafka)"])
+        .taught("kafka", &["order-status/offsets-read-on", "order-status/offsets-seek-back"]),
+    term("Idempotent producer", "A publisher that numbers its messages, so that the broker can drop a repeated one and refuse one that would overtake a retry.")
+        .also(&["enable.idempotence (Kafka)", "max.in.flight.requests.per.connection (Kafka)"])
+        .taught("kafka", &["order-status/idempotent-producer"]),
     term("Competing consumers", "Several consumers take messages from one queue. Two messages about one entity can be handled at the same time.")
         .also(&["shared queue", "work queue (RabbitMQ)", "share group (Kafka)"])
         .taught("out-of-order", &["order-status/arrival-order"]),

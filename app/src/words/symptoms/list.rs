@@ -60,6 +60,19 @@ const DUPLICATES: &[Symptom] = &[
         recipe: "inbox",
     },
     Symptom {
+        name: "slow-job-twice",
+        title: "A slow job was picked up by a second worker",
+        also: &["visibility timeout expired", "long job runs twice", "ack wait exceeded"],
+        cause: "The job took longer than the broker's ack timeout, so the broker gave it to another worker.",
+        fix: "Extend the timeout with a heartbeat while the job runs. Keep the handler idempotent too, \
+            because a paused process sends none.",
+        run: "scenario=payments&strategy=none&effect=provider-call&consumers=2&\
+            late-answer=consumer-1/call#1&choices=publisher/publish#1,consumer-1/receive#1",
+        breaks: "no-double-charge",
+        fixed_by: "strategy=heartbeat",
+        recipe: "idempotency-keys",
+    },
+    Symptom {
         name: "dedup-cache",
         title: "Duplicates came back when we added a second consumer",
         also: &["deduplication cache misses", "scaled out"],
@@ -174,6 +187,23 @@ const NUMBERS: &[Symptom] = &[
         recipe: "fenced-lease",
     },
     Symptom {
+        name: "lock-released-by-another",
+        title: "Our lock was released by another worker",
+        also: &["lock disappeared early", "Redis DEL removed another client's lock"],
+        cause: "A worker's lock expired during a pause. Its late release then deleted the next worker's \
+            lock, and a third worker got in.",
+        fix: "Release the lock only if you still own it. To stop a late write as well, add a fencing \
+            token.",
+        run: "scenario=stock&strategy=distributed-lock-no-owner-check&buyers=3&quantity=2&think_ms=0&\
+            pause=buyer-1/release#1&choices=buyer-1/acquire#1,buyer-1/read#1,buyer-1/write#1,\
+            buyer-2/acquire#1,buyer-2/acquire#2,buyer-2/acquire#3,buyer-2/acquire#4,buyer-2/acquire#5,\
+            buyer-2/acquire#6,buyer-2/acquire#7,buyer-2/read#1,buyer-1/release#1,buyer-3/acquire#1,\
+            buyer-3/read#1,buyer-2/write#1",
+        breaks: "no-lost-update",
+        fixed_by: "strategy=distributed-lock",
+        recipe: "fenced-lease",
+    },
+    Symptom {
         name: "zombie-consumer",
         title: "The old consumer kept writing after a rebalance",
         also: &["zombie consumer", "split brain"],
@@ -213,6 +243,31 @@ const ORDER: &[Symptom] = &[
         breaks: "final-view-correct",
         fixed_by: "strategy=version-ignore-stale",
         recipe: "version-check",
+    },
+    Symptom {
+        name: "producer-retry-reordered",
+        title: "Events are out of order inside one partition",
+        also: &["producer retry reordered messages", "max.in.flight.requests"],
+        cause: "A send failed while later ones were in flight, and its retry was stored behind them.",
+        fix: "Use an idempotent producer, or allow only one send in flight.",
+        run: "scenario=order-status&strategy=partitioned&consumers=1&in_flight=2&\
+            failed-send=publisher/publish#1&choices=publisher/publish#1",
+        breaks: "final-view-correct",
+        fixed_by: "strategy=idempotent-producer",
+        recipe: "version-check",
+    },
+    Symptom {
+        name: "webhook-stale",
+        title: "We refetch on every webhook and still store stale data",
+        also: &["webhooks out of order", "subscription status is stale"],
+        cause: "Two handlers fetched the same object, and the one with the older response wrote last.",
+        fix: "Hold a lock for that object around the fetch and the write.",
+        run: "scenario=order-status&strategy=refetch&choices=publisher/publish#1,consumer-1/receive#1,\
+            consumer-1/fetch#1,publisher/publish#2,consumer-2/receive#1,consumer-2/fetch#1,\
+            consumer-2/apply#1,consumer-1/apply#1",
+        breaks: "final-view-correct",
+        fixed_by: "strategy=refetch-locked",
+        recipe: "",
     },
     Symptom {
         name: "redrive-overwrote",
@@ -275,7 +330,7 @@ const MISSING: &[Symptom] = &[
         also: &["gap in IDs", "outbox row never published"],
         cause: "The poller asks for IDs above the last one it saw. A transaction with a lower ID committed \
             later.",
-        fix: "Select the rows that are still unsent, not the rows after a cursor.",
+        fix: "Select the rows that are still unsent. If you cannot mark rows, use a cursor on the transaction ID.",
         run: "scenario=order-placed&strategy=outbox-last-id&engine.store=postgres&services=2&\
             choices=service-1/begin#1,service-1/order#1,service-1/outbox#1,service-2/begin#1,service-2/order#1,\
             service-2/outbox#1,service-2/commit#1,relay/claim#1,relay/publish#1,service-1/commit#1",
@@ -294,6 +349,20 @@ const MISSING: &[Symptom] = &[
         breaks: "no-missing-charge",
         fixed_by: "acknowledged=after",
         recipe: "inbox",
+    },
+    Symptom {
+        name: "failed-never-retried",
+        title: "A failed message was never retried, and the lag is zero",
+        also: &["offset committed past a failed record", "consumer skipped a message"],
+        cause: "The consumer left the failed message uncommitted and read on. Its next offset commit covered \
+            that message too.",
+        fix: "Seek back to the failed message, and commit an offset only when everything before it is \
+            finished.",
+        run: "scenario=order-status&strategy=offsets-read-on&consumers=1&steps=3&deltas=1&failures=50&\
+            choices=publisher/publish#1",
+        breaks: "no-event-lost",
+        fixed_by: "strategy=offsets-seek-back",
+        recipe: "",
     },
     Symptom {
         name: "marked-not-done",

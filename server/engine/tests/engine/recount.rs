@@ -125,9 +125,7 @@ pub fn recount(of: Counted, entries: &[Entry]) -> u64 {
         }
         Counted::CommitsRefused => with(&|_, kind| kind == "commit-refused"),
         Counted::Unresolved => unresolved(&json),
-        Counted::Unanswered | Counted::TakenBack => {
-            json.iter().filter(|entry| is_of_checkout(of, &entry["event"])).count() as u64
-        }
+        Counted::Unanswered | Counted::TakenBack => with(&|entry, _| is_of_checkout(of, &entry["event"])),
     }
 }
 

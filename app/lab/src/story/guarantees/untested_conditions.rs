@@ -239,7 +239,7 @@ impl<'a> Circumstances<'a> {
         let left_some =
             |trial: &Spec| trial.knob(knobs::DELIVERIES_MAX) > 0 && trial.knob(knobs::REDRIVE) == 0;
         let was_tried = cell.trial.as_ref().is_some_and(left_some);
-        self.seen.mishaps.left_letter().filter(|_| !was_tried && !self.has_poison())
+        self.seen.faults.left_letter().filter(|_| !was_tried && !self.has_poison())
     }
 
     /// Whether the run may have unreadable messages.

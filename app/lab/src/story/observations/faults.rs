@@ -17,7 +17,7 @@ const MARKS: [&str; 4] = [VIEW, SHIPMENTS, LEDGER, PAYMENTS];
 
 /// What befell the actors of a run and its messages.
 #[derive(Debug, Default)]
-pub(in crate::story) struct Mishaps {
+pub(in crate::story) struct FaultLog {
     /// Where crashes and pauses struck: the fault, the kind of actor and the step's label.
     places: BTreeSet<(&'static str, String, String)>,
     /// The same, as a spec asks for it: one more than a spec may list says that there were too many.
@@ -38,7 +38,7 @@ pub(in crate::story) struct Mishaps {
     open: BTreeMap<Text, Vec<Text>>,
 }
 
-impl Mishaps {
+impl FaultLog {
     /// Takes the next entry. Whether it is an answer that came late.
     pub fn see(&mut self, entry: &Entry) -> bool {
         match &entry.event {

@@ -75,7 +75,7 @@ impl Asked<'_> {
         }
         let without = spec.clone();
         let struck =
-            self.circumstances.seen.mishaps.struck().iter().filter(|hardship| self.is_to_come(hardship));
+            self.circumstances.seen.faults.struck().iter().filter(|hardship| self.is_to_come(hardship));
         if !struck.chain(self.stand_ins()).all(|hardship| spec.add_hardship(hardship.clone())) {
             return (without, Same::Order);
         }
@@ -195,11 +195,11 @@ impl Asked<'_> {
         let finds_them = |crash: &&Hardship| {
             crash.kind == HardshipKind::Crash && role(&crash.at.actor) != RELAY && is_done_by_all(crash)
         };
-        let mishaps = &self.circumstances.seen.mishaps;
-        let struck = mishaps.struck().iter().filter(finds_them);
+        let faults = &self.circumstances.seen.faults;
+        let struck = faults.struck().iter().filter(finds_them);
         // It never strikes in that run, but a comparison started from there needs it.
         let is_its_own = |crash: &&Hardship| {
-            !is_done_by_all(crash) && mishaps.struck_at(crash) && role(&crash.at.actor) != RELAY
+            !is_done_by_all(crash) && faults.struck_at(crash) && role(&crash.at.actor) != RELAY
         };
         let classic = self.scenario.classic.hardships.iter().filter(is_its_own);
         let crashes = struck
@@ -229,7 +229,7 @@ impl Asked<'_> {
     /// Whether this run had a crash or pause and the suggested run has none.
     pub(super) fn is_spared_in(&self, offered: &Spec) -> bool {
         let is_set = |knob: &str| offered.knob(knob) > 0;
-        !self.circumstances.seen.mishaps.struck().is_empty()
+        !self.circumstances.seen.faults.struck().is_empty()
             && offered.hardships.iter().all(|hardship| hardship.at.step == EVENT)
             && !DRAWN_KNOBS.into_iter().chain([knobs::RELAY_KILLED_MS]).any(is_set)
     }
@@ -262,11 +262,11 @@ impl Asked<'_> {
     /// The classic failure lists faults for every strategy. If one of its steps was struck here, these are its faults
     /// for the actors that take that step under other strategies.
     fn stand_ins(&self) -> impl Iterator<Item = &Hardship> {
-        let mishaps = &self.circumstances.seen.mishaps;
+        let faults = &self.circumstances.seen.faults;
         let classic = &self.scenario.classic.hardships;
         let is_struck =
-            classic.iter().any(|hardship| !is_done_by_all(hardship) && mishaps.struck_at(hardship));
-        classic.iter().filter(move |hardship| is_struck && !mishaps.takes_part(&hardship.at.actor))
+            classic.iter().any(|hardship| !is_done_by_all(hardship) && faults.struck_at(hardship));
+        classic.iter().filter(move |hardship| is_struck && !faults.takes_part(&hardship.at.actor))
     }
 
     /// Whether a fault strikes every strategy with the same actors. That is certain only for a step's first
@@ -296,7 +296,7 @@ impl Asked<'_> {
 /// dead-lettered at another time, so the manual move would find none.
 pub(super) fn with_operator(spec: &Spec, seen: &Seen) -> Spec {
     let mut spec = spec.clone();
-    if seen.redriven_by_hand.is_some() && seen.mishaps.left_letter().is_none() {
+    if seen.redriven_by_hand.is_some() && seen.faults.left_letter().is_none() {
         spec.workload.entry(knobs::REDRIVE.to_owned()).and_modify(|is_on| *is_on = 1);
     }
     spec
