@@ -48,7 +48,7 @@ test('an answer starts the run, a wrong one is corrected, and what happened is t
 
 test('whoever plays all of a lesson finds it ticked, and goes on to the next, or to its challenge', async ({ lab }) => {
   await lab.open('/lessons');
-  await expect(lab.at('lessons-done')).toHaveText(/^0\D+15\D*$/);
+  await expect(lab.at('lessons-done')).toHaveText(/^0\D+17\D*$/);
   await lab.at('lesson-versions').click();
   await lab.isAwake();
   await answers(lab, 1, 3);
@@ -60,7 +60,7 @@ test('whoever plays all of a lesson finds it ticked, and goes on to the next, or
   const { lessons, challenges } = await lab.api.catalog();
   await expect(lab.at('lesson-next')).toContainText(lessons.find(({ name }) => name === 'two-rows')!.title);
   await lab.open('/lessons');
-  await expect(lab.at('lessons-done')).toHaveText(/^1\D+15\D*$/);
+  await expect(lab.at('lessons-done')).toHaveText(/^1\D+17\D*$/);
   await lab.page.getByRole('button', { name: WORDING.forgetLessons }).click();
   await expect(lab.at('lessons-done')).toHaveText(/^0 of/);
   await lab.open('/lessons/lost-update');

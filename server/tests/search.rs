@@ -18,13 +18,13 @@ fn the_words_that_people_bring_find_the_term_first_and_then_where_to_try_it() {
         ("DLQ", "dead-letter-queue", "/lessons/dead-letters"),
         ("dual writes", "dual-write", "/lessons/two-systems"),
         ("at-least-once", "at-least-once-delivery", "/lessons/once-more"),
-        ("Visibility Timeout", "visibility-timeout", "/lessons/once-more"),
+        ("Visibility Timeout", "visibility-timeout", "/lessons/ack-timeout"),
         ("consumer group", "consumer-group", "/lessons/in-line"),
         ("poison pill", "poison-message", "/lessons/dead-letters"),
         ("compare and swap", "optimistic-locking", "strategy=optimistic"),
         ("what is an upsert?", "upsert", "strategy=inbox"),
         ("pessimistic", "pessimistic-locking", "/lessons/wait-your-turn"),
-        ("max.poll.interval.ms", "visibility-timeout", "/lessons/once-more"),
+        ("max.poll.interval.ms", "visibility-timeout", "/lessons/ack-timeout"),
     ];
     for (query, term, place) in cases {
         let found = found(query);
