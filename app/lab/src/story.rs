@@ -229,7 +229,7 @@ pub enum Counted {
     TakenUp,
     /// `paused`.
     Standstills,
-    /// `ack-lost`, `confirm-lost`, `send-failed`, `no-answer`, a message that the network lost, and `cut-off` where no outage had begun.
+    /// `ack-lost`, `confirm-lost`, `send-failed`, `skipped`, `no-answer`, a message that the network lost, and `cut-off` where no outage had begun.
     Losses,
     /// `stored` as declined in a service's table.
     Declined,
@@ -309,6 +309,8 @@ pub enum Counted {
     InProgress,
     /// `commit-refused`.
     CommitsRefused,
+    /// `call-answered` by the provider with status 429 or 503.
+    ProviderErrors,
 }
 
 /// Something to try next.

@@ -1,11 +1,13 @@
 -- The service: write the order first, and add an event if a row was written.
 begin;
 insert into orders (id, status) values (:id, 'placed') on conflict do nothing;
+-- Only if that inserted a row:
 insert into outbox (key, payload) values (:id, :payload);
 commit;
 
 begin;
 update orders set status = 'cancelled' where id = :id and status = 'placed';
+-- Only if that updated a row:
 insert into outbox (key, payload) values (:id, :payload);
 commit;
 

@@ -117,7 +117,7 @@ pub fn done(entry: &Entry) -> Option<String> {
         Event::SendFailed { .. } => "the send fails".into(),
         Event::AckExtended { .. } => "sends a heartbeat".into(),
         Event::CommitRefused { .. } => "its offset commit is refused".into(),
-        Event::Acked { .. } if let Some(offset) = entry.raw.get(lab::event::COMMITTED_OFFSET) => {
+        Event::Acked { .. } if let Some(offset) = entry.committed_offset() => {
             format!("commits offset {offset}")
         }
         Event::Acked { .. } => "acknowledges".into(),

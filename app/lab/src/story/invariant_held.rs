@@ -19,11 +19,12 @@ const FAULTS_MAX: usize = 3;
 /// The most protections that are described.
 const PROTECTIONS_MAX: usize = 2;
 /// The kinds of fault, those that cause others first.
-const FAULTS: [Counted; 13] = [
+const FAULTS: [Counted; 14] = [
     Counted::Outages,
     Counted::Crashes,
     Counted::Standstills,
     Counted::Losses,
+    Counted::ProviderErrors,
     Counted::Unanswered,
     Counted::Declined,
     Counted::Rebalances,
@@ -128,6 +129,7 @@ const FAMILIES: [Family; 5] = [
         hazards: &[
             Counted::Crashes,
             Counted::Losses,
+            Counted::ProviderErrors,
             Counted::Unanswered,
             Counted::Declined,
             Counted::Outages,

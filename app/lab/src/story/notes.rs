@@ -22,6 +22,7 @@ pub(super) fn sentences(
     all_held: bool,
 ) -> Vec<Sentence> {
     let texts = [
+        committed_past(seen).filter(|_| all_held),
         other_anomaly(spec, catalog, seen, about).filter(|_| !all_held),
         missed_notification(seen),
         blocked_log(seen).or_else(|| repaired_row(seen)),
@@ -44,6 +45,20 @@ fn other_anomaly(spec: &Spec, catalog: &Catalog, seen: &Seen, held: &[String]) -
         .filter(|name| held.contains(name))?;
     let title = super::guarantees::title(catalog, name);
     Some(format!("\u{201c}{title}\u{201d}, which this script tests, held [{}].", seen.end().0))
+}
+
+/// An event was lost by an offset commit, and no invariant shows it.
+fn committed_past(seen: &Seen) -> Option<String> {
+    let entry = seen.committed_past.as_ref()?;
+    let Event::CommittedPast { message, offset } = &entry.event else { return None };
+    if seen.faults.is_done(message) {
+        return None;
+    }
+    Some(format!(
+        "{message} was never processed: {} committed offset {offset}, past it [{}]. The view is right only because a later event carried the full state.",
+        who(entry),
+        entry.seq
+    ))
 }
 
 fn missed_notification(seen: &Seen) -> Option<String> {

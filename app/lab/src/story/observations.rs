@@ -81,6 +81,8 @@ pub(super) struct Seen {
     pub retried: Vec<Entry>,
     /// The first response of the provider that was late.
     pub late_answer: Option<Entry>,
+    /// The first offset commit that covered an unprocessed message.
+    pub committed_past: Option<Entry>,
     /// The final read of a run through NATS, with how many deliveries NATS made and how many were set aside.
     pub set_aside: Option<(u64, u64, u64)>,
     /// An outbox row that committed late.
@@ -185,6 +187,9 @@ impl Seen {
 
             // What the seed or the spec does to a message is no move.
             Event::Tray(_) => self.was_tray_used |= entry.choice().is_some(),
+            Event::CommittedPast { .. } if self.committed_past.is_none() => {
+                self.committed_past = Some(entry.clone())
+            }
             Event::FinalRead { .. } => {
                 let count = |name: &str| entry.raw.get(name)?.parse::<u64>().ok();
                 if let Some((made, unused)) = count(BROKER_DELIVERIES).zip(count(DELIVERIES_SET_ASIDE)) {

@@ -116,9 +116,9 @@ impl Asked<'_> {
             steps.retain(|step| step.text != cure.text);
             steps.insert(0, cure);
         }
+        // The other strategies would hold only because their broker redelivers what is not acknowledged.
         if let Some(seek) = asked.seek_back(broken) {
-            steps.retain(|step| step.text != seek.text);
-            steps.insert(0, seek);
+            steps = vec![seek];
         }
         // A setting treats the symptom, so it follows the best strategy.
         if let Some(setting) = asked.one_in_flight(broken).or_else(|| asked.longer_ack_timeout(broken)) {

@@ -111,7 +111,7 @@ impl Tables {
             Event::RolledBack | Event::EngineRefused { .. } | Event::Crashed | Event::CutOff(_) => {
                 self.end(&actor, false);
             }
-            event => self.see_message(&actor, event),
+            _ => self.see_message(&actor, entry),
         }
     }
 
@@ -142,7 +142,8 @@ impl Tables {
         }
     }
 
-    fn see_message(&mut self, actor: &Text, event: &Event) {
+    fn see_message(&mut self, actor: &Text, entry: &Entry) {
+        let event = &entry.event;
         match event {
             Event::Published { partition, offset, .. }
             | Event::Redriven(Redriven { partition, offset, .. }) => {
@@ -166,7 +167,8 @@ impl Tables {
                 let Some(&(_, _, partition, offset)) = self.in_hand.iter().rfind(is_it) else { return };
                 let partition = usize::try_from(partition).ok().and_then(|at| self.partitions.get_mut(at));
                 if let Some(partition) = partition {
-                    partition.open.retain(|open| *open != offset);
+                    let committed = entry.committed_offset().unwrap_or_default();
+                    partition.open.retain(|open| *open != offset && *open >= committed);
                 }
             }
             _ => {}

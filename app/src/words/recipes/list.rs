@@ -107,7 +107,7 @@ pub const RECIPES: &[Recipe] = &[
             "Call the provider with a key that is stored with the claim.",
             "Store the response and the payment in one transaction.",
             "A retry gets the stored response, 409 while the claim is held, or 422 if its request differs.",
-            "If an attempt dies, its claim expires after 30 seconds. The next retry takes over with the same \
+            "If an attempt dies or throws, its claim expires after 30 seconds. The next retry takes over with the same \
                 provider key.",
         ],
         pitfalls: &[

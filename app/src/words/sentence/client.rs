@@ -1,12 +1,12 @@
 //! Describes entries about sends, heartbeats and offset commits.
 
-use lab::event::{COMMITTED_OFFSET, Entry, Event};
+use lab::event::{Entry, Event};
 
 use crate::words::units::duration;
 
 /// Describes the entry; follows its actor's name. `None` for other entries.
 pub(super) fn of(entry: &Entry) -> Option<String> {
-    let offset = entry.raw.get(COMMITTED_OFFSET);
+    let offset = entry.committed_offset();
     Some(match &entry.event {
         Event::SendFailed { message } => {
             format!("sends {message}, but the send fails before it reaches the broker.")

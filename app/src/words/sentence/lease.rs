@@ -38,7 +38,7 @@ pub(super) fn leased(entry: &Entry) -> String {
             "releases the lease on {lease} at node {node}, which has no quorum, so the other nodes do not learn of it."
         ),
         Event::LeaseReleased(LeaseReleased { lease, .. }) => {
-            format!("releases the lease on {lease}, but it had expired.")
+            format!("releases the lease on {lease}, but no longer holds it.")
         }
         Event::FenceRaised(FenceRaised { row, token, found: Some(found) }) => format!(
             "sets the fencing token of {row} to {token} and reads it: {} left{}.",

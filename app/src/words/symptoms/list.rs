@@ -64,8 +64,8 @@ const DUPLICATES: &[Symptom] = &[
         title: "A slow job was picked up by a second worker",
         also: &["visibility timeout expired", "long job runs twice", "ack wait exceeded"],
         cause: "The job took longer than the broker's ack timeout, so the broker gave it to another worker.",
-        fix: "Extend the timeout with a heartbeat while the job runs. Keep the handler idempotent too, \
-            because a paused process sends none.",
+        fix: "Extend the timeout with a heartbeat while the job runs; in Kafka, raise `max.poll.interval.ms` \
+            instead. Keep the handler idempotent too, because a paused process sends no heartbeats.",
         run: "scenario=payments&strategy=none&effect=provider-call&consumers=2&\
             late-answer=consumer-1/call#1&choices=publisher/publish#1,consumer-1/receive#1",
         breaks: "no-double-charge",
@@ -247,7 +247,7 @@ const ORDER: &[Symptom] = &[
     Symptom {
         name: "producer-retry-reordered",
         title: "Events are out of order inside one partition",
-        also: &["producer retry reordered messages", "max.in.flight.requests"],
+        also: &["Kafka producer retry reordered messages", "max.in.flight.requests"],
         cause: "A send failed while later ones were in flight, and its retry was stored behind them.",
         fix: "Use an idempotent producer, or allow only one send in flight.",
         run: "scenario=order-status&strategy=partitioned&consumers=1&in_flight=2&\
@@ -261,7 +261,8 @@ const ORDER: &[Symptom] = &[
         title: "We refetch on every webhook and still store stale data",
         also: &["webhooks out of order", "subscription status is stale"],
         cause: "Two handlers fetched the same object, and the one with the older response wrote last.",
-        fix: "Hold a lock for that object around the fetch and the write.",
+        fix: "Hold a lock for that object around the fetch and the write. On SQLite, the lock covers the whole \
+            database.",
         run: "scenario=order-status&strategy=refetch&choices=publisher/publish#1,consumer-1/receive#1,\
             consumer-1/fetch#1,publisher/publish#2,consumer-2/receive#1,consumer-2/fetch#1,\
             consumer-2/apply#1,consumer-1/apply#1",
@@ -353,7 +354,7 @@ const MISSING: &[Symptom] = &[
     Symptom {
         name: "failed-never-retried",
         title: "A failed message was never retried, and the lag is zero",
-        also: &["offset committed past a failed record", "consumer skipped a message"],
+        also: &["Kafka offset committed past a failed record", "consumer skipped a message"],
         cause: "The consumer left the failed message uncommitted and read on. Its next offset commit covered \
             that message too.",
         fix: "Seek back to the failed message, and commit an offset only when everything before it is \

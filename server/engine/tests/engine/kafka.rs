@@ -89,6 +89,27 @@ async fn a_restart_brings_a_skipped_event_back_only_before_the_next_commit() {
 }
 
 #[tokio::test]
+async fn a_commit_past_a_failed_event_is_named_and_its_fix_is_to_seek_back() {
+    let (lab, _folder) = open_lab().await;
+    let address = "/labs/messages?strategy=offsets-read-on&consumers=1&steps=3&failures=50";
+    // Without deltas, the third event hides the loss.
+    for (deltas, is_broken) in [(1, true), (0, false)] {
+        let entries = run_at(&lab, &format!("{address}&deltas={deltas}")).await;
+        let story = stories::check(address, &entries, &lab.catalog());
+        let commit =
+            entries.iter().find(|entry| entry.event.name() == "committed-past").expect("a commit past it");
+        let told = if is_broken { &story.why[..1] } else { &story.why[..] };
+        assert!(told.iter().any(|sentence| sentence.entries.contains(&commit.seq)), "{:#?}", story.why);
+        assert_eq!(verdict(&entries).is_broken(), is_broken);
+        if is_broken {
+            let fix = story.next[0].spec.clone().expect("a fix");
+            assert_eq!(fix.strategy, "offsets-seek-back");
+            assert!(verdict(&run(&lab, fix).await).holds());
+        }
+    }
+}
+
+#[tokio::test]
 async fn seeking_back_loses_no_event_through_crashes_pauses_and_rebalances() {
     let (lab, _folder) = open_lab().await;
     for seed in seeds(6, 100) {

@@ -42,6 +42,17 @@ fn is_replayed(entry: &Value, kind: &str) -> bool {
     kind == "call-answered" && entry["event"]["replayed"] == true
 }
 
+/// Whether the provider answered a consumer with 429 or 503.
+fn is_provider_error(entry: &Value, _: &str) -> bool {
+    let is_consumer = entry["actor"].as_str().is_some_and(|actor| actor.starts_with("consumer-"));
+    is_consumer && [429, 503].iter().any(|status| entry["event"]["status"] == *status)
+}
+
+/// Whether a send failed, or a consumer skipped a message.
+fn is_dropped_by_client(_: &Value, kind: &str) -> bool {
+    ["send-failed", "skipped"].contains(&kind)
+}
+
 /// Whether a move was not made because the broker keeps order inside a partition.
 fn is_order_kept(entry: &Value, kind: &str) -> bool {
     let reason = entry["event"]["reason"].as_str().unwrap_or_default();
@@ -88,7 +99,7 @@ pub fn recount(of: Counted, entries: &[Entry]) -> u64 {
         Counted::Crashes => with(&|_, kind| kind == "crashed"),
         Counted::Departures => with(&|_, kind| kind == "departed"),
         Counted::Standstills => with(&|_, kind| kind == "paused"),
-        Counted::Losses => with(&is_loss) + with(&|_, kind| kind == "send-failed") + answers_cut_off(entries),
+        Counted::Losses => with(&is_loss) + with(&is_dropped_by_client) + answers_cut_off(entries),
         Counted::Declined => stored(&SERVICES, "inserted", "declined"),
         Counted::NotThere => too_early(&json),
         Counted::GaveUp => with(&|entry, _| entry["event"]["outcome"]["reason"] == "gave-up"),
@@ -118,11 +129,10 @@ pub fn recount(of: Counted, entries: &[Entry]) -> u64 {
         Counted::GivenBack => with(&|_, kind| kind == "nacked"),
         Counted::DeadLettered => with(&|_, kind| kind == "dead-lettered"),
         Counted::Stuck => with(&|_, kind| kind == "stuck"),
+        Counted::ProviderErrors => with(&is_provider_error),
         Counted::Heartbeats => with(&|_, kind| kind == "ack-extended"),
         Counted::OutOfSequence => with(&|_, kind| kind == "out-of-sequence"),
-        Counted::InProgress => {
-            with(&|entry, kind| kind == "call-answered" && entry["event"]["status"] == 409)
-        }
+        Counted::InProgress => with(&|entry, _| entry["event"]["status"] == 409),
         Counted::CommitsRefused => with(&|_, kind| kind == "commit-refused"),
         Counted::Unresolved => unresolved(&json),
         Counted::Unanswered | Counted::TakenBack => with(&|entry, _| is_of_checkout(of, &entry["event"])),

@@ -34,7 +34,11 @@ impl Partitions {
             }
             Event::Acked { message } => {
                 if let Some((partition, offset)) = self.handed.remove(&(of(entry), message.clone())) {
-                    self.lying.get_mut(&partition)?.remove(&offset);
+                    let lying = self.lying.get_mut(&partition)?;
+                    lying.remove(&offset);
+                    if let Some(committed) = entry.committed_offset() {
+                        lying.retain(|other, _| *other >= committed);
+                    }
                 }
                 None
             }

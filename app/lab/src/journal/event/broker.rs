@@ -7,7 +7,7 @@ use super::Text;
 /// The reason for rejecting an unreadable message.
 pub const UNREADABLE: &str = "cannot be read";
 /// Why a message is given back that can be read, and could not be handled this time.
-pub const FAILED: &str = "something that its handling needs did not answer";
+pub const FAILED: &str = "a dependency did not respond";
 /// Why an event is given back that is further ahead of the view than the buffer reaches.
 pub const TOO_FAR_AHEAD: &str = "too far ahead for the buffer";
 /// Why an event is given back that came before the one that it follows.

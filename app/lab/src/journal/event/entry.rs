@@ -59,6 +59,11 @@ pub struct Entry {
 }
 
 impl Entry {
+    /// The offset that this acknowledgement commits, if its consumer commits offsets.
+    pub fn committed_offset(&self) -> Option<u64> {
+        self.raw.get(super::COMMITTED_OFFSET)?.parse().ok()
+    }
+
     /// Whether it only announces a crash or a pause, whose own entry comes later.
     pub fn is_announcement(&self) -> bool {
         matches!(self.event, Event::Vanished | Event::PauseBegan { .. })

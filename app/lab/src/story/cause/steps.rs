@@ -9,7 +9,7 @@ use crate::journal::event::{Effect, Entry, Event, Outcome, Port};
 use crate::spec::names::{ORDERS, PROGRESS, PUBLISHER, VIEW, request_of};
 use crate::story::clause::Clause;
 use crate::story::leases;
-use crate::story::phrases::{message, operation, stored, who, wrote};
+use crate::story::phrases::{Stored, message, number, operation, stored, who, wrote};
 
 /// Routine steps are left out until no more than this many remain.
 const LINKS_MAX: usize = 4;
@@ -31,6 +31,7 @@ pub(super) fn select<'a>(run: Run<'a>, evidence: &[&'a Entry]) -> Vec<Link<'a>> 
         entries.retain(is_outsider);
     }
     add_races(run, &mut entries);
+    add_commit_past(run, &mut entries);
     if let Some([first, second]) = repeats::pair(&entries) {
         let repeat = repeats::trace(run, first, second);
         entries.extend(repeat.entries);
@@ -118,6 +119,23 @@ fn add_races<'a>(run: Run<'a>, entries: &mut Vec<&'a Entry>) {
         && stored(skipped).is_some_and(|record| record.effect == Effect::Unchanged)
     {
         entries.extend(previous_write(run, skipped));
+    }
+}
+
+/// Replaces writes to a view that are in order by the offset commit that lost an event between them.
+fn add_commit_past<'a>(run: Run<'a>, entries: &mut Vec<&'a Entry>) {
+    let writes = || entries.iter().filter_map(|entry| stored(entry)).filter(|write| write.row.table == VIEW);
+    let is_forward = |write: Stored<'_>| number(write.now, "version") > number(write.now, "previous_version");
+    let Some(order) = writes().next().filter(|_| writes().all(is_forward)).map(|write| &write.row.key) else {
+        return;
+    };
+    let is_of_order = |entry: &&Entry| match &entry.event {
+        Event::CommittedPast { message, .. } => message.rsplit_once('.').is_some_and(|(key, _)| key == order),
+        _ => false,
+    };
+    if let Some(commit) = run.excerpt.all().find(is_of_order) {
+        entries.retain(|entry| stored(entry).is_none());
+        entries.push(commit);
     }
 }
 

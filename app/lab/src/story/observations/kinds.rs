@@ -1,5 +1,6 @@
 //! Classifies an entry without regard to earlier entries.
 
+use super::CONSUMER;
 use crate::journal::event::{
     Effect, Entry, Event, FenceRaised, Fields, IN_PROGRESS, Outcome, Port, Reason, Refusal, RowRef,
     UNREADABLE, Value,
@@ -10,7 +11,7 @@ use crate::spec::names::{
     RESERVATIONS, TAKEN, VIEW,
 };
 use crate::story::Counted;
-use crate::story::phrases::step;
+use crate::story::phrases::{step, who};
 use crate::story::saga::CALLS;
 
 /// What an entry counts as, by itself.
@@ -22,7 +23,10 @@ pub(super) fn counted(entry: &Entry) -> Option<Counted> {
             Counted::Losses
         }
         Event::Tray(moved) if moved.act == TrayAct::Drop => Counted::Losses,
-        Event::SendFailed { .. } => Counted::Losses,
+        Event::SendFailed { .. } | Event::Skipped { .. } => Counted::Losses,
+        Event::CallAnswered { status: 429 | 503, .. } if who(entry).starts_with(CONSUMER) => {
+            Counted::ProviderErrors
+        }
         Event::AckExtended { .. } => Counted::Heartbeats,
         Event::OutOfSequence { .. } => Counted::OutOfSequence,
         Event::CommitRefused { .. } => Counted::CommitsRefused,

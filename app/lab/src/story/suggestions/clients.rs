@@ -57,7 +57,7 @@ impl Asked<'_> {
             .catalog
             .strategy(&self.spec.scenario, SEEKS_BACK)
             .filter(|_| self.spec.strategy == READS_ON)?;
-        let is_enough = self.keeps(card, broken) && self.settings(card, broken)?.is_empty();
+        let is_enough = self.settings(card, broken)?.is_empty();
         let spec = Spec { strategy: card.name.clone(), ..self.spec.clone() };
         is_enough.then(|| self.step(card.title.clone(), card.idea.clone(), &spec))
     }

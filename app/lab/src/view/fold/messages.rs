@@ -4,8 +4,8 @@ use super::outbox::{ADVANCE, is_step};
 use super::row_values::Change;
 use super::{Arc, LaneKind, Mark, MarkKind, SpanKind, Stage, checkouts};
 use crate::journal::event::{
-    COMMITTED_OFFSET, CutOff, DeadLettered, Effect, Entry, Event, Fields, Marked, Rebalanced, Record,
-    Redriven, RowRef, Stuck, Tray, Value,
+    CutOff, DeadLettered, Effect, Entry, Event, Fields, Marked, Rebalanced, Record, Redriven, RowRef, Stuck,
+    Tray, Value,
 };
 use crate::journal::hand::TrayAct;
 use crate::spec::names::{
@@ -64,11 +64,7 @@ impl Stage {
                     self.flights.push(Arc { from, to: place });
                 }
             }
-            Event::Acked { message } => {
-                let queue = self.leave(lane, message, entry);
-                let label = entry.raw.get(COMMITTED_OFFSET).map(|offset| format!("offset {offset}"));
-                self.mark(lane, queue, entry, MarkKind::Ack, label.as_deref().unwrap_or("ack"));
-            }
+            Event::Acked { message } => self.acked(lane, message, entry),
             Event::AckLost { .. } => {
                 self.mark(lane, None, entry, MarkKind::Lost, "ack lost");
             }
@@ -104,6 +100,16 @@ impl Stage {
             _ => return self.see_unread(lane, entry),
         }
         true
+    }
+
+    /// An acknowledgement, or an offset commit.
+    fn acked(&mut self, lane: usize, message: &str, entry: &Entry) {
+        let queue = self.leave(lane, message, entry);
+        if let Some((queue, offset)) = queue.zip(entry.committed_offset()) {
+            self.leave_before(queue, offset, entry);
+        }
+        let label = entry.committed_offset().map(|offset| format!("offset {offset}"));
+        self.mark(lane, queue, entry, MarkKind::Ack, label.as_deref().unwrap_or("ack"));
     }
 
     fn looked(&mut self, lane: usize, entry: &Entry, row: &RowRef, found: Option<&Fields>) {
@@ -185,8 +191,12 @@ impl Stage {
             Event::Nacked { message, .. } => {
                 let queue = self.in_hand.get(&lane).map(|(queue, _)| *queue);
                 let queue = queue.or_else(|| self.queues.get(message).copied());
-                let label = if is_step(entry, "seek") { "seeks back" } else { "nack" };
-                self.mark(lane, queue, entry, MarkKind::Nack, label);
+                let (kind, label) = if is_step(entry, "seek") {
+                    (MarkKind::Retry, "seeks back")
+                } else {
+                    (MarkKind::Nack, "nack")
+                };
+                self.mark(lane, queue, entry, kind, label);
             }
             Event::DeadLettered(DeadLettered { message, .. }) => {
                 self.leave(lane, message, entry);
@@ -226,7 +236,7 @@ impl Stage {
             }
             Event::OutOfSequence { .. } => (MarkKind::Refused, "out of order"),
             Event::AckExtended { .. } => (MarkKind::Note, "heartbeat"),
-            Event::Skipped { .. } => (MarkKind::Nack, "fails, reads on"),
+            Event::Skipped { .. } => (MarkKind::NotDone, "fails, reads on"),
             Event::CommitRefused { .. } => (MarkKind::Refused, "commit refused"),
             Event::CommittedPast { message, .. } => {
                 let queue = self.queues.get(message).copied();
@@ -355,6 +365,18 @@ impl Stage {
             self.change(queue, entry, Change::Add(-1));
         }
         Some(queue)
+    }
+
+    /// Removes the messages of a partition that an offset commit covers.
+    fn leave_before(&mut self, queue: usize, committed: u64, entry: &Entry) {
+        let covered: Vec<u64> =
+            self.lying(queue).map(|it| it.offset).filter(|offset| *offset < committed).collect();
+        for offset in covered {
+            if self.gone.insert((queue, offset)) {
+                self.take_out((queue, offset));
+                self.change(queue, entry, Change::Add(-1));
+            }
+        }
     }
 
     /// A message's id as it stands at a mark: its event, and the number of its order where there are several.

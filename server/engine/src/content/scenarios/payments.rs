@@ -160,7 +160,8 @@ fn knobs() -> Vec<Knob> {
         percent(
             "provider_errors",
             "Provider errors",
-            "Share of calls that the provider rejects with 429 or 503, without charging.",
+            "Share of calls that the provider rejects with 429 or 503, without charging. From the fourth \
+             delivery of a message on, it accepts the call.",
             100,
         ),
         percent(

@@ -9,7 +9,7 @@
 use super::{About, Cell, EVERY_STORE, NOT_WITH_OFFSETS, OLD_GENERATION, WRITES_AFTER_REBALANCE};
 use crate::bench::{Bench, Delivery, Halt};
 
-const COMMITS_PAST: &str = "an event fails, and the next one's offset is committed";
+const COMMITS_PAST: &str = "an event with a delta fails, and the next one's offset is committed";
 /// The second of three deltas fails.
 const SECOND_FAILS: &[&str] = &["steps=3", "consumers=1", "deltas=1", "failures=50", "publisher/publish#1"];
 
