@@ -91,10 +91,7 @@ fn disk(folder: &Path) -> Finding {
 
 fn site(told: Option<&Path>) -> Finding {
     let site = told.map_or_else(|| Ok(Site::beside_program()), Site::at).map_err(Failure::machine)?;
-    let folder = site
-        .folder()
-        .ok_or_else(|| Failure::machine("the browser's files are not there: run `./dev build`"))?;
-    Ok(format!("the browser's files are in {}", folder.display()))
+    Ok(format!("the browser's files are in {}", site.location().map_err(Failure::machine)?))
 }
 
 async fn embedded() -> Vec<Finding> {
