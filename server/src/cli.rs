@@ -11,6 +11,7 @@ mod expectation;
 mod explore;
 mod folders;
 mod headless;
+mod invocation;
 mod isolation;
 mod journal;
 mod judge;
@@ -33,8 +34,9 @@ use std::sync::OnceLock;
 
 pub use arguments::Cli;
 use arguments::Command;
-use clap::CommandFactory;
 use exit::{Exit, Failure};
+pub use invocation::Invocation;
+use invocation::{Parsed, WorkshopArguments};
 
 use crate::support::engines::masked;
 
@@ -43,9 +45,27 @@ static STDOUT_ERROR: OnceLock<String> = OnceLock::new();
 
 /// Runs a command. A failure is reported on stderr.
 pub async fn main(cli: Cli) -> ExitCode {
+    invoke(Invocation(Parsed::Cli(Box::new(cli), WorkshopArguments::default()))).await
+}
+
+/// As [`main`], for any command line.
+pub async fn invoke(Invocation(parsed): Invocation) -> ExitCode {
     signals::ignore_sigxfsz();
-    let done = match cli.command.unwrap_or(Command::Serve(cli.serve)) {
-        Command::Serve(arguments) => serve::serve(arguments).await,
+    let done = match parsed {
+        Parsed::Cli(cli, workshop) => run_command(*cli, workshop).await,
+    };
+    let exit = done.unwrap_or_else(|Failure { exit, sentence }| {
+        warn(&sentence);
+        exit
+    });
+    let Some(error) = STDOUT_ERROR.get() else { return exit.into() };
+    warn(&format!("The result cannot be written to stdout: {error}."));
+    Exit::Unwritten.into()
+}
+
+async fn run_command(cli: Cli, workshop: WorkshopArguments) -> Result<Exit, Failure> {
+    match cli.command.unwrap_or(Command::Serve(cli.serve)) {
+        Command::Serve(arguments) => serve::serve(arguments, workshop).await,
         Command::Run(arguments) => run::run(arguments).await,
         Command::Check(arguments) => check::check(arguments).await,
         Command::Isolation(arguments) => isolation::isolation(arguments).await,
@@ -59,20 +79,13 @@ pub async fn main(cli: Cli) -> ExitCode {
         Command::Prove(arguments) => prove::prove(arguments).await,
         Command::Doctor(arguments) => doctor::doctor(arguments).await,
         Command::Completions { shell } => Ok(completions(shell)),
-    };
-    let exit = done.unwrap_or_else(|Failure { exit, sentence }| {
-        warn(&sentence);
-        exit
-    });
-    let Some(error) = STDOUT_ERROR.get() else { return exit.into() };
-    warn(&format!("The result cannot be written to stdout: {error}."));
-    Exit::Unwritten.into()
+    }
 }
 
 fn completions(shell: clap_complete::Shell) -> Exit {
     // The generator panics if its writer fails, so it does not write to stdout itself.
     let mut script = Vec::new();
-    clap_complete::generate(shell, &mut Cli::command(), "interleave", &mut script);
+    clap_complete::generate(shell, &mut invocation::command(), "interleave", &mut script);
     say_to_programs(&String::from_utf8_lossy(&script));
     Exit::Fine
 }

@@ -8,8 +8,7 @@ mod memory;
 use std::io::{IsTerminal, stderr};
 use std::process::ExitCode;
 
-use clap::Parser;
-use server::cli::Cli;
+use server::cli::Invocation;
 use server::support::engines::masked;
 use tracing_subscriber::EnvFilter;
 
@@ -27,14 +26,14 @@ fn main() -> ExitCode {
         .with_writer(stderr)
         .with_ansi(stderr().is_terminal())
         .init();
-    let cli = match Cli::try_parse() {
-        Ok(cli) => cli,
+    let invocation = match Invocation::parse() {
+        Ok(invocation) => invocation,
         Err(error) => return exit_with_usage(&error),
     };
     match tokio::runtime::Builder::new_multi_thread().enable_all().on_thread_park(memory::give_back).build() {
         Ok(runtime) => runtime.block_on(async {
             tokio::select! {
-                exit = server::cli::main(cli) => exit,
+                exit = server::cli::invoke(invocation) => exit,
                 never = memory::rounds() => never,
             }
         }),

@@ -10,6 +10,7 @@ use tokio_util::sync::CancellationToken;
 use super::arguments::ServeArguments;
 use super::exit::{Exit, Failure};
 use super::headless::mask_passwords;
+use super::invocation::WorkshopArguments;
 use super::{folders, listen, say, signals, warn};
 use crate::class::Class;
 use crate::class::talk::Talk;
@@ -18,7 +19,7 @@ use crate::pages::site::Site;
 use crate::support::engines::Engines;
 
 /// Serves until ctrl-c or SIGTERM.
-pub(super) async fn serve(arguments: ServeArguments) -> Result<Exit, Failure> {
+pub(super) async fn serve(arguments: ServeArguments, _workshop: WorkshopArguments) -> Result<Exit, Failure> {
     let address = listen::address(&arguments.listen, arguments.share)?;
     if let (false, Some(host)) = (arguments.share, arguments.hosts.first()) {
         return Err(Failure::usage(format!("--host {host} only applies to a shared server: add --share.")));

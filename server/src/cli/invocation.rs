@@ -1,0 +1,56 @@
+//! Reads the whole command line: [`Cli`], and the commands and flags beside it.
+//!
+//! Other programs may build a [`Cli`] or match on its commands, so new commands and flags are defined here.
+
+use std::path::PathBuf;
+
+use clap::{Args, CommandFactory, FromArgMatches};
+
+use super::Cli;
+
+/// A parsed command line.
+#[derive(Debug)]
+pub struct Invocation(pub(super) Parsed);
+
+#[derive(Debug)]
+pub(super) enum Parsed {
+    Cli(Box<Cli>, WorkshopArguments),
+}
+
+/// The flags of `serve` beside those of [`super::arguments::ServeArguments`].
+#[derive(Debug, Default, Args)]
+#[command(about = None, long_about = None)]
+pub(super) struct WorkshopArguments {
+    /// A folder of your own exercises, which are offered beside the built-in ones.
+    #[arg(long, value_name = "DIR", env = "INTERLEAVE_EXERCISES")]
+    pub exercises: Option<PathBuf>,
+}
+
+impl Invocation {
+    /// Parses this process's arguments.
+    ///
+    /// # Errors
+    /// They are wrong, or ask for help.
+    pub fn parse() -> Result<Self, clap::Error> {
+        let mut command = command();
+        let matches = command.try_get_matches_from_mut(std::env::args_os())?;
+        let workshop = match matches.subcommand() {
+            None => WorkshopArguments::from_arg_matches(&matches),
+            Some(("serve", flags)) => WorkshopArguments::from_arg_matches(flags),
+            Some(_) => Ok(WorkshopArguments::default()),
+        };
+        let cli = Cli::from_arg_matches(&matches);
+        let parsed = cli.and_then(|cli| Ok(Parsed::Cli(Box::new(cli), workshop?)));
+        parsed.map(Self).map_err(|error| error.format(&mut command))
+    }
+}
+
+/// All commands and flags.
+pub(super) fn command() -> clap::Command {
+    // Adding flags would replace a command's description.
+    let with_workshop = |command: clap::Command| {
+        let about = command.get_about().cloned().unwrap_or_default();
+        WorkshopArguments::augment_args(command).about(about)
+    };
+    with_workshop(Cli::command()).mut_subcommand("serve", with_workshop)
+}
