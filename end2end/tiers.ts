@@ -20,6 +20,7 @@ const FAST: Record<string, string[]> = {
   'feed.hydrated': ['a dropped websocket', 'a server that goes away', "a server's refusal"],
   'filter.hydrated': ['the list narrowed'],
   'flow.hydrated': ['sent twice is a fork'],
+  'game.hydrated': ['missed, undone and won', 'on a phone', 'only a sound strategy', 'the lab keeps', 'the-late-fence'],
   'impatient.hydrated': ['what is chosen before the page lives', 'Break it, pressed before', 'a stop that comes before'],
   'labs.hydrated': ['the classic failure breaks', 'a crash that is typed', 'an outbox grows'],
   'lessons.hydrated': ['an answer starts the run', 'plays all of a lesson'],
@@ -32,6 +33,7 @@ const FAST: Record<string, string[]> = {
   'talk.hydrated': ['when another run is started', 'asks the room before its run'],
   'touch.phone': ['the workbench after a broken run', 'two taps from home', 'swapped with a finger'],
   'tray.hydrated': ['swapped with the keyboard', 'what may not overtake'],
+  'workshop.hydrated': ['wanders off'],
 };
 
 const escaped = (text: string): string => text.replace(/[.*+?^${}()|[\]\\]/g, '\\$&');

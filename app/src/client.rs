@@ -4,6 +4,7 @@
 
 #[doc(hidden)]
 pub mod reading;
+pub(crate) mod exercises;
 pub(crate) mod runs;
 pub(crate) mod scripts;
 pub(crate) mod systems;

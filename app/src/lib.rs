@@ -45,7 +45,8 @@ use leptos_meta::{HashedStylesheet, MetaTags, provide_meta_context};
 use crate::pages::frame::Frame;
 use crate::pages::later::{LazyPart, WHOLE, later};
 use crate::pages::page_data::{Page, Visit};
-use crate::pages::{glossary, home, labs, lost, recipes, runs, search, symptoms, workbench};
+use crate::pages::subpage::Subpage;
+use crate::pages::{glossary, home, labs, lost, recipes, runs, search, services, symptoms, workbench};
 use crate::platform::reactive;
 #[cfg(feature = "ssr")]
 use crate::platform::scripts;
@@ -55,11 +56,18 @@ use crate::platform::scripts;
 pub fn shell(options: LeptosOptions, visit: Visit, is_shared: bool) -> impl IntoView {
     provide_meta_context();
     provide_context(pages::frame::Location::App(visit.page));
+    if let Some(subpage) = Subpage::at(visit.page, &visit.name) {
+        provide_context(subpage);
+    }
+    let outline = use_context::<pages::outline::Outline>().map(|outline| {
+        view! { <script type="application/json" id=pages::outline::ELEMENT nonce=leptos::nonce::use_nonce() inner_html=outline.embedded()></script> }
+    });
+    let has_teachers_system = use_context::<pages::dashboard::TeachersSystem>().is_some();
     let visit_json = visit.carried();
     let has_files = visit.page == Page::Recipe;
     view! {
         <!DOCTYPE html>
-        <html lang="en" data-shared=is_shared>
+        <html lang="en" data-shared=is_shared data-teachers-system=has_teachers_system>
             <head>
                 <meta charset="utf-8" />
                 <meta name="viewport" content="width=device-width, initial-scale=1" />
@@ -77,6 +85,8 @@ pub fn shell(options: LeptosOptions, visit: Visit, is_shared: bool) -> impl Into
                 <HashedStylesheet options=options.clone() id="style" />
                 <scripts::StartScript options />
                 {has_files.then(|| view! { <scripts::CopyScript /> })}
+                {is_shared.then(|| view! { <scripts::RoomScript /> })}
+                {outline}
                 <MetaTags />
             </head>
             <body>
@@ -90,6 +100,11 @@ pub fn shell(options: LeptosOptions, visit: Visit, is_shared: bool) -> impl Into
 /// Renders the content of the frame. The server and the browser must render the same.
 fn page(Visit { page, name, query, parcel }: Visit) -> AnyView {
     address::provide(query);
+    match Subpage::at(page, &name) {
+        Some(Subpage::Services) => return reactive::fixed(WHOLE, services::show),
+        Some(subpage) => provide_context(subpage),
+        None => {}
+    }
     match page {
         Page::Home => home::show(parcel),
         Page::Workbench => workbench::show(parcel, name),

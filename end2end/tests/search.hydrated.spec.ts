@@ -17,6 +17,22 @@ test('the slash key leads to search, and a synonym finds the term and its lesson
   expect((await new AxeBuilder({ page }).analyze()).violations).toEqual([]);
 });
 
+test('search and the tabs of Check your code lead to testing a service', async ({ page, lab }) => {
+  await page.goto('/search?q=test+my+service');
+  await expect(page.getByTestId('search-result').first()).toHaveAttribute('href', '/services');
+  await lab.at('to-sql').click();
+  await page.getByRole('navigation', { name: 'Check your code' }).getByRole('link', { name: 'Your own service' }).click();
+  await expect(lab.at('service-commands').locator('pre')).toHaveText([/--init/, /postgres=temporary/, /--ui/]);
+  expect((await new AxeBuilder({ page }).analyze()).violations).toEqual([]);
+});
+
+test('search finds challenges and exercises', async ({ page }) => {
+  await page.goto('/search?q=write+skew');
+  for (const path of ['/challenges/each-within-the-limit', '/exercises/write-skew']) {
+    await expect(page.getByTestId('search-result').and(page.locator(`[href="${path}"]`))).toBeVisible();
+  }
+});
+
 test('a term in a lesson links to the glossary', async ({ page, lab }) => {
   await lab.open('/lessons/wait-your-turn');
   await page.locator('main a[href^="/glossary#"]').first().click();

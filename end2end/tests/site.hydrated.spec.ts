@@ -14,8 +14,8 @@ const SCREENS = [
 ];
 const SECTIONS = {
   Dashboard: ['/dashboard'],
-  Learn: ['/lessons', '/lessons/versions', '/labs', '/labs/outbox', '/challenges', '/compare', '/runs', '/glossary'],
-  'Check your code': ['/sql'],
+  Learn: ['/lessons', '/lessons/versions', '/labs', '/labs/outbox', '/challenges', '/challenges/overtaken', '/exercises', '/compare', '/runs', '/glossary'],
+  'Check your code': ['/sql', '/services'],
   Incidents: ['/symptoms', '/recipes', '/recipes/inbox'],
 };
 const ON_EVERY_PAGE = ['to-dashboard', 'lessons', 'to-sql', 'to-incidents', 'to-labs', 'challenges', 'to-recipes', 'search-field'];
@@ -97,7 +97,10 @@ test('the path has every lesson and challenge once, and continues at the first o
     localStorage.setItem('solved', 'half-an-order');
   });
   await lab.open('/lessons');
-  await expect(lab.at('lessons-done')).toHaveText(`1 of ${lessons.length} topics done`);
+  const exercises = await page.locator('[data-testid^="exercise-"]').count();
+  expect(exercises).toBeGreaterThan(0);
+  await expect(page.locator('#more-exercises'), 'every built-in exercise has a topic').toHaveCount(0);
+  await expect(lab.at('path-done')).toHaveText(`2 of ${lessons.length + challenges.length + exercises} done`);
   await expect(lab.at('path-next')).toHaveAttribute('href', `/lessons/${lessons[1]?.name}`);
   await expect(sagas).toContainText('Solved');
   await page.getByRole('button', { name: 'Reset my progress' }).click();

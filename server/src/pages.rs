@@ -9,6 +9,9 @@ pub mod site;
 use any_spawner::Executor;
 use app::address::Pairs;
 use app::page_data::{Page, Visit};
+use app::pages::dashboard::TeachersSystem;
+use app::pages::outline::{ExerciseLink, Outline};
+use app::pages::subpage::Subpage;
 use axum::extract::{Path, Query, Request, State};
 use axum::http::Method;
 use axum::http::request::Parts;
@@ -23,8 +26,8 @@ use crate::http::headers::PageNonce;
 use crate::http::problem::ApiError;
 use crate::state::AppState;
 
-/// The path of each page.
-const PATHS: [(&str, Page); 16] = [
+/// The path of each page, and of each subpage with its parent.
+const PATHS: [(&str, Page); 20] = [
     ("/", Page::Home),
     ("/dashboard", Page::Dashboard),
     ("/sql", Page::Playground),
@@ -41,6 +44,10 @@ const PATHS: [(&str, Page); 16] = [
     ("/lessons", Page::Lessons),
     ("/lessons/{lesson}", Page::Lesson),
     ("/challenges", Page::Challenges),
+    ("/challenges/{challenge}", Page::Challenges),
+    ("/exercises", Page::Challenges),
+    ("/exercises/{exercise}", Page::Challenges),
+    ("/services", Page::Playground),
 ];
 
 /// Returns the router for the pages and the static files. Any other path gets the app's "not found" page.
@@ -63,19 +70,39 @@ fn page_route(page: Page, state: &AppState) -> MethodRouter {
 /// Renders a page completely before it is sent, because it must be readable without scripts.
 async fn show(state: AppState, page: Page, mut request: Request) -> Response {
     // An unreadable name matches nothing, and the page reports that.
-    let name = request.extract_parts().await.map_or_else(|_| String::new(), |Path(name)| name);
+    let name = match Subpage::at(page, request.uri().path()) {
+        Some(_) => request.uri().path().to_owned(),
+        None => request.extract_parts().await.map_or_else(|_| String::new(), |Path(name)| name),
+    };
     let query: Pairs = Query::try_from_uri(request.uri()).map(|Query(pairs)| pairs).unwrap_or_default();
     let parcel = pack(&state, page, &name, &query).await;
+    let is_exercise = matches!(Subpage::at(page, &name), Some(Subpage::Exercises | Subpage::Exercise(_)));
+    let outline = (is_exercise || matches!(page, Page::Lessons | Page::Search)).then(|| outline(&state));
     let (options, visit) = (state.site.options(state.address), Visit { page, name, query, parcel });
     let is_shared = state.share.is_some();
     let document = move || app::shell(options.clone(), visit.clone(), is_shared);
     let catalog = state.lab.catalog();
+    let has_teachers_system = page == Page::Dashboard && state.owners.teachers(&state.systems).is_some();
     let context = move || {
         take_nonce();
+        if let Some(outline) = outline.clone() {
+            provide_context(outline);
+        }
+        if has_teachers_system {
+            provide_context(TeachersSystem::default());
+        }
         provide_context(catalog.clone());
         provide_context(app::pages::search::index::Gallery::new(gallery::documents));
     };
     leptos_axum::render_app_to_stream_in_order_with_context(context, document)(request).await
+}
+
+/// Lists the server's exercises for the pages that link to them.
+fn outline(state: &AppState) -> Outline {
+    let all = state.exercises.all().iter().map(|exercise| &exercise.about);
+    let links =
+        all.map(|about| ExerciseLink::new(&about.name, &about.title, &about.summary, about.database.title()));
+    Outline::new(links.collect())
 }
 
 /// Makes the page use the nonce of the policy header, instead of one that leptos generates.

@@ -7,13 +7,13 @@ use leptos::prelude::*;
 use super::frame::set_title;
 use super::lost::unreadable;
 use crate::pages::page_data::PageData;
-use crate::parts::challenge::{address, invariant_title};
+use crate::parts::challenge::{address, game_address, invariant_title};
 use crate::parts::icon::{Icon, Sign};
 use crate::platform::browser::{self, StoredList};
 use crate::platform::reactive::{Each, effect, flag, piece_when, press, text};
 use crate::state::CatalogHandle;
 use crate::testids;
-use crate::words::challenge as words;
+use crate::words::{challenge as words, game as game_words};
 
 /// The names of the solved challenges.
 type Solved = RwSignal<Vec<String>>;
@@ -38,8 +38,10 @@ fn Challenges(shelf: CatalogHandle) -> impl IntoView {
         shelf.with_value(|catalog| catalog.challenges.iter().filter(is_done).count())
     };
     let forget = move || {
-        browser::save_list(StoredList::Solved, &[]);
-        solved.set(Vec::new());
+        // The list also holds the solved exercises.
+        let is_other = |name: &String| shelf.with_value(|catalog| catalog.challenge(name).is_none());
+        solved.update(|solved| solved.retain(is_other));
+        solved.with_untracked(|solved| browser::save_list(StoredList::Solved, solved));
     };
     let labs = shelf.with_value(|catalog| catalog.labs.clone());
     let labs = labs.into_iter().map(|lab| view! { <LabChallenges lab solved shelf /> });
@@ -51,7 +53,7 @@ fn Challenges(shelf: CatalogHandle) -> impl IntoView {
                 <p class="challenges-done">
                     <strong data-testid=testids::CHALLENGES_SOLVED>{text(move || words::solved_of(done(), all))}</strong>
                     {piece_when(
-                        move || !solved.with(Vec::is_empty),
+                        move || done() != 0,
                         move || view! {
                             <button type="button" class="link-button" on:click=press(forget)>{words::FORGET}</button>
                         },
@@ -107,14 +109,16 @@ fn Card(challenge: Challenge, number: usize, solved: Solved, shelf: CatalogHandl
             </h3>
             <p>{challenge.setting.clone()}</p>
             <p class="challenge-aim"><strong>{aim}</strong></p>
-            <a
-                class="button"
-                href=address(&challenge, shelf)
-                data-testid=format!("challenge-{}", challenge.name)
-            >
-                {text(move || if is_solved.get() { words::TAKE_AGAIN } else { words::TAKE })}
-                <span class="visually-hidden">": " {challenge.title.clone()}</span>
-            </a>
+            <div class="challenge-links">
+                <a class="button primary" href=game_address(&challenge.name) data-testid=format!("play-{}", challenge.name)>
+                    {text(move || if is_solved.get() { game_words::PLAY_AGAIN } else { game_words::PLAY })}
+                    <span class="visually-hidden">": " {challenge.title.clone()}</span>
+                </a>
+                <a href=address(&challenge, shelf) data-testid=format!("challenge-{}", challenge.name)>
+                    {game_words::IN_LAB}
+                    <span class="visually-hidden">": " {challenge.title.clone()}</span>
+                </a>
+            </div>
         </article>
     }
 }

@@ -9,8 +9,11 @@
 use leptos::prelude::*;
 
 use crate::pages::page_data::PageData;
+use crate::pages::subpage::Subpage;
 use crate::pages::workbench::{RunDisplay, Workbench};
-use crate::pages::{challenges, compare, dashboard, lesson, lessons, playground, run, workbench};
+use crate::pages::{
+    challenges, compare, dashboard, exercises, game, lesson, lessons, playground, run, workbench,
+};
 
 /// A part of a page whose code is loaded lazily.
 pub enum LazyPart {
@@ -26,7 +29,7 @@ pub enum LazyPart {
     Lessons(PageData),
     /// One lesson, by its name.
     Lesson(PageData, String),
-    /// The list of challenges.
+    /// The list of challenges, or the [`Subpage`] in the context.
     Challenges(PageData),
     /// The live dashboard.
     Dashboard(PageData),
@@ -48,7 +51,12 @@ fn show(part: LazyPart) -> AnyView {
         LazyPart::Compare(parcel) => compare::show(parcel),
         LazyPart::Lessons(parcel) => lessons::show(parcel),
         LazyPart::Lesson(parcel, name) => lesson::show(parcel, &name),
-        LazyPart::Challenges(parcel) => challenges::show(parcel),
+        LazyPart::Challenges(parcel) => match use_context() {
+            Some(Subpage::Challenge(name)) => game::show(parcel, &name),
+            Some(Subpage::Exercises) => exercises::list(),
+            Some(Subpage::Exercise(name)) => exercises::show(&name),
+            Some(Subpage::Services) | None => challenges::show(parcel),
+        },
         LazyPart::Dashboard(parcel) => dashboard::show(parcel),
         LazyPart::Playground => playground::show(),
     }

@@ -105,7 +105,7 @@ fn next_links(index: usize, lesson: &Lesson, shelf: CatalogHandle) -> Vec<AnyVie
     let challenge = challenge.map(|challenge| {
         link(
             testids::LESSON_CHALLENGE,
-            challenge::address(&challenge, shelf),
+            challenge::game_address(&challenge.name),
             words::challenge(&challenge.title),
         )
     });

@@ -20,7 +20,7 @@ pub const VISIT_ELEMENT: &str = "visit";
 pub struct Visit {
     /// The page to render.
     pub page: Page,
-    /// The lab, run, lesson or recipe that the path names; empty where it names none.
+    /// The lab, run, lesson or recipe that the path names, or the whole path of a subpage; otherwise empty.
     pub name: String,
     /// The URL's query.
     pub query: Pairs,

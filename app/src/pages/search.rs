@@ -43,6 +43,7 @@ pub fn show() -> AnyView {
         .collect();
     let mut documents = whole_catalog().map(|catalog| index::documents(&catalog)).unwrap_or_default();
     documents.extend(use_context::<Gallery>().into_iter().flat_map(|Gallery(examples)| examples()));
+    documents.extend(index::exercises());
     let found = rank::search(documents, &query);
     let count = (!query.is_empty()).then(|| words::found(found.len().min(RESULTS_MAX), found.len(), &query));
     let examples = found.is_empty().then(examples);

@@ -18,6 +18,11 @@ pub fn address(challenge: &Challenge, shelf: CatalogHandle) -> String {
     format!("/labs/{}{}", challenge.spec.lab, encode(&pairs))
 }
 
+/// Returns the path of a challenge's own page.
+pub(crate) fn game_address(name: &str) -> String {
+    format!("{PAGE}/{name}")
+}
+
 /// Returns an invariant's title.
 pub fn invariant_title(invariant: &str, shelf: CatalogHandle) -> String {
     let title = |card: &lab::catalog::InvariantCard| card.title.clone();
@@ -86,6 +91,7 @@ pub fn Given(
                 <details class="all-settings">
                     <summary>{words::SETTINGS}</summary>
                 </details>
+                <a href=game_address(&challenge.name) data-testid="to-game">{crate::words::game::TO_GAME}</a>
                 <a href=PAGE>{words::ALL}</a>
             </div>
         </section>

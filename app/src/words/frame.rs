@@ -6,12 +6,14 @@ pub const SKIP: &str = "Skip to the content";
 pub const NAVIGATION: &str = "Main";
 /// Names the links in the footer.
 pub(crate) const MORE: &str = "More";
-/// The section of the SQL playground.
+/// The section of the SQL playground and of testing a service.
 pub const SQL: &str = "Check your code";
 /// The section of the symptoms and the recipes.
 pub(crate) const INCIDENTS: &str = "Incidents";
 /// The tab of the learning path.
 pub(crate) const PATH: &str = "Path";
+/// The tab of the exercises.
+pub(crate) const EXERCISES: &str = "Exercises";
 /// On a shared server: the link to the vote and the teacher's screen.
 pub const CLASS: &str = "Class";
 /// Opens the list of keyboard shortcuts.

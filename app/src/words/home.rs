@@ -15,9 +15,9 @@ pub const PRODUCT_MORE: &str =
 /// Describes the section Dashboard.
 pub(crate) const DASHBOARD: &str = "Inject faults into a running shop.";
 /// Describes the section Learn.
-pub(crate) const LEARN: &str = "Lessons, labs and challenges, in order.";
+pub(crate) const LEARN: &str = "Lessons, labs, challenges and exercises.";
 /// Describes the section Check your code.
-pub(crate) const CHECK: &str = "Paste your SQL and find its race.";
+pub(crate) const CHECK: &str = "Find races in your SQL or service.";
 /// Describes the section Incidents.
 pub(crate) const INCIDENTS: &str = "Go from a symptom to its fix.";
 /// The heading of the labs.

@@ -4,7 +4,7 @@
 pub const TITLE: &str = "Learn";
 /// The introduction.
 pub const ABOUT: &str = "Each topic builds on the last. In its lesson you predict a run on a real database, \
-    and then watch it. In its challenges you cause the bug, or prevent it.";
+    and then watch it. In its challenges you cause the bug, or prevent it. In its exercises you write the fix.";
 /// The link to the list.
 pub const ALL: &str = "All lessons";
 /// Opens the first lesson.
@@ -17,6 +17,10 @@ pub const IS_DONE: &str = "Done";
 pub const AGAIN: &str = "Start again";
 /// Precedes the challenges of a topic.
 pub(crate) const CHALLENGES: &str = "Challenges:";
+/// Precedes the exercises of a topic.
+pub(crate) const EXERCISES: &str = "Exercises:";
+/// The heading of a teacher's own exercises.
+pub(crate) const MORE_EXERCISES: &str = "More exercises";
 /// Clears the stored progress.
 pub const FORGET: &str = "Reset my progress";
 /// Starts the run without a prediction.
@@ -60,9 +64,14 @@ pub fn lacks(store: &str) -> String {
     )
 }
 
-/// The number of topics whose lesson is done.
+/// The number of finished lessons, challenges and exercises.
+pub(crate) fn finished_of(done: usize, all: usize) -> String {
+    format!("{done} of {all} done")
+}
+
+/// The number of finished lessons, after the count of everything.
 pub fn done_of(done: usize, all: usize) -> String {
-    format!("{done} of {all} topics done")
+    format!("{done} of {all} lessons")
 }
 
 /// A lesson's position and lab.

@@ -26,6 +26,8 @@ pub const TERM: &str = "Glossary";
 pub const LESSON: &str = "Lesson";
 /// The kind of a challenge hit.
 pub const CHALLENGE: &str = "Challenge";
+/// The kind of an exercise hit.
+pub(crate) const EXERCISE: &str = "Exercise";
 /// The kind of a scenario hit.
 pub const SCENARIO: &str = "Lab";
 /// The kind of a hit that is a problem in the playground.

@@ -3,8 +3,10 @@
 use app::address::{listed, value};
 use app::draft::{CHALLENGE_KEY, RUN_KEY};
 use app::page_data::{COMPARED_MAX, EmbeddedRun, Page, PageData};
+use app::pages::subpage::Subpage;
 use app::parts::story::render::html;
 use engine::{Error, Lab};
+use lab::challenge::Goal;
 use lab::event::{Entry, Event};
 use lab::spec::Spec;
 use lab::wire::{RunState, RunSummary};
@@ -40,13 +42,22 @@ pub(super) async fn pack(state: &AppState, page: Page, name: &str, query: &[(Str
         BROKEN.to_owned()
     });
     let shown = found.unwrap_or_default();
+    let catalog = lab.catalog();
     let (in_depth, course) = match page {
         Page::Workbench if value(query, CHALLENGE_KEY).is_some() => (Some(name), Course::Challenges),
         Page::Workbench => (Some(name), Course::Nothing),
         Page::Run => (shown.first().map(|shown| shown.run.spec.lab.as_str()), Course::Nothing),
         Page::Lessons => (None, Course::Path),
         Page::Lesson => (None, Course::Lesson(name)),
-        Page::Challenges => (None, Course::Challenges),
+        Page::Challenges => match Subpage::at(page, name) {
+            // Grading a choice of protection needs the lab's guarantees.
+            Some(Subpage::Challenge(name)) => {
+                let challenge = catalog.challenge(&name).filter(|challenge| challenge.goal == Goal::Keep);
+                (challenge.map(|challenge| challenge.spec.lab.as_str()), Course::Challenges)
+            }
+            Some(_) => (None, Course::Nothing),
+            None => (None, Course::Challenges),
+        },
         Page::Home
         | Page::Dashboard
         | Page::Playground
@@ -60,7 +71,7 @@ pub(super) async fn pack(state: &AppState, page: Page, name: &str, query: &[(Str
         | Page::Symptoms
         | Page::Missing => (None, Course::Nothing),
     };
-    PageData { catalog: excerpt(&lab.catalog(), in_depth, course), shown, problem }
+    PageData { catalog: excerpt(&catalog, in_depth, course), shown, problem }
 }
 
 async fn run(lab: &Lab, id: &str) -> Result<Vec<EmbeddedRun>, Error> {

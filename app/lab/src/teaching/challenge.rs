@@ -7,11 +7,11 @@ use std::collections::BTreeSet;
 
 use crate::journal::event::{Entry, Event};
 use crate::journal::verdict::{Ruling, Verdict};
-use crate::spec::Spec;
 pub use crate::spec::catalog::challenge::{Challenge, Goal, Means};
 use crate::spec::catalog::{Catalog, Guarantee, GuaranteeValue};
 use crate::spec::knobs::OUTSIDER;
-use crate::spec::query;
+use crate::spec::schedule::Schedule;
+use crate::spec::{Pace, Spec, query};
 
 /// The result of grading a run against a challenge.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -37,12 +37,28 @@ pub enum ChallengeResult {
 /// The kinds of fault that leave their own entry when they strike.
 const RECORDED_FAULTS: [&str; 2] = ["crash", "pause"];
 
+/// The parameter for the time that an actor sleeps between its read and its write.
+const THINK: &str = "think_ms";
+
 /// Whether any actor crashed or was paused.
 pub fn struck(entries: &[Entry]) -> bool {
     entries.iter().any(|entry| matches!(entry.event, Event::Crashed | Event::Paused { .. }))
 }
 
 impl Challenge {
+    /// Returns the spec with which the challenge's own page starts. A player who must break an invariant chooses every
+    /// step. A sleeping actor has no next step to pause at, so a challenge with pauses has no think time there.
+    pub fn game_spec(&self) -> Spec {
+        let mut spec = Spec { pace: Pace::Instant, ..self.spec.clone() };
+        if self.goal == Goal::Break {
+            spec.schedule = Schedule::ByHand { choices: Vec::new() };
+        }
+        if self.means == Means::Pause {
+            spec.workload.entry(THINK.to_owned()).and_modify(|think_ms| *think_ms = 0);
+        }
+        spec
+    }
+
     /// Grades a run by its spec and verdict; `struck` is the result of [`struck`] for its entries.
     pub fn outcome(
         &self,
@@ -110,6 +126,13 @@ impl Challenge {
         let mut run = Spec { schedule: given.schedule, pace: given.pace, seed: given.seed, ..spec.clone() };
         if let Some(kind) = self.means.hardship() {
             run.hardships.retain(|fault| fault.name() != kind);
+        }
+        if self.means == Means::Pause {
+            run.workload.entry(THINK.to_owned()).and_modify(|think_ms| {
+                if *think_ms == 0 {
+                    *think_ms = self.spec.knob(THINK);
+                }
+            });
         }
         let card = catalog.strategy(&given.scenario, &given.strategy);
         let free: Vec<&String> = match (self.means, card) {

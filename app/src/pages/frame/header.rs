@@ -3,6 +3,7 @@
 use leptos::prelude::*;
 
 use crate::pages::page_data::Page;
+use crate::pages::subpage::{EXERCISES, SERVICES, Subpage};
 use crate::pages::{dashboard, glossary, labs, lessons, playground, recipes, runs, search, symptoms};
 use crate::parts::challenge;
 use crate::testids;
@@ -83,13 +84,14 @@ impl Section {
         }
     }
 
-    /// The section's lists, each with its address and title.
+    /// The section's lists, each with its page, address and title. A subpage has its parent here.
     fn tabs(self) -> &'static [(Page, &'static str, &'static str)] {
         match self {
             Self::Learn => &[
                 (Page::Lessons, lessons::PAGE, text::PATH),
                 (Page::Labs, labs::PAGE, words::search::LABS),
                 (Page::Challenges, challenge::PAGE, words::challenge::TITLE),
+                (Page::Challenges, EXERCISES, text::EXERCISES),
                 (Page::Runs, runs::PAGE, words::runs::TITLE),
                 (Page::Glossary, glossary::PAGE, words::glossary::TITLE),
             ],
@@ -97,7 +99,11 @@ impl Section {
                 (Page::Symptoms, symptoms::PAGE, words::symptoms::SHORT),
                 (Page::Recipes, recipes::PAGE, words::recipes::TITLE),
             ],
-            Self::Dashboard | Self::Check => &[],
+            Self::Check => &[
+                (Page::Playground, playground::PAGE, words::playground::TITLE),
+                (Page::Playground, SERVICES, words::services::TAB),
+            ],
+            Self::Dashboard => &[],
         }
     }
 }
@@ -166,12 +172,14 @@ fn Navigation(location: Location) -> impl IntoView {
 /// The tabs of a section, shown only on the lists that they lead to.
 #[component]
 fn Tabs(page: Page) -> impl IntoView {
-    let section = Section::of(page).filter(|section| section.tabs().iter().any(|(tab, ..)| *tab == page));
-    section.map(|section| {
-        let links = section.tabs().iter().map(|&(tab, address, title)| {
-            let mark = (tab == page).then_some("page");
-            view! { <a href=address aria-current=mark>{title}</a> }
-        });
-        view! { <nav class="site-tabs" aria-label=section.title()>{links.collect_view()}</nav> }
-    })
+    let section = Section::of(page)?;
+    let current = match use_context::<Subpage>() {
+        Some(subpage) => subpage.tab()?,
+        None => section.tabs().iter().find(|(tab, ..)| *tab == page)?.1,
+    };
+    let links = section.tabs().iter().map(|&(_, address, title)| {
+        let mark = (address == current).then_some("page");
+        view! { <a href=address aria-current=mark>{title}</a> }
+    });
+    Some(view! { <nav class="site-tabs" aria-label=section.title()>{links.collect_view()}</nav> })
 }

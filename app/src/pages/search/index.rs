@@ -1,11 +1,12 @@
-//! Lists everything that search can find: glossary terms, lessons, symptoms, recipes, SQL examples, labs, strategies, settings and challenges.
+//! Lists everything that search can find: glossary terms, lessons, symptoms, recipes, SQL examples, labs, strategies, settings, challenges and exercises.
 
 use lab::catalog::{Catalog, ScenarioCard};
-use lab::query::{encode, workbench_address};
+use lab::query::encode;
 
-use crate::pages::{lessons, recipes, symptoms};
+use crate::pages::subpage::SERVICES;
+use crate::pages::{lessons, outline, recipes, symptoms};
+use crate::parts::challenge::game_address;
 use crate::parts::example_link::EXAMPLE;
-use crate::state::draft::CHALLENGE_KEY;
 use crate::words::glossary::{self, Term};
 use crate::words::search as words;
 
@@ -91,6 +92,7 @@ pub fn documents(catalog: &Catalog) -> Vec<Document> {
     all.extend(
         words::PAGES.map(|(address, title, summary)| document(words::PAGE, title, summary, address.into())),
     );
+    all.push(services());
     for scenario in &catalog.scenarios {
         let names = catalog.lab(&scenario.lab).map(|lab| lab.title.clone()).into_iter().collect();
         all.push(Document {
@@ -112,11 +114,26 @@ pub fn documents(catalog: &Catalog) -> Vec<Document> {
     }
     all.extend(settings(catalog));
     all.extend(catalog.challenges.iter().map(|challenge| {
-        let address =
-            format!("{}&{CHALLENGE_KEY}={}", workbench_address(&challenge.spec, catalog), challenge.name);
-        document(words::CHALLENGE, &challenge.title, &challenge.setting, address)
+        document(words::CHALLENGE, &challenge.title, &challenge.setting, game_address(&challenge.name))
     }));
     all
+}
+
+/// The documents of the server's exercises.
+pub(super) fn exercises() -> impl Iterator<Item = Document> {
+    outline::exercises().into_iter().map(|exercise| Document {
+        body: [words::EXERCISE, &exercise.name].join(" "),
+        ..document(words::EXERCISE, &exercise.title, &exercise.summary, exercise.address())
+    })
+}
+
+fn services() -> Document {
+    use crate::words::services::{ABOUT, ALSO, TITLE};
+
+    Document {
+        names: ALSO.map(str::to_owned).to_vec(),
+        ..document(words::PAGE, TITLE, ABOUT, SERVICES.into())
+    }
 }
 
 fn symptoms_and_recipes() -> impl Iterator<Item = Document> {

@@ -96,6 +96,18 @@ async fn fix_challenges_have_a_sound_solution() {
 }
 
 #[tokio::test]
+async fn pause_challenge_may_only_drop_its_think_time() {
+    let (lab, _folder) = open_lab().await;
+    let catalog = lab.catalog();
+    let challenge = catalog.challenge("the-holder-sleeps").expect("it is there");
+    let mut spec = Spec { schedule: Schedule::Seeded, ..challenge.game_spec() };
+    assert_eq!(spec.knob("think_ms"), 0);
+    assert_eq!(outcome(&lab, challenge, spec.clone()).await, ChallengeResult::Held);
+    spec.workload.insert("think_ms".into(), challenge.spec.knob("think_ms") + 1);
+    assert_eq!(outcome(&lab, challenge, spec).await, ChallengeResult::Changed(vec!["think_ms".into()]));
+}
+
+#[tokio::test]
 async fn changing_a_given_parameter_is_rejected() {
     let (lab, _folder) = open_lab().await;
     let catalog = lab.catalog();

@@ -78,8 +78,8 @@ pub(super) const ALL: [Plan; 9] = [
         setting: "Two buyers share a distributed lock with a 200 ms lease. The lease expires so that a \
                   crashed holder cannot block the shop. Inject one process pause, longer than the lease, so \
                   that an update is lost.",
-        hint: "A paused holder does not know that its lease has expired. Pause it between its read and its \
-               write: choose buyer-1/write#1.",
+        hint: "A paused holder does not know that its lease has expired. Pause buyer-1 after its read and \
+               before its write.",
         goal: Goal::Break,
         means: Means::Pause,
         faults_max: 1,
@@ -96,8 +96,8 @@ pub(super) const ALL: [Plan; 9] = [
         setting: "Each lease now has a fencing token, and the row rejects a token lower than the highest it \
                   has stored. The row stores a token only when its holder writes. Inject up to two process \
                   pauses so that an update is lost.",
-        hint: "The old holder must resume after the new holder has read and before it writes. Pause both \
-               before their writes: choose buyer-1/write#1, then buyer-2/write#1.",
+        hint: "The old holder must resume after the new holder has read and before it writes. Pause \
+               buyer-1 before its write, and then buyer-2 before its write.",
         goal: Goal::Break,
         means: Means::Pause,
         faults_max: 2,
@@ -112,10 +112,10 @@ pub(super) const ALL: [Plan; 9] = [
         name: "half-an-order",
         title: "Leave a saga half done",
         setting: "An order needs a reservation, a payment and a shipment from three services that share no \
-                  transaction. The coordinator tracks its progress only in memory. Inject one crash so that \
-                  an order is left half done. Run it once first to see the possible crash points.",
+                  transaction. The coordinator tracks its progress only in memory. Inject one crash so \
+                  that an order is left half done.",
         hint: "The restarted coordinator does not know about the order. Crash it between two calls, for \
-               example before coordinator-1/pay#1.",
+               example before it takes the payment.",
         goal: Goal::Break,
         means: Means::Crash,
         faults_max: 1,
@@ -131,8 +131,7 @@ pub(super) const ALL: [Plan; 9] = [
         title: "Lose a refund",
         setting: "The carrier rejects this parcel, so the coordinator must compensate the earlier steps. \
                   Inject one crash so that the customer pays and receives nothing.",
-        hint: "The customer stays charged until the refund runs. Crash the coordinator before \
-               coordinator-1/refund#1.",
+        hint: "The customer stays charged until the refund runs. Crash the coordinator before the refund.",
         goal: Goal::Break,
         means: Means::Crash,
         faults_max: 1,

@@ -10,7 +10,7 @@ pub(super) const ALL: [Plan; 5] = [
         title: "Cause a double charge",
         setting: "A message requests a payment. One consumer writes the charge to its table and then \
                   acknowledges the message. Inject one crash so that the customer is charged twice.",
-        hint: "Crash the consumer after the charge and before the ack: choose consumer-1/ack#1.",
+        hint: "Crash the consumer after the charge and before the ack.",
         goal: Goal::Break,
         means: Means::Crash,
         faults_max: 1,
@@ -26,8 +26,8 @@ pub(super) const ALL: [Plan; 5] = [
         title: "Lose a charge to deduplication",
         setting: "The consumer now stores each message ID and skips IDs that it knows. It stores the ID \
                   first and charges afterwards. Inject one crash so that a payment is never charged.",
-        hint: "If the ID is stored without the charge, the redelivery is skipped. Crash before \
-               consumer-1/charge#1.",
+        hint: "If the ID is stored without the charge, the redelivery is skipped. Crash the consumer \
+               before it writes the charge.",
         goal: Goal::Break,
         means: Means::Crash,
         faults_max: 1,

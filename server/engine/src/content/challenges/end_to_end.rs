@@ -11,7 +11,7 @@ pub(super) const ALL: [Plan; 4] = [
         setting: "A service saves an order and its outbox event in one transaction, then responds to the \
                   customer. Inject one crash so that one purchase becomes two orders.",
         hint: "The customer retries when it gets no response, and this service does not deduplicate \
-               requests. Crash it after the commit: choose service-1/respond#1.",
+               requests. Crash the service after the commit, before it responds.",
         goal: Goal::Break,
         means: Means::Crash,
         faults_max: 1,
@@ -45,8 +45,8 @@ pub(super) const ALL: [Plan; 4] = [
         title: "Cause a double shipment",
         setting: "The outbox loses no events, because its relay republishes every row that is not marked as \
                   sent. Inject one crash so that the warehouse ships one event twice.",
-        hint: "This consumer does not deduplicate. Crash the relay before relay/mark#1, or the consumer \
-               before its ack.",
+        hint: "This consumer does not deduplicate. Crash the relay before it marks the row, or the \
+               consumer before its ack.",
         goal: Goal::Break,
         means: Means::Crash,
         faults_max: 1,

@@ -60,8 +60,8 @@ pub(super) const ALL: [Plan; 4] = [
         title: "Cause a duplicate in a partition",
         setting: "All events of an order go through one partition to one consumer, in order. Each event is \
                   a delta. Inject one crash so that an event is applied twice.",
-        hint: "The broker redelivers unacknowledged events. Crash the consumer after it applies the event: \
-               choose consumer-1/ack#1.",
+        hint: "The broker redelivers unacknowledged events. Crash the consumer after it applies an event, \
+               before the ack.",
         goal: Goal::Break,
         means: Means::Crash,
         faults_max: 1,

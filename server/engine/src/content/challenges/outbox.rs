@@ -10,7 +10,7 @@ pub(super) const ALL: [Plan; 5] = [
         title: "Lose an event in a dual write",
         setting: "A service saves an order, commits, and then publishes an event. Inject one crash so that \
                   the order exists but its event is never published.",
-        hint: "Crash the service between the commit and the publish: choose service-1/publish#1.",
+        hint: "Crash the service between the commit and the publish.",
         goal: Goal::Break,
         means: Means::Crash,
         faults_max: 1,
@@ -26,8 +26,8 @@ pub(super) const ALL: [Plan; 5] = [
         title: "Cause a phantom event",
         setting: "The service now publishes first and commits afterwards. Inject one crash so that an event \
                   announces an order that does not exist.",
-        hint: "A crash rolls back the transaction, but not the published message. Crash before \
-               service-1/commit#1.",
+        hint: "A crash rolls back the transaction, but not the published message. Crash the service before \
+               its commit.",
         goal: Goal::Break,
         means: Means::Crash,
         faults_max: 1,
@@ -77,7 +77,8 @@ pub(super) const ALL: [Plan; 5] = [
         title: "Cause a duplicate from the relay",
         setting: "A relay publishes each outbox row and marks it as sent. The consumer does not \
                   deduplicate. Inject one crash so that an order is shipped twice.",
-        hint: "The relay publishes every unmarked row. Crash it after the publish: choose relay/mark#1.",
+        hint: "The relay publishes every unmarked row. Crash it after the publish, before it marks the \
+               row.",
         goal: Goal::Break,
         means: Means::Crash,
         faults_max: 1,

@@ -1,0 +1,84 @@
+//! Renders a challenge's own page: the task beside a stepper that has already started.
+
+mod board;
+mod options;
+mod state;
+mod stepper;
+
+use lab::challenge::{Challenge, Goal};
+use leptos::prelude::*;
+
+use self::options::Options;
+use self::state::Game;
+use self::stepper::Stepper;
+use super::frame::set_title;
+use super::lost::{Lost, unreadable};
+use crate::pages::page_data::PageData;
+use crate::parts::challenge::{PAGE, address, invariant_title};
+use crate::state::CatalogHandle;
+use crate::testids;
+use crate::words::{challenge as challenge_words, game as words};
+
+/// Renders the challenge with this name, or an error page.
+pub fn show(PageData { catalog, problem, .. }: PageData, name: &str) -> AnyView {
+    let index = catalog.challenges.iter().position(|challenge| challenge.name == name);
+    match (index, problem) {
+        (Some(index), None) => view! { <Body index shelf=StoredValue::new(catalog) /> }.into_any(),
+        (None, None) => {
+            view! { <Lost title=words::UNKNOWN sentence=challenge_words::unknown(name) status=404 /> }
+                .into_any()
+        }
+        (_, Some(sentence)) => unreadable(sentence),
+    }
+}
+
+#[component]
+fn Body(index: usize, shelf: CatalogHandle) -> impl IntoView {
+    let challenge = shelf.with_value(|catalog| catalog.challenges[index].clone());
+    set_title(|| crate::words::titled(&challenge.title));
+    let game = Game::new(challenge.clone(), shelf);
+    Effect::new(move || untrack(|| game.open()));
+    game.follow_runs();
+    let name = challenge.name.clone();
+    let options = (challenge.goal == Goal::Keep).then(|| view! { <Options game /> });
+    view! {
+        // The classroom's script reads these attributes.
+        <div
+            class="playground game"
+            data-testid="game"
+            data-challenge=name
+            data-phase=move || game.phase()
+            data-outcome=move || game.outcome_name()
+            data-run=move || game.board.with(|board| board.run.clone())
+        >
+            <div class="game-side">
+                <Task challenge index shelf />
+                {options}
+            </div>
+            <Stepper game index />
+        </div>
+    }
+}
+
+#[component]
+fn Task(challenge: Challenge, index: usize, shelf: CatalogHandle) -> impl IntoView {
+    let all = shelf.with_value(|catalog| catalog.challenges.len());
+    let aim = challenge_words::aim(&challenge, &invariant_title(&challenge.invariant, shelf));
+    let lab_address = address(&challenge, shelf);
+    let Challenge { title, setting, hint, .. } = challenge;
+    view! {
+        <section class="game-task" aria-labelledby="game-title" data-testid=testids::CHALLENGE>
+            <p class="game-place quiet">
+                <a href=PAGE>{words::place(index + 1, all)}</a>
+                <a href=lab_address data-testid="game-lab">{words::IN_LAB}</a>
+            </p>
+            <h1 id="game-title">{title}</h1>
+            <p>{setting}</p>
+            <p><strong data-testid=testids::AIM>{aim}</strong></p>
+            <details data-testid="game-hint">
+                <summary>{challenge_words::HINT}</summary>
+                <p>{hint}</p>
+            </details>
+        </section>
+    }
+}

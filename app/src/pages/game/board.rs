@@ -1,0 +1,202 @@
+//! Turns a run's journal and offer into what the stepper shows.
+
+use lab::catalog::Catalog;
+use lab::challenge::{self, Challenge, ChallengeResult};
+use lab::event::{Entry, Event};
+use lab::hand::{ActorState, ActorStatus};
+use lab::schedule::{self, Choice, Schedule};
+use lab::spec::Spec;
+use lab::verdict::{Ruling, Verdict};
+use leptos::prelude::*;
+
+use crate::sql::{Weight, essential};
+use crate::state::replay::Replay;
+use crate::words::{game as words, hand};
+
+/// A run at a moment when it waits for the player, or has ended. The page keeps showing one while the next run starts.
+#[derive(Debug, Clone, Default, PartialEq)]
+pub struct Board {
+    /// The run's id.
+    pub run: String,
+    /// The spec that reaches this moment again.
+    pub spec: Option<Spec>,
+    /// The initial rows, in a sentence.
+    pub setup: String,
+    pub actors: Vec<Actor>,
+    pub moves: Vec<Move>,
+    pub ending: Option<Ending>,
+}
+
+/// An actor's column.
+#[derive(Debug, Clone, Default, PartialEq)]
+pub struct Actor {
+    pub name: String,
+    /// Its next step, or why it has none.
+    pub next: String,
+    pub can_step: bool,
+    /// Its next step, if it stands directly before one. Only there can a fault be injected.
+    pub point: Option<Choice>,
+}
+
+/// One entry of an actor.
+#[derive(Debug, Clone, PartialEq)]
+pub struct Move {
+    /// The index of the actor.
+    pub column: usize,
+    /// The step that the entry belongs to. Other entries are consequences of the step before them.
+    pub step: Option<String>,
+    pub sentence: String,
+    pub statements: Vec<Vec<(Weight, String)>>,
+    pub kind: MoveKind,
+    /// Whether the verdict cites it for a broken invariant.
+    pub is_evidence: bool,
+}
+
+/// What became of a move.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum MoveKind {
+    Done,
+    Waits,
+    LeaseRefused,
+    Fault,
+}
+
+/// The result of a finished run.
+#[derive(Debug, Clone, PartialEq)]
+pub struct Ending {
+    pub is_solved: bool,
+    pub sentence: String,
+    /// The final rows, in a sentence.
+    pub rows: String,
+}
+
+impl Board {
+    /// Reads the run's current state. `standing` is empty once the run has ended.
+    pub fn of(
+        replay: Replay,
+        standing: &[ActorStatus],
+        challenge: &Challenge,
+        catalog: &Catalog,
+    ) -> Option<Self> {
+        let run = replay.run.get_untracked()?;
+        let (entries, verdict) = (replay.with_entries(<[Entry]>::to_vec), replay.verdict.get_untracked());
+        let Event::Header(header) = &entries.first()?.event else { return None };
+        let actor = |name: &String| match standing.iter().find(|status| status.actor == *name) {
+            Some(status) => Actor::of(status, &entries),
+            None => Actor { name: name.clone(), ..Actor::default() },
+        };
+        let sentence_of = |is_wanted: fn(&Event) -> bool| {
+            entries.iter().find(|entry| is_wanted(&entry.event)).map(|entry| replay.said(entry))
+        };
+        let ending = verdict.as_ref().map(|verdict| {
+            let result = challenge.outcome(&run.spec, verdict, challenge::struck(&entries), catalog);
+            let rows = sentence_of(|event| matches!(event, Event::ServiceRead { .. }))
+                .or_else(|| sentence_of(|event| matches!(event, Event::FinalRead { .. })));
+            Ending {
+                is_solved: result == ChallengeResult::Solved,
+                sentence: words::ending(challenge, &result, &run.spec, verdict, catalog),
+                rows: rows.unwrap_or_default(),
+            }
+        });
+        let schedule = if run.spec.schedule.is_by_hand() {
+            Schedule::ByHand { choices: schedule::of_journal(&entries) }
+        } else {
+            run.spec.schedule.clone()
+        };
+        Some(Self {
+            run: run.id,
+            spec: Some(Spec { schedule, ..run.spec }),
+            setup: sentence_of(|event| matches!(event, Event::Setup { .. })).unwrap_or_default(),
+            actors: header.actors.iter().map(actor).collect(),
+            moves: moves(replay, &entries, &header.actors, verdict.as_ref()),
+            ending,
+        })
+    }
+
+    /// The number of steps.
+    pub fn steps(&self) -> usize {
+        self.moves.iter().filter(|made| made.step.is_some()).count()
+    }
+
+    /// Returns a finished run as it was after some of its steps. Only the actor that moved next can step.
+    pub fn rewound(&self, steps: usize) -> Self {
+        let mut starts = self.moves.iter().enumerate().filter(|(_, made)| made.step.is_some());
+        let Some((cut, upcoming)) = starts.nth(steps) else { return self.clone() };
+        let (past, future) = self.moves.split_at(cut);
+        let actor = |(column, actor): (usize, &Actor)| {
+            let step = future.iter().filter(|made| made.column == column).find_map(|made| made.step.as_ref());
+            let next = step
+                .map_or_else(|| hand::stand(&ActorState::Done), |step| words::next(&hand::step(step, None)));
+            Actor { name: actor.name.clone(), next, can_step: column == upcoming.column, point: None }
+        };
+        Self {
+            actors: self.actors.iter().enumerate().map(actor).collect(),
+            moves: past.iter().map(|made| Move { is_evidence: false, ..made.clone() }).collect(),
+            ending: None,
+            ..self.clone()
+        }
+    }
+
+    /// The actor that was just refused a lease, if no other actor has a step to take. All it can do is to ask again.
+    pub fn lone_waiter(&self) -> Option<&Actor> {
+        let column = self.moves.last().filter(|last| last.kind == MoveKind::LeaseRefused)?.column;
+        let mut actors = self.actors.iter().enumerate();
+        let is_alone = actors.all(|(other, actor)| other == column || actor.point.is_none());
+        self.actors.get(column).filter(|actor| is_alone && actor.can_step)
+    }
+}
+
+impl Actor {
+    fn of(ActorStatus { actor, stand, .. }: &ActorStatus, entries: &[Entry]) -> Self {
+        let last =
+            entries.iter().rfind(|entry| entry.actor.as_deref() == Some(actor)).map(|entry| &entry.event);
+        let next = match (stand, last) {
+            (ActorState::Resting { until_us: Some(_) }, Some(Event::Called { .. })) => {
+                hand::AWAITS_ANSWER.into()
+            }
+            (ActorState::Resting { until_us: None }, Some(Event::Called { .. })) => hand::AWAITS.into(),
+            (ActorState::Resting { until_us: Some(_) }, Some(Event::NoAnswer(_))) => hand::TRIES_AGAIN.into(),
+            (ActorState::Asleep { is_silent: true, .. }, _) => words::IS_PAUSED.into(),
+            (ActorState::Asleep { .. }, Some(Event::LeaseRefused { .. })) => words::ASKS_AGAIN.into(),
+            (ActorState::Resting { until_us: Some(_) }, _) => words::IS_IDLE.into(),
+            (ActorState::AtStep { .. }, _) => words::next(&hand::stand(stand)),
+            _ => hand::stand(stand),
+        };
+        let point = match stand {
+            ActorState::AtStep { step, .. } => format!("{actor}/{step}").parse().ok(),
+            _ => None,
+        };
+        Self { name: actor.clone(), next, can_step: stand.may_be_chosen(), point }
+    }
+}
+
+/// Returns the actors' entries without bookkeeping. Repeated refusals of a lease are listed once.
+fn moves(replay: Replay, entries: &[Entry], actors: &[String], verdict: Option<&Verdict>) -> Vec<Move> {
+    let judgements = verdict.into_iter().flat_map(|verdict| &verdict.judgements);
+    let broken = judgements.filter(|judgement| judgement.ruling == Ruling::Broken);
+    let cited: Vec<u64> = broken.flat_map(|judgement| &judgement.evidence).map(|cited| cited.seq).collect();
+    let as_move = |entry: &Entry| {
+        let kind = match entry.event {
+            Event::OperationBegan { .. } | Event::Thought { .. } | Event::Departed { .. } => return None,
+            Event::Blocked { .. } | Event::Queued { .. } => MoveKind::Waits,
+            Event::LeaseRefused { .. } => MoveKind::LeaseRefused,
+            Event::Crashed | Event::Paused { .. } | Event::ConfirmLost { .. } | Event::NoAnswer(_) => {
+                MoveKind::Fault
+            }
+            _ => MoveKind::Done,
+        };
+        Some(Move {
+            column: actors.iter().position(|actor| entry.actor.as_deref() == Some(actor))?,
+            step: entry.step.as_deref().map(str::to_owned),
+            sentence: replay.said(entry),
+            statements: essential(&entry.sql),
+            kind,
+            is_evidence: cited.contains(&entry.seq),
+        })
+    };
+    let mut moves: Vec<Move> = entries.iter().filter_map(as_move).collect();
+    moves.dedup_by(|next, last| {
+        next.column == last.column && [next.kind, last.kind] == [MoveKind::LeaseRefused; 2]
+    });
+    moves
+}

@@ -1,0 +1,101 @@
+//! Offers the protections in a challenge that asks to prevent a bug: a strategy, or an option for each stage.
+
+use lab::catalog::{Catalog, Setting, StrategyCard};
+use lab::challenge::{Challenge, Means};
+use lab::spec::Spec;
+use leptos::prelude::*;
+
+use super::state::Game;
+use crate::parts::widgets::{Button, option};
+use crate::platform::reactive::{Each, flag};
+use crate::words::game as words;
+
+/// The id of the element around the fields.
+pub const OPTIONS: &str = "game-options";
+/// The strategy that is assembled from settings, which this page does not show.
+const CUSTOM: &str = "your-own";
+
+/// The fields, and the button that plays the given interleaving with their values.
+#[component]
+pub fn Options(game: Game) -> impl IntoView {
+    let chosen = RwSignal::new(game.challenge.with_value(Challenge::game_spec));
+    let fields = match game.challenge.with_value(|challenge| challenge.means) {
+        Means::Stages => {
+            let stages = game.shelf.with_value(|catalog| stages(&chosen.get_untracked(), catalog));
+            stages.into_iter().map(|stage| view! { <StageField stage chosen /> }).each().into_any()
+        }
+        _ => view! { <StrategyField game chosen /> }.into_any(),
+    };
+    let play = Button::new("game-try", words::TRY).primary().enabled(flag(move || !game.is_busy()));
+    view! {
+        <div class="game-options panel" id=OPTIONS tabindex="-1">
+            {fields}
+            {play.on_press(move || game.try_spec(chosen.get_untracked()))}
+        </div>
+    }
+}
+
+#[component]
+fn StrategyField(game: Game, chosen: RwSignal<Spec>) -> impl IntoView {
+    let given = chosen.get_untracked();
+    let (options, specs): (Vec<AnyView>, Vec<Spec>) = game.shelf.with_value(|catalog| {
+        let offer = |card: &StrategyCard| {
+            let spec = with_strategy(&given, card, catalog)?;
+            Some((option(card.name.clone(), card.title.clone(), card.name == given.strategy), spec))
+        };
+        catalog.strategies_of(&given.scenario).filter_map(offer).unzip()
+    });
+    let choose = move |event| {
+        let name = event_target_value(&event);
+        if let Some(spec) = specs.iter().find(|spec| spec.strategy == name) {
+            chosen.set(spec.clone());
+        }
+    };
+    let idea = move || {
+        let Spec { scenario, strategy, .. } = chosen.get();
+        game.shelf.with_value(|catalog| catalog.strategy(&scenario, &strategy).map(|card| card.idea.clone()))
+    };
+    view! {
+        <label for="game-strategy">{words::STRATEGY}</label>
+        <select id="game-strategy" name="strategy" data-testid="game-strategy" on:change=choose>{options}</select>
+        <p class="quiet">{idea}</p>
+    }
+}
+
+#[component]
+fn StageField(stage: Setting, chosen: RwSignal<Spec>) -> impl IntoView {
+    let given = stage.written(chosen.with_untracked(|spec| spec.knob(&stage.name)));
+    let options =
+        stage.words.iter().map(|word| option(word.name.clone(), word.title.clone(), word.name == given));
+    let (options, label) = (options.each(), stage.label.clone());
+    let (id, name) = (format!("game-{}", stage.name), stage.name.clone());
+    let choose = move |event| {
+        let value = stage.value(&event_target_value(&event));
+        chosen.update(|spec| spec.workload.extend(value.map(|value| (stage.name.clone(), value))));
+    };
+    view! {
+        <label for=id.clone()>{label}</label>
+        <select id=id.clone() name=name data-testid=id.clone() on:change=choose>{options}</select>
+    }
+}
+
+/// Returns the spec with another strategy, on another database if it needs one; `None` if this server cannot run it.
+fn with_strategy(given: &Spec, card: &StrategyCard, catalog: &Catalog) -> Option<Spec> {
+    let mut spec = Spec { strategy: card.name.clone(), ..given.clone() };
+    if card.is_missing_on(&spec.engine.store) {
+        let mut stores = catalog.engines_of("store");
+        spec.engine
+            .store
+            .clone_from(&stores.find(|store| store.available && !card.is_missing_on(&store.name))?.name);
+    }
+    (card.name != CUSTOM && catalog.way_out(&spec).is_none()).then_some(spec)
+}
+
+/// The settings on which the strategy's guarantees depend.
+fn stages(spec: &Spec, catalog: &Catalog) -> Vec<Setting> {
+    let guarantees = catalog.strategy(&spec.scenario, &spec.strategy).map_or(&[][..], |card| &card.promises);
+    let settings = catalog.scenario(&spec.lab, &spec.scenario).map_or(&[][..], |card| &card.knobs);
+    let is_stage =
+        |setting: &&Setting| guarantees.iter().any(|guarantee| guarantee.knobs.contains_key(&setting.name));
+    settings.iter().filter(is_stage).cloned().collect()
+}

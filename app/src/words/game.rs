@@ -1,0 +1,105 @@
+//! Holds the texts of a challenge's own page.
+
+use lab::catalog::Catalog;
+use lab::challenge::{Challenge, ChallengeResult, Goal, Means};
+use lab::spec::{FaultKind, Spec};
+use lab::verdict::{Ruling, Verdict};
+
+use super::challenge::{caveat, outcome};
+use super::units::count;
+
+pub const UNKNOWN: &str = "No such challenge";
+pub const PLAY: &str = "Play";
+pub const PLAY_AGAIN: &str = "Play again";
+pub const IN_LAB: &str = "Open in the lab";
+pub const TO_GAME: &str = "Play it step by step";
+pub const TO_PATH: &str = "Back to the path";
+
+pub const STEPPER: &str = "Stepper";
+pub const MOVES: &str = "The steps so far";
+pub const NO_SCRIPT: &str = "A challenge needs JavaScript to start its run and step it.";
+pub const STARTING: &str = "Starting a run on a fresh database.";
+pub const QUEUED: &str = "The server is busy with other runs. Yours starts when one of them ends.";
+pub const DISCONNECTED: &str = "The connection to the server is lost. Reload the page to continue.";
+
+pub const STEP: &str = "Step";
+pub const CRASH: &str = "Crash";
+pub const PAUSE: &str = "Pause";
+pub const UNDO: &str = "Undo";
+pub const RESTART: &str = "Restart";
+pub const FINISH: &str = "Run to the end";
+pub const STRATEGY: &str = "Your strategy";
+pub const TRY: &str = "Replay with this choice";
+pub const EVIDENCE: &str = "evidence";
+
+pub const IS_PAUSED: &str = "is paused; Step waits until it resumes";
+pub const IS_IDLE: &str = "is idle; Step waits for its next poll";
+pub const ASKS_AGAIN: &str = "Next: ask for the lease again";
+
+/// The error for a run that ended before its first step or its verdict.
+pub fn interrupted(reason: &str) -> String {
+    format!("The run was interrupted: {reason}")
+}
+
+/// An actor's next step.
+pub fn next(step: &str) -> String {
+    format!("Next: {step}")
+}
+
+/// Says how to play, until the first step.
+pub fn how(means: Means) -> &'static str {
+    match means {
+        Means::Order => "Press Step to let an actor take its next step. Each runs on a real database.",
+        Means::Crash => {
+            "Step lets an actor take its next step. Crash kills its process before that step instead."
+        }
+        Means::Pause => {
+            "Step lets an actor take its next step. Pause stops its process there for a while instead."
+        }
+        Means::Strategy | Means::Stages => {
+            "The order of the steps is given. Step through it to see what goes wrong, then choose a fix."
+        }
+    }
+}
+
+/// A challenge's position.
+pub fn place(number: usize, all: usize) -> String {
+    format!("Challenge {number} of {all}")
+}
+
+/// The faults that the player may still inject.
+pub fn faults_left(kind: FaultKind, left: u64) -> String {
+    let (one, many) = if kind == FaultKind::Pause { ("pause", "pauses") } else { ("crash", "crashes") };
+    format!("{} left", count(left, one, many))
+}
+
+/// The result of a finished run.
+pub fn ending(
+    challenge: &Challenge,
+    result: &ChallengeResult,
+    spec: &Spec,
+    verdict: &Verdict,
+    catalog: &Catalog,
+) -> String {
+    let title =
+        |name: &str| catalog.invariant(name).map_or_else(|| name.to_owned(), |card| card.title.clone());
+    let found = |name: &str| verdict.on(name).map(|judgement| judgement.found.as_str()).unwrap_or_default();
+    let is_broken =
+        verdict.on(&challenge.invariant).is_some_and(|judgement| judgement.ruling == Ruling::Broken);
+    let sentence = outcome(challenge, result, found(&challenge.invariant), title);
+    match result {
+        ChallengeResult::Solved => {
+            sentence + &challenge.caveat(spec, catalog).map(|premises| caveat(&premises)).unwrap_or_default()
+        }
+        ChallengeResult::Broke(name) => {
+            format!("Not yet. \u{201c}{}\u{201d} is broken: {}.", title(name), found(name))
+        }
+        ChallengeResult::NotStruck if challenge.goal == Goal::Break && is_broken => {
+            let button = if challenge.means == Means::Pause { PAUSE } else { CRASH };
+            format!(
+                "Not yet: the invariant broke, but only because you held an actor back. Break it with {button}."
+            )
+        }
+        _ => sentence,
+    }
+}

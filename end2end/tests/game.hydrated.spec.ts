@@ -1,0 +1,157 @@
+// A challenge's own page: it is stepped, undone and won as a player would.
+import { AxeBuilder } from '@axe-core/playwright';
+import type { Locator } from '@playwright/test';
+import { expect, test, type Lab } from './lab.js';
+
+const steps = (actor: string, times = 1): string[] => Array<string>(times).fill(`step-${actor}`);
+const choose = (strategy: string): string[] => [`game-strategy=${strategy}`, 'game-try'];
+const END = 'game-finish';
+const OVERTAKE = [...steps('publisher', 2), 'step-consumer-1', ...steps('consumer-2', 2), END];
+
+/** The buttons that win each challenge. `name=value` selects an option. */
+const SOLUTIONS: Record<string, string[]> = {
+  'two-buyers': ['step-buyer-1', 'step-buyer-2', 'step-buyer-1', 'step-buyer-2'],
+  'two-buyers-safe': choose('optimistic'),
+  'each-within-the-limit': [...steps('teller-1', 3), ...steps('teller-2', 3), ...steps('teller-1', 4), END],
+  'each-within-the-limit-safe': choose('locks-on-all-read'),
+  'the-holder-sleeps': [...steps('buyer-1', 2), 'pause-buyer-1', END],
+  'the-late-fence': [...steps('buyer-1', 2), 'pause-buyer-1', ...steps('buyer-2', 2), 'pause-buyer-2', END],
+  'half-an-order': ['step-coordinator-1', 'crash-coordinator-1'],
+  'money-for-nothing': [...steps('coordinator-1', 3), 'crash-coordinator-1'],
+  'finish-what-you-began': choose('saga-log'),
+  overtaken: OVERTAKE,
+  'small-steps': OVERTAKE,
+  'small-steps-safe': choose('partitioned'),
+  'in-order-and-twice': ['step-publisher', ...steps('consumer-1', 2), 'crash-consumer-1', END],
+  'charged-twice': ['step-publisher', ...steps('consumer-1', 2), 'crash-consumer-1', END],
+  'never-charged': ['step-publisher', ...steps('consumer-1', 2), 'crash-consumer-1', END],
+  'both-look-first': [...steps('publisher', 2), ...steps('consumer-1', 2), ...steps('consumer-2', 2), END],
+  'charged-once': choose('inbox'),
+  'somebody-elses-machine': choose('idempotency-key'),
+  'nobody-was-told': [...steps('service-1', 3), 'crash-service-1'],
+  'the-order-that-never-was': [...steps('service-1', 3), 'crash-service-1', END],
+  'slow-to-publish': [...steps('service-1', 3), ...steps('service-2', 8), END],
+  'told-for-certain': choose('outbox-polling'),
+  'the-relay-dies': [...steps('service-1', 4), ...steps('relay', 2), 'crash-relay', END],
+  'asked-again': ['step-customer-1', ...steps('service-1', 5), 'crash-service-1', END],
+  'two-on-one-queue': [
+    'step-customer-1', ...steps('service-1', 6), ...steps('customer-1', 2), ...steps('service-1', 5),
+    'step-consumer-1', ...steps('consumer-2', 2), END,
+  ],
+  'shipped-again': ['step-customer-1', ...steps('service-1', 6), 'step-customer-1', ...steps('relay', 2), 'crash-relay', END],
+  'the-whole-way': ['game-request=claimed', 'game-handed_on=outbox', 'game-queue=by-order', 'game-receipt=by-inbox', 'game-try'],
+};
+
+const moves = (lab: Lab): Locator => lab.at('game-moves').getByRole('listitem');
+
+async function isReady(lab: Lab): Promise<void> {
+  await expect(lab.at('game')).not.toHaveAttribute('data-phase', 'busy');
+  await expect(lab.at('game-problem')).toBeEmpty();
+}
+
+async function open(lab: Lab, name: string): Promise<void> {
+  await lab.open(`/challenges/${name}`);
+  await isReady(lab);
+}
+
+async function play(lab: Lab, buttons: string[]): Promise<void> {
+  for (const button of buttons) {
+    const [testid, value] = button.split('=') as [string, string?];
+    if (value === undefined) await lab.at(testid).click();
+    else await lab.at(testid).selectOption(value);
+    await isReady(lab);
+  }
+}
+
+async function ends(lab: Lab, outcome: 'solved' | 'not-yet'): Promise<void> {
+  await expect(lab.at('challenge-outcome')).toHaveAttribute('data-outcome', outcome);
+}
+
+test('a lost update is missed, undone and won, and the path counts it', async ({ lab, page }) => {
+  await lab.open('/challenges');
+  await lab.at('play-two-buyers').click();
+  await expect(lab.at('next-buyer-1')).toContainText('read stock');
+  await expect(page.locator('main')).not.toContainText(/seed|speed/i);
+  await expect(lab.at('game-hint').locator('p')).toBeHidden();
+  await expect(lab.at('game-undo')).toBeDisabled();
+  await play(lab, [...steps('buyer-1', 2), 'step-buyer-2']);
+  await ends(lab, 'not-yet');
+
+  await play(lab, ['game-undo', 'game-undo']);
+  await expect(moves(lab)).toHaveText([/buyer-1 reads .*select/]);
+  await play(lab, ['step-buyer-2', 'step-buyer-1', 'step-buyer-2']);
+  await ends(lab, 'solved');
+  await expect(lab.at('game-evidence').first()).toBeVisible();
+  await expect(lab.at('challenge-next')).toHaveAttribute('href', '/challenges/two-buyers-safe');
+  await lab.open('/lessons');
+  await expect(lab.at('path-done')).toHaveText(/^1 of/);
+});
+
+test('on a phone a crash is undone, survives a reload, and wins', async ({ lab, page }) => {
+  await page.setViewportSize({ width: 360, height: 740 });
+  await page.emulateMedia({ colorScheme: 'dark', reducedMotion: 'reduce' });
+  await open(lab, 'charged-twice');
+  await expect(lab.at('step-publisher')).toBeInViewport({ ratio: 1 });
+  await play(lab, ['step-publisher', 'step-consumer-1', 'crash-consumer-1']);
+  await expect(lab.at('game-faults')).toHaveText(/^0/);
+  await expect(lab.at('crash-consumer-1')).toBeDisabled();
+
+  const left = await lab.at('game').getAttribute('data-run');
+  await page.reload();
+  await isReady(lab);
+  await expect.poll(async () => (await lab.api.run(left!)).state, 'the abandoned run frees its slot').toBe('interrupted');
+  await play(lab, ['game-undo']);
+  await expect(lab.at('game-faults')).toHaveText(/^1/);
+  await expect(moves(lab)).toHaveCount(2);
+  await play(lab, ['step-consumer-1', 'crash-consumer-1']);
+  await expect(moves(lab).last()).toBeInViewport();
+  expect((await new AxeBuilder({ page }).analyze()).violations).toEqual([]);
+  await play(lab, [END]);
+  await ends(lab, 'solved');
+  expect(await page.evaluate(() => document.documentElement.scrollWidth)).toBe(360);
+});
+
+test('a given run is stepped, and only a sound strategy wins it', async ({ lab, page }) => {
+  await open(lab, 'charged-once');
+  await expect(lab.at('step-consumer-1')).toBeDisabled();
+  await play(lab, ['step-publisher', 'step-consumer-1', 'game-undo']);
+  await expect(moves(lab)).toHaveCount(1);
+  await play(lab, choose('dedup-then-effect'));
+  await ends(lab, 'not-yet');
+  await play(lab, choose('inbox'));
+  await ends(lab, 'solved');
+  expect((await new AxeBuilder({ page }).analyze()).violations).toEqual([]);
+});
+
+test('a game goes on after the server has ended its run', async ({ lab, request }) => {
+  await open(lab, 'two-buyers');
+  await play(lab, ['step-buyer-1']);
+  await request.post(`/api/v1/runs/${await lab.at('game').getAttribute('data-run')}/cancel`, { data: {} });
+  // The page may press before it hears of the end.
+  lab.watch.allow(/409/);
+  await play(lab, ['step-buyer-2', 'step-buyer-1', 'step-buyer-2']);
+  await ends(lab, 'solved');
+});
+
+test('the lab keeps its challenge, and an unknown challenge is not found', async ({ lab, request }) => {
+  await open(lab, 'two-buyers');
+  await lab.at('game-lab').click();
+  await expect(lab.at('pace')).toBeVisible();
+  await expect(lab.at('to-game')).toHaveAttribute('href', '/challenges/two-buyers');
+  expect((await request.get('/challenges/fly')).status()).toBe(404);
+  expect(Object.keys(SOLUTIONS)).toEqual((await lab.api.catalog()).challenges.map(({ name }) => name));
+});
+
+for (const [name, solution] of Object.entries(SOLUTIONS)) {
+  test(`${name} is not won by itself, but by its solution`, async ({ lab, page }) => {
+    await open(lab, name);
+    await page.getByRole('button', { name: 'Step', exact: true, disabled: false }).first().click();
+    await expect(moves(lab)).not.toHaveCount(0);
+    await play(lab, ['game-undo']);
+    await expect(moves(lab)).toHaveCount(0);
+    await play(lab, [END]);
+    await ends(lab, 'not-yet');
+    await play(lab, ['game-restart', ...solution]);
+    await ends(lab, 'solved');
+  });
+}
