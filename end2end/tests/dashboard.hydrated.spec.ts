@@ -100,6 +100,14 @@ for (const { trigger, key, off, anomaly, counter, sql, lesson } of JOURNEYS) {
   });
 }
 
+test('the tour moves on when the card has fixed its failure', async ({ lab }) => {
+  await open(lab, 'orders_per_s=0');
+  await lab.at('tip-action').click();
+  await expect(lab.at('tip')).toContainText('1 of 3');
+  await lab.at('result-next').click();
+  await expect(lab.at('tip')).toContainText('2 of 3');
+});
+
 test('the outbox fills during a broker outage and drains after it', async ({ lab }) => {
   await open(lab, '');
   const depth = (): Promise<number> => numberIn(lab.at('tile-outbox-value'));
@@ -205,10 +213,12 @@ test('five guests oversell a flash sale, and do not with optimistic locking', as
       await Promise.all(phones.map((phone) => phone.getByTestId('buy').dispatchEvent('click')));
       await Promise.all(phones.map((phone) => expect(phone.getByTestId('receipt')).not.toBeEmpty()));
     };
-    await teacher.getByTestId('sale-tickets').fill('2');
+    await expect(teacher.getByTestId('sale-qr').getByRole('img')).not.toHaveJSProperty('naturalWidth', 0);
+    await expect(teacher.getByTestId('sale-tickets'), 'fewer tickets than guests').toHaveValue('2');
     await sell('sale-start');
     await expect(teacher.getByTestId('sale-headline')).toHaveText('5 people hold 2 tickets');
     await expect(teacher.getByTestId('sale-holders')).toContainText('<b>one</b>');
+    await expect(teacher.getByTestId('sale-stock')).toContainText('lost');
     await sell('sale-protect');
     await expect(teacher.getByTestId('sale-headline')).toHaveText('Sold out: 2 people hold 2 tickets');
 

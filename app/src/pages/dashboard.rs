@@ -46,6 +46,12 @@ use crate::words::dashboard as words;
 /// The page's path.
 pub const PAGE: &str = "/dashboard";
 
+/// In the server's context if the teacher has a running system. The document then says so, which saves the page a
+/// request that would fail.
+#[derive(Debug, Clone, Copy, Default)]
+#[non_exhaustive]
+pub struct TeachersSystem;
+
 /// The dashboard, or the customer's view of it.
 pub fn show(PageData { catalog, .. }: PageData) -> AnyView {
     set_title(|| crate::words::titled(words::TITLE));
@@ -64,6 +70,7 @@ pub fn show(PageData { catalog, .. }: PageData) -> AnyView {
         <div
             class="dashboard"
             class:presenting=flag(move || shop.is_presenting.get())
+            class:shows-sale=flag(move || shop.wants_sale.get())
             data-testid=testids::DASHBOARD
             data-phase=text(move || shop.phase.with(|phase| phase.name()))
             data-system=text(move || shop.id.get().unwrap_or_default())

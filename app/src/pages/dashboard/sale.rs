@@ -4,11 +4,12 @@ use lab::system::{Action, Protection, Protections, SALE_PAYMENT_CHECK_MS_DEFAULT
 use leptos::prelude::*;
 
 use super::state::Shop;
-use super::{buy, testids};
+use super::{buy, session, testids};
 use crate::parts::widgets::Button;
-use crate::platform::reactive::{Each, flag, piece, piece_when, text};
+use crate::platform::reactive::{Each, effect, flag, piece, piece_when, text};
 use crate::words::dashboard::{CLOSE, sale as words};
 
+/// The tickets on offer without a class, and the most that are proposed for one.
 const TICKETS_DEFAULT: u64 = 5;
 /// The countdown before a sale, long enough for an audience to find the button.
 const COUNTDOWN_S: u64 = 5;
@@ -21,6 +22,40 @@ pub fn countdown(shop: Shop) -> u64 {
 
 fn is_oversold(shop: Shop) -> bool {
     shop.sale.with(|sale| sale.as_ref().is_some_and(|sale| sale.sold > sale.tickets))
+}
+
+/// Proposes fewer tickets than there are guests, since a sale cannot oversell otherwise.
+fn tickets_for(guests: Option<u64>) -> u64 {
+    guests
+        .filter(|guests| *guests > 0)
+        .map_or(TICKETS_DEFAULT, |guests| (guests / 2).clamp(1, TICKETS_DEFAULT))
+}
+
+/// Reads what the classroom's script tells the teacher's pages, anew with each sample (tracked).
+fn class_fact(shop: Shop, attribute: &'static str) -> Memo<Option<String>> {
+    Memo::new(move |_| {
+        shop.clock_ms.track();
+        session::page_attribute(attribute)
+    })
+}
+
+/// The QR code with which a phone joins and opens Buy, on the teacher's screen and on those that follow it.
+fn invitation(shop: Shop) -> AnyView {
+    let (address, code) = (class_fact(shop, "data-join-address"), class_fact(shop, "data-join-code"));
+    let caption = move || match address.get().zip(code.get()) {
+        Some((address, code)) => words::scan_or_open(&address, &code),
+        None => words::SCAN.to_owned(),
+    };
+    let is_shown = move || code.with(Option::is_some) || shop.is_follower && session::is_shared();
+    let figure = move || {
+        view! {
+            <figure class="dash-qr" data-testid="sale-qr">
+                <img src="/class/qr.svg" alt=words::QR_CODE />
+                <figcaption>{text(caption)}</figcaption>
+            </figure>
+        }
+    };
+    piece_when(is_shown, figure).into_any()
 }
 
 /// Renders the flash sale, with controls for its owner and a Buy button for guests.
@@ -43,7 +78,7 @@ pub fn panel(shop: Shop) -> AnyView {
                 <p class="quiet">{text(move || words::conditions(shop.protections().stock, payment_check_ms()))}</p>
                 {Button::new(testids::SALE_CLOSE, CLOSE).class("button quiet-button").enabled(can_close).on_press(close)}
             </div>
-            {board(shop)}
+            <div class="dash-sale-stage">{board(shop)}{invitation(shop)}</div>
             {piece_when(move || shop.can_control(), move || controls(shop))}
             {piece_when(move || shop.is_running() && !shop.can_control(), move || buy::form(shop))}
         </section>
@@ -56,12 +91,17 @@ pub fn board(shop: Shop) -> AnyView {
     let seconds = Memo::new(move |_| countdown(shop));
     let headline = move || match (seconds.get(), shop.sale.get()) {
         (_, None) => words::NO_SALE.to_owned(),
-        (0, Some(sale)) => words::result(sale.sold, sale.tickets),
+        (0, Some(sale)) => words::headline(sale.sold, sale.tickets, shop.tickets_left.get()),
         (seconds, Some(sale)) => words::opens_in(sale.tickets, seconds),
+    };
+    let stock = move || {
+        let (sale, left) = shop.sale.get().zip(shop.tickets_left.get())?;
+        (sale.sold + left > sale.tickets).then(|| words::wrong_stock(left))
     };
     view! {
         <div class="dash-board" class:is-oversold=flag(move || is_oversold(shop))>
             <p class="dash-headline" role="status" data-testid=testids::SALE_HEADLINE>{text(headline)}</p>
+            <p class="dash-stock" data-testid="sale-stock">{text(move || stock().unwrap_or_default())}</p>
             <ol class="dash-holders" tabindex="0" aria-label=words::HOLDERS data-testid=testids::SALE_HOLDERS>
                 {piece(move || shop.sale.get().map(seats).unwrap_or_default())}
             </ol>
@@ -87,6 +127,17 @@ fn seats(Sale { tickets, holders, .. }: Sale) -> Vec<AnyView> {
 
 fn controls(shop: Shop) -> AnyView {
     let tickets = RwSignal::new(TICKETS_DEFAULT.to_string());
+    let (guests, is_edited) = (class_fact(shop, "data-guests"), StoredValue::new(false));
+    effect(move || {
+        let proposed = tickets_for(guests.get().and_then(|guests| guests.parse().ok()));
+        if !is_edited.get_value() {
+            tickets.set(proposed.to_string());
+        }
+    });
+    let edit = move |event| {
+        is_edited.set_value(true);
+        tickets.set(event_target_value(&event));
+    };
     let start = move || {
         let Some(tickets) = tickets.get_untracked().parse().ok().filter(|count| TICKETS.contains(count))
         else {
@@ -120,7 +171,8 @@ fn controls(shop: Shop) -> AnyView {
                 min=TICKETS.start().to_string()
                 max=TICKETS.end().to_string()
                 value=tickets.get_untracked()
-                on:input=move |event| tickets.set(event_target_value(&event))
+                prop:value=text(move || tickets.get())
+                on:input=edit
             />
             {Button::changing(testids::SALE_START, label).primary().on_press(start)}
             {Button::changing(testids::SALE_PROTECT, other_label).on_press(switch_and_start)}
@@ -128,4 +180,21 @@ fn controls(shop: Shop) -> AnyView {
         </div>
     }
     .into_any()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_class_gets_fewer_tickets_than_guests() {
+        assert!((2..=60).all(|guests| (1..guests).contains(&tickets_for(Some(guests)))));
+        assert_eq!([None, Some(0)].map(tickets_for), [TICKETS_DEFAULT; 2]);
+    }
+
+    #[test]
+    fn sold_out_needs_an_empty_stock() {
+        assert!(words::headline(2, 2, Some(0)).starts_with("Sold out"));
+        assert!(!words::headline(2, 2, Some(1)).contains("Sold out"));
+    }
 }

@@ -25,8 +25,12 @@ const POLLS_MAX: u32 = 10_000;
 
 /// Whether the server was started with `--share`.
 pub fn is_shared() -> bool {
-    cfg!(feature = "hydrate")
-        && document().document_element().is_some_and(|root| root.has_attribute("data-shared"))
+    page_attribute("data-shared").is_some()
+}
+
+/// An attribute of the document's root, where the server and the classroom's script describe the class.
+pub fn page_attribute(name: &str) -> Option<String> {
+    if cfg!(feature = "hydrate") { document().document_element()?.get_attribute(name) } else { None }
 }
 
 /// Connects the page to the system that its address and this browser call for.
@@ -128,7 +132,7 @@ async fn reuse_or_start(shop: Shop, request: &Request) -> Result<(), Failure> {
         Some(id) => find(&id).await?.filter(|(_, is_owner)| *is_owner),
         None => None,
     };
-    if is_shared() {
+    if page_attribute("data-teachers-system").is_some() {
         let teachers = find(TEACHER).await?;
         shop.has_teacher.set(teachers.as_ref().is_some_and(|(_, is_owner)| !is_owner));
         found = found.or(teachers);

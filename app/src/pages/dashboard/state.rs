@@ -64,6 +64,8 @@ pub struct Shop {
     pub versions: RwSignal<EngineNames>,
     pub down: RwSignal<Down>,
     pub sale: RwSignal<Option<Sale>>,
+    /// The tickets that the sale's stock row shows.
+    pub tickets_left: RwSignal<Option<u64>>,
     /// The system's clock, which keeps running during a pause.
     pub clock_ms: RwSignal<u64>,
     /// The numbers on the screen, which are frozen during a pause.
@@ -115,6 +117,7 @@ impl Shop {
             versions: RwSignal::default(),
             down: RwSignal::default(),
             sale: RwSignal::default(),
+            tickets_left: RwSignal::default(),
             clock_ms: RwSignal::default(),
             sample: RwSignal::default(),
             history: StoredValue::default(),
@@ -191,6 +194,9 @@ impl Shop {
 
     /// Applies one frame of the feed.
     pub fn apply(self, frame: Frame, details: FrameDetails) {
+        if matches!(frame, Frame::Snapshot { .. } | Frame::Sample(_)) {
+            change(self.tickets_left, details.tickets_left);
+        }
         match frame {
             Frame::Snapshot { status, samples, events } => {
                 let (mut history, mut notices) = (History::default(), Notices::default());

@@ -1,20 +1,27 @@
 //! Suggests three things to try on a first visit, one at a time.
 
-use lab::system::{Action, Dedup, Link, Protections, Stock};
+use std::mem::discriminant;
+
+use lab::system::{Action, Dedup, Link, Protection, Protections, Stock};
 use leptos::prelude::*;
 
 use super::state::{Phase, Shop};
 use super::{storage, testids};
 use crate::parts::widgets::Button;
 use crate::platform::browser;
-use crate::platform::reactive::{piece_when, text};
+use crate::platform::reactive::{effect, piece_when, text};
 use crate::words::dashboard::triggers as words;
 
-/// For each of [`words::TIPS`]: the protections that it sets, and the trigger that it then presses.
-const EXPERIMENTS: [(Protections, Action); words::TIPS.len()] = [
-    (Protections { dedup: Dedup::None, ..Protections::ON }, Action::Duplicate {}),
-    (Protections { stock: Stock::None, ..Protections::ON }, Action::Burst { clients: None }),
-    (Protections::ON, Action::Cut { target: Link::Broker }),
+/// For each of [`words::TIPS`]: the protections that it sets, the trigger that it then presses, and the protection
+/// that fixes what it breaks.
+const EXPERIMENTS: [(Protections, Action, Option<Protection>); words::TIPS.len()] = [
+    (Protections { dedup: Dedup::None, ..Protections::ON }, Action::Duplicate {}, Some(Protection::Dedup)),
+    (
+        Protections { stock: Stock::None, ..Protections::ON },
+        Action::Burst { clients: None },
+        Some(Protection::Stock),
+    ),
+    (Protections::ON, Action::Cut { target: Link::Broker }, None),
 ];
 
 /// Renders the banner with the current suggestion.
@@ -30,9 +37,23 @@ pub fn tips(shop: Shop) -> AnyView {
         done.set(next);
         storage::set(storage::TIPS, &next.to_string());
     };
+    // The tour also follows the toolbar and the card: the failure counts as tried, and its fix completes the step.
+    let latest = Memo::new(move |_| {
+        shop.results
+            .with(|results| results.last().map(|last| (last.action, last.trigger.clone(), last.protections)))
+    });
+    effect(move || {
+        let (Some((_, trigger, used)), index) = (latest.get(), done.get_untracked()) else { return };
+        let Some((_, action, protection)) = EXPERIMENTS.get(index) else { return };
+        match protection.filter(|_| discriminant(action) == discriminant(&trigger)) {
+            Some(protection) if !used.is_on(protection) => is_tried.set(true),
+            Some(_) if is_tried.get_untracked() => go_to(index + 1),
+            _ => {}
+        }
+    });
     let proceed = move || {
         let index = done.get_untracked();
-        let Some((protections, action)) = EXPERIMENTS.get(index).cloned() else { return };
+        let Some((protections, action, _)) = EXPERIMENTS.get(index).cloned() else { return };
         if is_tried.get_untracked() {
             // Leave no outage behind.
             if shop.down.with_untracked(|down| down.cut.contains(&Link::Broker)) {

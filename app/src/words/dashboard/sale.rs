@@ -19,6 +19,8 @@ texts! {
     FREE = "free";
     ANONYMOUS = "anonymous";
     OPEN_BUY_PAGE = "Open the Buy page";
+    SCAN = "Scan to buy";
+    QR_CODE = "QR code that opens the Buy page";
 
     SHOP = "Shop";
     INTRO = "Each press places a real order.";
@@ -51,6 +53,27 @@ pub fn result(sold: u64, tickets: u64) -> String {
         _ if sold == tickets => format!("Sold out: {} {on_sale}", count(sold, "person holds", "people hold")),
         _ => format!("{sold} people hold {on_sale}"),
     }
+}
+
+/// Like [`result`], but says "Sold out" only if the stock row shows no ticket.
+pub(crate) fn headline(sold: u64, tickets: u64, left: Option<u64>) -> String {
+    if sold == tickets && left != Some(0) {
+        return format!("{sold} of {} sold", count(tickets, "ticket", "tickets"));
+    }
+    result(sold, tickets)
+}
+
+/// Shown if the stock row has missed a sale.
+pub(crate) fn wrong_stock(left: u64) -> String {
+    match left {
+        0 => "Updates were lost: the stock counted fewer sales than there are orders.".to_owned(),
+        left => format!("Updates were lost: the stock still shows {left} left."),
+    }
+}
+
+/// The caption of the QR code, with the way in for a laptop.
+pub(crate) fn scan_or_open(address: &str, code: &str) -> String {
+    format!("{SCAN}, or open {address} and enter {code}")
 }
 
 /// The error for an invalid number of tickets.
