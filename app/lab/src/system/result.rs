@@ -237,4 +237,7 @@ pub struct FrameDetails {
     /// The audit's summary.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub audit: Option<AuditSummary>,
+    /// During a flash sale, the tickets that its stock row shows. After a lost update, these and the sold ones exceed the supply.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub tickets_left: Option<u64>,
 }

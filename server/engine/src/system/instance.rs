@@ -326,7 +326,9 @@ impl System {
     fn with_details(&self, results: Vec<ActionResult>) -> (Status, FrameDetails) {
         let mut details = FrameDetails::default();
         (details.results, details.audit) = (results, Some(self.audit()));
-        (self.status(), details)
+        let status = self.status();
+        details.tickets_left = status.sale.as_ref().and_then(|sale| self.shop().products.tickets_left(sale));
+        (status, details)
     }
 
     pub(super) fn feed(&self) -> &Feed {

@@ -1,7 +1,7 @@
 //! Keeps the shop's products: adding, restocking, and the flash sale.
 
 use std::collections::BTreeMap;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
@@ -38,6 +38,8 @@ pub(super) struct Product {
     pub orders: Arc<RwLock<()>>,
     /// Set by the audit.
     pub is_low: AtomicBool,
+    /// The units in its stock row at the last audit.
+    pub amount: AtomicU64,
     pub is_ticket: bool,
 }
 
@@ -50,6 +52,11 @@ pub(super) struct Products {
 impl Products {
     pub fn get(&self, name: &str) -> Option<Arc<Product>> {
         locked(&self.by_name).get(name).cloned()
+    }
+
+    /// The stock of a sale's product at the last audit.
+    pub fn tickets_left(&self, sale: &Sale) -> Option<u64> {
+        self.get(&sale.product).map(|product| product.amount.load(Ordering::Relaxed))
     }
 
     /// The product that a caller has named.
@@ -99,6 +106,7 @@ impl Shop {
             row: row(STOCK, name),
             orders: Arc::default(),
             is_low: AtomicBool::new(false),
+            amount: AtomicU64::new(units),
             is_ticket,
         };
         Ok(locked(&self.products.by_name).entry(name.into()).or_insert(Arc::new(product)).clone())

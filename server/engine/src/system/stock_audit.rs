@@ -143,6 +143,7 @@ impl StockAudit {
             orders += level.orders;
             let Some(product) = shop.products.get(name) else { continue };
             product.is_low.store(level.amount < LOW_UNITS, Ordering::Relaxed);
+            product.amount.store(level.amount, Ordering::Relaxed);
             let has_grown =
                 level.lost_updates() > account.announced.0 || level.oversold() > account.announced.1;
             // One more audit after the last order has ended, so that a burst is announced once, with its final numbers.
