@@ -1,21 +1,27 @@
 //! Classroom features: the teacher's page, talks, votes and screens that follow the teacher.
 //!
-//! - [`login`] admits other machines; [`room`] is the teacher's page with the join code.
-//! - [`welcome`] is the page that participants see after joining.
+//! - [`login`] admits other machines; [`room`] is the teacher's page with the join code and the guests.
+//! - [`welcome`] is the guests' page. It shows or opens the `activity` that the teacher has set.
+//! - `roster` keeps the guests and their work; `progress` assigns that work and shows it on the projector.
 //! - `buy` invites the audience to order from the teacher's system.
 //! - [`talk`] is a list of links with notes, stepped through with two keys.
 //! - `links` finds the spec behind a talk's stop or a vote's question.
 //! - [`vote`] lets participants predict a run's outcome; [`ballot`] counts the votes.
+//! - `judged` reads the journal that grades a vote or a challenge.
 //! - [`follow`] sends following screens to the run or the dashboard that the teacher is on.
 //! - [`plain`] puts these pages in the app's frame.
 
+pub(crate) mod activity;
 pub mod ballot;
 mod buy;
 pub mod follow;
+mod judged;
 pub(crate) mod links;
 pub mod login;
 pub mod plain;
+mod progress;
 pub mod room;
+pub(crate) mod roster;
 pub mod talk;
 pub mod vote;
 pub mod welcome;
@@ -52,6 +58,7 @@ pub struct Class {
 pub fn routes(state: AppState) -> Router {
     let pages = room::routes().merge(welcome::routes()).merge(vote::routes());
     let pages = pages.merge(talk::routes()).merge(follow::routes()).merge(buy::routes());
+    let pages = pages.merge(progress::routes());
     let is_shared = state.share.is_some();
     // A shared server registers `/join` itself.
     let join_fallback =

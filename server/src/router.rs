@@ -2,11 +2,11 @@
 
 use std::any::Any;
 
-use axum::Router;
 use axum::extract::{Request, State};
 use axum::middleware::{Next, from_fn, from_fn_with_state};
 use axum::response::{IntoResponse, Response};
 use axum::routing::any;
+use axum::{Extension, Router};
 use tower::ServiceBuilder;
 use tower_http::catch_panic::CatchPanicLayer;
 use tower_http::trace::TraceLayer;
@@ -34,7 +34,7 @@ pub fn router(state: AppState) -> Router {
         .layer(from_fn_with_state(state.clone(), check_host))
         .layer(from_fn_with_state(state.clone(), login::check));
     pages::router(&state)
-        .merge(login::routes(state.share.as_ref()))
+        .merge(login::routes(state.share.as_ref()).layer(Extension(state.room.clone())))
         .merge(class::routes(state.clone()))
         .merge(api::at_root(state.clone()))
         // `nest` does not match its own root with a trailing slash, which would get an HTML page.

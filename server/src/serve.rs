@@ -11,6 +11,7 @@ use tokio_util::sync::CancellationToken;
 
 use crate::api::scripts::runner::Runner;
 use crate::class::Class;
+use crate::exercises::Library;
 use crate::http::connections::{self, ConnectionLimits};
 use crate::pages::site::Site;
 use crate::router::router;
@@ -39,22 +40,23 @@ pub async fn serve(
     class: Class,
     stop: CancellationToken,
 ) -> io::Result<()> {
-    serve_with(listener, lab, site, class, Engines::default(), stop).await
+    serve_with(listener, lab, site, class, Engines::default(), Library::default(), stop).await
 }
 
-/// As [`serve()`], with database servers on which users' SQL scripts may run.
+/// As [`serve()`], with database servers on which users' SQL scripts may run, and with these exercises.
 pub(crate) async fn serve_with(
     listener: TcpListener,
     lab: Lab,
     site: Site,
     class: Class,
     engines: Engines,
+    exercises: Library,
     stop: CancellationToken,
 ) -> io::Result<()> {
     open_files::raise_limit();
     let state = AppState::new(lab.clone(), listener.local_addr()?, site, class, stop.clone());
     let scripts = Arc::new(Runner::new(engines, stop.clone()));
-    let state = AppState { scripts: scripts.clone(), ..state };
+    let state = AppState { scripts: scripts.clone(), exercises: Arc::new(exercises), ..state };
     let (samples, systems) = (state.samples.clone(), state.systems.clone());
     let sample_task = tokio::spawn({
         let lab = lab.clone();

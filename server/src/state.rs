@@ -18,7 +18,9 @@ use crate::api::systems::owners::Owners;
 use crate::class::Class;
 use crate::class::ballot::Ballot;
 use crate::class::follow::Lead;
+use crate::class::roster::Roster;
 use crate::class::talk::Talk;
+use crate::exercises::Library;
 use crate::http::guard::Hosts;
 use crate::http::share::{Role, Share};
 use crate::pages::samples::Samples;
@@ -38,6 +40,8 @@ pub struct AppState {
     pub owners: Owners,
     /// Runs users' SQL scripts; on SQLite only, unless it is replaced.
     pub scripts: Arc<Runner>,
+    /// The exercises; the built-in ones, unless it is replaced.
+    pub exercises: Arc<Library>,
     /// The address that the server listens on, with its real port.
     pub address: SocketAddr,
     /// The static files.
@@ -54,6 +58,8 @@ pub struct AppState {
     pub lead: Arc<Lead>,
     /// The class's questions and votes.
     pub ballot: Arc<Ballot>,
+    /// The guests, their work, and what the teacher asks of them.
+    pub room: Arc<Roster>,
     /// The rate limit of each session.
     pub rate_limiter: Arc<RateLimiter>,
     /// The queue of requests that need many runs: matrices, sweeps and explorations.
@@ -80,6 +86,7 @@ impl AppState {
             systems: Systems::new(lab.clone()),
             owners: Owners::default(),
             scripts: Arc::new(Runner::new(Engines::default(), stop.clone())),
+            exercises: Arc::default(),
             lab,
             address,
             site: Arc::new(site),
@@ -89,6 +96,7 @@ impl AppState {
             talk_stop: Arc::default(),
             lead: Arc::default(),
             ballot: Arc::default(),
+            room: Arc::default(),
             rate_limiter: Arc::default(),
             trials: Arc::default(),
             feeds: Arc::new(Semaphore::new(FEEDS_MAX)),

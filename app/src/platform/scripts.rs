@@ -1,4 +1,4 @@
-//! Renders the document's inline scripts, which apply the theme, load the wasm and copy a recipe's files.
+//! Renders the document's inline scripts, which apply the theme, load the wasm, copy a recipe's files and follow a class.
 
 use std::fs;
 use std::path::Path;
@@ -18,6 +18,12 @@ pub fn ThemeScript() -> impl IntoView {
 #[component]
 pub fn CopyScript() -> impl IntoView {
     view! { <script nonce=use_nonce() inner_html=include_str!("scripts/copy.js")></script> }
+}
+
+/// Connects a page of a shared server to the room, so that guests follow the teacher from any page.
+#[component]
+pub fn RoomScript() -> impl IntoView {
+    view! { <script nonce=use_nonce() inner_html=include_str!("scripts/room.js")></script> }
 }
 
 /// Loads the wasm after the first paint. Leptos' own scripts request it earlier, which delays the text on a slow

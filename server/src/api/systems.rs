@@ -21,6 +21,7 @@ use lab::system::{
 use self::owners::Owner;
 use super::query::{Pairs, clip};
 use super::token::{self, Session};
+use crate::class::activity::Activity;
 use crate::class::follow;
 use crate::http::problem::{ApiError, SystemProblem};
 use crate::state::AppState;
@@ -160,7 +161,11 @@ async fn act(
     request: Request,
 ) -> Result<(StatusCode, Json<Accepted>), ApiError> {
     let action: Action = body::read(request, &body::ACTION).await?;
+    let is_sale = matches!(action, Action::FlashSale { .. });
     let accepted = system.start_action(action).await?;
+    if is_sale && state.is_teacher(&shown) {
+        state.room.set_activity(Activity::buy());
+    }
     follow::lead_to_system(&state, &shown, system.id());
     Ok((StatusCode::ACCEPTED, Json(accepted)))
 }

@@ -9,6 +9,8 @@ use lab::spec::Spec;
 use lab::wire::View;
 use tokio::sync::OnceCell;
 
+use super::links::LessonQuestion;
+
 /// The maximum number of voters for one question.
 pub const VOTES_MAX: usize = 2_000;
 /// The maximum number of stored questions.
@@ -27,8 +29,12 @@ pub struct Question {
     pub picture: View,
     /// The HTML of the run's beginning, if it has any. It is drawn on first use and shared by all copies of the question.
     pub(super) preview: Arc<OnceCell<Option<String>>>,
-    /// Each voter's answer, by voter id.
-    votes: BTreeMap<String, Guess>,
+    /// The question and its answers, if they are a lesson's. Otherwise the answers are those of [`Guess::ALL`].
+    pub(super) lesson: Option<Arc<LessonQuestion>>,
+    /// The index of the lesson's answer that the run's journal confirms. It is read once.
+    pub(super) confirmed: Arc<OnceCell<Option<usize>>>,
+    /// The index of each voter's answer, by voter id.
+    votes: BTreeMap<String, usize>,
     /// The runs of this spec, in start order. The first one closes the vote.
     pub runs: Vec<String>,
     /// The result that participants were last shown.
@@ -36,14 +42,25 @@ pub struct Question {
 }
 
 impl Question {
-    /// A voter's answer.
+    /// A voter's answer to a yes-or-no question.
     pub fn vote(&self, voter: &str) -> Option<Guess> {
+        let choice = self.choice(voter).filter(|_| self.lesson.is_none())?;
+        Guess::ALL.get(choice).map(|(guess, ..)| *guess)
+    }
+
+    /// The number of votes for this answer to a yes-or-no question.
+    pub fn count(&self, guess: Guess) -> usize {
+        if self.lesson.is_some() { 0 } else { self.count_choice(choice_of(guess)) }
+    }
+
+    /// The index of a voter's answer.
+    pub(super) fn choice(&self, voter: &str) -> Option<usize> {
         self.votes.get(voter).copied()
     }
 
-    /// The number of votes for this answer.
-    pub fn count(&self, guess: Guess) -> usize {
-        self.votes.values().filter(|vote| **vote == guess).count()
+    /// The number of votes for the answer with this index.
+    pub(super) fn count_choice(&self, choice: usize) -> usize {
+        self.votes.values().filter(|vote| **vote == choice).count()
     }
 
     /// The total number of votes.
@@ -85,8 +102,15 @@ impl Ballot {
     /// Makes this run the current question. An open question keeps its votes, and an answered one its result unless `anew`
     /// is set. An open question that has reached [`VOTES_MAX`] starts again.
     pub fn ask(&self, spec: Spec, picture: View, anew: bool) {
+        self.ask_with(spec, None, picture, anew);
+    }
+
+    /// As [`Self::ask`], with a lesson's question in place of the scenario's.
+    pub(super) fn ask_with(&self, spec: Spec, lesson: Option<LessonQuestion>, picture: View, anew: bool) {
         let mut questions = self.questions();
-        let known = questions.iter().position(|question| is_same(&question.spec, &spec));
+        let is_known =
+            |known: &Question| is_same(&known.spec, &spec) && known.lesson.as_deref() == lesson.as_ref();
+        let known = questions.iter().position(is_known);
         let known = known.and_then(|index| questions.remove(index)).filter(|known| known.is_open() || !anew);
         let known = known.filter(|known| !known.is_open() || known.votes() < VOTES_MAX);
         let known = known.map(|known| Question { picture, ..known });
@@ -95,6 +119,8 @@ impl Ballot {
             spec,
             picture,
             preview: Arc::default(),
+            lesson: lesson.map(Arc::new),
+            confirmed: Arc::default(),
             votes: BTreeMap::new(),
             runs: Vec::new(),
             shown_result: None,
@@ -120,6 +146,11 @@ impl Ballot {
     /// # Errors
     /// If the vote is rejected.
     pub fn vote(&self, number: u64, voter: &str, guess: Guess) -> Result<(), VoteRejection> {
+        self.choose(number, voter, choice_of(guess))
+    }
+
+    /// As [`Self::vote`], with the index of an answer.
+    pub(super) fn choose(&self, number: u64, voter: &str, choice: usize) -> Result<(), VoteRejection> {
         let mut questions = self.questions();
         let question = questions.back_mut().filter(|question| question.number == number);
         let question = question.ok_or(VoteRejection::Passed)?;
@@ -129,7 +160,7 @@ impl Ballot {
         if question.votes.len() >= VOTES_MAX && !question.votes.contains_key(voter) {
             return Err(VoteRejection::Full);
         }
-        question.votes.insert(voter.to_owned(), guess);
+        question.votes.insert(voter.to_owned(), choice);
         Ok(())
     }
 
@@ -159,6 +190,11 @@ impl Ballot {
     fn questions(&self) -> MutexGuard<'_, VecDeque<Question>> {
         self.questions.lock().unwrap_or_else(PoisonError::into_inner)
     }
+}
+
+/// The index of an answer to a yes-or-no question.
+pub(super) fn choice_of(guess: Guess) -> usize {
+    Guess::ALL.iter().position(|(each, ..)| *each == guess).unwrap_or_default()
 }
 
 /// Whether two specs describe the same run, ignoring the pace.

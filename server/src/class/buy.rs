@@ -2,12 +2,13 @@
 
 use axum::Router;
 use axum::extract::State;
-use axum::http::HeaderMap;
-use axum::response::Html;
+use axum::http::{HeaderMap, header};
+use axum::response::{Html, IntoResponse};
 use axum::routing::get;
 use leptos::prelude::*;
 
-use super::room::{join_instructions, require_teacher};
+use super::activity::Activity;
+use super::room::{join_instructions, join_qr_code, not_shared, origin, require_teacher};
 use super::talk;
 use crate::class::plain::{Layout, LinkButton};
 use crate::http::problem::ApiError;
@@ -17,9 +18,18 @@ use crate::state::AppState;
 pub(super) const INVITATION: &str = "/room/buy";
 /// The phone's view of the teacher's system, where each press is an order.
 pub(super) const BUY: &str = "/dashboard?buy";
+/// The QR code that the dashboard shows during a flash sale.
+const QR_CODE: &str = "/class/qr.svg";
 
 pub(super) fn routes() -> Router<AppState> {
-    Router::new().route(INVITATION, get(invite))
+    Router::new().route(INVITATION, get(invite)).route(QR_CODE, get(qr_code))
+}
+
+/// The image contains the join code, which every client that reaches it already has.
+async fn qr_code(State(state): State<AppState>, headers: HeaderMap) -> Result<impl IntoResponse, ApiError> {
+    let share = state.share.as_ref().ok_or_else(|| not_shared(QR_CODE))?;
+    let image = join_qr_code(&origin(&state, share, &headers), share, BUY);
+    Ok(([(header::CONTENT_TYPE, "image/svg+xml"), (header::CACHE_CONTROL, "no-store")], image))
 }
 
 async fn invite(
@@ -38,6 +48,7 @@ async fn invite(
         .into_any()
     } else {
         let instructions = join_instructions(&state, require_teacher(&state, &headers)?, &headers, BUY);
+        state.room.set_activity(Activity::buy());
         let status = match state.owners.teachers(&state.systems) {
             Some(_) => "Each press of Buy is a real order on your system.",
             None => "You have no running system yet. Open the dashboard to start one.",

@@ -1,4 +1,5 @@
-//! Makes every screen at `/follow` show what the leader sees: a run, a comparison, a dashboard or a vote.
+//! Makes every screen at `/follow` show what the leader sees: a run, a comparison, a dashboard, a vote or the
+//! progress on a task.
 //!
 //! On a shared server the teacher leads; otherwise every client does.
 
@@ -59,9 +60,9 @@ impl Lead {
         self.set(VOTE.to_owned(), ViewState::default());
     }
 
-    /// Whether following screens are on the vote.
-    pub(super) fn is_at_vote(&self) -> bool {
-        self.get().0.as_deref() == Some(VOTE)
+    /// Whether following screens are on this page.
+    pub(super) fn is_at(&self, page: &str) -> bool {
+        self.get().0.as_deref() == Some(page)
     }
 }
 
@@ -77,6 +78,7 @@ pub fn lead(state: &AppState, headers: &HeaderMap, RunSummary { id, spec, .. }: 
             );
         }
         state.ballot.started(spec, id);
+        state.room.announce();
     }
 }
 

@@ -4,16 +4,64 @@ use app::draft::Draft;
 use axum::extract::Query;
 use axum::http::Uri;
 use lab::catalog::{Catalog, EngineCard};
+use lab::lesson::LessonPart;
+use lab::query::workbench_address;
 use lab::spec::Spec;
 use lab::system::{ORDERS_PER_S, Protection, Protections, ProtectionsPatch};
 
+use crate::support::text::clip;
+
 /// The path prefix of the labs' pages.
 pub(super) const LABS: &str = "/labs/";
+/// The path prefix of the lessons' pages, and the query key that selects a part, from 1.
+pub(super) const LESSONS: &str = "/lessons/";
+pub(super) const PART: &str = "part";
 /// The dashboard; its query holds its settings.
 pub(crate) const DASHBOARD: &str = "/dashboard";
 /// The path of the comparison page, and the query key that lists its strategies.
 const COMPARE: &str = "/compare";
 const STRATEGIES: &str = "strategies";
+
+/// A link without its query and fragment.
+pub(super) fn path_of(link: &str) -> &str {
+    link.split(['?', '#']).next().unwrap_or_default()
+}
+
+/// The first value of a key in a link's query.
+pub(super) fn query_value(link: &str, key: &str) -> Option<String> {
+    let uri: Uri = link.trim().parse().ok()?;
+    let Query(pairs) = Query::<Vec<(String, String)>>::try_from_uri(&uri).ok()?;
+    pairs.into_iter().find_map(|(name, value)| (name == key).then_some(value))
+}
+
+/// A lesson's question, which has several answers.
+#[derive(Debug, PartialEq)]
+pub(super) struct LessonQuestion {
+    /// The address that selects it.
+    pub link: String,
+    pub part: LessonPart,
+}
+
+/// Returns the run that a vote at this address is about, and its question if the address is a lesson's.
+///
+/// # Errors
+/// A message, if there is no such run or this server cannot play it.
+pub(super) fn vote_at(link: &str, catalog: &Catalog) -> Result<(Spec, Option<LessonQuestion>), String> {
+    let uri: Option<Uri> = link.trim().parse().ok();
+    let Some(name) = uri.as_ref().and_then(|uri| uri.path().strip_prefix(LESSONS)) else {
+        return spec_of(link, catalog).map(|spec| (spec, None));
+    };
+    let lesson = catalog.lessons.iter().find(|lesson| lesson.name == name);
+    let lesson = lesson.ok_or_else(|| format!("there is no lesson {:?}.", clip(name)))?;
+    let number = query_value(link, PART).unwrap_or_else(|| "1".to_owned());
+    let index = number.parse::<usize>().ok().and_then(|number| number.checked_sub(1));
+    let part = index.and_then(|index| lesson.parts.get(index)).ok_or_else(|| {
+        format!("{PART} is {:?}; it must be a whole number from 1 to {}.", clip(&number), lesson.parts.len())
+    })?;
+    // The teacher starts the run from a lab's page, and only a run with the same spec answers the question.
+    let spec = spec_of(&workbench_address(&part.spec, catalog), catalog)?;
+    Ok((spec, Some(LessonQuestion { link: format!("{LESSONS}{name}?{PART}={number}"), part: part.clone() })))
+}
 
 /// Returns the spec that the lab page at this address would run.
 ///
@@ -66,10 +114,9 @@ pub(super) fn link_problem(link: &str, catalog: &Catalog) -> Option<String> {
     if link.starts_with(LABS) {
         return spec_of(link, catalog).err();
     }
-    let page = link.split(['?', '#']).next();
-    match page {
-        Some(COMPARE) => check_compared(link, catalog).err(),
-        Some(DASHBOARD) => check_dashboard(link, catalog).err(),
+    match path_of(link) {
+        COMPARE => check_compared(link, catalog).err(),
+        DASHBOARD => check_dashboard(link, catalog).err(),
         _ => None,
     }
 }

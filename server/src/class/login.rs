@@ -16,7 +16,9 @@ use leptos::prelude::*;
 use serde::Deserialize;
 
 use crate::class::plain::{Alert, Layout, is_local_link};
-use crate::class::welcome::WELCOME;
+use crate::class::room::ROOM;
+use crate::class::roster::{self, Roster};
+use crate::class::welcome::{NICKNAME_SCRIPT, NicknameField, WELCOME, WhatTheTeacherSees};
 use crate::http::cookies;
 use crate::http::headers::PageNonce;
 use crate::http::problem::ApiError;
@@ -37,12 +39,15 @@ pub const OPEN: [&str; 7] = [
 const CODE_SHOWN_MAX: usize = 20;
 /// The path prefix of the teacher's link.
 const TEACH: &str = "/teach/";
+/// A screen that joins in order to open this page mirrors the teacher, and is no guest.
+const MIRROR: &str = "/follow";
 
-/// The join form's fields: the code, and the page to open afterwards.
+/// The join form's fields: the code, an optional nickname, and the page to open afterwards.
 #[derive(Debug, Default, Deserialize)]
 #[serde(default)]
 struct JoinForm {
     code: String,
+    nickname: String,
     to: String,
 }
 
@@ -82,17 +87,33 @@ async fn show_join_page(Extension(PageNonce(nonce)): Extension<PageNonce>, uri: 
 async fn join(
     State(share): State<Arc<Share>>,
     Extension(PageNonce(nonce)): Extension<PageNonce>,
+    room: Option<Extension<Arc<Roster>>>,
+    request: HeaderMap,
     typed: Result<Form<JoinForm>, FormRejection>,
 ) -> Response {
     let typed = typed.map(|Form(typed)| typed).unwrap_or_default();
-    if share.is_code(&typed.code) {
-        // Without a destination, open the welcome page.
-        let is_wanted = typed.to != "/" && is_local_link(&typed.to);
-        return admit(JOIN, share.code(), if is_wanted { &typed.to } else { WELCOME });
+    if !share.is_code(&typed.code) {
+        let sentence = "Wrong join code. The code is on the teacher's screen.".to_owned();
+        let form = JoinForm { code: String::new(), ..typed };
+        return (StatusCode::FORBIDDEN, join_page(nonce, Some(sentence), form)).into_response();
     }
-    let sentence = "Wrong join code. The code is on the teacher's screen.";
-    let form = JoinForm { code: String::new(), to: typed.to };
-    (StatusCode::FORBIDDEN, join_page(nonce, Some(sentence), form)).into_response()
+    let nickname = match roster::nickname(&typed.nickname) {
+        Ok(nickname) => nickname,
+        Err(sentence) => {
+            return (StatusCode::UNPROCESSABLE_ENTITY, join_page(nonce, Some(sentence), typed))
+                .into_response();
+        }
+    };
+    let mut headers = HeaderMap::new();
+    cookies::set(&mut headers, JOIN, share.code(), "/");
+    if typed.to == MIRROR || share.guest(&request) == Role::Teacher {
+        roster::forget(&mut headers);
+    } else if let Some(Extension(room)) = room {
+        room.join(roster::identify(&request, &mut headers), nickname);
+    }
+    // Without a destination, open the guests' page.
+    let is_wanted = typed.to != "/" && is_local_link(&typed.to);
+    (headers, Redirect::to(if is_wanted { &typed.to } else { WELCOME })).into_response()
 }
 
 async fn open_teachers_link(
@@ -101,10 +122,13 @@ async fn open_teachers_link(
     uri: Uri,
 ) -> Response {
     if let Some(key) = uri.path().strip_prefix(TEACH).filter(|key| share.is_teacher(key)) {
-        return admit(TEACHER, key, "/room");
+        let mut headers = HeaderMap::new();
+        cookies::set(&mut headers, TEACHER, key, "/");
+        roster::forget(&mut headers);
+        return (headers, Redirect::to(ROOM)).into_response();
     }
     let sentence = "This teacher's link is not valid. The server prints a new one each time it starts.";
-    (StatusCode::FORBIDDEN, join_page(nonce, Some(sentence), JoinForm::default())).into_response()
+    (StatusCode::FORBIDDEN, join_page(nonce, Some(sentence.to_owned()), JoinForm::default())).into_response()
 }
 
 /// The path to log, without the teacher's key or the query, which may hold the join code.
@@ -112,20 +136,18 @@ pub fn logged(uri: &Uri) -> &str {
     if uri.path().starts_with(TEACH) { TEACH } else { uri.path() }
 }
 
-/// Stores the key in a cookie and redirects to the page `at`.
-fn admit(name: &str, key: &str, at: &str) -> Response {
-    let mut headers = HeaderMap::new();
-    cookies::set(&mut headers, name, key, "/");
-    (headers, Redirect::to(at)).into_response()
-}
-
 /// Renders the join page.
-fn join_page(nonce: Nonce, problem: Option<&'static str>, JoinForm { code, to }: JoinForm) -> Html<String> {
+fn join_page(
+    nonce: Nonce,
+    problem: Option<String>,
+    JoinForm { code, nickname, to }: JoinForm,
+) -> Html<String> {
+    let layout = Layout { nonce, location: Location::Join, is_shared: true };
     let code: String = code.chars().take(CODE_SHOWN_MAX).collect();
     let body = view! {
         <p>"Enter the join code from the teacher's screen."</p>
         {problem.map(|text| view! { <Alert text /> })}
-        <form method="post" action="/join">
+        <form method="post" action="/join" class="stacked">
             <label for="code">"Join code"</label>
             <input
                 id="code"
@@ -137,9 +159,12 @@ fn join_page(nonce: Nonce, problem: Option<&'static str>, JoinForm { code, to }:
                 value=code
                 required
             />
+            <NicknameField nickname />
             <input type="hidden" name="to" value=to />
             <button class="button primary">"Join"</button>
         </form>
+        <WhatTheTeacherSees />
+        {layout.script(NICKNAME_SCRIPT)}
     };
-    Layout { nonce, location: Location::Join, is_shared: true }.page("Join the class", body)
+    layout.page("Join the class", body)
 }

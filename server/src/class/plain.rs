@@ -3,9 +3,8 @@
 //! Their style and scripts are inline, because a client that has not joined cannot load files.
 
 use std::fmt::Write;
-use std::hash::{DefaultHasher, Hash, Hasher};
 
-use app::pages::frame::{Footer, Header, Location, MAIN, ThemeScript};
+use app::pages::frame::{Footer, Header, Location, MAIN, RoomScript, ThemeScript};
 use axum::extract::FromRequestParts;
 use axum::http::request::Parts;
 use axum::response::Html;
@@ -16,7 +15,7 @@ use crate::http::headers::PageNonce;
 use crate::http::problem::ApiError;
 use crate::state::AppState;
 
-/// The opening tag of the paragraph that the script updates without a reload, as `Count` renders it.
+/// The opening tag of the paragraph with the number of votes, as `Count` renders it.
 pub const COUNT: &str = "<p role=\"status\" class=\"count\">";
 /// The parts of the app's style sheet that these pages use, and their own rules.
 const STYLE: &str = concat!(
@@ -26,11 +25,12 @@ const STYLE: &str = concat!(
     include_str!("../../../style/reset.css"),
     include_str!("../../../style/base.css"),
     include_str!("../../../style/parts/button.css"),
+    include_str!("../../../style/parts/class-banner.css"),
     include_str!("../../../style/parts/picture.css"),
     include_str!("../../../style/pages/frame.css"),
     include_str!("plain/style.css"),
 );
-const POLL_SCRIPT: &str = include_str!("plain/poll.js");
+const LIVE_SCRIPT: &str = include_str!("plain/live.js");
 
 /// The document around a page's body. As an extractor, it is that of a classroom page.
 pub(crate) struct Layout {
@@ -57,7 +57,7 @@ impl Layout {
         self.document(title, None, body.to_html())
     }
 
-    /// Renders a page that the browser polls at this interval, and reloads when it has changed.
+    /// Renders a page that the browser keeps current: at this interval, and at once when the room changes.
     pub fn polled(&self, title: &str, seconds: u32, body: impl IntoView) -> Html<String> {
         self.document(title, Some(seconds), body.to_html())
     }
@@ -68,10 +68,11 @@ impl Layout {
     }
 
     fn document(&self, title: &str, poll_s: Option<u32>, body: String) -> Html<String> {
-        let poll = poll_s.map(|seconds| self.poll_script(seconds, &body));
+        let poll = poll_s.map(|seconds| self.live_script(seconds));
         let (location, is_shared, nonce) = (self.location, self.is_shared, self.nonce.to_string());
         let (tab_title, title) = (app::words::titled(title), title.to_owned());
         let footer = (location != Location::Join).then(|| view! { <Footer /> }.into_any());
+        let is_in_room = is_shared && location != Location::Join;
         let html = Owner::new().with(|| {
             provide_context(self.nonce.clone());
             let document = view! {
@@ -85,6 +86,7 @@ impl Layout {
                         <ThemeScript />
                         <style nonce=nonce inner_html=STYLE></style>
                         {poll}
+                        {is_in_room.then(|| view! { <RoomScript /> })}
                     </head>
                     <body>
                         <Header location />
@@ -102,23 +104,11 @@ impl Layout {
         Html(html.replace("<!>", ""))
     }
 
-    /// Renders the script that reloads a changed page. It gets the [`COUNT`] and a hash of the rest of the body.
-    fn poll_script(&self, seconds: u32, body: &str) -> AnyView {
-        let body = body.replace(&*self.nonce, "");
-        let (before, counted) = body.split_once(COUNT).unwrap_or((&body, ""));
-        let (count, after) = counted.split_once('<').unwrap_or_default();
-        let mut hasher = DefaultHasher::new();
-        (before, after).hash(&mut hasher);
-        let (state, count) = (format!("{:016x}", hasher.finish()), count.to_owned());
+    /// Renders the script that keeps the page current. Without JavaScript, the page reloads.
+    fn live_script(&self, seconds: u32) -> AnyView {
         view! {
             <noscript><meta http-equiv="refresh" content=seconds.to_string() /></noscript>
-            <script
-                nonce=self.nonce.to_string()
-                data-seconds=seconds.to_string()
-                data-state=state
-                data-count=count
-                inner_html=POLL_SCRIPT
-            ></script>
+            <script nonce=self.nonce.to_string() data-seconds=seconds.to_string() inner_html=LIVE_SCRIPT></script>
         }
         .into_any()
     }
@@ -149,10 +139,21 @@ pub(super) fn Alert(#[prop(into)] text: String) -> impl IntoView {
     view! { <p role="alert">{text}</p> }
 }
 
-/// A count that a polled page updates without a reload.
+/// A count, whose changes screen readers announce.
 #[component]
 pub(super) fn Count(text: String) -> impl IntoView {
     view! { <p role="status" class="count">{text}</p> }
+}
+
+/// Renders text in which backticks mark code.
+pub(super) fn with_code(text: &str) -> Vec<AnyView> {
+    let is_balanced = text.matches('`').count().is_multiple_of(2);
+    let parts: Vec<&str> = if is_balanced { text.split('`').collect() } else { vec![text] };
+    let parts = parts.into_iter().map(str::to_owned).enumerate().filter(|(_, part)| !part.is_empty());
+    let part = |(index, part): (usize, String)| {
+        if index.is_multiple_of(2) { part.into_any() } else { view! { <code>{part}</code> }.into_any() }
+    };
+    parts.map(part).collect()
 }
 
 /// Whether a link leads to a page of this server. A second slash would lead to another host, and browsers remove
@@ -193,19 +194,6 @@ mod tests {
         {
             assert!(!is_local_link(foreign), "{foreign:?}");
         }
-    }
-
-    #[test]
-    fn count_is_left_out_of_the_polled_state() {
-        let layout = Layout { nonce: Nonce::new(), location: Location::Class, is_shared: true };
-        let state = |question: &'static str, count: &str| {
-            let body = view! { <p>{question}</p><Count text=count.to_owned() /> };
-            let Html(page) = layout.polled("Vote", 3, body);
-            let (before, _) = page.split_once(&format!("\" data-count=\"{count}\"")).expect("a count");
-            before.rsplit('"').next().map(str::to_owned)
-        };
-        assert_eq!(state("Why?", "1 vote"), state("Why?", "2 votes"));
-        assert_ne!(state("Why?", "1 vote"), state("How?", "1 vote"));
     }
 
     #[test]

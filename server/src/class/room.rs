@@ -1,4 +1,6 @@
-//! Renders the teacher's page: the join code, its QR code, the follow address and the button that clears the room.
+//! Renders the teacher's page: the join code, the guests, the current stop and the button that clears the room.
+
+mod guests;
 
 use std::time::Duration;
 
@@ -16,6 +18,7 @@ use qrcode::render::svg;
 use tokio::time::sleep;
 
 use super::buy::{BUY, INVITATION};
+use super::progress::PROJECTOR;
 use super::talk;
 use super::vote::QUESTION;
 use crate::class::plain::{Layout, LinkButton};
@@ -23,6 +26,10 @@ use crate::http::problem::ApiError;
 use crate::http::share::{Role, Share};
 use crate::state::AppState;
 
+/// The page's address.
+pub(super) const ROOM: &str = "/room";
+/// The polling interval, in seconds. Changes usually arrive sooner, over the websocket.
+const POLL_INTERVAL_S: u32 = 5;
 /// The maximum number of pages of runs that one clearing deletes.
 const PAGES_CLEARED_MAX: usize = 10_000;
 /// The number of runs that are read at once.
@@ -37,7 +44,7 @@ const QR_WIDTH: u32 = 240;
 
 /// The routes, which return 404 unless the server is shared.
 pub(super) fn routes() -> Router<AppState> {
-    Router::new().route("/room", get(room)).route("/room/clear", post(clear))
+    Router::new().route(ROOM, get(room)).route("/room/clear", post(clear))
 }
 
 async fn room(
@@ -48,32 +55,39 @@ async fn room(
     let share = require_teacher(&state, &headers)?;
     let origin = origin(&state, share, &headers);
     let (follow, buy) = (format!("{origin}/follow"), format!("{origin}{BUY}"));
-    let body = view! {
-        {join_instructions(&state, share, &headers, "/")}
+    let controls = view! {
         <div class="actions">
+            <LinkButton href=PROJECTOR label="Projector" />
             <LinkButton href="/room/ask" label="Ask the room" primary=true />
             <LinkButton href=QUESTION label="Current question" />
             <LinkButton href="/talk" label="Talk" />
             <LinkButton href=INVITATION label="Invite to Buy" />
         </div>
+        {guests::assignment_form(&state)}
         <p>"To mirror what you start on another screen, open " <a href="/follow">{follow}</a></p>
         <p>"The audience orders from your system at " <a href=BUY>{buy}</a></p>
         <details>
             <summary>"Clear the room"</summary>
             <form method="post" action="/room/clear">
-                <button class="button">"Stop all systems and runs, and delete all votes and unpinned runs"</button>
+                <button class="button">"Stop all systems and runs, and delete all votes, progress and unpinned runs"</button>
             </form>
         </details>
+    };
+    let body = view! {
+        <div class="desk">
+            <div>{guests::overview(&state)}<div class="stop">{talk::current_notes(&state)}</div></div>
+            <div>{join_instructions(&state, share, &headers, "/")}{controls.into_any()}</div>
+        </div>
         {talk::keys(&layout)}
     };
-    Ok(layout.page("Classroom", body))
+    Ok(layout.polled("Classroom", POLL_INTERVAL_S, body))
 }
 
 /// Renders a page's address, the join code and their QR code. Show it only to clients that have joined.
 pub(super) fn join_instructions(state: &AppState, share: &Share, headers: &HeaderMap, to: &str) -> AnyView {
     let (code, origin) = (share.code().to_owned(), origin(state, share, headers));
     let address = format!("{origin}{}", to.trim_end_matches('/'));
-    let qr = qr_code(&format!("{origin}/join?code={code}&to={to}"));
+    let qr = join_qr_code(&origin, share, to);
     view! {
         <div class="way-in">
             <div>
@@ -87,15 +101,16 @@ pub(super) fn join_instructions(state: &AppState, share: &Share, headers: &Heade
 }
 
 /// The origin for participants: the request's own, unless that is a loopback name.
-fn origin(state: &AppState, share: &Share, headers: &HeaderMap) -> String {
+pub(crate) fn origin(state: &AppState, share: &Share, headers: &HeaderMap) -> String {
     let host = headers.get(header::HOST).and_then(|host| host.to_str().ok());
     let is_loopback = |host: &&str| LOOPBACK.iter().any(|name| host.starts_with(name));
     let origin = host.filter(|host| !is_loopback(host)).and_then(|host| state.hosts.origin_at(host));
     origin.unwrap_or_else(|| share.others_come_to(state.address))
 }
 
-/// Renders the address as a QR code in SVG. Returns an empty string if the address is too long.
-fn qr_code(address: &str) -> String {
+/// Renders a QR code in SVG that joins and opens the page `to`. Returns an empty string if the address is too long.
+pub(super) fn join_qr_code(origin: &str, share: &Share, to: &str) -> String {
+    let address = format!("{origin}/join?code={}&to={to}", share.code());
     let Ok(code) = QrCode::new(address.as_bytes()) else { return String::new() };
     let drawn = code.render::<svg::Color>().min_dimensions(QR_WIDTH, QR_WIDTH).build();
     // Strip the XML declaration.
@@ -114,6 +129,7 @@ async fn clear(
     lab.cancel_all();
     state.ballot.clear();
     state.lead.clear();
+    state.room.clear();
     let systems = state.systems.all();
     let stopped = match systems.len() {
         0 => String::new(),
@@ -137,7 +153,7 @@ async fn clear(
     };
     let body = view! {
         <p role="status">{format!("Runs deleted: {cleared}.{left}{stopped}")}</p>
-        <div class="actions"><LinkButton href="/room" label="Back to the room" /></div>
+        <div class="actions"><LinkButton href=ROOM label="Back to the room" /></div>
     };
     Ok(layout.page("The room is cleared", body))
 }
@@ -165,7 +181,7 @@ pub(super) fn not_shared(path: &str) -> ApiError {
 /// If the caller is not the teacher, or the server is not shared.
 pub(super) fn require_teacher<'a>(state: &'a AppState, headers: &HeaderMap) -> Result<&'a Share, ApiError> {
     match &state.share {
-        None => Err(not_shared("/room")),
+        None => Err(not_shared(ROOM)),
         Some(share) if share.guest(headers) == Role::Teacher => Ok(share),
         Some(_) => Err(ApiError::NotToldHere),
     }

@@ -14,22 +14,24 @@ use axum::http::{HeaderMap, StatusCode};
 use axum::response::{Html, IntoResponse, Redirect, Response};
 use axum::routing::get;
 use lab::catalog::Catalog;
-use lab::spec::Spec;
 use leptos::prelude::*;
 use serde::Deserialize;
 
+use super::activity::{Activity, CHALLENGES, EXERCISES};
 use super::follow::leads;
-use super::links::{link_problem, spec_of};
+use super::links::{link_problem, path_of, vote_at};
+use super::progress::{PROJECTOR, lead_to_projector};
 use super::room::require_teacher;
-use super::vote::{VOTE, picture_of, take_new_result};
-use crate::class::plain::{Alert, Layout, LinkButton};
+use super::vote::{VOTE, lab_address, lead_to_vote, picture_of, put_to_the_room, take_new_result};
+use crate::class::plain::{Alert, Layout, LinkButton, with_code};
+use crate::exercises::Library;
 use crate::http::cookies;
 use crate::http::problem::ApiError;
 use crate::state::AppState;
 
 /// The maximum number of stops in a talk.
 pub const STOPS_MAX: usize = 200;
-/// How often the notes page reloads, in seconds.
+/// How often the notes page polls, in seconds.
 const POLL_INTERVAL_S: u32 = 2;
 /// The cookie that holds the number of the stop, from 1.
 const STOP_COOKIE: &str = "interleave-talk";
@@ -40,7 +42,7 @@ const TALK: &str = "/talk";
 /// The pages that have a presentation mode.
 const PRESENTABLE_PAGES: [&str; 4] = ["/labs/", "/runs/", "/compare?", "/dashboard"];
 /// The top-level pages, without the slash.
-const PAGES: [&str; 17] = [
+const PAGES: [&str; 18] = [
     "",
     "dashboard",
     "sql",
@@ -51,6 +53,7 @@ const PAGES: [&str; 17] = [
     "labs",
     "lessons",
     "challenges",
+    "exercises",
     "runs",
     "compare",
     "room",
@@ -82,31 +85,55 @@ pub struct Stop {
     /// The speaker's notes.
     #[serde(default)]
     pub notes: String,
-    /// Whether the class votes on the outcome first. The link must then be a lab's.
+    /// Whether the class votes on the outcome first. The link must then be a lab's, or a lesson's such as
+    /// `/lessons/lost-update?part=1`.
     #[serde(default)]
     pub ask: bool,
+}
+
+impl Stop {
+    /// The reason why this server cannot run the stop, if there is one.
+    fn problem(&self, catalog: &Catalog) -> Option<String> {
+        if self.ask { vote_at(&self.link, catalog).err() } else { link_problem(&self.link, catalog) }
+    }
 }
 
 impl Talk {
     /// A message for each stop that this server cannot show.
     pub fn problems(&self, catalog: &Catalog) -> Vec<String> {
-        let problem = |(index, stop): (usize, &Stop)| {
+        self.report(|stop| {
             let no_page = || format!("there is no page {:?}.", stop.link);
-            let is_page = is_page(&stop.link, catalog);
-            let why = link_problem(&stop.link, catalog).or_else(|| (!is_page).then(no_page))?;
-            Some(format!("stop {} of the talk, {:?}, is not available here: {why}", index + 1, stop.title))
+            stop.problem(catalog).or_else(|| (!is_page(&stop.link, catalog)).then(no_page))
+        })
+    }
+
+    /// A message for each stop that links to an unknown exercise.
+    pub(crate) fn missing_exercises(&self, exercises: &Library) -> Vec<String> {
+        self.report(|stop| {
+            let name = path_of(&stop.link).strip_prefix(EXERCISES).filter(|name| !name.is_empty())?;
+            exercises.get(name).is_none().then(|| format!("there is no exercise {name:?}."))
+        })
+    }
+
+    fn report(&self, problem: impl Fn(&Stop) -> Option<String>) -> Vec<String> {
+        let message = |(stop, number): (&Stop, usize)| {
+            let why = problem(stop)?;
+            Some(format!("stop {number} of the talk, {:?}, is not available here: {why}", stop.title))
         };
-        self.stops.iter().enumerate().filter_map(problem).collect()
+        self.stops.iter().zip(1..).filter_map(message).collect()
     }
 }
 
-/// Whether a link leads to a page. Links to runs are not checked, because runs come and go.
+/// Whether a link leads to a page. Runs come and go, and the catalog has no exercises, so neither is checked.
 fn is_page(link: &str, catalog: &Catalog) -> bool {
-    let path = link.split(['?', '#']).next().unwrap_or_default();
+    let path = path_of(link);
+    if let Some(name) = path.strip_prefix(CHALLENGES).filter(|name| !name.is_empty()) {
+        return catalog.challenge(name).is_some();
+    }
     match path.trim_start_matches('/').trim_end_matches('/').split_once('/') {
         Some(("lessons", name)) => catalog.lessons.iter().any(|lesson| lesson.name == name),
         Some(("recipes", name)) => app::words::recipes::find(name).is_some(),
-        Some((folder, _)) => ["labs", "runs", "api", "room", "talk"].contains(&folder),
+        Some((folder, _)) => ["labs", "exercises", "runs", "api", "room", "talk"].contains(&folder),
         None => PAGES.contains(&path.trim_matches('/')),
     }
 }
@@ -149,13 +176,7 @@ async fn list(State(state): State<AppState>, layout: Layout, headers: HeaderMap)
 /// A stop's notes. Text between backticks is code.
 #[component]
 fn Notes(text: String) -> impl IntoView {
-    let is_balanced = text.matches('`').count().is_multiple_of(2);
-    let parts: Vec<&str> = if is_balanced { text.split('`').collect() } else { vec![&text] };
-    let parts = parts.into_iter().map(str::to_owned).enumerate().map(|(index, part)| {
-        if index.is_multiple_of(2) { part.into_any() } else { view! { <code>{part}</code> }.into_any() }
-    });
-    let parts: Vec<AnyView> = parts.collect();
-    view! { <div class="notes">{parts}</div> }
+    view! { <div class="notes">{with_code(&text)}</div> }
 }
 
 /// The notes of the current stop, for the teacher's second screen. The page follows the talk.
@@ -163,6 +184,12 @@ async fn notes(State(state): State<AppState>, layout: Layout, headers: HeaderMap
     let Some(talk) = presenters_talk(&state, &headers) else {
         return no_talk(&state, &headers).into_response();
     };
+    layout.polled(&talk.title, POLL_INTERVAL_S, current_notes(&state)).into_response()
+}
+
+/// The notes of the current stop and of the next one, if there is a talk.
+pub(super) fn current_notes(state: &AppState) -> Option<AnyView> {
+    let talk = state.talk.as_ref()?;
     let current = state.talk_stop.load(Ordering::Relaxed);
     let part = |number: usize, before: &str| {
         let stop = number.checked_sub(1).and_then(|index| talk.stops.get(index));
@@ -173,7 +200,7 @@ async fn notes(State(state): State<AppState>, layout: Layout, headers: HeaderMap
     };
     let now = part(current, &format!("{current} of {}: ", talk.stops.len()));
     let next = part(current.saturating_add(1), "Next: ");
-    layout.polled(&talk.title, POLL_INTERVAL_S, (now, next)).into_response()
+    Some((now, next).into_any())
 }
 
 /// Goes to the next stop, the previous one, or one by its number, and keeps presentation mode.
@@ -197,7 +224,7 @@ async fn go(
         }
     };
     if is_due && to == "next" {
-        state.lead.to_vote();
+        lead_to_vote(&state);
         keep_presenting(&mut response_headers);
         return (response_headers, Redirect::to(VOTE)).into_response();
     }
@@ -217,17 +244,36 @@ async fn go(
     state.talk_stop.store(number, Ordering::Relaxed);
     cookies::set(&mut response_headers, STOP_COOKIE, &number.to_string(), TALK);
     keep_presenting(&mut response_headers);
-    if let Some(spec) = voted_spec(&state, stop) {
-        // Going back shows the earlier votes. Otherwise the vote starts anew.
-        state.ballot.ask(spec, picture_of(&stop.link), to != "back");
-        state.lead.to_vote();
-        return (response_headers, Redirect::to(VOTE)).into_response();
-    }
-    if let Some(why) = link_problem(&stop.link, &state.lab.catalog()) {
+    let catalog = state.lab.catalog();
+    if let Some(why) = stop.problem(&catalog) {
+        state.room.set_activity(Activity::watch(&stop.title));
         return (response_headers, unavailable_page(&state, &layout, stop, &why)).into_response();
     }
-    let link = if is_presented { as_presentation(&stop.link) } else { stop.link.clone() };
+    // Going back shows the earlier votes. Otherwise the vote starts anew.
+    if let Some(page) = state.share.as_ref().and_then(|_| involve_guests(&state, stop, to != "back")) {
+        return (response_headers, Redirect::to(page)).into_response();
+    }
+    // Without a room to ask, a lesson's question opens its run.
+    let link = match stop.ask.then(|| vote_at(&stop.link, &catalog)) {
+        Some(Ok((spec, Some(_)))) => lab_address(&spec, picture_of(&stop.link), &catalog),
+        _ => stop.link.clone(),
+    };
+    let link = if is_presented { as_presentation(&link) } else { link };
     (response_headers, Redirect::to(&link)).into_response()
+}
+
+/// Sets the guests' activity for a stop. Returns the page that the teacher shows meanwhile, unless that is the stop's link.
+fn involve_guests(state: &AppState, stop: &Stop, votes_anew: bool) -> Option<&'static str> {
+    if stop.ask && put_to_the_room(state, &stop.link, votes_anew).is_ok() {
+        return Some(VOTE);
+    }
+    let activity = Activity::of_stop(state, &stop.title, &stop.link);
+    let shows_counts = activity.is_task() || path_of(&stop.link) == PROJECTOR;
+    state.room.set_activity(activity);
+    shows_counts.then(|| {
+        lead_to_projector(state);
+        PROJECTOR
+    })
 }
 
 /// The page shown in place of a stop that is not available.
@@ -248,12 +294,6 @@ fn is_presented(query: Option<&str>, headers: &HeaderMap) -> bool {
     let has_mode = PRESENTABLE_PAGES.iter().any(|page| came_from.contains(page));
     let was = || !has_mode && cookies::cookie(headers, PRESENTATION_COOKIE) == Some("1");
     query == Some(presented) || came_from.contains(presented) || was()
-}
-
-/// The run on which the class votes at this stop, if any.
-fn voted_spec(state: &AppState, stop: &Stop) -> Option<Spec> {
-    state.share.as_ref().filter(|_| stop.ask)?;
-    spec_of(&stop.link, &state.lab.catalog()).ok()
 }
 
 /// The buttons and keys that continue the talk from a plain page. Without a talk, only the keys.
@@ -307,6 +347,17 @@ mod tests {
         let html = |text: &str| view! { <Notes text=text.to_owned() /> }.to_html().replace("<!>", "");
         assert!(html("Say `a < b`, then wait.").contains("Say <code>a &lt; b</code>, then wait."));
         assert!(html("One ` alone stays.").contains("One ` alone stays."));
+    }
+
+    #[test]
+    fn unknown_exercise_is_reported() {
+        let talk = r#"{ "title": "T", "stops": [{ "title": "One", "link": "/exercises/inbox#fix" },
+            { "title": "Two", "link": "/exercises/inbx" }] }"#;
+        let problems = Talk::parse(talk).unwrap().missing_exercises(&Library::default());
+        assert!(
+            matches!(&problems[..], [only] if only.starts_with("stop 2") && only.contains("inbx")),
+            "{problems:?}"
+        );
     }
 
     #[test]

@@ -5,22 +5,27 @@ mod views;
 mod wording;
 
 use app::draft::{PICTURE_KEY, PRESENTED};
-use app::parts::predict::Guess;
 use axum::Router;
-use axum::extract::{Form, Query, RawQuery, State};
-use axum::http::{HeaderMap, Uri};
+use axum::extract::{Form, RawQuery, State};
+use axum::http::HeaderMap;
 use axum::response::{Html, IntoResponse, Redirect, Response};
 use axum::routing::get;
-use lab::wire::{RunSummary, View, ViewState};
+use lab::wire::{View, ViewState};
 use leptos::prelude::*;
 use serde::Deserialize;
 use uuid::Uuid;
 
-use super::ballot::{Question, VoteRejection};
+use self::views::Answering;
+pub(super) use self::views::lab_address;
+use super::activity::Activity;
+use super::ballot::{Question, VoteRejection, choice_of};
 use super::follow::FOLLOWS;
-use super::links::spec_of;
+use super::judged::judged_entries;
+use super::links::{query_value, vote_at};
 use super::room::{join_instructions, not_shared, require_teacher};
-use super::talk;
+use super::roster::guest_id;
+use super::welcome::WELCOME;
+use super::{progress, talk};
 use crate::class::plain::{Alert, Layout, LinkButton};
 use crate::http::cookies;
 use crate::http::problem::ApiError;
@@ -29,12 +34,14 @@ use crate::state::AppState;
 
 /// The polling interval, in seconds.
 const POLL_INTERVAL_S: u32 = 3;
-/// The cookie that tells voters apart.
+/// The cookie that tells apart the voters who are no listed guests, such as programs.
 const VOTER_COOKIE: &str = "interleave-voter";
 /// The maximum length of a voter's id. A longer one is replaced.
 const VOTER_MAX: usize = 36;
 /// The voting page.
 pub const VOTE: &str = "/vote";
+/// The query of a vote that is cast on the guests' page.
+pub(super) const FROM_WELCOME: &str = "from=class";
 /// The page on which the teacher asks a question.
 const ASK: &str = "/room/ask";
 /// Redirects the teacher to the run that answers the question.
@@ -45,6 +52,8 @@ pub(super) const QUESTION: &str = "/room/question";
 const TITLE: &str = "Predict the outcome";
 /// The title once a run has answered the question.
 const ANSWERED: &str = "Who was right?";
+/// The reason for rejecting a vote on an earlier question.
+const CLOSED: &str = "That question is closed.";
 
 /// The form that a voter submits.
 #[derive(Debug, Deserialize)]
@@ -53,7 +62,7 @@ struct VoteForm {
     guess: String,
 }
 
-/// The form that the teacher submits: the address of a lab page.
+/// The form that the teacher submits: the address of a lab page or of a lesson's part.
 #[derive(Debug, Deserialize)]
 struct QuestionForm {
     link: String,
@@ -72,73 +81,106 @@ async fn show(
     RawQuery(query): RawQuery,
     headers: HeaderMap,
 ) -> Result<Response, ApiError> {
-    if follows(query.as_deref()) && !state.lead.is_at_vote() {
+    if follows(query.as_deref()) && !state.lead.is_at(VOTE) {
         return Ok(Redirect::to("/follow").into_response());
     }
-    render(&state, &layout, query.as_deref(), &headers).await.map(IntoResponse::into_response)
+    let (title, body) = render(&state, &layout, query.as_deref(), &headers).await?;
+    Ok(layout.polled(title, POLL_INTERVAL_S, body).into_response())
 }
 
 fn follows(query: Option<&str>) -> bool {
     query == Some(FOLLOWS)
 }
 
-/// Returns the vote's address. A following screen stays a following screen.
+/// Returns the page on which a vote was cast. A following screen stays a following screen.
 fn address(query: Option<&str>) -> String {
-    if follows(query) { format!("{VOTE}?{FOLLOWS}") } else { VOTE.to_owned() }
+    match query {
+        Some(FOLLOWS) => format!("{VOTE}?{FOLLOWS}"),
+        Some(FROM_WELCOME) => WELCOME.to_owned(),
+        _ => VOTE.to_owned(),
+    }
 }
 
-async fn render(
+/// The id under which a client's votes are stored, if it has one.
+fn voter_id(headers: &HeaderMap) -> Option<String> {
+    let known =
+        || cookies::cookie(headers, VOTER_COOKIE).filter(|voter| (1..=VOTER_MAX).contains(&voter.len()));
+    guest_id(headers).map(|id| id.simple().to_string()).or_else(|| known().map(str::to_owned))
+}
+
+/// Returns the title and the body of the voting page.
+pub(super) async fn render(
     state: &AppState,
     layout: &Layout,
     query: Option<&str>,
     headers: &HeaderMap,
-) -> Result<Html<String>, ApiError> {
+) -> Result<(&'static str, AnyView), ApiError> {
     let share = state.share.as_ref().ok_or_else(|| not_shared(VOTE))?;
     let is_teacher = share.guest(headers) == Role::Teacher;
+    let navigation = is_teacher.then(|| talk::navigation(state, layout));
     let Some(question) = state.ballot.question() else {
-        let body = view! {
-            <p>"No question yet. It will appear here automatically."</p>
-            {is_teacher.then(|| view! { <div class="actions"><LinkButton href=ASK label="Ask a question" /></div> })}
-        };
-        return Ok(layout.polled(TITLE, POLL_INTERVAL_S, body));
+        let ask = is_teacher
+            .then(|| view! { <div class="actions"><LinkButton href=ASK label="Ask a question" /></div> });
+        let body = view! { <div><p>"No question yet. It will appear here automatically."</p>{ask}</div>{navigation} };
+        return Ok((TITLE, body.into_any()));
     };
     let run = answer(state, &question).await?;
+    let is_answered = run.as_ref().is_some_and(|run| run.right.is_some());
     let catalog = state.lab.catalog();
-    let about = if question.is_open() {
-        let drawn = question.preview.get_or_init(|| preview::draw(&state.lab, &question.spec)).await;
-        views::situation(&question.spec, drawn.as_deref(), &catalog)
-    } else {
-        views::about(&question.spec, &catalog)
+    let about = match &question.lesson {
+        Some(lesson) => views::paragraphs(if is_answered { &lesson.part.after } else { &lesson.part.text }),
+        None if question.is_open() => {
+            let drawn = question.preview.get_or_init(|| preview::draw(&state.lab, &question.spec)).await;
+            views::situation(&question.spec, drawn.as_deref(), &catalog)
+        }
+        None => views::about(&question.spec, &catalog),
     };
+    // The question, the buttons and the result come first, so that they are visible without scrolling.
     let body = if is_teacher {
-        let instructions = join_instructions(state, share, headers, VOTE);
-        // The buttons and the result come first, so that they are visible without scrolling.
-        let vote = views::teachers_part(&question, run.as_ref(), &catalog, instructions);
-        view! { <div class="wall">{vote}{about}{talk::navigation(state, layout)}</div> }.into_any()
+        let instructions = join_instructions(state, share, headers, "/");
+        let attendance = progress::attendance(&state.room.guests());
+        let vote = views::teachers_part(&question, run.as_ref(), &catalog, attendance, instructions);
+        view! { <div class="wall" data-open=question.is_open()>{vote}{about}</div>{navigation} }.into_any()
     } else {
-        let voter = cookies::cookie(headers, VOTER_COOKIE).unwrap_or_default();
-        let own_vote = question.vote(voter);
-        let vote = views::voters_part(&question, own_vote, run.as_ref(), &catalog, address(query));
-        // A reload scrolls to the top, so the confirmation and the result go there.
-        let parts = if own_vote.is_some() || !question.is_open() { (vote, about) } else { (about, vote) };
+        let voter = voter_id(headers).unwrap_or_default();
+        let to = if query == Some(FROM_WELCOME) { format!("{VOTE}?{FROM_WELCOME}") } else { address(query) };
+        let vote = views::voters_part(&question, question.choice(&voter), run.as_ref(), &catalog, to);
         if follows(query) {
             // CSS shows the join code on a projector and hides it on a phone.
             let count = question.is_open().then(|| views::count(&question));
-            let instructions = question.is_open().then(|| join_instructions(state, share, headers, VOTE));
-            view! { <div class="wall follows">{count}{parts}{instructions}</div> }.into_any()
+            let instructions = question.is_open().then(|| join_instructions(state, share, headers, "/"));
+            view! { <div class="wall follows" data-open=question.is_open()>{vote}{count}{about}{instructions}</div> }
+                .into_any()
         } else {
-            (parts, previous_result(state, voter).await?).into_any()
+            let previous = previous_result(state, &voter).await?;
+            view! { <div class="voting">{vote}{about}{previous}</div> }.into_any()
         }
     };
-    let title = if run.as_ref().and_then(views::outcome).is_some() { ANSWERED } else { TITLE };
-    Ok(layout.polled(title, POLL_INTERVAL_S, body))
+    Ok((if is_answered { ANSWERED } else { TITLE }, body))
+}
+
+/// Asks the question at a lab's or a lesson's address. An answered question starts again only if `anew` is set.
+///
+/// # Errors
+/// A message, if this server cannot play its run.
+pub(super) fn put_to_the_room(state: &AppState, link: &str, anew: bool) -> Result<(), String> {
+    let (spec, lesson) = vote_at(link, &state.lab.catalog())?;
+    state.ballot.ask_with(spec, lesson, picture_of(link), anew);
+    lead_to_vote(state);
+    Ok(())
+}
+
+/// Takes the guests, and every screen that follows, to the current question.
+pub(super) fn lead_to_vote(state: &AppState) {
+    state.lead.to_vote();
+    state.room.set_activity(Activity::vote());
 }
 
 /// Marks the result as shown. Returns true if there are votes and the result is new.
 pub(super) async fn take_new_result(state: &AppState) -> bool {
     let Some(question) = state.ballot.question() else { return false };
     // A run that was shown while in progress is new again once it has a verdict.
-    let is_news = |run: RunSummary| state.ballot.tell(&format!("{} {}", run.id, run.verdict.is_some()));
+    let is_news = |Answering { run, .. }| state.ballot.tell(&format!("{} {}", run.id, run.verdict.is_some()));
     answer(state, &question).await.is_ok_and(|run| run.is_some_and(is_news))
 }
 
@@ -146,7 +188,7 @@ pub(super) async fn take_new_result(state: &AppState) -> bool {
 async fn see_question(State(state): State<AppState>, headers: HeaderMap) -> Result<Redirect, ApiError> {
     require_teacher(&state, &headers)?;
     if state.ballot.question().is_some() {
-        state.lead.to_vote();
+        lead_to_vote(&state);
     }
     Ok(Redirect::to(VOTE))
 }
@@ -155,7 +197,7 @@ async fn see_question(State(state): State<AppState>, headers: HeaderMap) -> Resu
 async fn see_run(State(state): State<AppState>, headers: HeaderMap) -> Result<Redirect, ApiError> {
     require_teacher(&state, &headers)?;
     let Some(question) = state.ballot.question() else { return Ok(Redirect::to(VOTE)) };
-    let Some(run) = answer(&state, &question).await? else { return Ok(Redirect::to(VOTE)) };
+    let Some(Answering { run, .. }) = answer(&state, &question).await? else { return Ok(Redirect::to(VOTE)) };
     let (page, picture) = (format!("/runs/{}", run.id), question.picture);
     let shown = format!("{page}{PRESENTED}&{PICTURE_KEY}={}", picture.name());
     state.lead.set(page, ViewState { picture, ..ViewState::default() });
@@ -163,15 +205,23 @@ async fn see_run(State(state): State<AppState>, headers: HeaderMap) -> Result<Re
 }
 
 /// The first run with a result, or else the latest run that still exists.
-async fn answer(state: &AppState, question: &Question) -> Result<Option<RunSummary>, ApiError> {
+async fn answer(state: &AppState, question: &Question) -> Result<Option<Answering>, ApiError> {
     let mut latest = None;
     for id in &question.runs {
-        if let Some(run) = state.lab.run(id).await? {
-            if views::outcome(&run).is_some() {
-                return Ok(Some(run));
-            }
-            latest = Some(run);
-        }
+        let Some(run) = state.lab.run(id).await? else { continue };
+        let Some(outcome) = views::outcome(&run) else {
+            latest = Some(Answering { run, right: None });
+            continue;
+        };
+        let Some(lesson) = &question.lesson else {
+            return Ok(Some(Answering { run, right: Some(choice_of(outcome)) }));
+        };
+        let confirm = async || {
+            let judged = judged_entries(&state.lab, id).await?;
+            Ok::<_, ApiError>(judged.and_then(|(entries, verdict)| lesson.part.settled(&entries, &verdict)))
+        };
+        let right = *question.confirmed.get_or_try_init(confirm).await?;
+        return Ok(Some(Answering { run, right }));
     }
     Ok(latest)
 }
@@ -180,7 +230,7 @@ async fn answer(state: &AppState, question: &Question) -> Result<Option<RunSumma
 async fn previous_result(state: &AppState, voter: &str) -> Result<Option<AnyView>, ApiError> {
     let Some(question) = state.ballot.before() else { return Ok(None) };
     let run = answer(state, &question).await?;
-    Ok(run.map(|run| views::before(&question, question.vote(voter), &run, &state.lab.catalog())))
+    Ok(run.map(|run| views::before(&question, question.choice(voter), &run, &state.lab.catalog())))
 }
 
 async fn vote(
@@ -193,18 +243,21 @@ async fn vote(
     if state.share.is_none() {
         return Err(not_shared(VOTE));
     }
-    let known =
-        cookies::cookie(&headers, VOTER_COOKIE).filter(|voter| (1..=VOTER_MAX).contains(&voter.len()));
-    let voter = known.map_or_else(|| Uuid::new_v4().simple().to_string(), str::to_owned);
-    let problem = match Guess::ALL.into_iter().find(|(_, name, _)| *name == guess) {
-        None => "That is not one of the answers.",
-        Some((guess, ..)) => match state.ballot.vote(question, &voter, guess) {
+    let voter = voter_id(&headers).unwrap_or_else(|| Uuid::new_v4().simple().to_string());
+    let current = state.ballot.question().filter(|current| current.number == question);
+    let choice =
+        current.map(|current| wording::answers(&current).iter().position(|(name, _)| *name == guess));
+    let problem = match choice {
+        None => CLOSED,
+        Some(None) => "That is not one of the answers.",
+        Some(Some(choice)) => match state.ballot.choose(question, &voter, choice) {
             Ok(()) => {
+                state.room.touch();
                 let mut response_headers = HeaderMap::new();
                 cookies::set(&mut response_headers, VOTER_COOKIE, &voter, VOTE);
                 return Ok((response_headers, Redirect::to(&address(query.as_deref()))).into_response());
             }
-            Err(VoteRejection::Passed) => "That question is closed.",
+            Err(VoteRejection::Passed) => CLOSED,
             Err(VoteRejection::Begun) => "Voting closed when the run started.",
             Err(VoteRejection::Full) => "This question has reached its limit of votes.",
         },
@@ -214,7 +267,7 @@ async fn vote(
         <Alert text=problem />
         <div class="actions"><LinkButton href=back label="Back to the question" /></div>
     };
-    Ok(layout.page("Vote not counted", body).into_response())
+    Ok(layout.polled("Vote not counted", POLL_INTERVAL_S, body).into_response())
 }
 
 /// Renders the page on which the teacher chooses the next question.
@@ -234,15 +287,10 @@ async fn ask(
     Form(QuestionForm { link }): Form<QuestionForm>,
 ) -> Result<Response, ApiError> {
     require_teacher(&state, &headers)?;
-    let catalog = state.lab.catalog();
-    match spec_of(&link, &catalog) {
-        Ok(spec) => {
-            state.ballot.ask(spec, picture_of(&link), true);
-            state.lead.to_vote();
-            Ok(Redirect::to(VOTE).into_response())
-        }
+    match put_to_the_room(&state, &link, true) {
+        Ok(()) => Ok(Redirect::to(VOTE).into_response()),
         Err(sentence) => {
-            let body = views::questions(&catalog, Some(sentence), link);
+            let body = views::questions(&state.lab.catalog(), Some(sentence), link);
             Ok(layout.page("Ask the room", body).into_response())
         }
     }
@@ -250,8 +298,5 @@ async fn ask(
 
 /// Returns the diagram type that a lab page's address selects.
 pub(super) fn picture_of(link: &str) -> View {
-    let uri: Option<Uri> = link.trim().parse().ok();
-    let pairs = uri.and_then(|uri| Query::<Vec<(String, String)>>::try_from_uri(&uri).ok());
-    let named = pairs.into_iter().flat_map(|Query(pairs)| pairs).find(|(key, _)| key == PICTURE_KEY);
-    View::named(&named.map(|(_, name)| name).unwrap_or_default())
+    View::named(&query_value(link, PICTURE_KEY).unwrap_or_default())
 }

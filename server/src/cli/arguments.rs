@@ -88,8 +88,8 @@ pub struct ServeArguments {
     /// repeated.
     #[arg(long = "host", value_name = "NAME:PORT", env = "INTERLEAVE_HOST", value_delimiter = ',', value_parser = origin)]
     pub hosts: Vec<String>,
-    /// A talk to present: a JSON file with a title and stops (title, link, notes), or `sample` for the built-in talk.
-    /// The keys n and b move between stops, and /talk lists them.
+    /// A talk to present: a JSON file with a title and stops (title, link, notes), `workshop` for the built-in
+    /// 90-minute workshop, or `sample` for the built-in talk. The keys n and b move between stops, and /talk lists them.
     #[arg(long, value_name = "FILE", env = "INTERLEAVE_PLAYLIST")]
     pub playlist: Option<PathBuf>,
     /// Open the page in a browser once the server has started.

@@ -14,18 +14,22 @@ use super::invocation::WorkshopArguments;
 use super::{folders, listen, say, signals, warn};
 use crate::class::Class;
 use crate::class::talk::Talk;
+use crate::exercises::Library;
 use crate::http::share::{Share, reached_at};
 use crate::pages::site::Site;
 use crate::support::engines::Engines;
 
 /// Serves until ctrl-c or SIGTERM.
-pub(super) async fn serve(arguments: ServeArguments, _workshop: WorkshopArguments) -> Result<Exit, Failure> {
+pub(super) async fn serve(arguments: ServeArguments, workshop: WorkshopArguments) -> Result<Exit, Failure> {
     let address = listen::address(&arguments.listen, arguments.share)?;
     if let (false, Some(host)) = (arguments.share, arguments.hosts.first()) {
         return Err(Failure::usage(format!("--host {host} only applies to a shared server: add --share.")));
     }
     let engines = Engines::read(&arguments.engines.engine)?;
     let talk = arguments.playlist.as_deref().map(Talk::read).transpose().map_err(Failure::usage)?;
+    let exercises = workshop.exercises.as_deref().map(Library::with_folder).transpose();
+    let exercises = exercises.map_err(Failure::usage)?.unwrap_or_default();
+    exercises.verify(&engines.script_options()).await.map_err(Failure::usage)?;
     let site = site(arguments.site.as_deref())?;
     let data = folders::data(arguments.data)?;
     folders::check_writable(&data)?;
@@ -50,12 +54,15 @@ pub(super) async fn serve(arguments: ServeArguments, _workshop: WorkshopArgument
     }
     if let Some(talk) = &talk {
         say(&format!("  The talk: http://{}/talk\n", reached_at(bound)));
-        talk.problems(&lab.catalog()).iter().for_each(|problem| say(&format!("  Warning: {problem}\n")));
+        for problem in [talk.problems(&lab.catalog()), talk.missing_exercises(&exercises)].concat() {
+            say(&format!("  Warning: {problem}\n"));
+        }
     }
     if arguments.open {
         open_browser(bound, share.as_ref());
     }
-    let served = crate::serve::serve_with(listener, lab, site, Class { share, talk }, engines, stop).await;
+    let class = Class { share, talk };
+    let served = crate::serve::serve_with(listener, lab, site, class, engines, exercises, stop).await;
     signalled.abort();
     served.map_err(|error| Failure::machine(format!("The listening socket failed: {error}.")))?;
     say("Interleave has stopped.\n");

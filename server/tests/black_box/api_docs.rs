@@ -17,7 +17,7 @@ async fn documented_get_calls_succeed() {
     let paths = openapi["paths"].as_object().unwrap();
     assert!(openapi["openapi"].as_str().unwrap().starts_with("3."), "{openapi}");
     for (path, methods) in paths.iter().filter(|(path, _)| !path.contains('{')) {
-        if methods.get("get").is_some() {
+        if methods.get("get").is_some_and(|get| get["responses"].get("101").is_none()) {
             assert_eq!(server.get(path).await.status, 200, "{path}");
         }
     }

@@ -18,6 +18,7 @@ mod journal_file;
 mod manual_mode;
 mod matrix;
 mod pages;
+mod room;
 mod runs;
 mod share;
 mod vote;

@@ -25,7 +25,6 @@ const ALERT: &str = r#"role="alert""#;
 const QUESTION: &str = r#"<p class="question">"#;
 const PREVIEW: &str = r#"<figure class="preview">"#;
 const NEXT_SQL: &str = r#"<pre class="next">"#;
-const VOTE_FIRST: &str = r#"href="/vote" class="button primary""#;
 
 struct Room {
     server: Server,
@@ -87,13 +86,13 @@ async fn welcome_page_announces_an_open_vote() {
     let room = Room::open().await;
     let welcome = async || room.server.send("GET /class", &[(JOIN, &room.code)], b"").await.body;
     let quiet = welcome().await;
-    assert!(!quiet.contains(VOTE_FIRST) && quiet.contains("href=\"/vote\""), "{quiet}");
+    assert!(!quiet.contains(BALLOT) && quiet.contains("href=\"/vote\""), "{quiet}");
     room.ask(LINK).await;
     let asked = welcome().await;
-    assert!(asked.contains(VOTE_FIRST), "{asked}");
+    assert!(asked.contains(BALLOT), "{asked}");
     room.run().await;
-    assert!(!welcome().await.contains(VOTE_FIRST), "the run has begun");
-    insta::assert_snapshot!([quiet, asked].map(|page| main_text(&page)).join("\n"));
+    assert!(!welcome().await.contains(BALLOT), "the run has begun");
+    insta::assert_snapshot!(main_text(&quiet));
 }
 
 #[tokio::test]
@@ -293,7 +292,7 @@ async fn open_vote_hides_the_strategy() {
     let (title, idea) = (card.title.clone(), card.idea.clone());
     room.ask(LINK).await;
     let open = room.voters_page("").await;
-    assert!(open.find(PREVIEW).expect("a preview") < open.find(QUESTION).expect("a question"), "{open}");
+    assert!(open.find(BALLOT).expect("the answers") < open.find(PREVIEW).expect("a preview"), "{open}");
     let preview = between(&open, PREVIEW, "</figure>");
     assert!(preview.contains("<svg") && preview.contains("buyer-2"), "{preview}");
     for (value, label) in [("it-holds", ">Yes"), ("it-breaks", ">No")] {

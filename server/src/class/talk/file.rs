@@ -6,24 +6,27 @@ use serde::de::DeserializeOwned;
 use serde_json::{Map, Value};
 
 use super::{PAGES, STOPS_MAX, Stop, Talk};
-use crate::class::links::LABS;
+use crate::class::links::{LABS, LESSONS};
 use crate::class::plain::is_local_link;
 use crate::support::text_file;
 
 /// The maximum size of the file, in bytes.
 const BYTES_MAX: usize = 256 * 1024;
-/// Selects the embedded talk, unless a file has this name.
-const SAMPLE_NAME: &str = "sample";
-const SAMPLE: &str = include_str!("../../../talks/an-hour.json");
+/// The embedded talks. A name selects one, unless a file has that name.
+const BUILT_IN: [(&str, &str); 2] = [
+    ("sample", include_str!("../../../talks/an-hour.json")),
+    ("workshop", include_str!("../../../talks/workshop.json")),
+];
 
 impl Talk {
-    /// Reads a talk from a file, or from stdin for `-`. The name `sample` selects the talk that is embedded in the program.
+    /// Reads a talk from a file, or from stdin for `-`. The names `sample` and `workshop` select the embedded talks.
     ///
     /// # Errors
     /// A message that names the file, and the stop that is wrong.
     pub fn read(file: &Path) -> Result<Self, String> {
-        if file == Path::new(SAMPLE_NAME) && !file.is_file() {
-            return Self::parse(SAMPLE);
+        if let Some((_, text)) = BUILT_IN.iter().find(|(name, _)| file == Path::new(name) && !file.is_file())
+        {
+            return Self::parse(text);
         }
         let shown = file.display();
         let text =
@@ -49,10 +52,10 @@ impl Talk {
                 let link = &stop.link;
                 format!("stops[{index}].link is {link:?}; it must be the address of an Interleave page, or its path.")
             })?;
-            if stop.ask && !stop.link.starts_with(LABS) {
+            if stop.ask && ![LABS, LESSONS].iter().any(|prefix| stop.link.starts_with(prefix)) {
                 let link = &stop.link;
                 return Err(format!(
-                    "stops[{index}].ask is true, but its link is {link:?}; a vote needs a {LABS} link."
+                    "stops[{index}].ask is true, but its link is {link:?}; a vote needs a {LABS} or {LESSONS} link."
                 ));
             }
         }

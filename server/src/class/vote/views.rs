@@ -11,15 +11,28 @@ use lab::verdict::Verdict;
 use lab::wire::{RunSummary, View};
 use leptos::prelude::*;
 
-use super::super::ballot::Question;
-use super::{ASK, SEE, VOTE, wording};
-use crate::class::links::check_engines;
-use crate::class::plain::{Alert, Count, LinkButton};
+use super::super::ballot::{Question, choice_of};
+use super::{ASK, SEE, wording};
+use crate::class::links::{LESSONS, PART, check_engines};
+use crate::class::plain::{Alert, Count, LinkButton, with_code};
 
 /// The maximum number of recorded steps to list.
 const CHOICES_MAX: usize = 12;
 /// The scenario whose strategies are isolation levels.
 const ANOMALIES: &str = "anomalies";
+
+/// The run that answers a question.
+pub(super) struct Answering {
+    pub run: RunSummary,
+    /// The index of the right answer; `None` while the run is in progress, or if it is inconclusive.
+    pub right: Option<usize>,
+}
+
+/// A lesson's paragraphs.
+pub(super) fn paragraphs(texts: &[String]) -> AnyView {
+    let paragraph = |text: &String| view! { <p>{with_code(&wording::without_terms(text))}</p> }.into_any();
+    view! { <div class="asked">{texts.iter().map(paragraph).collect::<Vec<_>>()}</div> }.into_any()
+}
 
 /// Describes the run while voting is open. The preview's SQL replaces the strategy's title, which often reveals the answer.
 pub(super) fn situation(spec: &Spec, preview: Option<&str>, catalog: &Catalog) -> AnyView {
@@ -33,10 +46,8 @@ pub(super) fn situation(spec: &Spec, preview: Option<&str>, catalog: &Catalog) -
     view! { <p>{situation}</p> {fact_list(spec, catalog)} {preview} }.into_any()
 }
 
-/// Renders the scenario's yes/no question.
 fn prompt(question: &Question) -> AnyView {
-    let text = wording::of(&question.spec.scenario).question;
-    view! { <p class="question">{text}</p> }.into_any()
+    view! { <p class="question">{with_code(&wording::question(question))}</p> }.into_any()
 }
 
 /// Describes the run after voting has closed, including how its strategy works.
@@ -93,28 +104,30 @@ fn in_words(step: &str) -> String {
 /// Renders a participant's view: the buttons, which post to `to`, or the result.
 pub(super) fn voters_part(
     question: &Question,
-    own_vote: Option<Guess>,
-    run: Option<&RunSummary>,
+    own_vote: Option<usize>,
+    run: Option<&Answering>,
     catalog: &Catalog,
     to: String,
 ) -> AnyView {
     if !question.is_open() {
         let feedback = match own_vote {
-            Some(own_vote) => view! { <p>{vote_feedback(own_vote, run)}</p> }.into_any(),
+            Some(own_vote) => vote_feedback(question, own_vote, run),
             None => view! { <p class="no-vote">"You did not vote."</p> }.into_any(),
         };
-        return (prompt(question), run_result(run, catalog, None), feedback, bars(question, run)).into_any();
+        let result = run_result(question, run, catalog, None);
+        return (prompt(question), result, feedback, bars(question, run)).into_any();
     }
-    let buttons = Guess::ALL.into_iter().map(|(guess, name, _)| {
-        let (class, pressed) = if own_vote == Some(guess) { ("button primary", "true") } else { ("button", "false") };
-        view! { <button name="guess" value=name aria-pressed=pressed class=class>{wording::answer(guess)}</button> }
+    let buttons = wording::answers(question).into_iter().enumerate().map(|(choice, (name, text))| {
+        let (class, pressed) =
+            if own_vote == Some(choice) { ("button primary", "true") } else { ("button", "false") };
+        view! { <button name="guess" value=name aria-pressed=pressed class=class>{with_code(&text)}</button> }
     });
     let confirmation = own_vote.map(
         |_| view! { <p role="status">"Your vote is recorded. You can change it until the run starts."</p> },
     );
     view! {
         {prompt(question)}
-        <form method="post" action=to class="ballot">
+        <form method="post" action=to class="ballot" data-several=question.lesson.is_some()>
             <input type="hidden" name="question" value=question.number.to_string() />
             {buttons.collect_view()}
         </form>
@@ -126,37 +139,53 @@ pub(super) fn voters_part(
 /// Summarises the previous question, in case a voter missed its result.
 pub(super) fn before(
     question: &Question,
-    own_vote: Option<Guess>,
-    run: &RunSummary,
+    own_vote: Option<usize>,
+    run: &Answering,
     catalog: &Catalog,
 ) -> AnyView {
     let strategy = catalog.strategy(&question.spec.scenario, &question.spec.strategy);
     let strategy = strategy.map(|card| card.title.as_str()).unwrap_or_default();
-    let asked = format!("Previous question ({strategy}): {}", wording::of(&question.spec.scenario).question);
-    let feedback = own_vote.map(|own_vote| view! { <p>{vote_feedback(own_vote, Some(run))}</p> });
-    view! { <hr /> <p>{asked}</p> {run_result(Some(run), catalog, None)} {feedback} }.into_any()
+    let asked = with_code(&format!("Previous question ({strategy}): {}", wording::question(question)));
+    let feedback = own_vote.map(|own_vote| vote_feedback(question, own_vote, Some(run)));
+    view! { <hr /> <p>{asked}</p> {run_result(question, Some(run), catalog, None)} {feedback} }.into_any()
+}
+
+/// The address of the lab page that plays a vote's run.
+pub(in crate::class) fn lab_address(spec: &Spec, picture: View, catalog: &Catalog) -> String {
+    workbench_address(spec, catalog) + &picture_pair(picture)
+}
+
+/// The end of an address that selects a diagram. The addresses of specs and of questions always have a query.
+fn picture_pair(picture: View) -> String {
+    match picture {
+        View::Lanes => String::new(),
+        other => format!("&{PICTURE_KEY}={}", other.name()),
+    }
 }
 
 /// Renders the teacher's view: the join code and the vote count, or the result.
 pub(super) fn teachers_part(
     question: &Question,
-    run: Option<&RunSummary>,
+    run: Option<&Answering>,
     catalog: &Catalog,
+    attendance: String,
     join_instructions: AnyView,
 ) -> AnyView {
-    let picture = match question.picture {
-        View::Lanes => String::new(),
-        other => format!("&{PICTURE_KEY}={}", other.name()),
-    };
-    // A spec's address always has a query, because it names the scenario.
-    let address = workbench_address(&question.spec, catalog) + &picture;
+    let address = lab_address(&question.spec, question.picture, catalog);
     let start = format!("{address}&{START_KEY}=1&{}", PRESENTED.trim_start_matches('?'));
     let run_button =
         |label: &'static str| view! { <a id="run" href=start class="button primary">{label}</a> };
     if question.is_open() {
+        let answers = question.lesson.as_ref().map(|_| {
+            let answers = wording::answers(question).into_iter();
+            let answers: Vec<AnyView> =
+                answers.map(|(_, text)| view! { <li>{with_code(&text)}</li> }.into_any()).collect();
+            view! { <ul class="answers">{answers}</ul> }.into_any()
+        });
         return view! {
             {prompt(question)}
-            {count(question)}
+            {answers}
+            <div class="turnout">{count(question)}<p>{attendance}</p></div>
             <div class="actions">
                 {run_button("Run it")}
                 <LinkButton href=ASK label="Ask another question" />
@@ -167,15 +196,20 @@ pub(super) fn teachers_part(
         .into_any();
     }
     // The votes are kept, and the next run answers the question.
-    let is_unanswered = run.is_none_or(|run| run.verdict.is_some() && outcome(run).is_none());
+    let is_unanswered =
+        run.is_none_or(|Answering { run, .. }| run.verdict.is_some() && outcome(run).is_none());
     let again = (is_unanswered && question.takes_runs()).then(|| run_button("Run it again"));
+    let link = question
+        .lesson
+        .as_ref()
+        .map_or(address, |lesson| lesson.link.clone() + &picture_pair(question.picture));
     view! {
         {prompt(question)}
-        {run_result(run, catalog, Some(SEE))}
+        {run_result(question, run, catalog, Some(SEE))}
         {bars(question, run)}
         <form method="post" action=ASK>
             {again}
-            <button name="link" value=address class="button">"Ask it again"</button>
+            <button name="link" value=link class="button">"Ask it again"</button>
             <LinkButton href=ASK label="Ask another question" />
         </form>
     }
@@ -192,9 +226,19 @@ pub(super) fn count(question: &Question) -> AnyView {
 }
 
 /// Renders the run's result so far. It links to `link`, or else to the run's page.
-fn run_result(run: Option<&RunSummary>, catalog: &Catalog, link: Option<&str>) -> AnyView {
-    let Some(run) = run else { return view! { <p>"The run was deleted."</p> }.into_any() };
-    let words = match (outcome(run), &run.verdict) {
+fn run_result(
+    question: &Question,
+    run: Option<&Answering>,
+    catalog: &Catalog,
+    link: Option<&str>,
+) -> AnyView {
+    let Some(Answering { run, right }) = run else {
+        return view! { <p>"The run was deleted."</p> }.into_any();
+    };
+    let is_lesson = question.lesson.is_some();
+    let right = right.and_then(|right| wording::answers(question).into_iter().nth(right));
+    let words = match (outcome(run).filter(|_| !is_lesson), &run.verdict) {
+        _ if is_lesson && right.is_some() => format!("The answer: {}.", right.unwrap_or_default().1),
         (Some(Guess::Holds), _) => "Yes: all invariants held in this run.".to_owned(),
         (Some(_), Some(verdict)) => format!("No: {}.", breaches(verdict, catalog)),
         _ if run.verdict.is_some() => {
@@ -203,7 +247,7 @@ fn run_result(run: Option<&RunSummary>, catalog: &Catalog, link: Option<&str>) -
         _ => "The run is in progress. The result will appear here.".into(),
     };
     let href = link.map_or_else(|| format!("/runs/{}", run.id), str::to_owned);
-    view! { <p role="status" class="came-out"><strong>{words}</strong> " " <a href=href>"View the run"</a></p> }.into_any()
+    view! { <p role="status" class="came-out"><strong>{with_code(&words)}</strong> " " <a href=href>"View the run"</a></p> }.into_any()
 }
 
 /// The violations, as the diagram labels them.
@@ -222,22 +266,23 @@ pub(super) fn outcome(run: &RunSummary) -> Option<Guess> {
 }
 
 /// A voter's answer, and whether it was right.
-fn vote_feedback(own_vote: Guess, run: Option<&RunSummary>) -> String {
-    let words = wording::answer(own_vote);
-    let right = match run.and_then(outcome) {
+fn vote_feedback(question: &Question, own_vote: usize, run: Option<&Answering>) -> AnyView {
+    let (_, words) = wording::answers(question).into_iter().nth(own_vote).unwrap_or_default();
+    let is_unsure = question.lesson.is_none() && own_vote == choice_of(Guess::Unknown);
+    let right = match run.and_then(|run| run.right) {
         Some(right) if right == own_vote => " You were right.",
-        Some(_) if own_vote != Guess::Unknown => " The result was different.",
+        Some(_) if !is_unsure => " The result was different.",
         _ => "",
     };
-    format!("Your answer: {words}.{right}")
+    view! { <p>{with_code(&format!("Your answer: {words}.{right}"))}</p> }.into_any()
 }
 
 /// Renders the distribution of votes.
-fn bars(question: &Question, run: Option<&RunSummary>) -> AnyView {
-    let (all, right) = (question.votes().max(1), run.and_then(outcome));
-    let bars = Guess::ALL.into_iter().map(|(guess, ..)| {
-        let (count, is_right) = (question.count(guess), right == Some(guess));
-        let label = format!("{}{}", wording::answer(guess), if is_right { " \u{2713}" } else { "" });
+fn bars(question: &Question, run: Option<&Answering>) -> AnyView {
+    let (all, right) = (question.votes().max(1), run.and_then(|run| run.right));
+    let bars = wording::answers(question).into_iter().enumerate().map(|(choice, (_, text))| {
+        let (count, is_right) = (question.count_choice(choice), right == Some(choice));
+        let label = with_code(&format!("{text}{}", if is_right { " \u{2713}" } else { "" }));
         view! {
             <dt>{label}</dt>
             <dd>
@@ -249,7 +294,25 @@ fn bars(question: &Question, run: Option<&RunSummary>) -> AnyView {
     view! { <dl class="votes">{bars.collect_view()}</dl> }.into_any()
 }
 
-/// Renders a button for each classic failure and its fix, and a field for any other run.
+/// Renders a button for each of the lessons' questions that this server can answer.
+fn lesson_questions(catalog: &Catalog) -> Vec<AnyView> {
+    let lessons = catalog.lessons.iter().filter_map(|lesson| {
+        let parts = lesson.parts.iter().zip(1_usize..).filter(|(part, _)| check_engines(&part.spec, catalog).is_ok());
+        let buttons = parts.map(|(part, number)| {
+            let link = format!("{LESSONS}{}?{PART}={number}", lesson.name);
+            let text = with_code(&wording::without_terms(&part.question));
+            view! { <button name="link" value=link class="button">{text}</button> }.into_any()
+        });
+        let (buttons, title): (Vec<AnyView>, _) = (buttons.collect(), lesson.title.clone());
+        (!buttons.is_empty()).then(|| {
+            view! { <details><summary>{title}</summary><form method="post" data-several>{buttons}</form></details> }
+                .into_any()
+        })
+    });
+    lessons.collect()
+}
+
+/// Renders the lessons' questions, a button for each classic failure and its fix, and a field for any other run.
 pub(super) fn questions(catalog: &Catalog, problem: Option<String>, link: String) -> AnyView {
     let choices = catalog.scenarios.iter().filter_map(|card| {
         let specs = [&card.classic.strategy, &card.cure]
@@ -268,9 +331,11 @@ pub(super) fn questions(catalog: &Catalog, problem: Option<String>, link: String
     view! {
         {problem.map(|text| view! { <Alert text /> })}
         <p>
-            "Participants predict the outcome at " <strong>{VOTE}</strong>
-            " and then see who was right. The run is shown when you start it."
+            "Guests predict the outcome on their phones, and then see who was right. The run is shown when you start it."
         </p>
+        <h2>"A question from a lesson"</h2>
+        <div class="lesson-questions">{lesson_questions(catalog)}</div>
+        <h2>"A yes-or-no question about any run"</h2>
         <form method="post">
             <label for="link">"Address of a lab page"</label>
             <input id="link" name="link" maxlength="8000" value=link required />

@@ -1,6 +1,8 @@
-//! The situation, the yes/no question and the answers of each scenario's vote.
+//! The question and the answers of a vote: a lesson's, or else its scenario's yes-or-no question.
 
 use app::parts::predict::Guess;
+
+use crate::class::ballot::Question;
 
 /// A scenario's vote. Unlike the scenario's card, it mentions neither the failure's cause nor its fix.
 pub(super) struct Wording {
@@ -69,8 +71,33 @@ pub(super) fn of(scenario: &str) -> Wording {
     SCENARIOS.into_iter().find(|wording| wording.scenario == scenario).unwrap_or(GENERAL)
 }
 
-/// The label of an answer.
-pub(super) fn answer(guess: Guess) -> &'static str {
+/// The text of a question. Backticks mark code.
+pub(super) fn question(question: &Question) -> String {
+    match &question.lesson {
+        Some(lesson) => without_terms(&lesson.part.question),
+        None => of(&question.spec.scenario).question.to_owned(),
+    }
+}
+
+/// Each answer's value in the form, and its text.
+pub(super) fn answers(question: &Question) -> Vec<(String, String)> {
+    let Some(lesson) = &question.lesson else {
+        return Guess::ALL.map(|(guess, name, _)| (name.to_owned(), answer(guess).to_owned())).into();
+    };
+    let answers = lesson.part.answers.iter().zip(1_usize..);
+    answers.map(|(answer, number)| (number.to_string(), without_terms(&answer.text))).collect()
+}
+
+/// Removes the asterisks with which a lesson marks its terms, and keeps those in code.
+pub(super) fn without_terms(text: &str) -> String {
+    let plain = |(index, part): (usize, &str)| {
+        if index.is_multiple_of(2) { part.replace('*', "") } else { part.to_owned() }
+    };
+    text.split('`').enumerate().map(plain).collect::<Vec<_>>().join("`")
+}
+
+/// The label of an answer to a yes-or-no question.
+fn answer(guess: Guess) -> &'static str {
     match guess {
         Guess::Holds => "Yes",
         Guess::Breaks => "No",

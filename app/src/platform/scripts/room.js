@@ -1,0 +1,115 @@
+// Connects a page of a shared server to the room. A guest who is with the class moves on with it; any other guest gets
+// a banner that leads back. Each frame is the whole state, so a page that slept or was offline needs only the next one.
+addEventListener("DOMContentLoaded", () => {
+  const RETRY_MS_MIN = 500;
+  const RETRY_MS_MAX = 8_000;
+  const GUEST_PAGE = "/class";
+  // The page of the activity in which this tab last took part.
+  const JOINED_KEY = "class-page";
+  const path = location.pathname;
+  let socket, retry, activity, banner;
+  let retryMs = RETRY_MS_MIN;
+  let hasStarted = false;
+
+  const joined = (page) => {
+    try {
+      if (page) sessionStorage.setItem(JOINED_KEY, page);
+      return sessionStorage.getItem(JOINED_KEY);
+    } catch {
+      return null;
+    }
+  };
+  const isMirror = path === "/follow" || new URLSearchParams(location.search).has("follow");
+  const isAt = (page) => (page === GUEST_PAGE ? isMirror || path === page || path === "/vote" : path === page.split("?")[0]);
+
+  const showBanner = (text, canReturn) => {
+    if (banner?.firstChild.textContent === text) return;
+    banner?.remove();
+    banner = undefined;
+    document.body.style.paddingTop = "";
+    if (!text) return;
+    banner = Object.assign(document.createElement("aside"), { className: "class-banner", ariaLabel: "From the teacher" });
+    banner.dataset.testid = canReturn ? "class-banner" : "class-note";
+    const message = Object.assign(document.createElement("p"), { textContent: text });
+    message.setAttribute("role", "status");
+    banner.append(message);
+    if (canReturn) {
+      banner.append(Object.assign(document.createElement("a"), { className: "button primary", href: GUEST_PAGE, textContent: "Go there" }));
+    }
+    document.body.append(banner);
+    banner.classList.toggle("is-urgent", canReturn);
+    if (canReturn) document.body.style.paddingTop = `${banner.offsetHeight}px`;
+  };
+
+  const follow = () => {
+    if (isAt(activity.page)) {
+      joined(activity.page);
+      return showBanner(activity.kind === "exercise" ? "The teacher sees your attempts, and may show one to the room without your name." : "", false);
+    }
+    // A guest who is typing is asked, not taken away.
+    const isTyping = document.activeElement?.matches("textarea, [contenteditable]");
+    if (activity.kind !== "wait" && joined() && isAt(joined()) && !isTyping) return location.assign(activity.page);
+    joined("none");
+    showBanner(activity.prompt, true);
+  };
+
+  const receive = (frame) => {
+    retryMs = RETRY_MS_MIN;
+    if (frame.room) {
+      const guests = frame.room.guests.filter((guest) => guest.online).length;
+      Object.assign(document.documentElement.dataset, { guests, joinAddress: frame.join_address, joinCode: frame.join_code });
+    }
+    if (frame.is_guest) {
+      activity = frame.activity;
+      follow();
+    }
+    dispatchEvent(new Event("room-change"));
+  };
+
+  const disconnect = () => {
+    clearTimeout(retry);
+    const old = socket;
+    socket = undefined;
+    old?.close();
+  };
+  const connect = () => {
+    disconnect();
+    const own = new WebSocket(`${location.origin.replace("http", "ws")}/api/v1/room/feed`);
+    socket = own;
+    own.addEventListener("message", (event) => socket === own && receive(JSON.parse(event.data)));
+    own.addEventListener("close", () => {
+      if (socket !== own) return;
+      retry = setTimeout(connect, retryMs);
+      retryMs = Math.min(retryMs * 2, RETRY_MS_MAX);
+    });
+  };
+  // After a sleep, a dead connection can still look open.
+  document.addEventListener("visibilitychange", () => document.hidden || connect());
+  addEventListener("online", connect);
+  addEventListener("offline", disconnect);
+  addEventListener("pagehide", disconnect);
+  addEventListener("pageshow", (event) => event.persisted && connect());
+  connect();
+
+  const report = (fields) => {
+    if (!activity) return;
+    const body = new URLSearchParams({ page: path, ...fields });
+    fetch("/class/progress", { method: "POST", body, keepalive: true }).catch(() => {});
+  };
+  const start = (event) => {
+    const isAssigned = ["exercise", "challenge"].includes(activity?.kind) && isAt(activity.page);
+    if (hasStarted || !isAssigned || !event.target.closest("main :is(button, textarea, [contenteditable])")) return;
+    hasStarted = true;
+    report({});
+  };
+  addEventListener("click", start, true);
+  addEventListener("input", start, true);
+  // The server grades the run again, so only its id is sent.
+  let reportedRun;
+  addEventListener("challenge-progress", () => {
+    const { challenge, outcome, run } = document.querySelector("[data-testid=game]")?.dataset ?? {};
+    if (!outcome || !run || run === reportedRun) return;
+    reportedRun = run;
+    report({ page: `/challenges/${challenge}`, run });
+  });
+});

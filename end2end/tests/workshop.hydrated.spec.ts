@@ -1,0 +1,266 @@
+// The built-in workshop from its first stop to its last, with a teacher, a projector and five phones.
+import { readFileSync } from 'node:fs';
+import { AxeBuilder } from '@axe-core/playwright';
+import { type Browser, type BrowserContext, type Locator, type Page, expect, test } from '@playwright/test';
+import { Server } from './server.js';
+
+type Stop = { title: string; link: string; ask?: boolean };
+
+const source = (path: string): string => readFileSync(new URL(`../../server/${path}`, import.meta.url), 'utf8');
+const STOPS: Stop[] = JSON.parse(source('talks/workshop.json')).stops;
+const PHONE = { width: 360, height: 640 };
+const LAPTOP = { width: 1440, height: 900 };
+/** The right answers to the workshop's questions, in order. */
+const ANSWERS = ['Two', 'It matches no row', '2000 cents', 'Nothing', 'placed', 'Nothing', 'Twice'];
+
+/** The first right or wrong fix in an exercise's file. */
+function fix(link: string, kind: 'answer' | 'wrong'): string {
+  const file = source(`src/exercises/built-in/${link.split('/').at(-1)}.sql`);
+  return new RegExp(`^-- @${kind} .*\\n([^]*?)^-- @`, 'm').exec(file)?.[1] ?? '';
+}
+
+async function expectAccessible(page: Page): Promise<void> {
+  expect.soft((await new AxeBuilder({ page }).analyze()).violations, page.url()).toEqual([]);
+}
+
+/** A shared server, the teacher's two windows, and the guests who have joined. */
+class Room {
+  readonly guests: Page[] = [];
+  readonly errors: string[] = [];
+  private readonly contexts: BrowserContext[] = [];
+  projector!: Page;
+  desk!: Page;
+
+  constructor(
+    private readonly browser: Browser,
+    readonly server: Server,
+  ) {}
+
+  async open(): Promise<void> {
+    await expect.poll(() => this.server.printed).toMatch(/\/teach\/\S+/);
+    const teacher = await this.context(LAPTOP);
+    [this.desk, this.projector] = [await teacher.newPage(), await teacher.newPage()];
+    await this.desk.goto(/\/teach\/\S+/.exec(this.server.printed)?.[0] ?? '');
+    await this.projector.goto('/talk');
+  }
+
+  async join(nickname: string): Promise<Page> {
+    const phone = await (await this.context(PHONE)).newPage();
+    await phone.goto(`/join?code=${await this.desk.locator('.code').innerText()}`);
+    await phone.getByLabel('Nickname').fill(nickname);
+    await phone.getByRole('button', { name: 'Join' }).click();
+    this.guests.push(phone);
+    await expect(this.desk.getByTestId('room-guests').getByRole('rowheader')).toHaveCount(this.guests.length);
+    return phone;
+  }
+
+  row(nickname: string): Locator {
+    return this.desk.getByTestId('room-guests').getByRole('row').filter({ hasText: nickname });
+  }
+
+  /** Presses n, and returns the stop that it leads to. */
+  async next(number: number): Promise<Stop> {
+    const loaded = this.projector.waitForEvent('load');
+    await this.projector.keyboard.press('n');
+    await loaded;
+    const stop = STOPS[number - 1]!;
+    await expect(this.desk.getByRole('heading', { name: `${number} of ${STOPS.length}: ${stop.title}` })).toBeVisible();
+    return stop;
+  }
+
+  async everyone(act: (phone: Page, index: number) => Promise<void>): Promise<void> {
+    await Promise.all(this.guests.map(act));
+  }
+
+  async close(): Promise<void> {
+    await Promise.all(this.contexts.map((context) => context.close()));
+    await this.server.stop();
+  }
+
+  private async context(viewport: typeof PHONE): Promise<BrowserContext> {
+    const context = await this.browser.newContext({ baseURL: this.server.url, viewport, reducedMotion: 'reduce' });
+    context.on('weberror', (error) => this.errors.push(String(error.error())));
+    this.contexts.push(context);
+    return context;
+  }
+}
+
+async function withRoom(browser: Browser, use: (room: Room) => Promise<void>): Promise<void> {
+  const room = new Room(browser, await Server.start(['--share', '--playlist', 'workshop']));
+  try {
+    await room.open();
+    await use(room);
+    expect([...room.errors, ...room.server.panics]).toEqual([]);
+  } finally {
+    await room.close();
+  }
+}
+
+/** The first guest votes wrongly and reloads; all others vote for `right`. */
+async function vote(room: Room, right: string): Promise<void> {
+  const { desk, guests, projector } = room;
+  await room.everyone(async (phone, index) => {
+    const answers = phone.locator('.ballot').getByRole('button');
+    await expect(phone.locator('.question')).toHaveText(await projector.locator('.question').innerText());
+    await expect(phone.locator('.question')).toBeInViewport({ ratio: 1 });
+    await expect(answers.last()).toBeInViewport({ ratio: 1 });
+    const text = new RegExp(`^${right}$`);
+    await answers.filter(index === 0 ? { hasNotText: text } : { hasText: text }).first().click();
+  });
+  await expect(desk.getByTestId('room-count')).toHaveText(`${guests.length} of ${guests.length} voted`);
+  await expect(guests[0]!.locator('[aria-pressed=true]')).toHaveCount(1);
+  await guests[0]!.reload();
+  await expect(guests[0]!.locator('[aria-pressed=true]')).toHaveCount(1);
+  await projector.keyboard.press('r');
+  await expect(projector.getByTestId('workbench')).toHaveAttribute('data-run-state', 'finished', { timeout: 60_000 });
+  await room.everyone((phone, index) =>
+    expect(phone.getByText(index === 0 ? 'The result was different' : 'You were right').first()).toBeInViewport(),
+  );
+  await projector.keyboard.press('n');
+  await expect(projector.getByRole('heading')).toHaveText('Who was right?');
+  await projector.waitForLoadState();
+  await expect(projector.locator('.came-out')).toContainText(right);
+}
+
+/** Sells the proposed number of tickets to all guests at once, and expects this headline. */
+async function sell(room: Room, headline: string): Promise<void> {
+  const { projector } = room;
+  await expect(projector.getByTestId('sale-qr')).toBeInViewport();
+  await expect(projector.getByTestId('sale-tickets')).toHaveValue('2');
+  await room.everyone((phone) => expect(phone.getByTestId('dashboard')).toHaveAttribute('data-phase', 'live'));
+  await projector.getByTestId('sale-start').click();
+  await expect(projector.getByTestId('sale-headline')).toContainText('Buy now');
+  await room.everyone((phone) => expect(phone.getByTestId('sale-headline')).toContainText('Buy now'));
+  await room.everyone((phone) => expect(phone.getByTestId('buy')).toHaveText('Buy'));
+  // A pointer's press waits for animation frames, which would spread the presses over more than the payment check.
+  await room.everyone((phone) => phone.getByTestId('buy').dispatchEvent('click'));
+  await room.everyone((phone) => expect(phone.getByTestId('receipt')).not.toBeEmpty());
+  await expect(projector.getByTestId('sale-headline')).toContainText(headline);
+}
+
+async function loseAnUpdate(phone: Page): Promise<void> {
+  for (const buyer of [1, 2, 1, 2]) {
+    await expect(phone.getByTestId('game')).toHaveAttribute('data-phase', 'choose');
+    await phone.getByTestId(`step-buyer-${buyer}`).click();
+  }
+}
+
+async function write(phone: Page, link: string, sql: string): Promise<void> {
+  await expect(phone).toHaveURL(new RegExp(link));
+  await expect(phone.getByTestId('exercise')).toHaveAttribute('data-phase', 'ready');
+  await phone.getByTestId('exercise-tab-fix').click();
+  await phone.getByTestId('exercise-sql').fill(sql);
+}
+
+async function check(phone: Page, verdict: string): Promise<void> {
+  const graded = phone.waitForResponse(/\/attempts$/);
+  await phone.getByTestId('exercise-check').click();
+  await graded;
+  await expect(phone.getByTestId('exercise-verdict')).toHaveAttribute('data-verdict', verdict);
+}
+
+async function solve(room: Room, link: string): Promise<void> {
+  await room.everyone(async (phone) => {
+    await write(phone, link, fix(link, 'answer'));
+    await check(phone, 'solved');
+  });
+  await expect(room.projector.getByTestId('room-headline')).toHaveText(`${room.guests.length} of ${room.guests.length} solved`);
+}
+
+/** The first guest reloads a draft and gets stuck, and the teacher shows that attempt to the room. */
+async function getStuck(room: Room, link: string, nickname: string): Promise<void> {
+  const { desk, projector } = room;
+  const [phone, wrong] = [room.guests[0]!, `-- <i>my idea</i>\n${fix(link, 'wrong')}`];
+  await expect(room.row(nickname)).toContainText('Not started');
+  await expect(phone.getByTestId('class-note')).toContainText('without your name');
+  await write(phone, link, wrong);
+  await expect(room.row(nickname).getByRole('cell').first()).toHaveText('Started');
+  await phone.reload();
+  await expect(phone.getByTestId('exercise')).toHaveAttribute('data-phase', 'ready');
+  await phone.getByTestId('exercise-tab-fix').click();
+  await expect(phone.getByTestId('exercise-sql')).toHaveValue(wrong);
+  for (let attempt = 0; attempt < 3; attempt++) await check(phone, 'broken');
+  await expect(room.row(nickname)).toContainText('Stuck');
+  await room.row(nickname).getByRole('link', { name: 'wrong' }).last().click();
+  await desk.getByRole('button', { name: 'Show on the projector' }).click();
+  await expect(projector.getByTestId('attempt')).toContainText('<i>my idea</i>');
+  await expect(projector.getByRole('table', { name: 'Counterexample' })).toBeInViewport();
+  await expect(projector.locator('main')).not.toContainText(nickname);
+  await Promise.all([desk, projector].map(expectAccessible));
+  await desk.getByRole('button', { name: 'Show the counts again' }).click();
+}
+
+test('a guest follows the teacher, wanders off and returns with one press', async ({ browser }) => {
+  await withRoom(browser, async (room) => {
+    const phone = await room.join('<b>Ada</b>');
+    await room.projector.goto('/talk/3');
+    await expect(phone.locator('.ballot')).toBeVisible();
+    await expectAccessible(phone);
+    await phone.getByRole('link', { name: 'Try it yourself' }).click();
+    await expect(phone.getByTestId('class-banner')).toContainText('asked a question');
+    const { link } = STOPS[4]!;
+    await room.projector.goto('/talk/5');
+    await expect(phone.getByTestId('class-banner')).toContainText(await room.projector.getByRole('heading').innerText());
+    await expect(phone.getByTestId('class-banner')).toBeInViewport({ ratio: 1 });
+    await expectAccessible(phone);
+    await phone.getByTestId('class-banner').getByRole('link').click();
+    await getStuck(room, link, '<b>Ada</b>');
+    await solve(room, link);
+
+    // A guest who is typing is told that the class has moved on, and is not taken along.
+    await phone.getByTestId('exercise-sql').focus();
+    await room.projector.goto('/talk/6');
+    await expect(phone.getByTestId('class-banner')).toBeVisible();
+    await expect(phone).toHaveURL(new RegExp(link));
+  });
+});
+
+test('a teacher and five guests go through the whole workshop', async ({ browser }) => {
+  test.setTimeout(900_000);
+  await withRoom(browser, async (room) => {
+    const { desk, projector } = room;
+    const answers = [...ANSWERS];
+    await room.next(1);
+    for (const nickname of ['<b>Ada</b>', 'two', 'three', '']) await room.join(nickname);
+    await expect(projector.getByTestId('room-headline')).toHaveText('4 guests are here');
+
+    await room.next(2);
+    await sell(room, '4 people hold 2 tickets');
+    await expect(projector.getByTestId('sale-holders')).toContainText('<b>Ada</b>');
+
+    await room.next(3);
+    await vote(room, answers.shift()!);
+
+    await room.next(4);
+    await room.join('late');
+    await room.everyone(loseAnUpdate);
+    await expect(projector.getByTestId('room-headline')).toHaveText('5 of 5 solved');
+
+    const first = await room.next(5);
+    await getStuck(room, first.link, '<b>Ada</b>');
+    await solve(room, first.link);
+
+    // One guest is offline while the class moves on, and catches up without a press.
+    const sleeper = room.guests[1]!.context();
+    await sleeper.setOffline(true);
+    await expect(room.row('two')).toContainText('offline');
+    await room.next(6);
+    await expect(desk.getByTestId('room-count')).toHaveText('0 of 4 voted');
+    await sleeper.setOffline(false);
+    await vote(room, answers.shift()!);
+
+    for (let number = 7; number <= STOPS.length; number++) {
+      const { ask, link, title } = await room.next(number);
+      if (ask) await vote(room, answers.shift()!);
+      else if (link.startsWith('/exercises/')) await solve(room, link);
+      else if (link.includes('sale=1')) await sell(room, 'Sold out: 2 people hold 2 tickets');
+      else await room.everyone((phone) => expect(phone.getByRole('heading')).toHaveText(title));
+      if (link.startsWith('/dashboard')) await expect(projector.getByTestId('dashboard')).toHaveAttribute('data-phase', 'live');
+    }
+
+    const { guests } = await (await desk.request.get('/api/v1/room')).json();
+    const solved = ['two-buyers', 'idempotency-key', 'inbox', 'lost-update', 'out-of-order', 'oversell'];
+    expect(guests).toMatchObject(['<b>Ada</b>', 'two', 'three', 'Guest 4', 'late'].map((name) => ({ name, online: true, solved })));
+    expect(answers).toEqual([]);
+  });
+});

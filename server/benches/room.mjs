@@ -1,0 +1,165 @@
+// Measures what the teacher sees of a room, in Chromium, against a running shared server.
+//
+//   node server/benches/room.mjs TEACHERS_LINK [--guests 60] [--rounds 3]
+//
+// It times a join, a vote and a solution from the guest's request to the change on the teacher's page. Then it counts the
+// frames of the teacher's dashboard, alone and while all guests submit at once. The guests are HTTP clients, each with the
+// room's websocket. It needs `npm ci` in end2end, clears the room first, and exits with 1 if a target is missed.
+import { randomBytes } from 'node:crypto';
+import { once } from 'node:events';
+import { request } from 'node:http';
+import { createRequire } from 'node:module';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { parseArgs } from 'node:util';
+
+const { chromium } = createRequire(new URL('../../end2end/', import.meta.url))('@playwright/test');
+const { values, positionals } = parseArgs({
+  allowPositionals: true,
+  options: { guests: { type: 'string', default: '60' }, rounds: { type: 'string', default: '3' } },
+});
+const [link, guestCount, rounds] = [positionals[0], Number(values.guests), Number(values.rounds)];
+if (!URL.canParse(link) || ![guestCount, rounds].every((number) => Number.isInteger(number) && number > 0)) {
+  console.error('Usage: node server/benches/room.mjs TEACHERS_LINK [--guests 60] [--rounds 3]');
+  process.exit(2);
+}
+
+const SEEN_MS_MAX = 500;
+const GRADED_MS_MAX = 10_000;
+/** A frame that takes longer has missed two refreshes at 60 Hz. */
+const FRAME_MS_MAX = 34;
+/** The share of its frame rate that the dashboard must keep. */
+const FRAME_RATE_KEPT = 0.95;
+const QUIET_MS = 3_000;
+/** The pause between two timed events, so that each is shown on its own. */
+const PAUSE_MS = 60;
+const EXERCISE = '/exercises/lost-update';
+
+const percentile = (numbers, share) => numbers.toSorted((a, b) => a - b)[Math.ceil(numbers.length * share) - 1];
+const rate = (frames) => (1_000 * frames.length) / frames.reduce((all, one) => all + one, 0);
+
+function report(isMet, text) {
+  console.log(`${isMet ? 'met   ' : 'MISSED'} ${text}`);
+  if (!isMet) process.exitCode = 1;
+}
+
+/** Posts a form or JSON text. A status of 400 or more throws. */
+async function post(cookie, path, body) {
+  const headers = typeof body === 'string' ? { cookie, 'content-type': 'application/json' } : { cookie };
+  const response = await fetch(new URL(path, link), { method: 'POST', headers, body, redirect: 'manual' });
+  const text = await response.text();
+  if (response.status >= 400) throw new Error(`POST ${path}: ${response.status} ${text}`);
+  return { text, cookie: response.headers.getSetCookie().map((each) => each.split(';')[0]).join('; ') };
+}
+
+/** Opens the room's websocket and discards its frames. Node 20 has no websocket client. */
+async function connect(cookie) {
+  const key = randomBytes(16).toString('base64');
+  const headers = { cookie, connection: 'upgrade', upgrade: 'websocket', 'sec-websocket-version': 13, 'sec-websocket-key': key };
+  const [, socket] = await once(request(new URL('/api/v1/room/feed', link), { headers, agent: false }).end(), 'upgrade');
+  // An empty, masked pong keeps the connection alive.
+  const pongs = setInterval(() => socket.write(Buffer.from([0x8a, 0x80, 0, 0, 0, 0])), 10_000);
+  socket.on('close', () => clearInterval(pongs)).on('error', () => {}).resume();
+  return socket;
+}
+
+let submissions = 0;
+/** Submits a right fix. Each differs from all others, so that no cache can answer it. */
+async function solve(cookie) {
+  const sql = `update account set balance = balance + :amount where id = :account and ${++submissions} > 0;`;
+  const { text } = await post(cookie, `/api/v1${EXERCISE}/attempts`, JSON.stringify({ sql }));
+  if (!JSON.parse(text).solved) throw new Error(`A right fix was not accepted: ${text}`);
+}
+
+/** Makes each guest act in turn, and reports the time until the teacher's page has the text for that many guests. */
+async function timeEach(desk, name, act, textFor) {
+  const times = [];
+  for (let index = 0; index < guestCount; index++) {
+    const watching = await desk.evaluateHandle((text) => {
+      const main = document.querySelector('main');
+      const seenAt = new Promise((resolve) => {
+        const observer = new MutationObserver(() => {
+          if (!main.textContent.includes(text)) return;
+          observer.disconnect();
+          resolve(Date.now());
+        });
+        observer.observe(main, { subtree: true, childList: true, characterData: true });
+      });
+      return { seenAt };
+    }, textFor(index + 1));
+    const start = Date.now();
+    await act(index);
+    times.push((await watching.evaluate(({ seenAt }) => seenAt)) - start);
+    await sleep(PAUSE_MS);
+  }
+  const [p50, p95, max] = [0.5, 0.95, 1].map((share) => percentile(times, share));
+  report(p95 <= SEEN_MS_MAX, `the teacher sees ${name}: p50 ${p50} ms, p95 ${p95} ms, longest ${max} ms`);
+}
+
+/** Returns the times between the page's animation frames while `work` runs. */
+async function framesDuring(page, work) {
+  const recording = await page.evaluateHandle(() => {
+    const state = { times: [], isOver: false };
+    const next = (last) =>
+      requestAnimationFrame((now) => {
+        if (last) state.times.push(now - last);
+        if (!state.isOver) next(now);
+      });
+    next();
+    return state;
+  });
+  await work();
+  return recording.evaluate((state) => Object.assign(state, { isOver: true }).times);
+}
+
+function describe(frames) {
+  const share = frames.filter((time) => time <= FRAME_MS_MAX).length / frames.length;
+  return `${rate(frames).toFixed(1)} frames/s, ${(100 * share).toFixed(1)} % within ${FRAME_MS_MAX} ms`;
+}
+
+async function measureDashboard(dashboard, guests) {
+  await dashboard.goto('/dashboard?orders_per_s=20');
+  await dashboard.locator('[data-testid=dashboard][data-phase=live]').waitFor();
+  const [quiet, busy, waits] = [[], [], []];
+  for (let round = 0; round < rounds; round++) {
+    quiet.push(...(await framesDuring(dashboard, () => sleep(QUIET_MS))));
+    const submitAll = async () => {
+      const start = Date.now();
+      await Promise.all(guests.map(solve));
+      waits.push(Date.now() - start);
+    };
+    busy.push(...(await framesDuring(dashboard, submitAll)));
+  }
+  report(Math.max(...waits) <= GRADED_MS_MAX, `${guests.length} guests submit at once, and all have a result after ${waits.join(', ')} ms`);
+  report(rate(busy) >= FRAME_RATE_KEPT * rate(quiet), `the dashboard meanwhile: ${describe(busy)}; otherwise ${describe(quiet)}`);
+}
+
+const args = ['--disable-gpu', '--disable-background-networking', ...(process.getuid?.() === 0 ? ['--no-sandbox'] : [])];
+const browser = await chromium.launch({ executablePath: process.env.INTERLEAVE_CHROMIUM ?? '/usr/bin/chromium', args });
+const sockets = [];
+try {
+  const teacher = await browser.newContext({ baseURL: new URL(link).origin, viewport: { width: 1440, height: 900 } });
+  const desk = await teacher.newPage();
+  await desk.goto(link);
+  await teacher.request.post('/room/clear');
+  const code = await desk.locator('.code').innerText();
+  const guests = [];
+  const join = async (index) => {
+    guests.push((await post('', '/join', new URLSearchParams({ code, nickname: `bench ${index + 1}.` }))).cookie);
+    sockets.push(await connect(guests[index]));
+  };
+  await timeEach(desk, 'a join', join, (count) => `bench ${count}.`);
+
+  await teacher.request.post('/room/ask', { form: { link: '/lessons/lost-update?part=1' } });
+  const ballot = await (await fetch(new URL('/vote', link), { headers: { cookie: guests[0] } })).text();
+  const [, question] = /name="question" value="(\d+)"/.exec(ballot);
+  const vote = (index) => post(guests[index], '/vote', new URLSearchParams({ question, guess: '2' }));
+  await timeEach(desk, 'a vote', vote, (count) => `${count} of ${guestCount} voted`);
+
+  await teacher.request.post('/room/assign', { form: { page: EXERCISE } });
+  await timeEach(desk, 'a solution, with its grading', (index) => solve(guests[index]), (count) => `${count} of ${guestCount} solved`);
+
+  await measureDashboard(await teacher.newPage(), guests);
+} finally {
+  sockets.forEach((socket) => socket.destroy());
+  await browser.close();
+}

@@ -1,0 +1,102 @@
+//! What the teacher currently asks of the guests, and the page on which they do it.
+
+use engine::script::Database;
+use schemars::JsonSchema;
+use serde::Serialize;
+
+use super::buy::{BUY, INVITATION};
+use super::links::{DASHBOARD, path_of, query_value};
+use super::welcome::WELCOME;
+use crate::state::AppState;
+
+/// The path prefix of an exercise's page.
+pub(super) const EXERCISES: &str = "/exercises/";
+/// The path prefix of a challenge's page.
+pub(super) const CHALLENGES: &str = "/challenges/";
+/// The key in a dashboard's address that opens the flash sale.
+const SALE_KEY: &str = "sale";
+
+/// The kind of an activity.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+#[schemars(rename = "RoomActivityKind")]
+pub(crate) enum Kind {
+    /// Nothing has been asked yet.
+    Wait,
+    Watch,
+    Vote,
+    Buy,
+    Challenge,
+    Exercise,
+}
+
+/// What the teacher asks of the guests.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, JsonSchema)]
+#[schemars(rename = "RoomActivity")]
+pub(crate) struct Activity {
+    pub kind: Kind,
+    /// The title of the stop, exercise or challenge; otherwise empty.
+    pub title: String,
+    /// The address at which a guest takes part.
+    pub page: String,
+    /// The sentence for a guest who is on another page.
+    pub prompt: String,
+}
+
+impl Default for Activity {
+    fn default() -> Self {
+        Self::new(Kind::Wait, "", WELCOME, String::new())
+    }
+}
+
+impl Activity {
+    fn new(kind: Kind, title: &str, page: &str, prompt: String) -> Self {
+        Self { kind, title: title.to_owned(), page: page.to_owned(), prompt }
+    }
+
+    pub fn watch(title: &str) -> Self {
+        Self::new(Kind::Watch, title, WELCOME, format!("The class is now at: {title}"))
+    }
+
+    /// A vote has no title, because its stop's title may give the answer away.
+    pub fn vote() -> Self {
+        Self::new(Kind::Vote, "", WELCOME, "The teacher has asked a question.".to_owned())
+    }
+
+    pub fn buy() -> Self {
+        Self::new(Kind::Buy, "", BUY, "The teacher's shop is open.".to_owned())
+    }
+
+    /// The activity of a talk's stop that holds no vote.
+    pub fn of_stop(state: &AppState, title: &str, link: &str) -> Self {
+        let path = path_of(link);
+        if path == INVITATION || (path == DASHBOARD && query_value(link, SALE_KEY).is_some()) {
+            return Self::buy();
+        }
+        Self::task(state, path).unwrap_or_else(|| Self::watch(title))
+    }
+
+    /// The exercise or challenge at this path, if guests can do it.
+    pub fn task(state: &AppState, path: &str) -> Option<Self> {
+        Self::tasks(state).into_iter().find(|task| task.page == path)
+    }
+
+    /// All exercises and challenges that can be assigned.
+    pub fn tasks(state: &AppState) -> Vec<Self> {
+        let task = |kind, prefix: &str, name: &str, title: &str| {
+            Self::new(kind, title, &format!("{prefix}{name}"), format!("The class is working on: {title}"))
+        };
+        let catalog = state.lab.catalog();
+        let exercises = state.exercises.all().iter().map(|exercise| &exercise.about);
+        // Guests may run SQL only on SQLite.
+        let exercises = exercises.filter(|it| it.database == Database::Sqlite);
+        let exercises = exercises.map(|it| task(Kind::Exercise, EXERCISES, &it.name, &it.title));
+        let challenges = catalog.challenges.iter();
+        exercises.chain(challenges.map(|it| task(Kind::Challenge, CHALLENGES, &it.name, &it.title))).collect()
+    }
+
+    /// Whether this is an exercise or a challenge.
+    pub fn is_task(&self) -> bool {
+        matches!(self.kind, Kind::Exercise | Kind::Challenge)
+    }
+}

@@ -1,0 +1,99 @@
+//! Renders the live part of the teacher's page: the guests, their votes and their progress.
+
+use leptos::prelude::*;
+
+use crate::class::activity::{Activity, Kind};
+use crate::class::ballot::Question;
+use crate::class::progress::{self, ASSIGN, ATTEMPTS};
+use crate::class::roster::{GUESTS_MAX, GuestStatus};
+use crate::state::AppState;
+
+/// The current activity with its count, and a row for each guest.
+pub(super) fn overview(state: &AppState) -> AnyView {
+    let (activity, guests) = (state.room.activity(), state.room.guests());
+    let question = state.ballot.question().filter(|_| activity.kind == Kind::Vote);
+    let count = match &question {
+        Some(question) => Some(turnout(question, &guests)),
+        None => activity
+            .is_task()
+            .then(|| format!("{}: {}", activity.title, progress::headline(&activity, &guests))),
+    };
+    let rows: Vec<AnyView> = guests.iter().map(|guest| row(guest, question.as_ref())).collect();
+    let table = (!rows.is_empty()).then(|| {
+        view! {
+            <table class="guests" data-testid="room-guests">
+                <thead><tr><th>"Guest"</th><th>"Now"</th><th>"Attempts"</th><th>"Solved"</th></tr></thead>
+                <tbody>{rows}</tbody>
+            </table>
+        }
+        .into_any()
+    });
+    let full = (guests.len() >= GUESTS_MAX).then(
+        || view! { <p>{format!("The list is full at {GUESTS_MAX}. Further guests take part unlisted.")}</p> },
+    );
+    view! {
+        <section class="overview" aria-labelledby="attendance">
+            <h2 id="attendance" data-testid="room-attendance">{progress::attendance(&guests)}</h2>
+            <p role="status" class="question" data-testid="room-count">{count}</p>
+            <div>{state.room.shown().map(|_| progress::hide_button())}</div>
+            <div>{table}{full}</div>
+        </section>
+    }
+    .into_any()
+}
+
+fn has_voted(question: &Question, guest: &GuestStatus) -> bool {
+    question.choice(&guest.id.simple().to_string()).is_some()
+}
+
+/// The votes cast, of those and the guests who are here and have yet to vote.
+fn turnout(question: &Question, guests: &[GuestStatus]) -> String {
+    let missing = guests.iter().filter(|guest| guest.online && !has_voted(question, guest)).count();
+    format!("{} of {} voted", question.votes(), question.votes() + missing)
+}
+
+/// A guest's row. It says whether they have voted, but not how.
+fn row(guest: &GuestStatus, question: Option<&Question>) -> AnyView {
+    let now = match (guest.progress, question) {
+        (Some(progress), _) => progress::label(progress),
+        (None, Some(question)) if has_voted(question, guest) => "Voted",
+        (None, _) => "",
+    };
+    let attempts = guest.attempts.iter().map(|attempt| {
+        let result = if attempt.graded.is_solved { "right" } else { "wrong" };
+        view! { <a href=format!("{ATTEMPTS}{}", attempt.number)>{result}</a> }.into_any()
+    });
+    let attempts: Vec<AnyView> = attempts.collect();
+    let (name, offline) = (guest.name.clone(), (!guest.online).then(|| view! { <small>" offline"</small> }));
+    view! {
+        <tr>
+            <th scope="row"><bdi>{name}</bdi>{offline}</th>
+            <td data-now=now>{now}</td>
+            <td class="attempts">{attempts}</td>
+            <td>{guest.solved.len()}</td>
+        </tr>
+    }
+    .into_any()
+}
+
+/// The form that assigns an exercise or a challenge without a talk.
+pub(super) fn assignment_form(state: &AppState) -> AnyView {
+    let tasks = Activity::tasks(state);
+    let options = |kind: Kind| -> Vec<AnyView> {
+        let option = |task: &Activity| {
+            view! { <option value=task.page.clone()>{task.title.clone()}</option> }.into_any()
+        };
+        tasks.iter().filter(|task| task.kind == kind).map(option).collect()
+    };
+    view! {
+        <form method="post" action=ASSIGN>
+            <label for="task">"Task"</label>
+            <select id="task" name="page">
+                <optgroup label="Exercises">{options(Kind::Exercise)}</optgroup>
+                <optgroup label="Challenges">{options(Kind::Challenge)}</optgroup>
+            </select>
+            <button class="button">"Assign"</button>
+        </form>
+    }
+    .into_any()
+}
