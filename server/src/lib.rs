@@ -8,6 +8,7 @@
 //! - [`class`] has the classroom's pages: joining, votes, talks and following screens.
 //! - [`pages`] renders the pages of the `app` crate and serves their files.
 //! - [`state`] is shared by all handlers. It alone imports from above: the types of its fields.
+//! - [`exercises`] loads exercises and grades attempts.
 //! - [`http`] has connections, access control, headers and errors.
 //! - [`support`] has engine addresses, users' text files and shared limits.
 //!
@@ -19,6 +20,7 @@
 pub mod api;
 pub mod class;
 pub mod cli;
+pub mod exercises;
 pub mod http;
 pub mod pages;
 mod router;

@@ -14,7 +14,8 @@ const ENGINE: [&str; 9] =
     ["search", "system", "runs", "content", "strategies", "bench", "schedule", "backends", "journal"];
 
 /// The layers of `server`, top first.
-const SERVER: [&str; 9] = ["cli", "serve", "router", "api", "class", "pages", "state", "http", "support"];
+const SERVER: [&str; 10] =
+    ["cli", "serve", "router", "api", "class", "pages", "state", "exercises", "http", "support"];
 
 /// The layers of `app`, top first.
 const APP: [&str; 10] =

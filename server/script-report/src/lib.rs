@@ -2,6 +2,7 @@
 //!
 //! It has no database driver, so that it compiles for the browser.
 
+pub mod exercise;
 pub mod text;
 
 mod database;

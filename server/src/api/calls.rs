@@ -8,13 +8,13 @@ use axum::middleware::from_fn;
 use axum::routing::MethodRouter;
 
 use super::{
-    catalog, docs, explore, export, feed, follow, hand, health, journal, journal_schema, matrix, metrics,
-    openapi, query, runs, scripts, story, sweep, systems,
+    catalog, docs, exercises, explore, export, feed, follow, hand, health, journal, journal_schema, matrix,
+    metrics, openapi, query, room, runs, scripts, story, sweep, systems,
 };
 use crate::state::AppState;
 
 /// All calls, in the order in which the documentation shows them.
-pub const ALL: [&Call; 41] = [
+pub const ALL: [&Call; 47] = [
     &catalog::CATALOG,
     &runs::CREATE,
     &matrix::MATRIX,
@@ -48,8 +48,14 @@ pub const ALL: [&Call; 41] = [
     &scripts::PROGRESS,
     &scripts::CANCEL,
     &scripts::PLAY,
+    &exercises::LIST,
+    &exercises::SHOW,
+    &exercises::PLAY,
+    &exercises::ATTEMPT,
     &follow::FOLLOW,
     &follow::LEAD,
+    &room::ROOM,
+    &room::FEED,
     &journal_schema::JOURNAL_SCHEMA,
     &openapi::OPENAPI,
     &docs::DOCS,

@@ -19,6 +19,7 @@ use lab::wire::{Followed, Frame, Problem, RunSummary};
 use schemars::generate::{SchemaGenerator, SchemaSettings};
 use serde_json::{Map, Value, json};
 
+use super::exercises::{self, EXERCISES};
 use super::runs;
 use super::scripts::{self, SCRIPTS};
 use super::systems::{self, IDEMPOTENCY_KEY, SYSTEMS};
@@ -125,6 +126,13 @@ pub fn limit_sentence(limit: &Limit) -> String {
 fn parameters(call: &Call) -> Vec<Value> {
     if call.path.starts_with(SYSTEMS) {
         return system_parameters(call).chain(call.query.iter().map(parameter)).collect();
+    }
+    if call.path.starts_with(EXERCISES) && call.path.contains("{name}") {
+        let (text, schema) =
+            ("The exercise's name.", json!({ "type": "string", "examples": ["lost-update"] }));
+        return vec![
+            json!({ "name": "name", "in": "path", "required": true, "description": text, "schema": schema }),
+        ];
     }
     let id = call.path.contains("{id}").then(|| {
         let schema = json!({ "type": "string", "pattern": "^[0-9A-Za-z-]{1,64}$" });
@@ -268,6 +276,8 @@ fn schemas() -> Map<String, Value> {
     generator.subschema_for::<Matrix>();
     generator.subschema_for::<Offer>();
     generator.subschema_for::<Problem>();
+    generator.subschema_for::<super::room::RoomFrame>();
+    generator.subschema_for::<super::room::RoomStatus>();
     generator.subschema_for::<RunSummary>();
     generator.subschema_for::<runs::Page>();
     generator.subschema_for::<Spec>();
@@ -290,6 +300,7 @@ fn schemas() -> Map<String, Value> {
     let draft = spec_schema::spec(&schemas);
     schemas.extend(draft.map(|draft| ("SpecDraft".to_owned(), draft)));
     schemas.extend(scripts::schemas());
+    schemas.extend(exercises::schemas());
     schemas
 }
 

@@ -1,7 +1,7 @@
 //! Handlers that check and play users' SQL scripts, always under a login without privileges.
 
-mod body;
-mod calls;
+pub(super) mod body;
+pub(super) mod calls;
 mod databases;
 #[doc(hidden)]
 pub mod problem;
@@ -76,6 +76,12 @@ async fn check(
         script::check_with(&script, &options, SearchOptions::default(), on_progress).await
     };
     let (mut checked, is_timed_out) = ticket.run(work).await?;
+    finish(&mut checked, caller, is_timed_out);
+    Ok(with_session(&session, checked))
+}
+
+/// Prepares a report for a response: names the time limit if it ended the search, and cuts long results.
+pub(super) fn finish(checked: &mut Checked, caller: Caller, is_timed_out: bool) {
     let report = &mut checked.report;
     if let Some(unfinished) =
         checked.unfinished.as_mut().filter(|_| is_timed_out && report.verdict == Verdict::Undecided)
@@ -86,7 +92,6 @@ async fn check(
     }
     trim(&mut report.counterexample, report.ending.as_mut());
     checked.error_example.iter_mut().for_each(|example| trim(&mut example.steps, None));
-    Ok(with_session(&session, checked))
 }
 
 /// `POST /scripts/play`.
@@ -121,7 +126,7 @@ fn status(progress: Option<Progress>) -> Json<Value> {
 }
 
 /// Cuts results and tables to [`ROWS_SENT_MAX`]. `row_count` and `truncated` still say that there are more.
-fn trim(steps: &mut [Step], ending: Option<&mut Ending>) {
+pub(super) fn trim(steps: &mut [Step], ending: Option<&mut Ending>) {
     for step in steps {
         step.rows.truncate(ROWS_SENT_MAX);
     }

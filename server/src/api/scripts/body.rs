@@ -11,13 +11,13 @@ use crate::http::problem::{ApiError, ScriptProblem, SystemProblem};
 use crate::support::text::clip;
 
 /// Room for the largest script with JSON's escapes.
-pub(super) const BYTES_MAX: usize = 4 * SCRIPT_BYTES_MAX;
+pub(in crate::api) const BYTES_MAX: usize = 4 * SCRIPT_BYTES_MAX;
 /// The length of a check's id.
 const ID_BYTES_MAX: usize = 64;
 
 /// The script of a check, and the id that its caller chose.
 pub(super) async fn check(request: Request) -> Result<(Script, Option<String>), ApiError> {
-    let mut fields = Fields::read(request, "id").await?;
+    let mut fields = Fields::read(request, &["script", "database", "id"]).await?;
     let expected = format!("1 to {ID_BYTES_MAX} letters, digits and hyphens");
     let id: Option<String> = fields.take("id", &expected)?;
     let is_id = |id: &str| {
@@ -32,25 +32,30 @@ pub(super) async fn check(request: Request) -> Result<(Script, Option<String>), 
 
 /// The script to play, and the session of each step.
 pub(super) async fn play(request: Request) -> Result<(Script, Vec<usize>), ApiError> {
-    let mut fields = Fields::read(request, "choices").await?;
-    let choices: Option<Vec<usize>> = fields.take("choices", "a list of session numbers, counted from 0")?;
-    Ok((fields.script()?, choices.unwrap_or_default()))
+    let mut fields = Fields::read(request, &["script", "database", "choices"]).await?;
+    let choices = fields.choices()?;
+    Ok((fields.script()?, choices))
 }
 
-struct Fields(Map<String, Value>);
+pub(in crate::api) struct Fields(Map<String, Value>);
 
 impl Fields {
-    /// Reads an object that may have `script`, `database` and one more field.
-    async fn read(request: Request, third: &str) -> Result<Self, ApiError> {
+    /// Reads an object that may have these fields.
+    pub(in crate::api) async fn read(request: Request, known: &[&str]) -> Result<Self, ApiError> {
         let bytes = spec::body(request, BYTES_MAX).await?;
         let json: Value = serde_json::from_slice(&bytes)
             .map_err(|error| wrong("", format!("The body is not JSON: {error}.")))?;
         let Value::Object(fields) = json else {
             return Err(wrong("", "The body must be a JSON object.".into()));
         };
-        let unknown = fields.keys().find(|name| !["script", "database", third].contains(&name.as_str()));
+        let unknown = fields.keys().find(|name| !known.contains(&name.as_str()));
         if let Some(name) = unknown.map(|name| clip(name)) {
-            let message = format!("{name} is not a field; the fields are script, database and {third}.");
+            let message = match known {
+                [first @ .., last] if !first.is_empty() => {
+                    format!("{name} is not a field; the fields are {} and {last}.", first.join(", "))
+                }
+                _ => format!("{name} is not a field; the only field is {}.", known.concat()),
+            };
             return Err(wrong(&name, message));
         }
         Ok(Self(fields))
@@ -61,11 +66,18 @@ impl Fields {
             .map_err(|_| wrong(name, format!("{name} must be {expected}.")))
     }
 
+    pub(in crate::api) fn choices(&mut self) -> Result<Vec<usize>, ApiError> {
+        Ok(self.take("choices", "a list of session numbers, counted from 0")?.unwrap_or_default())
+    }
+
+    /// A string that must be there. `content` says what it holds.
+    pub(in crate::api) fn text(&mut self, name: &str, content: &str) -> Result<String, ApiError> {
+        self.take(name, "a string")?.ok_or_else(|| wrong(name, format!("{name} is missing; send {content}.")))
+    }
+
     fn script(mut self) -> Result<Script, ApiError> {
         let database: Option<Database> = self.take("database", "one of sqlite, postgres, mysql")?;
-        let text: Option<String> = self.take("script", "a string")?;
-        let text =
-            text.ok_or_else(|| wrong("script", "script is missing; send the script's text.".into()))?;
+        let text = self.text("script", "the script's text")?;
         Ok(Script::parse(&text, database).map_err(ScriptProblem::BadScript)?)
     }
 }

@@ -183,14 +183,14 @@ pub const PLAY: Call = Call {
     handler: || post(play),
 };
 
-const fn json(schema: Option<&'static str>, example: Option<&'static str>) -> Content {
+pub(in crate::api) const fn json(schema: Option<&'static str>, example: Option<&'static str>) -> Content {
     Content { media: "application/json", schema, example }
 }
 
-const fn ok(text: &'static str, example: Option<&'static str>) -> SuccessResponse {
+pub(in crate::api) const fn ok(text: &'static str, example: Option<&'static str>) -> SuccessResponse {
     SuccessResponse { status: 200, text, headers: &[], content: Some(json(None, example)) }
 }
 
-const fn limit(name: &'static str, max: u64, text: &'static str) -> Limit {
+pub(in crate::api) const fn limit(name: &'static str, max: u64, text: &'static str) -> Limit {
     Limit { name, max, text }
 }

@@ -14,6 +14,7 @@ use uuid::Uuid;
 
 use super::body::wrong;
 use super::databases::Probes;
+use crate::api::exercises::queue::FairQueue;
 use crate::http::problem::{ApiError, ScriptProblem};
 use crate::support::engines::Engines;
 
@@ -32,14 +33,14 @@ pub const GUEST_TIME_MAX: Duration = Duration::from_secs(10);
 
 /// Who sent a script.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Caller {
+pub(in crate::api) enum Caller {
     /// The user of a server that is not shared, or the teacher of one that is.
     Owner,
     Guest,
 }
 
 impl Caller {
-    pub(super) fn time_limit(self) -> Duration {
+    pub(in crate::api) fn time_limit(self) -> Duration {
         match self {
             Self::Owner => TIME_MAX,
             Self::Guest => GUEST_TIME_MAX,
@@ -55,8 +56,10 @@ pub struct Runner {
     guests_places: Arc<Semaphore>,
     admitted: Mutex<HashMap<String, Admitted>>,
     /// Everything that has a scratch database to drop.
-    pub(super) tasks: TaskTracker,
+    pub(in crate::api) tasks: TaskTracker,
     pub(super) probes: Probes,
+    /// Exercises have their own places, so that the playground cannot hold them up.
+    pub(in crate::api) exercises: FairQueue,
 }
 
 struct Admitted {
@@ -75,6 +78,7 @@ impl Runner {
             admitted: Mutex::default(),
             tasks: TaskTracker::new(),
             probes: Probes::default(),
+            exercises: FairQueue::default(),
         }
     }
 
@@ -85,7 +89,7 @@ impl Runner {
     }
 
     /// Refuses a database that this caller may not use, or that the server was not given.
-    pub(super) fn permit(&self, database: Database, caller: Caller) -> Result<(), ApiError> {
+    pub(in crate::api) fn permit(&self, database: Database, caller: Caller) -> Result<(), ApiError> {
         let url = match database {
             Database::Sqlite => return Ok(()),
             _ if caller == Caller::Guest => return Err(ScriptProblem::SqliteOnly(database).into()),
@@ -103,13 +107,30 @@ impl Runner {
     }
 
     /// The only source of options for scripts that arrive over HTTP.
-    pub(super) fn options(&self) -> Options {
+    pub(in crate::api) fn options(&self) -> Options {
         Options { untrusted: true, cancel: self.stop.child_token(), ..self.engines.script_options() }
     }
 
     /// A database's error as a sentence without passwords.
     pub(super) fn masked(&self, sentence: &str) -> String {
         format!("{}.", self.engines.mask(sentence).trim_end_matches('.'))
+    }
+
+    /// The response to a script's failure. `cancel` is the token of its options.
+    pub(in crate::api) fn error(
+        &self,
+        failure: Failure,
+        caller: Caller,
+        cancel: &CancellationToken,
+    ) -> ApiError {
+        match failure {
+            Failure::Script(error) => ScriptProblem::BadScript(error).into(),
+            Failure::Choice(sentence) => ScriptProblem::BadChoice(sentence).into(),
+            Failure::Engine(sentence) => ApiError::EngineUnreachable(self.masked(&sentence)),
+            Failure::Cancelled if self.stop.is_cancelled() => ApiError::Stopping,
+            Failure::Cancelled if cancel.is_cancelled() => ScriptProblem::Cancelled.into(),
+            Failure::Cancelled => ScriptProblem::TimedOut(caller.time_limit().as_secs()).into(),
+        }
     }
 
     /// Registers a script under `id`, or under a random one.
@@ -212,14 +233,7 @@ impl Ticket<'_> {
     }
 
     fn error(&self, failure: Failure) -> ApiError {
-        match failure {
-            Failure::Script(error) => ScriptProblem::BadScript(error).into(),
-            Failure::Choice(sentence) => ScriptProblem::BadChoice(sentence).into(),
-            Failure::Engine(sentence) => ApiError::EngineUnreachable(self.runner.masked(&sentence)),
-            Failure::Cancelled if self.runner.stop.is_cancelled() => ApiError::Stopping,
-            Failure::Cancelled if self.options.cancel.is_cancelled() => ScriptProblem::Cancelled.into(),
-            Failure::Cancelled => ScriptProblem::TimedOut(self.caller.time_limit().as_secs()).into(),
-        }
+        self.runner.error(failure, self.caller, &self.options.cancel)
     }
 }
 

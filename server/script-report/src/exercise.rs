@@ -1,0 +1,126 @@
+//! An exercise as a learner sees it, and the result of an attempt.
+
+use serde::{Deserialize, Serialize};
+
+use crate::{Checked, Database};
+
+/// An exercise without its answers and its later starting states.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct About {
+    /// The name in addresses.
+    pub name: String,
+    /// A few words.
+    pub title: String,
+    /// The bug, in one sentence.
+    pub summary: String,
+    /// What the handler must do. Code stands between backticks.
+    pub task: String,
+    /// The database that it runs on.
+    pub database: Database,
+    /// The broken handler, which the learner edits.
+    pub starter: String,
+    /// How often a handler may start again.
+    pub retries: u32,
+    /// The tables.
+    pub setup: String,
+    /// The fixed SQL that follows the handler; it may be empty.
+    pub after: String,
+    /// What must be true at the end.
+    pub invariants: Vec<TitledSql>,
+    /// The first starting state, which the stepper plays.
+    pub state: State,
+    /// The number of starting states.
+    pub states: usize,
+    /// In the order in which they are given. Code stands between backticks.
+    pub hints: Vec<String>,
+    /// The name of the recipe that shows the fix in a service.
+    pub recipe: Option<String>,
+}
+
+/// An invariant, an answer or a fixed session.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct TitledSql {
+    /// Its name.
+    pub title: String,
+    /// Its statements.
+    pub sql: String,
+}
+
+impl TitledSql {
+    /// SQL under a title.
+    pub fn new(title: String, sql: String) -> Self {
+        Self { title, sql }
+    }
+}
+
+/// The rows and the requests that a check starts from.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct State {
+    /// A few words.
+    pub name: String,
+    /// The statements that insert its rows.
+    pub rows: String,
+    /// The sessions that run the handler.
+    pub requests: Vec<Request>,
+    /// Further sessions, with fixed SQL.
+    pub others: Vec<TitledSql>,
+}
+
+/// One session that runs the handler.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Request {
+    /// The session's name.
+    pub session: String,
+    /// Its variables, such as `:account = 1, :amount = 10`.
+    pub inputs: String,
+}
+
+impl Request {
+    /// A session with its variables.
+    pub fn new(session: String, inputs: String) -> Self {
+        Self { session, inputs }
+    }
+}
+
+/// The result of an attempt. `J` is as in [`Checked`].
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(bound = "")]
+#[non_exhaustive]
+pub struct Grade<J = ()> {
+    /// Whether the check holds on every starting state.
+    pub solved: bool,
+    /// The check of a state that is broken, or else of one that is undecided, or else of the first. Its lines are those
+    /// of the attempt, and 0 for fixed SQL.
+    pub report: Checked<J>,
+    /// The starting state of `report`.
+    pub state: State,
+    /// The interleavings that ran, on all states together.
+    pub interleavings: u64,
+    /// Once it is solved: the known right answers.
+    pub answers: Vec<TitledSql>,
+    /// Once it is solved: what passing does not prove.
+    pub caveat: Option<String>,
+    /// It is solved on SQLite, by a transaction that starts with a read or by a write that contains a query. Such a fix
+    /// may rely on SQLite's single writer.
+    pub may_need_sqlite: bool,
+}
+
+impl<J> Grade<J> {
+    /// An attempt that is not solved.
+    pub fn unsolved(report: Checked<J>, state: State) -> Self {
+        let interleavings = report.report.runs;
+        Self {
+            solved: false,
+            report,
+            state,
+            interleavings,
+            answers: Vec::new(),
+            caveat: None,
+            may_need_sqlite: false,
+        }
+    }
+}

@@ -1,0 +1,170 @@
+//! Loads exercises and grades attempts. `docs/exercises.md` describes the file format.
+//!
+//! `file` reads an exercise, `guard` refuses SQL that is more than a handler, `compose` builds one script for each
+//! starting state, and `grade` checks those scripts.
+
+mod compose;
+mod file;
+mod grade;
+mod guard;
+
+use std::path::{Path, PathBuf};
+
+use engine::script::{Database, Failure, Options};
+use script_report::exercise::About;
+
+use self::file::{Block, StartingState};
+pub use self::guard::{Handler, SQL_BYTES_MAX};
+use crate::support::text_file;
+
+/// The size of an exercise's file.
+const FILE_BYTES_MAX: usize = 64 * 1024;
+/// The exercises in one folder.
+const FILES_MAX: usize = 200;
+
+macro_rules! built_in {
+    ($($name:literal,)+) => { &[$(($name, include_str!(concat!("exercises/built-in/", $name, ".sql")))),+] };
+}
+
+/// The name and text of each built-in exercise, in teaching order.
+const BUILT_IN: &[(&str, &str)] = built_in![
+    "lost-update",
+    "oversell",
+    "optimistic-retry",
+    "deadlock",
+    "write-skew",
+    "job-queue",
+    "get-or-create",
+    "idempotency-key",
+    "inbox",
+    "out-of-order",
+    "fenced-write",
+];
+
+/// One exercise.
+#[derive(Debug, Default)]
+pub struct Exercise {
+    /// What a learner sees.
+    pub about: About,
+    /// Its file, unless it is built in.
+    path: Option<PathBuf>,
+    setup: Block,
+    starter: Block,
+    after: Block,
+    invariants: Vec<Block>,
+    states: Vec<StartingState>,
+    /// The names of the numbers that are drawn for each attempt.
+    random: Vec<String>,
+    /// The tables that a handler may not use.
+    private: Vec<String>,
+    /// The tables whose first rows the invariants read.
+    snapshots: Vec<String>,
+    answers: Vec<Block>,
+    wrong: Vec<Block>,
+    caveat: Option<String>,
+}
+
+/// The exercises of a server. The default has the built-in ones.
+#[derive(Debug)]
+pub struct Library(Vec<Exercise>);
+
+impl Default for Library {
+    fn default() -> Self {
+        let parse = |(name, text): &(&str, &str)| {
+            file::parse(name, text).inspect_err(|error| tracing::error!("exercise {name}: {error}")).ok()
+        };
+        Self(BUILT_IN.iter().filter_map(parse).collect())
+    }
+}
+
+impl Library {
+    /// The built-in exercises, and each `.sql` file of a folder. A file with a built-in name replaces that exercise.
+    ///
+    /// # Errors
+    /// A sentence that names the file and its line.
+    pub fn with_folder(folder: &Path) -> Result<Self, String> {
+        let mut library = Self::default();
+        for path in files(folder)? {
+            let name = path.file_stem().unwrap_or_default().to_string_lossy().to_lowercase();
+            let shown = path.display();
+            if name.len() > 64
+                || !name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_".contains(&byte))
+            {
+                return Err(format!(
+                    "{shown}: the name goes into an address; use up to 64 of a-z, 0-9, - and _."
+                ));
+            }
+            let text = text_file::read(&path, FILE_BYTES_MAX).map_err(|error| format!("{shown} {error}."))?;
+            let parsed =
+                file::parse(&name, &text).map_err(|error| located(&path, error.line, &error.message))?;
+            let exercise = Exercise { path: Some(path.clone()), ..parsed };
+            match library.0.iter_mut().find(|known| known.about.name == name) {
+                Some(Exercise { path: Some(other), .. }) => {
+                    return Err(format!("{shown} and {} are both named {name}.", other.display()));
+                }
+                Some(built_in) => *built_in = exercise,
+                None => library.0.push(exercise),
+            }
+        }
+        Ok(library)
+    }
+
+    /// Runs the exercises that came from files: their answers must pass, and their starters and wrong fixes must break.
+    /// One whose database is missing or unreachable is only logged.
+    ///
+    /// # Errors
+    /// A sentence that names the file and its line.
+    pub async fn verify(&self, options: &Options) -> Result<(), String> {
+        let options = Options { untrusted: true, ..options.clone() };
+        for exercise in &self.0 {
+            let Some(path) = &exercise.path else { continue };
+            if exercise.about.database == Database::Postgres && options.postgres.is_none() {
+                tracing::warn!("{} was not tested: it needs --engine postgres=URL", path.display());
+                continue;
+            }
+            match exercise.verify(&options).await {
+                Ok(()) => {}
+                Err(Failure::Script(error)) => return Err(located(path, error.line, &error.message)),
+                Err(_) => tracing::warn!("{} was not tested: its database cannot be used", path.display()),
+            }
+        }
+        Ok(())
+    }
+
+    /// All exercises, in teaching order.
+    pub fn all(&self) -> &[Exercise] {
+        &self.0
+    }
+
+    /// The exercise with this name.
+    pub fn get(&self, name: &str) -> Option<&Exercise> {
+        self.0.iter().find(|exercise| exercise.about.name == name)
+    }
+}
+
+fn located(path: &Path, line: usize, message: &str) -> String {
+    format!("{}, line {line}: {}.", path.display(), message.trim_end_matches('.'))
+}
+
+/// The `.sql` files of a folder, by name. Hidden files, such as those of editors, are skipped.
+fn files(folder: &Path) -> Result<Vec<PathBuf>, String> {
+    let shown = folder.display();
+    let unreadable =
+        |error: std::io::Error| format!("The folder of exercises {shown} cannot be read: {error}.");
+    let mut paths = Vec::new();
+    for entry in std::fs::read_dir(folder).map_err(unreadable)? {
+        let entry = entry.map_err(unreadable)?;
+        let (path, is_hidden) = (entry.path(), entry.file_name().to_string_lossy().starts_with('.'));
+        if !is_hidden && path.extension().is_some_and(|extension| extension.eq_ignore_ascii_case("sql")) {
+            paths.push(path);
+        }
+        if paths.len() > FILES_MAX {
+            return Err(format!("The folder {shown} has more than the limit of {FILES_MAX} exercises."));
+        }
+    }
+    if paths.is_empty() {
+        return Err(format!("The folder {shown} has no exercise; each is a file that ends in .sql."));
+    }
+    paths.sort();
+    Ok(paths)
+}

@@ -1,0 +1,168 @@
+//! Grades a handler by checking it on every starting state, and plays the starter step by step.
+
+use std::time::{Duration, Instant};
+
+use engine::script::{
+    self, Checked, Database, Failure, Journal, Options, Played, Script, ScriptError, SearchOptions, Verdict,
+};
+use script_report::exercise::Grade;
+
+use super::compose::{Composed, Draws};
+use super::file::Block;
+use super::{Exercise, Handler};
+
+/// The longest that one statement may run.
+const STATEMENT_TIME_MAX: Duration = Duration::from_secs(2);
+
+impl Exercise {
+    /// Checks a handler on each starting state, up to the first that breaks. The time limit is for all of them.
+    ///
+    /// # Errors
+    /// The handler's SQL does not run, the database cannot be used, or the work was cancelled before any result.
+    pub async fn grade(&self, handler: &Handler, options: &Options) -> Result<Grade<Journal>, Failure> {
+        let (started, draws) = (Instant::now(), self.draw());
+        let (mut worst, mut interleavings) = (None::<Grade<Journal>>, 0);
+        let mut checked_states = 0;
+        for state in &self.states {
+            let time_limit = options.time_limit.map(|limit| limit.saturating_sub(started.elapsed()));
+            let is_undecided =
+                worst.as_ref().is_some_and(|grade| grade.report.report.verdict != Verdict::Holds);
+            if is_undecided && (time_limit == Some(Duration::ZERO) || options.cancel.is_cancelled()) {
+                break;
+            }
+            let options = Options { time_limit, statement_timeout: STATEMENT_TIME_MAX, ..options.clone() };
+            let checked = check(&self.compose(state, handler, &draws), &options).await?;
+            let verdict = checked.report.verdict;
+            (interleavings, checked_states) = (interleavings + checked.report.runs, checked_states + 1);
+            if worst.is_none() || verdict == Verdict::Broken || verdict == Verdict::Undecided && !is_undecided
+            {
+                worst = Some(Grade::unsolved(checked, state.shown(&draws)));
+            }
+            if verdict == Verdict::Broken {
+                break;
+            }
+        }
+        let mut grade = worst.ok_or(Failure::Cancelled)?;
+        grade.interleavings = interleavings;
+        grade.solved = checked_states == self.states.len() && grade.report.report.verdict == Verdict::Holds;
+        if grade.solved {
+            grade.answers = self.answers.iter().map(Block::titled).collect();
+            grade.caveat.clone_from(&self.caveat);
+            grade.may_need_sqlite = self.about.database == Database::Sqlite && handler.reads_before_writing;
+        }
+        Ok(grade)
+    }
+
+    /// Runs these steps of the starter on the first starting state.
+    ///
+    /// # Errors
+    /// As [`script::play`].
+    pub async fn play(&self, choices: &[usize], options: &Options) -> Result<Played, Failure> {
+        let state = self.states.first().ok_or(Failure::Cancelled)?;
+        let composed = self.compose(state, &self.handler(&self.starter.sql)?, &Draws::default());
+        let played = script::play_explained(&composed.parse()?, options, choices).await;
+        let mut played = played.map_err(|failure| composed.locate_failure(failure))?;
+        composed.relocate_steps(&mut played.interleaving.steps);
+        Ok(played)
+    }
+
+    /// Tests the exercise with its own handlers. An error of the script has its line in the file.
+    pub(super) async fn verify(&self, options: &Options) -> Result<(), Failure> {
+        for answer in &self.answers {
+            let grade = self.grade(&self.own_handler(answer)?, options).await?;
+            if !grade.solved {
+                let (state, report) = (grade.state.name, grade.report.report);
+                let why = match report.broken_invariants.first() {
+                    Some(invariant) => format!("it breaks {invariant:?}"),
+                    None => format!(
+                        "the check is undecided, because {}",
+                        report.incomplete_reason.unwrap_or_default()
+                    ),
+                };
+                return Err(answer.error(format!("this answer fails on the state {state:?}: {why}")).into());
+            }
+        }
+        let starter = self.grade(&self.own_handler(&self.starter)?, options).await?;
+        if starter.report.report.verdict != Verdict::Broken || starter.state != self.about.state {
+            return Err(self.starter.error("no interleaving of the first state breaks this handler").into());
+        }
+        for wrong in &self.wrong {
+            if self.grade(&self.own_handler(wrong)?, options).await?.report.report.verdict != Verdict::Broken
+            {
+                return Err(wrong
+                    .error("this wrong fix breaks no invariant; add a state or an invariant")
+                    .into());
+            }
+        }
+        Ok(())
+    }
+}
+
+/// Checks one state. The report and an error have the handler's lines.
+async fn check(composed: &Composed, options: &Options) -> Result<Checked, Failure> {
+    let script = composed.parse()?;
+    let checked = match search(&script, options).await {
+        Err(Failure::Script(error)) if composed.is_in_invariant(&error) => {
+            let without_invariants = composed.parse_without_invariants()?;
+            first_interleaving(&script, &without_invariants, options, error).await
+        }
+        result => result,
+    };
+    let mut checked = checked.map_err(|failure| composed.locate_failure(failure))?;
+    composed.relocate_steps(&mut checked.report.counterexample);
+    if let Some(explanation) = &mut checked.explanation {
+        // A session that only watches for a half-done write is not its cause.
+        let is_fixed =
+            |index: &usize| checked.report.counterexample.get(*index).is_none_or(|step| step.line == 0);
+        explanation.cause.take_if(|cause| cause.steps.iter().any(is_fixed));
+    }
+    if let Some(example) = &mut checked.error_example {
+        example.line = composed.handler_line(example.line);
+        composed.relocate_steps(&mut example.steps);
+    }
+    for doubt in &mut checked.doubts {
+        doubt.line = composed.handler_line(doubt.line);
+    }
+    // These sentences cite lines of the composed script.
+    checked.report.notes.clear();
+    if let (None, Some(doubt)) = (&checked.unfinished, checked.doubts.first()) {
+        checked.report.incomplete_reason = Some(doubt.message.clone());
+    }
+    Ok(checked)
+}
+
+async fn search(script: &Script, options: &Options) -> Result<Checked, Failure> {
+    let mut search_options = SearchOptions::default();
+    search_options.fail_on_error = true;
+    script::check_with(script, options, search_options, |_| ()).await
+}
+
+/// A check takes an invariant that is never true for a mistake in the script. In an exercise it means that the handler
+/// does not do its work, so the first interleaving is the counterexample. If that one holds, `error` stands.
+async fn first_interleaving(
+    script: &Script,
+    without_invariants: &Script,
+    options: &Options,
+    error: ScriptError,
+) -> Result<Checked, Failure> {
+    let found = search(without_invariants, &Options { max_runs: 1, ..options.clone() }).await?;
+    let choices = found.report.journal.as_ref().ok_or(Failure::Cancelled)?.choices.clone();
+    let played = script::play_explained(script, options, &choices).await?;
+    if played.verdict != Some(Verdict::Broken) {
+        return Err(error.into());
+    }
+    let mut checked = Checked::from(script::Report {
+        verdict: Verdict::Broken,
+        complete: false,
+        incomplete_reason: Some("the search stopped after it found a counterexample".into()),
+        broken_runs: 1,
+        broken_invariants: played.broken_invariants,
+        counterexample: played.interleaving.steps,
+        choices,
+        ending: played.interleaving.ending,
+        journal: None,
+        ..found.report
+    });
+    checked.explanation = played.explanation;
+    Ok(checked)
+}

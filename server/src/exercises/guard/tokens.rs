@@ -1,0 +1,144 @@
+//! Splits a handler into tokens.
+//!
+//! It accepts only forms that the script's parser, SQLite and PostgreSQL all read alike, and blanks the comments. A full
+//! tokenizer could take for a string or a comment what the database runs.
+
+use engine::script::{Database, ScriptError};
+
+use super::SQL_BYTES_MAX;
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Kind {
+    Word,
+    /// An identifier in double quotes.
+    Quoted,
+    /// A string.
+    Text,
+    Variable,
+    /// A backslash command.
+    Command,
+    /// An operator or a number.
+    Symbol,
+}
+
+#[derive(Debug)]
+pub struct Token {
+    pub kind: Kind,
+    /// In lower case, without quotes, colon or backslash.
+    pub text: String,
+    pub line: usize,
+    column: usize,
+}
+
+impl Token {
+    /// Whether it is one of these keywords or symbols.
+    pub fn is(&self, texts: &[&str]) -> bool {
+        matches!(self.kind, Kind::Word | Kind::Symbol) && texts.contains(&self.text.as_str())
+    }
+
+    pub fn error(&self, message: impl Into<String>) -> ScriptError {
+        ScriptError { line: self.line, column: self.column, message: message.into() }
+    }
+}
+
+/// The tokens, and the text with spaces in place of its comments.
+pub fn read(text: &str, database: Database) -> Result<(Vec<Token>, String), ScriptError> {
+    let text = text.trim_start_matches('\u{feff}').replace("\r\n", "\n").replace('\r', "\n");
+    if text.len() > SQL_BYTES_MAX {
+        let line = text.bytes().take(SQL_BYTES_MAX).filter(|byte| *byte == b'\n').count() + 1;
+        let message = format!("the SQL is larger than the limit of {} KiB", SQL_BYTES_MAX >> 10);
+        return Err(ScriptError { line, column: 1, message });
+    }
+    let (mut tokens, mut plain, mut rest) = (Vec::new(), String::new(), text.as_str());
+    let (mut line, mut column) = (1, 1);
+    while let Some(first) = rest.chars().next() {
+        let is_attached = plain.ends_with(|last| is_word(last) || last == '&');
+        let found = next(rest, first, is_attached, database);
+        let (kind, length) = found.map_err(|message| ScriptError { line, column, message })?;
+        let (written, after) = rest.split_at(length);
+        match kind {
+            Some(kind) => {
+                let bare =
+                    if kind == Kind::Symbol { written } else { written.trim_matches([':', '\\', '\'', '"']) };
+                tokens.push(Token { kind, text: bare.to_lowercase(), line, column });
+                plain.push_str(written);
+            }
+            None => plain.extend(written.chars().map(|letter| if letter == '\n' { '\n' } else { ' ' })),
+        }
+        for letter in written.chars() {
+            (line, column) = if letter == '\n' { (line + 1, 1) } else { (line, column + 1) };
+        }
+        rest = after;
+    }
+    Ok((tokens, plain))
+}
+
+fn is_word(letter: char) -> bool {
+    letter.is_ascii_alphanumeric() || letter == '_'
+}
+
+/// The kind and the length of the token that `rest` starts with. White space and comments have no kind.
+fn next(
+    rest: &str,
+    first: char,
+    is_attached: bool,
+    database: Database,
+) -> Result<(Option<Kind>, usize), String> {
+    let end = |from: usize, is_part: fn(char) -> bool| {
+        rest[from..].find(|letter| !is_part(letter)).map_or(rest.len(), |end| from + end)
+    };
+    let second = rest.chars().nth(1).unwrap_or(' ');
+    let (kind, length) = match (first, second) {
+        _ if first.is_whitespace() => return Ok((None, first.len_utf8())),
+        ('-', '-') if rest[2..].trim_start_matches([' ', '\t']).starts_with('@') => {
+            return Err(
+                "a handler cannot contain a directive; the setup, the sessions and the invariants are fixed"
+                    .into(),
+            );
+        }
+        ('-', '-') => return Ok((None, end(0, |letter| letter != '\n'))),
+        ('/', '*') => {
+            return rest[2..]
+                .find("*/")
+                .map(|end| (None, end + 4))
+                .ok_or_else(|| "this comment is not closed".into());
+        }
+        ('\'' | '"', _) if is_attached => {
+            return Err("put a space before this quote; a handler cannot use prefixes such as E'...'".into());
+        }
+        ('\'', _) => (Kind::Text, quoted(rest, first)?),
+        ('"', _) => (Kind::Quoted, quoted(rest, first)?),
+        (':', ':') => (Kind::Symbol, 2),
+        (':', '\'') => (Kind::Variable, 1 + quoted(&rest[1..], second)?),
+        (':', 'a'..='z' | 'A'..='Z' | '_') => (Kind::Variable, end(1, is_word)),
+        ('\\', 'a'..='z' | 'A'..='Z') => (Kind::Command, end(1, is_word)),
+        ('0'..='9', _) => (Kind::Symbol, end(0, |letter| letter.is_ascii_digit())),
+        _ if is_word(first) => (Kind::Word, end(0, is_word)),
+        _ if "()+-*/%<>=!~&|^,.;".contains(first) => (Kind::Symbol, 1),
+        (':' | '[' | ']' | '@' | '#' | '?', _) if database == Database::Postgres => (Kind::Symbol, 1),
+        ('?' | '$', _) => return Err(format!("{first} cannot be used here; write a value or a :variable")),
+        ('\u{2018}' | '\u{2019}' | '\u{201c}' | '\u{201d}', _) => {
+            return Err(format!("{first} is a typographic quote; write the straight one, '"));
+        }
+        _ => return Err(format!("the character {first:?} cannot be used here")),
+    };
+    Ok((Some(kind), length))
+}
+
+/// The length of the string or the identifier that `rest` starts with.
+fn quoted(rest: &str, quote: char) -> Result<usize, String> {
+    let mut letters = rest.char_indices().skip(1).peekable();
+    while let Some((index, letter)) = letters.next() {
+        match letter {
+            '\n' => break,
+            _ if letter == '\\' || letter.is_control() => {
+                return Err("a handler cannot have a backslash or a control character between quotes".into());
+            }
+            _ if letter == quote && letters.next_if(|(_, next)| *next == quote).is_none() => {
+                return Ok(index + 1);
+            }
+            _ => {}
+        }
+    }
+    Err("this quote is not closed on its line".into())
+}

@@ -1,0 +1,44 @@
+//! Tests the exercises: their grading, their files and their calls.
+
+#![expect(clippy::unwrap_used, reason = "in a test, a panic is the report")]
+
+#[path = "exercises/cheats.rs"]
+mod cheats;
+#[expect(dead_code, reason = "its methods for runs are used by the black_box target")]
+#[path = "black_box/client.rs"]
+mod client;
+#[path = "exercises/files.rs"]
+mod files;
+#[path = "exercises/grading.rs"]
+mod grading;
+#[path = "exercises/routes.rs"]
+mod routes;
+
+use engine::script::{Failure, Journal, Options};
+use script_report::exercise::Grade;
+use server::exercises::Library;
+
+fn options() -> Options {
+    let postgres = std::env::var("INTERLEAVE_TEST_POSTGRES").expect("INTERLEAVE_TEST_POSTGRES is set");
+    Options { postgres: Some(postgres), untrusted: true, ..Options::default() }
+}
+
+async fn grade(library: &Library, name: &str, sql: &str) -> Result<Grade<Journal>, Failure> {
+    let exercise = library.get(name).unwrap();
+    exercise.grade(&exercise.handler(sql)?, &options()).await
+}
+
+/// The text of a built-in exercise.
+fn file(name: &str) -> String {
+    std::fs::read_to_string(format!("{}/src/exercises/built-in/{name}.sql", env!("CARGO_MANIFEST_DIR")))
+        .unwrap()
+}
+
+/// The title and the SQL of each section with this directive.
+fn sections(name: &str, directive: &str) -> Vec<(String, String)> {
+    let section = |text: &str| {
+        let (title, sql) = text.strip_prefix(directive)?.split_once('\n')?;
+        Some((title.trim().to_owned(), sql.to_owned()))
+    };
+    file(name).split("\n-- @").filter_map(section).collect()
+}
