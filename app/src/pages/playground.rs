@@ -1,17 +1,17 @@
 //! Lays out the SQL playground: examples, an editor, and the interleaving that breaks a script.
 
 mod commands;
-mod editor;
-mod ending;
+pub(super) mod editor;
+pub(super) mod ending;
 mod gallery;
-mod highlight;
+pub(super) mod highlight;
 mod link;
-mod manual;
-mod notes;
-mod results;
-mod shown;
+pub(super) mod manual;
+pub(super) mod notes;
+pub(super) mod results;
+pub(super) mod shown;
 mod state;
-mod trace;
+pub(super) mod trace;
 mod wrap;
 
 use leptos::prelude::*;

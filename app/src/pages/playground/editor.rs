@@ -123,11 +123,6 @@ fn field(page: Playground) -> AnyView {
         Some(line) => Some((line, "is-error")),
         None => page.current_line().map(|line| (line, "is-current")),
     });
-    effect(move || {
-        if marked.get().is_some() {
-            request_animation_frame(|| _ = scroll_to_mark());
-        }
-    });
     let is_save_due = StoredValue::new(false);
     let edit = move |text: String| {
         page.edit(text);
@@ -140,33 +135,59 @@ fn field(page: Playground) -> AnyView {
             set_timeout(save, SAVE_AFTER);
         }
     };
+    let submit = move || {
+        if untrack(|| page.is_ready.get() && !page.is_busy()) {
+            commands::find(page, false);
+        }
+    };
+    let is_ready = page.is_ready.into();
+    sheet(Sheet { id: FIELD, label: words::SCRIPT, text: page.text, marked, is_ready }, edit, submit)
+}
+
+/// What a text area for SQL shows. A page has one at most.
+#[derive(Clone, Copy)]
+pub struct Sheet {
+    pub id: &'static str,
+    pub label: &'static str,
+    pub text: RwSignal<String>,
+    /// A line with its class, `is-error` or `is-current`.
+    pub marked: Memo<Option<(usize, &'static str)>>,
+    pub is_ready: Signal<bool>,
+}
+
+/// The text area. Ctrl+Enter calls `submit`. The element with the id [`ERROR`] describes it.
+pub fn sheet(sheet: Sheet, edit: impl Fn(String) + 'static, submit: impl Fn() + 'static) -> AnyView {
+    let Sheet { id, label, text, marked, is_ready } = sheet;
+    effect(move || {
+        if marked.get().is_some() {
+            request_animation_frame(|| _ = scroll_to_mark());
+        }
+    });
     let on_key = move |event: KeyboardEvent| {
         if event.key() == "Enter" && (event.ctrl_key() || event.meta_key()) {
             event.prevent_default();
-            if untrack(|| page.is_ready.get() && !page.is_busy()) {
-                commands::find(page, false);
-            }
+            submit();
         }
     };
     let copy = move || {
         let marked = marked.get();
-        page.text.with(|text| highlight::html(text, marked))
+        text.with(|text| highlight::html(text, marked))
     };
     view! {
         <div class="sql-editor" id=FRAME>
             <div class="sql-sheet">
                 <div class="sql-copy" aria-hidden="true" inner_html=copy></div>
                 <textarea
-                    id=FIELD
-                    data-testid=FIELD
-                    aria-label=words::SCRIPT
+                    id=id
+                    data-testid=id
+                    aria-label=label
                     aria-describedby=ERROR
-                    aria-invalid=attribute(move || page.script_error().map(|_| "true"))
+                    aria-invalid=attribute(move || marked.get().filter(|(_, class)| *class == "is-error").map(|_| "true"))
                     spellcheck="false"
                     autocapitalize="off"
                     autocomplete="off"
-                    readonly=flag(move || !page.is_ready.get())
-                    prop:value=move || page.text.get()
+                    readonly=flag(move || !is_ready.get())
+                    prop:value=move || text.get()
                     on:input=move |event| edit(event_target_value(&event))
                     on:keydown=on_key
                 ></textarea>
@@ -182,7 +203,7 @@ fn error(page: Playground) -> AnyView {
             let (line, column) = (failure.line.unwrap_or(1), failure.column.unwrap_or(1));
             let go = Button::new("sql-go-to-error", words::GO_TO_ERROR)
                 .with_id()
-                .on_press(move || go_to(line, column));
+                .on_press(move || go_to(FIELD, line, column));
             view! { <div class="sql-row sql-error"><p data-testid=ERROR>{failure.detail}</p>{go}</div> }
                 .into_any()
         })
@@ -206,8 +227,8 @@ fn offer_sections(page: Playground) -> AnyView {
 }
 
 /// Puts the caret at a line and a column, both counted in characters from 1.
-fn go_to(line: usize, column: usize) {
-    let Some(field) = browser::element::<HtmlTextAreaElement>(FIELD) else { return };
+pub fn go_to(field: &str, line: usize, column: usize) {
+    let Some(field) = browser::element::<HtmlTextAreaElement>(field) else { return };
     let value = field.value();
     let mut lines = value.split_inclusive('\n');
     let before: usize =

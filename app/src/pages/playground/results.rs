@@ -65,7 +65,7 @@ pub fn panel(page: Playground) -> AnyView {
     .into_any()
 }
 
-fn show_banner(Banner { kind, title, sentences, cause }: Banner) -> AnyView {
+pub fn show_banner(Banner { kind, title, sentences, cause }: Banner) -> AnyView {
     let paragraph = |sentence: String| match kind {
         "error" => view! { <p>{notes::with_code(&sentence)}</p> }.into_any(),
         _ => view! { <p>{sentence}</p> }.into_any(),
@@ -89,7 +89,7 @@ fn tone(title: &str) -> Option<&'static str> {
     (title == words::HOLDS_WITH_ERROR).then_some("warning")
 }
 
-fn of_failure(failure: &Failure) -> Banner {
+pub fn of_failure(failure: &Failure) -> Banner {
     let (kind, title) = if failure.line.is_some() {
         ("bad-script", words::SCRIPT_ERROR)
     } else {
@@ -98,7 +98,7 @@ fn of_failure(failure: &Failure) -> Banner {
     Banner::new(kind, title, vec![failure.detail.clone()])
 }
 
-fn of_report(shown: &Shown) -> Banner {
+pub fn of_report(shown: &Shown) -> Banner {
     let Some(checked) = &shown.search else { return manual::banner(shown) };
     let Report { runs, server, broken_runs, verdict, .. } = &checked.report;
     let error = checked.error_example.as_ref().map(|example| words::can_fail(&example.headline()));

@@ -1,0 +1,29 @@
+//! Calls the routes under `/api/v1/exercises`.
+
+use script_report::Played;
+use script_report::exercise::{About, Grade};
+use serde::Serialize;
+
+use super::transport::{Failure, Method, call, json};
+
+const EXERCISES: &str = "/api/v1/exercises";
+
+pub async fn about(name: &str) -> Result<About, Failure> {
+    call(Method::Get, &format!("{EXERCISES}/{name}"), None).await?.parse()
+}
+
+pub async fn play(name: &str, choices: &[usize]) -> Result<Played, Failure> {
+    #[derive(Serialize)]
+    struct Body<'a> {
+        choices: &'a [usize],
+    }
+    call(Method::Post, &format!("{EXERCISES}/{name}/play"), json(&Body { choices })).await?.parse()
+}
+
+pub async fn attempt(name: &str, sql: &str) -> Result<Grade, Failure> {
+    #[derive(Serialize)]
+    struct Body<'a> {
+        sql: &'a str,
+    }
+    call(Method::Post, &format!("{EXERCISES}/{name}/attempts"), json(&Body { sql })).await?.parse()
+}

@@ -1,0 +1,150 @@
+//! Renders the list of exercises, and an exercise's page: break the handler, then fix it.
+
+mod breaking;
+mod fixing;
+mod given;
+mod result;
+mod state;
+
+use leptos::prelude::*;
+use script_report::exercise::About;
+
+use self::breaking::Breaking;
+use self::fixing::Fixing;
+use self::given::Given;
+use self::state::Exercise;
+use super::frame::set_title;
+use super::lost::Lost;
+use super::outline::{self, ExerciseLink};
+use super::playground::notes;
+use super::subpage::EXERCISES;
+use crate::parts::widgets::Button;
+use crate::platform::browser::{self, StoredList};
+use crate::words::exercises as words;
+
+/// Renders all exercises, with this browser's progress.
+pub(crate) fn list() -> AnyView {
+    set_title(|| crate::words::titled(words::TITLE));
+    let (exercises, stored) = (outline::exercises(), RwSignal::new(Vec::new()));
+    Effect::new(move || stored.set(browser::load_list(StoredList::Solved)));
+    let keys: Vec<String> = exercises.iter().map(|exercise| outline::solved_key(&exercise.name)).collect();
+    let progress = move || {
+        words::progress(
+            stored.with(|stored| keys.iter().filter(|key| stored.contains(key)).count()),
+            keys.len(),
+        )
+    };
+    let card = |exercise: ExerciseLink| {
+        let (key, address) = (outline::solved_key(&exercise.name), exercise.address());
+        let is_solved = move || stored.with(|stored| stored.contains(&key));
+        view! {
+            <li class="panel" data-testid=format!("exercise-{}", exercise.name)>
+                <h2><a href=address>{exercise.title}</a></h2>
+                <p>{exercise.summary}</p>
+                <p class="quiet">
+                    <span>{exercise.database}</span>
+                    <Show when=is_solved><b>{words::SOLVED}{words::DONE}</b></Show>
+                </p>
+            </li>
+        }
+    };
+    let cards = exercises.into_iter().map(card).collect_view();
+    view! {
+        <div class="playground exercises" data-testid="exercises">
+            <header class="sql-head">
+                <h1>{words::TITLE}</h1>
+                <p data-testid="exercises-progress">{progress}</p>
+            </header>
+            <p>{words::INTRODUCTION}</p>
+            <ol class="exercise-cards">{cards}</ol>
+        </div>
+    }
+    .into_any()
+}
+
+/// Renders the exercise with this name, or an error page.
+pub(crate) fn show(name: &str) -> AnyView {
+    let all = outline::exercises();
+    let Some(index) = all.iter().position(|exercise| exercise.name == name) else {
+        return view! { <Lost title=words::UNKNOWN sentence=words::unknown(name) status=404 /> }.into_any();
+    };
+    let ExerciseLink { title, summary, .. } = all[index].clone();
+    set_title(|| crate::words::titled(&title));
+    let page = Exercise::new(name, all.get(index + 1).cloned());
+    Effect::new(move || untrack(|| page.open()));
+    let body = move || match (page.about.get(), page.load_failure.get()) {
+        (Some(about), _) => view! { <Body page about /> }.into_any(),
+        (None, Some(failure)) => {
+            let retry = Button::new("exercise-reload", words::TRY_AGAIN).on_press(move || page.open());
+            view! { <div class="sql-row" role="alert">{notes::note("exercise-failure", &failure.detail)}{retry}</div> }
+                .into_any()
+        }
+        (None, None) => view! { <p class="quiet exercise-loading">{words::LOADING}</p> }.into_any(),
+    };
+    view! {
+        <div
+            class="playground exercise"
+            data-testid="exercise"
+            data-phase=move || page.phase()
+            data-solved=move || page.is_solved.get().to_string()
+        >
+            <header class="sql-head">
+                <h1>{title}</h1>
+                <a href=EXERCISES>{words::place(index + 1, all.len())}</a>
+                <p class="exercise-summary">{summary}</p>
+            </header>
+            <div class="sql-no-script">{notes::note("sql-no-script", words::NO_SCRIPT)}</div>
+            {body}
+        </div>
+    }
+    .into_any()
+}
+
+#[component]
+fn Body(page: Exercise, about: About) -> impl IntoView {
+    let task = notes::with_code(&about.task);
+    let about = StoredValue::new(about);
+    let is_fixing = Memo::new(move |_| page.saved.with(|saved| saved.is_fixing));
+    let tab = move |testid: &'static str, label: &'static str, fixes: bool, is_done: Signal<bool>| {
+        view! {
+            <button
+                type="button"
+                id=testid
+                data-testid=testid
+                aria-pressed=move || (is_fixing.get() == fixes).to_string()
+                on:click=move |_| page.save(|saved| saved.is_fixing = fixes)
+            >
+                {label}
+                {move || is_done.get().then_some(words::DONE)}
+            </button>
+        }
+    };
+    let has_broken = Signal::derive(move || page.saved.with(|saved| saved.has_broken));
+    let unavailable = move || {
+        page.unavailable.get().map(|reason| {
+            view! {
+                <p class="sql-note" data-testid="exercise-unavailable">
+                    {words::NEEDS_POSTGRES}" "{notes::with_code(&reason)}" "
+                    <a href=EXERCISES>{words::SQLITE_INSTEAD}</a>
+                </p>
+            }
+        })
+    };
+    let part = move || {
+        if is_fixing.get() {
+            view! { <Fixing page about /> }.into_any()
+        } else {
+            view! { <Breaking page about /> }.into_any()
+        }
+    };
+    view! {
+        <p class="exercise-task" data-testid="exercise-task">{task}</p>
+        {unavailable}
+        <div class="exercise-tabs" role="group" aria-label=words::PARTS>
+            {tab("exercise-tab-break", words::BREAK, false, has_broken)}
+            {tab(fixing::TAB, words::FIX, true, page.is_solved.into())}
+        </div>
+        {part}
+        <Given about />
+    }
+}

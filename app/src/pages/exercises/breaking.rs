@@ -1,0 +1,147 @@
+//! Lets the learner order the starter's statements until an invariant fails.
+
+use leptos::prelude::*;
+use script_report::Verdict;
+use script_report::exercise::About;
+
+use super::state::Exercise;
+use super::{fixing, given};
+use crate::pages::playground::results::{self, Banner};
+use crate::pages::playground::shown::Shown;
+use crate::pages::playground::{ending, highlight, manual, trace};
+use crate::parts::widgets::Button;
+use crate::platform::browser;
+use crate::platform::reactive::{flag, text};
+use crate::words::{exercises as words, playground as playground_words};
+
+#[component]
+pub fn Breaking(page: Exercise, about: StoredValue<About>) -> impl IntoView {
+    let handler = move || {
+        let line = page.played.get().and_then(|played| Some(played.interleaving.steps.last()?.line));
+        about.with_value(|about| {
+            highlight::html(about.starter.trim_end(), line.map(|line| (line, "is-current")))
+        })
+    };
+    let after = about.with_value(|about| fixing::after(&about.after));
+    let sessions =
+        Memo::new(move |_| page.played.get().map(|played| played.sessions.clone()).unwrap_or_default());
+    let buttons = move || {
+        let button = |(index, name): (usize, String)| view! { <Session page about index name /> };
+        sessions.get().into_iter().enumerate().map(button).collect_view()
+    };
+    let steps = move || {
+        let played = page.played.get().filter(|played| !played.interleaving.steps.is_empty())?;
+        Some(trace::steps(&played, played.interleaving.steps.len(), true, fits_lanes(&played)))
+    };
+    let latest = move || {
+        let played = page.played.get().filter(|played| played.verdict.is_none())?;
+        Some(trace::summary(&played, played.interleaving.steps.len())).filter(|summary| !summary.is_empty())
+    };
+    let verdict = move || match page.play_failure.get() {
+        Some(failure) => Some(results::show_banner(results::of_failure(&failure))),
+        None => banner(&*page.played.get()?).map(results::show_banner),
+    };
+    let others = about.with_value(|about| {
+        about.state.others.iter().map(|other| given::folded(other.title.clone(), &other.sql)).collect_view()
+    });
+    view! {
+        <div class="sql-columns">
+            <section class="panel exercise-part">
+                <h2>{words::HANDLER}</h2>
+                <div class="exercise-code" data-testid="exercise-starter" inner_html=handler></div>
+                {after}
+                {others}
+            </section>
+            <section class="panel exercise-part" hidden=move || page.unavailable.with(Option::is_some)>
+                <h2>{words::CHOOSE}</h2>
+                <div class="exercise-sessions" role="group" aria-label=playground_words::CHOOSE>{buttons}</div>
+                <p class="exercise-latest" role="status" data-testid="exercise-latest">{latest}</p>
+                <div role="status">{verdict}</div>
+                <Controls page />
+                <Show when=move || page.played.get().is_none_or(|played| played.verdict.is_none())>
+                    <p class="quiet">{words::HOW_TO_STEP}</p>
+                </Show>
+                {steps}
+                {move || page.played.get().map(|played| ending::show(&played))}
+            </section>
+        </div>
+    }
+}
+
+/// Whether the window has room for a column for each session.
+pub fn fits_lanes(shown: &Shown) -> bool {
+    const WIDE_MIN: f64 = 640.0;
+    shown.sessions.len() <= 2 || browser::width() >= WIDE_MIN
+}
+
+/// None while a session can still move.
+fn banner(played: &Shown) -> Option<Banner> {
+    Some(match played.verdict? {
+        Verdict::Broken => Banner { title: words::BROKE, ..manual::banner(played) },
+        Verdict::Holds => Banner::new("held", words::HELD, vec![words::HELD_ADVICE.to_owned()]),
+        Verdict::Undecided => manual::banner(played),
+    })
+}
+
+/// Plays the interleaving again with changed choices.
+fn replay(page: Exercise, change: impl FnOnce(&mut Vec<usize>)) {
+    let mut choices = page.saved.with_untracked(|saved| saved.choices.clone());
+    change(&mut choices);
+    page.play(choices);
+}
+
+#[component]
+fn Session(page: Exercise, about: StoredValue<About>, index: usize, name: String) -> impl IntoView {
+    let inputs = about.with_value(|about| {
+        about
+            .state
+            .requests
+            .iter()
+            .find(|request| request.session == name)
+            .map(|request| request.inputs.clone())
+    });
+    let can_move = move || page.played.get().is_some_and(|played| played.interleaving.next.contains(&index));
+    let testid = format!("exercise-step-{name}");
+    let label = text(move || {
+        let waits = |played: &Shown| {
+            played.interleaving.steps.iter().any(|step| step.session == name && !step.finished)
+        };
+        playground_words::session_button(
+            &name,
+            can_move(),
+            page.played.get().is_some_and(|played| waits(&played)),
+        )
+    });
+    let button = Button::changing(&testid, label)
+        .primary()
+        .with_id()
+        .enabled(flag(move || can_move() && !page.is_playing.get()))
+        .on_press(move || replay(page, |choices| choices.push(index)));
+    view! { <div data-lane=(index % 4).to_string()>{button}<code>{inputs}</code></div> }
+}
+
+#[component]
+fn Controls(page: Exercise) -> impl IntoView {
+    let can_undo = flag(move || !page.is_playing.get() && page.saved.with(|saved| !saved.choices.is_empty()));
+    let undo = Button::new("exercise-undo", playground_words::UNDO)
+        .enabled(can_undo.clone())
+        .on_press(move || replay(page, |choices| _ = choices.pop()));
+    let restart = Button::new("exercise-restart", playground_words::RESTART)
+        .enabled(can_undo)
+        .on_press(move || replay(page, Vec::clear));
+    let next = move || {
+        if page.played.with(Option::is_none) && page.play_failure.with(Option::is_some) {
+            return Some(
+                Button::new("exercise-replay", words::TRY_AGAIN).on_press(move || replay(page, |_| ())),
+            );
+        }
+        let go = move || {
+            page.save(|saved| saved.is_fixing = true);
+            browser::move_keyboard_focus(fixing::TAB);
+            browser::scroll_soon(fixing::TAB, false);
+        };
+        let is_broken = page.played.get()?.verdict == Some(Verdict::Broken);
+        is_broken.then(|| Button::new("exercise-go-fix", words::GO_FIX).primary().on_press(go))
+    };
+    view! { <div class="sql-row">{undo}{restart}{next}</div> }
+}

@@ -1,0 +1,147 @@
+//! Shows the result of an attempt: a counterexample, the reasons for an undecided check, or the right answers.
+
+use leptos::prelude::*;
+use script_report::exercise::{About, Grade, State, TitledSql};
+use script_report::{ERROR_INVARIANT, Verdict};
+
+use super::breaking::fits_lanes;
+use super::given;
+use super::state::Exercise;
+use crate::client::transport::Failure;
+use crate::pages::playground::shown::Shown;
+use crate::pages::playground::{ending, notes, trace};
+use crate::words::{exercises as words, playground as playground_words};
+
+/// The id of the panel.
+pub const PANEL: &str = "exercise-result";
+
+#[component]
+pub fn Outcome(page: Exercise, about: StoredValue<About>) -> impl IntoView {
+    let (states, database) = about.with_value(|about| (about.states, about.database.title()));
+    let verdict = move || match page.attempt.get().as_ref().map(|attempt| &attempt.result) {
+        Some(Ok(grade)) => of_grade(grade, states),
+        Some(Err(failure)) => of_failure(failure),
+        None if page.is_solved.get() => banner("none", words::RESULT, vec![words::SOLVED_BEFORE.to_owned()]),
+        None => banner("none", words::RESULT, vec![words::how_it_is_checked(states, database)]),
+    };
+    let details = move || {
+        let attempt = page.attempt.get()?;
+        let grade = attempt.result.as_ref().ok()?;
+        Some(if grade.solved { answers(page, about, grade) } else { counterexample(grade) })
+    };
+    view! {
+        <section class="panel sql-result" id=PANEL aria-label=words::RESULT>
+            <Show when=move || page.is_stale()>{notes::note("exercise-stale", words::STALE)}</Show>
+            <div role="status">{verdict}</div>
+            {details}
+        </section>
+    }
+}
+
+fn banner(kind: &'static str, title: &'static str, sentences: Vec<String>) -> AnyView {
+    let sentences =
+        sentences.iter().map(|sentence| view! { <p>{notes::with_code(sentence)}</p> }).collect_view();
+    let tone = match kind {
+        "solved" => Some("good"),
+        "undecided" => Some("warning"),
+        _ => None,
+    };
+    view! {
+        <div class="sql-verdict" data-testid="exercise-verdict" data-verdict=kind data-tone=tone>
+            <h2>{title}</h2>
+            {sentences}
+        </div>
+    }
+    .into_any()
+}
+
+fn of_failure(failure: &Failure) -> AnyView {
+    let (kind, title) = match failure.line {
+        Some(_) => ("bad-script", words::DOES_NOT_RUN),
+        None => ("error", playground_words::NO_RESULT),
+    };
+    banner(kind, title, vec![failure.detail.clone()])
+}
+
+fn of_grade(grade: &Grade, states: usize) -> AnyView {
+    let (checked, report) = (&grade.report, &grade.report.report);
+    if grade.solved {
+        return banner(
+            "solved",
+            words::SOLVED,
+            vec![words::holds(grade.interleavings, states, &report.server)],
+        );
+    }
+    let state = words::in_state(&grade.state.name);
+    if report.verdict != Verdict::Broken {
+        let reason = checked.unfinished.as_ref().map(|unfinished| words::incomplete(&unfinished.reason));
+        let doubts = checked.doubts.iter().map(|doubt| words::doubt(doubt.line, &doubt.message));
+        let sentences =
+            [words::UNDECIDED_NOTE.to_owned()].into_iter().chain(reason).chain(doubts).chain([state]);
+        return banner("undecided", words::UNDECIDED, sentences.collect());
+    }
+    let names: Vec<String> =
+        report.broken_invariants.iter().filter(|name| *name != ERROR_INVARIANT).cloned().collect();
+    let violated = (!names.is_empty()).then(|| playground_words::violated(&names));
+    let cause = checked
+        .explanation
+        .as_ref()
+        .and_then(|explanation| Some(explanation.cause.as_ref()?.sentence.clone()));
+    // A session whose last step failed has not caught the error.
+    let errors = report.sessions.iter().filter_map(|session| {
+        let last = report.counterexample.iter().rfind(|step| step.session == *session)?;
+        Some(words::failed(session, &last.error.as_ref()?.message))
+    });
+    let mut sentences: Vec<String> = violated.into_iter().chain(cause).chain(errors.take(1)).collect();
+    if sentences.is_empty() {
+        sentences.push(playground_words::ERROR_BROKEN.to_owned());
+    }
+    banner("broken", words::NOT_SOLVED, sentences)
+}
+
+fn counterexample(grade: &Grade) -> AnyView {
+    let shown = Shown::from(grade.report.clone());
+    let count = shown.interleaving.steps.len();
+    if count == 0 {
+        return ().into_any();
+    }
+    let State { name, rows, requests, .. } = grade.state.clone();
+    let requests = requests.into_iter().filter(|request| !request.inputs.is_empty());
+    let requests =
+        requests.map(|request| view! { <li><b>{request.session}</b>" "<code>{request.inputs}</code></li> });
+    view! {
+        <h3>{words::START}": "{name}</h3>
+        {(!rows.is_empty()).then(|| given::code(&rows))}
+        <ul class="exercise-requests">{requests.collect_view()}</ul>
+        <h3>{words::COUNTEREXAMPLE}</h3>
+        {trace::steps(&shown, count, false, fits_lanes(&shown))}
+        {ending::show(&shown)}
+    }
+    .into_any()
+}
+
+fn answers(page: Exercise, about: StoredValue<About>, grade: &Grade) -> AnyView {
+    let is_warning = grade.may_need_sqlite;
+    let caveat = grade.caveat.as_deref().or(is_warning.then_some(words::SINGLE_WRITER)).map(|caveat| {
+        view! {
+            <p class={if is_warning { "sql-note" } else { "quiet" }} data-testid="exercise-caveat">
+                {is_warning.then(|| view! { <b>{words::MAY_NEED_SQLITE}</b> })}
+                {notes::with_code(caveat)}
+            </p>
+        }
+    });
+    let answer = |answer: &TitledSql| view! { <h4>{answer.title.clone()}</h4>{given::code(&answer.sql)} };
+    let answers = grade.answers.iter().map(answer).collect_view();
+    let next = page.next.get_value().map(|next| {
+        view! { <a class="button primary" href=next.address() data-testid="exercise-next">{words::next(&next.title)}</a> }
+    });
+    let recipe = about.with_value(|about| about.recipe.clone()).map(|recipe| {
+        view! { <a class="button" href=format!("/recipes/{recipe}") data-testid="exercise-recipe">{words::RECIPE}</a> }
+    });
+    view! {
+        {caveat}
+        <div class="sql-row">{next}{recipe}</div>
+        <div class="sql-block" data-testid="exercise-answers"><h3>{words::ANSWERS}</h3>{answers}</div>
+    }
+    .into_any()
+}

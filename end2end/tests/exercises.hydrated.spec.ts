@@ -1,0 +1,117 @@
+// Exercises: break the handler, fix it, and find the work again after a reload.
+import { AxeBuilder } from '@axe-core/playwright';
+import type { Page } from '@playwright/test';
+import { expect, test, type Lab } from './lab.js';
+
+const WCAG: string[] = ['wcag2a', 'wcag2aa', 'wcag21a', 'wcag21aa', 'wcag22aa'];
+const FIX: string = 'update account set balance = balance + :amount where id = :account;';
+
+async function isReady(lab: Lab): Promise<void> {
+  await expect(lab.at('exercise')).toHaveAttribute('data-phase', 'ready');
+}
+
+async function open(lab: Lab, address: string): Promise<void> {
+  await lab.open(address);
+  await isReady(lab);
+}
+
+async function reload(lab: Lab): Promise<void> {
+  await lab.page.reload();
+  await lab.isAwake();
+  await isReady(lab);
+}
+
+async function step(lab: Lab, ...sessions: string[]): Promise<void> {
+  for (const session of sessions) {
+    await lab.at(`exercise-step-${session}`).click();
+    await isReady(lab);
+  }
+}
+
+async function check(lab: Lab, sql: string, verdict: string): Promise<void> {
+  await lab.at('exercise-sql').fill(sql);
+  await lab.at('exercise-check').click();
+  await isReady(lab);
+  await expect(lab.at('exercise-verdict')).toHaveAttribute('data-verdict', verdict);
+}
+
+async function violations(page: Page): Promise<string[]> {
+  const found = await new AxeBuilder({ page }).withTags(WCAG).analyze();
+  return found.violations.flatMap(({ id, nodes }) => nodes.map(({ target }) => `${id}: ${target.join(' ')}`));
+}
+
+test('a learner breaks the handler, fixes it, and keeps the progress', async ({ lab }) => {
+  await open(lab, '/exercises/lost-update');
+  await step(lab, 'alice', 'alice', 'alice', 'bob', 'bob', 'bob');
+  await expect(lab.at('sql-verdict')).toHaveAttribute('data-verdict', 'held');
+  await lab.at('exercise-restart').click();
+  await isReady(lab);
+  await step(lab, 'alice', 'bob');
+  await reload(lab);
+  await expect(lab.at('exercise-latest')).toContainText('Step 2, bob');
+  await step(lab, 'alice', 'alice', 'bob', 'bob');
+  await expect(lab.at('sql-verdict')).toHaveAttribute('data-verdict', 'broken');
+  await expect(lab.at('sql-ending')).toContainText('balance = 120, expected = 130');
+
+  await lab.at('exercise-go-fix').click();
+  await check(lab, `${FIX.slice(0, -1)} and balance = 100;`, 'broken');
+  await expect(lab.at('sql-lanes')).toContainText('0 rows');
+  await expect(lab.at('exercise-answers')).toHaveCount(0);
+  await lab.at('exercise-hint').click();
+  await expect(lab.at('exercise-hints').locator('li')).toHaveCount(1);
+
+  await check(lab, FIX, 'solved');
+  await expect(lab.at('exercise-verdict')).toContainText(/holds in all \d+ interleavings/);
+  await expect(lab.at('exercise-answers').locator('h4')).toHaveCount(3);
+  await expect(lab.at('exercise-recipe')).toHaveAttribute('href', '/recipes/row-locks');
+  expect(await violations(lab.page)).toEqual([]);
+
+  await reload(lab);
+  await expect(lab.at('exercise')).toHaveAttribute('data-solved', 'true');
+  await expect(lab.at('exercise-sql')).toHaveValue(FIX);
+  await expect(lab.at('exercise-hints').locator('li')).toHaveCount(1);
+  await lab.open('/exercises');
+  await expect(lab.at('exercises-progress')).toHaveText('1 of 11 solved');
+  await expect(lab.at('exercise-lost-update')).toContainText('Solved');
+});
+
+test('bad or undecided SQL is explained, stays text, and is kept', async ({ lab }) => {
+  lab.watch.allow(/status of 422/);
+  await open(lab, '/exercises/lost-update#fix');
+  const bad: string = 'select 1;\nselect * from "<img src=x>";';
+  await check(lab, bad, 'bad-script');
+  await expect(lab.at('sql-error')).toContainText(/Line 2.*<img src=x>/);
+  await expect(lab.at('exercise').locator('img')).toHaveCount(0);
+  await lab.at('exercise-reset').click();
+  await expect(lab.at('exercise-sql')).toHaveValue(/^select balance/);
+  await lab.at('exercise-reset').click();
+  await expect(lab.at('exercise-sql')).toHaveValue(bad);
+
+  await check(lab, `${FIX}\nselect id from account order by random() limit 1;`, 'undecided');
+  await expect(lab.at('exercise-verdict')).toContainText('Line 2');
+  await expect(lab.at('exercise')).toHaveAttribute('data-solved', 'false');
+
+  const locked: string = `begin immediate;\nselect balance from account where id = :account \\gset
+update account set balance = :balance + :amount where id = :account;\ncommit;`;
+  await check(lab, locked, 'solved');
+  await expect(lab.at('exercise-caveat')).toContainText('may work only on SQLite');
+});
+
+test.describe('on a phone', () => {
+  test.use({ viewport: { width: 390, height: 844 }, hasTouch: true, isMobile: true });
+
+  test('a deadlock fits the screen, and the result comes into view', async ({ lab }) => {
+    await open(lab, '/exercises/deadlock');
+    await step(lab, 'alice', 'alice', 'bob', 'bob', 'alice');
+    await expect(lab.at('exercise-step-alice')).toHaveText('alice is waiting');
+    expect(await violations(lab.page)).toEqual([]);
+
+    await lab.at('exercise-tab-fix').click();
+    await lab.at('exercise-sql').fill('select 1 as n ');
+    await lab.page.getByRole('button', { name: '\\gset', exact: true }).tap();
+    await expect(lab.at('exercise-sql')).toHaveValue('select 1 as n \\gset');
+    await check(lab, 'select 1;', 'broken');
+    await expect(lab.at('exercise-verdict')).toBeInViewport();
+    expect(await lab.page.evaluate((): number => document.documentElement.scrollWidth)).toBe(390);
+  });
+});
