@@ -96,7 +96,9 @@ pub fn board(shop: Shop) -> AnyView {
     };
     let stock = move || {
         let (sale, left) = shop.sale.get().zip(shop.tickets_left.get())?;
-        (sale.sold + left > sale.tickets).then(|| words::wrong_stock(left))
+        // A restock also leaves more than expected, so the audit must agree.
+        let has_lost = shop.sample.with(|sample| sample.anomalies.lost_updates > 0);
+        (has_lost && sale.sold + left > sale.tickets).then(|| words::wrong_stock(left))
     };
     view! {
         <div class="dash-board" class:is-oversold=flag(move || is_oversold(shop))>
