@@ -95,8 +95,9 @@ impl Library {
                 ));
             }
             let text = text_file::read(&path, FILE_BYTES_MAX).map_err(|error| format!("{shown} {error}."))?;
-            let parsed =
-                file::parse(&name, &text).map_err(|error| located(&path, error.line, &error.message))?;
+            let parsed = file::parse(&name, &text)
+                .and_then(file::check_scripts)
+                .map_err(|error| located(&path, error.line, &error.message))?;
             let exercise = Exercise { path: Some(path.clone()), ..parsed };
             match library.0.iter_mut().find(|known| known.about.name == name) {
                 Some(Exercise { path: Some(other), .. }) => {

@@ -82,7 +82,7 @@ pub struct Request {
     pub inputs: Vec<(String, String)>,
 }
 
-/// Reads an exercise, and parses the script of each starting state. The SQL itself is checked when it runs.
+/// Reads an exercise's sections.
 pub fn parse(name: &str, text: &str) -> Result<Exercise, ScriptError> {
     let text = text.trim_start_matches('\u{feff}').replace("\r\n", "\n").replace('\r', "\n");
     let (mut exercise, mut seen) = (Exercise::default(), Vec::new());
@@ -102,6 +102,11 @@ pub fn parse(name: &str, text: &str) -> Result<Exercise, ScriptError> {
     }
     exercise.check_states()?;
     exercise.complete();
+    Ok(exercise)
+}
+
+/// Parses the script of each handler on each starting state. The SQL itself is checked when it runs.
+pub fn check_scripts(exercise: Exercise) -> Result<Exercise, ScriptError> {
     for block in [&exercise.starter].into_iter().chain(&exercise.answers).chain(&exercise.wrong) {
         let handler = exercise.own_handler(block)?;
         for state in &exercise.states {

@@ -84,8 +84,10 @@ async fn only_answers_marked_sqlite_only_fail_on_postgres() {
         let library = Library::with_folder(&folder.0).unwrap();
         for (title, sql) in sections(name, "answer") {
             let grade = grade(&library, name, &sql.replace("begin immediate", "begin")).await.unwrap();
-            let expected = if title.ends_with(SQLITE_ONLY) { Verdict::Broken } else { Verdict::Holds };
-            assert_eq!(grade.report.report.verdict, expected, "{name}, {title}: {grade:#?}");
+            let report = grade.report.report;
+            // Three sessions can leave a search undecided, since PostgreSQL chooses which waiter wakes first.
+            let is_broken = report.verdict == Verdict::Broken;
+            assert_eq!(is_broken, title.ends_with(SQLITE_ONLY), "{name}, {title}: {report:#?}");
         }
     }
 }
