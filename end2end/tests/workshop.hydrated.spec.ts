@@ -160,10 +160,9 @@ async function check(phone: Page, verdict: string): Promise<void> {
 }
 
 async function solve(room: Room, link: string): Promise<void> {
-  await room.everyone(async (phone) => {
-    await write(phone, link, fix(link, 'answer'));
-    await check(phone, 'solved');
-  });
+  await room.everyone((phone) => write(phone, link, fix(link, 'answer')));
+  // A check has a time limit, which five at once could reach on a busy machine.
+  for (const phone of room.guests) await check(phone, 'solved');
   await expect(room.projector.getByTestId('room-headline')).toHaveText(`${room.guests.length} of ${room.guests.length} solved`);
 }
 

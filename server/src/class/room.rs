@@ -75,8 +75,12 @@ async fn room(
     };
     let body = view! {
         <div class="desk">
-            <div>{guests::overview(&state)}<div class="stop">{talk::current_notes(&state)}</div></div>
-            <div>{join_instructions(&state, share, &headers, "/")}{controls.into_any()}</div>
+            <div>{guests::overview(&state)}</div>
+            <div>
+                <div class="stop">{talk::current_notes(&state)}</div>
+                {join_instructions(&state, share, &headers, "/")}
+                {controls.into_any()}
+            </div>
         </div>
         {talk::keys(&layout)}
     };

@@ -42,10 +42,11 @@ const TALK: &str = "/talk";
 /// The pages that have a presentation mode.
 const PRESENTABLE_PAGES: [&str; 4] = ["/labs/", "/runs/", "/compare?", "/dashboard"];
 /// The top-level pages, without the slash.
-const PAGES: [&str; 18] = [
+const PAGES: [&str; 19] = [
     "",
     "dashboard",
     "sql",
+    "services",
     "symptoms",
     "recipes",
     "search",
