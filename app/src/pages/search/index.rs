@@ -122,7 +122,8 @@ pub fn documents(catalog: &Catalog) -> Vec<Document> {
 /// The documents of the server's exercises.
 pub(super) fn exercises() -> impl Iterator<Item = Document> {
     outline::exercises().into_iter().map(|exercise| Document {
-        body: [words::EXERCISE, &exercise.name].join(" "),
+        names: vec![exercise.name.replace('-', " ")],
+        body: words::EXERCISE.to_owned(),
         ..document(words::EXERCISE, &exercise.title, &exercise.summary, exercise.address())
     })
 }
