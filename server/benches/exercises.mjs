@@ -34,7 +34,7 @@ async function credentials(server) {
   let printed = '';
   server.stdout.on('data', (chunk) => (printed += chunk));
   for (const started = Date.now(); Date.now() - started < START_MS_MAX && server.exitCode === null; await sleep(20)) {
-    const [port, key, code] = [/127\.0\.0\.1:(\d+)/, /\/teach\/(\w+)/, /\/join\?code=([\w-]+)/].map((form) => form.exec(printed)?.[1]);
+    const [port, key, code] = [/127\.0\.0\.1:(\d+)/, /\/teach\/(\w+)/, /with the code (\w+)/].map((form) => form.exec(printed)?.[1]);
     if (port && key && code) return { url: `http://127.0.0.1:${port}`, key, code };
   }
   throw new Error(`the server did not start:\n${printed}`);
