@@ -1,0 +1,83 @@
+# shellcheck shell=bash
+# Sourced by ./dev: type-checks the example shop, and tests `interleave test` against it and other services.
+
+readonly SERVICES=server/service/tests
+readonly SERVICES_PYTHON=$TOOLS/services-python
+readonly TOOLKITS_PYTHON=$TOOLS/toolkits-python
+readonly SERVICES_NODE=(examples/typescript "$SERVICES/node")
+# Releases of django-oauth-toolkit, each with the oauthlib of its time.
+readonly TOOLKITS=(1.0.0:2.1.0 1.2.0:2.1.0 1.3.3:3.1.0)
+# A test mostly waits for its service.
+readonly SERVICE_TESTS_PER_CORE=2
+
+# need_requirements VENV FILE: creates the virtual environment, and installs the pinned packages unless it has them.
+need_requirements() {
+    local mark=$1/installed-for-${2//\//-}
+    if ! "$1/bin/python" -c 'import pip' 2>/dev/null; then
+        python3 -c 'import ensurepip' 2>/dev/null || install_packages "testing services" python3 python3-venv
+        python3 -c 'import sys; sys.exit(sys.version_info < (3, 11))' || fail "the services' tests need Python 3.11 or newer"
+        python3 -m venv --clear "$1"
+    fi
+    if cmp -s "$2" "$mark"; then return; fi
+    say "installing $2 into $1"
+    "$1/bin/pip" install --quiet --disable-pip-version-check --requirement "$2"
+    cp "$2" "$mark"
+}
+
+need_for_services() {
+    local folder
+    for folder in "${SERVICES_NODE[@]}"; do need_node_modules "$folder"; done
+    need_requirements "$SERVICES_PYTHON" "$SERVICES/requirements.txt"
+    # The example's own pins must be the ones that are tested.
+    "$SERVICES_PYTHON/bin/pip" install --quiet --disable-pip-version-check --no-index \
+        --requirement examples/python/requirements.txt
+}
+
+need_frameworks() {
+    local releases folder
+    need_node_modules "$SERVICES/full"
+    need_requirements "$SERVICES_PYTHON" "$SERVICES/full/requirements.txt"
+    need_requirements "$TOOLKITS_PYTHON" "$SERVICES/full/toolkit-requirements.txt"
+    for releases in "${TOOLKITS[@]}"; do
+        folder=$TOOLKITS_PYTHON/${releases%:*}
+        [ -d "$folder" ] || "$TOOLKITS_PYTHON/bin/pip" install --quiet --disable-pip-version-check --no-deps \
+            --target "$folder" "django-oauth-toolkit==${releases%:*}" "oauthlib==${releases#*:}"
+    done
+}
+
+check_service_types() {
+    local folder
+    for folder in "${SERVICES_NODE[@]}"; do npm --prefix "$folder" run --silent check; done
+    "$SERVICES_PYTHON/bin/mypy" --strict --no-error-summary --cache-dir "$SERVICES_PYTHON/mypy-cache" \
+        examples/python/*.py "$SERVICES"/*.py
+}
+
+# run_service_tests_in FOLDER
+run_service_tests_in() (
+    keep_in_memory
+    # shellcheck disable=SC2154 # ./dev sets `program`.
+    export INTERLEAVE_BIN=$program INTERLEAVE_TEST_TOOLKITS=$TOOLKITS_PYTHON
+    export PYTHONPATH=$PWD/$SERVICES PYTHONDONTWRITEBYTECODE=1
+    server/engine/throwaway-postgres.sh "$SERVICES_PYTHON/bin/unittest-parallel" --start-directory "$1" \
+        --level test --jobs $(($(nproc) * SERVICE_TESTS_PER_CORE))
+)
+
+# The program and the example sqlx_service must have been built.
+run_service_tests() {
+    npm --prefix "$SERVICES/node" run --silent build
+    run_service_tests_in "$SERVICES"
+    is_full_tier || return 0
+    need_frameworks
+    npm --prefix "$SERVICES/full" run --silent build
+    run_service_tests_in "$SERVICES/full"
+}
+
+test_services() {
+    need_cargo
+    step "packages" need_postgres
+    have openssl || install_packages "the tests' certificates" openssl
+    step "service packages" need_for_services
+    step "service types" check_service_types
+    step "program" compile_host --example sqlx_service
+    step "service tests" run_service_tests
+}
