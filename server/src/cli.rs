@@ -26,6 +26,8 @@ mod signals;
 mod single_line;
 mod soundness;
 mod table;
+mod temporary;
+mod test;
 
 use std::io::{ErrorKind, Write};
 use std::path::Path;
@@ -33,7 +35,7 @@ use std::process::ExitCode;
 use std::sync::OnceLock;
 
 pub use arguments::Cli;
-use arguments::Command;
+use arguments::{Command, EngineArguments};
 use exit::{Exit, Failure};
 pub use invocation::Invocation;
 use invocation::{Parsed, WorkshopArguments};
@@ -52,7 +54,8 @@ pub async fn main(cli: Cli) -> ExitCode {
 pub async fn invoke(Invocation(parsed): Invocation) -> ExitCode {
     signals::ignore_sigxfsz();
     let done = match parsed {
-        Parsed::Cli(cli, workshop) => run_command(*cli, workshop).await,
+        Parsed::Cli(cli, workshop) => run_with_engines(*cli, workshop).await,
+        Parsed::Test(arguments) => test::test(*arguments).await,
     };
     let exit = done.unwrap_or_else(|Failure { exit, sentence }| {
         warn(&sentence);
@@ -63,8 +66,35 @@ pub async fn invoke(Invocation(parsed): Invocation) -> ExitCode {
     Exit::Unwritten.into()
 }
 
-async fn run_command(cli: Cli, workshop: WorkshopArguments) -> Result<Exit, Failure> {
-    match cli.command.unwrap_or(Command::Serve(cli.serve)) {
+/// Runs a command beside the temporary PostgreSQL that it asks for, if any.
+async fn run_with_engines(cli: Cli, workshop: WorkshopArguments) -> Result<Exit, Failure> {
+    let mut command = cli.command.unwrap_or(Command::Serve(cli.serve));
+    let server = match engine_flags(&mut command) {
+        Some(flags) => temporary::provide(flags).await?,
+        None => None,
+    };
+    let done = run_command(command, workshop).await;
+    temporary::remove(server).await;
+    done
+}
+
+fn engine_flags(command: &mut Command) -> Option<&mut EngineArguments> {
+    Some(match command {
+        Command::Serve(arguments) | Command::Doctor(arguments) => &mut arguments.engines,
+        Command::Run(arguments) => &mut arguments.engines,
+        Command::Check(arguments) => &mut arguments.engines,
+        Command::Isolation(arguments) => &mut arguments.engines,
+        Command::Replay(arguments) => &mut arguments.engines,
+        Command::Catalog(arguments) => &mut arguments.engines,
+        Command::Matrix(arguments) => &mut arguments.engines,
+        Command::Explore(arguments) => &mut arguments.engines,
+        Command::Prove(arguments) => &mut arguments.engines,
+        Command::Judge(_) | Command::Completions { .. } => return None,
+    })
+}
+
+async fn run_command(command: Command, workshop: WorkshopArguments) -> Result<Exit, Failure> {
+    match command {
         Command::Serve(arguments) => serve::serve(arguments, workshop).await,
         Command::Run(arguments) => run::run(arguments).await,
         Command::Check(arguments) => check::check(arguments).await,

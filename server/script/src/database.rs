@@ -209,8 +209,12 @@ impl Scratch {
         let url = |url: &Option<String>| {
             url.clone().ok_or_else(|| {
                 let title = database.title();
+                let temporary = match database {
+                    Database::Postgres => ", or --engine postgres=temporary for a throw-away server",
+                    _ => "",
+                };
                 Failure::Engine(format!(
-                    "The script needs {title}; add --engine {database}={database}://user:password@host/database."
+                    "The script needs {title}; add --engine {database}={database}://user:password@host/database{temporary}."
                 ))
             })
         };
@@ -325,7 +329,7 @@ impl Scratch {
     }
 }
 
-async fn patiently<T>(work: impl Future<Output = Result<T, Failure>>) -> Result<T, Failure> {
+pub async fn patiently<T>(work: impl Future<Output = Result<T, Failure>>) -> Result<T, Failure> {
     tokio::time::timeout(ADMIN_TIMEOUT, work).await.unwrap_or_else(|_| {
         Err(Failure::Engine(format!("The database did not answer within {} s.", ADMIN_TIMEOUT.as_secs())))
     })

@@ -104,7 +104,8 @@ pub struct ServeArguments {
 #[derive(Debug, Args)]
 pub struct EngineArguments {
     /// An external engine, such as postgres=postgres://user:password@host/database. The names are postgres, nats,
-    /// zookeeper and, for SQL scripts, mysql. May be repeated; the environment variable takes a comma-separated list.
+    /// zookeeper and, for SQL scripts, mysql. postgres=temporary starts a throw-away server. May be repeated; the
+    /// environment variable takes a comma-separated list.
     #[arg(long = "engine", value_name = "NAME=URL", env = "INTERLEAVE_ENGINE", hide_env_values = true)]
     pub engine: Vec<String>,
 }
@@ -160,7 +161,7 @@ pub struct StatementArguments {
     pub statement_timeout: Duration,
 }
 
-fn seconds(text: &str) -> Result<Duration, String> {
+pub(super) fn seconds(text: &str) -> Result<Duration, String> {
     let seconds = text.parse().ok().filter(|seconds| (0.01..=86_400.0).contains(seconds));
     seconds.map(Duration::from_secs_f64).ok_or_else(|| "write a number of seconds from 0.01 to 86400".into())
 }

@@ -3,7 +3,7 @@
 pub(super) mod arguments;
 mod default_database;
 mod journal;
-mod summary;
+pub(super) mod summary;
 mod transcript;
 
 use std::path::Path;

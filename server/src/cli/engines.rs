@@ -60,7 +60,7 @@ impl Engines {
             if !POSTGRES_SCHEMES.iter().any(|scheme| url.starts_with(scheme)) {
                 let shown = masked(url);
                 return Err(Failure::usage(format!(
-                    "--engine postgres is {shown:?}; it must be a URL: {EXAMPLE}."
+                    "--engine postgres is {shown:?}; it must be `temporary` or a URL: {EXAMPLE}."
                 )));
             }
             if engines.postgres.replace(url.to_owned()).is_some() {
@@ -116,7 +116,7 @@ impl Engines {
 }
 
 /// Splits at the commas that start a new engine. URLs and passwords may contain other commas.
-fn split(list: &str) -> Vec<String> {
+pub(super) fn split(list: &str) -> Vec<String> {
     let pieces: Vec<&str> = list.split(',').collect();
     let mut parts: Vec<String> = Vec::new();
     for (index, piece) in pieces.iter().enumerate() {

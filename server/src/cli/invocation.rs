@@ -7,6 +7,10 @@ use std::path::PathBuf;
 use clap::{Args, CommandFactory, FromArgMatches};
 
 use super::Cli;
+use super::test::arguments::TestArguments;
+
+/// Lists `test` after `check` in the help.
+const TEST_DISPLAY_ORDER: usize = 2;
 
 /// A parsed command line.
 #[derive(Debug)]
@@ -15,6 +19,7 @@ pub struct Invocation(pub(super) Parsed);
 #[derive(Debug)]
 pub(super) enum Parsed {
     Cli(Box<Cli>, WorkshopArguments),
+    Test(Box<TestArguments>),
 }
 
 /// The flags of `serve` beside those of [`super::arguments::ServeArguments`].
@@ -34,6 +39,11 @@ impl Invocation {
     pub fn parse() -> Result<Self, clap::Error> {
         let mut command = command();
         let matches = command.try_get_matches_from_mut(std::env::args_os())?;
+        if let Some(("test", flags)) = matches.subcommand() {
+            let arguments =
+                TestArguments::from_arg_matches(flags).map_err(|error| error.format(&mut command))?;
+            return Ok(Self(Parsed::Test(Box::new(arguments))));
+        }
         let workshop = match matches.subcommand() {
             None => WorkshopArguments::from_arg_matches(&matches),
             Some(("serve", flags)) => WorkshopArguments::from_arg_matches(flags),
@@ -52,5 +62,6 @@ pub(super) fn command() -> clap::Command {
         let about = command.get_about().cloned().unwrap_or_default();
         WorkshopArguments::augment_args(command).about(about)
     };
-    with_workshop(Cli::command()).mut_subcommand("serve", with_workshop)
+    let test = TestArguments::augment_args(clap::Command::new("test")).display_order(TEST_DISPLAY_ORDER);
+    with_workshop(Cli::command()).mut_subcommand("serve", with_workshop).subcommand(test)
 }

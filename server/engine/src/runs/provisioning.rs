@@ -26,7 +26,8 @@ use crate::strategies::{RelayResource, Strategy};
 use crate::{Config, OpenError, StartError};
 
 /// The message for a PostgreSQL that is not configured.
-const POSTGRES_MISSING: &str = "PostgreSQL is not configured: start the program with --engine postgres=URL.";
+const POSTGRES_MISSING: &str = "PostgreSQL is not configured: start the program with --engine postgres=URL, or with \
+    --engine postgres=temporary for a throw-away server.";
 /// The message for a NATS that is not configured.
 const NATS_MISSING: &str = "NATS is not configured: start the program with --engine nats=nats://HOST:PORT.";
 /// The NATS ack timeout in a scheduled run. Its clock keeps running while the run's is stopped, so this only decides

@@ -19,7 +19,8 @@ pub fn check(statement: &Statement, database: Database) -> Result<(), ScriptErro
     if statement.kind == Kind::Other && LOG_PREFIX.is_match(&statement.sql) {
         return Err(statement.place.error(
             "this looks like a log, which does not say which value came from which read; \
-             write the statements alone, and pass values on with \\gset and :variables",
+             write the statements alone, and pass values on with \\gset and :variables, \
+             or let `interleave test` run the service that wrote the log",
         ));
     }
     if let Some(token) = unterminated(statement) {

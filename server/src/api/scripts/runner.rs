@@ -95,8 +95,12 @@ impl Runner {
         if url.is_some() {
             return Ok(());
         }
+        let temporary = match database {
+            Database::Postgres => ", or with `--engine postgres=temporary` for a throw-away server",
+            _ => "",
+        };
         let message = format!(
-            "This server has no {}. Start it with `--engine {database}={database}://user:password@host/database`.",
+            "This server has no {}. Start it with `--engine {database}={database}://user:password@host/database`{temporary}.",
             database.title()
         );
         Err(ApiError::EngineMissing(FieldError { field: "database".into(), message }))

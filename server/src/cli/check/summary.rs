@@ -105,7 +105,7 @@ pub(super) fn of_journal(journal: &Journal) -> String {
     format!("{heading}\n{}{}", steps(&journal.sessions, &journal.steps, None), final_state(ending, None))
 }
 
-fn steps(sessions: &[String], steps: &[Step], cause: Option<&Cause>) -> String {
+pub(in crate::cli) fn steps(sessions: &[String], steps: &[Step], cause: Option<&Cause>) -> String {
     let table = transcript::table(sessions, steps, cause.map_or(&[], |cause| &cause.steps));
     format!("\n{table}{}", if cause.is_some() { "* marks the steps of the cause.\n" } else { "" })
 }
@@ -130,7 +130,7 @@ fn final_state(ending: &Ending, explanation: Option<&Explanation>) -> String {
 }
 
 /// Empty tables share one line, since a pasted schema has many.
-fn tables(tables: Vec<&Table>) -> String {
+pub(in crate::cli) fn tables(tables: Vec<&Table>) -> String {
     let (empty, filled): (Vec<&Table>, Vec<&Table>) =
         tables.into_iter().partition(|table| table.rows.is_empty());
     let mut text = String::new();
@@ -151,6 +151,6 @@ fn tables(tables: Vec<&Table>) -> String {
     text
 }
 
-pub(super) fn counted(count: u64, noun: &str) -> String {
+pub(in crate::cli) fn counted(count: u64, noun: &str) -> String {
     format!("{count} {noun}{}", if count == 1 { "" } else { "s" })
 }

@@ -1,0 +1,163 @@
+//! `interleave test`: a user's own service under concurrent requests, reordered messages and crashes.
+
+pub(super) mod arguments;
+mod html;
+mod init;
+mod junit;
+mod outcome;
+mod project;
+mod reports;
+mod text;
+mod ui;
+
+use std::path::Path;
+use std::time::{Duration, Instant};
+
+use arguments::TestArguments;
+use engine::script::{self, Progress};
+use indicatif::{ProgressBar, ProgressStyle};
+use outcome::Outcome;
+use serde_json::Value;
+use service::{Options, TestFile, Tested};
+use tokio_util::sync::CancellationToken;
+
+use super::exit::{Exit, Failure};
+use super::{say, say_to_programs, shown, signals, temporary, warn};
+use crate::support::engines::Engines;
+
+const REDRAW_EVERY: Duration = Duration::from_millis(120);
+const BAR: &str = "{spinner} {prefix} [{bar:24}] {msg}, {elapsed}";
+const NO_POSTGRES: &str = "The test needs PostgreSQL; add --engine postgres=temporary for a throw-away server, or \
+    --engine postgres=postgres://user:password@host/database.";
+
+pub(super) async fn test(mut arguments: TestArguments) -> Result<Exit, Failure> {
+    if arguments.init {
+        return match arguments.files.as_slice() {
+            [path] => init::init(path),
+            _ => Err(Failure::usage("--init writes one file.")),
+        };
+    }
+    if arguments.ui {
+        return ui::serve(arguments).await;
+    }
+    reports::check_destinations(&arguments)?;
+    let files: Vec<_> = arguments.files.iter().map(|path| outcome::load(path)).collect();
+    let server = match files.iter().any(Result::is_ok) {
+        true => temporary::provide(&mut arguments.engines).await,
+        false => Ok(None),
+    };
+    let target = server.as_ref().map_err(Failure::clone).and_then(|_| Target::new(&arguments));
+    let outcomes = test_all(&arguments, files, &target).await;
+    temporary::remove(server.ok().flatten()).await;
+    Ok(conclude(&arguments, &outcomes))
+}
+
+/// The database on which tests run, and the limits of their searches.
+#[derive(Clone)]
+struct Target {
+    engines: Engines,
+    /// A signal cancels them, so that the processes end and the scratch database is dropped.
+    options: Options,
+}
+
+impl Target {
+    fn new(arguments: &TestArguments) -> Result<Self, Failure> {
+        let engines = Engines::read(&arguments.engines.engine)?;
+        let missing = || Failure { exit: Exit::NoEngine, sentence: NO_POSTGRES.into() };
+        let mut options =
+            Options::new(engines.postgres.clone().ok_or_else(missing)?, CancellationToken::new());
+        (options.preemptions, options.reduce) = (arguments.preemptions, !arguments.no_reduce);
+        (options.max_runs, options.max_time) = (arguments.max_runs, arguments.max_time);
+        signals::cancel(options.cancel.clone())?;
+        Ok(Self { engines, options })
+    }
+
+    /// The same target, with work that can be cancelled by itself.
+    fn child(&self) -> Self {
+        let mut child = self.clone();
+        child.options.cancel = self.options.cancel.child_token();
+        child
+    }
+
+    async fn test(
+        &self,
+        path: &Path,
+        file: &TestFile,
+        progress: impl FnMut(Progress) + Send + 'static,
+    ) -> Result<Tested, Failure> {
+        let options = self.child().options;
+        let result = match options.cancel.is_cancelled() {
+            true => Err(script::Failure::Cancelled),
+            false => service::test(file, &options, progress).await,
+        };
+        result.map_err(|failure| outcome::failure(failure, path, &self.engines))
+    }
+}
+
+/// Tests the files in turn, and prints the text of each as it ends.
+async fn test_all(
+    arguments: &TestArguments,
+    files: Vec<Result<TestFile, Failure>>,
+    target: &Result<Target, Failure>,
+) -> Vec<Outcome> {
+    // Mistakes in any file, and a missing database, show before the first search.
+    files.iter().filter_map(|file| file.as_ref().err()).for_each(|failure| warn(&failure.sentence));
+    if let (Err(failure), true) = (target, files.iter().any(Result::is_ok)) {
+        warn(&failure.sentence);
+    }
+    let mut outcomes = Vec::new();
+    for (path, file) in arguments.files.iter().zip(files) {
+        let start = Instant::now();
+        let result = match (file, target) {
+            (Err(failure), _) => Err(failure),
+            (_, Err(failure)) => Err(failure.clone()),
+            (Ok(file), Ok(target)) => {
+                let result = test_with_bar(target, path, &file).await;
+                match &result {
+                    Err(failure) => warn(&failure.sentence),
+                    Ok(_) if arguments.json => {}
+                    Ok(tested) if arguments.files.len() == 1 => say(&text::report(tested)),
+                    Ok(tested) => say(&format!("== {}\n{}\n", shown(path), text::report(tested))),
+                }
+                result
+            }
+        };
+        outcomes.push(Outcome { file: shown(path), result, duration: start.elapsed() });
+    }
+    outcomes
+}
+
+/// The bar draws on stderr, and only if that is a terminal.
+async fn test_with_bar(target: &Target, path: &Path, file: &TestFile) -> Result<Tested, Failure> {
+    let style = ProgressStyle::with_template(BAR).unwrap_or_else(|_| ProgressStyle::default_bar());
+    let bar = ProgressBar::new(1).with_style(style.progress_chars("=> "));
+    let bar = bar.with_prefix(super::sanitize(&shown(path))).with_message("starting the service");
+    bar.enable_steady_tick(REDRAW_EVERY);
+    let drawn = bar.clone();
+    let on_progress = move |progress: Progress| {
+        drawn.set_length(progress.runs + progress.pending);
+        drawn.set_position(progress.runs);
+        drawn.set_message(text::progress(progress));
+    };
+    let result = target.test(path, file, on_progress).await;
+    bar.finish_and_clear();
+    result
+}
+
+/// Writes what covers all files, and returns the worst exit code.
+fn conclude(arguments: &TestArguments, outcomes: &[Outcome]) -> Exit {
+    match (outcomes, arguments.json) {
+        ([only], true) if only.result.is_ok() => say_to_programs(&format!("{:#}\n", only.json())),
+        ([_], _) => {}
+        (_, true) => {
+            say_to_programs(&format!("{:#}\n", outcomes.iter().map(Outcome::json).collect::<Value>()))
+        }
+        (_, false) => say(&text::summary(outcomes)),
+    }
+    let mut exits: Vec<Exit> = outcomes.iter().map(Outcome::exit).collect();
+    for failure in reports::write(arguments, outcomes) {
+        warn(&failure.sentence);
+        exits.push(failure.exit);
+    }
+    outcome::worst(&exits)
+}

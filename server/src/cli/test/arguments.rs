@@ -1,0 +1,81 @@
+//! Defines the flags of `test`.
+
+use std::path::PathBuf;
+use std::time::Duration;
+
+use clap::Args;
+use clap::builder::RangedU64ValueParser;
+use engine::script::limits::RUNS_DEFAULT;
+use service::Options;
+
+use crate::cli::arguments::{EngineArguments, seconds};
+
+const AFTER_HELP: &str = "\
+Start with: interleave test --init, and then: interleave test --engine postgres=temporary
+
+Exit code: 0 holds, 1 broken, 2 the test file, the service or the command line is wrong, 3 undecided,
+4 the database cannot be reached, 5 the result cannot be written.
+With several files, it is the first of 5, 4, 2, 1, 3 and 0 that occurred.";
+
+/// Run your own service with concurrent requests, reordered messages and crashes, and show a run that breaks it.
+#[derive(Debug, Args)]
+#[command(after_help = AFTER_HELP)]
+pub(in crate::cli) struct TestArguments {
+    /// The test files.
+    #[arg(value_name = "FILE", default_value = "interleave.toml")]
+    pub files: Vec<PathBuf>,
+    /// The most preemptions in a run. A preemption is a switch away from a session that could have gone on.
+    #[arg(long, value_name = "N", default_value_t = Options::PREEMPTIONS, value_parser = RangedU64ValueParser::<usize>::new().range(0..=1_000))]
+    pub preemptions: usize,
+    /// The most runs of each file.
+    #[arg(long, value_name = "N", default_value_t = RUNS_DEFAULT, value_parser = clap::value_parser!(u64).range(1..=100_000_000))]
+    pub max_runs: u64,
+    /// Start no new run of a file after this time.
+    #[arg(long, value_name = "SECONDS", default_value = "300", value_parser = seconds)]
+    pub max_time: Duration,
+    /// Also make runs that are equivalent to one that was made.
+    #[arg(long)]
+    pub no_reduce: bool,
+    /// The report as JSON: an object for one file, an array for several.
+    #[arg(long)]
+    pub json: bool,
+    /// Write the results to this file as JUnit XML.
+    #[arg(long, value_name = "FILE")]
+    pub junit: Option<PathBuf>,
+    /// Write the results to this file as one HTML page.
+    #[arg(long, value_name = "FILE")]
+    pub html: Option<PathBuf>,
+    /// Write a commented test file to start from, and run nothing.
+    #[arg(long, conflicts_with_all = ["json", "junit", "html", "ui"])]
+    pub init: bool,
+    /// Show one file's search in the browser, step through the service manually, and search again after each edit.
+    #[arg(long, conflicts_with_all = ["json", "junit", "html"])]
+    pub ui: bool,
+    /// The loopback address of --ui. Port 0 picks a free port.
+    #[arg(long, value_name = "ADDRESS", default_value = "127.0.0.1:0", requires = "ui")]
+    pub listen: String,
+    /// Open the page of --ui in a browser.
+    #[arg(long, requires = "ui")]
+    pub open: bool,
+    /// The folder in which --ui watches for edits [default: the project around the test file].
+    #[arg(long, value_name = "DIR", requires = "ui")]
+    pub watch: Option<PathBuf>,
+    #[command(flatten)]
+    pub engines: EngineArguments,
+}
+
+#[cfg(test)]
+mod tests {
+    use clap::FromArgMatches;
+
+    use super::*;
+
+    #[test]
+    fn default_time_is_that_of_the_library() {
+        let matches = TestArguments::augment_args(clap::Command::new("test")).get_matches_from(["test"]);
+        assert_eq!(
+            TestArguments::from_arg_matches(&matches).unwrap().max_time.as_secs(),
+            Options::MAX_SECONDS
+        );
+    }
+}

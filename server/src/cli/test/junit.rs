@@ -1,0 +1,80 @@
+//! `--junit`: the results as JUnit XML, with one test case for each file.
+
+use engine::script::text::one_line;
+
+use super::outcome::Outcome;
+use super::text;
+use crate::class::plain::escaped;
+use crate::cli::sanitize;
+
+/// A broken file is a `failure`. One that is undecided or could not be tested is an `error`, so that it does not pass.
+pub(super) fn document(outcomes: &[Outcome]) -> String {
+    let count = |element| outcomes.iter().filter(|outcome| problem(outcome) == Some(element)).count();
+    let (tests, failures, errors) = (outcomes.len(), count("failure"), count("error"));
+    let time: f64 = outcomes.iter().map(|outcome| outcome.duration.as_secs_f64()).sum();
+    let totals = format!(
+        r#"name="interleave" tests="{tests}" failures="{failures}" errors="{errors}" time="{time:.3}""#
+    );
+    let cases: String = outcomes.iter().map(case).collect();
+    format!(
+        "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<testsuites {totals}>\n  <testsuite {totals} skipped=\"0\">\n\
+         {cases}  </testsuite>\n</testsuites>\n"
+    )
+}
+
+fn problem(outcome: &Outcome) -> Option<&'static str> {
+    match outcome.word() {
+        "holds" => None,
+        "broken" => Some("failure"),
+        _ => Some("error"),
+    }
+}
+
+fn case(outcome: &Outcome) -> String {
+    let (message, report) = match &outcome.result {
+        Ok(tested) => (text::headline(tested), text::report(tested)),
+        Err(failure) => {
+            (failure.sentence.lines().next().unwrap_or_default().to_owned(), failure.sentence.clone())
+        }
+    };
+    let (name, message, report) = (xml(&one_line(&outcome.file)), xml(&one_line(&message)), xml(&report));
+    let content = match problem(outcome) {
+        Some(element) => {
+            format!(r#"<{element} type="{}" message="{message}">{report}</{element}>"#, outcome.word())
+        }
+        None => format!("<system-out>{report}</system-out>"),
+    };
+    let time = outcome.duration.as_secs_f64();
+    format!(
+        "    <testcase classname=\"interleave\" name=\"{name}\" file=\"{name}\" time=\"{time:.3}\">\n      {content}\n    \
+         </testcase>\n"
+    )
+}
+
+/// XML 1.0 has no way to write most control characters, U+FFFE or U+FFFF.
+fn xml(text: &str) -> String {
+    escaped(&sanitize(text).replace(['\u{fffe}', '\u{ffff}'], "\u{fffd}"))
+}
+
+#[cfg(test)]
+mod tests {
+    use std::time::Duration;
+
+    use super::*;
+    use crate::cli::exit::Failure;
+
+    #[test]
+    fn users_text_cannot_break_the_xml() {
+        let hostile = "</error><a b=\"c\">&]]>\0\u{1b}\u{ffff}\nsecond line";
+        let outcome =
+            Outcome { file: hostile.into(), result: Err(Failure::usage(hostile)), duration: Duration::ZERO };
+        let document = document(&[outcome]);
+        assert!(!document.contains(['\0', '\u{1b}', '\u{ffff}']) && !document.contains("]]>"), "{document}");
+        assert_eq!(
+            (document.matches("</error>").count(), document.matches('<').count()),
+            (1, 9),
+            "{document}"
+        );
+        assert!(document.contains(r#"tests="1" failures="0" errors="1""#), "{document}");
+    }
+}

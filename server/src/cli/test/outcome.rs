@@ -1,0 +1,116 @@
+//! Loads a test file, and holds its result in the form that all reports share.
+
+use std::path::Path;
+use std::time::Duration;
+
+use engine::script::limits::FILE_BYTES_MAX as SQL_BYTES_MAX;
+use engine::script::{self, Verdict};
+use serde_json::{Value, json};
+use service::{FILE_BYTES_MAX, TestFile, Tested};
+
+use super::text::without_colours;
+use crate::cli::exit::{Exit, Failure};
+use crate::cli::shown;
+use crate::support::engines::Engines;
+use crate::support::text_file::{self, TextError};
+
+/// Exit codes, from the worst. A file that could not be tested may hide any verdict.
+const WORST_FIRST: [Exit; 5] = [Exit::Unwritten, Exit::NoEngine, Exit::BadSpec, Exit::Not, Exit::Undecided];
+
+/// The result of one test file.
+pub(super) struct Outcome {
+    /// The file's name for messages.
+    pub file: String,
+    pub result: Result<Tested, Failure>,
+    pub duration: Duration,
+}
+
+impl Outcome {
+    pub fn exit(&self) -> Exit {
+        match self.result.as_ref().map(|tested| tested.report().verdict) {
+            Ok(Verdict::Holds) => Exit::Fine,
+            Ok(Verdict::Broken) => Exit::Not,
+            Ok(Verdict::Undecided) => Exit::Undecided,
+            Err(failure) => failure.exit,
+        }
+    }
+
+    /// The verdict, or `error`.
+    pub fn word(&self) -> &'static str {
+        match self.exit() {
+            Exit::Fine => "holds",
+            Exit::Not if self.result.is_ok() => "broken",
+            Exit::Undecided => "undecided",
+            _ => "error",
+        }
+    }
+
+    pub fn json(&self) -> Value {
+        let mut object = match &self.result {
+            Ok(tested) => json!(tested),
+            Err(failure) => json!({ "error": failure.sentence }),
+        };
+        object["file"] = json!(self.file);
+        object
+    }
+}
+
+pub(super) fn worst(exits: &[Exit]) -> Exit {
+    WORST_FIRST.into_iter().find(|exit| exits.contains(exit)).unwrap_or(Exit::Fine)
+}
+
+/// The folder in which a test file's commands run.
+pub(super) fn folder_of(path: &Path) -> &Path {
+    path.parent().filter(|folder| !folder.as_os_str().is_empty()).unwrap_or(Path::new("."))
+}
+
+pub(super) fn load(path: &Path) -> Result<TestFile, Failure> {
+    let text = text_file::read(path, FILE_BYTES_MAX).map_err(|error| {
+        let advice = match &error {
+            TextError::Unreadable(error) if error.kind() == std::io::ErrorKind::NotFound => {
+                " `interleave test --init` writes a test file to start from."
+            }
+            _ => "",
+        };
+        Failure::usage(format!("{} {error}.{advice}", shown(path)))
+    })?;
+    if path.extension().is_some_and(|extension| extension.eq_ignore_ascii_case("sql")) {
+        return Err(Failure::usage(format!(
+            "{} is a SQL script; run it with `interleave check`.",
+            shown(path)
+        )));
+    }
+    let read = |sql: &Path| text_file::read(sql, SQL_BYTES_MAX).map_err(|error| format!("it {error}"));
+    TestFile::parse(&text, folder_of(path), read)
+        .map_err(|error| failure(error.into(), path, &Engines::default()))
+}
+
+pub(super) fn failure(failure: script::Failure, path: &Path, engines: &Engines) -> Failure {
+    let (exit, sentence) = match &failure {
+        // The lines after the first are the service's output.
+        script::Failure::Script(error) if error.message.contains('\n') => {
+            (Exit::BadSpec, format!("{}, {}", shown(path), without_colours(error.to_string().trim_end())))
+        }
+        script::Failure::Script(error) => {
+            let stop = if error.message.ends_with(['.', '?']) { "" } else { "." };
+            (Exit::BadSpec, format!("{}, {error}{stop}", shown(path)))
+        }
+        script::Failure::Choice(sentence) => (Exit::BadSpec, sentence.clone()),
+        script::Failure::Engine(sentence) => (Exit::NoEngine, sentence.clone()),
+        script::Failure::Cancelled => (Exit::Undecided, format!("{}: {failure}", shown(path))),
+    };
+    Failure { exit, sentence: engines.mask(&sentence) }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn errors_are_worse_than_verdicts() {
+        assert_eq!(worst(&[Exit::Fine, Exit::Undecided, Exit::Not]), Exit::Not);
+        assert_eq!(worst(&[Exit::Not, Exit::BadSpec, Exit::Fine]), Exit::BadSpec);
+        assert_eq!(worst(&[Exit::Fine, Exit::Undecided]), Exit::Undecided);
+        assert_eq!(worst(&[Exit::Fine]), Exit::Fine);
+    }
+}

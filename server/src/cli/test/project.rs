@@ -1,0 +1,89 @@
+//! Finds the project that a test file belongs to, and guesses its commands.
+
+use std::path::{Path, PathBuf};
+
+use serde_json::Value;
+
+use super::outcome::folder_of;
+use crate::support::text_file;
+
+const MANIFEST_BYTES_MAX: usize = 1024 * 1024;
+/// How many folders above a test file are searched.
+const LEVELS_MAX: usize = 3;
+const UVICORN: &str = "uvicorn main:app --port {{port}}";
+const GRADLE: &str = "SERVER_PORT={{port}} java -jar build/libs/app.jar";
+
+/// A file that marks a project, and the command that starts such a project. A web framework's project often has a
+/// `package.json` too, so that comes later.
+const KINDS: [(&str, &str); 12] = [
+    ("manage.py", "python3 manage.py runserver --noreload 127.0.0.1:{{port}}"),
+    ("bin/rails", "bin/rails server --port {{port}} --pid tmp/pids/{{port}}.pid"),
+    ("artisan", "php artisan serve --no-reload --port {{port}}"),
+    ("mix.exs", "mix phx.server"),
+    ("package.json", "npm start"),
+    ("pyproject.toml", UVICORN),
+    ("requirements.txt", UVICORN),
+    ("go.mod", "go run ."),
+    ("Cargo.toml", "cargo run"),
+    ("pom.xml", "SERVER_PORT={{port}} java -jar target/*.jar"),
+    ("build.gradle", GRADLE),
+    ("build.gradle.kts", GRADLE),
+];
+
+/// A file that marks a migration tool, and its command.
+const MIGRATIONS: [(&str, &str); 7] = [
+    ("manage.py", "python3 manage.py migrate"),
+    ("bin/rails", "bin/rails db:migrate"),
+    ("artisan", "php artisan migrate"),
+    ("mix.exs", "mix ecto.migrate"),
+    ("alembic.ini", "alembic upgrade head"),
+    ("prisma/schema.prisma", "npx prisma migrate deploy"),
+    ("drizzle.config.ts", "npx drizzle-kit migrate"),
+];
+
+/// The nearest folder, from a test file's own upwards, that holds a known kind of project.
+pub(super) struct Project {
+    pub folder: PathBuf,
+    /// The file that it was recognised by.
+    pub marker: &'static str,
+    start: &'static str,
+    /// How many folders it is above the test file's.
+    levels: usize,
+}
+
+impl Project {
+    pub fn of(test_file: &Path) -> Option<Self> {
+        let start = folder_of(test_file).canonicalize().ok()?;
+        start.ancestors().take(LEVELS_MAX + 1).enumerate().find_map(|(levels, folder)| {
+            let (marker, start) = KINDS.into_iter().find(|(marker, _)| folder.join(marker).is_file())?;
+            Some(Self { folder: folder.to_owned(), marker, start, levels })
+        })
+    }
+
+    /// The command that starts the service, from the test file's folder.
+    pub fn start_command(&self) -> String {
+        self.in_folder(self.start)
+    }
+
+    /// The command that creates the tables, from the test file's folder.
+    pub fn migrate_command(&self) -> Option<String> {
+        let known = || MIGRATIONS.into_iter().find(|(marker, _)| self.folder.join(marker).is_file());
+        let command = self.migrate_script().or_else(|| known().map(|(_, command)| command.to_owned()))?;
+        Some(self.in_folder(&command))
+    }
+
+    fn migrate_script(&self) -> Option<String> {
+        let text = text_file::read(&self.folder.join("package.json"), MANIFEST_BYTES_MAX).ok()?;
+        let manifest: Value = serde_json::from_str(&text).ok()?;
+        let name =
+            ["migrate", "db:migrate"].into_iter().find(|name| manifest["scripts"][name].is_string())?;
+        Some(format!("npm run {name}"))
+    }
+
+    fn in_folder(&self, command: &str) -> String {
+        match self.levels {
+            0 => command.to_owned(),
+            levels => format!("cd {} && {command}", vec![".."; levels].join("/")),
+        }
+    }
+}

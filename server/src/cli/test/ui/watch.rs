@@ -1,0 +1,186 @@
+//! Notices edits of the service's files, and tells them from the files that the service writes.
+
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::fs::Metadata;
+use std::path::{Path, PathBuf};
+use std::time::SystemTime;
+
+/// The most files and folders that one scan looks at, the nearest first.
+pub(super) const ENTRIES_MAX: usize = 20_000;
+/// Besides those whose name starts with a dot, and Python's virtual environments.
+const SKIPPED_FOLDERS: [&str; 10] =
+    ["node_modules", "__pycache__", "target", "vendor", "_build", "deps", "coverage", "log", "logs", "tmp"];
+/// These are watched, but nobody edits them by hand.
+const BUILD_FOLDERS: [&str; 4] = ["dist", "build", "out", "obj"];
+const SKIPPED_ENDINGS: [&str; 7] = [".log", ".pid", ".pyc", ".swp", ".tmp", ".out", "~"];
+
+/// Who may have written a file that changed.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Writer {
+    /// The service does not run.
+    User,
+    /// The service runs. A new file is its own, and so is one that it wrote before.
+    Either,
+    /// The service starts again after a change, which it may have made itself.
+    Service,
+}
+
+/// The time and size of each file.
+#[derive(Default)]
+struct Scan {
+    files: BTreeMap<PathBuf, (Option<SystemTime>, u64)>,
+    is_partial: bool,
+}
+
+pub(super) struct Watch {
+    folder: PathBuf,
+    test_file: PathBuf,
+    last: Scan,
+    /// The files that are taken to be the service's own.
+    written: BTreeSet<PathBuf>,
+    /// Those of them that changed since [`Self::reset`].
+    passed_over: BTreeSet<PathBuf>,
+}
+
+impl Watch {
+    pub fn new(folder: PathBuf, test_file: &Path) -> Self {
+        let test_file = test_file.canonicalize().unwrap_or_else(|_| test_file.to_owned());
+        Self {
+            folder,
+            test_file,
+            last: Scan::default(),
+            written: BTreeSet::new(),
+            passed_over: BTreeSet::new(),
+        }
+    }
+
+    /// Takes the files as they are now.
+    pub async fn reset(&mut self) {
+        self.last = self.scan().await;
+        self.passed_over.clear();
+    }
+
+    /// Returns the name of a file that was edited since the last call. It is cancel safe.
+    pub async fn edited(&mut self, writer: Writer) -> Option<String> {
+        let now = self.scan().await;
+        let before = std::mem::replace(&mut self.last, now);
+        let (before, now) = (&before.files, &self.last.files);
+        let removed = before.keys().filter(|path| !now.contains_key(*path));
+        let changed = now.keys().filter(|path| before.get(*path) != now.get(*path)).chain(removed);
+        let mut edited = None;
+        for path in changed {
+            let may_be_edit = before.contains_key(path) && !self.written.contains(path);
+            if writer == Writer::User || writer == Writer::Either && may_be_edit {
+                self.written.remove(path);
+                edited.get_or_insert(path);
+            } else {
+                self.written.insert(path.clone());
+                self.passed_over.insert(path.clone());
+            }
+        }
+        // A file that is gone has to be created again, so both sets are as limited as a scan.
+        self.written.retain(|path| now.contains_key(path));
+        self.passed_over.retain(|path| now.contains_key(path));
+        edited.map(|path| self.name(path))
+    }
+
+    /// The names of the files that changed since [`Self::reset`], and were taken to be the service's own
+    /// although a user might have edited them.
+    pub fn passed_over(&self) -> Vec<String> {
+        let is_built = |name: &String| name.split('/').any(|part| BUILD_FOLDERS.contains(&part));
+        self.passed_over.iter().map(|path| self.name(path)).filter(|name| !is_built(name)).collect()
+    }
+
+    /// Whether the folder has more than [`ENTRIES_MAX`] entries.
+    pub fn is_partial(&self) -> bool {
+        self.last.is_partial
+    }
+
+    fn name(&self, path: &Path) -> String {
+        path.strip_prefix(&self.folder).unwrap_or(path).display().to_string()
+    }
+
+    async fn scan(&self) -> Scan {
+        let (folder, test_file) = (self.folder.clone(), self.test_file.clone());
+        tokio::task::spawn_blocking(move || scan(folder, test_file)).await.unwrap_or_default()
+    }
+}
+
+/// Follows links to files, but not to folders.
+fn scan(folder: PathBuf, test_file: PathBuf) -> Scan {
+    let stamp = |metadata: Metadata| (metadata.modified().ok(), metadata.len());
+    let mut files: BTreeMap<_, _> =
+        test_file.metadata().map(|metadata| (test_file, stamp(metadata))).into_iter().collect();
+    let (mut folders, mut entries) = (VecDeque::from([folder]), 0);
+    while let Some(folder) = folders.pop_front() {
+        for entry in folder.read_dir().into_iter().flatten().flatten() {
+            entries += 1;
+            if entries > ENTRIES_MAX {
+                return Scan { files, is_partial: true };
+            }
+            let (path, name) = (entry.path(), entry.file_name().to_string_lossy().into_owned());
+            if name.starts_with('.') && !name.starts_with(".env") {
+                continue;
+            }
+            if entry.file_type().is_ok_and(|kind| kind.is_dir()) {
+                let is_skipped = SKIPPED_FOLDERS.contains(&name.as_str()) || path.join("pyvenv.cfg").exists();
+                folders.extend((!is_skipped).then_some(path));
+            } else if !SKIPPED_ENDINGS.iter().any(|ending| name.ends_with(ending)) {
+                files.extend(
+                    path.metadata().ok().filter(Metadata::is_file).map(|metadata| (path, stamp(metadata))),
+                );
+            }
+        }
+    }
+    Scan { files, is_partial: false }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::io::Write;
+
+    use super::*;
+
+    /// Appends, so that the size changes even if the time does not.
+    fn touch(folder: &Path, name: &str) {
+        let path = folder.join(name);
+        std::fs::create_dir_all(path.parent().unwrap()).unwrap();
+        std::fs::File::options().create(true).append(true).open(path).unwrap().write_all(b"x").unwrap();
+    }
+
+    async fn watch(folder: &Path) -> Watch {
+        ["src/shop.js", "state.json", "env/pyvenv.cfg"].iter().for_each(|name| touch(folder, name));
+        let mut watch = Watch::new(folder.to_owned(), &folder.join("test.toml"));
+        watch.reset().await;
+        watch
+    }
+
+    #[tokio::test]
+    async fn dependencies_and_logs_are_not_watched() {
+        let folder = tempfile::tempdir().unwrap();
+        let mut watch = watch(folder.path()).await;
+        for name in ["node_modules/a/b.js", ".git/index", "src/__pycache__/a", "env/lib/a.py", "shop.log"] {
+            touch(folder.path(), name);
+        }
+        assert_eq!(watch.edited(Writer::User).await, None);
+        std::fs::remove_file(folder.path().join("src/shop.js")).unwrap();
+        assert_eq!(watch.edited(Writer::User).await.as_deref(), Some("src/shop.js"));
+    }
+
+    #[tokio::test]
+    async fn files_of_the_service_are_no_edits() {
+        let folder = tempfile::tempdir().unwrap();
+        let mut watch = watch(folder.path()).await;
+        touch(folder.path(), "state.json");
+        assert_eq!(watch.edited(Writer::Service).await, None);
+        for _ in 0..2 {
+            ["state.json", "upload-1"].iter().for_each(|name| touch(folder.path(), name));
+            assert_eq!(watch.edited(Writer::Either).await, None);
+        }
+        assert_eq!(watch.passed_over(), ["state.json", "upload-1"]);
+        touch(folder.path(), "src/shop.js");
+        assert_eq!(watch.edited(Writer::Either).await.as_deref(), Some("src/shop.js"));
+        touch(folder.path(), "state.json");
+        assert_eq!(watch.edited(Writer::User).await.as_deref(), Some("state.json"));
+    }
+}
