@@ -56,10 +56,14 @@ pub struct Footprint {
 }
 
 impl Footprint {
+    /// That of a step that may do anything.
+    pub const ALL: Self = Self { reads: u128::MAX, locks: u128::MAX, publishes: 0 };
+
     fn new(reads: u128, locks: u128) -> Self {
         Self { reads, locks, publishes: 0 }
     }
 
+    /// Whether the order of the two steps makes no difference.
     pub fn commutes_with(self, other: Self) -> bool {
         self.locks & other.locks == 0
             && self.publishes & other.reads == 0
@@ -71,6 +75,7 @@ impl Footprint {
         Self::new(self.reads | self.locks, 0)
     }
 
+    /// The same before its commit.
     pub fn uncommitted(self) -> Self {
         Self { publishes: 0, ..self }
     }
@@ -132,6 +137,12 @@ impl Conflicts {
     }
 }
 
+/// The footprint of a statement on PostgreSQL at READ COMMITTED; none if it may do more than it names.
+pub fn of_statement(catalog: &Catalog, statement: &Statement) -> Option<Footprint> {
+    let footprint = Analysis::of_catalog(Database::Postgres, catalog).statement(statement).ok();
+    footprint.filter(|_| !catalog.hides_code)
+}
+
 struct Analysis<'a> {
     database: Database,
     catalog: &'a Catalog,
@@ -149,7 +160,7 @@ struct Analysis<'a> {
 }
 
 impl<'a> Analysis<'a> {
-    fn new(script: &Parts, catalog: &'a Catalog) -> Self {
+    fn of_catalog(database: Database, catalog: &'a Catalog) -> Self {
         let index: HashMap<&str, usize> =
             catalog.relations.iter().map(|relation| relation.sql.as_str()).zip(0..).collect();
         let mut groups: Vec<usize> = (0..catalog.relations.len()).collect();
@@ -159,12 +170,21 @@ impl<'a> Analysis<'a> {
                 groups.iter_mut().filter(|group| **group == merged).for_each(|group| *group = kept);
             }
         }
+        let written = vec![false; groups.len()];
+        Self {
+            database,
+            catalog,
+            written,
+            groups,
+            is_one_resource: false,
+            always_changes: false,
+            begin_reads_clock: false,
+        }
+    }
+
+    fn new(script: &Parts, catalog: &'a Catalog) -> Self {
         let is_sqlite = script.database == Database::Sqlite;
         Self {
-            database: script.database,
-            catalog,
-            written: vec![false; groups.len()],
-            groups,
             is_one_resource: is_sqlite
                 || catalog.has_unusual_isolation
                 || script.mentions(&["serializable", "uncommitted"]),
@@ -180,6 +200,7 @@ impl<'a> Analysis<'a> {
                     .iter()
                     .chain(script.statements())
                     .any(|statement| is_volatile(&statement.tokens)),
+            ..Self::of_catalog(script.database, catalog)
         }
     }
 
@@ -209,7 +230,6 @@ impl<'a> Analysis<'a> {
     }
 
     fn statement(&mut self, statement: &Statement) -> Result<Footprint, String> {
-        let everything = Footprint::new(u128::MAX, u128::MAX);
         let takes_locks =
             ["immediate", "exclusive", "snapshot", "chain"].iter().any(|word| statement.has(word));
         match statement.kind {
@@ -217,7 +237,7 @@ impl<'a> Analysis<'a> {
             _ if statement.tokens.iter().any(|token| token.class == Class::Executable) => {
                 Err("has an executable comment".into())
             }
-            Kind::Begin | Kind::Commit | Kind::Rollback | Kind::Setting if takes_locks => Ok(everything),
+            Kind::Begin | Kind::Commit | Kind::Rollback | Kind::Setting if takes_locks => Ok(Footprint::ALL),
             // On SQLite a savepoint outside a transaction begins one, which changes no more than BEGIN does.
             Kind::Begin | Kind::Commit | Kind::Rollback | Kind::Setting => Ok(Footprint::default()),
             Kind::Read if self.database == Database::Sqlite && !self.always_changes => {

@@ -6,7 +6,7 @@ mod errors;
 mod judge;
 mod observed;
 mod report;
-mod values;
+pub mod values;
 
 use std::collections::BTreeSet;
 

@@ -18,7 +18,7 @@ use super::syntax::statement::{Kind, Statement};
 use super::syntax::{Invariant, Parts};
 use super::value::Value;
 use super::{Database, Failure, InvariantResult, Options, Script, ScriptError};
-pub use tables::shorten;
+pub use tables::{shorten, sorted_table};
 
 pub struct Harness<'a> {
     pub script: &'a Parts,
@@ -224,7 +224,7 @@ fn confine(statement: &Statement, database: Database) -> Result<(), ScriptError>
 }
 
 /// What an invariant's rows amount to. All of them must be true.
-fn truth(answer: &Answer, database: Database) -> Result<&'static str, String> {
+pub fn truth(answer: &Answer, database: Database) -> Result<&'static str, String> {
     if answer.columns.len() > 1 || answer.columns.is_empty() && database != Database::Mysql {
         return Err(format!("{} columns", answer.columns.len()));
     }

@@ -29,6 +29,7 @@
 //! (one interleaving), `serial` (serial orders), `findings` (verdicts and their causes), `search` (all interleavings), and `isolation` (specs with given orders).
 
 pub mod examples;
+pub mod external;
 pub mod isolation;
 pub mod limits;
 

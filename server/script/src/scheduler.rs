@@ -215,7 +215,7 @@ impl Scheduler {
 }
 
 /// Whether the waits contain a deadlock: what remains after removing every waiter whose blockers can all move.
-fn has_cycle(waits: &Waits) -> bool {
+pub fn has_cycle(waits: &Waits) -> bool {
     let mut stuck: Vec<&(usize, Vec<usize>)> = waits.iter().collect();
     loop {
         let waiters: Vec<usize> = stuck.iter().map(|(waiter, _)| *waiter).collect();

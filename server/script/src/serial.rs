@@ -2,11 +2,12 @@
 
 mod columns;
 mod merged;
+pub mod rows;
 
-use std::collections::{BTreeSet, HashMap, HashSet};
-use std::hash::{DefaultHasher, Hash, Hasher};
+use std::collections::{BTreeSet, HashMap};
 use std::time::Duration;
 
+use self::rows::RowComparison;
 use super::database::{Hints, Keep};
 use super::harness::{Harness, shorten};
 use super::limits::SERIAL_ORDERS_MAX;
@@ -21,7 +22,7 @@ use super::{Database, Failure, SerialOrders, Table};
 const CLOCK_TICK: Duration = Duration::from_millis(1_050);
 /// Serial orders whose result is remembered.
 const CACHED_MAX: usize = 100_000;
-const ADVANCE_SEQUENCES: &str =
+pub const ADVANCE_SEQUENCES: &str =
     "select nextval(seqrelid) from pg_sequence, generate_series(1, 100) where seqmax > 30000";
 /// The step of MySQL's generated keys on one connection: a large one for the probe, and the usual one.
 const KEY_STEPS: [&str; 2] = [
@@ -29,22 +30,14 @@ const KEY_STEPS: [&str; 2] = [
     "set session auto_increment_increment = default, auto_increment_offset = default",
 ];
 
-/// A table's name and one of its columns.
-type Column = (String, String);
-
 #[derive(Default)]
 pub struct Serial {
-    /// Columns whose new values are left out of the comparison.
-    ignored: BTreeSet<Column>,
-    /// The rows after the setup. A key that was already there still tells rows apart.
-    initial: Vec<Table>,
+    rows: RowComparison,
     /// The state after each order; none if the order cannot run.
     states: HashMap<Vec<Unit>, Option<String>>,
     /// The final states of sets of units that have too many orders to run each.
     merged: HashMap<Vec<Unit>, Option<Vec<String>>>,
     has_probed: bool,
-    /// Random numbers may be equal by chance; numbers that come from sequences are equal only if they are copies.
-    counts_distinct_numbers: bool,
 }
 
 impl Serial {
@@ -63,14 +56,15 @@ impl Serial {
         let counts_distinct_numbers =
             !statements.any(|one| calls(&one.tokens, &["random", "rand"])) && !harness.model.has_random_code;
         let initial = harness.tables(true).await?;
-        let serial = Self { ignored, initial, counts_distinct_numbers, ..Self::default() };
+        let serial =
+            Self { rows: RowComparison { ignored, initial, counts_distinct_numbers }, ..Self::default() };
         serial.doubt_ignored(harness);
         Ok(serial)
     }
 
     /// Records a doubt for each column that is left out although the sessions may race on it.
     fn doubt_ignored(&self, harness: &mut Harness<'_>) {
-        for (table, column) in self.ignored.iter().filter(|_| harness.script.invariants.is_empty()) {
+        for (table, column) in self.rows.ignored.iter().filter(|_| harness.script.invariants.is_empty()) {
             let relation = harness.catalog.relations.iter().find(|relation| relation.name == *table);
             if let Some(doubt) =
                 relation.and_then(|relation| columns::doubt(harness.script, relation, column))
@@ -81,7 +75,7 @@ impl Serial {
     }
 
     pub fn ignored_columns(&self) -> Vec<String> {
-        self.ignored.iter().map(|(table, column)| format!("{table}.{column}")).collect()
+        self.rows.ignored_columns()
     }
 
     /// Looks for a serial order of `units` that gives `tables`. It uses the database.
@@ -171,18 +165,9 @@ impl Serial {
         if has_clock || !harness.catalog.functions.is_empty() {
             harness.options.cancel.run_until_cancelled(tokio::time::sleep(CLOCK_TICK)).await;
         }
-        let (second, known) = (play(harness, units, true).await?.unwrap_or_default(), self.ignored.len());
-        for (first, second) in
-            first.iter().zip(&second).filter(|(first, second)| first.rows.len() == second.rows.len())
-        {
-            for (index, column) in first.columns.iter().enumerate() {
-                if values(first, index) != values(second, index) {
-                    self.ignored.insert((first.name.clone(), column.clone()));
-                }
-            }
-        }
+        let second = play(harness, units, true).await?.unwrap_or_default();
         // Another set of transactions may fill other columns, so probing stops only when it finds nothing new.
-        self.has_probed = self.ignored.len() == known;
+        self.has_probed = !self.rows.ignore_differences(first, &second);
         if !self.has_probed {
             self.states.clear();
             self.merged.clear();
@@ -191,42 +176,10 @@ impl Serial {
         Ok(!self.has_probed)
     }
 
-    /// A hash of the tables without the new values of ignored columns. Of new whole numbers it keeps how many differ, so
-    /// that a number that was given out twice shows.
+    /// See [`RowComparison::state`].
     pub fn state(&self, tables: &[Table]) -> String {
-        let mut hasher = DefaultHasher::new();
-        for table in tables {
-            let initial = self.initial.iter().find(|initial| initial.name == table.name);
-            let mut rows: Vec<Vec<Option<&str>>> =
-                table.rows.iter().map(|row| row.iter().map(Option::as_deref).collect()).collect();
-            for (index, column) in table.columns.iter().enumerate() {
-                if self.ignored.contains(&(table.name.clone(), column.clone())) {
-                    let old: HashSet<_> = initial.iter().flat_map(|initial| values(initial, index)).collect();
-                    // Setup rows may have new values in each run too; only whole numbers are taken for stable keys.
-                    let is_number = |cell: &str| cell.len() < 10 && cell.parse::<i64>().is_ok();
-                    let is_key = |cell: &str| old.contains(&Some(cell)) && is_number(cell);
-                    if self.counts_distinct_numbers {
-                        let numbers =
-                            values(table, index).into_iter().flatten().filter(|cell| is_number(cell));
-                        numbers.collect::<HashSet<_>>().len().hash(&mut hasher);
-                    }
-                    for cell in rows.iter_mut().filter_map(|row| row.get_mut(index)) {
-                        *cell = cell.map(|text| if is_key(text) { text } else { "" });
-                    }
-                }
-            }
-            rows.sort_unstable();
-            (&table.name, rows).hash(&mut hasher);
-        }
-        format!("{:016x}", hasher.finish())
+        self.rows.state(tables)
     }
-}
-
-/// The sorted values of a column.
-fn values(table: &Table, index: usize) -> Vec<Option<&str>> {
-    let mut values: Vec<_> = table.rows.iter().filter_map(|row| Some(row.get(index)?.as_deref())).collect();
-    values.sort_unstable();
-    values
 }
 
 /// The tables after running the units in this order; none if one would wait for ever.

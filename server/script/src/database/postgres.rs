@@ -10,13 +10,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 use std::time::Duration;
 
+pub use connect::{Target, Upstream};
 pub use snapshot::Snapshot;
 pub use wire::{Connection, Event, Events};
 
 use super::{Keep, Waits, name, patiently};
 use crate::value::{identifier, quote};
 use crate::{Database, Failure};
-use connect::Target;
 use roles::Roles;
 
 /// Connections of the scratch login: every session of a spec, and a few of ours.
@@ -237,6 +237,38 @@ impl Scratch {
             Vec::from_iter(rows).join(", ")
         );
         inside.query(&update).await.map(drop)
+    }
+
+    pub fn name(&self) -> &str {
+        &self.name
+    }
+
+    pub fn target(&self) -> &Target {
+        &self.target
+    }
+
+    /// Whether the server can be made to send its statistics at once.
+    pub fn reports_writes(&self) -> bool {
+        self.admin.reports_writes
+    }
+
+    /// Gives the lock watch the backend of each session, where others have opened the connections.
+    pub fn watch(&mut self, pids: BTreeMap<usize, i32>) {
+        self.pids = pids;
+    }
+
+    /// Ends these backends, and waits until they are gone. A stranger's backend that has one of the pids by now is in
+    /// another database.
+    pub async fn end_backends(&mut self, pids: &[i32]) -> Result<(), Failure> {
+        let end = format!(
+            "select pg_terminate_backend(pid) from pg_stat_activity where pid = any('{{{}}}') and datname = '{}'",
+            Vec::from_iter(pids.iter().map(i32::to_string)).join(","),
+            self.name
+        );
+        while !self.admin.query(&end).await?.is_empty() {
+            tokio::time::sleep(Duration::from_millis(1)).await;
+        }
+        Ok(())
     }
 
     pub fn session_of(&self, pid: i32) -> Option<usize> {

@@ -1,6 +1,6 @@
 //! Finds the values behind a false invariant, by selecting the two sides of its comparison.
 
-use crate::database::{Hints, Keep};
+use crate::database::{Answer, Hints, Keep};
 use crate::failure::Place;
 use crate::harness::Harness;
 use crate::syntax::statement::Kind;
@@ -19,7 +19,7 @@ const LOOSER: [&str; 14] =
 
 /// A query that shows why a condition is false.
 #[derive(Debug, PartialEq)]
-enum Probe {
+pub enum Probe {
     /// It selects the condition and its two sides.
     Comparison { sql: String, left: String, operator: String, right: String, is_literal: bool },
     /// It selects a row that must not exist.
@@ -37,7 +37,8 @@ pub async fn read(
         }
         let mut found = Vec::new();
         for probe in probes(&invariant.query.sql, script.database).unwrap_or_default() {
-            found.extend(describe(harness, probe).await?);
+            let answer = harness.execute(probe.sql(), Hints::own(Kind::Read, Keep::Table)).await?;
+            found.extend(probe.describe(&answer));
         }
         if !found.is_empty() {
             values.push(InvariantValue::new(invariant.name.clone(), found.join("; ")));
@@ -46,27 +47,32 @@ pub async fn read(
     Ok(values)
 }
 
-/// None if the condition is true, or its query fails.
-async fn describe(harness: &mut Harness<'_>, probe: Probe) -> Result<Option<String>, Failure> {
-    let (Probe::Comparison { sql, .. } | Probe::Row { sql }) = &probe;
-    let answer = harness.execute(sql, Hints::own(Kind::Read, Keep::Table)).await?;
-    let rows = if answer.error.is_none() { answer.text_rows() } else { Vec::new() };
-    let Probe::Comparison { left, operator, right, is_literal, .. } = probe else {
-        return Ok(rows.first().map(|first| format!("it found `{}`", row(&answer.columns, first))));
-    };
-    let is_true = |row: &&Vec<Option<String>>| matches!(row.first(), Some(Some(truth)) if truth == "true" || truth == "1");
-    let Some([_, one, other]) = rows.iter().find(|row| !is_true(row)).map(Vec::as_slice) else {
-        return Ok(None);
-    };
-    let code = |sql: &str| format!("`{}`", clip(&one_line(&sql.replace('`', ""))));
-    let (one, other) = (value(one.as_deref()), value(other.as_deref()));
-    let expected = if is_literal { other } else { format!("{other} ({})", code(&right)) };
-    let operator = if operator.starts_with('=') { String::new() } else { operator + " " };
-    Ok(Some(format!("{} is {one}, expected {operator}{expected}", code(&left))))
+impl Probe {
+    pub fn sql(&self) -> &str {
+        let (Self::Comparison { sql, .. } | Self::Row { sql }) = self;
+        sql
+    }
+
+    /// None if the condition is true, or its query failed.
+    pub fn describe(self, answer: &Answer) -> Option<String> {
+        let rows = if answer.error.is_none() { answer.text_rows() } else { Vec::new() };
+        let Probe::Comparison { left, operator, right, is_literal, .. } = self else {
+            return rows.first().map(|first| format!("it found `{}`", row(&answer.columns, first)));
+        };
+        let is_true = |row: &&Vec<Option<String>>| matches!(row.first(), Some(Some(truth)) if truth == "true" || truth == "1");
+        let Some([_, one, other]) = rows.iter().find(|row| !is_true(row)).map(Vec::as_slice) else {
+            return None;
+        };
+        let code = |sql: &str| format!("`{}`", clip(&one_line(&sql.replace('`', ""))));
+        let (one, other) = (value(one.as_deref()), value(other.as_deref()));
+        let expected = if is_literal { other } else { format!("{other} ({})", code(&right)) };
+        let operator = if operator.starts_with('=') { String::new() } else { operator + " " };
+        Some(format!("{} is {one}, expected {operator}{expected}", code(&left)))
+    }
 }
 
 /// A probe for each of the conditions that AND joins in a query's only column.
-fn probes(sql: &str, database: Database) -> Option<Vec<Probe>> {
+pub fn probes(sql: &str, database: Database) -> Option<Vec<Probe>> {
     let tokens = tokenize(sql, Place::START, database).ok()?;
     let text = |tokens: &[Token]| sql.get(tokens.first()?.range.start..tokens.last()?.range.end);
     let select = *outermost(&tokens, &["select"]).first()?;

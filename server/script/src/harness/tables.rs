@@ -60,12 +60,8 @@ impl Harness<'_> {
         if let Some(cause) = answer.error.as_ref().map(SqlError::to_string) {
             return Err(self.unreadable(&name, &cause));
         }
-        let mut rows = answer.text_rows();
-        // By length first, so that whole numbers are in order.
-        rows.sort_by_cached_key(|row| {
-            row.iter().map(|cell| cell.clone().map(|text| (text.len(), text))).collect::<Vec<_>>()
-        });
-        Ok((Table { name, columns: answer.columns, rows, truncated: false }, answer.bytes))
+        let bytes = answer.bytes;
+        Ok((sorted_table(name, answer), bytes))
     }
 
     fn unreadable(&self, table: &str, cause: &str) -> Failure {
@@ -116,6 +112,15 @@ impl Harness<'_> {
         !self.catalog.functions.is_empty()
             || self.script.statements().any(|statement| statement.kind == Kind::Other)
     }
+}
+
+pub fn sorted_table(name: String, answer: Answer) -> Table {
+    let mut rows = answer.text_rows();
+    // By length first, so that whole numbers are in order.
+    rows.sort_by_cached_key(|row| {
+        row.iter().map(|cell| cell.clone().map(|text| (text.len(), text))).collect::<Vec<_>>()
+    });
+    Table { name, columns: answer.columns, rows, truncated: false }
 }
 
 /// Cuts tables down to what a report shows.

@@ -15,6 +15,7 @@ use crate::Failure;
 use pg_connect::resolve_url;
 
 type Error = Box<dyn std::error::Error>;
+type Settings = Vec<(String, String)>;
 
 /// A server, a database and a login. The URL means what it means to the labs.
 #[derive(Clone)]
@@ -24,6 +25,17 @@ pub struct Target {
     pub password: String,
     pub database: Option<String>,
     pub search_path: Option<String>,
+}
+
+/// A connection that has logged in, for a proxy to use.
+#[non_exhaustive]
+pub struct Upstream {
+    /// The socket, with TLS if the URL asks for it.
+    pub socket: Box<dyn Socket>,
+    /// The backend's process.
+    pub pid: i32,
+    /// The settings that the server reported.
+    pub settings: Vec<(String, String)>,
 }
 
 impl Target {
@@ -37,9 +49,19 @@ impl Target {
     }
 
     pub async fn connect(&self) -> Result<Connection, Failure> {
+        self.connect_with(&[]).await.map(|(connection, _)| connection)
+    }
+
+    /// Connects with the startup parameters of another client.
+    pub async fn connect_for(&self, parameters: &[(String, String)]) -> Result<Upstream, Failure> {
+        let (connection, settings) = self.connect_with(parameters).await?;
+        Ok(Upstream { pid: connection.pid, socket: connection.into_socket(), settings })
+    }
+
+    async fn connect_with(&self, added: &[(String, String)]) -> Result<(Connection, Settings), Failure> {
         let connected = async {
             let mut connection = Connection::new(self.socket().await?);
-            self.log_in(&mut connection).await.map(|()| connection)
+            self.log_in(&mut connection, added).await.map(|settings| (connection, settings))
         };
         connected.await.map_err(|error| {
             let (host, port) = (self.options.get_host(), self.options.get_port());
@@ -86,12 +108,21 @@ impl Target {
         Ok(tls::handshake(stream, config, SocketIntoBox).await?)
     }
 
-    async fn log_in(&self, connection: &mut Connection) -> Result<(), Error> {
+    async fn log_in(
+        &self,
+        connection: &mut Connection,
+        added: &[(String, String)],
+    ) -> Result<Settings, Error> {
         let mut parameters = vec![("user", self.user.as_str()), ("client_encoding", "UTF8")];
         parameters.extend(self.database.as_deref().map(|database| ("database", database)));
         parameters.extend(self.options.get_application_name().map(|name| ("application_name", name)));
         parameters.extend(self.options.get_options().map(|options| ("options", options)));
         parameters.extend(self.search_path.as_deref().map(|path| ("search_path", path)));
+        for (name, value) in added.iter().filter(|(name, _)| name != "user" && name != "database") {
+            parameters.retain(|(known, _)| known != name);
+            parameters.push((name, value));
+        }
+        let mut settings = Settings::new();
         connection.send(|buffer| frontend::startup_message(parameters, buffer)).await?;
         let (password, mut scram) = (self.password.as_bytes(), None);
         loop {
@@ -117,13 +148,16 @@ impl Target {
                 (Message::AuthenticationSaslFinal(body), Some(exchange)) => exchange.finish(body.data())?,
                 (Message::BackendKeyData(body), _) => connection.pid = body.process_id(),
                 (Message::ErrorResponse(body), _) => return Err(error_of(body.fields()).1.message.into()),
-                (Message::ReadyForQuery(_), _) => return Ok(()),
-                (Message::ParameterStatus(body), _) if body.name()? == "server_version" => {
-                    let major = body.value()?.split(|letter: char| !letter.is_ascii_digit()).next();
-                    connection.reports_writes = major.and_then(|major| major.parse().ok()) >= Some(15_u32);
+                (Message::ReadyForQuery(_), _) => return Ok(settings),
+                (Message::ParameterStatus(body), _) => {
+                    if body.name()? == "server_version" {
+                        let major = body.value()?.split(|letter: char| !letter.is_ascii_digit()).next();
+                        connection.reports_writes =
+                            major.and_then(|major| major.parse().ok()) >= Some(15_u32);
+                    }
+                    settings.push((body.name()?.to_owned(), body.value()?.to_owned()));
                 }
-                (Message::AuthenticationOk | Message::ParameterStatus(_) | Message::NoticeResponse(_), _) => {
-                }
+                (Message::AuthenticationOk | Message::NoticeResponse(_), _) => {}
                 _ => return Err("the server asks for a kind of authentication that is not supported".into()),
             }
         }

@@ -34,6 +34,11 @@ select distinct coalesce(referenced.relid, confrelid), coalesce(referring.relid,
     left join lateral (select relid::oid from pg_partition_tree(confrelid)) referenced on true
     left join lateral (select relid::oid from pg_partition_tree(conrelid)) referring on true
 where contype = 'f'";
+/// The tables and their columns.
+const LAYOUT: &str =
+    "select attrelid, count(*), sum(atttypid::int8) from pg_attribute join pg_class c on c.oid = attrelid
+    where attrelid >= 16384 and relkind = 'r' and relpersistence <> 't' and attnum > 0 and not attisdropped
+    group by 1 order by 1";
 const SEQUENCES: &str =
     "select oid, oid::regclass from pg_class where relkind = 'S' and relpersistence <> 't'";
 
@@ -80,10 +85,29 @@ pub struct Snapshot {
     checks_keys: bool,
     /// The script looks at where rows are stored.
     always_compacts: bool,
+    /// Present if the setup cannot run again, so that a restore must do what it can.
+    layout: Option<Vec<Vec<String>>>,
 }
 
 impl Snapshot {
     pub async fn take(keeper: &mut Connection, workload: &Workload) -> Result<Option<Self>, Failure> {
+        Self::take_with(keeper, workload.all.has("ctid")).await
+    }
+
+    /// For connections of other programs, which stay open. It tolerates a catalog that was written, as by a temporary
+    /// table, and statistics that come late.
+    pub async fn take_for_strangers(keeper: &mut Connection) -> Result<Option<Self>, Failure> {
+        let layout = Some(keeper.query(LAYOUT).await?);
+        Ok(Self::take_with(keeper, false).await?.map(|snapshot| Self { layout, ..snapshot }))
+    }
+
+    /// Takes every table and sequence for written.
+    pub fn suspect_all(&mut self) {
+        self.tables.iter_mut().for_each(|table| table.written = table.written.max(1));
+        self.used_sequences.extend(0..self.sequences.len());
+    }
+
+    async fn take_with(keeper: &mut Connection, always_compacts: bool) -> Result<Option<Self>, Failure> {
         let obstacles = format!(
             "select 1 where not current_setting('track_counts')::bool
              union all select 1 from pg_event_trigger where evtenabled in ('A', {FIRES})"
@@ -93,7 +117,7 @@ impl Snapshot {
         }
         let mut snapshot = Self {
             checks_keys: keeper.query("show session_replication_role").await?.concat() != ["replica"],
-            always_compacts: workload.all.has("ctid"),
+            always_compacts,
             ..Self::default()
         };
         snapshot.copy_tables(keeper).await?;
@@ -201,6 +225,11 @@ impl Snapshot {
 
     pub async fn written(&mut self, keeper: &mut Connection) -> Result<Option<BTreeSet<String>>, Failure> {
         self.has_schema_changed |= self.look(keeper).await?;
+        if self.has_schema_changed && self.layout.is_some() {
+            // TRUNCATE writes the catalog too, and counts no rows.
+            self.suspect_all();
+            self.has_schema_changed = self.layout != Some(keeper.query(LAYOUT).await?);
+        }
         let written = self.tables.iter().filter(|table| table.written > 0).map(|table| table.sql.clone());
         Ok((!self.has_schema_changed).then(|| written.collect()))
     }
@@ -247,7 +276,8 @@ impl Snapshot {
         }
         let before = std::mem::replace(&mut self.counters, counters(keeper).await?);
         let mut totals = before.tables.iter().zip(&self.counters.tables).enumerate();
-        Ok(totals.all(|(index, (before, now))| before == now || chosen.contains(&index)))
+        Ok(self.layout.is_some()
+            || totals.all(|(index, (before, now))| before == now || chosen.contains(&index)))
     }
 
     /// Begins a transaction and deletes all rows. Returns the tables that may have no room for another run.
@@ -313,7 +343,7 @@ impl Snapshot {
                 return Ok(Some(crowded));
             }
         }
-        if is_measured {
+        if is_measured && self.layout.is_none() {
             return Ok(None);
         }
         let names = join(all.iter().map(|index| format!("only {}", self.tables[*index].sql)), ", ");

@@ -75,6 +75,10 @@ impl Connection {
         }
     }
 
+    pub(super) fn into_socket(self) -> Box<dyn Socket> {
+        self.socket.into_inner()
+    }
+
     pub fn in_transaction(&self) -> bool {
         matches!(self.status, Some(b'T' | b'E'))
     }
