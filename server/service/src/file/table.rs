@@ -1,0 +1,203 @@
+//! Reads the values of a TOML table, with errors that name the line and the key.
+
+use std::ops::{Range, RangeInclusive};
+
+use script::ScriptError;
+use script::text::clip;
+use serde_json::Value as Json;
+use toml::Spanned;
+use toml::de::{DeTable, DeValue};
+
+use super::Located;
+
+/// The keys that belong before the first table.
+pub const TOP_KEYS: [&str; 4] = ["faults", "allow_status", "settle_ms", "timeout_ms"];
+
+/// A table whose keys have been checked.
+#[derive(Clone, Copy)]
+pub struct Table<'a> {
+    text: &'a str,
+    entries: &'a DeTable<'a>,
+    start: usize,
+    /// As a message names it, such as `[service]`.
+    title: &'a str,
+}
+
+/// A key's value.
+#[derive(Clone, Copy)]
+pub struct Value<'a> {
+    text: &'a str,
+    value: &'a Spanned<DeValue<'a>>,
+    pub key: &'a str,
+}
+
+pub fn error(text: &str, offset: usize, message: String) -> ScriptError {
+    let before = text.get(..offset).unwrap_or(text);
+    let column = before.rsplit('\n').next().unwrap_or_default().chars().count() + 1;
+    ScriptError { line: before.matches('\n').count() + 1, column, message }
+}
+
+/// The sentence that names the likely word, or else all of them.
+pub fn suggest(word: &str, known: &[&str]) -> String {
+    let distance = |known: &&&str| strsim::damerau_levenshtein(&word.to_lowercase(), known);
+    match known.iter().min_by_key(distance).filter(|nearest| distance(nearest) <= 2.min(word.len() / 2)) {
+        Some(nearest) => format!("did you mean {nearest}?"),
+        None if known.is_empty() => "none is known here".into(),
+        None => format!("known here: {}", known.join(", ")),
+    }
+}
+
+impl<'a> Table<'a> {
+    pub fn new(
+        text: &'a str,
+        entries: &'a DeTable<'a>,
+        span: Range<usize>,
+        title: &'a str,
+        keys: &[&str],
+    ) -> Result<Self, ScriptError> {
+        let unknown = entries.keys().filter(|key| !keys.contains(&&**key.get_ref()));
+        let Some(key) = unknown.min_by_key(|key| key.span().start) else {
+            return Ok(Self { text, entries, start: span.start, title });
+        };
+        let name: &str = key.get_ref();
+        let advice = if TOP_KEYS.contains(&name) {
+            "move it to the top of the file, before the first table".into()
+        } else {
+            suggest(name, keys)
+        };
+        Err(error(text, key.span().start, format!("{title} has no key {:?}; {advice}", clip(name))))
+    }
+
+    pub fn error(&self, message: String) -> ScriptError {
+        error(self.text, self.start, message)
+    }
+
+    pub fn line(&self) -> usize {
+        self.error(String::new()).line
+    }
+
+    pub fn get(&self, key: &'a str) -> Option<Value<'a>> {
+        self.entries.get(key).map(|value| Value { text: self.text, value, key })
+    }
+
+    pub fn required(&self, key: &'a str) -> Result<Value<'a>, ScriptError> {
+        self.get(key).ok_or_else(|| self.error(format!("{} needs the key {key}", self.title)))
+    }
+
+    pub fn string(&self, key: &'a str) -> Result<Option<&'a str>, ScriptError> {
+        self.get(key).map(|value| value.string()).transpose()
+    }
+
+    pub fn number(&self, key: &'a str, range: RangeInclusive<usize>) -> Result<Option<usize>, ScriptError> {
+        self.get(key).map(|value| value.number(range)).transpose()
+    }
+
+    /// The keys and values of an inner table with free keys, in the order of the file.
+    pub fn pairs(&self, key: &'a str) -> Result<Vec<Value<'a>>, ScriptError> {
+        let Some(outer) = self.get(key) else { return Ok(Vec::new()) };
+        let entries = outer
+            .value
+            .get_ref()
+            .as_table()
+            .ok_or_else(|| outer.expected("a table, such as { name = \"value\" }"))?;
+        let mut pairs = Vec::from_iter(entries.iter().map(|(key, value)| Value {
+            text: self.text,
+            value,
+            key: key.get_ref(),
+        }));
+        pairs.sort_by_key(|pair| pair.value.span().start);
+        Ok(pairs)
+    }
+
+    /// The tables of `[[key]]`.
+    pub fn list(&self, key: &'a str, title: &'a str, keys: &[&str]) -> Result<Vec<Self>, ScriptError> {
+        let Some(list) = self.get(key) else { return Ok(Vec::new()) };
+        let items = list.items().map_err(|_| list.expected(&format!("a list of tables; write {title}")))?;
+        items.iter().map(|item| item.table(title, keys)).collect()
+    }
+}
+
+impl<'a> Value<'a> {
+    pub fn error(&self, message: String) -> ScriptError {
+        error(self.text, self.value.span().start, message)
+    }
+
+    pub fn line(&self) -> usize {
+        self.error(String::new()).line
+    }
+
+    pub fn expected(&self, what: &str) -> ScriptError {
+        self.error(format!("{} must be {what}", clip(self.key)))
+    }
+
+    pub fn table(&self, title: &'a str, keys: &[&str]) -> Result<Table<'a>, ScriptError> {
+        let entries = self
+            .value
+            .get_ref()
+            .as_table()
+            .ok_or_else(|| self.expected(&format!("a table; write {title}")))?;
+        Table::new(self.text, entries, self.value.span(), title, keys)
+    }
+
+    pub fn items(&self) -> Result<Vec<Self>, ScriptError> {
+        let items =
+            self.value.get_ref().as_array().ok_or_else(|| self.expected("a list in square brackets"))?;
+        Ok(items.iter().map(|value| Self { value, ..*self }).collect())
+    }
+
+    pub fn string(&self) -> Result<&'a str, ScriptError> {
+        self.value.get_ref().as_str().ok_or_else(|| self.expected("a text in quotes"))
+    }
+
+    /// A text that is not blank, with the line of its first character.
+    pub fn located(&self) -> Result<Located, ScriptError> {
+        let text = self.string()?;
+        if text.trim().is_empty() || text.contains('\0') {
+            return Err(self.expected("a text that is not empty and has no NUL"));
+        }
+        // TOML drops a line break that directly follows the opening quotes.
+        let after_quotes =
+            self.text.get(self.value.span()).unwrap_or_default().trim_start_matches(['"', '\'']);
+        Ok(Located {
+            text: text.to_owned(),
+            line: self.line() + usize::from(after_quotes.starts_with(['\r', '\n'])),
+        })
+    }
+
+    /// A text, or a number or boolean as text.
+    pub fn scalar(&self) -> Result<String, ScriptError> {
+        match self.json()? {
+            Json::String(text) => Ok(text),
+            scalar @ (Json::Number(_) | Json::Bool(_)) => Ok(scalar.to_string()),
+            _ => Err(self.expected("a text, a number or a boolean")),
+        }
+    }
+
+    pub fn number(&self, range: RangeInclusive<usize>) -> Result<usize, ScriptError> {
+        let number = self.json()?.as_u64().and_then(|number| usize::try_from(number).ok());
+        let expected = || self.expected(&format!("a whole number from {} to {}", range.start(), range.end()));
+        number.filter(|number| range.contains(number)).ok_or_else(expected)
+    }
+
+    /// The parser limits how deeply values nest.
+    pub fn json(&self) -> Result<Json, ScriptError> {
+        let inner = |value| Self { value, ..*self }.json();
+        let unfit = || self.error(format!("a number in {} does not fit into JSON", clip(self.key)));
+        Ok(match self.value.get_ref() {
+            DeValue::String(text) => Json::from(&**text),
+            DeValue::Boolean(truth) => Json::from(*truth),
+            DeValue::Datetime(time) => Json::from(time.to_string()),
+            DeValue::Integer(number) => {
+                i64::from_str_radix(number.as_str(), number.radix()).map_err(|_| unfit())?.into()
+            }
+            DeValue::Float(number) => Json::Number(
+                number.as_str().parse().ok().and_then(serde_json::Number::from_f64).ok_or_else(unfit)?,
+            ),
+            DeValue::Array(items) => items.iter().map(inner).collect::<Result<_, _>>()?,
+            DeValue::Table(entries) => {
+                let pairs = entries.iter().map(|(key, value)| Ok((key.get_ref().to_string(), inner(value)?)));
+                Json::Object(pairs.collect::<Result<_, ScriptError>>()?)
+            }
+        })
+    }
+}

@@ -1,0 +1,89 @@
+//! Finds and fills the `{{name}}` in a text.
+
+use std::collections::BTreeMap;
+
+use script::ScriptError;
+use script::text::clip;
+use serde_json::Value as Json;
+
+use super::table::{Value, suggest};
+
+/// The names that `command` and `env` may use.
+pub const PROCESS_NAMES: [&str; 8] = [
+    "database_url",
+    "port",
+    "outside",
+    "database_host",
+    "database_port",
+    "database_name",
+    "database_user",
+    "database_password",
+];
+/// The names that any request may use, besides captures.
+pub const REQUEST_NAMES: [&str; 2] = ["client_id", "outside"];
+
+pub type Variables = BTreeMap<String, Json>;
+
+pub fn is_name(text: &str) -> bool {
+    !text.is_empty() && text.chars().all(|letter| letter.is_ascii_alphanumeric() || "_-".contains(letter))
+}
+
+/// Calls `replace` for each name, and keeps other braces.
+fn expand(text: &str, mut replace: impl FnMut(&str) -> String) -> String {
+    let (mut expanded, mut rest) = (String::new(), text);
+    while let Some(start) = rest.find("{{") {
+        let inner = &rest[start + 2..];
+        let end = inner.find(['{', '}']).filter(|end| inner[*end..].starts_with("}}"));
+        let (kept, used) = match end.filter(|end| is_name(inner[..*end].trim())) {
+            Some(end) => (format!("{}{}", &rest[..start], replace(inner[..end].trim())), start + end + 4),
+            None => (rest[..=start].to_owned(), start + 1),
+        };
+        expanded.push_str(&kept);
+        rest = &rest[used..];
+    }
+    expanded + rest
+}
+
+pub fn names(text: &str) -> Vec<String> {
+    let mut names = Vec::new();
+    expand(text, |name| {
+        names.push(name.to_owned());
+        String::new()
+    });
+    names
+}
+
+/// Returns the names that a value uses, all of which must be known.
+pub fn check(value: &Value<'_>, known: &[&str]) -> Result<Vec<String>, ScriptError> {
+    let used = names(&value.json()?.to_string());
+    match used.iter().find(|name| !known.contains(&name.as_str())) {
+        Some(name) => {
+            Err(value.error(format!("{{{{{}}}}} is not known; {}", clip(name), suggest(name, known))))
+        }
+        None => Ok(used),
+    }
+}
+
+pub fn text_of(value: &Json) -> String {
+    value.as_str().map_or_else(|| value.to_string(), str::to_owned)
+}
+
+pub fn fill(text: &str, variables: &Variables) -> String {
+    expand(text, |name| variables.get(name).map(text_of).unwrap_or_default())
+}
+
+/// A string that is exactly one name becomes that variable's value, with its type.
+pub fn fill_json(json: &Json, variables: &Variables) -> Json {
+    match json {
+        Json::String(text) => {
+            let name = text.strip_prefix("{{").and_then(|rest| rest.strip_suffix("}}"));
+            name.and_then(|name| variables.get(name.trim()).cloned())
+                .unwrap_or_else(|| fill(text, variables).into())
+        }
+        Json::Array(items) => items.iter().map(|item| fill_json(item, variables)).collect(),
+        Json::Object(entries) => {
+            entries.iter().map(|(key, value)| (fill(key, variables), fill_json(value, variables))).collect()
+        }
+        other => other.clone(),
+    }
+}

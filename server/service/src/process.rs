@@ -1,0 +1,164 @@
+//! Starts a command in a process group of its own, keeps the end of its output, and ends the whole group.
+
+use std::cell::RefCell;
+use std::collections::VecDeque;
+use std::io;
+use std::path::Path;
+use std::process::{ExitStatus, Stdio};
+use std::rc::Rc;
+use std::time::Duration;
+
+use rustix::process::{Pid, Signal, kill_process_group};
+use tokio::io::AsyncReadExt;
+use tokio::process::{ChildStdin, Command};
+use tokio::sync::watch;
+
+use crate::limits::OUTPUT_BYTES_MAX;
+
+/// Runs `$0` beside a watchdog that kills the group when our end of its pipe closes, so also after our own SIGKILL. While
+/// the watchdog lives, no stranger can get the group's id.
+const WRAPPER: &str = r#"exec 3<&0 </dev/null 2>&1
+( (trap '' TERM INT HUP; read -r _ <&3; kill -s KILL 0) >/dev/null 2>&1 & )
+exec /bin/sh -c "$0" 3<&-"#;
+/// Lines of output in a message.
+const LINES_SHOWN: usize = 20;
+/// How long a process gets to end by itself at the end of a test, and for its last output to arrive.
+const GRACE: Duration = Duration::from_millis(300);
+
+/// The end of what the processes of one slot printed.
+#[derive(Clone, Default)]
+pub struct Log(Rc<RefCell<(VecDeque<u8>, u64)>>);
+
+impl Log {
+    fn add(&self, bytes: &[u8]) {
+        let (kept, dropped) = &mut *self.0.borrow_mut();
+        kept.extend(bytes);
+        let excess = kept.len().saturating_sub(OUTPUT_BYTES_MAX);
+        kept.drain(..excess);
+        *dropped += excess as u64;
+    }
+
+    pub fn clear(&self) {
+        self.0.take();
+    }
+
+    /// Without the escape sequences that colour it.
+    pub fn text(&self) -> String {
+        let (kept, dropped) = &mut *self.0.borrow_mut();
+        let raw = String::from_utf8_lossy(kept.make_contiguous()).replace("\r\n", "\n");
+        let mut pieces = raw.split("\u{1b}[");
+        let mut text = pieces.next().unwrap_or_default().to_owned();
+        text.extend(pieces.map(|piece| {
+            piece.split_once(|letter: char| letter.is_ascii_alphabetic()).map_or("", |(_, rest)| rest)
+        }));
+        if *dropped == 0 {
+            return text;
+        }
+        // The cut may have split a secret, which could then not be masked.
+        let whole_lines = text.split_once('\n').map_or("", |(_, rest)| rest);
+        format!("({dropped} bytes of earlier output were dropped)\n{whole_lines}")
+    }
+
+    /// The sentence that ends a message about the process.
+    pub fn last_output(&self) -> String {
+        let text = self.text();
+        let lines = Vec::from_iter(text.lines().filter(|line| !line.trim().is_empty()));
+        let last = lines[lines.len().saturating_sub(LINES_SHOWN)..].iter();
+        match (lines.len(), self.0.borrow().1) {
+            (0, _) => "It printed nothing.".into(),
+            (_, dropped) => {
+                let flood =
+                    if dropped > 0 { format!(", after more than {dropped} bytes") } else { String::new() };
+                last.fold(format!("Its last output{flood}:"), |all, line| {
+                    format!("{all}\n  {}", script::text::clip_to(line, 400))
+                })
+            }
+        }
+    }
+}
+
+/// Dropping it kills the group.
+pub struct Process {
+    group: Option<Pid>,
+    status: watch::Receiver<Option<ExitStatus>>,
+    _watchdog: Option<ChildStdin>,
+}
+
+impl Process {
+    /// `on_exit` is awaited when the command has ended, for whatever reason.
+    pub fn start(
+        command: &str,
+        folder: &Path,
+        env: &[(String, String)],
+        log: Log,
+        on_exit: impl Future<Output = ()> + 'static,
+    ) -> io::Result<Self> {
+        let mut shell = Command::new("/bin/sh");
+        shell.args(["-c", WRAPPER, command]).current_dir(folder).process_group(0);
+        // They would lead the service to other databases, or give it the administrator's password.
+        for (name, _) in std::env::vars_os() {
+            if name.to_str().is_some_and(|name| {
+                name.starts_with("PG") && !name.starts_with("PG_") || name == "INTERLEAVE_ENGINE"
+            }) {
+                shell.env_remove(name);
+            }
+        }
+        let mut child = shell
+            .envs(env.iter().cloned())
+            .stdin(Stdio::piped())
+            .stdout(Stdio::piped())
+            .stderr(Stdio::null())
+            .spawn()?;
+        let group = child.id().and_then(|id| Pid::from_raw(id.cast_signed()));
+        let (watchdog, output) = (child.stdin.take(), child.stdout.take());
+        let reader = tokio::task::spawn_local(async move {
+            let (Some(mut output), mut buffer) = (output, vec![0; OUTPUT_BYTES_MAX]) else { return };
+            while let Ok(count @ 1..) = output.read(&mut buffer).await {
+                log.add(&buffer[..count]);
+                tokio::task::yield_now().await;
+            }
+        });
+        let (sender, status) = watch::channel(None);
+        tokio::task::spawn_local(async move {
+            let status = child.wait().await.unwrap_or_default();
+            // Its children may keep the pipe open.
+            drop(tokio::time::timeout(GRACE / 6, reader).await);
+            sender.send_replace(Some(status));
+            on_exit.await;
+        });
+        Ok(Self { group, status, _watchdog: watchdog })
+    }
+
+    /// None while it runs.
+    pub fn status(&self) -> Option<ExitStatus> {
+        *self.status.borrow()
+    }
+
+    fn signal(&self, signal: Signal) {
+        // It fails only if the group is gone.
+        let _ = self.group.map(|group| kill_process_group(group, signal));
+    }
+
+    /// Asks it to end, so that a wrapper such as `docker run` can stop what it started.
+    pub fn terminate(&self) {
+        self.signal(Signal::TERM);
+    }
+
+    /// Waits a moment for it to end, and kills what is left.
+    pub async fn end(mut self) {
+        drop(tokio::time::timeout(GRACE, self.status.wait_for(Option::is_some)).await);
+        self.kill().await;
+    }
+
+    pub async fn kill(mut self) {
+        self.signal(Signal::KILL);
+        self.group = None;
+        drop(tokio::time::timeout(10 * GRACE, self.status.wait_for(Option::is_some)).await);
+    }
+}
+
+impl Drop for Process {
+    fn drop(&mut self) {
+        self.signal(Signal::KILL);
+    }
+}

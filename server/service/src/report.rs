@@ -1,0 +1,145 @@
+//! What a test of a service found, in a form that serialises.
+
+use script::{Played, Report, Step};
+use serde::Serialize;
+
+/// The name under which a 5xx breaks a test.
+pub const STATUS_INVARIANT: &str = "no request fails with a 5xx";
+/// The name under which an exit of the service breaks a test.
+pub const EXIT_INVARIANT: &str = "the service keeps running";
+
+/// The result of a test. As JSON it has the fields of a check's report, and its own.
+#[derive(Debug, Clone, Serialize)]
+#[non_exhaustive]
+pub struct Tested {
+    /// The verdict, the counterexample and the doubts. Its `sessions` end with `after` and `background` if those have
+    /// steps.
+    #[serde(flatten)]
+    pub checked: script::Checked,
+    /// What the search covers if it is complete.
+    pub bound: Bound,
+    /// What belongs to the counterexample besides its steps.
+    #[serde(flatten)]
+    pub details: Details,
+    /// Milliseconds from the start to the first run of the search.
+    pub setup_ms: u64,
+    /// Milliseconds of the search's runs.
+    pub search_ms: u64,
+}
+
+impl Tested {
+    /// The verdict and the counterexample.
+    pub fn report(&self) -> &Report {
+        &self.checked.report
+    }
+}
+
+/// The runs that a complete search makes.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+#[non_exhaustive]
+pub struct Bound {
+    /// The most preemptions in a run without a fault.
+    pub preemptions: usize,
+    /// The faults, of which a run has at most one.
+    pub faults: Vec<String>,
+    /// The most preemptions in a run with a fault; none without faults.
+    pub preemptions_with_fault: Option<usize>,
+}
+
+impl std::fmt::Display for Bound {
+    fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        let up_to = |count: usize| match count {
+            0 => "no preemption".to_owned(),
+            1 => "up to 1 preemption".to_owned(),
+            _ => format!("up to {count} preemptions"),
+        };
+        formatter.write_str(&up_to(self.preemptions))?;
+        match self.preemptions_with_fault {
+            Some(count) => {
+                write!(formatter, ", or one fault ({}) with {}", self.faults.join(" or "), up_to(count))
+            }
+            None => Ok(()),
+        }
+    }
+}
+
+/// What belongs to a run besides its steps.
+#[derive(Debug, Clone, Default, Serialize)]
+#[non_exhaustive]
+pub struct Details {
+    /// The kind of each step.
+    pub step_kinds: Vec<StepKind>,
+    /// What the processes printed during the run.
+    pub output: Vec<Output>,
+}
+
+/// What a [`Step`] is. Its `sql` holds the text of any kind.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize)]
+#[serde(rename_all = "lowercase")]
+#[non_exhaustive]
+pub enum StepKind {
+    /// We sent a request.
+    Request,
+    /// The service sent a statement.
+    Statement,
+    /// The service called `{{outside}}`.
+    Call,
+    /// We crashed a process or dropped a response.
+    Fault,
+    /// The service answered, or failed to.
+    Response,
+}
+
+/// The end of what one process printed.
+#[derive(Debug, Clone, Serialize)]
+#[non_exhaustive]
+pub struct Output {
+    /// The sessions that the process serves.
+    pub process: String,
+    /// Its stdout and stderr.
+    pub text: String,
+}
+
+/// The start of a run that a user chose step by step.
+#[derive(Debug, Clone, Serialize)]
+#[non_exhaustive]
+pub struct Stepped {
+    /// The steps so far, and the ending once no session can move.
+    #[serde(flatten)]
+    pub played: Played,
+    /// What belongs to them.
+    #[serde(flatten)]
+    pub details: Details,
+    /// What can happen next.
+    pub moves: Vec<Move>,
+}
+
+/// Something that can happen next.
+#[derive(Debug, Clone, Serialize)]
+#[non_exhaustive]
+pub struct Move {
+    /// Add it to the choices to make the move.
+    pub choice: usize,
+    /// An index into the sessions.
+    pub session: usize,
+    /// The kind of its step.
+    pub kind: StepKind,
+    /// The request, statement, call or fault.
+    pub text: String,
+}
+
+/// The steps of a run with their kinds.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Transcript {
+    pub steps: Vec<Step>,
+    pub kinds: Vec<StepKind>,
+}
+
+impl Transcript {
+    /// Returns the step's index.
+    pub fn push(&mut self, kind: StepKind, step: Step) -> usize {
+        self.steps.push(step);
+        self.kinds.push(kind);
+        self.steps.len() - 1
+    }
+}
