@@ -130,18 +130,21 @@ impl Response {
         with_body(self.status.to_string(), &self.body)
     }
 
+    /// The names and values of the cookies that it sets.
+    pub fn cookies(&self) -> impl Iterator<Item = (&str, &str)> {
+        let cookies = self.headers.get_all(header::SET_COOKIE).into_iter();
+        cookies.filter_map(|cookie| cookie.to_str().ok()?.split(';').next()?.trim().split_once('='))
+    }
+
     pub fn capture(&self, source: &Source) -> Option<Json> {
-        let headers =
-            |name: &str| self.headers.get_all(name).into_iter().filter_map(|value| value.to_str().ok());
         match source {
             Source::Pointer(pointer) => {
                 json_of(&self.body).pointer(pointer).filter(|value| !value.is_null()).cloned()
             }
-            Source::Header(name) => headers(name).next().map(Json::from),
-            Source::Cookie(name) => headers("set-cookie")
-                .filter_map(|cookie| cookie.split(';').next()?.split_once('='))
-                .rfind(|(found, _)| found.trim() == name)
-                .map(|(_, value)| value.into()),
+            Source::Header(name) => self.headers.get(name)?.to_str().ok().map(Json::from),
+            Source::Cookie(name) => {
+                self.cookies().filter(|(found, _)| found == name).last().map(|(_, value)| value.into())
+            }
         }
     }
 }

@@ -9,7 +9,7 @@ mod report;
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::time::Duration;
 
-use descent::{Branch, Descent};
+use descent::{Branch, Descent, Divergence};
 use script::{ErrorCount, Failure, Progress, ScriptError};
 use tokio::time::Instant;
 
@@ -173,7 +173,7 @@ impl Search {
         baseline: &Baseline,
     ) -> Result<(), Failure> {
         let (wanted, started) = (self.wanted(Duration::ZERO), Instant::now());
-        let Descent { record, branches, has_diverged } =
+        let Descent { record, branches, divergence } =
             descent::run(harness, &mut self.habits, &branch, &mut self.adopted, wanted).await?;
         (self.runs, self.busy) = (self.runs + 1, self.busy + started.elapsed());
         self.activity.add(&harness.file, &record);
@@ -208,19 +208,20 @@ impl Search {
                 return Ok(());
             }
             self.doubt(stall.clone());
-        } else if has_diverged || record.had_late_arrival {
-            self.replay_later(harness, branch, record, if has_diverged { branches } else { Vec::new() });
+        } else if divergence.is_none() && record.had_late_arrival {
+            self.replay_later(harness, branch, Divergence::Elsewhere);
             return Ok(());
+        } else if let Some(divergence) = divergence {
+            self.replay_later(harness, branch, divergence);
         }
         branches.into_iter().for_each(|branch| self.add(branch));
         Ok(())
     }
 
-    /// Handles a run that left the path that it should replay. `adopted` are the branches of the path that it took instead.
-    fn replay_later(&mut self, harness: &Harness<'_>, branch: Branch, record: &Record, adopted: Vec<Branch>) {
-        adopted.into_iter().for_each(|branch| self.add(branch));
-        let tries = branch.tries + 1;
-        let is_contended = record.had_contention && !record.had_late_arrival;
+    /// Handles a run that left the path that it should replay. A rare choice of the server may never come again; the
+    /// branches of its usual choice are queued instead.
+    fn replay_later(&mut self, harness: &Harness<'_>, branch: Branch, divergence: Divergence) {
+        let (tries, is_contended) = (branch.tries + 1, divergence == Divergence::AfterContention);
         if tries < if is_contended { CONTENDED_TRIES_MAX } else { TRIES_MAX } {
             self.add(branch.again());
         } else if self.restarts < RESTARTS_MAX && !is_contended {

@@ -4,13 +4,14 @@ use std::time::Duration;
 
 use script::Failure;
 use script::text::clip_to;
+use serde_json::Value as Json;
 use tokio::time::Instant;
 
 use super::Harness;
 use super::ending::VIEWS;
 use crate::file::template::Variables;
 use crate::file::{Located, Request, Source, failure_at};
-use crate::http::{Outgoing, Response};
+use crate::http::{Outgoing, Response, json_of};
 use crate::limits::SETUP_TIMEOUT;
 use crate::link::Analyses;
 use crate::secrets::Secrets;
@@ -147,31 +148,38 @@ pub fn capture(
 ) -> Result<(), Failure> {
     for capture in &request.captures {
         let value = response.capture(&capture.source).ok_or_else(|| {
-            // The response may hold the secret under another name, so only its keys are shown.
-            let names = |names: Vec<String>| clip_to(&names.join(", "), RESPONSE_CHARACTERS_MAX);
-            let found = match (&capture.source, crate::http::json_of(&response.body)) {
-                (Source::Pointer(_), serde_json::Value::Object(fields)) => {
-                    format!("its keys are {}", names(fields.keys().cloned().collect()))
-                }
-                (Source::Pointer(_), serde_json::Value::Array(items)) => {
-                    format!("it is a list of {} items", items.len())
-                }
-                (Source::Pointer(_), _) => "its body is no JSON object".into(),
-                _ => format!(
-                    "its headers are {}",
-                    names(response.headers.keys().map(ToString::to_string).collect())
-                ),
-            };
-            let cause = format!(
-                "the capture {} finds nothing in the response {} to {}; {found}",
-                capture.name,
-                response.status,
-                request.title()
-            );
+            let (name, status, title) = (&capture.name, response.status, request.title());
+            let lack = lack(&capture.source, response);
+            let cause =
+                format!("the capture {name} finds nothing: the response {status} to {title} has {lack}");
             failure_at(capture.line, cause)
         })?;
         secrets.add_capture(&capture.name, &value);
         variables.insert(capture.name.clone(), value);
     }
     Ok(())
+}
+
+/// What a response lacks, and what it has. A value may be a secret, so only names are shown.
+fn lack(source: &Source, response: &Response) -> String {
+    let (wanted, kind, names): (_, _, Vec<String>) = match (source, json_of(&response.body)) {
+        (Source::Pointer(pointer), Json::Object(fields)) => {
+            (format!("value at {pointer}"), "keys", fields.keys().cloned().collect())
+        }
+        (Source::Pointer(pointer), Json::Array(items)) => {
+            return format!("no value at {pointer} in its list of {}", items.len());
+        }
+        (Source::Pointer(pointer), _) => return format!("no JSON object in which to find {pointer}"),
+        (Source::Header(name), _) => {
+            (format!("header {name}"), "headers", response.headers.keys().map(ToString::to_string).collect())
+        }
+        (Source::Cookie(name), _) => (
+            format!("cookie {name}"),
+            "cookies",
+            response.cookies().map(|(name, _)| name.to_owned()).collect(),
+        ),
+    };
+    let names =
+        if names.is_empty() { "none".into() } else { clip_to(&names.join(", "), RESPONSE_CHARACTERS_MAX) };
+    format!("no {wanted}; its {kind} are {names}")
 }

@@ -28,16 +28,16 @@ impl Activity {
         self.has_changed |= !record.tables.is_empty() || record.calls > 0;
         self.has_statements |= record.transcript.kinds.contains(&StepKind::Statement);
         let of_sessions = record.answers.iter().map(|((session, index), answer)| {
-            (file.program(*session).requests[*index].line, answer.status, answer.effects)
+            let program = file.program(*session);
+            (program.requests[*index].line, answer.status, answer.effects, program.is_message)
         });
-        let after = file
-            .after
-            .iter()
-            .zip(&record.observed.after_statuses)
-            .map(|(request, status)| (request.line, *status, 0));
-        for (line, status, effects) in of_sessions.chain(after) {
+        let after = file.after.iter().zip(&record.observed.after_statuses);
+        let after = after.map(|(request, status)| (request.line, *status, 0, false));
+        for (line, status, effects, is_message) in of_sessions.chain(after) {
             // A form redirects after its work, and a failed login may be logged.
-            let is_turned_away = TURNED_AWAY.contains(&status) && (status >= 400 || effects == 0);
+            let is_turned_away = TURNED_AWAY.contains(&status) && (status >= 400 || effects == 0)
+                || is_message && (300..500).contains(&status)
+                || file.allowed_statuses.contains(&status);
             let known = self.turned_away.entry(line).or_insert(Some(status));
             *known = known.and(is_turned_away.then_some(status));
         }
@@ -60,6 +60,7 @@ impl Activity {
                 }
                 301 | 307 | 308 => "redirects are not followed, so write the final path",
                 404 | 405 => "check its method and path, and that [setup] creates the rows that it needs",
+                500.. => "see the service's output without allow_status",
                 _ => "check its body and headers",
             };
             Some(error_at(

@@ -22,12 +22,13 @@ const STATUSES: &str = "the statuses equal those of a serial order";
 
 /// The requests that are left out, and the session of each of the others.
 type Order = (BTreeSet<RequestId>, Vec<usize>);
+type Answers = BTreeMap<RequestId, Answer>;
 
 pub struct Serial {
     pub rows: RowComparison,
     initial: Vec<Table>,
     /// The state and the answers after each order; none if it did not end.
-    results: HashMap<Order, Option<(String, BTreeMap<RequestId, Answer>)>>,
+    results: HashMap<Order, Option<(String, Answers)>>,
     /// The final states of the runs that were judged.
     states: HashSet<String>,
     has_probed: bool,

@@ -91,7 +91,8 @@ pub async fn serve(
     let server = match connector.open(&parameters).await {
         Ok(server) => server,
         Err(failure) => {
-            return report(Traffic::Unopened(refuse(&mut service, "08004", &failure.to_string()).await)).await;
+            return report(Traffic::Unopened(refuse(&mut service, "08004", &failure.to_string()).await))
+                .await;
         }
     };
     let outbox = || {

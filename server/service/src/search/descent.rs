@@ -52,8 +52,16 @@ impl Branch {
 pub struct Descent {
     pub record: Record,
     pub branches: Vec<Branch>,
-    /// It did not reach the branch's move.
-    pub has_diverged: bool,
+    /// Present if it did not reach the branch's move.
+    pub divergence: Option<Divergence>,
+}
+
+/// Where a replay left the path of the run that had found its branch.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Divergence {
+    /// The server had chosen among several waiters, or a deadlock's victim.
+    AfterContention,
+    Elsewhere,
 }
 
 /// `adopted` holds the points of divergence whose branches are already queued.
@@ -80,7 +88,13 @@ pub async fn run(
     }
     // Where the server chose otherwise, no other branch leads.
     let point = hash((&run.record.choices, run.fingerprint()));
-    let explores = !has_diverged || run.record.had_contention && adopted.insert(point);
+    let is_contended = run.record.had_contention && !run.record.had_late_arrival;
+    let divergence = has_diverged.then_some(if is_contended {
+        Divergence::AfterContention
+    } else {
+        Divergence::Elsewhere
+    });
+    let explores = !has_diverged || is_contended && adopted.insert(point);
     let mut last =
         path.last().map(|(step, _)| Move { asleep: if has_diverged { 0 } else { step.asleep }, ..*step });
     while explores && let Some((taken, others)) = moves(&run, last, bound).split_first() {
@@ -96,7 +110,7 @@ pub async fn run(
         first: Some(first),
         tries: 0,
     });
-    Ok(Descent { branches: branches.collect(), record: run.finish(wanted).await?, has_diverged })
+    Ok(Descent { branches: branches.collect(), record: run.finish(wanted).await?, divergence })
 }
 
 /// The moves after `last` that are awake and within the bound. The first adds no cost.
