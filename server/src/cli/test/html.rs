@@ -141,7 +141,7 @@ pub(super) fn details(tested: &Tested) -> AnyView {
     let steps = (!report.counterexample.is_empty()).then(|| {
         let (sessions, steps, kinds) = (&report.sessions, &report.counterexample, &tested.details.step_kinds);
         let lanes = lanes::Lanes { sessions, steps, kinds, explanation, marks_last: false };
-        view! { <h3>{words::COUNTEREXAMPLE}</h3>{lanes.view()} }
+        view! { <h3>"Counterexample"</h3>{lanes.view()} }
     });
     let ending = report.ending.as_ref().map(|ending| ending::view(ending, explanation));
     let errors =

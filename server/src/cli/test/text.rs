@@ -64,6 +64,7 @@ pub(super) fn headline(tested: &Tested) -> String {
                 unfinished.reason.trim_end_matches('.')
             )
         }
+        (Verdict::Undecided, None) if report.runs == 0 => "no run that could be judged.".to_owned(),
         (Verdict::Undecided, None) => {
             format!("no confirmed violation in {runs}, but that does not prove that the service holds.")
         }

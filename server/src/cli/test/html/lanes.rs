@@ -110,7 +110,12 @@ impl Lanes<'_> {
         let is_cause = !row.is_resumption
             && causes.any(|cause| cause.steps.contains(&row.step) || cause.steps.contains(&last));
         let (state, mut lines) = outcome(step, row.is_resumption);
-        lines.extend((last > row.step).then(|| words::COMMITTED.to_owned()));
+        if last > row.step {
+            match lines.last_mut().filter(|_| step.rows.is_empty()) {
+                Some(count) => *count = format!("{count}, {}", words::COMMITTED),
+                None => lines.push(words::COMMITTED.to_owned()),
+            }
+        }
         let mark = is_cause.then(|| view! { <span class="sql-mark">{words::CAUSE}</span> });
         let label =
             matches!(kind, "request" | "response").then(|| view! { <span class="test-kind">{kind}</span> });

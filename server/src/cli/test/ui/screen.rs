@@ -193,9 +193,9 @@ fn session(stepped: &Stepped, index: usize, is_busy: bool) -> AnyView {
         None => view! { <p class="test-next quiet">{idle.clone()}</p> }.into_any(),
     };
     let faults = faults.iter().enumerate().map(|(number, fault)| {
-        // A fault's text is its name, a colon and what it does.
-        let label = fault.text.split(':').next().unwrap_or_default();
-        button(&format!("test-fault-{index}-{number}"), label, play(fault), false)
+        let mut letters = fault.text.chars();
+        let label: String = letters.next().iter().map(char::to_ascii_uppercase).chain(letters).collect();
+        button(&format!("test-fault-{index}-{number}"), &label, play(fault), false)
     });
     let more = steps.iter().enumerate().skip(1).map(|(number, next)| {
         let step = button(&format!("test-step-{index}-{number}"), &format!("Step {name}"), play(next), true);
