@@ -3,7 +3,7 @@
 import type { Reply } from './server.js';
 import * as shop from './shop.js';
 
-export { cancelOrder, pay, trackShipment } from './shop.js';
+export { cancelOrder, dispatchOrder, pay, trackShipment } from './shop.js';
 
 let previous: Promise<unknown> = Promise.resolve();
 

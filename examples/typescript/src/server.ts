@@ -20,6 +20,8 @@ async function route(request: IncomingMessage): Promise<Reply> {
       return shop.pay(String(request.headers['idempotency-key']), await body());
     case 'POST /cancellations':
       return shop.cancelOrder(await body());
+    case 'POST /dispatches':
+      return shop.dispatchOrder(await body());
     default:
       return { status: 404 };
   }

@@ -1,4 +1,4 @@
-// The shop's handlers. Each works when it runs alone, and each has one bug.
+// The shop's handlers. Each works when it runs alone, but the first four have a bug.
 
 import { pool, transaction } from './database.js';
 import { charge, publish } from './outside.js';
@@ -44,12 +44,18 @@ export async function pay(key: string, { amount }: { amount: number }): Promise<
   return { status: 201, body: { chargeId } };
 }
 
-/** Cancels an order, and publishes an event for the warehouse. Tested by dual-write.toml. */
+/** Cancels an order, and publishes an event for the refund. Tested by dual-write.toml. */
 export async function cancelOrder({ id }: { id: string }): Promise<Reply> {
   const cancelled = await pool.query(
     `update orders set status = 'cancelled' where id = $1 and status = 'placed'`,
     [id],
   );
   if (cancelled.rowCount === 1) await publish({ orderId: id, status: 'cancelled' });
+  return { status: 200 };
+}
+
+/** Marks an order as dispatched, unless it was cancelled. */
+export async function dispatchOrder({ id }: { id: string }): Promise<Reply> {
+  await pool.query(`update orders set status = 'dispatched' where id = $1 and status = 'placed'`, [id]);
   return { status: 200 };
 }

@@ -7,6 +7,8 @@ import { charge, publish } from './outside.js';
 import type { Reply } from './server.js';
 import type { Order, ShipmentEvent } from './shop.js';
 
+export { dispatchOrder } from './shop.js';
+
 /** Recipe: row-locks. */
 export function placeOrder(order: Order): Promise<Reply> {
   return transaction(async (client) => {

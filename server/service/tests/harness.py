@@ -34,6 +34,8 @@ POSTGRES = os.environ["INTERLEAVE_TEST_POSTGRES"]
 PATIENCE_SECONDS = 240
 
 HOLDS, BROKEN, BAD_FILE, UNDECIDED, NO_DATABASE = range(5)
+# Each crash costs the start of a process, so the fast tier tries faults only in runs without a preemption.
+FAULT_BOUND = ("--preemptions", "2" if os.environ.get("INTERLEAVE_TEST_TIER") == "full" else "1")
 
 Table = dict[str, Any]
 

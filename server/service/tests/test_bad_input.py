@@ -88,11 +88,11 @@ class Setup(Case):
     def test_capture_that_finds_nothing_shows_the_response(self) -> None:
         login = {"method": "POST", "path": "/login", "capture": {"token": "/access_token"}}
         file = file_of(BUYERS, setup={"sql": SCHEMA, "request": [login]})
-        self.assert_refused(file, "/access_token", "user", at="/access_token")
+        self.assert_refused(file, "token finds nothing", "user", at="/access_token")
 
     def test_capture_of_a_session_that_finds_nothing_is_refused(self) -> None:
         login = {"method": "POST", "path": "/login", "capture": {"token": "cookie:session"}}
-        self.assert_refused(file_of(session(login, post(*SAFE_SALE))), "session", at="cookie:session")
+        self.assert_refused(file_of(session(login, post(*SAFE_SALE))), "token finds nothing", at="cookie:session")
 
 
 class Service(Case):
@@ -128,16 +128,18 @@ class Service(Case):
         self.assertIn("noise", report["output"][0]["text"])
         self.assertLess(len(json.dumps(report)), 100_000)
 
-    def test_service_that_speaks_no_http_is_told(self) -> None:
+    def test_service_that_speaks_no_http_does_not_pass(self) -> None:
         code = """if True:
-            import os, socket
+            import os, psycopg, socket
+            conn = psycopg.connect()
             server = socket.create_server(("127.0.0.1", int(os.environ["PORT"])))
             while True:
                 client = server.accept()[0]
                 if client.recv(9999):
                     client.sendall(b"220 ready\\r\\n")
                 client.close()"""
-        self.assert_refused(started_by(shlex.join([sys.executable, "-c", code])), "HTTP")
+        text = self.expect(BROKEN, started_by(shlex.join([sys.executable, "-c", code]))).stdout
+        self.assertIn("invalid HTTP", text)
 
 
 class NothingTested(Case):
@@ -151,10 +153,10 @@ class NothingTested(Case):
         self.assertRegex(self.expect_not_broken(file_of(session(post(path="/private")))), "401")
 
     def test_reads_alone_do_not_pass(self) -> None:
-        self.assert_undecided(file_of(session(post("select * from stock")), invariant="select true"), "writ|wrote")
+        self.assert_undecided(file_of(session(post("select * from stock")), invariant="select true"), "changed a row")
 
     def test_one_session_without_faults_does_not_pass(self) -> None:
-        self.assert_undecided(file_of(session(post(*OVERSELL), copies=1)), "one session")
+        self.assert_undecided(file_of(session(post(*OVERSELL), copies=1)), "single session")
 
     def expect_not_broken(self, file: Table) -> str:
         ended = self.finish(self.start(file))

@@ -4,7 +4,7 @@ import shutil
 import unittest
 
 import tomllib
-from harness import EXAMPLES, Case, Table, rows, steps
+from harness import EXAMPLES, FAULT_BOUND, Case, Table, rows, steps
 
 
 class Shop:
@@ -50,10 +50,10 @@ class Shop:
             self.assert_holds(self.example("out-of-order", "solution"))
 
         def test_idempotency_key_holds(self) -> None:
-            self.assert_holds(self.example("double-charge", "solution"))
+            self.assert_holds(self.example("double-charge", "solution"), *FAULT_BOUND)
 
         def test_outbox_holds(self) -> None:
-            self.assert_holds(self.example("dual-write", "solution"))
+            self.assert_holds(self.example("dual-write", "solution"), *FAULT_BOUND)
 
         def test_mutex_is_broken_with_replicas(self) -> None:
             self.assert_caught("oversell", "the lamp is sold once", "mutex")
@@ -69,6 +69,11 @@ class TypeScript(Shop.Tests):
 
 class Python(Shop.Tests):
     language = "python"
+
+    def test_publishing_inside_the_transaction_is_caught(self) -> None:
+        text, shop = self.example("dual-write"), self.folder / "python/shop.py"
+        shop.write_text(shop.read_text().replace("as conn:", "as conn, conn.transaction():"))
+        self.assert_broken(text, invariant="no false cancellation is published")
 
 
 class Files(unittest.TestCase):

@@ -1,6 +1,7 @@
 """Crashes, lost responses, calls to {{outside}} and background work."""
 
 from harness import (
+    FAULT_BOUND,
     IN_STOCK,
     OVERSELL,
     SAFE_SALE,
@@ -31,8 +32,10 @@ class Faults(Case):
         report = self.assert_holds(file_of(buyer, faults=["crash"]))
         self.assertEqual(report["bound"]["faults"], ["crash"])
 
-    def test_crash_releases_the_lock_that_another_session_waits_for(self) -> None:
-        self.assert_holds(file_of(session(post(*SAFE_SALE, isolation="read committed")), faults=["crash"]))
+    def test_crash_releases_its_locks_for_the_other_session(self) -> None:
+        self.assert_holds(
+            file_of(session(post(*SAFE_SALE, isolation="read committed")), faults=["crash"]), *FAULT_BOUND
+        )
 
     def test_lost_response_repeats_a_write(self) -> None:
         report = self.assert_broken(file_of(session(post(SELL), copies=1), faults=["lost-response"]))

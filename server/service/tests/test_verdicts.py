@@ -88,12 +88,23 @@ class Processes(Case):
         service = {"processes": 1, "env": {"POOL_SIZE": "1"}}
         self.assert_undecided(file_of(session(post(*OVERSELL, isolation="read committed")), service=service), "pool")
 
-    def test_state_in_memory_is_undecided(self) -> None:
-        # Fresh processes sell twice. Those that have served a run sell nothing, and seem to hold.
-        file = file_of(
-            session({"method": "POST", "path": "/cached"}, post(TAKE)), invariant="select count(*) < 3 from sale"
+    def test_state_in_memory_does_not_hide_a_race(self) -> None:
+        # Fresh processes sell twice. Those that have served a run sell nothing, and would seem to hold.
+        self.assert_broken(
+            file_of(session({"method": "POST", "path": "/cached"}), invariant="select count(*) < 2 from sale")
         )
-        self.assert_undecided(file, "memory")
+
+    def test_state_in_memory_is_reset_by_restarts(self) -> None:
+        report = self.assert_holds(
+            file_of(session({"method": "POST", "path": "/cached"}), invariant="select count(*) = 2 from sale")
+        )
+        self.assertIn("memory", " ".join(report["notes"]))
+
+    def test_state_that_no_restart_resets_is_undecided(self) -> None:
+        file = file_of(
+            session({"method": "POST", "path": "/cached-in-file"}), invariant="select count(*) < 2 from sale"
+        )
+        self.assert_undecided(file, "file")
 
     def test_limit_of_runs_is_undecided(self) -> None:
         self.assert_undecided(

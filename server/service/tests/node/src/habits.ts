@@ -1,7 +1,7 @@
 // A service with the habits of real ones: logins, outside calls, background work and state in memory.
 
 import { randomUUID } from 'node:crypto';
-import { writeFileSync } from 'node:fs';
+import { existsSync, writeFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import pg from 'pg';
 import { routesOf, runStatements, type Work } from './driver.js';
@@ -9,6 +9,7 @@ import { type Reply, serve } from './http.js';
 import { driver, pool } from './pg-driver.js';
 
 const POLL_MS = 20;
+const BACKOFF_MS = 300;
 const SELL = 'insert into sale (product) values (1)';
 
 function call(path: string, body: unknown): Promise<Response> {
@@ -106,9 +107,25 @@ serve({
     return { status: 201 };
   },
 
+  // Sells until a file says that it has. Two overlapping requests both sell, but only before the file exists.
+  '/cached-in-file': async () => {
+    if (!existsSync('sold')) await pool.query(SELL);
+    writeFileSync('sold', '');
+    return { status: 201 };
+  },
+
   '/or-exit': async (request) => {
     const reply = await runStatements(driver, request.json()).catch((error) => console.error(`fatal: ${error}`));
     return reply ?? process.exit(7);
+  },
+
+  // Pauses only after a conflict, so a request that runs alone never shows the pause.
+  '/with-backoff': async (request) => {
+    const work = request.json<Work & { retry: string[] }>();
+    const first = await runStatements(driver, work);
+    if (first.status === 201) return first;
+    await sleep(BACKOFF_MS);
+    return runStatements(driver, { statements: work.retry });
   },
 
   '/or-503': (request) => runStatements(driver, request.json()).catch(() => ({ status: 503 })),

@@ -49,7 +49,8 @@ async function tour(): Promise<unknown> {
 }
 
 export const driver: Driver = {
-  query: async (sql, parameters) => (await pool.query(sql, parameters)).rows,
+  // Several statements in one string have a result each.
+  query: async (sql, parameters) => [await pool.query(sql, parameters)].flat().flatMap((result) => result.rows),
   async transaction(isolation, work) {
     const client = await pool.connect();
     try {

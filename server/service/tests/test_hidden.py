@@ -1,0 +1,67 @@
+"""Races that the text of a statement does not show must not be taken for safe."""
+
+from harness import (
+    IN_STOCK,
+    OVERSELL,
+    SAFE_SALE,
+    SCHEMA,
+    SELL,
+    TAKE,
+    Case,
+    Table,
+    file_of,
+    post,
+    session,
+)
+
+SELL_IF_UNSOLD = "insert into sale select 1 where not exists (select from sale)"
+UNSOLD = "select 1 where not exists (select from sale)"
+
+
+def with_objects(sql: str, *statements: str) -> Table:
+    return file_of(session(post(*statements)), setup={"sql": SCHEMA + sql})
+
+
+class Hidden(Case):
+    def test_function_that_writes_is_split_from_its_commit(self) -> None:
+        function = f"create function sell() returns int language sql as $$ {SELL_IF_UNSOLD}; select 1 $$"
+        self.assert_broken(with_objects(function, "select sell()"))
+
+    def test_several_statements_in_one_string_race(self) -> None:
+        self.assert_broken(with_objects("", f"{SELL_IF_UNSOLD}; select 1"))
+
+    def test_write_by_a_trigger_races_and_is_reset(self) -> None:
+        trigger = """
+            create function sell() returns trigger language plpgsql as $$ begin insert into sale values (1); return new; end $$;
+            create trigger sell after insert on outbox for each row execute function sell()"""
+        self.assert_broken(with_objects(trigger, UNSOLD, "insert into outbox default values returning id"))
+
+    def test_read_through_a_view_races(self) -> None:
+        self.assert_broken(with_objects(f"create view unsold as {UNSOLD}", "select * from unsold", SELL))
+
+    def test_partitions_in_another_schema_race(self) -> None:
+        tables = """
+            create schema "Other";
+            create table "Other".seat (id int) partition by list (id);
+            create table "Other".seat_1 partition of "Other".seat for values in (1)"""
+        check = 'select 1 where not exists (select from "Other".seat_1)'
+        self.assert_broken(with_objects(tables, check, 'insert into "Other".seat values ($1) returning id', SELL))
+
+    def test_lock_that_ends_too_early_is_broken(self) -> None:
+        self.assert_broken(with_objects("", f"{IN_STOCK} for update", TAKE, SELL))
+
+    def test_serializable_holds(self) -> None:
+        self.assert_holds(file_of(session(post(UNSOLD, SELL, isolation="serializable"))))
+
+    def test_skip_locked_holds(self) -> None:
+        self.assert_holds(
+            file_of(session(post(f"{IN_STOCK} for update skip locked", TAKE, SELL, isolation="read committed")))
+        )
+
+    def test_race_of_three_is_found(self) -> None:
+        self.assert_broken(file_of(session(post(*OVERSELL), copies=3), invariant="select count(*) < 3 from sale"))
+
+    def test_race_after_a_backoff_is_found(self) -> None:
+        # The second buyer retries after a pause. It goes wrong only if that comes before the first buyer's sale.
+        work = {"statements": SAFE_SALE, "retry": [UNSOLD, SELL]}
+        self.assert_broken(file_of(session({"path": "/with-backoff", "json": work})))
