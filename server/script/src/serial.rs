@@ -56,8 +56,10 @@ impl Serial {
         let counts_distinct_numbers =
             !statements.any(|one| calls(&one.tokens, &["random", "rand"])) && !harness.model.has_random_code;
         let initial = harness.tables(true).await?;
-        let serial =
-            Self { rows: RowComparison { ignored, initial, counts_distinct_numbers }, ..Self::default() };
+        let serial = Self {
+            rows: RowComparison { ignored, initial, counts_distinct_numbers, counted: BTreeSet::new() },
+            ..Self::default()
+        };
         serial.doubt_ignored(harness);
         Ok(serial)
     }

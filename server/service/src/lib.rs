@@ -26,7 +26,10 @@ use std::time::Duration;
 
 pub use file::{FILE_BYTES_MAX, TestFile};
 use harness::Harness;
-pub use report::{Bound, Details, Move, Output, StepKind, Stepped, Tested};
+pub use report::{
+    Bound, Details, EXIT_INVARIANT, Move, Output, STATUS_INVARIANT, STATUSES_INVARIANT, StepKind, Stepped,
+    Tested,
+};
 use script::{Failure, Progress};
 pub use stepper::Stepper;
 use tokio_util::sync::CancellationToken;

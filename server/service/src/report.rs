@@ -5,6 +5,8 @@ use serde::Serialize;
 
 /// The name under which a 5xx breaks a test.
 pub const STATUS_INVARIANT: &str = "no request fails with a 5xx";
+/// The name under which a run breaks a test whose rows equal a serial order's, but not its statuses.
+pub const STATUSES_INVARIANT: &str = "the statuses equal those of a serial order";
 /// The name under which an exit of the service breaks a test.
 pub const EXIT_INVARIANT: &str = "the service keeps running";
 

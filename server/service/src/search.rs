@@ -191,10 +191,12 @@ impl Search {
                 self.add(branch.again());
                 return Ok(());
             }
-            let cause = format!(
-                "a run broke {:?}, but its replay did not; the service depends on timing or chance",
-                judged.ending.broken().join("; ")
-            );
+            let advice = match judged.ending.serial {
+                Some(_) => "Random values may make the rows differ; write an [[invariant]]",
+                None => "Look for random values, timers, and pollers that race with each other",
+            };
+            let broken = judged.ending.broken().join("; ");
+            let cause = format!("a run broke {broken:?}, but its replays did not. {advice}");
             self.doubt(error_at(harness.file.service.command.line, cause));
             self.stalls += 1;
         }

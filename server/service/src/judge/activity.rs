@@ -1,6 +1,6 @@
 //! Notices a test that tested nothing: requests that are always turned away, or that change nothing.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use script::ScriptError;
 
@@ -10,11 +10,17 @@ use crate::run::Record;
 
 /// With these a request usually has not reached the code under test.
 const TURNED_AWAY: [u16; 13] = [301, 302, 307, 308, 400, 401, 403, 404, 405, 406, 415, 419, 422];
+/// With these a service asks for a login.
+const LOGGED_OUT: [u16; 4] = [302, 401, 403, 419];
 
 #[derive(Default)]
 pub struct Activity {
     /// By the line of a request: none once it has got through, and until then its last status.
     turned_away: BTreeMap<usize, Option<u16>>,
+    /// The lines of requests with the statuses that they have had in runs without a fault.
+    usual: BTreeSet<(usize, u16)>,
+    /// A line and a status with which a request was turned away only after a fault.
+    logged_out: Option<(usize, u16)>,
     /// A run has changed a row or called `{{outside}}`.
     pub has_changed: bool,
     pub has_statements: bool,
@@ -38,6 +44,12 @@ impl Activity {
             let is_turned_away = TURNED_AWAY.contains(&status) && (status >= 400 || effects == 0)
                 || is_message && (300..500).contains(&status)
                 || file.allowed_statuses.contains(&status);
+            if !record.has_fault {
+                self.usual.insert((line, status));
+            } else if is_turned_away && LOGGED_OUT.contains(&status) && !self.usual.contains(&(line, status))
+            {
+                self.logged_out = Some((line, status));
+            }
             let known = self.turned_away.entry(line).or_insert(Some(status));
             *known = known.and(is_turned_away.then_some(status));
         }
@@ -56,7 +68,8 @@ impl Activity {
             let advice = match status {
                 400 | 401 | 403 if request.sign.is_some() => "check the scheme and the secret of sign",
                 302 | 401 | 403 | 419 => {
-                    "log in with a [[setup.request]] and send what it captures; if logins live in a process's memory, set processes = 1"
+                    "capture a login's token or cookie and send it in headers, since cookies are not kept. Replicas need \
+                     a fixed secret in env; if logins live in a process's memory, set processes = 1"
                 }
                 301 | 307 | 308 => "redirects are not followed, so write the final path",
                 404 | 405 => "check its method and path, and that [setup] creates the rows that it needs",
@@ -89,6 +102,13 @@ impl Activity {
                 format!("{} was never sent, because a capture before it found nothing", request.title()),
             ));
         }
+        doubts.extend(self.logged_out.map(|(line, status)| {
+            let cause = format!(
+                "after a fault this request was answered with {status}, so its retry was not tested; if a restart ends \
+                 logins, give the service a fixed secret in env"
+            );
+            error_at(line, cause)
+        }));
         let idle = if !self.has_statements {
             Some(
                 "no request sent a statement through the proxy, so nothing was tested; check that the requests use DATABASE_URL",

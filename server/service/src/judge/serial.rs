@@ -13,12 +13,11 @@ use script::{Failure, InvariantResult, ScriptError, SerialOrders, Table};
 use crate::file::{Parts, error_at};
 use crate::harness::Harness;
 use crate::limits::CACHED_MAX;
+use crate::report::STATUSES_INVARIANT;
 use crate::run::{Answer, Habits, Record, RequestId, Run, Wanted};
 
 /// Some clocks count whole seconds.
 const CLOCK_TICK: Duration = Duration::from_millis(1_050);
-/// The name under which equal rows with other statuses are shown.
-const STATUSES: &str = "the statuses equal those of a serial order";
 
 /// The requests that are left out, and the session of each of the others.
 type Order = (BTreeSet<RequestId>, Vec<usize>);
@@ -131,7 +130,7 @@ impl Serial {
                 format!("{} got {}", file.sessions[*session].name, answer.status)
             });
             record.observed.invariants.push(InvariantResult {
-                name: STATUSES.into(),
+                name: STATUSES_INVARIANT.into(),
                 returned: Vec::from_iter(statuses).join(", "),
             });
         } else if !comparison.complete {
@@ -202,8 +201,7 @@ impl Serial {
         let second = play(harness, habits, order, true).await?;
         let tables =
             first.zip(second).map(|(first, second)| (self.all(&first.tables), self.all(&second.tables)));
-        self.has_probed =
-            !tables.is_some_and(|(first, second)| self.rows.ignore_differences(&first, &second));
+        self.has_probed = !tables.is_some_and(|(first, second)| self.rows.learn(&first, &second));
         if !self.has_probed {
             self.results.clear();
             self.states.clear();

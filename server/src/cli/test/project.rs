@@ -15,9 +15,10 @@ const GRADLE: &str = "SERVER_PORT={{port}} java -jar build/libs/app.jar";
 
 /// A file that marks a project, and the command that starts such a project. A web framework's project often has a
 /// `package.json` too, so that comes later.
-const KINDS: [(&str, &str); 12] = [
+const KINDS: [(&str, &str); 13] = [
     ("manage.py", "python3 manage.py runserver --noreload 127.0.0.1:{{port}}"),
     ("bin/rails", "bin/rails server --port {{port}} --pid tmp/pids/{{port}}.pid"),
+    ("config.ru", "bundle exec rackup --port {{port}}"),
     ("artisan", "php artisan serve --no-reload --port {{port}}"),
     ("mix.exs", "mix phx.server"),
     ("package.json", "npm start"),

@@ -1,8 +1,8 @@
 //! The text that `test` prints. The other reports share its sentences.
 
 use engine::script::text::one_line;
-use engine::script::{Ending, Explanation, Progress, Step, Table, Verdict};
-use service::{Output, Tested};
+use engine::script::{Ending, Explanation, Progress, SERIAL_INVARIANT, Step, Table, Verdict};
+use service::{EXIT_INVARIANT, Output, STATUS_INVARIANT, STATUSES_INVARIANT, Tested};
 
 use super::outcome::Outcome;
 use crate::cli::check::summary::{counted, steps, tables};
@@ -54,7 +54,9 @@ pub(super) fn word(verdict: Verdict) -> &'static str {
 pub(super) fn headline(tested: &Tested) -> String {
     let (report, runs) = (tested.report(), counted(tested.report().runs, "run"));
     match (report.verdict, &tested.checked.unfinished) {
-        (Verdict::Broken, _) => report.broken_invariants.join("; "),
+        (Verdict::Broken, _) => {
+            Vec::from_iter(report.broken_invariants.iter().map(|name| finding(name))).join("; ")
+        }
         (Verdict::Holds, _) => {
             format!("no violation in {runs}, which cover every order with {}.", tested.bound)
         }
@@ -68,6 +70,17 @@ pub(super) fn headline(tested: &Tested) -> String {
         (Verdict::Undecided, None) => {
             format!("no confirmed violation in {runs}, but that does not prove that the service holds.")
         }
+    }
+}
+
+/// A broken invariant's name. Ours are turned around, since the reader has not written them.
+fn finding(name: &str) -> &str {
+    match name {
+        SERIAL_INVARIANT => "no serial order gives these final rows",
+        STATUSES_INVARIANT => "no serial order gives these statuses",
+        STATUS_INVARIANT => "a request fails with a 5xx, or gets no response",
+        EXIT_INVARIANT => "the service exits",
+        own => own,
     }
 }
 
