@@ -21,7 +21,7 @@ use tokio::time::Instant;
 use crate::file::Parts;
 use crate::http::outside::Call;
 use crate::http::{Outgoing, Response};
-use crate::limits::{CACHED_MAX, CALLS_MAX, CONNECTIONS_MAX, EVENTS_MAX};
+use crate::limits::{CACHED_MAX, CALLS_MAX, CONNECTIONS_MAX, EVENTS_MAX, LINGER};
 use crate::link::transport::Traffic;
 use crate::link::{Analyses, Link, Outcome, Owner};
 use crate::report::{StepKind, Transcript};
@@ -50,6 +50,8 @@ pub struct HeldCall {
     pub process: usize,
     pub owner: Owner,
     pub call: Call,
+    /// Its session's turn when it came.
+    pub turn: u64,
 }
 
 /// What the hub knows of a session.
@@ -59,6 +61,8 @@ pub struct Mailbox {
     pub ticket: Option<u64>,
     /// Statements, calls and responses that have been held for it.
     pub arrivals: u64,
+    /// How often it has been released.
+    pub turn: u64,
 }
 
 pub struct Hub {
@@ -148,8 +152,8 @@ impl Hub {
             Event::Call(origin, call) => {
                 let owner = self.owner(origin.slot, call.shape(), None);
                 self.numbered += 1;
-                self.calls.insert(self.numbered, HeldCall { process: origin.slot, owner, call: *call });
-                self.count_arrival(owner);
+                let turn = self.count_arrival(owner);
+                self.calls.insert(self.numbered, HeldCall { process: origin.slot, owner, call: *call, turn });
                 self.answer_free_calls();
             }
             Event::Response(ticket, response) => {
@@ -200,6 +204,7 @@ impl Hub {
         if link.is_done() && !link.is_scheduled {
             self.finish_unscheduled(&mut link);
         }
+        self.background.listens |= link.has_notifications();
         if link.has_notifications() && self.is_free(link.process) {
             link.deliver_notifications();
         }
@@ -210,7 +215,7 @@ impl Hub {
                 link.split();
             }
             if link.is_step() {
-                self.count_arrival(owner);
+                link.turn = self.count_arrival(owner);
             }
         }
         // Background work waits only between its transactions.
@@ -282,16 +287,20 @@ impl Hub {
             (None, _) => {
                 if self.slots[process].phase == Phase::Ready && self.side_name(process) == BACKGROUND {
                     self.background.note_start(process, shape);
+                    if self.is_holding && self.slots[process].since.elapsed() > LINGER {
+                        self.background.note_unawaited(shape);
+                    }
                 }
                 Owner::Background
             }
         }
     }
 
-    fn count_arrival(&mut self, owner: Owner) {
-        if let Owner::Session(session) = owner {
-            self.mailboxes[session].arrivals += 1;
-        }
+    /// Returns the session's turn.
+    fn count_arrival(&mut self, owner: Owner) -> u64 {
+        let Owner::Session(session) = owner else { return 0 };
+        self.mailboxes[session].arrivals += 1;
+        self.mailboxes[session].turn
     }
 
     fn answer_free_calls(&mut self) {

@@ -32,3 +32,6 @@ pub const TEXT_CHARACTERS_MAX: usize = 2_000;
 pub const OUTPUT_BYTES_MAX: usize = 16 * 1024;
 /// The longest that `setup.command` or `setup.sql` may take.
 pub const SETUP_TIMEOUT: Duration = Duration::from_secs(600);
+/// How long background work is awaited where none is known yet: after a request has taken a new path, and before wrong
+/// rows are reported.
+pub const LINGER: Duration = Duration::from_millis(1_100);

@@ -45,6 +45,8 @@ pub struct Link {
     pub process: usize,
     /// Of the open transaction, or of the unit that is a step.
     pub owner: Option<Owner>,
+    /// Its session's turn when that unit came.
+    pub turn: u64,
     /// The scheduler has sent the running unit, and waits for it.
     pub is_scheduled: bool,
     /// It may have written since it last reported its writes.
@@ -74,6 +76,7 @@ impl Link {
         Self {
             process,
             owner: None,
+            turn: 0,
             is_scheduled: false,
             has_unreported_writes: false,
             takes_snapshots: ends.asks_for_snapshots,

@@ -50,7 +50,8 @@ struct Session {
     variables: Variables,
     /// A hash of the steps since the request was sent.
     history: u64,
-    last_link: Option<usize>,
+    /// The shapes of those steps, in any order.
+    path: BTreeSet<u64>,
     /// A crash after its last step leaves what a crash before it does.
     is_last_step_undone: bool,
     /// How often it has had each result while no other session moved.
@@ -149,6 +150,7 @@ impl<'r, 'h> Run<'r, 'h> {
     /// Says that what the session's process sends next is the session's.
     fn resume(&mut self, session: usize) {
         self.harness.hub.slots[self.harness.file.process_of(session)].running = Some(session);
+        self.harness.hub.mailboxes[session].turn += 1;
     }
 
     /// Makes a move, and waits until every session is held, waits for a lock or has ended.
@@ -162,6 +164,7 @@ impl<'r, 'h> Run<'r, 'h> {
             self.note_mover(session);
         }
         self.record.choices.push(choice);
+        self.record.is_concurrent |= matches!(choice.action, Action::Step(1..));
         self.harness.end_closed_backends().await?;
         match (choice.action, operation) {
             (Action::Crash, _) => self.crash(session).await?,
@@ -196,8 +199,8 @@ impl<'r, 'h> Run<'r, 'h> {
         let outgoing = Outgoing::new(request, &state.variables)?;
         state.sent = Some((state.request, outgoing.uri().clone()));
         state.history = hash((file.sessions[session].program, state.request));
-        (state.accepted_before, state.refused_at, state.is_last_step_undone, state.last_link) =
-            (self.accepted, None, false, None);
+        (state.accepted_before, state.refused_at, state.is_last_step_undone) = (self.accepted, None, false);
+        state.path.clear();
         state.results.clear();
         self.record.answers.entry((session, state.request)).or_default();
         self.add_step(session, StepKind::Request, outgoing.text());
@@ -222,6 +225,7 @@ impl<'r, 'h> Run<'r, 'h> {
     /// Adds a step to the session's history. An effect is a committed write or a call.
     fn note_step(&mut self, session: usize, shape: u64, is_effect: bool) {
         self.sessions[session].history = hash((self.sessions[session].history, shape));
+        self.sessions[session].path.insert(shape);
         self.harness.hub.background.note_session_step(shape);
         self.record.shapes = hash((self.record.shapes, shape));
         let request = self.request_of(session).0;

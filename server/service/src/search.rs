@@ -18,6 +18,7 @@ use crate::harness::Harness;
 use crate::judge::activity::Activity;
 use crate::judge::baseline::Baseline;
 use crate::judge::{Judge, Judged};
+use crate::limits::LINGER;
 use crate::report::{EXIT_INVARIANT, STATUS_INVARIANT, Tested};
 use crate::run::{Abort, Habits, Record, Run, Wanted};
 
@@ -32,9 +33,7 @@ const STALLS_MAX: u8 = 3;
 const BRANCHES_MAX: usize = 1_000_000;
 /// Kinds of error that are counted.
 const ERRORS_MAX: usize = 20;
-/// Before wrong rows are reported, background work gets this long to repair them. If even the first run is broken, a slow
-/// relay is likelier, and it gets the longer time.
-const LINGER: Duration = Duration::from_millis(1_100);
+/// If even the first run is broken, a slow relay is likely. It gets this long to repair the rows before they are reported.
 const LONG_LINGER: Duration = Duration::from_millis(5_500);
 
 #[derive(Default)]
@@ -122,6 +121,11 @@ impl Search {
             self.finding = None;
         }
         self.doubts.extend(baseline.doubt);
+        if harness.hub.background.is_too_slow && file.settle.is_none() {
+            let cause = "background work came that no run had waited for, from a slow poller or timer. Shorten its interval \
+                         in env, or set settle_ms: longer than the interval to wait for it, or short to ignore it";
+            self.doubts.push(error_at(file.service.command.line, cause));
+        }
         match (&self.finding, self.branches.is_empty() && self.stopped.is_none()) {
             (None, true) => self.doubts.extend(
                 self.activity
@@ -248,15 +252,23 @@ impl Search {
     ) -> Result<bool, Failure> {
         let broken = judged.ending.broken();
         let is_final = broken.iter().any(|name| [STATUS_INVARIANT, EXIT_INVARIANT].contains(&&**name));
-        let linger =
-            match baseline.is_broken() && !harness.hub.background.is_present && harness.file.settle.is_none()
-            {
-                // The last lines of its output may still be on their way.
-                _ if is_final => LINGER / 20,
-                true => LONG_LINGER,
-                false => LINGER,
-            };
+        let linger = match baseline.is_broken()
+            && !harness.hub.background.has_pollers()
+            && harness.file.settle.is_none()
+        {
+            // The last lines of its output may still be on their way.
+            _ if is_final => LINGER / 20,
+            true => LONG_LINGER,
+            false => LINGER,
+        };
         let (wanted, pause) = (self.wanted(linger), harness.hub.background.longest_pause);
+        // Timers of earlier runs must not fire in the replay. What the setup left in memory would not survive a restart.
+        if !is_final && harness.file.setup.requests.is_empty() {
+            harness.needs_restart = true;
+        } else if !is_final {
+            harness.settle(linger).await?;
+            harness.park().await?;
+        }
         for _ in 0..TRIES_MAX {
             baseline.warm_up(harness, &mut self.habits).await?;
             let mut run = Run::begin(harness, &mut self.habits, BTreeSet::new()).await?;

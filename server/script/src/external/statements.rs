@@ -157,10 +157,27 @@ impl Analyzer {
             Kind::Read if self.reads_only_catalog(tokens) => Role::Local,
             Kind::Read if !self.calls_code(tokens) && !tokens.iter().any(|token| self.is_relation(token)) => {
                 // A table that the catalog does not know may be a temporary one, or may not exist.
-                if statement.has("from") { Role::Data } else { Role::Ping }
+                if statement.has("from") || self.may_call_unknown_code(tokens) {
+                    Role::Data
+                } else {
+                    Role::Ping
+                }
             }
             _ => Role::Data,
         }
+    }
+
+    /// Without a catalog, any function but the usual ones of a ping may be the user's.
+    fn may_call_unknown_code(&self, tokens: &[Token]) -> bool {
+        const PINGS: [&str; 6] =
+            ["select", "now", "version", "current_setting", "set_config", "current_schema"];
+        let is_unknown = |pair: &[Token]| {
+            pair[1].is("(")
+                && pair[0].is_name()
+                && !pair[0].is_any(&PINGS)
+                && !pair[0].text.starts_with("pg_")
+        };
+        self.relations.is_empty() && tokens.windows(2).any(is_unknown)
     }
 
     fn is_relation(&self, token: &Token) -> bool {

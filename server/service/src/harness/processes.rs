@@ -67,7 +67,7 @@ impl Harness<'_> {
             }
             let is_unknown = matches!(last_answer, Some(Ok(401 | 403..=405)))
                 && listening_since.is_some_and(|since: Instant| since.elapsed() > NOT_FOUND_TIMEOUT);
-            if is_unknown || self.hub.slots[process].started.elapsed() > self.file.service.start_timeout {
+            if is_unknown || self.hub.slots[process].since.elapsed() > self.file.service.start_timeout {
                 return Err(self.not_ready(process, listening_since.is_some(), last_answer));
             }
             if looked.elapsed() > LOCK_PAUSE
@@ -87,7 +87,7 @@ impl Harness<'_> {
         let limit = Instant::now() + 10 * STARTUP_QUIET;
         let quiet_at = |hub: &Hub| (hub.slots[process].last_traffic + STARTUP_QUIET).min(limit);
         while self.pump(quiet_at(&self.hub)).await? {}
-        self.hub.slots[process].phase = Phase::Ready;
+        (self.hub.slots[process].phase, self.hub.slots[process].since) = (Phase::Ready, Instant::now());
         Ok(true)
     }
 

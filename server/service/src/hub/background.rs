@@ -38,6 +38,12 @@ pub struct Background {
     /// The longest time between two polls, or before a write or a call.
     pub longest_pause: Duration,
     pub is_present: bool,
+    /// The shapes that were repeated in the idle moment.
+    pollers: HashSet<u64>,
+    /// The service has got a notification, so it need not poll often.
+    pub listens: bool,
+    /// Something came between two waits for it, and is no known poller's.
+    pub is_too_slow: bool,
 }
 
 impl Background {
@@ -53,6 +59,16 @@ impl Background {
 
     pub fn end_idle(&mut self) {
         (self.stage, self.released) = (Stage::Runs, None);
+        self.pollers.clone_from(&self.shapes);
+    }
+
+    pub fn has_pollers(&self) -> bool {
+        !self.pollers.is_empty()
+    }
+
+    /// Notes a call or a transaction that came while background work was held.
+    pub fn note_unawaited(&mut self, shape: u64) {
+        self.is_too_slow |= self.stage == Stage::Runs && !self.listens && !self.pollers.contains(&shape);
     }
 
     pub fn claims(&self, shape: u64) -> bool {

@@ -46,7 +46,8 @@ pub struct Slot {
     pub address: SocketAddr,
     pub process: Option<Process>,
     pub phase: Phase,
-    pub started: Instant,
+    /// When the phase began.
+    pub since: Instant,
     pub log: Log,
     /// The session that was last released in it.
     pub running: Option<usize>,
@@ -89,7 +90,7 @@ impl Slot {
             address: (Ipv4Addr::LOCALHOST, 0).into(),
             process: None,
             phase: Phase::Stopped,
-            started: Instant::now(),
+            since: Instant::now(),
             log: Log::default(),
             running: None,
             frees_background: false,
@@ -143,7 +144,7 @@ impl Slot {
         let on_exit = async move { drop(to_hub.send(Event::Exited).await) };
         self.process =
             Some(Process::start(&fill(command, &variables), &file.folder, &env, self.log.clone(), on_exit)?);
-        (self.phase, self.started) = (Phase::Starting, Instant::now());
+        (self.phase, self.since) = (Phase::Starting, Instant::now());
         Ok(())
     }
 

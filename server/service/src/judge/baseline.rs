@@ -1,7 +1,6 @@
 //! Runs the requests one after another, first and last. That warms the service up, and shows state that no reset reaches.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::time::Duration;
 
 use script::{Failure, ScriptError};
 
@@ -9,9 +8,6 @@ use super::activity::Activity;
 use crate::file::{error_at, failure_at};
 use crate::harness::Harness;
 use crate::run::{Abort, Answer, Habits, Record, RequestId, Run, Wanted};
-
-/// Background work gets this long after the first run, so that work which a request has put off shows.
-const FIRST_LINGER: Duration = Duration::from_millis(500);
 
 /// What a serial run gives, as far as it should be the same each time.
 #[derive(PartialEq, Eq)]
@@ -36,16 +32,16 @@ impl Baseline {
         habits: &mut Habits,
         activity: &mut Activity,
     ) -> Result<Self, Failure> {
-        let mut cold = run(harness, habits, FIRST_LINGER).await?;
+        let mut cold = run(harness, habits).await?;
         refuse_unusable(harness, &mut cold)?;
         activity.add(&harness.file, &cold);
-        let warm = run(harness, habits, Duration::ZERO).await?;
+        let warm = run(harness, habits).await?;
         let mut baseline =
             Self { signature: signature(&cold), needs_warming: cold.shapes != warm.shapes, doubt: None };
         let is_same = signature(&warm) == baseline.signature;
         if !is_same || small_numbers(&warm) != small_numbers(&cold) {
             harness.restarts_for_each_run = true;
-            let restarted = run(harness, habits, Duration::ZERO).await?;
+            let restarted = run(harness, habits).await?;
             let is_repeated = signature(&restarted) == baseline.signature;
             // Numbers that differ after a restart too are random.
             harness.restarts_for_each_run =
@@ -66,7 +62,7 @@ impl Baseline {
     /// Warms up the processes that have started since the last time.
     pub async fn warm_up(&self, harness: &mut Harness<'_>, habits: &mut Habits) -> Result<(), Failure> {
         if self.needs_warming && (harness.has_cold_process || harness.needs_restart) {
-            run(harness, habits, Duration::ZERO).await?;
+            run(harness, habits).await?;
             harness.has_cold_process = false;
         }
         Ok(())
@@ -74,20 +70,24 @@ impl Baseline {
 
     /// Repeats the first run, and records a doubt if it ends differently.
     pub async fn repeat(&mut self, harness: &mut Harness<'_>, habits: &mut Habits) -> Result<(), Failure> {
-        if self.doubt.is_none() && signature(&run(harness, habits, Duration::ZERO).await?) != self.signature {
+        if self.doubt.is_none() && signature(&run(harness, habits).await?) != self.signature {
             self.doubt = Some(hidden_state(harness));
         }
         Ok(())
     }
 }
 
-async fn run(harness: &mut Harness<'_>, habits: &mut Habits, linger: Duration) -> Result<Record, Failure> {
-    Run::begin(harness, habits, BTreeSet::new()).await?.finish(Wanted { tables: true, linger }).await
+async fn run(harness: &mut Harness<'_>, habits: &mut Habits) -> Result<Record, Failure> {
+    Run::begin(harness, habits, BTreeSet::new())
+        .await?
+        .finish(Wanted { tables: true, ..Wanted::default() })
+        .await
 }
 
 fn hidden_state(harness: &Harness<'_>) -> ScriptError {
-    let cause = "the same requests in the same order ended differently, so the service depends on something that no reset reaches: \
-                 Redis, a file, another database, its memory, the clock or chance; take that out of the test";
+    let cause = "the same requests in the same order ended differently. If the service has a slow poller or timer, set \
+                 settle_ms. Otherwise it depends on something that no reset reaches: Redis, a file, another database, a \
+                 materialized view, its memory, the clock or chance";
     error_at(harness.file.service.command.line, cause)
 }
 

@@ -31,6 +31,10 @@ pub struct Serial {
     /// The final states of the runs that were judged.
     states: HashSet<String>,
     has_probed: bool,
+    /// A run has changed something besides the columns that are left out.
+    has_visible_change: bool,
+    /// A column that is left out, and in which a run has updated a document or an array.
+    hidden_document: Option<String>,
     /// A request that was refused, and whose run equals only a serial order without it.
     pub refused: Option<(RequestId, u16)>,
 }
@@ -45,6 +49,8 @@ impl Serial {
             results: HashMap::new(),
             states: HashSet::new(),
             has_probed: false,
+            has_visible_change: false,
+            hidden_document: None,
             refused: None,
         };
         let skipped = duplicates(&file);
@@ -104,7 +110,10 @@ impl Serial {
                     .collect(),
             );
         }
+        self.has_visible_change |= self.is_visibly_changed(&record.tables);
+        self.note_hidden_documents(&record.tables);
         let mut comparison;
+        let mut is_fresh = false;
         loop {
             let state = self.state(&record.tables);
             comparison =
@@ -115,6 +124,11 @@ impl Serial {
                     self.states.insert(comparison.state.clone());
                     return Ok(comparison);
                 }
+            }
+            // A date or a minute may have changed since the serial orders ran.
+            if !std::mem::replace(&mut is_fresh, true) {
+                self.results.clear();
+                continue;
             }
             let likeliest = as_ended(&file, record, &sets[sets.len() - 1]);
             if self.has_probed || !self.probe(harness, habits, &likeliest).await? {
@@ -209,8 +223,69 @@ impl Serial {
         Ok(!self.has_probed)
     }
 
-    /// Every order of the messages is a serial order, so a wrong result of the later one coming first would pass.
+    /// Each changed table with its first state, and the indexes of its columns that are left out.
+    fn with_ignored<'a>(
+        &'a self,
+        changed: &'a [Table],
+    ) -> impl Iterator<Item = (&'a Table, &'a Table, Vec<usize>)> {
+        let ignored = self.rows.ignored_columns();
+        changed.iter().filter_map(move |table| {
+            let is_ignored =
+                |index: &usize| ignored.contains(&format!("{}.{}", table.name, table.columns[*index]));
+            let initial = self.initial.iter().find(|initial| initial.name == table.name)?;
+            Some((table, initial, (0..table.columns.len()).filter(is_ignored).collect()))
+        })
+    }
+
+    fn is_visibly_changed(&self, changed: &[Table]) -> bool {
+        self.with_ignored(changed).any(|(table, initial, ignored)| {
+            let visible = |table: &Table| {
+                let cells = |row: &Vec<Option<String>>| {
+                    Vec::from_iter(
+                        row.iter()
+                            .enumerate()
+                            .filter(|(index, _)| !ignored.contains(index))
+                            .map(|(_, cell)| cell.clone()),
+                    )
+                };
+                let mut rows = Vec::from_iter(table.rows.iter().map(cells));
+                rows.sort_unstable();
+                rows
+            };
+            visible(table) != visible(initial)
+        })
+    }
+
+    /// New rows, such as those of a log, can be counted. A lost update inside a document cannot.
+    fn note_hidden_documents(&mut self, changed: &[Table]) {
+        let updated =
+            self.with_ignored(changed).filter(|(table, initial, _)| table.rows.len() == initial.rows.len());
+        let found = updated.into_iter().find_map(|(table, _, ignored)| {
+            let is_document = |index: &usize| {
+                table
+                    .rows
+                    .iter()
+                    .any(|row| row[*index].as_ref().is_some_and(|cell| cell.starts_with(['{', '['])))
+            };
+            ignored
+                .into_iter()
+                .find(is_document)
+                .map(|index| format!("{}.{}", table.name, table.columns[index]))
+        });
+        self.hidden_document = self.hidden_document.take().or(found);
+    }
+
+    /// Why a match with the serial orders proves nothing.
     pub fn doubt(&self, file: &Parts) -> Option<ScriptError> {
+        let ignored = self.rows.ignored_columns();
+        let all_hidden = (!self.has_visible_change && !ignored.is_empty()).then(|| ignored.join(", "));
+        if let Some(columns) = self.hidden_document.clone().or(all_hidden) {
+            let cause = format!(
+                "the requests update {columns} with times or random values, so a lost update there would not show; write an [[invariant]]"
+            );
+            return Some(error_at(file.programs[0].requests[0].line, cause));
+        }
+        // Every order of the messages is a serial order, so a wrong result of the later one coming first would pass.
         let second = file
             .programs
             .iter()

@@ -1,5 +1,7 @@
 //! The moves that are possible at a point of a run, and which of them commute.
 
+use std::cmp::Reverse;
+
 use script::external::Footprint;
 
 use super::{Run, hash};
@@ -87,10 +89,14 @@ impl Run<'_, '_> {
         let mut held = Vec::from_iter(links.map(|(id, link)| (Operation::Statement(*id), link.shape())));
         held.extend(calls.map(|(id, held)| (Operation::Call(*id), held.call.shape())));
         if held.len() > 1 {
-            // A transaction that has begun goes on first.
-            let goes_on = |operation: Operation| matches!(operation, Operation::Statement(id) if Some(id) == self.sessions[session].last_link && hub.links[&id].is_in_transaction());
+            // What the last step has led to goes on first, so that only a change to other work is a preemption.
+            let turn = |operation: Operation| match operation {
+                Operation::Statement(id) => hub.links[&id].turn,
+                Operation::Call(id) => hub.calls[&id].turn,
+                Operation::Send | Operation::Respond => 0,
+            };
             held.sort_by_cached_key(|(operation, shape)| {
-                (!goes_on(*operation), *shape, self.describe(session, *operation).1)
+                (Reverse(turn(*operation)), *shape, self.describe(session, *operation).1)
             });
         }
         if let Some(response) = hub.mailboxes[session].ticket.and_then(|ticket| hub.response(ticket)) {
@@ -128,15 +134,14 @@ impl Run<'_, '_> {
                 false => !self.has_request_left(other) || turn(other) >= turn(session),
             });
         let is_ready = self.harness.hub.slots[self.harness.file.process_of(session)].phase == Phase::Ready;
-        is_ready && is_due && self.has_request_left(session) && !self.is_under_way(session)
+        is_ready && is_due && self.has_request_left(session) && !self.is_in_flight(session)
     }
 
+    /// A client that has its response may send the next request while the service still works on the last.
     pub fn operations(&self, session: usize) -> Vec<Operation> {
-        match self.held(session) {
-            _ if self.record.abort.is_some() => Vec::new(),
-            held if held.is_empty() && self.may_send(session) => vec![Operation::Send],
-            held => held.into_iter().map(|(operation, _)| operation).take(CRASH).collect(),
-        }
+        let held = self.held(session).into_iter().map(|(operation, _)| operation);
+        let all = held.chain(self.may_send(session).then_some(Operation::Send));
+        all.take(if self.record.abort.is_some() { 0 } else { CRASH }).collect()
     }
 
     /// The sessions that can move, the current one first. One that spins lets a session that is under way go first.

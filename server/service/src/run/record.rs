@@ -9,6 +9,7 @@ use super::{Abort, Choice, RequestId, Run};
 use crate::file::{Parts, error_at};
 use crate::harness::Observed;
 use crate::hub::Phase;
+use crate::limits::LINGER;
 use crate::report::{EXIT_INVARIANT, Output, STATUS_INVARIANT, Transcript};
 use crate::secrets::Secrets;
 
@@ -59,6 +60,8 @@ pub struct Record {
     /// The server chose among several waiters, or the victim of a deadlock.
     pub had_contention: bool,
     pub had_late_arrival: bool,
+    /// A request took a new path, after which it may have put work off.
+    pub(super) has_new_path: bool,
     pub had_spinning: bool,
     /// It went on only after a stall.
     pub is_slow: bool,
@@ -121,8 +124,8 @@ impl Run<'_, '_> {
                 self.restart_crashed().await?;
             }
             let responses = std::mem::take(&mut self.responses);
-            self.record.observed =
-                self.harness.end_run(responses, &mut self.record.secrets, wanted.linger).await?;
+            let linger = if self.record.has_new_path { wanted.linger.max(LINGER) } else { wanted.linger };
+            self.record.observed = self.harness.end_run(responses, &mut self.record.secrets, linger).await?;
             self.notice_exit();
         }
         self.record.output = self.output();

@@ -15,7 +15,7 @@ use crate::hub::Hub;
 use crate::limits::CACHED_MAX;
 use crate::report::StepKind;
 
-/// The wait in a new state: after a new kind of response, in a request that may work in parallel, and otherwise.
+/// The wait in a new state: at the end of a new path, in a request that may work in parallel, and otherwise.
 const AFTER_RESPONSE: Duration = Duration::from_millis(150);
 const IN_PARALLEL: Duration = Duration::from_millis(25);
 const IN_SEQUENCE: Duration = Duration::from_millis(2);
@@ -31,8 +31,8 @@ pub struct Habits {
     states: HashMap<u64, Option<Duration>>,
     /// Requests, as a program and an index, that have sent more while something of theirs was held.
     parallel: HashSet<(usize, usize)>,
-    /// The statuses that each request has been answered with.
-    statuses: HashSet<((usize, usize), u64)>,
+    /// Hashes of the requests with the steps and the status that they have ended with.
+    paths: HashSet<u64>,
     /// By shape: how often a request that ran alone had the same result.
     repeats: HashMap<u64, u32>,
     longest_silence: Duration,
@@ -45,7 +45,7 @@ pub struct Habits {
 impl Habits {
     pub fn forget(&mut self) {
         self.states.retain(|_, delay| delay.is_some());
-        self.statuses.clear();
+        self.paths.clear();
         self.doublings += 2;
     }
 
@@ -125,13 +125,12 @@ impl Run<'_, '_> {
     fn first_wait(&mut self, session: usize, held: &[(Operation, u64)], is_unchanged: bool) -> Duration {
         let request = self.request_key(session);
         let is_parallel = self.habits.parallel.contains(&request);
-        let wait = match held.first() {
-            Some((Operation::Respond, status))
-                if self.habits.statuses.insert((request, *status)) || is_parallel =>
-            {
-                AFTER_RESPONSE
-            }
-            None => AFTER_RESPONSE,
+        let is_at_end = held.first().is_none_or(|(operation, _)| *operation == Operation::Respond);
+        let path = hash((request, &self.sessions[session].path, held.first().map(|(_, status)| status)));
+        let is_new = is_at_end && self.habits.paths.len() < CACHED_MAX && self.habits.paths.insert(path);
+        self.record.has_new_path |= is_new;
+        let wait = match is_at_end {
+            true if is_new || is_parallel => AFTER_RESPONSE,
             _ if is_unchanged => (2 * self.habits.longest_silence).clamp(IN_PARALLEL, AFTER_RESPONSE),
             _ if is_parallel || !self.habits.is_warm => IN_PARALLEL,
             _ => IN_SEQUENCE,

@@ -59,8 +59,7 @@ impl Run<'_, '_> {
                          was let run; check that SQL with `interleave check`";
             self.record.doubts.push(error_at(step.line, cause));
         }
-        (self.sessions[session].last_link, self.sessions[session].is_last_step_undone) =
-            (Some(id), link.is_undone_by_crash());
+        self.sessions[session].is_last_step_undone = link.is_undone_by_crash();
         self.harness.hub.send(id);
     }
 

@@ -85,10 +85,10 @@ impl Search {
         }
         if harness.hub.background.is_present {
             notes.push("Background work waited while the sessions ran, and ran afterwards. It was not interleaved, and no fault struck it.".into());
-        } else if self.finding.as_ref().is_some_and(|finding| !finding.record.is_concurrent)
+        } else if self.finding.as_ref().is_none_or(|finding| !finding.record.is_concurrent)
             && file.settle.is_none()
         {
-            notes.push("No background work was seen. If the service has a poller with a long interval, shorten that or set settle_ms.".into());
+            notes.push("No background work was seen. A poller or timer that takes over a second may be missed; shorten it, or set settle_ms.".into());
         }
         if file.shares_processes() && self.finding.is_none() {
             notes.push("Sessions shared a process, so its memory may have protected them. Without the key processes, each gets its own.".into());
