@@ -57,7 +57,7 @@ impl Serial {
             !statements.any(|one| calls(&one.tokens, &["random", "rand"])) && !harness.model.has_random_code;
         let initial = harness.tables(true).await?;
         let serial = Self {
-            rows: RowComparison { ignored, initial, counts_distinct_numbers, counted: BTreeSet::new() },
+            rows: RowComparison { ignored, initial, counts_distinct_numbers, ..RowComparison::default() },
             ..Self::default()
         };
         serial.doubt_ignored(harness);

@@ -65,3 +65,39 @@ class Hidden(Case):
         # The second buyer retries after a pause. It goes wrong only if that comes before the first buyer's sale.
         work = {"statements": SAFE_SALE, "retry": [UNSOLD, SELL]}
         self.assert_broken(file_of(session({"path": "/with-backoff", "json": work})))
+
+    def test_next_request_overlaps_work_after_the_response(self) -> None:
+        later = post(UNSOLD, SELL, path="/later")
+        self.assert_broken(file_of(session(later, later, copies=1)))
+
+    def test_timer_on_a_rare_path_stays_in_its_run(self) -> None:
+        request = {"path": "/charge-or-refund", "json": {"check": IN_STOCK, "statements": SAFE_SALE}}
+        invariant = "select sum(case path when '/charges' then 1 else -1 end) = 1 from interleave.calls"
+        file = file_of(session(request), invariant=invariant, service={"env": {"OUTSIDE": "{{outside}}"}})
+        self.assert_holds(file, "--preemptions", "1")
+
+    def test_retry_that_a_crash_logs_out_is_undecided(self) -> None:
+        login = {"method": "POST", "path": "/login-in-memory", "capture": {"token": "/token"}}
+        sale = post(SELL, path="/private-in-memory", headers={"Authorization": "{{token}}"})
+        file = file_of(session(login, sale, copies=1), invariant="select count(*) <= 1 from sale", faults=["crash"])
+        self.assert_undecided(file, "401")
+
+
+class WithoutInvariant(Case):
+    def file(self, schema: str, *statements: str) -> Table:
+        return file_of(session(post(*statements)), invariant=None, setup={"sql": SCHEMA + schema})
+
+    def test_code_that_is_sometimes_a_number_holds(self) -> None:
+        code = "insert into ticket select (random() * 1e8)::int || case when random() < 0.5 then 'a' else '' end returning 1"
+        self.assert_holds(self.file("create table ticket (code text)", TAKE, code))
+
+    def test_second_token_is_broken(self) -> None:
+        schema = "create table token (value uuid); create table used (value uuid)"
+        issue = "insert into token select gen_random_uuid() where not exists (select from token)"
+        use = "insert into used select value from token limit 1 returning 1"
+        self.assert_broken(self.file(schema, f"with new as ({issue}) select 1", use), invariant=None)
+
+    def test_updated_document_with_a_time_is_undecided(self) -> None:
+        schema = "create table cart (items jsonb); insert into cart values ('[]')"
+        add = "update cart set items = items || to_jsonb(clock_timestamp()) returning 1"
+        self.assert_undecided(self.file(schema, TAKE, add), "cart.items")

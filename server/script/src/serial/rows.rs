@@ -19,12 +19,14 @@ pub struct RowComparison {
     pub(super) counts_distinct_numbers: bool,
     /// The columns in which they are counted in any case, because their values moved with the sequences.
     pub(super) counted: BTreeSet<(String, String)>,
+    /// UUIDs are equal only if they are copies too.
+    pub(super) counts_distinct_uuids: bool,
 }
 
 impl RowComparison {
     /// Leaves nothing out yet. `initial` has the rows after the setup.
     pub fn new(initial: Vec<Table>) -> Self {
-        Self { initial, ..Self::default() }
+        Self { initial, counts_distinct_uuids: true, ..Self::default() }
     }
 
     /// The columns that are left out, as `table.column`.
@@ -94,6 +96,13 @@ impl RowComparison {
                         let numbers =
                             values(table, index).into_iter().flatten().filter(|cell| is_number(cell));
                         numbers.collect::<HashSet<_>>().len().hash(&mut hasher);
+                    }
+                    if self.counts_distinct_uuids {
+                        let uuids = values(table, index)
+                            .into_iter()
+                            .flatten()
+                            .filter(|cell| uuid::Uuid::try_parse(cell).is_ok());
+                        uuids.collect::<HashSet<_>>().len().hash(&mut hasher);
                     }
                     for cell in rows.iter_mut().filter_map(|row| row.get_mut(index)) {
                         *cell = cell.map(|text| if is_key(text) { text } else { "" });

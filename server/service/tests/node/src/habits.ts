@@ -10,6 +10,7 @@ import { driver, pool } from './pg-driver.js';
 
 const POLL_MS = 20;
 const BACKOFF_MS = 300;
+const REFUND_MS = 300;
 const SELL = 'insert into sale (product) values (1)';
 
 function call(path: string, body: unknown): Promise<Response> {
@@ -42,6 +43,7 @@ if (process.env.WAKE === 'listen') {
   await relay();
 }
 
+const PROCESS_TOKEN = randomUUID();
 let hasSold = false;
 
 serve({
@@ -52,6 +54,21 @@ serve({
     setTimeout(() => void runStatements(driver, request.json()), 5);
     return { status: 202 };
   },
+
+  // Charges if it looks as if it could sell, and refunds later if the sale then fails.
+  '/charge-or-refund': async (request) => {
+    const work = request.json<Work & { check: string }>();
+    if ((await driver.query(work.check, [1])).length === 0) return { status: 409 };
+    await call('/charges', {});
+    const reply = await runStatements(driver, work);
+    if (reply.status !== 201) setTimeout(() => void call('/refunds', {}), REFUND_MS);
+    return reply;
+  },
+
+  // A restart ends every login.
+  '/login-in-memory': async () => ({ status: 200, body: { token: PROCESS_TOKEN } }),
+  '/private-in-memory': async ({ headers, json }) =>
+    headers.authorization === PROCESS_TOKEN ? runStatements(driver, json()) : { status: 401 },
 
   // Sends the statements of `together` at once, on several connections.
   '/together': async (request) => {
