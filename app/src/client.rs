@@ -2,9 +2,9 @@
 //!
 //! The server compiles these functions too, because it shares the pages' code, but it never calls them.
 
+pub(crate) mod exercises;
 #[doc(hidden)]
 pub mod reading;
-pub(crate) mod exercises;
 pub(crate) mod runs;
 pub(crate) mod scripts;
 pub(crate) mod systems;

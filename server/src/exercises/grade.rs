@@ -3,7 +3,8 @@
 use std::time::{Duration, Instant};
 
 use engine::script::{
-    self, Checked, Database, Failure, Journal, Options, Played, Script, ScriptError, SearchOptions, Verdict,
+    self, Cause, Checked, Database, Failure, Journal, Options, Played, Script, ScriptError, SearchOptions,
+    Verdict,
 };
 use script_report::exercise::Grade;
 
@@ -115,6 +116,7 @@ async fn check(composed: &Composed, options: &Options) -> Result<Checked, Failur
         let is_fixed =
             |index: &usize| checked.report.counterexample.get(*index).is_none_or(|step| step.line == 0);
         explanation.cause.take_if(|cause| cause.steps.iter().any(is_fixed));
+        explanation.cause = busy_cause(&checked.report).or(explanation.cause.take());
     }
     if let Some(example) = &mut checked.error_example {
         example.line = composed.handler_line(example.line);
@@ -129,6 +131,21 @@ async fn check(composed: &Composed, options: &Options) -> Result<Checked, Failur
         checked.report.incomplete_reason = Some(doubt.message.clone());
     }
     Ok(checked)
+}
+
+/// The cause if a session has ended on SQLITE_BUSY. Its stale read is then not what went wrong.
+fn busy_cause(report: &script::Report) -> Option<Cause> {
+    let steps = &report.counterexample;
+    let is_busy =
+        |index: &usize| steps[*index].error.as_ref().is_some_and(|error| error.code == "SQLITE_BUSY");
+    let last_of = |session: &String| steps.iter().rposition(|step| step.session == *session && step.line > 0);
+    let index = report.sessions.iter().filter_map(last_of).find(is_busy)?;
+    let sentence = format!(
+        "{} gave up after SQLITE_BUSY: a transaction that has read cannot wait for SQLite's write lock. Start it with \
+         `begin immediate`, or with a write.",
+        steps[index].session
+    );
+    Some(Cause::new(sentence, vec![index]))
 }
 
 async fn search(script: &Script, options: &Options) -> Result<Checked, Failure> {

@@ -94,6 +94,15 @@ impl Exercise {
                     "this exercise runs on SQLite, which has no FOR UPDATE; BEGIN IMMEDIATE locks the whole database",
                 ));
             }
+            let starts_elsewhere = |pair: &&[Token]| {
+                pair[0].is(&["isolation"]) && pair[1].is(&["level"])
+                    || pair[0].is(&["start"]) && pair[1].is(&["transaction"])
+            };
+            if let Some(pair) = tokens.windows(2).find(starts_elsewhere) {
+                return Err(pair[0].error(
+                    "this exercise runs on SQLite, which has no isolation levels; start with BEGIN, or with BEGIN IMMEDIATE",
+                ));
+            }
         }
         if statements.is_empty() {
             return Err(ScriptError { line: 1, column: 1, message: "write at least one statement".into() });

@@ -125,3 +125,12 @@ async fn style_of_a_fix_does_not_matter() {
         assert!(grade(&library, "lost-update", sql).await.unwrap().solved, "{sql}");
     }
 }
+
+#[tokio::test]
+async fn transaction_that_reads_first_is_told_about_the_write_lock() {
+    let sql = "begin; select balance from account where id = :account \\gset
+        update account set balance = :balance + :amount where id = :account; commit;";
+    let grade = grade(&Library::default(), "lost-update", sql).await.unwrap();
+    assert!(!grade.solved);
+    assert!(grade.report.explanation.unwrap().cause.unwrap().sentence.contains("begin immediate"));
+}
