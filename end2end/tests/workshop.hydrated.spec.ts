@@ -128,6 +128,7 @@ async function sell(room: Room, headline: string): Promise<void> {
   await expect(projector.getByTestId('sale-qr')).toBeInViewport();
   await expect(projector.getByTestId('sale-tickets')).toHaveValue('2');
   await room.everyone((phone) => expect(phone.getByTestId('dashboard')).toHaveAttribute('data-phase', 'live'));
+  await expect(projector.getByTestId('sale-headline')).not.toContainText('hold');
   await projector.getByTestId('sale-start').click();
   await expect(projector.getByTestId('sale-headline')).toContainText('Buy now');
   await room.everyone((phone) => expect(phone.getByTestId('sale-headline')).toContainText('Buy now'));

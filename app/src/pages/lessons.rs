@@ -63,7 +63,8 @@ impl Task {
 
     fn exercise(exercise: &ExerciseLink) -> Self {
         let (key, testid) = (outline::solved_key(&exercise.name), format!("exercise-{}", exercise.name));
-        Self { key, testid, title: exercise.title.clone(), address: exercise.address() }
+        let title = words::exercise_title(&exercise.title, &exercise.database);
+        Self { key, testid, title, address: exercise.address() }
     }
 }
 

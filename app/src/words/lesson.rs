@@ -107,3 +107,8 @@ pub fn challenge(title: &str) -> String {
 pub fn lab(title: &str) -> String {
     format!("Open the lab: {title}")
 }
+
+/// An exercise's title, with its database unless that is the built-in one.
+pub(crate) fn exercise_title(title: &str, database: &str) -> String {
+    if database == "SQLite" { title.to_owned() } else { format!("{title} ({database})") }
+}

@@ -109,7 +109,7 @@ async fn attempt(
     let sql = Fields::read(request, &["sql"]).await?.text("sql", "the handler's SQL")?;
     let result = grade(&state, &learner, named.clone(), &sql).await;
     let graded = match &result {
-        Ok(grade) => Some(Graded::checked(grade.solved, &grade.report.report)),
+        Ok(grade) => Some(Graded::checked(grade.solved, &grade.report)),
         Err(ApiError::Script(problem @ (ScriptProblem::BadScript(_) | ScriptProblem::TimedOut(_)))) => {
             Some(Graded::refused(problem.to_string()))
         }

@@ -1,6 +1,6 @@
 //! Finds or starts the page's system, and follows its feed over lost connections.
 
-use lab::system::{Frame, Status};
+use lab::system::{Action, Frame, Status};
 use leptos::prelude::*;
 use leptos::task::spawn_local;
 
@@ -143,7 +143,7 @@ async fn reuse_or_start(shop: Shop, request: &Request) -> Result<(), Failure> {
             create(&request.setup, Some(status.id)).await?
         }
         Some((status, _)) if request.has_settings => {
-            systems::patch(&status.id, &request.setup.patch()).await.unwrap_or_else(|failure| {
+            apply_settings(&status, request).await.unwrap_or_else(|failure| {
                 shop.problem.set(Some(failure.detail));
                 status
             })
@@ -153,6 +153,15 @@ async fn reuse_or_start(shop: Shop, request: &Request) -> Result<(), Failure> {
     };
     follow(shop, status, true).await;
     Ok(())
+}
+
+/// Ends a sale that ran under another stock protection, since its result would be shown under the new one's name.
+async fn apply_settings(before: &Status, request: &Request) -> Result<Status, Failure> {
+    let status = systems::patch(&before.id, &request.setup.patch()).await?;
+    if status.sale.is_some() && status.protections.stock != before.protections.stock {
+        return systems::act(&status.id, &Action::EndSale {}).await;
+    }
+    Ok(status)
 }
 
 /// Applies a system's feed until the system is gone or the page switches to another. Each connection begins with a

@@ -1,6 +1,6 @@
 //! Holds what the room keeps of an attempt at an exercise: enough for the projector, and of limited size.
 
-use engine::script::{self, Report, Verdict, is_folded};
+use engine::script::{self, Checked, Verdict, is_folded};
 
 /// The most characters of an attempt's SQL, and of any other text of it.
 const SQL_CHARS_MAX: usize = 4_000;
@@ -48,10 +48,16 @@ pub(crate) struct Step {
 
 impl Graded {
     /// The result of an attempt that was checked.
-    pub fn checked(is_solved: bool, report: &Report) -> Self {
+    pub fn checked(is_solved: bool, checked: &Checked) -> Self {
+        let report = &checked.report;
         let summary = match report.verdict {
             _ if is_solved => "Solved: the invariants hold in every interleaving.".to_owned(),
-            Verdict::Broken => format!("Violated: {}.", report.broken_invariants.join("; ")),
+            Verdict::Broken => {
+                let cause = checked.explanation.as_ref().and_then(|explanation| explanation.cause.as_ref());
+                let cause =
+                    cause.map(|cause| format!(" {}", cause.sentence.replace('`', ""))).unwrap_or_default();
+                format!("Violated: {}.{cause}", report.broken_invariants.join("; "))
+            }
             Verdict::Holds | Verdict::Undecided => {
                 "Undecided: the check could not confirm this fix.".to_owned()
             }
