@@ -6,6 +6,7 @@ use engine::script::{
     self, Cause, Checked, Database, Failure, Journal, Options, Played, Script, ScriptError, SearchOptions,
     Verdict,
 };
+use futures::future::join_all;
 use script_report::exercise::Grade;
 
 use super::compose::{Composed, Draws};
@@ -14,6 +15,7 @@ use super::{Exercise, Handler};
 
 /// The longest that one statement may run.
 const STATEMENT_TIME_MAX: Duration = Duration::from_secs(2);
+const POSTGRES_STATES_AT_ONCE: usize = 3;
 
 impl Exercise {
     /// Checks a handler on each starting state, up to the first that breaks. The time limit is for all of them.
@@ -24,23 +26,33 @@ impl Exercise {
         let (started, draws) = (Instant::now(), self.draw());
         let (mut worst, mut interleavings) = (None::<Grade<Journal>>, 0);
         let mut checked_states = 0;
-        for state in &self.states {
+        // Most wrong fixes break on the first state. On PostgreSQL, a state mostly waits for its new database.
+        let (first, rest) = self.states.split_at(self.states.len().min(1));
+        let at_once = if self.about.database == Database::Postgres { POSTGRES_STATES_AT_ONCE } else { 1 };
+        'states: for states in [first].into_iter().chain(rest.chunks(at_once)) {
             let time_limit = options.time_limit.map(|limit| limit.saturating_sub(started.elapsed()));
-            let is_undecided =
-                worst.as_ref().is_some_and(|grade| grade.report.report.verdict != Verdict::Holds);
-            if is_undecided && (time_limit == Some(Duration::ZERO) || options.cancel.is_cancelled()) {
+            let is_undecided = |worst: &Option<Grade<Journal>>| {
+                worst.as_ref().is_some_and(|grade| grade.report.report.verdict != Verdict::Holds)
+            };
+            if is_undecided(&worst) && (time_limit == Some(Duration::ZERO) || options.cancel.is_cancelled()) {
                 break;
             }
             let options = Options { time_limit, statement_timeout: STATEMENT_TIME_MAX, ..options.clone() };
-            let checked = check(&self.compose(state, handler, &draws), &options).await?;
-            let verdict = checked.report.verdict;
-            (interleavings, checked_states) = (interleavings + checked.report.runs, checked_states + 1);
-            if worst.is_none() || verdict == Verdict::Broken || verdict == Verdict::Undecided && !is_undecided
-            {
-                worst = Some(Grade::unsolved(checked, state.shown(&draws)));
-            }
-            if verdict == Verdict::Broken {
-                break;
+            let composed = Vec::from_iter(states.iter().map(|state| self.compose(state, handler, &draws)));
+            let results = join_all(composed.iter().map(|composed| check(composed, &options))).await;
+            for (state, checked) in states.iter().zip(results) {
+                let checked = checked?;
+                let verdict = checked.report.verdict;
+                (interleavings, checked_states) = (interleavings + checked.report.runs, checked_states + 1);
+                if worst.is_none()
+                    || verdict == Verdict::Broken
+                    || verdict == Verdict::Undecided && !is_undecided(&worst)
+                {
+                    worst = Some(Grade::unsolved(checked, state.shown(&draws)));
+                }
+                if verdict == Verdict::Broken {
+                    break 'states;
+                }
             }
         }
         let mut grade = worst.ok_or(Failure::Cancelled)?;
