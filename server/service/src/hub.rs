@@ -136,11 +136,16 @@ impl Hub {
             return false;
         };
         self.handle(first);
+        self.drain();
+        Instant::now() < deadline
+    }
+
+    /// Handles the events that have already come.
+    pub fn drain(&mut self) {
         for _ in 0..EVENTS_MAX {
             let Ok(event) = self.events.try_recv() else { break };
             self.handle(event);
         }
-        Instant::now() < deadline
     }
 
     fn handle(&mut self, event: Event) {

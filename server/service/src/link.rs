@@ -127,6 +127,10 @@ impl Link {
         self.transaction.locks
     }
 
+    pub fn may_block(&self, other: &Self) -> bool {
+        self.transaction.locks && !self.transaction.footprint.commutes_with(other.footprint().uncommitted())
+    }
+
     pub fn has_uncommitted_writes(&self) -> bool {
         self.transaction.has_written && !self.transaction.has_failed
     }

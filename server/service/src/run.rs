@@ -171,7 +171,7 @@ impl<'r, 'h> Run<'r, 'h> {
             (Action::LoseResponse, _) => self.lose_response(session),
             (_, Operation::Send) => self.send(session).await?,
             (_, Operation::Respond) => self.respond(session).await?,
-            (_, Operation::Statement(link)) => self.start_statement(session, link),
+            (_, Operation::Statement(link)) => self.start_statement(session, link).await,
             (_, Operation::Call(call)) => self.answer_call(session, call).await?,
         }
         self.collect(cause).await?;

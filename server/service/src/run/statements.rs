@@ -14,6 +14,8 @@ use crate::report::{StepKind, Transcript};
 
 /// How long a statement gets before the lock watch is asked about it.
 const FIRST_PAUSE: Duration = Duration::from_millis(1);
+/// Looks without a pause, for a statement that is likely to wait or to have been woken.
+const QUICK_LOOKS: u8 = 3;
 /// The pause between two looks doubles up to this.
 const PAUSE_MAX: Duration = Duration::from_millis(10);
 /// How long a driver may take from preparing a statement to executing it.
@@ -44,7 +46,16 @@ fn is_running(hub: &Hub, link: usize) -> bool {
 }
 
 impl Run<'_, '_> {
-    pub(super) fn start_statement(&mut self, session: usize, link: usize) {
+    pub(super) async fn start_statement(&mut self, session: usize, link: usize) {
+        // A waiter looks for a deadlock once, a millisecond into its wait. After that, the victim is the one that closes the cycle.
+        let links = &self.harness.hub.links;
+        if self
+            .flights
+            .iter()
+            .any(|flight| links.get(&flight.link).is_some_and(|waiter| waiter.may_block(&links[&link])))
+        {
+            tokio::time::sleep(2 * FIRST_PAUSE).await;
+        }
         let step = self.add_step(session, StepKind::Statement, String::new());
         self.flights.push(Flight { session, link, step, shape: self.harness.hub.links[&link].shape() });
         self.send_statement(self.flights.len() - 1);
@@ -101,7 +112,13 @@ impl Run<'_, '_> {
             self.record.transcript.steps[flight.step].waits_for.is_none()
                 && is_running(&self.harness.hub, flight.link)
         };
-        let mut pause = if self.flights.iter().any(is_new) { FIRST_PAUSE } else { Duration::ZERO };
+        // A timer takes a millisecond or two, so a statement that is likely to wait is looked at without one.
+        let mut pause = if self.flights.iter().any(|flight| is_new(flight) && !self.may_wait(flight)) {
+            FIRST_PAUSE
+        } else {
+            Duration::ZERO
+        };
+        let mut quick_looks = if pause.is_zero() { QUICK_LOOKS } else { 0 };
         loop {
             let running = Vec::from_iter(
                 self.flights
@@ -112,9 +129,7 @@ impl Run<'_, '_> {
             let has_one_ended = |hub: &Hub| running.iter().any(|link| !is_running(hub, *link));
             if running.is_empty() {
                 return Ok(());
-            } else if !pause.is_zero()
-                && self.harness.pump_until(Instant::now() + pause, has_one_ended).await?
-            {
+            } else if self.has_one_ended(pause, has_one_ended).await? {
                 (earlier, pause) = (None, Duration::ZERO);
                 continue;
             }
@@ -144,9 +159,33 @@ impl Run<'_, '_> {
                 );
                 return Ok(());
             } else {
-                (earlier, pause) = (None, (pause * 2).clamp(FIRST_PAUSE, PAUSE_MAX));
+                quick_looks = quick_looks.saturating_sub(1);
+                (earlier, pause) = (
+                    None,
+                    if quick_looks > 0 { Duration::ZERO } else { (pause * 2).clamp(FIRST_PAUSE, PAUSE_MAX) },
+                );
             }
         }
+    }
+
+    /// Whether another connection's transaction has locked something that the statement may lock.
+    fn may_wait(&self, flight: &Flight) -> bool {
+        let links = &self.harness.hub.links;
+        links
+            .get(&flight.link)
+            .is_some_and(|own| links.iter().any(|(id, other)| *id != flight.link && other.may_block(own)))
+    }
+
+    async fn has_one_ended(
+        &mut self,
+        pause: Duration,
+        has_ended: impl Fn(&Hub) -> bool,
+    ) -> Result<bool, Failure> {
+        if pause.is_zero() {
+            self.harness.hub.drain();
+            return Ok(has_ended(&self.harness.hub));
+        }
+        self.harness.pump_until(Instant::now() + pause, has_ended).await
     }
 
     fn note_waits(&mut self, waits: &[(usize, Vec<usize>)]) {
