@@ -206,7 +206,7 @@ fn stub(table: &Table<'_>) -> Result<Stub, ScriptError> {
 
 fn invariant(table: &Table<'_>) -> Result<Invariant, ScriptError> {
     let sql = table.required("sql")?.located()?;
-    let name =
-        table.string("name")?.map_or_else(|| format!("the invariant on line {}", sql.line), str::to_owned);
+    let name = table.string("name")?.filter(|name| !name.trim().is_empty());
+    let name = name.map_or_else(|| format!("the invariant on line {}", sql.line), str::to_owned);
     Ok(Invariant { name, sql })
 }
