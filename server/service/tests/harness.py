@@ -99,7 +99,7 @@ def wait_until(condition: Callable[[], object], what: str, seconds: int = PATIEN
     deadline = time.monotonic() + seconds
     while not condition():
         if time.monotonic() > deadline:
-            raise AssertionError(f"waited in vain until {what}")
+            raise AssertionError(f"timed out waiting until {what}")
         time.sleep(0.02)
 
 
