@@ -10,6 +10,7 @@ mod causes;
 mod conflicts;
 mod findings;
 pub mod live;
+mod long_leases;
 mod report;
 pub mod saved;
 mod schedule;
@@ -54,6 +55,8 @@ const RUNS_AFTER_SERIAL_FINDING: u64 = 300;
 const TIME_AFTER_SERIAL_FINDING: Duration = Duration::from_secs(30);
 /// Before `holds`, timers and pollers get this long to show themselves.
 const HORIZON: Duration = Duration::from_millis(2_200);
+/// The same if runs fill an outbox or a job table, and nothing has taken it up.
+const LONG_HORIZON: Duration = Duration::from_millis(10_500);
 
 pub struct Explorer<'w> {
     runner: Runner<'w>,
@@ -93,6 +96,7 @@ struct Attempt {
     has_claim: bool,
     /// Hashes of the names of the faults that have struck.
     struck: BTreeSet<u64>,
+    lease_trials: long_leases::Trials,
     /// The title of the step at which a replay last left its path.
     divergence: Option<String>,
     replayed: Option<Replayed>,
@@ -379,6 +383,7 @@ impl<'w> Explorer<'w> {
     /// Takes in what a run shows besides its verdict.
     fn note(&mut self, record: &Record) {
         self.attempt.activity.add(self.runner.world, record);
+        self.attempt.lease_trials.add(record);
         self.attempt.has_claim |= record.has_claim;
         self.attempt.struck.extend(
             record.moves.iter().filter(|choice| choice.is_fault()).map(|choice| choice.offered.shape),
@@ -431,11 +436,14 @@ impl<'w> Explorer<'w> {
         let has_finding = self.attempt.finding.is_some() || self.attempt.serial_finding.is_some();
         if end == Some(End::Exhausted) && !has_finding {
             self.watch_for_auto_commits().await?;
-            self.runner.await_timers(self.runner.world.file.settle.unwrap_or(HORIZON)).await?;
+            self.look_for_long_leases().await?;
+            let has_backlog = self.attempt.activity.unattended_queue(self.runner.world).is_some();
+            let horizon = if has_backlog { LONG_HORIZON } else { HORIZON };
+            self.runner.await_timers(self.runner.world.file.settle.unwrap_or(horizon)).await?;
         }
         let has_stalled = matches!(end, Some(End::Stopped(Reason::Stalled(_))));
         if let Some(baseline) = self.baseline.as_mut().filter(|_| !has_stalled) {
-            baseline.repeat(&mut self.runner).await?;
+            baseline.repeat(&mut self.runner, &mut self.attempt.activity).await?;
         }
         self.runner.world.check_connections()?;
         self.explain_finding().await?;

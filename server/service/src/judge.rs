@@ -1,7 +1,9 @@
 //! Judges a finished run by its invariants, or else by the serial orders.
 
 pub mod activity;
+mod backlog;
 pub mod baseline;
+mod chance;
 mod serial;
 
 use script::text::clip;

@@ -25,6 +25,7 @@ use std::rc::Rc;
 
 use clients::ClientState;
 pub use ending::Reading;
+pub use faults::long_lease_cause;
 use keys::KeyLeases;
 use leases::{Aging, Leases};
 pub use moves::{Action, Choice};
@@ -82,6 +83,8 @@ pub struct Variation {
     pub offers_other_faults: bool,
     /// Every sequence starts further ahead.
     pub advances_sequences: bool,
+    /// The fault `expire` makes a request's rows a year older.
+    pub expires_by_a_year: bool,
 }
 
 /// What every kind of actor has.

@@ -34,9 +34,7 @@ pub fn doubt(
     for (name, body) in routines.functions() {
         names.add_function(name, body);
     }
-    for relation in
-        catalog.relations.iter().filter(|relation| takes_defaults(relation, code, script.database))
-    {
+    for relation in catalog.relations.iter().filter(|relation| takes_defaults(relation, script, code)) {
         let defaults = tokenize(&relation.expressions, Place::START, script.database).unwrap_or_default();
         let time = Time::of_clocks(&defaults);
         relation.generated.iter().for_each(|column| names.store(&column.to_lowercase(), &time));
@@ -46,8 +44,6 @@ pub fn doubt(
         formulas
             .map(|(column, sql)| (column, tokenize(sql, Place::START, script.database).unwrap_or_default())),
     );
-    let writes_rows =
-        |tokens: &[Token]| tokens.first().is_some_and(|verb| verb.is_any(&["insert", "update"]));
     for statement in script.setup.iter().filter(|statement| writes_rows(&statement.tokens)) {
         names.read(&statement.tokens, None);
     }
@@ -66,6 +62,10 @@ pub fn doubt(
         }
     }
     None
+}
+
+fn writes_rows(tokens: &[Token]) -> bool {
+    tokens.first().is_some_and(|verb| verb.is_any(&["insert", "update"]))
 }
 
 /// SQL or an expression, with the place in a session that runs it.
@@ -112,9 +112,9 @@ fn columns(script: &Parts) -> HashMap<&str, HashSet<&str>> {
     columns
 }
 
-/// Whether a session may fill columns of this table from their defaults, or by MySQL's `ON UPDATE`.
-fn takes_defaults(relation: &Relation, code: &[Vec<Code<'_>>], database: Database) -> bool {
-    let verbs: &[&str] = if database == Database::Mysql {
+/// Whether the setup or a session may fill columns of this table from their defaults, or by MySQL's `ON UPDATE`.
+fn takes_defaults(relation: &Relation, script: &Parts, code: &[Vec<Code<'_>>]) -> bool {
+    let verbs: &[&str] = if script.database == Database::Mysql {
         &["insert", "replace", "update"]
     } else {
         &["insert", "replace", "default"]
@@ -124,5 +124,8 @@ fn takes_defaults(relation: &Relation, code: &[Vec<Code<'_>>], database: Databas
             |index: usize| tokens[index].text == relation.word && super::routines::is_written(tokens, index);
         tokens.iter().any(|token| token.is_any(verbs)) && (0..tokens.len()).any(is_target)
     };
-    !relation.generated.is_empty() && code.iter().flatten().flat_map(Code::pieces).any(fills)
+    let mut of_setup =
+        script.setup.iter().map(|statement| &statement.tokens[..]).filter(|tokens| writes_rows(tokens));
+    !relation.generated.is_empty()
+        && (of_setup.any(fills) || code.iter().flatten().flat_map(Code::pieces).any(fills))
 }

@@ -79,9 +79,19 @@ async fn a_deadline_is_noticed_in_any_spelling() {
 
 #[tokio::test]
 async fn a_deadline_that_only_the_setup_stores_is_noticed() {
-    let lease = "update job set at = datetime('now', '+30 seconds');";
-    let text = script(Sqlite, lease, "select id from job where at < datetime('now');");
-    assert!(doubt(Sqlite, &text).await.is_some_and(|doubt| doubt.contains("is a deadline")));
+    for (lease, test) in [
+        (
+            "update job set at = datetime('now', '+30 seconds');",
+            "select id from job where at < datetime('now');",
+        ),
+        (
+            "insert into hit (who) values (1);",
+            "select who from hit where seen < datetime('now', '-1 minute');",
+        ),
+    ] {
+        let doubt = doubt(Sqlite, &script(Sqlite, lease, test)).await;
+        assert!(doubt.is_some_and(|doubt| doubt.contains("is a deadline")), "{lease}");
+    }
 }
 
 #[tokio::test]

@@ -243,6 +243,11 @@ impl Explorer<'_> {
                 format!("{title} can be refused with {status} when it loses a race. It then changes nothing, so it was left out of the comparison.")
             }));
         }
+        if let Some(table) = attempt.activity.unattended_queue(world).filter(|_| finding.is_none()) {
+            notes.push(format!(
+                "Nothing took up the rows of {table}, so no relay or worker of that table was tested."
+            ));
+        }
         let is_exhausted = attempt.search.as_ref().is_some_and(|search| search.end() == End::Exhausted);
         for fault in world
             .file

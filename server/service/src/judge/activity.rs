@@ -4,6 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use script::ScriptError;
 
+use super::backlog::Backlog;
+use super::chance::Chance;
 use crate::file::{Parts, Request, error_at};
 use crate::run::record::{Answer, Record, Status};
 use crate::step::{ActorKind, StepBody};
@@ -32,6 +34,8 @@ pub struct Activity {
     has_statements: bool,
     /// Two steps could run in either order, or a fault could strike.
     pub had_choice: bool,
+    backlog: Backlog,
+    chance: Chance,
 }
 
 fn requests(file: &Parts) -> impl Iterator<Item = (Place, &Request)> {
@@ -54,6 +58,8 @@ impl Activity {
     pub fn add(&mut self, world: &World, record: &Record) {
         let file = &world.file;
         self.has_changed |= record.has_effect;
+        self.backlog.add(record);
+        self.chance.add(record);
         for step in &record.steps {
             let actor = &record.actors[step.actor];
             self.has_statements |=
@@ -79,6 +85,11 @@ impl Activity {
             let known = self.turned_away.entry(place).or_insert(Some(status));
             *known = known.and(is_turned_away.then_some(status));
         }
+    }
+
+    /// An outbox or a job table that nothing has taken up so far.
+    pub fn unattended_queue(&self, world: &World) -> Option<&str> {
+        self.backlog.table(world)
     }
 
     /// Whether there are sessions, and none of their requests has got through so far.
@@ -153,6 +164,8 @@ impl Activity {
         }
         doubts.extend(self.logout());
         doubts.extend(self.idle_workers(world));
+        doubts.extend(self.backlog.doubt(world));
+        doubts.extend(self.chance.doubt(file));
         let cause = if !doubts.is_empty() {
             return doubts;
         } else if !self.has_statements {

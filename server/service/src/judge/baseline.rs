@@ -64,6 +64,7 @@ impl Baseline {
         runner.world.has_cold_process = false;
         let needs_warming = cold.shapes != warm.shapes && !runner.world.restarts_for_each_run;
         let record = if runner.world.restarts_for_each_run { cold } else { warm };
+        activity.add(runner.world, &record);
         Ok(Self { signature: first, record, needs_warming, doubt })
     }
 
@@ -88,7 +89,7 @@ impl Baseline {
     }
 
     /// Repeats the first run. If it ends differently, the runs so far have left something in the processes or elsewhere.
-    pub async fn repeat(&mut self, runner: &mut Runner<'_>) -> Result<(), Halt> {
+    pub async fn repeat(&mut self, runner: &mut Runner<'_>, activity: &mut Activity) -> Result<(), Halt> {
         if self.doubt.is_some() {
             return Ok(());
         }
@@ -98,6 +99,7 @@ impl Baseline {
         let record = run.finish(Reading::Changes).await?;
         runner.timing.doubts.extend(record.doubts.iter().cloned());
         let Some(difference) = self.signature.difference(&signature(runner.world, &record)) else {
+            activity.add(runner.world, &record);
             return Ok(());
         };
         if !runner.world.restarts_for_each_run && record.doubts.is_empty() {

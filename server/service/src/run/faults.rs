@@ -21,6 +21,13 @@ const YEAR: u32 = 365 * 24 * 60 * 60;
 /// How often time passes in one run.
 const WAITS_MAX: u32 = 6;
 
+pub fn long_lease_cause(table: &str) -> String {
+    format!(
+        "a lease in the table {table} lasts more than 5 hours, so expire could not end it; shorten it for the test, or if \
+         no work takes that long, add assume = [\"no-timeouts\"]"
+    )
+}
+
 impl Run<'_> {
     /// Kills the actor's process before its next step. [`Self::restart_crashed`] waits for the new one.
     pub(super) async fn crash(&mut self, actor: ActorId) -> Result<(), Failure> {
@@ -103,7 +110,7 @@ impl Run<'_> {
             seconds = self.age_that_wakes(aging, &AGES).await?.map(|(seconds, _)| seconds);
             self.look_for_long_lease(actor, seconds.is_some()).await?;
         }
-        let seconds = seconds.unwrap_or(LONGEST_AGE);
+        let seconds = seconds.unwrap_or(if self.variation.expires_by_a_year { YEAR } else { LONGEST_AGE });
         self.record.lease_tables = self.leases.held_by(actor).map(|row| row.table.oid).collect();
         let changes = self.age(aging, seconds).await?;
         self.add_step(actor, StepBody::Fault(Fault::Expire(changes)));
@@ -129,12 +136,7 @@ impl Run<'_> {
         let is_tried = has_expired || file.faults.contains(&FaultKind::Expire);
         let matters = is_tried && !file.assume.contains(&Assumption::NoTimeouts);
         if let Some(table) = self.leases.long_lease.as_ref().filter(|_| matters) {
-            let cause = format!(
-                "a lease in the table {} lasts more than 5 hours, so expire could not end it; shorten it for the test, or \
-                 if no work takes that long, add assume = [\"no-timeouts\"]",
-                table.name
-            );
-            self.record.doubts.push(error_at(self.world.line_of(0), cause));
+            self.record.doubts.push(error_at(self.world.line_of(0), long_lease_cause(&table.name)));
         }
     }
 

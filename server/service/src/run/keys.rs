@@ -1,7 +1,7 @@
 //! Keys of Redis in a run: which are leases, when they expire, and what they leave in doubt.
 //!
 //! A lease is a key to which the actor's present request or job has given a time to live. It expires by the fault `expire`,
-//! or after its holder has crashed, once someone waits for it.
+//! or after its holder has crashed, once someone waits for it. That fault also drops a key between two reads of it.
 
 use std::collections::{BTreeSet, HashMap};
 use std::time::Duration;
@@ -11,7 +11,7 @@ use tokio::time::Instant;
 use super::Run;
 use super::leases::Aging;
 use crate::file::{Assumption, FaultKind, error_at};
-use crate::step::commands::{Command, Key, leases};
+use crate::step::commands::{Command, Key, LEASE_MAX, leases};
 use crate::step::{ActorId, Fault, Step, StepBody, hash};
 use crate::transport::redis::Server;
 
@@ -53,7 +53,31 @@ impl Run<'_> {
     }
 
     pub(super) fn has_keys(&self, aging: Aging) -> bool {
-        self.world.redis().is_some() && !self.leased_keys(aging).is_empty()
+        self.world.redis().is_some() && !self.expiring_keys(aging).is_empty()
+    }
+
+    fn expiring_keys(&self, aging: Aging) -> Vec<Key> {
+        let mut keys = BTreeSet::from_iter(self.leased_keys(aging).into_iter().map(|(key, _)| key));
+        if let Aging::HeldBy(actor) = aging {
+            keys.extend(self.keys_read_again(actor));
+        }
+        Vec::from_iter(keys)
+    }
+
+    /// The short-lived keys that the actor has just read and is about to read again, as with EXISTS and then GET.
+    fn keys_read_again(&self, actor: ActorId) -> Vec<Key> {
+        let is_read = |command: &Command| !command.may_write && command.name != "WATCH";
+        let is_own = |step: &&Step| step.actor == actor && !matches!(step.body, StepBody::Fault(_));
+        let last =
+            self.record.steps.iter().rfind(is_own).and_then(Step::command).filter(|last| is_read(last));
+        let (Some(server), Some(last)) = (self.world.redis(), last) else { return Vec::new() };
+        let next_read = |(channel, _)| match self.step_of(channel)? {
+            StepBody::Command(next) if is_read(&next) => Some(next.keys),
+            _ => None,
+        };
+        let is_short_lived = |key: &Key| server.time_to_live(key).is_some_and(|time| time <= LEASE_MAX);
+        let next = self.held_work(actor).into_iter().filter_map(next_read).flatten();
+        next.filter(|key| last.keys.contains(key) && is_short_lived(key)).collect()
     }
 
     pub(super) fn abandon_keys(&mut self, actor: ActorId) {
@@ -69,7 +93,7 @@ impl Run<'_> {
     }
 
     pub(super) fn expire_keys(&mut self, actor: ActorId, aging: Aging) {
-        let keys = Vec::from_iter(self.leased_keys(aging).into_iter().map(|(key, _)| key));
+        let keys = self.expiring_keys(aging);
         let Some(server) = self.world.redis().filter(|_| !keys.is_empty()) else { return };
         let changes = server.expire(&keys);
         self.add_step(actor, StepBody::Command(Box::new(Command::expiry(keys, changes))));

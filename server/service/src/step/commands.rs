@@ -10,7 +10,7 @@ use script::text::{clip_to, one_line};
 use super::{Step, StepBody};
 
 /// A key that lives longer is a record, such as that of an idempotency key, and no lease.
-const LEASE_MAX: Duration = Duration::from_secs(2 * 60 * 60);
+pub const LEASE_MAX: Duration = Duration::from_secs(2 * 60 * 60);
 const KEY_CHARACTERS_MAX: usize = 200;
 
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]

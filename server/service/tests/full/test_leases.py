@@ -63,6 +63,16 @@ class Leases(ScriptedCase):
         self.assert_undecided(file, "more than 5 hours")
         self.assert_holds(file | {"assume": ["no-timeouts"]})
 
+    def test_lock_whose_length_is_only_in_the_query_of_a_request_is_undecided(self) -> None:
+        lock = need("""
+            insert into lock values (1, now())
+            on conflict (id) do update set since = now() where lock.since < now() - interval '1 day' returning id""")
+        sql = f"{COUNTER} create table lock (id int primary key, since timestamptz)"
+        invariant = "select n = (select count(*) from interleave.responses where status = 200) from counter"
+        file = scripted(two(lock, READ, WRITE, "delete from lock"), sql=sql, invariant=invariant, faults=["expire"])
+        self.assert_undecided(file, "more than 5 hours")
+        self.assert_holds(file | {"assume": ["no-timeouts"]})
+
     def test_recovery_that_reads_and_then_writes_as_it_starts_is_undecided(self) -> None:
         free = "update job set state = 'new' where id = %(id)s and state = 'running'"
         recover = branch("select id from job where state = 'running'", then=[free])

@@ -22,6 +22,18 @@ class Keys(Case):
     def test_cache_that_is_written_through_holds(self) -> None:
         self.assert_holds(self.cache("write through"))
 
+    def test_key_may_expire_between_two_reads(self) -> None:
+        def reads(*commands: list[str]) -> Table:
+            rule = "select bool_and(body = '\"5\"') from interleave.responses where session = 'reader'"
+            reader = session(call("/commands", commands=[["INCR", "reads"], *commands]), name="reader", copies=1)
+            other = session(call("/commands", commands=[["INCR", "reads"]]), name="other", copies=1)
+            fill = call("/commands", commands=[["SET", "amount", 5, "EX", 60]])
+            file = with_redis(reader, other, invariant=rule, faults=["expire"])
+            return file | {"setup": {"sql": SCHEMA, "request": [fill]}}
+
+        self.assert_broken(reads(["EXISTS", "amount"], ["GET", "amount"]))
+        self.assert_holds(reads(["GET", "amount"]))
+
     def counter(self, how: str) -> Table:
         file = with_redis(session(call("/count", how=how)), invariant=last_answer_is('"12"'), resp="2")
         after = call("/commands", commands=[["GET", "count"]])

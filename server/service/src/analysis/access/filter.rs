@@ -3,7 +3,9 @@
 //! Values are compared by a hash of their normal form. Two that collide only add a conflict.
 
 use std::hash::{DefaultHasher, Hash, Hasher};
+use std::sync::LazyLock;
 
+use regex::Regex;
 use serde::Deserialize;
 
 use super::schema::Table;
@@ -54,6 +56,21 @@ impl Cell {
         };
         known.map_or(Self::NotNull, Self::Known)
     }
+}
+
+/// Whether a text has a date with a time, a count of time since 1970, or an id that begins with the time.
+pub fn may_hold_a_reading(text: &str) -> bool {
+    static READING: LazyLock<Option<Regex>> = LazyLock::new(|| {
+        let forms = [
+            r"[0-9]{4}-[0-9]{2}-[0-9]{2}[ T][0-9]{2}:[0-9]{2}",
+            r"\b([12][0-9]{9}|[0-9]{13,19})\b",
+            // A UUID of version 7, and a ULID.
+            r"\b0[0-9a-f]{7}-[0-9a-f]{4}-7[0-9a-f]{3}-",
+            r"\b01[0-9A-Z]{24}\b",
+        ];
+        Regex::new(&forms.join("|")).ok()
+    });
+    READING.as_ref().is_none_or(|reading| reading.is_match(text))
 }
 
 pub fn hash(value: impl Hash) -> u64 {

@@ -194,7 +194,9 @@ impl<'a> Finder<'a> {
                 || is_listed
                     && observer.access.uses(scan, &column.name)
                     && !ordering.timed.contains(&column.name);
-            if is_ranked && matches!(column.kind, Kind::Integer | Kind::Time) {
+            let has_readings =
+                || run.writes[scan.table].iter().any(|write| write.written.readings.contains(&index));
+            if is_ranked && (matches!(column.kind, Kind::Integer | Kind::Time) || has_readings()) {
                 ranked.push((index, column.kind, is_compared));
             }
         }
@@ -213,9 +215,8 @@ impl<'a> Finder<'a> {
             let mut copies: HashMap<u32, BTreeSet<usize>> = HashMap::new();
             for write in writes.iter().filter(|write| write.written.changed.contains(&column)) {
                 let cell = write.written.new.as_ref().map(|row| row[column]);
-                if kind == Kind::Time
-                    && (write.written.is_unknown() || cell.is_some_and(|cell| cell != Cell::Null))
-                {
+                let is_set = write.written.is_unknown() || cell.is_some_and(|cell| cell != Cell::Null);
+                if kind == Kind::Time && is_set || write.written.readings.contains(&column) {
                     seen.times.insert(write.step);
                     seen.compares_time |= is_compared;
                 }
@@ -290,7 +291,10 @@ impl<'a> Finder<'a> {
                 writes.iter().filter(|write| write.written.old.is_none()).map(|write| write.step).collect(),
             );
             let writes_time = |write: &&Write| {
-                write.written.changed.iter().any(|column| table.columns[*column].kind == Kind::Time)
+                let is_time = |column: &usize| {
+                    table.columns[*column].kind == Kind::Time || write.written.readings.contains(column)
+                };
+                write.written.changed.iter().any(is_time)
             };
             times.extend(writes.iter().filter(writes_time).map(|write| write.step));
         }

@@ -6,7 +6,7 @@ use std::rc::Rc;
 use serde::Deserialize;
 
 use super::effects::{Effects, Event};
-use super::filter::{Cell, Filter, Kind};
+use super::filter::{Cell, Filter, Kind, may_hold_a_reading};
 use super::tokens::{self, Token};
 use crate::step::rows::{Row, RowChange, TableInfo};
 
@@ -138,6 +138,8 @@ pub struct Written {
     pub new: Option<Rc<[Cell]>>,
     /// The columns that differ; all of them unless it is an update.
     pub changed: Vec<usize>,
+    /// The columns whose new cell looks like a reading of a clock, whatever their type.
+    pub readings: Vec<usize>,
     /// The columns of the primary key; all of them if there is none.
     pub identity: Vec<usize>,
 }
@@ -237,7 +239,10 @@ impl Schema {
         };
         let key: Vec<usize> =
             change.table.key.iter().filter_map(|index| layout.get(*index).copied()).collect();
+        let new_cells = change.new.iter().flatten().zip(layout);
+        let readings = new_cells.filter(|(text, _)| text.as_deref().is_some_and(may_hold_a_reading));
         Some(Written {
+            readings: readings.map(|(_, column)| *column).collect(),
             table: *table,
             old: change.old.as_ref().map(cells),
             new: change.new.as_ref().map(cells),

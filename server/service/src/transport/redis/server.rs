@@ -245,6 +245,10 @@ impl Server {
         self.keyspace.borrow().first_difference().cloned()
     }
 
+    pub fn time_to_live(&self, key: &Key) -> Option<Duration> {
+        self.keyspace.borrow().time_to_live(key)
+    }
+
     pub fn has_keys(&self) -> bool {
         self.keyspace.borrow().keys().next().is_some()
     }

@@ -1,0 +1,103 @@
+//! Looks for a request's lease that outlasts the fault `expire`, and whose length is in a query or in the code.
+//!
+//! A run in which the expiry let nobody take over is made again, with the rows a year older. That run is not judged, since
+//! a year also ends retention periods.
+
+use std::collections::BTreeMap;
+
+use super::Explorer;
+use super::schedule::Schedule;
+use crate::file::{Assumption, error_at};
+use crate::run::record::Record;
+use crate::run::{Halt, Reading, long_lease_cause};
+use crate::step::rows::RowChange;
+use crate::step::{ActorKind, Fault, Step, StepBody, hash};
+
+/// Runs that are made again.
+const TRIALS_MAX: usize = 16;
+
+/// By a hash of what the holder had done, and of what the others then did.
+#[derive(Default)]
+pub struct Trials(BTreeMap<u64, Trial>);
+
+struct Trial {
+    schedule: Schedule,
+    table: String,
+    /// Those of the other actors, while the holder was paused.
+    effects: usize,
+}
+
+/// The steps of a run around the expiry of a request's rows.
+struct Pause<'a> {
+    before: &'a [Step],
+    expiry: &'a Step,
+    aged: &'a [RowChange],
+    /// The steps of others until the holder goes on.
+    during: &'a [Step],
+    after: &'a [Step],
+}
+
+impl<'a> Pause<'a> {
+    fn of(record: &'a Record) -> Option<Self> {
+        let (index, expiry, aged) =
+            record.steps.iter().enumerate().find_map(|(index, step)| match &step.body {
+                StepBody::Fault(Fault::Expire(aged)) => Some((index, step, aged)),
+                _ => None,
+            })?;
+        let later = &record.steps[index + 1..];
+        let goes_on = |step: &Step| step.actor == expiry.actor && step.statement().is_some();
+        let (during, after) = later.split_at(later.iter().position(goes_on)?);
+        let is_request = record.actors[expiry.actor].kind != ActorKind::Worker;
+        is_request.then_some(Self { before: &record.steps[..index], expiry, aged, during, after })
+    }
+
+    /// The name of an aged table whose row the holder writes again, as one finishes or releases a lease.
+    fn lease_table(&self) -> Option<&'a str> {
+        let own = self.after.iter().filter(|step| step.actor == self.expiry.actor);
+        let is_aged = |change: &&RowChange| self.aged.iter().any(|aged| aged.table.oid == change.table.oid);
+        let mut changes = own.filter_map(Step::statement).flat_map(|statement| &statement.changes);
+        changes
+            .find(|change| change.old.is_some() && is_aged(change))
+            .map(|change| change.table.name.as_str())
+    }
+
+    fn effects(&self) -> usize {
+        let has_written = |step: &Step| step.statement().is_some_and(|own| !own.changes.is_empty());
+        self.during.iter().filter(|step| has_written(step) || step.body.is_outgoing()).count()
+    }
+
+    fn key(&self) -> u64 {
+        let own = self.before.iter().filter(|step| step.actor == self.expiry.actor).count();
+        hash((self.expiry.line, own, Vec::from_iter(self.during.iter().map(|step| step.body.outline()))))
+    }
+}
+
+impl Trials {
+    pub fn add(&mut self, record: &Record) {
+        let Some(pause) = Pause::of(record).filter(|_| self.0.len() < TRIALS_MAX) else { return };
+        let has_rival = pause.during.iter().any(|step| step.statement().is_some());
+        if let Some(table) = pause.lease_table().filter(|_| has_rival) {
+            let trial =
+                Trial { schedule: Schedule::of(record), table: table.into(), effects: pause.effects() };
+            self.0.entry(pause.key()).or_insert(trial);
+        }
+    }
+}
+
+impl Explorer<'_> {
+    pub(super) async fn look_for_long_leases(&mut self) -> Result<(), Halt> {
+        if self.runner.world.file.assume.contains(&Assumption::NoTimeouts) {
+            return Ok(());
+        }
+        for mut trial in std::mem::take(&mut self.attempt.lease_trials).0.into_values() {
+            trial.schedule.variation.expires_by_a_year = true;
+            self.warm_up().await?;
+            let (record, _) = trial.schedule.play(&mut self.runner, Reading::Invariants).await?;
+            if let Some(pause) = Pause::of(&record).filter(|pause| pause.effects() > trial.effects) {
+                self.doubt(error_at(pause.expiry.line, long_lease_cause(&trial.table)));
+                break;
+            }
+        }
+        Ok(())
+    }
+}

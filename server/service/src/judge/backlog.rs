@@ -1,0 +1,72 @@
+//! Notices an outbox or a job table that runs fill, and that nothing takes up. Its poller may be too slow to have been seen.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use script::ScriptError;
+
+use crate::analysis::access::words;
+use crate::file::{Invariant, error_at};
+use crate::run::record::Record;
+use crate::step::queues::is_library_table;
+use crate::world::World;
+
+/// A table with one of these in its name usually has a poller.
+const QUEUE_NAMES: [&str; 3] = ["outbox", "job", "queue"];
+
+#[derive(Default)]
+pub struct Backlog {
+    /// By oid: the names of the queues that got rows.
+    filled: BTreeMap<u32, String>,
+    /// The tables in which a row was updated or deleted.
+    taken_up: BTreeSet<u32>,
+    /// The names of all tables that changed, and of their schemas.
+    changed: BTreeSet<String>,
+    has_calls: bool,
+}
+
+impl Backlog {
+    pub fn add(&mut self, record: &Record) {
+        self.has_calls |= record.calls > 0;
+        for change in record.steps.iter().filter_map(|step| step.statement()).flat_map(|own| &own.changes) {
+            let table = &change.table;
+            self.changed.extend(table.name.split('.').map(str::to_owned));
+            let is_queue = QUEUE_NAMES.iter().any(|name| table.name.to_lowercase().contains(name));
+            if change.old.is_some() {
+                self.taken_up.insert(table.oid);
+            } else if is_queue && !is_library_table(table) {
+                self.filled.insert(table.oid, table.name.clone());
+            }
+        }
+    }
+
+    /// The name of such a table, unless the file says how slow its timers are.
+    pub fn table(&self, world: &World) -> Option<&str> {
+        let is_polled = |oid: u32| world.router.background.rounds.iter().any(|round| round.may_touch(oid));
+        let mut filled = self.filled.iter().filter(|_| world.file.settle.is_none());
+        filled
+            .find(|(oid, _)| !self.taken_up.contains(oid) && !is_polled(**oid))
+            .map(|(_, name)| name.as_str())
+    }
+
+    /// The doubt about an invariant that seems to be about the work of a poller which never ran.
+    pub fn doubt(&self, world: &World) -> Option<ScriptError> {
+        let table = self.table(world)?;
+        let invariant = world.file.invariants.iter().find(|invariant| self.is_untested(invariant))?;
+        let cause = format!(
+            "nothing took up the rows of {table}, and no run changed what the invariant {:?} is about. If a slow poller \
+             does, shorten its interval for the test; if another process does, add it as a [[worker]]; if nothing should, \
+             set settle_ms",
+            invariant.name
+        );
+        Some(error_at(invariant.sql.line, cause))
+    }
+
+    fn is_untested(&self, invariant: &Invariant) -> bool {
+        let names = BTreeSet::from_iter(words(&invariant.sql.text));
+        let has = |name: &str| names.contains("interleave") && names.contains(name);
+        if has("calls") || has("published") {
+            return !self.has_calls;
+        }
+        !has("responses") && names.is_disjoint(&self.changed)
+    }
+}

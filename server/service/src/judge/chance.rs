@@ -1,0 +1,112 @@
+//! Notices a choice by chance among a few values, such as a random seat. The search cannot try the other values.
+//!
+//! After the same moves, a statement must write the same cells. Ids, tokens and times may differ, and are told from a
+//! choice by being long and by never coming back.
+
+use std::collections::{BTreeMap, BTreeSet, HashMap};
+
+use script::ScriptError;
+
+use crate::analysis::access::words;
+use crate::file::{Parts, error_at};
+use crate::limits::CACHED_MAX;
+use crate::run::Variation;
+use crate::run::record::Record;
+use crate::step::queues::is_library_table;
+use crate::step::rows::{RowChange, TableInfo};
+use crate::step::{StepBody, hash};
+
+/// A value that is this short, or a word in lower case of at most the second length, is one of a few.
+const SHORT_CHARACTERS_MAX: usize = 2;
+const WORD_CHARACTERS_MAX: usize = 10;
+/// Values that are kept for one cell, and rows that are looked at for one statement.
+const VALUES_MAX: usize = 8;
+const ROWS_MAX: usize = 20;
+/// A column with one of these in its name holds a measurement or a process, which differs and is no choice.
+const MEASUREMENTS: [&str; 10] =
+    ["duration", "elapsed", "latency", "took", "time", "second", "milli", "_ms", "delay", "pid"];
+
+#[derive(Default)]
+pub struct Chance {
+    /// By a hash of the moves so far and of the cell's place: hashes of its values, the latest last.
+    values: HashMap<u64, Vec<u64>>,
+    /// By table and column: the line of the request or worker that chose.
+    choices: BTreeMap<(String, String), usize>,
+}
+
+impl Chance {
+    pub fn add(&mut self, record: &Record) {
+        if record.is_burst || record.was_contended || record.variation != Variation::default() {
+            return;
+        }
+        // The trial of a poll may use up values of a sequence.
+        let changes = record.steps.iter().filter_map(|step| step.statement()).flat_map(|own| &own.changes);
+        let ids = BTreeSet::from_iter(changes.flat_map(new_ids));
+        let mut history = 0;
+        let steps = record.steps.iter().zip(&record.move_of_step);
+        for (step, made_by) in steps.take_while(|(step, _)| !matches!(step.body, StepBody::Fault(_))) {
+            let choice = record.moves.get(*made_by).map(|choice| (choice.offered.shape, choice.rank));
+            history = hash((history, step.actor, choice));
+            // What a statement writes after a wait depends on later moves.
+            let Some(statement) = step.statement().filter(|own| own.waits_for.is_none()) else { continue };
+            for (row, RowChange { table, new, .. }) in statement.changes.iter().take(ROWS_MAX).enumerate() {
+                for (column, cell) in new.iter().flatten().enumerate() {
+                    let Some(cell) = cell.as_deref().filter(|cell| !ids.contains(cell)) else { continue };
+                    if self.is_choice(hash((history, row, table.oid, column)), cell) && matters(table, column)
+                    {
+                        let name = table.columns[column].name.clone();
+                        self.choices.entry((table.name.clone(), name)).or_insert(step.line);
+                    }
+                }
+            }
+        }
+    }
+
+    /// Takes in the value of a cell, and tells whether it differs from the last one as a choice does.
+    fn is_choice(&mut self, place: u64, cell: &str) -> bool {
+        if self.values.len() >= CACHED_MAX && !self.values.contains_key(&place) {
+            return false;
+        }
+        let (known, value) = (self.values.entry(place).or_default(), hash(cell));
+        if known.last() == Some(&value) {
+            return false;
+        }
+        let is_choice = known.contains(&value) || !known.is_empty() && is_one_of_few(cell);
+        if known.len() == VALUES_MAX {
+            known.remove(0);
+        }
+        known.push(value);
+        is_choice
+    }
+
+    /// The doubt about a choice in a table by which runs are judged.
+    pub fn doubt(&self, file: &Parts) -> Option<ScriptError> {
+        let names =
+            BTreeSet::from_iter(file.invariants.iter().flat_map(|invariant| words(&invariant.sql.text)));
+        self.choices.iter().find_map(|((table, column), line)| {
+            let column = format!("{table}.{column}");
+            let is_ignored = file.ignore.iter().any(|entry| [table, &column].contains(&&entry.text));
+            let is_judged = file.invariants.is_empty() || table.split('.').any(|name| names.contains(name));
+            let cause = format!(
+                "{column} got other values after the same steps, so it is chosen by chance, and the other choices were \
+                 not tried. Leave only one choice in the test; if it cannot matter, add {column:?} to ignore"
+            );
+            (is_judged && !is_ignored).then(|| error_at(*line, cause))
+        })
+    }
+}
+
+fn new_ids(change: &RowChange) -> impl Iterator<Item = &str> {
+    let cells = change.new.iter().filter(|_| change.old.is_none()).flatten().zip(&change.table.columns);
+    cells.filter(|(_, column)| column.is_sequence).filter_map(|(cell, _)| cell.as_deref())
+}
+
+fn is_one_of_few(cell: &str) -> bool {
+    let is_word = cell.len() <= WORD_CHARACTERS_MAX && cell.bytes().all(|byte| byte.is_ascii_lowercase());
+    is_word || cell.len() <= SHORT_CHARACTERS_MAX
+}
+
+fn matters(table: &TableInfo, column: usize) -> bool {
+    let name = table.columns[column].name.to_lowercase();
+    !is_library_table(table) && !MEASUREMENTS.iter().any(|part| name.contains(part))
+}
