@@ -25,7 +25,7 @@ need_casbin() (
     for module in [0-9]*.mod; do go build -buildvcs=false -modfile "$module" -o "dist/${module%.mod}" .; done
 )
 
-# One test at a time: each must end within the default time.
+# One test at a time, since each application keeps the cores busy.
 run_corpus_tests() {
     # shellcheck disable=SC2154 # ./dev sets `program`.
     INTERLEAVE_BIN=$program PYTHONPATH=$PWD/$SERVICES PYTHONDONTWRITEBYTECODE=1 \

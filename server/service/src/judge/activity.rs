@@ -134,7 +134,7 @@ impl Activity {
         let doubt = |process: usize| {
             let cause = format!(
                 "{} never got work, so it was not tested; queue a job in [setup] or by a request, and check that it takes \
-                 jobs of that kind.",
+                 jobs of that kind and that they do not fail.",
                 world.cast.title(process)
             );
             error_at(world.line_of(process), world.explain(process, &cause))

@@ -111,7 +111,10 @@ impl Baseline {
                 return Err(Halt::Learned);
             }
         }
-        self.doubt = Some(hidden_state(runner.world, &difference));
+        self.doubt = Some(match &record.abort {
+            Some(Abort::Exit(exit)) => error_at(runner.world.line_of(0), format!("in the last run {exit}")),
+            _ => hidden_state(runner.world, &difference),
+        });
         Ok(())
     }
 }

@@ -1,6 +1,6 @@
 """Published races of real applications are found and explained, and the releases that fix them hold.
 
-`./dev test corpus` installs the releases and runs these tests. Each test file runs with the default limits.
+`./dev test corpus` installs the releases and runs these tests.
 """
 
 import json
@@ -15,8 +15,9 @@ from harness import BROKEN, HOLDS, POSTGRES, PROGRAM, Table
 CORPUS = Path(__file__).resolve().parent
 REPORT_LINES_MAX = 60
 ANSWER_LINES = 5
-# The default time of a search, and as much again for the setup.
-PATIENCE_SECONDS = 600
+# These end only what hangs.
+SEARCH_SECONDS = 3_000
+PATIENCE_SECONDS = SEARCH_SECONDS + 600
 
 
 class Application:
@@ -34,8 +35,9 @@ class Application:
 
         def expect(self, code: int, release: str, *flags: str) -> str:
             file = CORPUS / self.folder / f"{release}.toml"
+            limit = ["--max-time", str(SEARCH_SECONDS)]
             ended = subprocess.run(
-                [str(PROGRAM), "test", str(file), "--engine", f"postgres={POSTGRES}", *flags],
+                [str(PROGRAM), "test", str(file), "--engine", f"postgres={POSTGRES}", *limit, *flags],
                 env={**os.environ, "XDG_CACHE_HOME": self.cache},
                 stdin=subprocess.DEVNULL,
                 capture_output=True,

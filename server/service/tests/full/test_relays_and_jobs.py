@@ -250,7 +250,7 @@ class AdvisoryLocks(ScriptedCase):
         self.assertEqual(len(steps(report, "fault")), 1)
 
     def test_inbox_survives_every_crash(self) -> None:
-        self.assert_holds(self.file(branch(self.IS_NEW, then=[ADD]), copies=2, faults=["crash"]))
+        self.assert_holds(self.file(branch(self.IS_NEW, then=[ADD]), copies=2, faults=["crash"], preemptions=1))
 
 
 class BadWorkers(ScriptedCase):
@@ -303,7 +303,7 @@ class BadWorkers(ScriptedCase):
         self.assert_named(worker(transaction(LOCK_JOB, "select 1 / (%(id)s - 1)", MARK_DONE)), "division by zero")
 
     def test_job_of_a_request_that_fails_for_ever_gives_its_error(self) -> None:
-        failing = [worker(transaction(LOCK_JOB, "select 1 / 0", MARK_DONE))]
+        failing = [worker(transaction(LOCK_JOB, "update job set id = 1 / 0", MARK_DONE))]
         ended = self.finish(
             self.start(scripted(two(ADD_JOB), sql=JOBS, invariant="select true", worker=failing), "--json")
         )

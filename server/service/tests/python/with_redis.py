@@ -13,7 +13,10 @@ import psycopg
 import redis
 from driver import Reply, serve
 
-store = redis.Redis.from_url(os.environ["REDIS_URL"], protocol=int(os.environ.get("RESP", "3")), decode_responses=True)
+# With the default timeout, a blocking pop fails after five idle seconds.
+store = redis.Redis.from_url(
+    os.environ["REDIS_URL"], protocol=int(os.environ.get("RESP", "3")), decode_responses=True, socket_timeout=None
+)
 database = psycopg.connect(autocommit=True)
 release = store.register_script("if redis.call('get', KEYS[1]) == ARGV[1] then redis.call('del', KEYS[1]) end")
 

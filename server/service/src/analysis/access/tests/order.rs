@@ -129,3 +129,23 @@ fn calls_conflict_only_if_an_invariant_orders_them() {
         [(0, 1)]
     );
 }
+
+#[test]
+fn a_reading_of_a_clock_tells_its_order_in_a_column_of_any_type() {
+    for (owner, tells) in [
+        ("ann", false),
+        ("2030-01-01T10:00:00Z", true),
+        ("1893492000123", true),
+        ("01b8dac5-b400-7abc-8def-0123456789ab", true),
+        ("91b8dac5-b400-4abc-8def-0123456789ab", false),
+    ] {
+        let mut run = Script::default();
+        for (actor, id) in [(0, "1"), (1, "2")] {
+            run.sql(actor, "update event set owner = $1 where id = $2").with(&[owner, id]);
+            run.wrote("event", &format!("{id}|bob|2020-01-01"), &format!("{id}|{owner}|2020-01-01"));
+            run.sql(actor, "commit");
+        }
+        let invariant = "select a.owner <= b.owner from event a, event b where a.id = 1 and b.id = 2";
+        assert_eq!(analysis(&[invariant]).conflicts(&run.steps).contains(&(0, 2)), tells, "{owner}");
+    }
+}
