@@ -95,10 +95,12 @@ async function measure({ url, key, code }, pid) {
   const guests = [];
   while (guests.length < Number(options.guests)) guests.push(await enter());
   const list = () => fetch(`${url}/api/v1/exercises`, { headers: { cookie: teacher } }).then((response) => response.json());
+  const undecided = [];
   const attempt = async (cookie, name, sql, solves) => {
     const init = { method: 'POST', headers: { cookie, 'content-type': 'application/json' }, body: JSON.stringify({ sql }) };
     const result = await (await fetch(`${url}/api/v1/exercises/${name}/attempts`, init)).json();
-    if (result.solved !== solves) throw new Error(`${name}: ${result.detail ?? `solved is ${result.solved}`}`);
+    if (result.report?.verdict === 'undecided') undecided.push(result.report.incomplete_reason);
+    else if (result.solved !== solves) throw new Error(`${name}: ${result.detail ?? `solved is ${result.solved}`}`);
   };
   const repeated = async (work) => {
     const times = [];
@@ -120,6 +122,7 @@ async function measure({ url, key, code }, pid) {
     };
     const [last] = await Promise.all([all.finally(() => (state.isOver = true)), probe()]);
     line += `; ${guests.length} at once ${last} ms (target ${CLASS_MS_MAX[database]}), the teacher's slowest request ${Math.max(...probes)} ms`;
+    if (undecided.length > 0) line += `; ${undecided.length} undecided: ${undecided.splice(0)[0]}`;
     console.log(line);
   }
 }

@@ -24,17 +24,18 @@ const EXAMPLE = fileURLToPath(new URL('../../examples/events', import.meta.url))
 const FIRST_STEP_MS_MAX = 250;
 const CARD_MS_MAX = 5000;
 const FRAMES_PER_S_MIN = 50;
+const LONG_STEPS = 2000;
 const PATIENCE_MS = 300_000;
 const SETTLED = '[data-testid=test-card][data-settled=true]';
 
+// Its statements differ, since the page folds repeated ones into one line.
 const LONG_SERVICE = `
 import { createServer } from 'node:http';
 import pg from 'pg';
 const pool = new pg.Pool({ connectionString: process.env.DATABASE_URL });
 createServer(async (request, response) => {
   if (request.method === 'POST') {
-    for (let number = 0; number < 2000; number++) await pool.query('select $1::int as number', [number]);
-    await pool.query('update accounts set charged = charged + 1');
+    for (let number = 0; number < ${LONG_STEPS}; number++) await pool.query('update accounts set charged = ' + (number + 1));
   }
   response.end();
 }).listen(process.env.PORT);`;
@@ -129,5 +130,5 @@ const of = (name) => Math.round(median(rounds.map((round) => round[name])));
 console.log(`from a trigger to its first step: ${of('firstStep')} ms (target ${FIRST_STEP_MS_MAX})`);
 console.log(`from a save to the card: ${of('card')} ms (target ${CARD_MS_MAX}), of which ${of('live')} ms until the system is live`);
 console.log(`a run of ${of('lines')} lines: ${of('perSecond')} frames/s (target ${FRAMES_PER_S_MIN}), the longest ${of('longest')} ms`);
-const isMet = of('firstStep') <= FIRST_STEP_MS_MAX && of('card') <= CARD_MS_MAX && of('perSecond') >= FRAMES_PER_S_MIN;
+const isMet = of('lines') >= LONG_STEPS && of('firstStep') <= FIRST_STEP_MS_MAX && of('card') <= CARD_MS_MAX && of('perSecond') >= FRAMES_PER_S_MIN;
 process.exitCode = isMet ? 0 : 1;

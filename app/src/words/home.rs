@@ -38,7 +38,7 @@ pub(crate) const TEACH_LINK: &str = "Try the exercises";
 /// The heading of the part about `interleave test`.
 pub(crate) const OWN: &str = "Test your own code";
 pub(crate) const OWN_ABOUT: &str = "`interleave test` runs your services unchanged, and tries races, redeliveries and \
-    crashes. This is its report on `examples/events`, a TypeScript system with Kafka, after one order of 49.";
+    crashes. This is its report on `examples/events`, a TypeScript system with Kafka, after one $49 order.";
 pub(crate) const OWN_LINK: &str = "Test a service";
 pub(crate) const OWN_SQL_LINK: &str = "Paste SQL instead";
 

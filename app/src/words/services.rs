@@ -18,7 +18,7 @@ pub const ALSO: [&str; 8] = [
 
 pub const REPORT: &str = "A real finding";
 pub const REPORT_ABOUT: &str = "`examples/events` is a small TypeScript system: an API, an outbox relay, Kafka and two \
-    consumers. It works until a rebalance comes while billing handles an order of 49.";
+    consumers. It works until a rebalance comes while billing handles a $49 order.";
 /// The command that made the report.
 pub const EXAMPLE_COMMAND: &str = "interleave test double-charge.toml --engine postgres=temporary";
 pub const BROKEN: &str = "Broken";
