@@ -2,7 +2,17 @@
 
 from harness import Table
 from queues import ADD_EVENT, OUTBOX, TAKES_NO_LOCK
-from scripted import ADD, COUNTER, ScriptedCase, need, one, scripted, service, sleep, two
+from scripted import (
+    ADD,
+    COUNTER,
+    ScriptedCase,
+    need,
+    one,
+    scripted,
+    service,
+    sleep,
+    two,
+)
 
 
 class Chance(ScriptedCase):
