@@ -28,7 +28,7 @@ const LONG_STEPS = 2000;
 const PATIENCE_MS = 300_000;
 const SETTLED = '[data-testid=test-card][data-settled=true]';
 
-// Its statements differ, since the page folds repeated ones into one line.
+// Each statement uses a table, since one that uses none is no step.
 const LONG_SERVICE = `
 import { createServer } from 'node:http';
 import pg from 'pg';
