@@ -8,10 +8,13 @@ use crate::analysis::access::words;
 use crate::file::{Invariant, error_at};
 use crate::run::record::Record;
 use crate::step::queues::is_library_table;
+use crate::step::rows::TableInfo;
 use crate::world::World;
 
 /// A table with one of these in its name usually has a poller.
 const QUEUE_NAMES: [&str; 3] = ["outbox", "job", "queue"];
+/// So does a table with one of these as a word in the name of a column.
+const QUEUE_COLUMNS: [&str; 6] = ["sent", "published", "processed", "dispatched", "relayed", "attempts"];
 
 #[derive(Default)]
 pub struct Backlog {
@@ -24,16 +27,21 @@ pub struct Backlog {
     has_calls: bool,
 }
 
+fn is_queue(table: &TableInfo) -> bool {
+    let mut words = table.columns.iter().flat_map(|column| column.name.split('_'));
+    QUEUE_NAMES.iter().any(|name| table.name.to_lowercase().contains(name))
+        || words.any(|word| QUEUE_COLUMNS.contains(&word.strip_suffix("At").unwrap_or(word)))
+}
+
 impl Backlog {
     pub fn add(&mut self, record: &Record) {
         self.has_calls |= record.calls > 0;
         for change in record.steps.iter().filter_map(|step| step.statement()).flat_map(|own| &own.changes) {
             let table = &change.table;
             self.changed.extend(table.name.split('.').map(str::to_owned));
-            let is_queue = QUEUE_NAMES.iter().any(|name| table.name.to_lowercase().contains(name));
             if change.old.is_some() {
                 self.taken_up.insert(table.oid);
-            } else if is_queue && !is_library_table(table) {
+            } else if is_queue(table) && !is_library_table(table) {
                 self.filled.insert(table.oid, table.name.clone());
             }
         }

@@ -1,5 +1,7 @@
 """Bugs that depend on chance, on a clock or on a slow timer, which the search does not choose."""
 
+import json
+
 from harness import Table
 from queues import ADD_EVENT, OUTBOX, TAKES_NO_LOCK
 from scripted import (
@@ -58,6 +60,11 @@ class SlowTimers(ScriptedCase):
     def test_relay_of_a_minute_is_undecided(self) -> None:
         rule = "select count(*) = count(distinct body) from interleave.calls"
         self.assert_undecided(self.relayed(60, rule), "nothing took up the rows of outbox")
+
+    def test_outbox_of_another_name_is_known_by_its_columns(self) -> None:
+        rule = "select count(*) = count(distinct body) from interleave.calls"
+        file = json.loads(json.dumps(self.relayed(60, rule)).replace("outbox", "events"))
+        self.assert_undecided(file, "nothing took up the rows of events")
 
     def test_outbox_without_its_relay_holds(self) -> None:
         buyers = two(need(f"{ADD} returning id"), ADD_EVENT)
