@@ -37,7 +37,8 @@ pub fn build_site(root: &Path, out: &Path) -> Result<PathBuf, String> {
     let (wasm, host, site) = (out.join("wasm"), out.join("host"), out.join("site"));
 
     let mut page = wasm_cargo(root)?;
-    page.args(["build", "--locked", "-p", "app", "--lib", "--no-default-features", "--features", "hydrate"]);
+    page.args(["rustc", "--locked", "-p", "app", "--lib", "--crate-type", "cdylib"]);
+    page.args(["--no-default-features", "--features", "hydrate"]);
     page.args(["--target", WASM_TARGET, "--profile", WASM_PROFILE, "--target-dir"]).arg(&wasm);
     run(page.env("CARGO_ENCODED_RUSTFLAGS", wasm_flags()), "compile the page")?;
 
