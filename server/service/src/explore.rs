@@ -53,7 +53,7 @@ const DOUBTS_MAX: usize = 20;
 /// How far the search goes on for a race after a finding in a serial order.
 const RUNS_AFTER_SERIAL_FINDING: u64 = 300;
 const TIME_AFTER_SERIAL_FINDING: Duration = Duration::from_secs(30);
-/// Before `holds`, timers and pollers get this long to show themselves.
+/// Before a verdict, timers and pollers get this long to show themselves.
 const HORIZON: Duration = Duration::from_millis(2_200);
 /// The same if runs fill an outbox or a job table, and nothing has taken it up.
 const LONG_HORIZON: Duration = Duration::from_millis(10_500);

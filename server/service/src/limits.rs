@@ -34,7 +34,7 @@ pub const TEXT_CHARACTERS_MAX: usize = 2_000;
 pub const OUTPUT_BYTES_MAX: usize = 16 * 1024;
 /// The longest that `setup.command` or `setup.sql` may take.
 pub const SETUP_TIMEOUT: Duration = Duration::from_secs(600);
-/// How long a timer that nothing has announced is awaited: after the setup's requests, and before wrong rows are reported.
+/// How long a timer that nothing has announced is awaited, as after the setup's requests.
 pub const LINGER: Duration = Duration::from_millis(1_100);
 /// Files that one test file extends, directly or not.
 pub const BASES_MAX: usize = 8;

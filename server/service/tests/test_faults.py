@@ -100,6 +100,9 @@ class Background(Case):
     def test_work_after_the_response_is_awaited(self) -> None:
         self.assert_holds(file_of(session(post(*SAFE_SALE, path="/later"))))
 
+    def test_work_250_ms_after_the_response_is_awaited(self) -> None:
+        self.assert_holds(file_of(session(post(*SAFE_SALE, path="/later?ms=250"))))
+
     def together(self, *statements: str) -> Table:
         work = {"together": [IN_STOCK, "select $1::int, count(*) from note"], "statements": statements}
         return file_of(session({"path": "/together", "json": work}))

@@ -48,10 +48,11 @@ impl Explorer<'_> {
             let variation = Variation { shares_one_process: *shares_one_process, ..Variation::default() };
             let Some(seen) = self.burst_until_broken(&variation, count).await? else { continue };
             let broken = seen.ending.broken();
+            // Another run would take what this one has put off for its own.
+            self.await_repairs(&seen, &broken).await?;
             if *shares_one_process && self.is_due_to_placement(&variation, &broken).await? {
                 continue;
             }
-            self.await_repairs(&seen, &broken).await?;
             if self
                 .burst_until_broken(&variation, MANY_BURSTS)
                 .await?

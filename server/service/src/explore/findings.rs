@@ -5,11 +5,10 @@ use std::time::Duration;
 use script::{Cause, SERIAL_INVARIANT};
 use tokio::time::Instant;
 
-use super::Explorer;
 use super::schedule::Schedule;
+use super::{Explorer, HORIZON};
 use crate::file::error_at;
 use crate::judge::Judged;
-use crate::limits::LINGER;
 use crate::report::{EXIT_INVARIANT, STATUS_INVARIANT};
 use crate::run::{Halt, Reading};
 
@@ -109,10 +108,9 @@ impl Explorer<'_> {
             _ if broken.iter().all(|name| is_final(name)) => OUTPUT_PAUSE,
             Some(settle) => settle,
             None if is_always_broken && world.router.background.rounds.is_empty() => LONG_LINGER,
-            None if judged.record.has_fault => 2 * LINGER,
-            None => LINGER,
+            None => HORIZON,
         };
-        self.runner.await_timers(horizon).await
+        self.runner.await_timers_of(&judged.record, horizon).await
     }
 
     fn keep(&mut self, judged: Judged) {

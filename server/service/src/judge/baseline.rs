@@ -39,6 +39,10 @@ impl Baseline {
     pub async fn take(runner: &mut Runner<'_>, activity: &mut Activity) -> Result<Self, Halt> {
         let mut cold = run(runner).await?;
         runner.world.check_connections()?;
+        if !runner.world.has_connected() && !runner.world.was_refused() && cold.abort.is_none() {
+            // All its work may follow its responses.
+            runner.await_timers_of(&cold, runner.world.file.settle.unwrap_or(2 * LINGER)).await?;
+        }
         refuse_unusable(runner.world, &mut cold)?;
         activity.add(runner.world, &cold);
         let warm = run(runner).await?;

@@ -38,6 +38,8 @@ impl Run<'_> {
                     self.send_request(actor)?;
                 }
             }
+            // A timer that is due by now has woken its process, which is then not idle before it has sent its work.
+            let are_timers_due = last_progress.elapsed() >= self.timing.longest_delay();
             for process in 0..self.world.cast.service_processes {
                 self.world.await_idle(process).await?;
             }
@@ -45,10 +47,9 @@ impl Run<'_> {
             let is_waiting = sessions.clone().any(|actor| self.is_in_flight(actor));
             if self.record.steps.len() > steps {
                 last_progress = Instant::now();
-            } else if !has_open_work && !is_waiting && last_progress.elapsed() >= self.timing.longest_delay()
-            {
+            } else if !has_open_work && !is_waiting && are_timers_due {
                 break;
-            } else if last_progress.elapsed() > self.stall_limit() {
+            } else if last_progress.elapsed() > self.stall_limit() + self.timing.longest_delay() {
                 let error = error_at(self.world.line_of(0), "a burst did not end");
                 self.record.abort = Some(Abort::Stall { error, process: 0 });
             } else if !self.world.pump(Instant::now() + DISMISS_PAUSE).await? {

@@ -28,9 +28,15 @@ pub struct Timing {
     paths: HashSet<u64>,
     /// When the last of them was new. A timer that it set has been running since then.
     pub last_new_path: Instant,
+    /// The shapes of broken runs after which no timer fired.
+    pub(super) settled: HashSet<u64>,
+    /// When a broken run with other shapes last ended.
+    pub(super) last_broken_run: Instant,
     /// How long to wait for a timer at the end of a new path. It grows when one was missed.
     pub patience: Duration,
     pub(super) longest_silence: Duration,
+    /// The longest from releasing a request until it had both its response and further work. No timer was longer.
+    pub(super) longest_follow_up: Duration,
     /// The longest that a consumer took from getting a message to its first step.
     pub(super) longest_reaction: Duration,
     /// The first runs are over, in which a request may be slow and may do anything.
@@ -56,8 +62,11 @@ impl Default for Timing {
             dismissals: HashMap::new(),
             paths: HashSet::new(),
             last_new_path: Instant::now(),
+            settled: HashSet::new(),
+            last_broken_run: Instant::now(),
             patience: Duration::ZERO,
             longest_silence: Duration::ZERO,
+            longest_follow_up: Duration::ZERO,
             longest_reaction: Duration::ZERO,
             is_warm: false,
             repeats_alone: HashMap::new(),
@@ -92,7 +101,7 @@ impl Timing {
             Some(Sequel::More(delay)) => 2 * delay,
             _ => Duration::ZERO,
         };
-        self.paths.iter().map(delay).max().unwrap_or_default()
+        self.paths.iter().map(delay).fold(self.longest_follow_up, Duration::max)
     }
 
     /// Tells whether a path is new.

@@ -68,12 +68,17 @@ impl Run<'_> {
 
     /// Waits until the actor, which has just been released, has sent what it will.
     pub(super) async fn await_actor(&mut self, actor: ActorId) -> Result<(), Halt> {
+        let released = Instant::now();
         while !self.has_ended_by_eviction(actor)
             && !self.notice_exit()
             && self.record.abort.is_none()
             && self.await_more(actor).await?
         {}
         self.world.router.awaited = None;
+        let is_answered = !self.is_worker(actor) && (self.has_response(actor) || !self.is_in_flight(actor));
+        if is_answered && !self.held_work(actor).is_empty() {
+            self.timing.longest_follow_up = self.timing.longest_follow_up.max(released.elapsed());
+        }
         if self.has_ended_by_eviction(actor) {
             self.restart_evicted(actor).await?;
         } else if self.is_worker(actor) && !self.is_under_way(actor) {
@@ -134,7 +139,11 @@ impl Run<'_> {
             _ => return Ok(()),
         };
         let since = Instant::now();
-        if self.await_progress(actor, before, wait).await? {
+        if !self.await_progress(actor, before, wait).await? {
+            // The timer may have fired, and its work may still wait for a core or for a connection.
+            self.world.await_idle(self.process_of(actor)).await?;
+        }
+        if self.progress_of(actor) != before {
             self.timing.note(path, Sequel::More(since.elapsed()));
         }
         Ok(())

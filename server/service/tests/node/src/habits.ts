@@ -51,7 +51,7 @@ serve({
   '/relay': relay,
 
   '/later': async (request) => {
-    setTimeout(() => void runStatements(driver, request.json()), 5);
+    setTimeout(() => void runStatements(driver, request.json()), Number(request.query.get('ms') ?? 5));
     return { status: 202 };
   },
 
