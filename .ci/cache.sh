@@ -19,9 +19,10 @@ use_build_cache() {
 # and the site are always built anew.
 remove_own_build_output() {
     local profile
-    cargo clean --quiet --workspace
-    cargo clean --quiet --workspace --release
-    for profile in wasm-test wasm-release; do
+    for profile in dev serve release; do
+        cargo clean --quiet --workspace --profile "$profile"
+    done
+    for profile in wasm-serve wasm-release; do
         cargo clean --quiet --workspace --target-dir "$CARGO_TARGET_DIR/wasm" --target wasm32-unknown-unknown --profile "$profile"
     done
     rm -rf "$CARGO_TARGET_DIR/site"

@@ -29,21 +29,23 @@ need_casbin() (
 run_corpus_tests() {
     # shellcheck disable=SC2154 # ./dev sets `program`.
     INTERLEAVE_BIN=$program PYTHONPATH=$PWD/$SERVICES PYTHONDONTWRITEBYTECODE=1 \
-        server/engine/throwaway-postgres.sh "$SERVICES_PYTHON/bin/python" -m unittest discover --start-directory "$CORPUS"
+        recording_failures server/engine/throwaway-postgres.sh \
+        "$SERVICES_PYTHON/bin/python" -m unittest discover --start-directory "$CORPUS"
 }
 
 # The program must have been built, and `need_for_services` must have run.
 check_corpus() {
-    step "corpus: node packages" need_corpus_for_node
-    step "corpus: python packages" need_oscar
-    step "corpus: go packages" need_casbin
-    step "corpus" run_corpus_tests
+    attempt "corpus: node packages" need_corpus_for_node
+    attempt "corpus: python packages" need_oscar
+    attempt "corpus: go packages" need_casbin
+    after "service packages" after "program" attempt "corpus" run_corpus_tests
 }
 
 test_corpus() {
     need_cargo
     step "packages" need_postgres
-    step "service packages" need_for_services
-    step "program" compile_host
+    step "node" need_node
+    attempt "service packages" need_for_services
+    attempt "program" compile_host --profile "$PROFILE"
     check_corpus
 }

@@ -63,7 +63,7 @@ install_launcher() {
     esac
     launcher=${folder%/}/interleave
     check_launcher_path "$launcher"
-    build serve wasm-serve
+    build "$PROFILE" "$PAGE_PROFILE"
     # Once more, because a build takes minutes.
     check_launcher_path "$launcher"
     # shellcheck disable=SC2154 # ./dev sets `program`.

@@ -17,7 +17,7 @@ package() {
     have curl || install_packages "the archive's test" curl
     site=$target/package/site
     start_wasm wasm-release
-    step "builder" cargo build "${HOST_PACKAGES[@]}" --locked --bin builder
+    step "builder" cargo build --profile "$PROFILE" "${HOST_PACKAGES[@]}" --locked --bin builder
     step "page (wasm)" finish_wasm
     step "site" fill_site
     step "release program" env INTERLEAVE_EMBED_SITE="$site" cargo build --release --locked -p server
@@ -90,12 +90,18 @@ collect_crate_licenses() {
 }
 
 test_install() {
+    need_cargo
     step "packages" need_for_browser_tests
     step "node modules" need_node_modules end2end
+    attempt "archive" package_and_test
+    attempt "cargo install" test_cargo_install
+}
+
+package_and_test() (
+    trap stop_compilers EXIT
     package
     step "test the archive" test_archive
-    step "test cargo install" test_cargo_install
-}
+)
 
 test_archive() (
     scratch=$(mktemp -d)

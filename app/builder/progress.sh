@@ -10,13 +10,16 @@ count_crates() {
         awk 'NF { print $1, $2 }' | sort -u | wc -l
 }
 
-# progress_of LOG TOTAL: how far the build that writes LOG is.
+# progress_of JOB LOG TOTAL: how far the build JOB is, which writes LOG.
 progress_of() {
-    awk -v total="$2" '
-        $1 == "Compiling" { count++; crate = $2 }
+    local running=0
+    if kill -0 "$1" 2>/dev/null; then running=1; fi
+    awk -v running="$running" -v total="$3" '
+        /compiling the standard library/ { stage = "standard library" }
+        $1 == "Compiling" { stage = sprintf("%d of at most %d crates (%s)", ++count, total, $2) }
         $1 == "Finished" { finished = 1 }
-        END { if (finished) print "done"; else if (count) printf "%d of at most %d crates (%s)\n", count, total, crate; else print "starting" }
-    ' "$1"
+        END { print running ? (stage ? stage : "starting") : (finished ? "done" : "failed") }
+    ' "$2"
 }
 
 # follow_build HOST_JOB HOST_LOG PAGE_JOB PAGE_LOG: prints the progress until both jobs have ended.
@@ -30,7 +33,7 @@ follow_build() {
             host_total=$(count_crates --workspace --features app/ssr) || host_total=0
             page_total=$(count_crates -p app --no-default-features --features hydrate --target wasm32-unknown-unknown) || page_total=0
         fi
-        line="    $(((SECONDS - began) / 60)) min; program: $(progress_of "$2" "$host_total"); page: $(progress_of "$4" "$page_total")"
+        line="    $(((SECONDS - began) / 60)) min; program: $(progress_of "$1" "$2" "$host_total"); page: $(progress_of "$3" "$4" "$page_total")"
         if [ -t 2 ]; then
             printf '\r\033[K%.*s' "$(($(tput cols 2>/dev/null || echo 80) - 1))" "$line" >&2
         elif [ $((SECONDS - logged)) -ge "$PROGRESS_LOG_PERIOD" ]; then

@@ -35,12 +35,17 @@ check_recipe_types() {
 run_recipe_tests() (
     keep_in_memory
     export PYTHONDONTWRITEBYTECODE=1
-    server/engine/throwaway-postgres.sh "$RECIPES_PYTHON/bin/python" "$RECIPES/tests/test_recipes.py"
+    recording_failures server/engine/throwaway-postgres.sh "$RECIPES_PYTHON/bin/python" "$RECIPES/tests/test_recipes.py"
 )
+
+check_recipes() {
+    attempt "recipe packages" need_for_recipes
+    after "recipe packages" attempt "recipe types" check_recipe_types
+}
 
 test_recipes() {
     step "packages" need_postgres
-    step "recipe packages" need_for_recipes
-    step "recipe types" check_recipe_types
-    step "recipe tests" run_recipe_tests
+    step "node" need_node
+    check_recipes
+    after "recipe packages" attempt "recipe tests" run_recipe_tests
 }

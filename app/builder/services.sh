@@ -87,15 +87,16 @@ run_service_tests_in() (
     # shellcheck disable=SC2154 # ./dev sets `program`.
     export INTERLEAVE_BIN=$program INTERLEAVE_TEST_TOOLKITS=$TOOLKITS_PYTHON
     export PYTHONPATH=$PWD/$SERVICES PYTHONDONTWRITEBYTECODE=1
-    server/engine/throwaway-postgres.sh "$SERVICES_PYTHON/bin/unittest-parallel" --start-directory "$1" \
-        --level test --jobs $(($(nproc) * SERVICE_TESTS_PER_CORE))
+    recording_failures server/engine/throwaway-postgres.sh "$SERVICES_PYTHON/bin/unittest-parallel" \
+        --start-directory "$1" --level test --jobs $(($(nproc) * SERVICE_TESTS_PER_CORE))
 )
 
-# The program and the example sqlx_service must have been built.
 run_service_tests() {
     npm --prefix "$SERVICES/node" run --silent build
     run_service_tests_in "$SERVICES"
-    is_full_tier || return 0
+}
+
+run_framework_tests() {
     need_frameworks
     need_broker_clients
     need_real_brokers
@@ -103,12 +104,23 @@ run_service_tests() {
     run_service_tests_in "$SERVICES/full"
 }
 
+check_services() {
+    attempt "service packages" need_for_services
+    after "service packages" attempt "service types" check_service_types
+}
+
+# `check_services` must have run.
+attempt_service_tests() {
+    attempt "program" compile_host --profile "$PROFILE" --example sqlx_service
+    after "service packages" after "program" attempt "service tests" run_service_tests
+    if is_full_tier; then after "service packages" after "program" attempt "frameworks and brokers" run_framework_tests; fi
+}
+
 test_services() {
     need_cargo
     step "packages" need_postgres
+    step "node" need_node
     have openssl || install_packages "the tests' certificates" openssl
-    step "service packages" need_for_services
-    step "service types" check_service_types
-    step "program" compile_host --example sqlx_service
-    step "service tests" run_service_tests
+    check_services
+    attempt_service_tests
 }

@@ -8,12 +8,16 @@ step_began=0
 #
 # The command must not stand in an `if` or beside `||`: bash would switch `set -e` off inside of it.
 step() {
-    step_running=$1
-    step_began=$SECONDS
+    begin_step "$1"
     shift
-    say "$step_running"
     "$@"
     end_step ok
+}
+
+begin_step() {
+    step_running=$1
+    step_began=$SECONDS
+    say "$step_running"
 }
 
 end_step() {

@@ -124,7 +124,7 @@ MANIFEST
         cd "$work"
         RUSTC=$DEBIAN_RUSTC RUSTC_BOOTSTRAP=1 CARGO_TARGET_DIR="$work/target" \
             CARGO_ENCODED_RUSTFLAGS=-Cembed-bitcode=yes \
-            cargo build --release --target "$TARGET" -Zbuild-std=std,panic_abort,proc_macro,test
+            cargo build --quiet --release --target "$TARGET" -Zbuild-std=std,panic_abort,proc_macro,test
     ) >&2
 }
 

@@ -16,6 +16,8 @@ round=0
 watch() {
     need_cargo
     need_wasm
+    program=$target/debug/interleave
+    builder=$target/debug/builder
     mark=$target/watch-mark
     touch "$mark"
     build_for_watching

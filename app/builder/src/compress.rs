@@ -19,9 +19,9 @@ const EXTENSIONS: [&str; 4] = [".js", ".wasm", ".css", ".svg"];
 /// The compression level.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Level {
-    /// For tests, where the build time matters more than the size.
+    /// For `./dev` and the tests: a tenth of the time, for files that are somewhat larger.
     Fast,
-    /// For users: the site is compressed once and downloaded many times.
+    /// For releases: the site is compressed once and downloaded many times.
     Best,
 }
 
@@ -29,7 +29,7 @@ impl Level {
     /// Brotli's quality setting, from 0 to 11.
     fn quality(self) -> u32 {
         match self {
-            Level::Fast => 2,
+            Level::Fast => 5,
             Level::Best => 11,
         }
     }
@@ -50,7 +50,7 @@ pub fn brotli(content: &[u8], level: Level) -> Result<Vec<u8>> {
 /// Compresses `content` with gzip.
 pub fn gzip(content: &[u8], level: Level) -> Result<Vec<u8>> {
     let compression = match level {
-        Level::Fast => Compression::fast(),
+        Level::Fast => Compression::default(),
         Level::Best => Compression::best(),
     };
     let mut out = GzEncoder::new(Vec::new(), compression);

@@ -42,7 +42,7 @@ struct Arguments {
     /// For the edit loop: no compressed copies, and the script that reloads the page.
     #[arg(long)]
     quick: bool,
-    /// For tests: a normal build with a low compression level, which takes seconds.
+    /// For `./dev` and the tests: a normal build with less compression, which takes seconds.
     #[arg(long, conflicts_with = "quick")]
     fast: bool,
 }

@@ -1,0 +1,82 @@
+"""Tests how ./dev reports its steps and the progress of a build. `./dev test lint` runs these tests."""
+
+import subprocess
+import unittest
+from pathlib import Path
+
+ROOT = Path(__file__).resolve().parents[3]
+# `./dev` reads its arguments here, after it has defined its functions.
+DISPATCH = "\ncommand=${1:-serve}\n"
+
+RUNNERS = """
+test engine::holds ... ok
+test engine::breaks ... FAILED
+error: test failed, to rerun pass `-p engine --test engine`
+FAIL: test_sale (test_shop.Shop.test_sale) (copies=2)
+ERROR: test_refund (test_shop.Shop.test_refund)
+  ✓   1 [ssr] › tests/home.ssr.spec.ts:3:1 › has a title (1.0s)
+  \033[31m✘\033[39m   2 [ssr] › tests/home.ssr.spec.ts:9:1 › has links (all of them) (120ms)
+"""
+
+
+def dev(script: str, *arguments: str) -> subprocess.CompletedProcess[str]:
+    """Runs a script in place of a command of ./dev."""
+    functions, _ = (ROOT / "dev").read_text(encoding="utf-8").split(DISPATCH)
+    text = functions.replace("${BASH_SOURCE[0]}", "./dev") + "\n" + script
+    command = ["bash", "-c", text, "dev", *arguments]
+    return subprocess.run(command, cwd=ROOT, capture_output=True, encoding="utf-8", check=False)
+
+
+def run_steps(steps: str) -> subprocess.CompletedProcess[str]:
+    return dev(f"test_all() {{\n{steps}\n}}\nrun_tests")
+
+
+class Steps(unittest.TestCase):
+    def test_a_failure_ends_its_step_and_hides_no_independent_step(self) -> None:
+        ran = run_steps("""
+            fails() { false; echo went on; }
+            attempt first fails
+            attempt second true
+            after second after first attempt third echo went on
+            after third after second attempt fourth echo went on
+            after second attempt fifth true
+        """)
+        self.assertEqual(ran.returncode, 1)
+        self.assertNotIn("went on", ran.stdout)
+        results = {"first": "FAILED", "second": "ok", "third": 'NOT RUN.*"first"', "fourth": "NOT RUN", "fifth": "ok"}
+        for name, result in results.items():
+            self.assertRegex(ran.stdout, rf"(?m)^{name} +\d+ s +{result}")
+
+    def test_a_run_without_a_failure_succeeds(self) -> None:
+        ran = run_steps("attempt first recording_failures true; after first attempt second true")
+        self.assertEqual(ran.returncode, 0, ran.stderr)
+        self.assertNotIn("Failed", ran.stdout)
+
+    def test_the_summary_names_the_failed_tests_of_each_runner(self) -> None:
+        ran = dev(
+            """output=$1; test_all() { attempt "a step" recording_failures sh -c 'echo "$0"; false' "$output"; }; run_tests""",
+            RUNNERS,
+        )
+        self.assertEqual(ran.returncode, 1)
+        self.assertEqual(
+            [line.removeprefix("  a step: ").strip() for line in ran.stdout.split("Failed tests:\n")[1].splitlines()],
+            [
+                "engine::breaks",
+                "(in -p engine --test engine)",
+                "test_shop.Shop.test_sale",
+                "test_shop.Shop.test_refund",
+                "[ssr] › tests/home.ssr.spec.ts:9:1 › has links (all of them)",
+            ],
+        )
+
+
+class Progress(unittest.TestCase):
+    def test_a_build_is_done_only_when_its_job_has_ended(self) -> None:
+        def progress(job: str, log: str) -> str:
+            return dev(f'true & wait; progress_of {job} <(echo "$1") 9', log).stdout.strip()
+
+        running, ended = "$$", "$!"
+        self.assertEqual(progress(running, "==> compiling the standard library for wasm"), "standard library")
+        self.assertEqual(progress(running, "Finished\nCompiling lab\nCompiling app"), "2 of at most 9 crates (app)")
+        self.assertEqual(progress(ended, "Compiling app\nFinished"), "done")
+        self.assertEqual(progress(ended, "Compiling app\nerror"), "failed")
