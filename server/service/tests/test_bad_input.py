@@ -16,6 +16,7 @@ from harness import (
     Case,
     Table,
     file_of,
+    full_tier,
     node,
     post,
     session,
@@ -55,9 +56,11 @@ class File(Case):
     def test_url_in_place_of_a_path_is_refused(self) -> None:
         self.assert_refused(TEXT.replace("/statements", "http://127.0.0.1/statements"), "without a host", at="http://")
 
+    @full_tier
     def test_utf8_with_bom_and_crlf_is_accepted(self) -> None:
         self.assert_holds(TEXT.replace("\n", "\r\n").encode("utf-8-sig"))
 
+    @full_tier
     def test_utf16_is_accepted_also_for_the_schema(self) -> None:
         (self.folder / "schema.sql").write_bytes(SCHEMA.replace("\n", "\r\n").encode("utf-16"))
         self.assert_holds(tomli_w.dumps(file_of(BUYERS, setup={"sql_file": "schema.sql"})).encode("utf-16"))
@@ -82,14 +85,17 @@ class Setup(Case):
     def test_missing_sql_file_is_named(self) -> None:
         self.assert_refused(file_of(BUYERS, setup={"sql_file": "missing.sql"}), "missing.sql", at="missing.sql")
 
+    @full_tier
     def test_failing_request_shows_its_status(self) -> None:
         self.assert_refused(file_of(BUYERS, setup={"sql": SCHEMA, "request": [{"path": "/logn"}]}), "/logn", "404")
 
+    @full_tier
     def test_capture_that_finds_nothing_shows_the_response(self) -> None:
         login = {"method": "POST", "path": "/login", "capture": {"token": "/access_token"}}
         file = file_of(BUYERS, setup={"sql": SCHEMA, "request": [login]})
         self.assert_refused(file, "token finds nothing", "user", at="/access_token")
 
+    @full_tier
     def test_capture_of_a_session_that_finds_nothing_is_refused(self) -> None:
         login = {"method": "POST", "path": "/login", "capture": {"token": "cookie:session"}}
         self.assert_refused(file_of(session(login, post(*SAFE_SALE))), "token finds nothing", at="cookie:session")
@@ -102,32 +108,40 @@ class Service(Case):
     def test_service_that_exits_shows_its_output(self) -> None:
         self.assert_refused(started_by("printf 'missing %s' config; exit 1"), "missing config", at="printf")
 
+    @full_tier
     def test_service_that_ignores_port_is_told(self) -> None:
         self.assert_refused(started_by(f"PORT=0 {node('pg')}", start_seconds=1), r"\bPORT\b(?!=0)")
 
+    @full_tier
     def test_ready_path_that_fails_is_named(self) -> None:
         self.assert_refused(started_by(node("pg"), ready="/helth"), "/helth", "404")
 
+    @full_tier
     def test_service_that_never_connects_is_told(self) -> None:
         file = file_of(session({"method": "POST", "path": "/no-database"}), invariant="select true")
         self.assert_refused(file, "DATABASE_URL")
 
+    @full_tier
     def test_service_that_requires_tls_is_told(self) -> None:
         self.assert_refused(started_by(f"PGSSLMODE=require {node('pg')}"), "TLS", "sslmode")
 
+    @full_tier
     def test_request_that_hangs_shows_the_last_output(self) -> None:
         file = file_of(session({"method": "POST", "path": "/hang"}), timeout_ms=2000)
         self.assert_refused(file, "/hang", "timeout_ms", "waiting for the cache")
 
+    @full_tier
     def test_flood_before_the_start_is_cut(self) -> None:
         message = self.assert_refused(started_by("yes flood", start_seconds=1), "flood\n.*flood")
         self.assertLess(len(message), 20_000)
 
+    @full_tier
     def test_flood_during_runs_is_cut(self) -> None:
         report = self.assert_broken(file_of(session(post(*OVERSELL, path="/noisy"))))
         self.assertIn("noise", report["output"][0]["text"])
         self.assertLess(len(json.dumps(report)), 100_000)
 
+    @full_tier
     def test_service_that_speaks_no_http_does_not_pass(self) -> None:
         code = """if True:
             import os, psycopg, socket
@@ -146,15 +160,19 @@ class NothingTested(Case):
     def test_404_for_all_does_not_pass(self) -> None:
         self.assert_undecided(file_of(session(post(path="/statments")), invariant="select true"), "404")
 
+    @full_tier
     def test_401_for_all_does_not_pass(self) -> None:
         self.assert_undecided(file_of(session(post(path="/private")), invariant="select true"), "401")
 
+    @full_tier
     def test_401_is_not_blamed_on_a_race(self) -> None:
         self.assertRegex(self.expect_not_broken(file_of(session(post(path="/private")))), "401")
 
+    @full_tier
     def test_reads_alone_do_not_pass(self) -> None:
         self.assert_undecided(file_of(session(post("select * from stock")), invariant="select true"), "changed a row")
 
+    @full_tier
     def test_one_session_without_faults_does_not_pass(self) -> None:
         self.assert_undecided(file_of(session(post(*OVERSELL), copies=1)), "single session")
 
@@ -186,8 +204,10 @@ class Secrets(Case):
         for text in [ended.stdout + ended.stderr, html.read_text(), junit.read_text()]:
             self.assert_masked(text)
 
+    @full_tier
     def test_json_is_masked(self) -> None:
         self.assert_masked(json.dumps(self.assert_broken(self.careless())))
 
+    @full_tier
     def test_last_output_is_masked(self) -> None:
         self.assert_masked(self.assert_refused(started_by("echo $API_SECRET; exit 1", env={"API_SECRET": "hush-env"})))

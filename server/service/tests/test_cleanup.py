@@ -15,6 +15,7 @@ from harness import (
     Case,
     Table,
     file_of,
+    full_tier,
     node,
     post,
     session,
@@ -59,10 +60,12 @@ class Cleanup(Case):
         self.assertNotIn(self.finish(program).code, [HOLDS, BROKEN])
         self.assert_nothing_left()
 
+    @full_tier
     def test_nothing_is_left_after_holds(self) -> None:
         self.expect(HOLDS, recorded(post(*SAFE_SALE)))
         self.assert_nothing_left()
 
+    @full_tier
     def test_nothing_is_left_after_a_crash_that_breaks(self) -> None:
         self.expect(
             BROKEN, recorded(post(*OVERSELL)) | {"faults": ["crash"], "session": [session(post(*OVERSELL), copies=1)]}
@@ -76,12 +79,15 @@ class Cleanup(Case):
     def test_nothing_is_left_after_sigint(self) -> None:
         self.assert_clean_after(signal.SIGINT, recorded(HANG))
 
+    @full_tier
     def test_nothing_is_left_after_sigint_in_the_setup(self) -> None:
         self.assert_clean_after(signal.SIGINT, recorded(HANG, f"{RECORD}; touch hanging; sleep 600"))
 
+    @full_tier
     def test_nothing_is_left_after_sigterm(self) -> None:
         self.assert_clean_after(signal.SIGTERM, recorded(HANG))
 
+    @full_tier
     def test_sigkill_ends_the_processes_and_a_later_test_drops_the_database(self) -> None:
         program = self.start_hanging(recorded(HANG))
         program.kill()

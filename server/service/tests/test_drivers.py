@@ -23,6 +23,7 @@ from harness import (
     Case,
     Table,
     file_of,
+    full_tier,
     node,
     post,
     python,
@@ -71,30 +72,38 @@ class Driver:
         def assert_oversold(self, statements: list[str], isolation: str | None = None) -> None:
             self.assertEqual(rows(self.assert_broken(self.buyers(statements, isolation)), "sale"), [["1"], ["1"]])
 
+        @full_tier
         def test_autocommit_check_then_write_is_broken(self) -> None:
             self.assert_oversold(OVERSELL)
 
+        @full_tier
         def test_autocommit_insert_where_not_exists_is_broken(self) -> None:
             self.assert_oversold([f"insert into sale {UNSOLD} returning product"])
 
+        @full_tier
         def test_autocommit_conditional_update_holds(self) -> None:
             self.assert_holds(self.buyers(SAFE_SALE))
 
         def test_transaction_alone_is_broken(self) -> None:
             self.assert_oversold(OVERSELL, "read committed")
 
+        @full_tier
         def test_row_lock_holds(self) -> None:
             self.assert_holds(self.buyers([f"{IN_STOCK} for update", TAKE, SELL], "read committed"))
 
+        @full_tier
         def test_repeatable_read_prevents_the_oversell(self) -> None:
             self.assert_holds(self.buyers(OVERSELL, "repeatable read"))
 
+        @full_tier
         def test_advisory_lock_holds_under_read_committed(self) -> None:
             self.assert_holds(self.buyers(ADVISORY_LOCK, "read committed"))
 
+        @full_tier
         def test_advisory_lock_is_broken_under_repeatable_read(self) -> None:
             self.assert_oversold(ADVISORY_LOCK, "repeatable read")
 
+        @full_tier
         def test_parameters_and_rows_are_decoded(self) -> None:
             insert = {"path": "/values", "body": "insert into item values ($1, $2, $3, $4, $5, $6) returning *"}
             file = file_of(
@@ -149,6 +158,7 @@ class Pg(Driver.Tests):
     command = node("pg")
     array = """'{"1","2"}'"""
 
+    @full_tier
     def test_simple_protocol_write_is_split_from_its_commit(self) -> None:
         self.assert_oversold([f"insert into sale {UNSOLD} returning product".replace("$1", "1")])
 

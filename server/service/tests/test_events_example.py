@@ -4,7 +4,7 @@ import json
 import os
 
 from events import EventsCase
-from harness import EXAMPLES, Table, rows
+from harness import EXAMPLES, Table, full_tier, rows
 from scripted import cause_of
 
 SAVED_REPORT = EXAMPLES.parent / "app/src/pages/services/double-charge.json"
@@ -16,12 +16,15 @@ class Bugs(EventsCase):
         self.assertEqual((cause_of(report), report["summary"]["recipe"]), (cause, recipe))
         return report
 
+    @full_tier
     def test_relay_loses_an_event(self) -> None:
         self.assert_found("lost-event", "the order is published", "acknowledged-before-work", "outbox")
 
+    @full_tier
     def test_early_offset_loses_a_refund(self) -> None:
         self.assert_found("lost-refund", "Ann is refunded once", "acknowledged-before-work", "inbox")
 
+    @full_tier
     def test_view_goes_back_after_a_rebalance(self) -> None:
         report = self.assert_found("stale-view", "the newest event wins", "stale-overwrite", "version-check")
         self.assertEqual(rows(report, "order_view"), [["order-1", "placed", "1"]])

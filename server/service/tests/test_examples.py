@@ -4,7 +4,7 @@ import shutil
 import unittest
 
 import tomllib
-from harness import EXAMPLES, FAULT_BOUND, Case, Table, rows, steps
+from harness import EXAMPLES, FAULT_BOUND, Case, Table, full_tier, rows, steps
 
 
 class Shop:
@@ -31,33 +31,42 @@ class Shop:
             report = self.assert_caught("oversell", "the lamp is sold once")
             self.assertEqual(rows(report, "stock"), [["lamp", "-1"]])
 
+        @full_tier
         def test_out_of_order_is_caught(self) -> None:
             report = self.assert_caught("out-of-order", "the newest event wins")
             self.assertEqual(rows(report, "shipments"), [["order-1", "shipped", "1"]])
 
+        @full_tier
         def test_double_charge_is_caught(self) -> None:
             report = self.assert_caught("double-charge", "the card is charged at most once")
             self.assertEqual(len(steps(report, "call")), 2)
 
+        @full_tier
         def test_dual_write_is_caught(self) -> None:
             report = self.assert_caught("dual-write", "the cancellation is published")
             self.assertEqual((len(steps(report, "fault")), steps(report, "call")), (1, []))
 
+        @full_tier
         def test_row_lock_holds(self) -> None:
             self.assert_holds(self.example("oversell", "solution"))
 
+        @full_tier
         def test_version_check_holds(self) -> None:
             self.assert_holds(self.example("out-of-order", "solution"))
 
+        @full_tier
         def test_idempotency_key_holds(self) -> None:
             self.assert_holds(self.example("double-charge", "solution"), *FAULT_BOUND)
 
+        @full_tier
         def test_outbox_holds(self) -> None:
             self.assert_holds(self.example("dual-write", "solution"), *FAULT_BOUND)
 
+        @full_tier
         def test_mutex_is_broken_with_replicas(self) -> None:
             self.assert_caught("oversell", "the lamp is sold once", "mutex")
 
+        @full_tier
         def test_mutex_is_undecided_in_one_process(self) -> None:
             text = self.example("oversell", "mutex").replace("[service]", "[service]\nprocesses = 1")
             self.assert_undecided(text, "mutex")
@@ -70,6 +79,7 @@ class TypeScript(Shop.Tests):
 class Python(Shop.Tests):
     language = "python"
 
+    @full_tier
     def test_publishing_inside_the_transaction_is_caught(self) -> None:
         text, shop = self.example("dual-write"), self.folder / "python/shop.py"
         shop.write_text(shop.read_text().replace("as conn:", "as conn, conn.transaction():"))

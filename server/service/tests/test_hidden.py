@@ -10,6 +10,7 @@ from harness import (
     Case,
     Table,
     file_of,
+    full_tier,
     post,
     session,
 )
@@ -27,18 +28,22 @@ class Hidden(Case):
         function = f"create function sell() returns int language sql as $$ {SELL_IF_UNSOLD}; select 1 $$"
         self.assert_broken(with_objects(function, "select sell()"))
 
+    @full_tier
     def test_several_statements_in_one_string_race(self) -> None:
         self.assert_broken(with_objects("", f"{SELL_IF_UNSOLD}; select 1"))
 
+    @full_tier
     def test_write_by_a_trigger_races_and_is_reset(self) -> None:
         trigger = """
             create function sell() returns trigger language plpgsql as $$ begin insert into sale values (1); return new; end $$;
             create trigger sell after insert on outbox for each row execute function sell()"""
         self.assert_broken(with_objects(trigger, UNSOLD, "insert into outbox default values returning id"))
 
+    @full_tier
     def test_read_through_a_view_races(self) -> None:
         self.assert_broken(with_objects(f"create view unsold as {UNSOLD}", "select * from unsold", SELL))
 
+    @full_tier
     def test_partitions_in_another_schema_race(self) -> None:
         tables = """
             create schema "Other";
@@ -47,35 +52,42 @@ class Hidden(Case):
         check = 'select 1 where not exists (select from "Other".seat_1)'
         self.assert_broken(with_objects(tables, check, 'insert into "Other".seat values ($1) returning id', SELL))
 
+    @full_tier
     def test_lock_that_ends_too_early_is_broken(self) -> None:
         self.assert_broken(with_objects("", f"{IN_STOCK} for update", TAKE, SELL))
 
     def test_serializable_holds(self) -> None:
         self.assert_holds(file_of(session(post(UNSOLD, SELL, isolation="serializable"))))
 
+    @full_tier
     def test_skip_locked_holds(self) -> None:
         self.assert_holds(
             file_of(session(post(f"{IN_STOCK} for update skip locked", TAKE, SELL, isolation="read committed")))
         )
 
+    @full_tier
     def test_race_of_three_is_found(self) -> None:
         self.assert_broken(file_of(session(post(*OVERSELL), copies=3), invariant="select count(*) < 3 from sale"))
 
+    @full_tier
     def test_race_after_a_backoff_is_found(self) -> None:
         # The second buyer retries after a pause. It goes wrong only if that comes before the first buyer's sale.
         work = {"statements": SAFE_SALE, "retry": [UNSOLD, SELL]}
         self.assert_broken(file_of(session({"path": "/with-backoff", "json": work})))
 
+    @full_tier
     def test_next_request_overlaps_work_after_the_response(self) -> None:
         later = post(UNSOLD, SELL, path="/later")
         self.assert_broken(file_of(session(later, later, copies=1)))
 
+    @full_tier
     def test_timer_on_a_rare_path_stays_in_its_run(self) -> None:
         request = {"path": "/charge-or-refund", "json": {"check": IN_STOCK, "statements": SAFE_SALE}}
         invariant = "select sum(case path when '/charges' then 1 else -1 end) = 1 from interleave.calls"
         file = file_of(session(request), invariant=invariant, service={"env": {"OUTSIDE": "{{outside}}"}})
         self.assert_holds(file, "--preemptions", "1")
 
+    @full_tier
     def test_retry_that_a_crash_logs_out_is_undecided(self) -> None:
         login = {"method": "POST", "path": "/login-in-memory", "capture": {"token": "/token"}}
         sale = post(SELL, path="/private-in-memory", headers={"Authorization": "{{token}}"})
@@ -87,6 +99,7 @@ class WithoutInvariant(Case):
     def file(self, schema: str, *statements: str) -> Table:
         return file_of(session(post(*statements)), invariant=None, setup={"sql": SCHEMA + schema})
 
+    @full_tier
     def test_code_that_is_sometimes_a_number_holds(self) -> None:
         code = "insert into ticket select (random() * 1e8)::int || case when random() < 0.5 then 'a' else '' end returning 1"
         self.assert_holds(self.file("create table ticket (code text)", TAKE, code))
@@ -97,6 +110,7 @@ class WithoutInvariant(Case):
         use = "insert into used select value from token limit 1 returning 1"
         self.assert_broken(self.file(schema, f"with new as ({issue}) select 1", use), invariant=None)
 
+    @full_tier
     def test_atomic_update_of_a_document_with_a_time_holds(self) -> None:
         schema = "create table cart (items jsonb); insert into cart values ('[]')"
         add = "update cart set items = items || to_jsonb(clock_timestamp()) returning 1"

@@ -1,6 +1,6 @@
 """Bugs that a status, a generated value or a fault could hide. full/test_disguises.py has more."""
 
-from harness import steps
+from harness import full_tier, steps
 from scripted import (
     ADD,
     COUNTER,
@@ -23,16 +23,19 @@ class Statuses(ScriptedCase):
             "400", " ".join(step["sql"] for step in steps(self.assert_broken(file, invariant=None), "response"))
         )
 
+    @full_tier
     def test_race_is_broken_although_every_answer_is_401(self) -> None:
         guess = two(need("select 1 from counter where n = 0", status=401), ADD, answer=401)
         self.assert_broken(scripted(guess, invariant="select n = 1 from counter"))
 
+    @full_tier
     def test_retry_that_gets_500_for_ever_is_broken(self) -> None:
         payer = one(*transaction("insert into inbox values ('k')", ADD))
         sql = f"{COUNTER} create table inbox (key text primary key)"
         self.assert_broken(scripted(payer, sql=sql, invariant=None, faults=["lost-response"]), invariant=None)
 
 
+@full_tier
 class GeneratedValues(ScriptedCase):
     def test_lost_item_beside_a_time_does_not_hold(self) -> None:
         item = "jsonb_build_object('sku', 'sku-{{client_id}}', 'at', %(now_ms)s::bigint)"
@@ -48,5 +51,6 @@ class LostCalls(ScriptedCase):
         report = self.assert_broken(scripted(one(ADD, call(tries=3)), invariant=self.ONE_KEY, faults=["lost-call"]))
         self.assertEqual(len(steps(report, "fault")), 1)
 
+    @full_tier
     def test_retry_with_the_same_key_holds(self) -> None:
         self.assert_holds(scripted(one(ADD, call(tries=3, key="cart-7")), invariant=self.ONE_KEY, faults=["lost-call"]))

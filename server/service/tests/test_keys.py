@@ -1,6 +1,6 @@
 """The keys that real applications need. full/test_options.py has more."""
 
-from harness import session
+from harness import full_tier, session
 from scripted import (
     ADD,
     COUNTER,
@@ -18,11 +18,13 @@ from scripted import (
 
 
 class Keys(ScriptedCase):
+    @full_tier
     def test_preemptions_bound_the_search_unless_the_flag_does(self) -> None:
         file = scripted(two(READ, WRITE), preemptions=1)
         self.assertEqual(self.assert_broken(file)["bound"]["preemptions"], 1)
         self.assertEqual(self.assert_broken(file, "--preemptions", "3")["bound"]["preemptions"], 3)
 
+    @full_tier
     def test_expected_status_is_no_doubt(self) -> None:
         intruder = session(request(READ, answer=403) | {"status": [403]}, name="intruder", copies=1)
         self.assert_holds(scripted(two(ADD), intruder))
@@ -30,6 +32,7 @@ class Keys(ScriptedCase):
     def test_ignored_column_is_not_compared(self) -> None:
         self.assert_holds(renamed(ignore=["log.label"]))
 
+    @full_tier
     def test_ignore_that_matches_nothing_gets_its_line(self) -> None:
         self.assert_refused(renamed(ignore=["log.lable"]), "log.lable.*no table or column", at="log.lable")
 

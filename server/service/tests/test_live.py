@@ -1,6 +1,6 @@
 """The triggers and the flow of `--ui`."""
 
-from harness import OVERSELL, Case, file_of, post, session
+from harness import OVERSELL, Case, file_of, full_tier, post, session
 from live_page import page_for, text_of
 from queues import FINISH, LEASE, MARKS_FIRST, queued, relayed
 from scripted import ADD, COUNTER, need, request, scripted, worker
@@ -14,6 +14,7 @@ class Triggers(Case):
             self.assertRegex(page.node("service"), "stock 2 sale 2 1 conflict$")
             self.assertEqual(page.await_search(), "broken")
 
+    @full_tier
     def test_fault_that_the_file_lacks_breaks_its_run_and_not_the_search(self) -> None:
         with page_for(self, relayed(MARKS_FIRST, copies=2)) as page:
             self.assertEqual(page.press("crash: .* after it commits to outbox, before it calls"), "broken")
@@ -26,11 +27,13 @@ class Triggers(Case):
             self.assertRegex(page.node("service"), "1 retry, 1 duplicate dropped$")
             self.assertEqual(page.node("outside"), "outside 1 received")
 
+    @full_tier
     def test_expiry_that_cannot_end_the_lease_has_no_verdict(self) -> None:
         lease = need(LEASE["sql"].replace("30 seconds", "1 day"))
         with page_for(self, queued(worker([lease, *FINISH], copies=2)), "--max-runs", "1") as page:
             self.assertEqual(page.press("expire"), "undecided")
 
+    @full_tier
     def test_title_masks_a_token_from_a_row(self) -> None:
         token = "Zq81hunter2Lm"
         sql = f"{COUNTER} create table reset as select 'Zq81' || 'hunter2Lm' as token"

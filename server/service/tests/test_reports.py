@@ -1,6 +1,6 @@
 """The short report, and runs that are saved and replayed. full/test_options.py has more."""
 
-from harness import BROKEN, HOLDS, Table, steps
+from harness import BROKEN, HOLDS, Table, full_tier, steps
 from scripted import (
     ADD,
     COUNTER,
@@ -35,6 +35,7 @@ class ShortReport(ScriptedCase):
         self.assertRegex("\n".join(lines[:5]), r"(?s)lost update.*n = 0.*Fix")
         self.assertRegex("\n".join(lines), r"… \d+ statements")
 
+    @full_tier
     def test_sessions_and_faults_that_are_not_needed_are_dropped(self) -> None:
         bystander = one("insert into visit default values", name="bystander")
         sql = f"{COUNTER} create table visit (id serial primary key)"
@@ -44,6 +45,7 @@ class ShortReport(ScriptedCase):
         self.assertEqual({step["session"] for step in report["counterexample"]}, {"client-1", "client-2"})
         self.assertEqual(steps(report, "fault"), [])
 
+    @full_tier
     def test_log_says_why_a_statement_went_to_its_owner(self) -> None:
         self.env["RUST_LOG"] = "service=debug"
         log = self.expect(BROKEN, scripted(two("begin", READ, WRITE, "commit"))).stderr

@@ -5,7 +5,17 @@ import subprocess
 from urllib.parse import urlsplit
 
 import psycopg
-from harness import OVERSELL, SAFE_SALE, TESTS, Case, file_of, post, python, session
+from harness import (
+    OVERSELL,
+    SAFE_SALE,
+    TESTS,
+    Case,
+    file_of,
+    full_tier,
+    post,
+    python,
+    session,
+)
 
 ENGINE = TESTS.parents[1] / "engine"
 
@@ -34,10 +44,12 @@ class Managed(Case):
     def test_race_is_found(self) -> None:
         self.assert_broken(file_of(session(post(*OVERSELL))))
 
+    @full_tier
     def test_fix_holds_with_locks_and_crashes(self) -> None:
         self.assert_holds(
             file_of(session(post(*SAFE_SALE, isolation="read committed")), faults=["crash"]), "--preemptions", "1"
         )
 
+    @full_tier
     def test_libpq_logs_in_without_channel_binding(self) -> None:
         self.assert_holds(file_of(session(post(*SAFE_SALE)), service={"command": python("python/with_psycopg.py")}))

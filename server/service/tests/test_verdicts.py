@@ -11,6 +11,7 @@ from harness import (
     Case,
     Table,
     file_of,
+    full_tier,
     post,
     session,
     steps,
@@ -34,10 +35,12 @@ class SerialOrders(Case):
         report = self.assert_broken(self.receipts(*OVERSELL), invariant=None)
         self.assertIsNotNone(report["ending"]["serial"])
 
+    @full_tier
     def test_generated_ids_and_times_are_not_compared(self) -> None:
         report = self.assert_holds(self.receipts(TAKE, SELL))
         self.assertRegex(str(report["ignored_columns"]), "token.*issued|issued.*token")
 
+    @full_tier
     def test_statuses_are_compared(self) -> None:
         # The rows are always the same, but both buyers can get 201.
         sell_out = post("select 1 from stock where id = $1 and amount > 0", "update stock set amount = 0 returning id")
@@ -50,12 +53,15 @@ class Errors(Case):
         self.assertEqual(len([step for step in steps(report, "statement") if "23505" in str(step["error"])]), 1)
         self.assertIn("duplicate key", "".join(output["text"] for output in report["output"]))
 
+    @full_tier
     def test_allowed_status_is_no_finding(self) -> None:
         self.assert_holds(file_of(session(post(*REGISTER, path="/or-503")), allow_status=[503]))
 
+    @full_tier
     def test_other_5xx_is_still_a_finding(self) -> None:
         self.assert_broken(file_of(session(post(*REGISTER)), allow_status=[503]), invariant=NO_5XX)
 
+    @full_tier
     def test_exit_is_a_finding(self) -> None:
         report = self.assert_broken(
             file_of(session(post(*REGISTER, path="/or-exit"))), invariant="the service keeps running"
@@ -73,14 +79,17 @@ class Errors(Case):
         report = self.assert_broken(self.transfers("12", "21"), invariant=NO_5XX)
         self.assertIn("40P01", str([step["error"] for step in report["counterexample"]]))
 
+    @full_tier
     def test_locks_in_one_order_hold(self) -> None:
         self.assert_holds(self.transfers("12", "12"))
 
 
 class Processes(Case):
+    @full_tier
     def test_race_is_found_in_a_shared_process(self) -> None:
         self.assert_broken(file_of(session(post(*OVERSELL, isolation="read committed")), service={"processes": 1}))
 
+    @full_tier
     def test_fix_holds_in_a_shared_process(self) -> None:
         self.assert_holds(file_of(session(post(*SAFE_SALE, isolation="read committed")), service={"processes": 1}))
 
@@ -88,30 +97,35 @@ class Processes(Case):
         service = {"processes": 1, "env": {"POOL_SIZE": "1"}}
         self.assert_undecided(file_of(session(post(*OVERSELL, isolation="read committed")), service=service), "pool")
 
+    @full_tier
     def test_state_in_memory_does_not_hide_a_race(self) -> None:
         # Fresh processes sell twice. Those that have served a run sell nothing, and would seem to hold.
         self.assert_broken(
             file_of(session({"method": "POST", "path": "/cached"}), invariant="select count(*) < 2 from sale")
         )
 
+    @full_tier
     def test_state_in_memory_is_reset_by_restarts(self) -> None:
         report = self.assert_holds(
             file_of(session({"method": "POST", "path": "/cached"}), invariant="select count(*) = 2 from sale")
         )
         self.assertIn("memory", " ".join(report["notes"]))
 
+    @full_tier
     def test_state_that_no_restart_resets_is_undecided(self) -> None:
         file = file_of(
             session({"method": "POST", "path": "/cached-in-file"}), invariant="select count(*) < 2 from sale"
         )
         self.assert_undecided(file, "file")
 
+    @full_tier
     def test_limit_of_runs_is_undecided(self) -> None:
         self.assert_undecided(
             file_of(session(post(TAKE, SELL)), invariant="select true"), "runs", flags=("--max-runs", "1")
         )
 
 
+@full_tier
 class Requests(Case):
     def private(self, statements: list[str]) -> tuple[Table, Table]:
         """A login, and a request that needs its captures."""
@@ -148,6 +162,7 @@ class Requests(Case):
 
 
 class Text(Case):
+    @full_tier
     def test_counterexample_shows_each_session(self) -> None:
         text = self.expect(BROKEN, file_of(session(post(*OVERSELL)))).stdout
         for part in ["the rule", "buyer-1", "buyer-2", "POST /statements", "insert into sale values (1)", "201"]:

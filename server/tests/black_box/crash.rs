@@ -10,8 +10,10 @@ use lab::wire::{Frame, RunState, RunSummary};
 
 use super::client::{Folder, Server};
 
-/// The number of times that the program is killed.
+/// The number of times that the program is killed in the full tier.
 const KILLS: u64 = 50;
+/// The same in the fast tier.
+const FAST_KILLS: u64 = 3;
 /// A run that lasts long enough to be killed: a few thousand entries at full speed.
 const SPEC: &str = r#"{"strategy":"optimistic","pace":"instant",
     "workload":{"buyers":8,"purchases":200,"quantity":100000,"think_ms":1}}"#;
@@ -63,7 +65,8 @@ async fn delivered_entries_survive_sigkill() {
     let data = Folder::new();
     let dice = NamedRng::new(7);
     let mut program = Program::start(&data.0);
-    for kill in 0..KILLS {
+    let is_full_tier = std::env::var("INTERLEAVE_TEST_TIER").is_ok_and(|tier| tier == "full");
+    for kill in 0..if is_full_tier { KILLS } else { FAST_KILLS } {
         let run = program.client.run(SPEC).await;
         let enough = usize::try_from(dice.below(&["kill", &kill.to_string()], 1_500)).unwrap();
         let shown = watch(&program.client, &run, enough).await;
