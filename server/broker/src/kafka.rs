@@ -15,7 +15,7 @@ use kafka_protocol::messages::fetch_response::{FetchableTopicResponse, Partition
 use kafka_protocol::messages::produce_response::{PartitionProduceResponse, TopicProduceResponse};
 use kafka_protocol::messages::{
     ApiKey, ApiVersionsResponse, FetchRequest, FetchResponse, ProduceRequest, ProduceResponse, RequestHeader,
-    ResponseHeader, TopicName,
+    ResponseHeader, SaslAuthenticateResponse, SaslHandshakeRequest, SaslHandshakeResponse, TopicName,
 };
 use kafka_protocol::protocol::{Decodable, Encodable};
 use tracing::debug;
@@ -26,7 +26,7 @@ use crate::model::{Command, Delivery, Model, Outcome, PartitionId, Source};
 use crate::{Address, ConnectionId, Process, Step};
 
 /// Each API with its versions. Later versions name topics by id, or several groups at once.
-const APIS: [(ApiKey, RangeInclusive<i16>); 15] = [
+const APIS: [(ApiKey, RangeInclusive<i16>); 16] = [
     // librdkafka compresses only if version 0 is offered. Kafka 4 offers it for that reason, and refuses it too.
     (ApiKey::Produce, 0..=9),
     (ApiKey::Fetch, 4..=12),
@@ -39,8 +39,8 @@ const APIS: [(ApiKey, RangeInclusive<i16>); 15] = [
     (ApiKey::Heartbeat, 0..=4),
     (ApiKey::LeaveGroup, 0..=4),
     (ApiKey::SyncGroup, 0..=5),
-    // It is offered so that a client sends it, and we can name it.
     (ApiKey::SaslHandshake, 0..=1),
+    (ApiKey::SaslAuthenticate, 0..=2),
     (ApiKey::ApiVersions, 0..=4),
     (ApiKey::CreateTopics, 2..=7),
     (ApiKey::InitProducerId, 0..=4),
@@ -56,6 +56,8 @@ const FETCH_WAIT_MAX: Duration = Duration::from_secs(30);
 pub struct Kafka {
     address: SocketAddr,
     parked: Option<Fetch>,
+    /// After version 0 of the handshake of SASL, the login comes as a frame without a header.
+    awaits_login: bool,
 }
 
 /// What is needed to read a request and to answer it.
@@ -272,7 +274,19 @@ impl Fetch {
 
 impl Kafka {
     pub fn new(address: SocketAddr) -> Self {
-        Self { address, parked: None }
+        Self { address, parked: None, awaits_login: false }
+    }
+
+    /// Any login is right. With another mechanism than PLAIN, we would have to prove that we know the password.
+    fn begin_login(&mut self, request: &Request) -> Result<Bytes, Refusal> {
+        let handshake: SaslHandshakeRequest = request.decode()?;
+        if handshake.mechanism.as_str() != "PLAIN" {
+            return Err("a client of Kafka began SASL with another mechanism than PLAIN; use that, or set \
+                        security.protocol=PLAINTEXT for the test"
+                .into());
+        }
+        self.awaits_login = request.version == 0;
+        request.answer(&SaslHandshakeResponse::default().with_mechanisms(vec![handshake.mechanism]))
     }
 }
 
@@ -281,7 +295,7 @@ impl Codec for Kafka {
         let Some(size) = wire.input.first_chunk().map(|size| u32::from_be_bytes(*size) as usize) else {
             return Ok(Progress::Waiting);
         };
-        if !(HEADER_BYTES_MIN..=REQUEST_BYTES_MAX).contains(&size) {
+        if size > REQUEST_BYTES_MAX || size < HEADER_BYTES_MIN && !self.awaits_login {
             return Err(format!(
                 "a client of {{{{kafka_brokers}}}} spoke another protocol, or sent more than the limit of {} MiB at once",
                 REQUEST_BYTES_MAX >> 20
@@ -292,7 +306,12 @@ impl Codec for Kafka {
         // Responses keep the order of their requests.
         self.dismiss_poll(wire)?;
         wire.input.advance(SIZE_BYTES);
-        let request = Request::parse(wire.input.split_to(size).freeze())?;
+        let frame = wire.input.split_to(size).freeze();
+        if std::mem::take(&mut self.awaits_login) {
+            wire.output.put_u32(0);
+            return Ok(Progress::Served);
+        }
+        let request = Request::parse(frame)?;
         debug!(connection = wire.id, process = wire.process, api = ?request.api, request.version, "Kafka");
         let response = match request.api {
             ApiKey::Produce => return produce(request, wire.model),
@@ -312,7 +331,11 @@ impl Codec for Kafka {
             ApiKey::Heartbeat => coordinator::heartbeat(&request, wire.model),
             ApiKey::LeaveGroup => coordinator::leave(&request, wire.model),
             ApiKey::OffsetFetch => coordinator::offsets(&request, wire.model),
-            _ => Err("a client of Kafka began SASL; set security.protocol=PLAINTEXT for the test".into()),
+            ApiKey::SaslHandshake => self.begin_login(&request),
+            ApiKey::SaslAuthenticate => {
+                request.answer(&SaslAuthenticateResponse::default().with_error_message(None))
+            }
+            api => Err(format!("the Kafka API {api:?} is not supported")),
         };
         wire.output.extend_from_slice(&response?);
         Ok(Progress::Served)

@@ -12,6 +12,8 @@ pub const CONNECTIONS_MAX: usize = 500;
 pub const CHANNELS_MAX: u16 = 2_047;
 /// Messages of the setup and of one run together.
 pub const MESSAGES_MAX: usize = 1_000;
+/// Their bodies, keys and headers together.
+pub(crate) const MESSAGES_BYTES_MAX: usize = 64 * 1024 * 1024;
 /// Queues, exchanges, bindings, consumers, topics, groups and members: each of these.
 pub const DECLARATIONS_MAX: usize = 1_000;
 /// Partitions of one topic.

@@ -102,6 +102,11 @@ impl Draft {
         self.body.as_deref().unwrap_or_default()
     }
 
+    pub(crate) fn size(&self) -> usize {
+        let headers: usize = self.headers.iter().map(|(name, value)| name.len() + value.len()).sum();
+        self.bytes().len() + self.key.as_ref().map_or(0, Bytes::len) + headers
+    }
+
     pub(crate) fn label(&self, number: usize) -> String {
         self.name.as_ref().map_or_else(|| format!("message {number}"), |name| format!("\"{name}\""))
     }

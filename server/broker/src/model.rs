@@ -15,7 +15,7 @@ pub use queues::{Consumer, DeadLetters, Fate, Order, QueueId, Queues, Receipt, S
 use tracing::debug;
 
 use crate::amqp::properties::dead_letter;
-use crate::limits::{DOUBTS_MAX, HOPS_MAX, MESSAGES_MAX};
+use crate::limits::{DOUBTS_MAX, HOPS_MAX, MESSAGES_BYTES_MAX, MESSAGES_MAX};
 use crate::message::{Envelope, Message};
 use crate::{Address, ConnectionId, Draft, Process, Protocol, Published, Step, Verb};
 
@@ -96,6 +96,9 @@ pub struct Model {
     /// Messages so far, and when the state was saved.
     count: usize,
     saved_count: usize,
+    /// The same for their sizes.
+    bytes: usize,
+    saved_bytes: usize,
 }
 
 impl Model {
@@ -142,6 +145,14 @@ impl Model {
             Command::Publish(drafts) if self.count + drafts.len() > MESSAGES_MAX => {
                 return Err(format!("more than the limit of {MESSAGES_MAX} messages were published"));
             }
+            Command::Publish(drafts)
+                if self.bytes + drafts.iter().map(Draft::size).sum::<usize>() > MESSAGES_BYTES_MAX =>
+            {
+                return Err(format!(
+                    "the messages of the setup and one run have more than the limit of {} MiB; send fewer or smaller ones",
+                    MESSAGES_BYTES_MAX >> 20
+                ));
+            }
             Command::Publish(drafts) => {
                 for draft in drafts {
                     let placement = self.publish(draft.clone());
@@ -160,6 +171,7 @@ impl Model {
 
     fn publish(&mut self, draft: Draft) -> Placement {
         self.count += 1;
+        self.bytes += draft.size();
         let message = Rc::new(Message { number: self.count, draft });
         if let Address::Topic { .. } = message.draft.address {
             let offset = self.logs.append(message);
@@ -297,6 +309,7 @@ impl Model {
 
     pub fn clear(&mut self) {
         self.saved_count = 0;
+        self.saved_bytes = 0;
         self.queues.forget_saved();
         self.logs.forget_saved();
         self.restore();
@@ -304,12 +317,14 @@ impl Model {
 
     pub fn save(&mut self) {
         self.saved_count = self.count;
+        self.saved_bytes = self.bytes;
         self.queues.save();
         self.logs.save();
     }
 
     pub fn restore(&mut self) {
         self.count = self.saved_count;
+        self.bytes = self.saved_bytes;
         self.published.clear();
         self.queues.restore();
         self.logs.restore();

@@ -19,7 +19,8 @@ import queues
 import scripted
 import tomli_w
 import tomllib
-from harness import python
+from development import free_port
+from harness import IN_STOCK, SAFE_SALE, file_of, node, post, python, session
 from unscheduled import POSTGRES, Shop, Table, database
 
 HERE = Path(__file__).resolve().parent
@@ -39,6 +40,8 @@ OUTBOX_RUN_MS_MAX = 50
 QUEUE_SECONDS_MAX = 60
 CONSUMER_RUN_MS_MAX = 100
 CONSUMER_SECONDS_MAX = 120
+GUARD_SLOWDOWN_MAX = 1.05
+GUARD_RUNS = 60
 BUSY_LOOPS = 4
 BURSTS = 60
 # Counts do not depend on the load, so these tries run side by side. Times are measured alone.
@@ -288,6 +291,46 @@ def finds_bugs_on_a_busy_machine() -> bool:
     return all(met)
 
 
+def guard_slowdown(name: str, guarded: Table, unguarded: Table) -> float:
+    """Each round has both searches, which take turns to be first."""
+
+    def milliseconds(is_guarded: bool) -> float:
+        flags = [*EVERY_ORDER, "--max-runs", str(GUARD_RUNS)]
+        report = search_file(guarded, *flags) if is_guarded else search_file(unguarded, *flags, "--no-guard")
+        if report["verdict"] == "broken" or any("only watched" in note for note in report["notes"]) == is_guarded:
+            sys.exit(f"the timed search is not the one that was meant: {report}")
+        return float(report["search_ms"] / report["runs"])
+
+    orders = [(number % 2 == 0, number % 2 == 1) for number in range(arguments.tries)]
+    rounds = [{is_guarded: milliseconds(is_guarded) for is_guarded in order} for order in orders]
+    ratios = [times[True] / times[False] for times in rounds]
+    base, ratio = statistics.median(times[False] for times in rounds), statistics.median(ratios)
+    print(f"{name:<42}{base:6.1f} ms   {ratio:.2f} times ({min(ratios):.2f} to {max(ratios):.2f})", flush=True)
+    return ratio
+
+
+def guards_cheaply() -> bool:
+    folder = EXAMPLES / "events"
+    events = tomllib.loads((folder / "double-charge.toml").read_text())
+    setup = tomllib.loads((folder / events.pop("extends")).read_text())["setup"]
+    subprocess.run(setup.pop("command"), shell=True, cwd=folder, check=True)
+    events["setup"] = setup | {"sql_file": str(folder / setup["sql_file"])}
+    for process in [events["service"], *events["worker"]]:
+        process["command"] = f"cd '{folder}' && export SHOP=solution && exec {process['command']}"
+
+    sales = session(post(IN_STOCK, *SAFE_SALE, isolation="read committed"), copies=3)
+    connecting = file_of(sales, service={"command": node("pg"), "env": {"POOL_USES": "1"}})
+    own_address = f"DATABASE_URL=postgres://shop@127.0.0.1:{free_port()}/shop {node('pg')}"
+    redirected = connecting | {"service": connecting["service"] | {"command": own_address}}
+    print(f"\nOne run without the guard, and the slowdown with it (median of {arguments.tries} rounds)")
+    slowdowns = [
+        guard_slowdown("examples/events", events, events),
+        guard_slowdown("a connection for each request", connecting, connecting),
+        guard_slowdown("the same, to an address that is redirected", redirected, connecting),
+    ]
+    return max(slowdowns) <= GUARD_SLOWDOWN_MAX
+
+
 TARGETS = {
     "bugs": finds_bugs,
     "frontrun": is_as_fast_as_frontrun,
@@ -297,6 +340,7 @@ TARGETS = {
     "outbox": runs_an_outbox_fast,
     "workers": clears_two_workers,
     "consumers": clears_two_consumers,
+    "guard": guards_cheaply,
     "busy": finds_bugs_on_a_busy_machine,
 }
 

@@ -23,7 +23,7 @@ use script::{Failure, InvariantResult, InvariantValue, Table};
 use serde_json::Value as Json;
 
 use crate::step::rows::{Row, TableDifference, TableInfo};
-pub use cache::{Loaded, SetupCache, SetupKey};
+pub use cache::{Loaded, SetupCache, SetupKey, Traces};
 use lists::Lists;
 use reset::Reset;
 pub use tables::Tables;

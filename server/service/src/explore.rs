@@ -118,8 +118,7 @@ pub async fn with_world<T: Send + 'static>(
     run_on_thread(&thread, async move |thread| {
         let (options, started) = (Options { cancel: thread.cancel, ..options }, Instant::now());
         let test = async {
-            let mut world =
-                World::open(file, &options.postgres, options.setups.clone().map(|setups| setups.0)).await?;
+            let mut world = World::open(file, &options).await?;
             let result = match options.cancel.run_until_cancelled(world.set_up()).await {
                 Some(Err(failure)) if world.obstacle().is_none() => Err(failure),
                 Some(_) => work(&mut world, &options, started).await,
@@ -292,9 +291,8 @@ impl<'w> Explorer<'w> {
     /// Finds out whether a timer commits a record while its handler works. That takes seconds, so for a consumer that
     /// commits by itself it is put off until all else holds.
     async fn watch_for_auto_commits(&mut self) -> Result<(), Halt> {
-        let file = &self.runner.world.file;
-        if !self.knows_auto_commits && file.names("kafka_brokers") && file.faults.contains(&FaultKind::Crash)
-        {
+        let world = &self.runner.world;
+        if !self.knows_auto_commits && world.has_kafka() && world.file.faults.contains(&FaultKind::Crash) {
             let mut run = self.runner.begin(&Variation::default()).await?;
             run.watch_for_auto_commits().await?;
             run.finish(Reading::Invariants).await?;

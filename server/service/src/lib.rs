@@ -18,6 +18,8 @@ mod step;
 mod transport;
 mod world;
 
+use std::panic::RefUnwindSafe;
+use std::sync::Arc;
 use std::time::Duration;
 
 pub use explore::live::{Live, Request, RunPlan, Trigger, Update, Watched};
@@ -55,9 +57,15 @@ pub struct Options {
     pub replay: Option<String>,
     /// Tests that have clones of this run an equal setup only once.
     pub setups: Option<Setups>,
+    /// Decide each connection of the processes before it is made, where the system allows that.
+    pub guard: bool,
+    /// Gets what the user should see before the report, such as the output of a slow setup.
+    pub on_notice: Option<Notify>,
     /// Stops the work.
     pub cancel: CancellationToken,
 }
+
+type Notify = Arc<dyn Fn(&str) + Send + Sync + RefUnwindSafe>;
 
 /// The states that setups have left.
 #[derive(Clone, Default)]
@@ -82,8 +90,15 @@ impl Options {
             reduce: true,
             replay: None,
             setups: None,
+            guard: true,
+            on_notice: None,
             cancel,
         }
+    }
+
+    /// Tells the user whether the connections of a test will be guarded, or only watched.
+    pub fn guard_notice(&self) -> String {
+        world::guard_notice(self.guard)
     }
 }
 

@@ -78,6 +78,8 @@ pub const DUMP_BYTES_MAX: usize = 256 * 1024 * 1024;
 pub const CACHE_FOLDER_BYTES_MAX: u64 = 1024 * 1024 * 1024;
 /// Files and folders that the patterns of `[setup] cache` may match.
 pub const CACHE_KEY_FILES_MAX: usize = 100_000;
+/// Files and folders of a project that are searched for one that the setup has written.
+pub const PROJECT_FILES_MAX: usize = 1_000_000;
 /// Tokens of a statement that is parsed. A longer one is taken to read every row of the tables that it names.
 pub const PARSED_TOKENS_MAX: usize = 20_000;
 /// Levels of parentheses and subqueries in a statement that is parsed.

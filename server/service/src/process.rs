@@ -1,27 +1,33 @@
 //! Starts a command in a process group of its own, keeps the end of its output, watches it, and ends the whole group.
 
+#[cfg(all(target_os = "linux", any(target_arch = "x86_64", target_arch = "aarch64")))]
+pub mod connects;
 pub mod environment;
 mod family;
+#[cfg(all(target_os = "linux", any(target_arch = "x86_64", target_arch = "aarch64")))]
+mod seccomp;
 mod sockets;
 mod unix_sockets;
 
 use std::cell::{Ref, RefCell};
-use std::collections::VecDeque;
+use std::collections::{BTreeSet, VecDeque};
 use std::io;
+use std::net::SocketAddr;
 use std::path::Path;
 use std::process::{ExitStatus, Stdio};
-use std::rc::Rc;
+use std::rc::{Rc, Weak};
 use std::time::Duration;
 
 use rustix::process::{Pid, Signal, kill_process_group};
 use tokio::io::AsyncReadExt;
 use tokio::process::{ChildStdin, Command};
 use tokio::sync::watch;
+use tokio_util::sync::CancellationToken;
 
 pub use self::family::Activity;
 use self::family::Family;
-pub use self::sockets::Peer;
 use self::sockets::Sockets;
+pub use self::sockets::{Peer, is_of_our_user, redis_process_at};
 use crate::limits::OUTPUT_BYTES_MAX;
 
 /// Runs `$0` beside a watchdog that kills the group when our end of its pipe closes, so also after our own SIGKILL. While
@@ -35,6 +41,63 @@ const LINES_SHOWN: usize = 30;
 const FRAMES_SHOWN: usize = 3;
 /// How long a process gets to end by itself at the end of a test, and for its last output to arrive.
 const GRACE: Duration = Duration::from_millis(300);
+
+/// Other systems cannot report a `connect` before it happens.
+#[cfg(not(all(target_os = "linux", any(target_arch = "x86_64", target_arch = "aarch64"))))]
+pub mod connects {
+    use super::{Command, Policy, Rc, io};
+
+    pub fn support() -> Result<(), String> {
+        Err("the guard needs Linux on x86-64 or ARM64".into())
+    }
+
+    pub fn spawn(_: &mut Command, _: Rc<dyn Policy>) -> io::Result<tokio::process::Child> {
+        Err(io::ErrorKind::Unsupported.into())
+    }
+}
+
+/// Decides the connections of a command's processes before they are made.
+pub trait Policy {
+    /// A command starts. Once the token is cancelled, its processes can connect to nothing.
+    fn begin(&self) -> CancellationToken;
+
+    /// A datagram socket is asked about too, but is never redirected.
+    fn decide(&self, peer: &Peer) -> Decision;
+
+    /// A connection for `destination` was redirected, and comes from `source`.
+    fn note_redirect(&self, source: SocketAddr, destination: SocketAddr);
+
+    /// A connection was refused because it could not be examined.
+    fn note_failure(&self, error: &io::Error);
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Decision {
+    Allow,
+    Refuse,
+    /// To this port on loopback.
+    Redirect(u16),
+}
+
+/// The processes of a command, as long as it runs.
+#[derive(Default)]
+pub struct Members(Weak<RefCell<Family>>);
+
+impl Members {
+    fn ids(&self) -> BTreeSet<i32> {
+        self.0.upgrade().and_then(|family| family.borrow_mut().processes().ok()).unwrap_or_default()
+    }
+
+    pub fn contain(&self, process: i32) -> bool {
+        self.ids().contains(&process)
+    }
+
+    pub fn listen_on(&self, port: u16) -> bool {
+        let mut sockets = Sockets::default();
+        sockets.refresh(&self.ids());
+        sockets.listens_on(port)
+    }
+}
 
 /// The end of what the processes of one slot printed.
 #[derive(Clone, Default)]
@@ -105,7 +168,7 @@ impl Log {
 pub struct Process {
     group: Option<Pid>,
     status: watch::Receiver<Option<ExitStatus>>,
-    family: Option<RefCell<Family>>,
+    family: Option<Rc<RefCell<Family>>>,
     sockets: RefCell<Sockets>,
     _watchdog: Option<ChildStdin>,
 }
@@ -119,6 +182,7 @@ impl Process {
         folder: &Path,
         env: &[(String, String)],
         removed: &[String],
+        policy: Option<Rc<dyn Policy>>,
         log: Log,
         on_exit: impl Future<Output = ()> + 'static,
     ) -> io::Result<Self> {
@@ -135,12 +199,11 @@ impl Process {
         for name in removed {
             shell.env_remove(name);
         }
-        let mut child = shell
-            .envs(env.iter().cloned())
-            .stdin(Stdio::piped())
-            .stdout(Stdio::piped())
-            .stderr(Stdio::null())
-            .spawn()?;
+        shell.envs(env.iter().cloned()).stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::null());
+        let mut child = match policy {
+            Some(policy) => connects::spawn(&mut shell, policy)?,
+            None => shell.spawn()?,
+        };
         let group = child.id().and_then(|id| Pid::from_raw(id.cast_signed()));
         let (watchdog, output) = (child.stdin.take(), child.stdout.take());
         let reader = tokio::task::spawn_local(async move {
@@ -158,7 +221,7 @@ impl Process {
             sender.send_replace(Some(status));
             on_exit.await;
         });
-        let family = group.and_then(Family::of).map(RefCell::new);
+        let family = group.and_then(Family::of).map(RefCell::new).map(Rc::new);
         Ok(Self { group, status, family, sockets: RefCell::default(), _watchdog: watchdog })
     }
 
@@ -169,7 +232,11 @@ impl Process {
 
     /// Of all threads in its group and of its descendants. None where `/proc` does not tell.
     pub fn activity(&mut self) -> Option<Activity> {
-        self.family.as_mut()?.get_mut().activity().ok()
+        self.family.as_ref()?.borrow_mut().activity().ok()
+    }
+
+    pub fn members(&self) -> Members {
+        Members(self.family.as_ref().map(Rc::downgrade).unwrap_or_default())
     }
 
     /// Where its group and its descendants have connected to, apart from each other. A Unix socket is listed if its peer

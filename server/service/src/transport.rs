@@ -9,6 +9,7 @@ pub mod outside;
 pub mod postgres;
 pub mod queue;
 pub mod redis;
+pub mod sniff;
 
 use std::cell::{Cell, RefCell};
 use std::io;

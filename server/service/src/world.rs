@@ -15,6 +15,7 @@ mod redis;
 mod registrations;
 mod reset;
 pub mod router;
+mod servers;
 mod setup;
 mod slot;
 mod study;
@@ -27,6 +28,8 @@ use std::sync::Arc;
 
 pub use cast::Cast;
 use guard::Guard;
+pub use guard::notice as guard_notice;
+use redis::Redis;
 use router::{Owner, Router, Surprise};
 use script::external::Connector;
 use script::{Failure, ScriptError};
@@ -47,6 +50,7 @@ use crate::transport::http::{Outgoing, Response, SendError};
 use crate::transport::outside::CallLog;
 use crate::transport::postgres::{Proxy, TrialConnection};
 use crate::transport::{ChannelId, Effect, Event, Origin};
+use crate::{Notify, Options};
 
 pub struct World {
     pub file: Arc<Parts>,
@@ -82,7 +86,7 @@ pub struct World {
     slots: Vec<Slot>,
     shared: Shared,
     events: mpsc::Receiver<(Origin, Event)>,
-    guard: Guard,
+    on_notice: Option<Notify>,
     trials: BTreeMap<usize, TrialConnection>,
     /// Each request that has no response yet holds a clone.
     requests: Rc<()>,
@@ -117,9 +121,10 @@ impl Pending {
 }
 
 impl World {
-    /// Creates the scratch database, and listens. `cache` is that of all files of a command. Call [`Self::close`] in every case.
-    pub async fn open(file: Arc<Parts>, postgres: &str, cache: Option<SetupCache>) -> Result<Self, Failure> {
-        let redis = redis::start(&file).await?;
+    /// Creates the scratch database, and listens. Call [`Self::close`] in every case.
+    pub async fn open(file: Arc<Parts>, options: &Options) -> Result<Self, Failure> {
+        let (postgres, cache) = (options.postgres.as_str(), options.setups.clone().map(|setups| setups.0));
+        let redis = Rc::new(Redis::of(&file).await?);
         let mut database = Database::create(postgres).await?;
         let cast = Cast::of(&file);
         let (sender, events) = mpsc::channel(EVENTS_MAX);
@@ -132,6 +137,7 @@ impl World {
             calls: CallLog::default(),
             redis,
             brokers: brokers::start(&file),
+            guard: Rc::new(Guard::new(&file, &cast, postgres, options.guard)),
         };
         let mut slots = Vec::new();
         for process in 0..=cast.setup_process() {
@@ -145,13 +151,13 @@ impl World {
         }
         let mut secrets = Secrets::of(&file);
         secrets.add(&shared.proxy.password);
-        shared.redis.iter().for_each(|redis| secrets.add(&redis.password));
+        secrets.add(&shared.redis.password);
         Ok(Self {
             server: database.external().version().to_owned(),
             router: Router::new(cast.clone()),
             analysis: Analysis::new(Default::default(), &[]),
             calls: Rc::clone(&shared.calls),
-            guard: Guard::new(&file, postgres),
+            on_notice: options.on_notice.clone(),
             client: Client::default(),
             notes: Vec::new(),
             warnings: Vec::new(),
@@ -249,6 +255,7 @@ impl World {
             count += 1;
         }
         self.sort_out_unexpected();
+        self.check_guard()?;
         self.obstacle().map_or(Ok(count > 0), |obstacle| Err(obstacle.into()))
     }
 

@@ -121,6 +121,8 @@ class Case(unittest.TestCase):
         self.temporary.mkdir()
         self.path = self.folder / "test.toml"
         self.postgres = POSTGRES
+        # A command that runs the program, such as under another user.
+        self.launcher: list[str] = []
         # `python3` is the one that has our packages.
         path = f"{Path(sys.executable).parent}{os.pathsep}{os.environ['PATH']}"
         self.env = {**os.environ, "PATH": path, "TMPDIR": str(self.temporary), "NODE_DISABLE_COMPILE_CACHE": "1"}
@@ -128,7 +130,7 @@ class Case(unittest.TestCase):
     def start(self, file: Table | str | bytes, *flags: str) -> subprocess.Popen[str]:
         text = tomli_w.dumps(file, multiline_strings=True) if isinstance(file, dict) else file
         self.path.write_bytes(text.encode() if isinstance(text, str) else text)
-        command = [str(PROGRAM), "test", str(self.path), "--engine", f"postgres={self.postgres}", *flags]
+        command = [*self.launcher, str(PROGRAM), "test", str(self.path), f"--engine=postgres={self.postgres}", *flags]
         pipe = subprocess.PIPE
         program = subprocess.Popen(command, env=self.env, stdin=subprocess.DEVNULL, stdout=pipe, stderr=pipe, text=True)
         self.enterContext(program)

@@ -1,5 +1,6 @@
-"""A test leaves the user's other databases alone, and shows no secret. full/test_guards.py has more."""
+"""A test leaves the user's other databases alone, and shows no secret. The folder full has more."""
 
+from development import DevelopmentCase, shop
 from harness import BROKEN, Table, session
 from scripted import (
     ADD,
@@ -34,6 +35,20 @@ class Neighbours(NeighbourCase):
         file = scripted(two(ADD), sql="drop database development")
         self.assert_refused(file, "refused", at="drop database")
         self.assert_untouched(self.neighbour)
+
+
+class OwnServers(DevelopmentCase):
+    def test_overriding_dotenv_leads_to_ours_without_privileges(self) -> None:
+        self.drop_privileges()
+        self.write_dotenv()
+        self.assert_led_to_ours(shop(OVERRIDE="1"))
+
+    def test_unix_sockets_of_a_configuration_file_are_refused(self) -> None:
+        self.write_configuration(DATABASE_URL=self.database_socket_url())
+        self.assert_refused(shop(), r"the setup's command .* PostgreSQL at .*\.s\.PGSQL", "{{database_url}}")
+        self.write_configuration(REDIS_URL=f"unix://:development@{self.redis_socket}")
+        self.assert_refused(shop(), "Redis at .*cache.sock", "{{redis_url}}", at="migrate")
+        self.assert_untouched()
 
 
 class RowSecurity(ScriptedCase):

@@ -11,6 +11,7 @@ mod text;
 mod ui;
 
 use std::path::Path;
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use arguments::TestArguments;
@@ -77,6 +78,8 @@ impl Target {
         options.overrides_file = arguments.preemptions.is_some();
         options.setups = (arguments.files.len() > 1).then(Setups::default);
         options.reduce = !arguments.no_reduce;
+        options.guard = !arguments.no_guard;
+        options.on_notice = Some(Arc::new(warn));
         options.max_runs = arguments.max_runs;
         options.max_time = arguments.max_time;
         options.replay = arguments.replay.as_deref().map(outcome::load_saved_run).transpose()?;
@@ -114,8 +117,10 @@ async fn test_all(
 ) -> Vec<Outcome> {
     // Mistakes in any file, and a missing database, show before the first search.
     files.iter().filter_map(|file| file.as_ref().err()).for_each(|failure| warn(&failure.sentence));
-    if let (Err(failure), true) = (target, files.iter().any(Result::is_ok)) {
-        warn(&failure.sentence);
+    match target {
+        _ if files.iter().all(Result::is_err) => {}
+        Ok(target) => warn(&target.options.guard_notice()),
+        Err(failure) => warn(&failure.sentence),
     }
     let mut outcomes = Vec::new();
     for (path, file) in arguments.files.iter().zip(files) {
@@ -157,6 +162,8 @@ async fn test_with_bar(target: &Target, path: &Path, file: &TestFile) -> Result<
         drawn.set_position(progress.runs);
         drawn.set_message(text::progress(progress));
     };
+    let (mut target, hidden) = (target.clone(), bar.clone());
+    target.options.on_notice = Some(Arc::new(move |notice| hidden.suspend(|| warn(notice))));
     let result = target.test(path, file, on_progress).await;
     bar.finish_and_clear();
     result

@@ -159,11 +159,25 @@ fn a_consumer_that_lives_on_gets_the_next_run_at_higher_offsets() {
 }
 
 #[test]
+fn any_plain_login_is_accepted_in_both_versions() {
+    let login = sized(b"\0shop\0wrong");
+    for (version, login, answer) in
+        [(0, login.clone(), ZERO), (1, request(36, 0, &[&login]), &[0, 0, 255, 255, 0, 0, 0, 0])]
+    {
+        let mut client = Client::new(Protocol::Kafka);
+        assert!(client.send(&request(17, version, &[&text("PLAIN")]), usize::MAX).ends_with(b"PLAIN"));
+        assert!(client.send(&login, usize::MAX).ends_with(answer));
+        assert!(!client.send(&opening().concat(), usize::MAX).is_empty());
+        assert_eq!(client.refusal(), "");
+    }
+}
+
+#[test]
 fn what_is_not_served_is_refused_by_name() {
     let transactional_id = request(22, 0, &[&text("t"), ONE]);
     let cases = [
         (transactional_id, "transactions"),
-        (request(17, 1, &[&text("PLAIN")]), "SASL"),
+        (request(17, 1, &[&text("SCRAM-SHA-256")]), "SASL"),
         (request(1, 17, &[]), "version 17 of the Kafka API Fetch"),
         (request(32, 1, &[]), "DescribeConfigs"),
         (fetch(0), "outside a group"),

@@ -1,6 +1,6 @@
 //! SQS, as a client writes and reads it.
 
-use broker::Protocol;
+use broker::{Address, Draft, Protocol};
 use proptest::prelude::*;
 use serde_json::{Value as Json, json};
 
@@ -32,6 +32,21 @@ pub fn conversation() -> Vec<Vec<u8>> {
         receives("q"),
         request("DeleteMessage", "q", json!({ "ReceiptHandle": "1" })),
     ]
+}
+
+#[test]
+fn the_messages_of_a_run_are_limited_in_bytes() {
+    let mut client = Client::new(Protocol::Sqs);
+    let large = || Draft::new(Address::Queue("q".into()), vec![0; 32 << 20].into());
+    let send = request("SendMessage", "q", json!({ "MessageBody": "1" }));
+    for _ in 0..3 {
+        client.broker.begin_run([large()]);
+        client.send(&send, usize::MAX);
+        assert_eq!(client.refusal(), "");
+    }
+    client.broker.begin_run([large(), large()]);
+    client.send(&send, usize::MAX);
+    assert!(client.refusal().contains("limit of 64 MiB"), "{}", client.refusal());
 }
 
 proptest! {

@@ -7,10 +7,11 @@ mod folder;
 mod key;
 #[cfg(test)]
 mod tests;
+mod writes;
 
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
-use std::time::Instant;
+use std::time::{Instant, SystemTime};
 
 use super::{Database, Result};
 use crate::limits::{CACHED_SETUP_MIN, DUMP_BYTES_MAX, SETUP_TIMEOUT};
@@ -41,6 +42,15 @@ pub struct SetupCache {
     dumps: Arc<Mutex<HashMap<String, Arc<Dump>>>>,
     /// None if the user has no home.
     folder: Option<Folder>,
+}
+
+/// Where a setup may have left something that a dump cannot bring back.
+#[derive(Default)]
+pub struct Traces {
+    /// None if it has no command.
+    pub command_began: Option<SystemTime>,
+    /// The ports that its command was given. The next test has others.
+    pub ports: Vec<u16>,
 }
 
 /// The server before the setup ran.
@@ -81,10 +91,11 @@ impl SetupCache {
 
     /// Call it when the setup has run after a [`Self::load`], and before the service has started. It does nothing after
     /// a hit or a fast setup. Returns a note if the state should be kept, but cannot be.
-    pub async fn store(&self, key: &SetupKey, database: &mut Database) -> Option<String> {
+    pub async fn store(&self, key: &SetupKey, database: &mut Database, traces: &Traces) -> Option<String> {
         let before =
             database.before_setup.take().filter(|before| before.time.elapsed() >= CACHED_SETUP_MIN)?;
-        let stored = tokio::time::timeout(SETUP_TIMEOUT, self.try_store(key, database, &before)).await;
+        let stored =
+            tokio::time::timeout(SETUP_TIMEOUT, self.try_store(key, database, &before, traces)).await;
         let stored = stored
             .unwrap_or_else(|_| Err(format!("pg_dump did not end within {} s", SETUP_TIMEOUT.as_secs())));
         stored.err().map(|cause| format!("The setup is not cached: {}.", cause.trim_end_matches('.')))
@@ -95,12 +106,20 @@ impl SetupCache {
         key: &SetupKey,
         database: &mut Database,
         before: &BeforeSetup,
+        traces: &Traces,
     ) -> Result<(), String> {
         key.check_unchanged()?;
+        traces.command_began.map_or(Ok(()), |began| self.check_for_build(key, began))?;
         if value(database, SERVER).await.map_err(|failure| failure.to_string())? != before.server {
             return Err("it changes the login, which is no part of the database".into());
         }
         let dump = Arc::new(Dump::take(database, &before.roles).await?);
+        if has_address(&dump.sql, &traces.ports) {
+            return Err(
+                "it stores an address of this test, such as {{outside}}, and the next test has another"
+                    .into(),
+            );
+        }
         let name = key.entry_name(&before.server);
         let mut dumps = self.dumps();
         if dumps.values().chain([&dump]).map(|dump| dump.sql.len()).sum::<usize>() > DUMP_BYTES_MAX {
@@ -115,6 +134,22 @@ impl SetupCache {
         }
     }
 
+    /// Fails if the command writes files in the project. A build that is up to date writes none, so that is remembered.
+    fn check_for_build(&self, key: &SetupKey, began: SystemTime) -> Result<(), String> {
+        const ADVICE: &str =
+            "and the cache would skip that work. Run a build before the test, and not in the setup";
+        let (name, folder) = (key.setup_name(), self.folder.as_ref().filter(|_| key.outlives_command()));
+        if let Some(file) = writes::written_file(key.folder(), began)? {
+            folder.map_or(Ok(()), |folder| folder.mark(&name))?;
+            return Err(format!("its command wrote {file} in the project, {ADVICE}"));
+        }
+        let Some(mark) = folder.and_then(|folder| folder.mark_of(&name)) else { return Ok(()) };
+        Err(format!(
+            "its command has written files in the project before, {ADVICE}. If it no longer does, delete {}",
+            mark.display()
+        ))
+    }
+
     fn find(&self, key: &SetupKey, name: &str) -> Result<Option<Arc<Dump>>, String> {
         let known = self.dumps().get(name).cloned();
         match &self.folder {
@@ -126,6 +161,13 @@ impl SetupCache {
     fn dumps(&self) -> MutexGuard<'_, HashMap<String, Arc<Dump>>> {
         self.dumps.lock().unwrap_or_else(PoisonError::into_inner)
     }
+}
+
+/// Whether a text has the address of loopback and one of these ports, together or apart.
+fn has_address(text: &str, ports: &[u16]) -> bool {
+    let mut numbers =
+        text.split(|letter: char| !letter.is_ascii_digit()).filter_map(|number| number.parse().ok());
+    text.contains("127.0.0.1") && numbers.any(|number| number != 0 && ports.contains(&number))
 }
 
 /// The one cell of a query of ours. NULL is an empty string.

@@ -80,7 +80,7 @@ impl Explorer<'_> {
         self.await_repairs(&judged, &broken).await?;
         // Only new consumers of Kafka get offsets from 0. What the setup's requests left in memory would not survive that.
         let world = &mut *self.runner.world;
-        world.needs_restart |= world.file.names("kafka_brokers") && world.file.setup.requests.is_empty();
+        world.needs_restart |= world.has_kafka() && world.file.setup.requests.is_empty();
         let schedule = Schedule::of(&judged.record);
         for _ in 0..REPLAYS_MAX {
             let again = self.play(&schedule, Reading::Tables).await?;

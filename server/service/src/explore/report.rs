@@ -185,7 +185,7 @@ impl Explorer<'_> {
             .as_ref()
             .or(attempt.serial_finding.as_ref())
             .map(|finding| &finding.judged.record);
-        let mut notes = [world.notes.clone(), world.broker_notes()].concat();
+        let mut notes = [world.guard_notes(), world.notes.clone(), world.broker_notes()].concat();
         let mut add = |applies: bool, note: &str| notes.extend(applies.then(|| note.to_owned()));
         add(
             finding.is_some_and(|record| record.is_serial()),

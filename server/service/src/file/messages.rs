@@ -116,17 +116,9 @@ fn destination(table: &Table<'_>) -> Result<Destination, ScriptError> {
     })
 }
 
-/// Fails if a topic or a message is for a broker that no process is given.
+/// Fails if the topics and the messages do not fit together.
 pub fn check(file: &Parts) -> Result<(), ScriptError> {
-    let require = |line: usize, what: &str, placeholders: &[&str]| {
-        if placeholders.iter().any(|placeholder| file.names(placeholder)) {
-            return Ok(());
-        }
-        let names = Vec::from_iter(placeholders.iter().map(|name| format!("{{{{{name}}}}}"))).join(" or ");
-        Err(error_at(line, format!("{what} needs a broker; give {names} to a process in its env")))
-    };
     for (index, topic) in file.topics.iter().enumerate() {
-        require(topic.line, "a topic", &["kafka_brokers"])?;
         if file.topics[..index].iter().any(|earlier| earlier.name == topic.name) {
             return Err(error_at(topic.line, format!("the topic {} is declared twice", clip(&topic.name))));
         }
@@ -138,21 +130,14 @@ pub fn check(file: &Parts) -> Result<(), ScriptError> {
         ));
     }
     for message in &file.messages {
-        match &message.destination {
-            Destination::Queue(_) => require(message.line, "a queue", &["amqp_url", "sqs_url"])?,
-            Destination::Exchange { .. } => require(message.line, "an exchange", &["amqp_url"])?,
-            Destination::Topic { name, partition } => {
-                require(message.line, "a topic", &["kafka_brokers"])?;
-                let count =
-                    file.topics.iter().find(|topic| topic.name == *name).map_or(1, |topic| topic.partitions);
-                if let Some(partition) = partition.filter(|partition| *partition >= count) {
-                    let cause = format!(
-                        "the topic {} has no partition {partition}; they count from 0, and a [[topic]] says how many there are",
-                        clip(name)
-                    );
-                    return Err(error_at(message.line, cause));
-                }
-            }
+        let Destination::Topic { name, partition } = &message.destination else { continue };
+        let count = file.topics.iter().find(|topic| topic.name == *name).map_or(1, |topic| topic.partitions);
+        if let Some(partition) = partition.filter(|partition| *partition >= count) {
+            let cause = format!(
+                "the topic {} has no partition {partition}; they count from 0, and a [[topic]] says how many there are",
+                clip(name)
+            );
+            return Err(error_at(message.line, cause));
         }
     }
     Ok(())

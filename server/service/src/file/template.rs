@@ -9,7 +9,7 @@ use serde_json::Value as Json;
 use super::table::{Value, suggest};
 
 /// The names that `command` and `env` may use.
-pub const PROCESS_NAMES: [&str; 12] = [
+pub const PROCESS_NAMES: [&str; 14] = [
     "database_url",
     "port",
     "outside",
@@ -19,6 +19,8 @@ pub const PROCESS_NAMES: [&str; 12] = [
     "database_user",
     "database_password",
     "redis_url",
+    "redis_host",
+    "redis_port",
     "amqp_url",
     "kafka_brokers",
     "sqs_url",

@@ -292,7 +292,6 @@ fn a_wrong_message_for_a_broker_gets_its_cause() {
         ("topic = 'a'\nrouting_key = 'b'", "has no routing_key"),
         ("queue = 'a'\ndeliveries = 2", "expire and crash"),
         ("queue = ''", "one line"),
-        ("exchange = 'a'", "{{amqp_url}}"),
         ("queue = 'a'\nbody = '{{missing}}'", "missing"),
     ] {
         let error = parse(&format!("{CONSUMER}[[message]]\n{keys}")).err().unwrap();

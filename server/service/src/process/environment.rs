@@ -3,6 +3,7 @@
 
 mod address;
 pub mod dotenv;
+mod others;
 mod server;
 mod split;
 
@@ -12,10 +13,46 @@ use std::path::Path;
 use script::text::{clip, one_line};
 
 use self::dotenv::{Origin, Setting};
+pub use self::others::OtherServers;
 use self::server::Server;
 use self::split::Field;
 use crate::file::template;
 use crate::process::Peer;
+
+/// A server of which a test has its own.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum ServerKind {
+    Postgres,
+    Redis,
+    Amqp,
+    Kafka,
+    Sqs,
+}
+
+impl ServerKind {
+    pub const ALL: [Self; 5] = [Self::Postgres, Self::Redis, Self::Amqp, Self::Kafka, Self::Sqs];
+
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::Postgres => "PostgreSQL",
+            Self::Redis => "Redis",
+            Self::Amqp => "RabbitMQ",
+            Self::Kafka => "Kafka",
+            Self::Sqs => "SQS",
+        }
+    }
+
+    /// The name of the placeholder for its whole address.
+    pub fn placeholder(self) -> &'static str {
+        match self {
+            Self::Postgres => "database_url",
+            Self::Redis => "redis_url",
+            Self::Amqp => "amqp_url",
+            Self::Kafka => "kafka_brokers",
+            Self::Sqs => "sqs_url",
+        }
+    }
+}
 
 /// Where a process reaches the scratch database.
 #[derive(Debug, Clone)]
@@ -112,19 +149,7 @@ impl OtherDatabases {
 
     /// The sentence that tells the user which variables were redirected. It contains no value.
     pub fn notice(&self) -> Option<String> {
-        let mut by_origin = BTreeMap::<&Origin, Vec<String>>::new();
-        for Found { setting, .. } in &self.found {
-            let names = by_origin.entry(&setting.origin).or_default();
-            let name = clip(&one_line(&setting.name));
-            if !names.contains(&name) {
-                names.push(name);
-            }
-        }
-        let lists = Vec::from_iter(
-            by_origin.iter().map(|(origin, names)| format!("{} in {origin}", names.join(", "))),
-        );
-        let start = "For this test, these settings lead to the scratch database instead of their own";
-        (!lists.is_empty()).then(|| format!("{start}: {}.", lists.join("; ")))
+        redirect_notice("the scratch database", self.found.iter().map(|found| &found.setting))
     }
 
     /// Names the variable, as in "DIRECT_URL in .env", or gives the label, if the peer is one of the servers.
@@ -133,6 +158,21 @@ impl OtherDatabases {
     pub fn server_of(&self, peer: &Peer) -> Option<String> {
         self.servers.iter().find(|(server, _)| server.is(peer)).map(|(_, label)| label.clone())
     }
+}
+
+fn redirect_notice<'a>(target: &str, settings: impl Iterator<Item = &'a Setting>) -> Option<String> {
+    let mut by_origin = BTreeMap::<&Origin, Vec<String>>::new();
+    for setting in settings {
+        let names = by_origin.entry(&setting.origin).or_default();
+        let name = clip(&one_line(&setting.name));
+        if !names.contains(&name) {
+            names.push(name);
+        }
+    }
+    let lists =
+        Vec::from_iter(by_origin.iter().map(|(origin, names)| format!("{} in {origin}", names.join(", "))));
+    let start = format!("For this test, these settings lead to {target} instead of their own");
+    (!lists.is_empty()).then(|| format!("{start}: {}.", lists.join("; ")))
 }
 
 /// Whether the test file itself points the variable at the scratch database.

@@ -2,8 +2,13 @@
 
 use std::collections::BTreeSet;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
+use std::os::fd::OwnedFd;
+use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 use std::{fmt, fs};
+
+use socket2::{Domain, SockAddr, Socket, Type};
+use tokio::net::UnixStream;
 
 use super::unix_sockets;
 
@@ -11,6 +16,7 @@ use super::unix_sockets;
 const ESTABLISHED: u8 = 1;
 const SYN_SENT: u8 = 2;
 const LISTEN: u8 = 10;
+const TCP_TABLES: [&str; 2] = ["/proc/net/tcp", "/proc/net/tcp6"];
 
 /// The other end of a connection.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -41,6 +47,7 @@ struct Tcp {
     local: SocketAddr,
     remote: SocketAddr,
     state: u8,
+    user: u32,
     inode: u64,
 }
 
@@ -59,7 +66,7 @@ impl Sockets {
         self.tcp.retain(|socket| maybe_tcp.contains(&socket.inode));
         if self.tcp.len() < maybe_tcp.len() {
             self.tcp.clear();
-            for table in ["/proc/net/tcp", "/proc/net/tcp6"] {
+            for table in TCP_TABLES {
                 let text = fs::read_to_string(table).unwrap_or_default();
                 // A table that changes while it is read may list a socket twice.
                 self.tcp.extend(
@@ -114,7 +121,46 @@ fn open_sockets(process: i32) -> impl Iterator<Item = (u64, PathBuf)> {
     })
 }
 
-fn may_be_tcp(descriptor: &Path) -> bool {
+/// Whether a connection that we have accepted comes from a process of our own user. Without `/proc`, any may.
+pub fn is_of_our_user(source: SocketAddr, destination: SocketAddr) -> bool {
+    let is_it = |socket: &Tcp| socket.local == source && socket.remote == destination;
+    let mut tables = TCP_TABLES.into_iter().filter_map(|table| fs::read_to_string(table).ok()).peekable();
+    let is_ours = |socket: Tcp| socket.user == rustix::process::geteuid().as_raw();
+    tables.peek().is_none()
+        || tables.any(|text| text.lines().filter_map(Tcp::parse).find(is_it).is_some_and(is_ours))
+}
+
+fn is_redis(process: &i32) -> bool {
+    let name = fs::read_to_string(format!("/proc/{process}/comm")).unwrap_or_default();
+    ["redis-server", "valkey-server"].contains(&name.trim_end())
+}
+
+/// The id of the Redis server that listens on a Unix socket, if it is one.
+pub fn redis_process_at(path: &Path) -> Option<i32> {
+    // The sockets of another user's process cannot be listed, but a connection tells who listens. One of our own user
+    // may belong to the test, and may take a single connection.
+    if fs::metadata(path).ok()?.uid() != rustix::process::geteuid().as_raw() {
+        let socket = Socket::new(Domain::UNIX, Type::STREAM, None).ok()?;
+        socket.set_nonblocking(true).and_then(|()| socket.connect(&SockAddr::unix(path)?)).ok()?;
+        let stream = UnixStream::from_std(OwnedFd::from(socket).into()).ok()?;
+        return stream.peer_cred().ok()?.pid().filter(is_redis);
+    }
+    let table = fs::read_to_string("/proc/net/unix").ok()?;
+    let processes = fs::read_dir("/proc").ok()?.flatten();
+    let mut servers = processes.filter_map(|entry| entry.file_name().to_str()?.parse().ok()).filter(is_redis);
+    servers.find(|process| {
+        let inodes = BTreeSet::from_iter(open_sockets(*process).map(|(inode, _)| inode));
+        table.lines().any(|line| {
+            let columns = Vec::from_iter(line.split_ascii_whitespace());
+            let [_, _, _, _, _, _, inode, name @ ..] = &columns[..] else { return false };
+            let bound = || Path::new(&format!("/proc/{process}/cwd")).join(name.join(" ")).canonicalize();
+            inode.parse().is_ok_and(|inode| inodes.contains(&inode))
+                && bound().is_ok_and(|bound| bound == path)
+        })
+    })
+}
+
+pub(super) fn may_be_tcp(descriptor: &Path) -> bool {
     let mut protocol = [0; 32];
     let is_known = rustix::fs::getxattr(descriptor, "system.sockprotoname", &mut protocol[..]).is_ok();
     !is_known || protocol.starts_with(b"TCP") || protocol.starts_with(b"MPTCP")
@@ -123,13 +169,14 @@ fn may_be_tcp(descriptor: &Path) -> bool {
 impl Tcp {
     fn parse(line: &str) -> Option<Self> {
         let columns = Vec::from_iter(line.split_ascii_whitespace());
-        let [_, local, remote, state, _, _, _, _, _, inode, ..] = columns[..] else { return None };
+        let [_, local, remote, state, _, _, _, user, _, inode, ..] = columns[..] else { return None };
         // Most lines are of closed connections, which no process owns.
         let inode = inode.parse().ok().filter(|inode| *inode != 0)?;
         Some(Self {
             local: address(local)?,
             remote: address(remote)?,
             state: u8::from_str_radix(state, 16).ok()?,
+            user: user.parse().ok()?,
             inode,
         })
     }

@@ -12,7 +12,8 @@ use super::*;
 async fn start(command: &str, script: &str, removed: &[String]) -> (Process, Log) {
     let log = Log::default();
     let env = [("SCRIPT".to_owned(), script.to_owned())];
-    let process = Process::start(command, Path::new("."), &env, removed, log.clone(), async {}).unwrap();
+    let process =
+        Process::start(command, Path::new("."), &env, removed, None, log.clone(), async {}).unwrap();
     until("the command is ready", || log.text().contains("ready")).await;
     (process, log)
 }

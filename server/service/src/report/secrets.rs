@@ -4,6 +4,7 @@
 //! - Any other is masked by its shape, by the name before it, or by the name of its column.
 //! - A value that a run produced gets a number, so that a reader can tell which are equal.
 
+mod literals;
 mod names;
 mod shapes;
 mod sources;
@@ -13,13 +14,14 @@ use std::collections::BTreeMap;
 use std::ops::{Bound, Range};
 
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
-use script::text::one_line;
+use script::text::{clip_to, one_line};
 use script::{Ending, Step};
 use serde_json::Value as Json;
 
-use crate::limits::SECRETS_LEARNED_MAX;
+use crate::limits::{SECRETS_LEARNED_MAX, TEXT_CHARACTERS_MAX};
+use crate::step::commands::{Command, Key};
 use crate::step::rows::{Row, RowChange};
-use crate::step::{self, Fault, Reply, StepBody};
+use crate::step::{self, Fault, Reply, Statement, StepBody};
 use crate::transport::http::Response;
 
 const MASK: &str = "***";
@@ -128,12 +130,10 @@ impl Secrets {
                 StepBody::Broker(step) => {
                     step.body.iter().for_each(|body| self.learn_text(&String::from_utf8_lossy(body)));
                 }
-                StepBody::Command(command) => {
-                    self.learn_text(&command.text);
-                    command.reply.iter().for_each(|reply| self.learn_text(reply));
-                }
+                StepBody::Command(command) => self.learn_command(command),
                 StepBody::Statement(statement) => {
                     self.learn_rows(&statement.columns, &statement.rows);
+                    self.learn_selected_setting(statement);
                     self.learn_changes(&statement.changes);
                     self.learn_text(&statement.sql);
                 }
@@ -145,8 +145,48 @@ impl Secrets {
         }
     }
 
-    /// Takes the values of the columns that have a secret's name.
+    /// Takes the values whose key or field has a secret's name, and a token that is part of a key.
+    fn learn_command(&mut self, command: &Command) {
+        for (name, value) in &command.values {
+            let (Ok(name), Ok(value)) = (str::from_utf8(name), str::from_utf8(value)) else { continue };
+            // In `reset_token:ann`, the last part says only whose it is.
+            let is_in_group =
+                value.len() >= UNNAMED_BYTES_MIN && name.split(':').any(|part| names::is_secret(part, value));
+            if name.len() <= TEXT_CHARACTERS_MAX && (is_in_group || names::is_secret(name, value)) {
+                self.learn_value(&clip_to(value, TEXT_CHARACTERS_MAX));
+            }
+        }
+        for key in command.keys.iter().map(Key::to_string) {
+            for (name, part) in key.split(':').zip(key.split(':').skip(1)) {
+                if part.len() >= UNNAMED_BYTES_MIN && names::is_secret(name, part) {
+                    self.learn_value(part);
+                }
+            }
+        }
+        self.learn_text(&command.text);
+        command.reply.iter().for_each(|reply| self.learn_text(reply));
+    }
+
+    /// As in `select value from setting where name = 'smtp_password'`.
+    fn learn_selected_setting(&mut self, statement: &Statement) {
+        let literals = || statement.sql.split('\'').skip(1).step_by(2);
+        for value in statement.rows.iter().flat_map(|row| cells(&statement.columns, row, names::holds_values))
+        {
+            if literals().any(|name| names::is_secret_setting(name, value)) {
+                self.learn_value(value);
+            }
+        }
+    }
+
+    /// Takes the values of the columns that have a secret's name, and those of rows that are a secret setting.
     pub fn learn_rows(&mut self, columns: &[String], rows: &[Row]) {
+        for row in rows.iter().filter(|_| columns.iter().any(|column| names::holds_values(column))) {
+            for value in cells(columns, row, names::holds_values) {
+                if cells(columns, row, names::holds_names).any(|name| names::is_secret_setting(name, value)) {
+                    self.learn_value(value);
+                }
+            }
+        }
         for (index, column) in columns.iter().enumerate().filter(|(_, column)| names::kind(column).is_some())
         {
             let values = rows.iter().filter_map(|row| row.get(index)?.as_deref());
@@ -275,6 +315,19 @@ impl Secrets {
             self.mask(&mut invariant.returned);
         }
     }
+}
+
+/// The cells of a row in some of its columns.
+fn cells<'a>(
+    columns: &'a [String],
+    row: &'a Row,
+    is_wanted: fn(&str) -> bool,
+) -> impl Iterator<Item = &'a str> {
+    columns
+        .iter()
+        .zip(row)
+        .filter(move |(column, _)| is_wanted(column))
+        .filter_map(|(_, cell)| cell.as_deref())
 }
 
 fn is_maskable(value: &str) -> bool {

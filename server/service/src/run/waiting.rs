@@ -131,7 +131,7 @@ impl Run<'_> {
     ) -> Result<(), Failure> {
         self.world.await_idle(self.process_of(actor)).await?;
         let Some(path) = path.filter(|_| self.progress_of(actor) == before) else { return Ok(()) };
-        let least = if self.world.file.names("kafka_brokers") { PRODUCER_LINGER } else { AFTER_NEW_PATH };
+        let least = if self.world.has_kafka() { PRODUCER_LINGER } else { AFTER_NEW_PATH };
         // Another way to the same end sets the same timers.
         let wait = match self.timing.sequel(path) {
             _ if self.timing.note_path(path) => least.max(self.timing.patience),

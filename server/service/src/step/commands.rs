@@ -32,6 +32,8 @@ pub struct Command {
     pub keys: Vec<Key>,
     pub reach: Reach,
     pub may_write: bool,
+    /// The values in it and in its reply, each after the key or the field that names it.
+    pub values: Vec<(Bytes, Bytes)>,
     /// Present once it has run. Shortened, and on one line.
     pub reply: Option<String>,
     pub changes: Vec<KeyChange>,
@@ -77,6 +79,7 @@ impl Command {
             reach: if changes.len() > keys.len() { Reach::Everything } else { Reach::NamedKeys },
             keys,
             may_write: true,
+            values: Vec::new(),
             reply: None,
             changes,
         }

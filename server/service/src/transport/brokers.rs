@@ -1,6 +1,7 @@
 //! Serves `{{amqp_url}}`, `{{kafka_brokers}}` and `{{sqs_url}}`: it moves bytes between sockets and the crate `broker`.
 
 use std::cell::{Cell, Ref, RefCell};
+use std::collections::BTreeSet;
 use std::rc::Rc;
 use std::time::Duration;
 
@@ -26,13 +27,16 @@ pub struct Brokers {
     broker: RefCell<Broker>,
     /// Wakes the connections, any of which may have something to send.
     changes: watch::Sender<()>,
+    /// Those that the file implies, and those that a process has spoken.
+    pub protocols: RefCell<BTreeSet<Protocol>>,
     /// A step that came on a timer was let through.
     pub has_unscheduled_step: Cell<bool>,
 }
 
 impl Brokers {
-    pub fn new() -> Self {
+    pub fn new(protocols: BTreeSet<Protocol>) -> Self {
         Self {
+            protocols: RefCell::new(protocols),
             broker: RefCell::default(),
             changes: watch::Sender::new(()),
             has_unscheduled_step: Cell::new(false),
@@ -46,15 +50,6 @@ impl Brokers {
     pub fn change<T>(&self, work: impl FnOnce(&mut Broker) -> T) -> T {
         self.changes.send_replace(());
         work(&mut self.broker.borrow_mut())
-    }
-}
-
-/// The value of a protocol's placeholder.
-pub fn address(protocol: Protocol, host: &str, port: u16) -> String {
-    match protocol {
-        Protocol::Amqp => format!("amqp://guest:guest@{host}:{port}"),
-        Protocol::Sqs => format!("http://{host}:{port}"),
-        _ => format!("{host}:{port}"),
     }
 }
 
@@ -135,6 +130,7 @@ fn confirm_at_once(stream: &TcpStream) {
 
 pub async fn serve(mut stream: TcpStream, reporter: Reporter, brokers: Rc<Brokers>, protocol: Protocol) {
     let Ok(address) = stream.local_addr() else { return };
+    brokers.protocols.borrow_mut().insert(protocol);
     let id = brokers.broker.borrow_mut().connect(protocol, reporter.origin.process, address);
     let channel = reporter.new_channel();
     let connection = Connection { brokers: Rc::clone(&brokers), id, is_applied: false };

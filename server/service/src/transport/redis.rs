@@ -12,6 +12,7 @@ mod libraries;
 mod link;
 mod request;
 mod server;
+mod values;
 mod wire;
 
 use std::cell::RefCell;
@@ -29,15 +30,20 @@ use wire::Decoder;
 
 use super::{Event, Reporter};
 use crate::limits::REDIS_BACKLOG_MAX;
+use crate::process::is_of_our_user;
 
 /// Between two looks at whether a pop should time out.
 const LOOK_PAUSE: Duration = Duration::from_millis(250);
 
-/// Serves one connection until it closes.
-pub async fn serve(client: TcpStream, reporter: Reporter, server: Rc<Server>, role: Role) {
+/// Serves one connection until it closes. If it `is_known` to come from a process of the test, any login is right.
+pub async fn serve(client: TcpStream, reporter: Reporter, server: Rc<Server>, role: Role, is_known: bool) {
+    let (Ok(source), Ok(destination)) = (client.peer_addr(), client.local_addr()) else { return };
+    let is_trusted = Box::new(move || is_known || is_of_our_user(source, destination));
     let (to_client, mut replies) = mpsc::channel(REDIS_BACKLOG_MAX);
     let id = reporter.new_channel();
-    let Some(connection) = Connection::open(id, reporter.origin.process, role, &server, to_client) else {
+    let Some(connection) =
+        Connection::open(id, reporter.origin.process, role, &server, to_client, is_trusted)
+    else {
         return;
     };
     // The scheduler owns the connection. When it drops it, the queue closes, and so does the socket.

@@ -20,32 +20,43 @@ const CASES_OF_A_RULE: usize = 3;
 /// Destinations without a consumer that a report names.
 const UNREAD_MAX: usize = 3;
 
-/// The brokers whose placeholders the file names.
-pub fn protocols(file: &Parts) -> impl Iterator<Item = (Protocol, &'static str)> {
-    PLACEHOLDERS.into_iter().filter(|(_, placeholder)| file.names(placeholder))
-}
-
-pub(super) fn start(file: &Parts) -> Option<Rc<Brokers>> {
-    protocols(file).next()?;
-    let brokers = Brokers::new();
+/// The stand-ins are always there, since a process may reach one by an address of its own.
+pub(super) fn start(file: &Parts) -> Rc<Brokers> {
+    let named = PLACEHOLDERS.into_iter().filter(|(_, placeholder)| file.names(placeholder));
+    let of_messages = file.messages.iter().filter_map(|message| match message.destination {
+        Destination::Topic { .. } => Some(Protocol::Kafka),
+        Destination::Exchange { .. } => Some(Protocol::Amqp),
+        Destination::Queue(_) => None,
+    });
+    let of_topics = file.topics.first().map(|_| Protocol::Kafka);
+    let brokers =
+        Brokers::new(named.map(|(protocol, _)| protocol).chain(of_messages).chain(of_topics).collect());
     for topic in &file.topics {
         brokers.change(|broker| broker.create_topic(&topic.name, topic.partitions));
     }
-    Some(Rc::new(brokers))
+    Rc::new(brokers)
 }
 
 impl World {
-    /// Asks the brokers. Without any, the answer is the default.
-    pub fn ask_broker<T: Default>(&self, question: impl FnOnce(&Broker) -> T) -> T {
-        self.shared.brokers.as_ref().map(|brokers| question(&brokers.read())).unwrap_or_default()
+    pub fn ask_broker<T>(&self, question: impl FnOnce(&Broker) -> T) -> T {
+        question(&self.shared.brokers.read())
     }
 
-    pub fn change_broker<T: Default>(&self, work: impl FnOnce(&mut Broker) -> T) -> T {
-        self.shared.brokers.as_ref().map(|brokers| brokers.change(work)).unwrap_or_default()
+    pub fn change_broker<T>(&self, work: impl FnOnce(&mut Broker) -> T) -> T {
+        self.shared.brokers.change(work)
     }
 
+    /// Whether the file implies a broker, or a process has connected to one.
     pub fn has_brokers(&self) -> bool {
-        self.shared.brokers.is_some()
+        !self.shared.brokers.protocols.borrow().is_empty() || !self.file.messages.is_empty()
+    }
+
+    pub fn has_broker(&self, protocol: Protocol) -> bool {
+        self.shared.brokers.protocols.borrow().contains(&protocol)
+    }
+
+    pub fn has_kafka(&self) -> bool {
+        self.has_broker(Protocol::Kafka)
     }
 
     /// Whether a run has shown how offsets are committed, which changes the moves.
@@ -120,7 +131,9 @@ impl World {
                 deadline = deadline.min(Instant::now() + SUBSCRIBE_TIMEOUT);
             }
             if Instant::now() > deadline {
-                let error = error_at(message.line, unconsumed(message));
+                let is_served =
+                    self.cast.processes().any(|process| self.ask_broker(|broker| broker.has_served(process)));
+                let error = error_at(message.line, unconsumed(message, is_served));
                 self.unconsumed = Some(error.clone());
                 return Err(error.into());
             }
@@ -133,8 +146,9 @@ impl World {
     }
 
     fn address_of(&self, message: &Message) -> Address {
-        let is_amqp =
-            |name: &str| !self.file.names("sqs_url") || self.ask_broker(|broker| broker.has_amqp_queue(name));
+        let is_amqp = |name: &str| {
+            !self.has_broker(Protocol::Sqs) || self.ask_broker(|broker| broker.has_amqp_queue(name))
+        };
         match &message.destination {
             Destination::Topic { name, partition } => {
                 Address::Topic { name: name.clone(), partition: *partition }
@@ -189,7 +203,7 @@ impl World {
 
     /// What the report says about the stand-ins.
     pub fn broker_notes(&self) -> Vec<String> {
-        let stand_in = |(protocol, _): (Protocol, &str)| {
+        let stand_in = |protocol: &Protocol| {
             let proof = match protocol {
                 Protocol::Amqp => "Our tests compare its traces with those of RabbitMQ 3.10",
                 Protocol::Kafka => "Our tests compare its traces with those of Apache Kafka 4",
@@ -197,7 +211,7 @@ impl World {
             };
             format!("{} was a stand-in. {proof}.", protocol.name())
         };
-        let mut notes = Vec::from_iter(protocols(&self.file).map(stand_in));
+        let mut notes = Vec::from_iter(self.shared.brokers.protocols.borrow().iter().map(stand_in));
         let unread = Vec::from_iter(self.unread.iter().map(String::as_str)).join(", ");
         notes.extend(
             (!unread.is_empty())
@@ -208,7 +222,7 @@ impl World {
 
     /// Why runs with these brokers prove nothing.
     pub fn broker_doubts(&self) -> Vec<String> {
-        let Some(brokers) = &self.shared.brokers else { return Vec::new() };
+        let brokers = &self.shared.brokers;
         let mut doubts = Vec::from_iter(brokers.read().doubts().map(str::to_owned));
         if brokers.has_unscheduled_step.get() {
             doubts.push(
@@ -227,7 +241,8 @@ impl World {
     }
 }
 
-fn unconsumed(message: &Message) -> String {
+/// `is_served` says that some process has connected to a stand-in.
+fn unconsumed(message: &Message, is_served: bool) -> String {
     let (place, advice) = match &message.destination {
         Destination::Topic { name, .. } => (format!("the topic {}", clip(name)), "check its name"),
         Destination::Queue(name) => (format!("the queue {}", clip(name)), "check its name"),
@@ -235,6 +250,12 @@ fn unconsumed(message: &Message) -> String {
             format!("the key {:?} of the exchange {}", clip(routing_key), clip(name)),
             "check both, and that a process or the setup binds a queue",
         ),
+    };
+    let advice = match is_served {
+        true => advice,
+        false => {
+            "none has connected to a broker. Give it {{amqp_url}}, {{kafka_brokers}} or {{sqs_url}} in its env"
+        }
     };
     format!(
         "no process consumes {place}, so the message {:?} would never be delivered; {advice}",

@@ -1,25 +1,77 @@
-//! Watches where the processes connect: never to the user's other databases, and not unnoticed to anything else.
+//! Keeps the processes from the user's own servers, and notes their other connections.
+//!
+//! Where the system allows it, each connection is decided before it is made: see [`redirect`]. Elsewhere the variables
+//! that name such servers are changed, and the sockets of the processes are watched.
 
-use std::collections::BTreeSet;
+mod redirect;
 
+use std::cell::RefCell;
+use std::collections::{BTreeMap, BTreeSet};
+use std::net::SocketAddr;
+
+pub use redirect::Redirector;
 use script::Failure;
 
-use super::World;
-use crate::file::{Parts, failure_at};
-use crate::process::Peer;
-use crate::process::environment::OtherDatabases;
+use super::{Cast, World};
+use crate::file::{Assumption, Parts, failure_at};
+use crate::limits::CACHED_MAX;
+use crate::process::environment::dotenv::{self, Origin, Setting};
+use crate::process::environment::{OtherDatabases, OtherServers, ServerKind};
+use crate::process::{Members, Peer, connects};
 
-/// Other connections that a report names.
+/// Other connections that a report names, and redirected ones.
 const PEERS_MAX: usize = 5;
+const REDIRECTS_MAX: usize = 10;
+/// What sudo, rootless containers and snaps print when they cannot gain privileges.
+const PRIVILEGE_ERRORS: [&str; 4] = ["no new privileges", "sudo: effective uid", "newuidmap", "snap-confine"];
+
+/// Why connections are only watched. None if they are decided.
+pub fn obstacle(is_wanted: bool) -> Option<String> {
+    if is_wanted { connects::support().err() } else { Some("the guard is switched off".into()) }
+}
+
+/// Tells the user what keeps the processes from their servers.
+pub fn notice(is_wanted: bool) -> String {
+    match obstacle(is_wanted) {
+        None => "Connections are guarded: PostgreSQL, Redis, RabbitMQ, Kafka and SQS lead to the test's own."
+            .into(),
+        Some(cause) => format!(
+            "Connections are only watched ({cause}). An address in a configuration file, or in a .env that overrides \
+             the environment, still leads to your own server."
+        ),
+    }
+}
 
 pub struct Guard {
     pub databases: OtherDatabases,
+    pub servers: OtherServers,
+    /// Each connection is decided before it is made.
+    pub decides: bool,
+    /// The file lets the processes reach the user's Redis and brokers.
+    allows_others: bool,
+    cast: Cast,
+    seen: RefCell<Seen>,
+}
+
+#[derive(Default)]
+struct Seen {
+    /// For each process: the ports on which we listen for it and its own, and the members of its latest start.
+    starts: BTreeMap<usize, (Vec<u16>, Members)>,
+    /// Where a process of the test listens, and the Unix sockets of other programs than PostgreSQL and Redis.
+    passing: BTreeSet<Peer>,
+    /// Where no process of the test listens. Finding that out takes milliseconds.
+    foreign: BTreeSet<SocketAddr>,
+    /// Where a client has waited for the server to speak first.
+    silent: BTreeSet<SocketAddr>,
     /// Sentences' subjects, such as "the service connects to 127.0.0.1:4222".
     others: BTreeSet<String>,
+    redirects: BTreeSet<(ServerKind, SocketAddr)>,
+    /// The process that has ended the test, and what follows its name in the message.
+    stop: Option<(usize, String)>,
 }
 
 impl Guard {
-    pub fn new(file: &Parts, postgres: &str) -> Self {
+    pub fn new(file: &Parts, cast: &Cast, postgres: &str, is_wanted: bool) -> Self {
         let mut folders = vec![file.setup.folder.as_path()];
         let mut env = Vec::new();
         for launch in file.launches() {
@@ -29,38 +81,152 @@ impl Guard {
         folders.dedup();
         let mut databases = OtherDatabases::find(&folders, &env);
         databases.add_server(postgres, "--engine");
-        Self { databases, others: BTreeSet::new() }
+        let mut settings = dotenv::settings(&folders, &env, dotenv::inherited());
+        // A URL in a command is the file's own choice too.
+        let commands = file.launches().map(|launch| &launch.command).chain(&file.setup.command);
+        settings.extend(commands.map(|command| Setting {
+            name: "command".into(),
+            value: command.text.clone(),
+            written: command.text.clone(),
+            origin: Origin::TestFile,
+        }));
+        Self {
+            databases,
+            servers: OtherServers::among(&settings, file.names("sqs_url")),
+            decides: obstacle(is_wanted).is_none(),
+            allows_others: file.assume.contains(&Assumption::OtherConnections),
+            cast: cast.clone(),
+            seen: RefCell::default(),
+        }
+    }
+
+    /// Whether the variables that name a Redis or a broker are changed.
+    pub fn changes_variables(&self) -> bool {
+        !self.decides && !self.allows_others
+    }
+
+    pub fn note_start(&self, process: usize, ports: Vec<u16>, members: Members) {
+        self.seen.borrow_mut().starts.insert(process, (ports, members));
+    }
+
+    /// Ends the test. `cause` follows the name of the process.
+    pub fn stop(&self, process: usize, cause: String) {
+        self.seen.borrow_mut().stop.get_or_insert((process, cause));
+    }
+
+    fn is_ours(&self, peer: &Peer) -> bool {
+        let has_port = |port: u16| self.seen.borrow().starts.values().any(|(ports, _)| ports.contains(&port));
+        matches!(peer, Peer::Tcp(address) if is_local(*address) && has_port(address.port()))
+    }
+
+    /// What a setting takes the peer for, and that setting.
+    fn server_of(&self, peer: &Peer) -> Option<(ServerKind, String)> {
+        let database = self.databases.server_of(peer).map(|label| (ServerKind::Postgres, label));
+        database.or_else(|| self.servers.server_of(peer))
+    }
+
+    /// Whether the file lets the processes reach this server of the user's.
+    fn allows(&self, kind: ServerKind, peer: &Peer) -> bool {
+        // The first broker of Kafka names the others.
+        let is_chosen =
+            self.servers.is_chosen(peer) || kind == ServerKind::Kafka && self.servers.is_kind_chosen(kind);
+        kind != ServerKind::Postgres && (self.allows_others || is_chosen)
+    }
+
+    fn let_pass(&self, peer: Peer) {
+        let passing = &mut self.seen.borrow_mut().passing;
+        if passing.len() < CACHED_MAX {
+            passing.insert(peer);
+        }
+    }
+
+    fn note_other(&self, process: usize, peer: &Peer) {
+        let others = &mut self.seen.borrow_mut().others;
+        if process != self.cast.setup_process() && others.len() < PEERS_MAX {
+            others.insert(format!("{} connects to {peer}", self.cast.title(process)));
+        }
+    }
+
+    fn note_redirect(&self, kind: ServerKind, address: SocketAddr) {
+        let redirects = &mut self.seen.borrow_mut().redirects;
+        if redirects.len() < REDIRECTS_MAX {
+            redirects.insert((kind, address));
+        }
+    }
+
+    /// Looks at a connection that a process has already made.
+    fn watch(&self, process: usize, peer: &Peer) {
+        let cause = match self.server_of(peer).filter(|(kind, _)| !self.allows(*kind, peer)) {
+            _ if self.is_ours(peer) => return,
+            None => return self.note_other(process, peer),
+            Some((ServerKind::Postgres, setting)) => format!(
+                "connected to the server of {setting}, and not through the proxy, so the test was stopped. Another \
+                 database may have changed; check it. Make every connection use DATABASE_URL or the PG variables, and \
+                 let no file override them."
+            ),
+            Some((kind, setting)) => format!(
+                "connected to your own {} at {peer}, which {setting} names, so the test was stopped. Its data may have \
+                 changed; check it. Give the process {{{{{}}}}} in env, and let no file override that.",
+                kind.name(),
+                kind.placeholder()
+            ),
+        };
+        self.stop(process, cause);
     }
 }
 
+fn is_local(address: SocketAddr) -> bool {
+    address.ip().is_loopback() || address.ip().is_unspecified()
+}
+
 impl World {
-    /// Fails if a process is connected to one of the user's database servers, and notes its other connections.
+    /// Fails if a process is connected to one of the user's servers, and notes its other connections.
     pub fn check_connections(&mut self) -> Result<(), Failure> {
-        let ours = Vec::from_iter(self.slots.iter().flat_map(|slot| slot.port_numbers()));
-        let is_ours = |peer: &Peer| matches!(peer, Peer::Tcp(address) if address.ip().is_loopback() && ours.contains(&address.port()));
         for (process, slot) in self.slots.iter().enumerate() {
             for peer in slot.process.iter().flat_map(|process| process.connections()) {
-                let title = self.cast.title(process);
-                if let Some(variable) = self.guard.databases.server_of(&peer) {
-                    let cause = format!(
-                        "{title} connected to the server of {variable}, and not through the proxy, so the test was \
-                         stopped. Another database may have changed; check it. Make every connection use DATABASE_URL \
-                         or the PG variables, and let no file override them."
-                    );
-                    return Err(failure_at(self.line_of(process), cause));
-                }
-                let is_setup = process == self.cast.setup_process();
-                if !is_setup && !is_ours(&peer) && self.guard.others.len() < PEERS_MAX {
-                    self.guard.others.insert(format!("{title} connects to {peer}"));
-                }
+                self.shared.guard.watch(process, &peer);
             }
         }
-        Ok(())
+        self.check_guard()
+    }
+
+    /// Fails if the guard has ended the test.
+    pub(super) fn check_guard(&self) -> Result<(), Failure> {
+        let Some((process, cause)) = &self.shared.guard.seen.borrow().stop else { return Ok(()) };
+        let setup = self.file.setup.command.as_ref().filter(|_| *process == self.cast.setup_process());
+        let line = setup.map_or(self.line_of(*process), |command| command.line);
+        Err(failure_at(line, format!("{} {cause}", self.cast.title(*process))))
+    }
+
+    /// What to add to the output of a process that has failed, if the guard may be the cause.
+    pub(super) fn privilege_advice(&self, output: &str) -> &'static str {
+        match self.shared.guard.decides && PRIVILEGE_ERRORS.iter().any(|error| output.contains(error)) {
+            true => {
+                " A guarded command cannot gain privileges; do that work before the test, or add --no-guard."
+            }
+            false => "",
+        }
     }
 
     /// The connections that the test neither schedules nor resets, as a clause.
     pub fn other_connections(&self) -> Option<String> {
-        let others = Vec::from_iter(self.guard.others.iter().map(String::as_str));
+        let seen = self.shared.guard.seen.borrow();
+        let others = Vec::from_iter(seen.others.iter().map(String::as_str));
         (!others.is_empty()).then(|| others.join(", and "))
+    }
+
+    /// What the report says about the user's servers.
+    pub fn guard_notes(&self) -> Vec<String> {
+        let guard = &self.shared.guard;
+        let name = |(kind, address): &(ServerKind, SocketAddr)| format!("{} at {address}", kind.name());
+        let redirects = Vec::from_iter(guard.seen.borrow().redirects.iter().map(name)).join(", ");
+        let notes = [
+            guard.databases.notice(),
+            guard.servers.notice().filter(|_| guard.changes_variables()),
+            (!redirects.is_empty())
+                .then(|| format!("These connections led to the test's own servers instead: {redirects}.")),
+            (!guard.decides).then(|| "Connections were only watched, and not guarded.".to_owned()),
+        ];
+        notes.into_iter().flatten().collect()
     }
 }

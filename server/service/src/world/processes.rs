@@ -43,8 +43,7 @@ impl World {
     pub(super) fn spawn_as(&mut self, process: usize, launch: &Launch) -> Result<(), Failure> {
         self.has_cold_process = true;
         self.router.set_phase(process, Phase::Starting);
-        let (database, password) = (self.database.external().name(), &self.shared.proxy.password);
-        let started = self.slots[process].start(launch, database, password, &self.guard.databases);
+        let started = self.slots[process].start(launch, self.database.external().name(), &self.shared);
         started.map_err(|error| {
             failure_at(launch.command.line, format!("the command cannot be started: {error}"))
         })
@@ -217,7 +216,8 @@ impl World {
 
     pub fn explain(&self, process: usize, cause: &str) -> String {
         let refusal = self.refusal.as_ref().map(|refusal| format!(" {refusal}")).unwrap_or_default();
-        format!("{}{refusal} {}", cause.trim_end(), self.slots[process].log.last_output())
+        let output = self.slots[process].log.last_output();
+        format!("{}{refusal}{} {output}", cause.trim_end(), self.privilege_advice(&output))
     }
 
     /// What the processes have printed since the last reset.

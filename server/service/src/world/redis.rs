@@ -1,9 +1,11 @@
-//! Keeps the Redis server of `{{redis_url}}` in step with the database, and offers its pops and messages.
+//! Keeps the test's Redis in step with the database, and offers its pops and messages.
 
+use std::path::PathBuf;
 use std::rc::Rc;
 use std::time::Duration;
 
 use script::Failure;
+use tokio::sync::OnceCell;
 use tokio::time::Instant;
 
 use super::router::Mode;
@@ -15,20 +17,46 @@ use crate::transport::redis::Server;
 /// How long a worker gets to pop again after its pop has timed out.
 const POP_TIMEOUT: Duration = Duration::from_secs(3);
 
-/// Starts the server if the file names it.
-pub(super) async fn start(file: &Parts) -> Result<Option<Rc<Server>>, Failure> {
-    if !file.names("redis_url") {
-        return Ok(None);
+/// The test's Redis, which starts when it is first needed.
+pub struct Redis {
+    pub password: String,
+    folder: PathBuf,
+    server: OnceCell<Rc<Server>>,
+}
+
+pub fn is_named(file: &Parts) -> bool {
+    ["redis_url", "redis_host", "redis_port"].into_iter().any(|placeholder| file.names(placeholder))
+}
+
+impl Redis {
+    /// Starts the server at once if the file names it.
+    pub async fn of(file: &Parts) -> Result<Self, Failure> {
+        let password = uuid::Uuid::new_v4().simple().to_string();
+        let redis = Self { password, folder: file.setup.folder.clone(), server: OnceCell::new() };
+        if is_named(file) {
+            let line = file.launches().next().map_or(1, |launch| launch.command.line);
+            redis.start().await.map_err(|cause| failure_at(line, cause))?;
+        }
+        Ok(redis)
     }
-    let port = free_port().map_err(|error| Failure::Engine(format!("Redis cannot listen: {error}.")))?;
-    let line = file.launches().next().map_or(1, |launch| launch.command.line);
-    let server = Server::start(port, &file.setup.folder).await.map_err(|cause| failure_at(line, cause))?;
-    Ok(Some(Rc::new(server)))
+
+    pub fn get(&self) -> Option<&Rc<Server>> {
+        self.server.get()
+    }
+
+    /// The error is a sentence for the user.
+    pub async fn start(&self) -> Result<(), String> {
+        let start = async || {
+            let port = free_port().map_err(|error| format!("the test's Redis cannot listen: {error}."))?;
+            Server::start(port, self.password.clone(), &self.folder).await.map(Rc::new)
+        };
+        self.server.get_or_try_init(start).await.map(drop)
+    }
 }
 
 impl World {
     pub fn redis(&self) -> Option<&Server> {
-        self.shared.redis.as_deref()
+        self.shared.redis.get().map(Rc::as_ref)
     }
 
     /// Does something with the server if there is one, and fails if it has failed, now or before.
@@ -36,7 +64,7 @@ impl World {
         let Some(server) = self.redis() else { return Ok(()) };
         work(server);
         server.failure().map_or(Ok(()), |cause| {
-            Err(failure_at(self.line_of(0), format!("the server of {{{{redis_url}}}} failed: {cause}.")))
+            Err(failure_at(self.line_of(0), format!("the test's Redis failed: {cause}.")))
         })
     }
 

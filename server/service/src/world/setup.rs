@@ -1,10 +1,10 @@
 //! Runs `[setup]`, starts the processes, and saves the state.
 
 use std::collections::HashSet;
-use std::time::Duration;
+use std::time::{Duration, SystemTime};
 
 use broker::Broker;
-use script::text::{clip, clip_to};
+use script::text::{clip, clip_to, one_line};
 use script::{Failure, InvariantResult, InvariantValue};
 use tokio::time::Instant;
 
@@ -12,17 +12,19 @@ use super::router::Mode;
 use super::slot::Connectors;
 use super::{Phase, World};
 use crate::analysis::access::{Analysis, Schema};
-use crate::database::{Database, Loaded, SetupKey};
+use crate::database::{Database, Loaded, SetupKey, Traces};
 use crate::file::template::Variables;
 use crate::file::{Launch, Located, Request, error_at, failure_at};
 use crate::limits::{LINGER, SETUP_TIMEOUT};
 use crate::transport::http::{Jar, Outgoing};
 use crate::transport::redis::Server;
 
-/// Characters of a response in a message.
+/// Characters of a response, or of a line of output, in a message.
 const RESPONSE_CHARACTERS_MAX: usize = 300;
 /// Between two looks at where the setup's command connects.
 const LOOK_PAUSE: Duration = Duration::from_millis(10);
+/// When the user is first told that the command still runs. Each later notice comes after twice the time.
+const SLOW_SETUP: Duration = Duration::from_secs(5);
 /// How long a request of the setup may wait for a job before parked polls are answered.
 const DISMISS_PAUSE: Duration = Duration::from_millis(200);
 
@@ -35,7 +37,6 @@ pub struct Client {
 
 impl World {
     pub async fn set_up(&mut self) -> Result<(), Failure> {
-        self.notes.extend(self.guard.databases.notice());
         self.bring_to_saved_state().await?;
         let bypass = self.database.external().row_security_doubt().await?;
         self.doubts.extend(bypass.map(|cause| error_at(self.line_of(0), cause)));
@@ -141,6 +142,7 @@ impl World {
             }
             Loaded::Miss => {}
         }
+        let command_began = file.setup.command.is_some().then(SystemTime::now);
         if let Some(command) = &file.setup.command {
             self.run_command(command).await?;
         }
@@ -164,7 +166,9 @@ impl World {
         // A command that does not touch the database, such as a build, has its effect elsewhere.
         let is_wanted = self.shares_setup || !file.setup.cache.is_empty();
         if is_wanted && !has_started && !has_other_state && (has_used_proxy || file.setup.command.is_none()) {
-            self.notes.extend(self.cache.store(&key, &mut self.database).await);
+            let ports = self.slots[self.cast.setup_process()].port_numbers();
+            let note = self.cache.store(&key, &mut self.database, &Traces { command_began, ports }).await;
+            self.notes.extend(note);
         }
         Ok(())
     }
@@ -210,7 +214,12 @@ impl World {
             start_timeout: SETUP_TIMEOUT,
         };
         self.spawn_as(process, &launch)?;
+        let mut next_notice = SLOW_SETUP;
         while self.exit_of(process).is_none() && self.slots[process].started.elapsed() < SETUP_TIMEOUT {
+            if self.slots[process].started.elapsed() > next_notice {
+                self.show_slow_setup(next_notice);
+                next_notice *= 2;
+            }
             self.check_connections()?;
             self.pump_until(Instant::now() + LOOK_PAUSE, |world| world.exit_of(process).is_some()).await?;
         }
@@ -224,6 +233,17 @@ impl World {
             None => format!("the setup's command did not end within {} s.", SETUP_TIMEOUT.as_secs()),
         };
         Err(failure_at(command.line, self.explain(process, &cause)))
+    }
+
+    fn show_slow_setup(&self, time: Duration) {
+        let Some(notify) = &self.on_notice else { return };
+        let mut output = self.slots[self.cast.setup_process()].log.text();
+        self.secrets.mask(&mut output);
+        let last = match output.rsplit(['\n', '\r']).find(|line| !line.trim().is_empty()) {
+            Some(line) => format!("Its last line: {}", clip_to(&one_line(line), RESPONSE_CHARACTERS_MAX)),
+            None => "It has printed nothing.".to_owned(),
+        };
+        notify(&format!("The setup's command has run for {} s. {last}", time.as_secs()));
     }
 
     /// Fails if there are no tables, and the setup's command has not used the proxy: it may have migrated another database.

@@ -1,6 +1,7 @@
 //! The place of one process: its ports, its environment and its output.
 
 use std::cell::{Cell, RefCell};
+use std::collections::BTreeMap;
 use std::io;
 use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::ops::Range;
@@ -13,16 +14,18 @@ use tokio::net::TcpStream;
 use tokio::sync::mpsc::Sender;
 use tokio::time::Instant;
 
-use super::brokers::protocols;
+use super::guard::{Guard, Redirector};
+use super::redis::{self, Redis};
+use super::servers::Servers;
 use super::{Cast, aws};
 use crate::file::template::{Variables, fill};
 use crate::file::{Launch, Parts};
-use crate::process::environment::{OtherDatabases, Scratch};
-use crate::process::{Log, Process};
-use crate::transport::brokers::{self, Brokers};
+use crate::process::environment::{Scratch, ServerKind};
+use crate::process::{Log, Members, Policy, Process};
+use crate::transport::brokers::Brokers;
 use crate::transport::outside::{self, CallLog};
-use crate::transport::postgres::{self, Proxy};
-use crate::transport::redis::{self, Role};
+use crate::transport::postgres::Proxy;
+use crate::transport::redis::Role;
 use crate::transport::{ChannelId, Event, Origin, Ports};
 
 /// Below the ports that the kernel gives to outgoing connections, one of which could take ours before the service does.
@@ -50,6 +53,10 @@ impl Connectors {
     pub fn of(database: &ExternalDatabase) -> Self {
         Self { service: database.connector(), setup: database.setup_connector() }
     }
+
+    pub fn for_role(&self, role: Role) -> Connector {
+        if role == Role::Setup { self.setup.clone() } else { self.service.clone() }
+    }
 }
 
 /// What the listeners of all slots share.
@@ -61,23 +68,30 @@ pub struct Shared {
     pub connectors: Rc<RefCell<Connectors>>,
     pub proxy: Rc<Proxy>,
     pub calls: CallLog,
-    pub redis: Option<Rc<redis::Server>>,
-    pub brokers: Option<Rc<Brokers>>,
+    pub redis: Rc<Redis>,
+    pub brokers: Rc<Brokers>,
+    pub guard: Rc<Guard>,
 }
 
-struct Server {
-    placeholder: &'static str,
-    port: u16,
-    /// The value of the placeholder.
-    address: String,
+impl Shared {
+    /// Whether a placeholder or a changed variable gives the processes an address of this server.
+    fn needs_port(&self, kind: ServerKind) -> bool {
+        let is_named = match kind {
+            ServerKind::Postgres => true,
+            ServerKind::Redis => redis::is_named(&self.file),
+            _ => self.file.names(kind.placeholder()),
+        };
+        is_named || self.guard.changes_variables() && self.guard.servers.has(kind)
+    }
 }
 
 pub struct Slot {
     pub ports: Ports,
-    database_port: u16,
     outside_port: u16,
-    /// Redis and the brokers, as far as the file names them.
-    servers: Vec<Server>,
+    /// It has that of PostgreSQL in every test.
+    server_ports: BTreeMap<ServerKind, u16>,
+    /// None if connections are only watched.
+    redirector: Option<Rc<Redirector>>,
     /// Where the process listens.
     pub address: SocketAddr,
     pub process: Option<Process>,
@@ -101,39 +115,30 @@ pub struct Slot {
 
 impl Slot {
     pub async fn listen(process: usize, cast: &Cast, shared: &Shared) -> io::Result<Self> {
-        let is_setup = process == cast.setup_process();
         let ports = Ports::new(process, shared.events.clone(), Rc::clone(&shared.channels));
-        let Shared { file, connectors, proxy, calls, .. } = shared.clone();
-        let database = ports.listen(move |stream, reporter| {
-            let connectors = connectors.borrow();
-            let connector = if is_setup { &connectors.setup } else { &connectors.service };
-            postgres::serve(stream, reporter, connector.clone(), Rc::clone(&proxy))
-        });
+        let Shared { file, calls, .. } = shared.clone();
         let outside = ports.listen(move |stream, reporter| {
             outside::serve(stream, reporter, Arc::clone(&file), Rc::clone(&calls))
         });
         let role = match process < cast.service_processes {
-            _ if is_setup => Role::Setup,
+            _ if process == cast.setup_process() => Role::Setup,
             true => Role::Service,
             false => Role::Worker,
         };
-        let mut servers = Vec::new();
-        if let Some(server) = shared.redis.clone() {
-            let password = server.password.clone();
-            let serve = move |stream, reporter| redis::serve(stream, reporter, Rc::clone(&server), role);
-            let port = ports.listen(serve).await?;
-            let address = format!("redis://default:{password}@{HOST}:{port}");
-            servers.push(Server { placeholder: "redis_url", port, address });
+        let servers = Servers { shared: shared.clone(), process, role };
+        let mut server_ports = BTreeMap::new();
+        for kind in ServerKind::ALL.into_iter().filter(|kind| shared.needs_port(*kind)) {
+            let servers = servers.clone();
+            let serve = move |stream, reporter| servers.clone().serve(kind, stream, reporter, None);
+            server_ports.insert(kind, ports.listen(serve).await?);
         }
-        for (protocol, placeholder) in protocols(&shared.file) {
-            let Some(all) = shared.brokers.clone() else { break };
-            let serve = move |stream, reporter| brokers::serve(stream, reporter, Rc::clone(&all), protocol);
-            let port = ports.listen(serve).await?;
-            servers.push(Server { placeholder, port, address: brokers::address(protocol, HOST, port) });
-        }
-        Ok(Self {
-            servers,
-            database_port: database.await?,
+        let slot = Self {
+            server_ports,
+            redirector: if shared.guard.decides {
+                Some(Redirector::listen(servers, &ports).await?)
+            } else {
+                None
+            },
             outside_port: outside.await?,
             ports,
             address: (Ipv4Addr::LOCALHOST, 0).into(),
@@ -147,7 +152,9 @@ impl Slot {
             left_waiting: Vec::new(),
             is_visible: None,
             idle_timeouts: 0,
-        })
+        };
+        shared.guard.note_start(process, slot.port_numbers(), Members::default());
+        Ok(slot)
     }
 
     pub fn outside(&self) -> String {
@@ -155,9 +162,10 @@ impl Slot {
     }
 
     /// The ports on which we listen for it, and its own.
-    pub fn port_numbers(&self) -> impl Iterator<Item = u16> {
-        let servers = self.servers.iter().map(|server| server.port);
-        [self.database_port, self.outside_port, self.address.port()].into_iter().chain(servers)
+    pub fn port_numbers(&self) -> Vec<u16> {
+        let redirected = self.redirector.iter().map(|redirector| redirector.port());
+        let ports = self.server_ports.values().copied().chain(redirected);
+        ports.chain([self.outside_port, self.address.port()]).collect()
     }
 
     /// Present if its process has ended without our doing.
@@ -165,34 +173,48 @@ impl Slot {
         self.process.as_ref()?.status()
     }
 
-    pub fn start(
-        &mut self,
-        launch: &Launch,
-        database: &str,
-        password: &str,
-        others: &OtherDatabases,
-    ) -> io::Result<()> {
+    /// The placeholders of Redis and the brokers, with their values.
+    fn placeholders(&self, redis_password: &str) -> Variables {
+        let mut variables = Variables::new();
+        for (kind, port) in &self.server_ports {
+            let address = match kind {
+                ServerKind::Postgres => continue,
+                ServerKind::Redis => {
+                    variables.insert("redis_host".into(), HOST.into());
+                    variables.insert("redis_port".into(), port.to_string().into());
+                    format!("redis://default:{redis_password}@{HOST}:{port}")
+                }
+                ServerKind::Amqp => format!("amqp://guest:guest@{HOST}:{port}"),
+                ServerKind::Kafka => format!("{HOST}:{port}"),
+                ServerKind::Sqs => format!("http://{HOST}:{port}"),
+            };
+            variables.insert(kind.placeholder().into(), address.into());
+        }
+        variables
+    }
+
+    pub fn start(&mut self, launch: &Launch, database: &str, shared: &Shared) -> io::Result<()> {
         self.address = (Ipv4Addr::LOCALHOST, free_port()?).into();
-        let url = format!("postgresql://{USER}:{password}@{HOST}:{}/{database}", self.database_port);
+        let (password, port) = (&shared.proxy.password, self.server_ports[&ServerKind::Postgres]);
         let given = [
-            ("database_url", "DATABASE_URL", url),
+            (
+                "database_url",
+                "DATABASE_URL",
+                format!("postgresql://{USER}:{password}@{HOST}:{port}/{database}"),
+            ),
             ("port", "PORT", self.address.port().to_string()),
             ("database_host", "PGHOST", HOST.into()),
-            ("database_port", "PGPORT", self.database_port.to_string()),
+            ("database_port", "PGPORT", port.to_string()),
             ("database_name", "PGDATABASE", database.into()),
             ("database_user", "PGUSER", USER.into()),
             ("database_password", "PGPASSWORD", password.into()),
         ];
-        let mut variables = Variables::from_iter(
-            given.iter().map(|(name, _, value)| ((*name).into(), value.as_str().into())),
-        );
+        let mut variables = self.placeholders(&shared.redis.password);
+        variables.extend(given.iter().map(|(name, _, value)| ((*name).into(), value.as_str().into())));
         variables.insert("outside".into(), self.outside().into());
-        variables.extend(
-            self.servers.iter().map(|server| (server.placeholder.into(), server.address.as_str().into())),
-        );
         let scratch = Scratch {
             host: HOST.into(),
-            port: self.database_port,
+            port,
             name: database.into(),
             user: USER.into(),
             password: password.into(),
@@ -201,17 +223,23 @@ impl Slot {
         let mut env = Vec::from_iter(given.into_iter().map(|(_, name, value)| (name.to_owned(), value)));
         env.push(("PGSSLMODE".into(), "disable".into()));
         env.push(("PYTHONUNBUFFERED".into(), "1".into()));
-        let sqs = self.servers.iter().find(|server| server.placeholder == "sqs_url");
-        env.extend(sqs.into_iter().flat_map(|sqs| aws::variables(&sqs.address)));
+        let sqs = shared.file.names("sqs_url").then(|| fill("{{sqs_url}}", &variables));
+        env.extend(sqs.iter().flat_map(|sqs| aws::variables(sqs)));
         let removed = sqs.map(|_| aws::inherited()).unwrap_or_default();
         env.extend(launch.env.iter().map(|(name, value)| (name.clone(), fill(value, &variables))));
-        env.extend(others.redirect_for(&scratch, &launch.env));
+        env.extend(shared.guard.databases.redirect_for(&scratch, &launch.env));
+        if shared.guard.changes_variables() {
+            env.extend(shared.guard.servers.redirect_for(&self.server_ports, &launch.env));
+        }
 
         let reporter = self.ports.reporter();
         let on_exit = async move { reporter.send(Event::Woken).await };
         let command = fill(&launch.command.text, &variables);
-        self.process =
-            Some(Process::start(&command, &launch.folder, &env, &removed, self.log.clone(), on_exit)?);
+        let policy = self.redirector.clone().map(|redirector| redirector as Rc<dyn Policy>);
+        let process =
+            Process::start(&command, &launch.folder, &env, &removed, policy, self.log.clone(), on_exit)?;
+        shared.guard.note_start(self.ports.origin().process, self.port_numbers(), process.members());
+        self.process = Some(process);
         self.started = Instant::now();
         Ok(())
     }

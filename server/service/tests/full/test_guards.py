@@ -3,7 +3,7 @@
 import shlex
 
 import psycopg
-from harness import HOLDS, wait_until
+from harness import BAD_FILE, HOLDS, wait_until
 from scripted import (
     ADD,
     COUNTER,
@@ -30,19 +30,23 @@ class Bypass(NeighbourCase):
         self.assertIn("SHOP_DB", " ".join(self.assert_holds(file)["notes"]))
         self.assert_untouched(self.neighbour)
 
-    def test_setup_that_connects_to_a_server_of_the_dotenv_file_is_stopped(self) -> None:
+    def test_unguarded_setup_that_connects_to_a_server_of_the_dotenv_file_is_stopped(self) -> None:
         other = self.create_neighbour(self.start_postgres())
         (self.folder / ".env").write_text(f"DIRECT_URL={other}\n")
         connect = "conn = psycopg.connect(open('.env').read().strip().removeprefix('DIRECT_URL='), autocommit=True)"
         command = with_psycopg(f"{connect}; time.sleep(30); conn.execute('drop table counter')")
         file = scripted(two(ADD), setup={"command": command})
-        self.assert_refused(file, "DIRECT_URL in .env", "[Aa]nother database may have changed")
+        message = self.expect(BAD_FILE, file, "--no-guard").stderr
+        self.assertRegex(message, "DIRECT_URL in .env.*Another database may have changed")
         self.assert_untouched(other)
 
-    def test_service_that_connects_to_the_engine_itself_is_stopped(self) -> None:
+    def test_service_that_connects_to_the_engine_itself_is_led_back_or_stopped(self) -> None:
         (self.folder / "address").write_text(self.neighbour)
         bypassing = {"command": f"DATABASE_URL=$(cat address) {SERVICE}"}
-        self.assert_refused(scripted(two(READ), service=bypassing), "not through the proxy")
+        self.assert_holds(scripted(two(ADD), service=bypassing))
+        self.assert_untouched(self.neighbour)
+        ended = self.expect(BAD_FILE, scripted(two(READ), service=bypassing), "--no-guard")
+        self.assertIn("not through the proxy", ended.stderr)
 
     def test_setup_that_never_uses_the_proxy_may_have_changed_another_database(self) -> None:
         file = scripted(two(ADD), setup={"command": "echo migrated elsewhere"})

@@ -103,13 +103,15 @@ class Librdkafka(Kafka.Consumer):
     def test_transactions_are_undecided(self) -> None:
         self.assert_undecided(self.forwarded(PRODUCER="transactional"), "(?i)transaction")
 
-    def test_sasl_is_named(self) -> None:
+    def test_any_plain_login_is_right_and_scram_is_named(self) -> None:
         settings = {
             "security.protocol": "sasl_plaintext",
             "sasl.mechanism": "PLAIN",
             "sasl.username": "billing",
             "sasl.password": "dummy",
         }
+        self.assert_holds(self.credits(copies=2, SETTINGS=json.dumps(settings)))
+        settings["sasl.mechanism"] = "SCRAM-SHA-256"
         self.assert_named(self.credits(copies=2, SETTINGS=json.dumps(settings)), "SASL")
 
     def test_tls_is_named(self) -> None:

@@ -1,6 +1,7 @@
 """Saved runs, the setup's cache, and the rarer uses of the test file's keys."""
 
 import json
+import shlex
 import subprocess
 from pathlib import Path
 
@@ -88,6 +89,20 @@ class Cache(ScriptedCase):
         self.assert_holds(self.file)
         self.assert_broken(self.file | {"session": RACE["session"]})
         self.assertEqual(self.migrations(), 1)
+
+    def test_setup_that_builds_is_not_cached_even_when_its_build_is_up_to_date(self) -> None:
+        self.file["setup"]["command"] = f"cmp -s source built || cp source built; {MIGRATE}"
+        for source, cause in [("one", "wrote built in the project"), ("one", "has written files"), ("two", "wrote")]:
+            (self.folder / "source").write_text(source)
+            self.assertRegex(" ".join(self.assert_holds(self.file)["notes"]), f"not cached: its command {cause}")
+            self.assertEqual((self.folder / "built").read_text(), source)
+
+    def test_setup_that_stores_the_address_of_outside_is_not_cached(self) -> None:
+        sql = "create table hook as select '{{outside}}'"
+        store = f"import psycopg; psycopg.connect(autocommit=True).execute({sql!r})"
+        self.file["setup"]["command"] = f"{MIGRATE}; python3 -c {shlex.quote(store)}"
+        self.assertRegex(" ".join(self.assert_holds(self.file)["notes"]), "not cached: it stores an address")
+        self.assertEqual(list(self.caches.rglob("*.dump")), [])
 
     def test_damaged_cache_is_reported_and_not_used(self) -> None:
         self.assert_holds(self.file)

@@ -36,6 +36,10 @@ pub(in crate::cli) struct TestArguments {
     /// Also make runs that are equivalent to one that was made.
     #[arg(long)]
     pub no_reduce: bool,
+    /// Only watch where the processes connect, and do not lead them to the test's own servers. A command that needs sudo
+    /// works only this way.
+    #[arg(long)]
+    pub no_guard: bool,
     /// Show every step of the counterexample, its tables and the output of its processes.
     #[arg(long, short)]
     pub verbose: bool,

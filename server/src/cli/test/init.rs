@@ -1,8 +1,10 @@
 //! `interleave test --init`: writes a commented test file to start from.
 
 mod brokers;
+mod variables;
 mod worker;
 
+use std::collections::BTreeMap;
 use std::fs::{self, File};
 use std::io::{ErrorKind, Write};
 use std::path::Path;
@@ -18,9 +20,10 @@ use crate::cli::{is_stdin, sanitize, say, shown};
 
 const TEMPLATE: &str = include_str!("init/template.toml");
 const COPIES: &str = "\n# copies = 2";
+const EXAMPLE_ENV: &str = "# env.DB_URL = \"{{database_url}}\"";
 const MIGRATION_WARNING: &str = "\
-# This migration is a guess, so it is commented out. Enable it once you know that it takes its database from the
-# environment: one that has the address in a file of its own would change the database that you develop with.";
+# This migration is a guess, so it is commented out. If the test says that connections are only watched, check it
+# first: one that has the address in a file of its own would then change the database that you develop with.";
 
 /// Never overwrites a file. `-` is stdout.
 pub(super) fn init(path: &Path) -> Result<Exit, Failure> {
@@ -72,10 +75,16 @@ fn text(name: &str, project: Option<&Project>) -> String {
         None => "# command = \"./create-my-tables\"".to_owned(),
     };
     let text = TEMPLATE.replace("START_COMMAND", &start).replace("MIGRATE_LINE", &migrate);
-    text.replace("FILE_NAME", &sanitize(&one_line(name))).replace("WORKER_LINES", &worker_lines(project))
+    let variables = project.map(|project| variables::of(&project.folder)).unwrap_or_default();
+    let lines = Vec::from_iter(variables.iter().map(|(name, value)| format!("env.{name} = \"{value}\"")));
+    let text =
+        text.replace("ENV_LINES", &if lines.is_empty() { EXAMPLE_ENV.into() } else { lines.join("\n") });
+    text.replace("FILE_NAME", &sanitize(&one_line(name)))
+        .replace("WORKER_LINES", &worker_lines(project, &variables))
 }
 
-fn worker_lines(project: Option<&Project>) -> String {
+/// `variables` are those that the project is known to read.
+fn worker_lines(project: Option<&Project>, variables: &BTreeMap<String, &str>) -> String {
     let Some((project, worker)) = project.and_then(|project| Some((project, Worker::of(&project.folder)?)))
     else {
         return format!("# [[worker]]\n# command = \"./start-my-worker\"{COPIES}");
@@ -86,11 +95,15 @@ fn worker_lines(project: Option<&Project>) -> String {
         format!("# This one is a guess from {}.\n# [[worker]]\n# command = {command}", worker.evidence);
     let redis = worker.redis_variable.map(|variable| (variable, "redis_url"));
     let servers = redis.into_iter().chain(worker.broker.map(|broker| (broker.variable, broker.placeholder)));
-    let env = Vec::from_iter(
-        servers.map(|(variable, placeholder)| format!("{variable} = \"{{{{{placeholder}}}}}\"")),
-    );
-    if !env.is_empty() {
-        lines += &format!("\n# env = {{ {} }} # give it to [service] too", env.join(", "));
+    for (name, value) in variables {
+        lines += &format!("\n# env.{name} = \"{value}\"");
+    }
+    for (name, placeholder) in servers {
+        let server = placeholder.trim_end_matches("url");
+        if !variables.contains_key(name) && !variables.values().any(|value| value.contains(server)) {
+            lines +=
+                &format!("\n# env.{name} = \"{{{{{placeholder}}}}}\" # a guess; give it to [service] too");
+        }
     }
     lines += COPIES;
     if let Some(broker) = worker.broker {
@@ -107,6 +120,8 @@ mod tests {
     use service::TestFile;
 
     use super::*;
+
+    type Files<'a> = &'a [(&'a str, &'a str)];
 
     /// The text as it is, and with every commented key enabled, must be a test file. Returns the second.
     fn parsed_with_its_comments(plain: &str) -> String {
@@ -151,8 +166,49 @@ mod tests {
     }
 
     #[test]
+    fn the_service_gets_the_variables_that_the_project_reads() {
+        let spring =
+            "<groupId>org.springframework.boot</groupId><artifactId>spring-boot-starter-amqp</artifactId>";
+        let cases: [(Files, &[&str]); 5] = [
+            (
+                &[("pom.xml", spring)],
+                &[
+                    "SPRING_DATASOURCE_PASSWORD",
+                    "SPRING_DATASOURCE_URL",
+                    "SPRING_DATASOURCE_USERNAME",
+                    "SPRING_RABBITMQ_ADDRESSES",
+                ],
+            ),
+            (
+                &[
+                    ("package.json", r#"{"dependencies": {"amqplib": "1"}}"#),
+                    ("a.ts", "connect(process.env.RABBIT_URL)"),
+                ],
+                &["RABBIT_URL"],
+            ),
+            (
+                &[("go.mod", ""), (".env.example", "\u{feff}REDIS_URL=\r\n# DB_HOST=a\r\nMONGO_DB_URL=b")],
+                &["REDIS_URL"],
+            ),
+            (
+                &[("manage.py", "os.getenv('REDIS_HOST'), os.getenv('REDIS_PORT')")],
+                &["REDIS_HOST", "REDIS_PORT"],
+            ),
+            (&[("package.json", "{}"), ("node_modules/a.js", "process.env.REDIS_URL")], &[]),
+        ];
+        for (files, expected) in cases {
+            let folder = tempfile::tempdir().unwrap();
+            fs::create_dir(folder.path().join("node_modules")).unwrap();
+            files.iter().for_each(|(name, text)| fs::write(folder.path().join(name), text).unwrap());
+            let plain = text("a.toml", Project::of(&folder.path().join("a.toml")).as_ref());
+            let names = plain.lines().filter_map(|line| line.strip_prefix("env.")?.split(' ').next());
+            assert_eq!(Vec::from_iter(names), expected);
+            assert!(!parsed_with_its_comments(&plain).contains("AMQP_URL"), "{plain}");
+        }
+    }
+
+    #[test]
     fn a_job_queue_or_a_worker_script_gets_a_commented_worker() {
-        type Files = &'static [(&'static str, &'static str)];
         let cases: [(Files, &str, bool); 8] = [
             (
                 &[("package.json", r#"{"dependencies": {"graphile-worker": "1"}}"#)],

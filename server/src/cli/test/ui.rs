@@ -45,6 +45,7 @@ pub(super) async fn serve(mut arguments: TestArguments) -> Result<Exit, Failure>
         .map_err(|error| Failure::machine(format!("The listening socket failed: {error}.")))?;
     let server = temporary::provide(&mut arguments.engines).await?;
     let mut target = Target::new(&arguments)?;
+    warn(&target.options.guard_notice());
     // An edit may change what a setup does.
     target.options.setups = None;
     let stop = target.options.cancel.clone();

@@ -15,6 +15,7 @@ use crate::limits::{CACHE_FOLDER_BYTES_MAX, DUMP_BYTES_MAX};
 
 const FORMAT: &str = "interleave setup cache 1";
 const EXTENSION: &str = ".dump";
+const MARK_EXTENSION: &str = "builds";
 const HEADER_BYTES_MAX: usize = 1024;
 const WRITABLE_BY_OTHERS: u32 = 0o022;
 
@@ -56,6 +57,17 @@ impl Folder {
             self.evict()
         };
         write().map_err(|error| format!("{} cannot be written: {error}", self.path.display()))
+    }
+
+    /// Leaves an empty file, which says that a setup must not be cached.
+    pub fn mark(&self, name: &str) -> Result<(), String> {
+        let folder = DirBuilder::new().recursive(true).mode(0o700).create(&self.path);
+        let marked = folder.and_then(|()| fs::write(self.path.join(name).with_extension(MARK_EXTENSION), ""));
+        marked.map_err(|error| format!("{} cannot be written: {error}", self.path.display()))
+    }
+
+    pub fn mark_of(&self, name: &str) -> Option<PathBuf> {
+        Some(self.path.join(name).with_extension(MARK_EXTENSION)).filter(|path| path.exists())
     }
 
     pub fn remove(&self, name: &str) {

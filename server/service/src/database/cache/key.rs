@@ -12,6 +12,8 @@ use crate::limits::CACHE_KEY_FILES_MAX;
 
 /// Python writes it while it runs the migrations.
 const GENERATED_FOLDER: &str = "__pycache__";
+/// It changes when a setup that was cached no longer may be.
+const RULES_VERSION: &str = "2";
 const READ_BYTES_MAX: usize = 64 * 1024;
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -59,8 +61,17 @@ impl SetupKey {
 
     /// The name of its entry for this server.
     pub(super) fn entry_name(&self, server: &str) -> String {
-        let texts = [env!("CARGO_PKG_VERSION"), server, &self.texts_hash, &self.files_hash];
+        let texts = [env!("CARGO_PKG_VERSION"), RULES_VERSION, server, &self.texts_hash, &self.files_hash];
         hash(texts.map(str::as_bytes).into_iter().chain([self.folder.as_os_str().as_encoded_bytes()]))
+    }
+
+    /// A name that does not change with the files or the server.
+    pub(super) fn setup_name(&self) -> String {
+        hash([self.texts_hash.as_bytes(), self.folder.as_os_str().as_encoded_bytes()])
+    }
+
+    pub(super) fn folder(&self) -> &Path {
+        &self.folder
     }
 
     pub(super) fn check_unchanged(&self) -> Result<(), String> {

@@ -44,7 +44,7 @@ fn key(project: &Path, pattern: &str) -> Result<SetupKey, String> {
 async fn store(cache: &SetupCache, key: &SetupKey, database: &mut Database, sql: &str) -> Option<String> {
     set_up(database, sql).await;
     database.before_setup.as_mut().unwrap().time -= CACHED_SETUP_MIN;
-    cache.store(key, database).await
+    cache.store(key, database, &super::Traces::default()).await
 }
 
 #[test]

@@ -48,7 +48,7 @@ impl Desk {
     ) -> Self {
         let roles = Vec::from_iter((0..world.cast.actors.len()).map(|actor| role_of(world, actor)));
         let topics = world.file.topics.iter().map(|topic| (topic.name.clone(), topic.partitions));
-        let topics = world.file.names("kafka_brokers").then(|| BTreeMap::from_iter(topics));
+        let topics = world.has_kafka().then(|| BTreeMap::from_iter(topics));
         let map = FlowMap::new(roles.clone(), topics);
         Self {
             purpose,

@@ -124,10 +124,27 @@ fn project_folders(start: &Path) -> Vec<&Path> {
     all[..count.max(1)].to_vec()
 }
 
+/// The nearest folder that has a project's manifest, or else the folder itself.
+pub fn project_of(folder: &Path) -> &Path {
+    project_folders(folder).into_iter().find(|folder| is_project(folder)).unwrap_or(folder)
+}
+
 /// A project may lie in a folder such as `/app`.
 fn is_project(folder: &Path) -> bool {
-    let manifests =
-        ["package.json", "pyproject.toml", "requirements.txt", "manage.py", "Gemfile", "go.mod", "pom.xml"];
+    let manifests = [
+        "package.json",
+        "pyproject.toml",
+        "requirements.txt",
+        "manage.py",
+        "Gemfile",
+        "go.mod",
+        "pom.xml",
+        "build.gradle",
+        "build.gradle.kts",
+        "Cargo.toml",
+        "composer.json",
+        "mix.exs",
+    ];
     manifests.iter().any(|manifest| folder.join(manifest).is_file())
 }
 

@@ -1,4 +1,4 @@
-//! Tells whether a connection goes to a given PostgreSQL server.
+//! Tells whether a connection goes to a given server.
 
 use std::cell::OnceCell;
 use std::net::{IpAddr, ToSocketAddrs};
@@ -13,11 +13,13 @@ const RESOLVE_TIMEOUT: Duration = Duration::from_millis(500);
 /// Where clients look for a socket if no host is given.
 const SOCKET_FOLDERS: [&str; 4] = ["/var/run/postgresql", "/run/postgresql", "/tmp", "/private/tmp"];
 
+#[derive(PartialEq, Eq)]
 pub struct Server {
     host: Host,
     port: u16,
 }
 
+#[derive(PartialEq, Eq)]
 enum Host {
     /// This machine, by loopback or by a default socket.
     Local,

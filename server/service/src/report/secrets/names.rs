@@ -51,6 +51,7 @@ const FORM_WORDS: [&str; 15] = [
 ];
 /// Such a token is what a report is about.
 const PUBLIC_WORDS: [&str; 6] = ["idempotency", "idempotence", "fencing", "page", "public", "publishable"];
+const SETTING_WORDS: [&str; 8] = ["name", "key", "setting", "option", "parameter", "property", "path", "id"];
 const SUSPECT_PARTS: [&str; 10] =
     ["secret", "token", "key", "pass", "auth", "cookie", "credential", "signature", "session", "private"];
 
@@ -112,6 +113,22 @@ pub fn is_secret(name: &str, value: &str) -> bool {
         Some(Kind::Token) => !is_constant && !is_number_or_time,
         None => false,
     }
+}
+
+/// The same for a name that is itself a value, as in a table of settings. A sentence is no name.
+pub fn is_secret_setting(name: &str, value: &str) -> bool {
+    name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"_-.:/".contains(&byte))
+        && is_secret(name, value)
+}
+
+/// Whether a column may hold the names in a table of settings.
+pub fn holds_names(column: &str) -> bool {
+    words(column).last().is_some_and(|word| SETTING_WORDS.contains(&word.as_str()))
+}
+
+/// Whether it may hold their values.
+pub fn holds_values(column: &str) -> bool {
+    words(column).iter().any(|word| ["value", "val"].contains(&word.as_str()))
 }
 
 /// In the environment, every `…_KEY` is one.

@@ -6,7 +6,7 @@ use std::sync::LazyLock;
 use regex::Regex;
 
 use super::names::{self, Kind};
-use super::{ELLIPSIS, MASK};
+use super::{ELLIPSIS, MASK, literals};
 
 /// The longest name before a value that is looked at.
 const NAME_BYTES_MAX: usize = 64;
@@ -15,7 +15,7 @@ const WORD_BYTES_MAX: usize = 14;
 
 /// Each expression with texts of which a match contains one, since those are much quicker to look for. Its group is the
 /// secret, if it has one.
-const PATTERNS: [(&[&str], &str); 9] = [
+const PATTERNS: [(&[&str], &str); 10] = [
     // Password hashes in the form of crypt(3).
     (
         &["$2", "$a", "$s", "$p", "$b", "$1$", "$5$", "$6$", "$7$", "$y$", "$P$"],
@@ -38,6 +38,11 @@ const PATTERNS: [(&[&str], &str); 9] = [
     (&["k_live_", "k_test_", "whsec_"], r"\b(?:[sr]k_(?:live|test)|whsec)_[0-9A-Za-z+/=]{4,}"),
     (&["PRIVATE KEY-"], r"-----BEGIN [A-Z ]*PRIVATE KEY-----([^-…]+)"),
     (&["PASSWORD '", "password '"], r"\b(?:PASSWORD|password) '((?:[^']|'')+)"),
+    // Whoever has such a URL can post to it.
+    (
+        &["hooks.slack.com/", "/api/webhooks/", "webhook.office.com/"],
+        r"(?:hooks\.slack\.com/[a-z]+|discord(?:app)?\.com/api/webhooks|webhook\.office\.com/[a-z0-9]+)/([0-9A-Za-z/@_-]+)",
+    ),
     // The user is the secret in a DSN of Sentry, and in a Git URL with a token.
     (&["://"], r"://([0-9A-Za-z_.~%-]{16,})[@…]|https?://([0-9A-Za-z_.~%-]+)@"),
 ];
@@ -63,6 +68,7 @@ pub fn find(text: &str) -> Vec<Range<usize>> {
     found.extend(after("Bearer ").chain(after("bearer ")).filter_map(|start| bearer_token(text, start)));
     found.extend(after("; name=\"").filter_map(|start| multipart_field(text, start)));
     found.extend(text.match_indices([':', '=']).filter_map(|(at, _)| named_value(text, at)));
+    found.extend(literals::find(text));
     for span in &mut found {
         span.end = span.start + text[span.clone()].trim_end_matches(ELLIPSIS).len();
     }
@@ -151,7 +157,7 @@ fn named_value(text: &str, separator: usize) -> Option<Range<usize>> {
 }
 
 /// To the closing quote, which a backslash or a second quote escapes.
-fn quoted(text: &str, start: usize, quote: char) -> Range<usize> {
+pub fn quoted(text: &str, start: usize, quote: char) -> Range<usize> {
     let mut letters = text[start..].char_indices().peekable();
     while let Some((at, letter)) = letters.next() {
         let is_doubled = letter == '\'' && letters.peek().is_some_and(|(_, next)| *next == '\'');

@@ -7,6 +7,18 @@ use crate::file::template::{self, Variables};
 use crate::file::{Body, Content, Parts, Request};
 use crate::process::environment::dotenv::{self, Origin, Setting};
 
+/// A part of a URL of this length may be random.
+const TOKEN_BYTES_MIN: usize = 16;
+
+/// The parts of a web address that look random. In that of a webhook, they are all that a sender needs.
+fn tokens_in_url(value: &str) -> impl Iterator<Item = &str> {
+    let rest = value.strip_prefix("https://").or_else(|| value.strip_prefix("http://")).unwrap_or_default();
+    rest.split(['/', '?', '&', '=', '#']).skip(1).filter(|part| {
+        let has = |is_of_class: fn(&u8) -> bool| part.as_bytes().iter().any(is_of_class);
+        part.len() >= TOKEN_BYTES_MIN && (has(u8::is_ascii_digit) || has(u8::is_ascii_uppercase))
+    })
+}
+
 impl Secrets {
     /// Those of the file, and those that its commands get from our environment or may read from `.env*` files.
     pub fn of(file: &Parts) -> Self {
@@ -43,6 +55,7 @@ impl Secrets {
                 self.add_literal(value);
             }
             self.add_shapes(value);
+            tokens_in_url(value).for_each(|token| self.add_literal(token));
         }
     }
 

@@ -53,6 +53,34 @@ fn the_secrets_of_a_file_and_its_project_are_masked_wherever_they_appear() {
 }
 
 #[test]
+fn literals_are_masked_by_their_place() {
+    for (text, shown) in [
+        ("values ('smtp_password', 'made-up-1')", "values ('smtp_password', '***')"),
+        ("set password = md5('salt-1' || 'made''up')", "set password = md5('***' || '***')"),
+        (
+            "select crypt('made-up', gen_salt('bf')), 'readable'",
+            "select crypt('***', gen_salt('bf')), 'readable'",
+        ),
+        ("https://hooks.slack.com/services/T1/B2/abc ok", "https://hooks.slack.com/services/*** ok"),
+    ] {
+        assert_eq!(masked(&Secrets::default(), text), shown);
+    }
+    for readable in
+        ["select md5('order-1')", "where name in ('password', 'last_name')", "values ('password', 'active')"]
+    {
+        assert_eq!(masked(&Secrets::default(), readable), readable);
+    }
+}
+
+#[test]
+fn the_value_of_a_secret_setting_is_learned() {
+    let mut secrets = Secrets::default();
+    let rows = [row(&["smtp_password", "hunter2"]), row(&["theme", "readable"])];
+    secrets.learn_rows(&["name".into(), "value".into()], &rows);
+    assert_eq!(masked(&secrets, "hunter2 readable"), "***1 readable");
+}
+
+#[test]
 fn unknown_secrets_are_masked_by_their_shape() {
     for (before, secret, after) in [
         ("('", "$2b$12$R9h/cIPz0gi.URNNX3kh2O", "', 1)"),

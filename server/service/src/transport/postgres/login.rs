@@ -32,7 +32,8 @@ pub enum Startup {
     Login(Parameters),
 }
 
-pub async fn log_in(client: &mut TcpStream, password: &str) -> Result<Startup, Refusal> {
+/// Without a `password`, none is asked for.
+pub async fn log_in(client: &mut TcpStream, password: Option<&str>) -> Result<Startup, Refusal> {
     let mut refusal = None;
     for _ in 0..STARTUP_PACKETS_MAX {
         let packet = read_packet(client).await.map_err(|_| refusal.take())?;
@@ -63,7 +64,7 @@ async fn authenticate(
     client: &mut TcpStream,
     version: u32,
     mut parameters: Parameters,
-    password: &str,
+    password: Option<&str>,
 ) -> Result<Parameters, Refusal> {
     let is_off = |value: &str| ["false", "off", "no", "0"].contains(&value);
     if parameters.iter().any(|(name, value)| name == "replication" && !is_off(value)) {
@@ -76,6 +77,7 @@ async fn authenticate(
             ServerMessage::NegotiateProtocolVersion.frame(&[VERSION_3.to_be_bytes(), [0; 4]].concat());
         client.write_all(offer.bytes()).await.map_err(|_| None)?;
     }
+    let Some(password) = password else { return Ok(parameters) };
     let question = ServerMessage::Authentication.frame(&CLEARTEXT_PASSWORD.to_be_bytes());
     client.write_all(question.bytes()).await.map_err(|_| None)?;
     let given = async { client.read_u8().await.and(read_packet(client).await) }.await.unwrap_or_default();

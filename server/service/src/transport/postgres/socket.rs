@@ -1,6 +1,7 @@
 //! Opens one proxied connection, and moves its frames between the two sockets and its channel.
 
 use std::cell::RefCell;
+use std::net::SocketAddr;
 use std::rc::{Rc, Weak};
 use std::time::Duration;
 
@@ -21,17 +22,28 @@ use crate::transport::{ChannelId, Event, Reporter};
 const LOGIN_TIMEOUT: Duration = Duration::from_secs(40);
 const LOGGED_IN: [u8; 4] = [0; 4];
 
-/// Serves one connection until it closes.
-pub async fn serve(mut client: TcpStream, reporter: Reporter, connector: Connector, proxy: Rc<Proxy>) {
+/// Serves one connection until it closes. One that had `asked` for another address is known to come from a process of
+/// the test, and needs no password.
+pub async fn serve(
+    mut client: TcpStream,
+    reporter: Reporter,
+    connector: Connector,
+    proxy: Rc<Proxy>,
+    asked: Option<SocketAddr>,
+) {
     reporter.send(Event::Connecting).await;
-    match open(&mut client, &reporter, &connector, &proxy).await {
+    let password = asked.is_none().then_some(proxy.password.as_str());
+    match open(&mut client, &reporter, &connector, &proxy, password).await {
         Ok((server, parameters)) => {
             let pid = server.pid;
             relay(client, server, parameters, Context { reporter, connector, proxy: Rc::clone(&proxy) })
                 .await;
             proxy.secrets.borrow_mut().remove(&pid);
         }
-        Err(refusal) => reporter.send(Event::Connected { refusal }).await,
+        Err(refusal) => {
+            let place = asked.map(|address| format!(" It had asked for {address}.")).unwrap_or_default();
+            reporter.send(Event::Connected { refusal: refusal.map(|cause| cause + &place) }).await;
+        }
     }
 }
 
@@ -40,8 +52,9 @@ async fn open(
     reporter: &Reporter,
     connector: &Connector,
     proxy: &Proxy,
+    password: Option<&str>,
 ) -> Result<(Upstream, Parameters), Refusal> {
-    let startup = tokio::time::timeout(LOGIN_TIMEOUT, log_in(client, &proxy.password)).await;
+    let startup = tokio::time::timeout(LOGIN_TIMEOUT, log_in(client, password)).await;
     let parameters = match startup.unwrap_or(Err(None))? {
         Startup::Login(parameters) => parameters,
         Startup::Cancel { pid, secret } => {

@@ -58,6 +58,8 @@ pub struct Connection {
     number: u64,
     database: u32,
     is_logged_in: bool,
+    /// Whether the client needs no password. Finding out takes milliseconds.
+    is_trusted: Box<dyn Fn() -> bool>,
     has_departed: bool,
     /// Present from MULTI on.
     queued: Option<Vec<Request>>,
@@ -82,6 +84,7 @@ impl Connection {
         role: Role,
         server: &Rc<Server>,
         to_client: Sender<Bytes>,
+        is_trusted: Box<dyn Fn() -> bool>,
     ) -> Option<Self> {
         Some(Self {
             id,
@@ -95,6 +98,7 @@ impl Connection {
             number: 0,
             database: 0,
             is_logged_in: false,
+            is_trusted,
             has_departed: false,
             queued: None,
             watched: Vec::new(),
@@ -202,14 +206,15 @@ impl Connection {
         }
     }
 
-    fn admit(&mut self, words: Words) -> io::Result<()> {
+    fn admit(&mut self, mut words: Words) -> io::Result<()> {
         let name = name_of(&words);
         if name == "QUIT" {
             self.state = State::Closed;
             return self.reply(Value::ok().encode());
-        } else if !self.is_logged_in {
-            return self.log_in(&name, words);
+        } else if !self.is_logged_in && !self.log_in(&words)? {
+            return self.reply("-NOAUTH Authentication required.\r\n".into());
         }
+        self.replace_login(&name, &mut words);
         let mut request = Request::read(words, self.database, self.id, &self.server)?;
         // We run BullMQ's sweep ourselves when a lock expires, and at other times it finds nothing.
         let is_noise = libraries::is_noise(&request) || self.server.knows_sweep(&request);
@@ -244,17 +249,21 @@ impl Connection {
         }
     }
 
-    /// Nothing but the password reaches the server from a client that has not given it.
-    fn log_in(&mut self, name: &str, words: Words) -> io::Result<()> {
-        if !matches!(name, "AUTH" | "HELLO") {
-            return self.reply("-NOAUTH Authentication required.\r\n".into());
+    /// Tells whether the client may go on: its command has the password, or it needs none.
+    fn log_in(&mut self, command: &[Bytes]) -> io::Result<bool> {
+        if command.iter().any(|word| *word == self.server.password) || (self.is_trusted)() {
+            self.link.require(words(&["AUTH", &self.server.password]))?;
+            self.is_logged_in = true;
         }
-        let Ok(reply) = self.link.call(words) else {
-            self.state = State::Closed;
-            return Ok(());
-        };
-        self.is_logged_in = !reply.is_error();
-        self.reply(reply.encode())
+        Ok(self.is_logged_in)
+    }
+
+    /// The client may give the login of another server.
+    fn replace_login(&self, name: &str, command: &mut Words) {
+        let is_auth = |word: &Bytes| word.eq_ignore_ascii_case(b"AUTH");
+        if let ("AUTH" | "HELLO", Some(at)) = (name, command.iter().position(is_auth)) {
+            command.splice(at + 1..command.len().min(at + 3), words(&["default", &self.server.password]));
+        }
     }
 
     fn note_doubts(&self, request: &Request) {
@@ -360,6 +369,7 @@ impl Connection {
         } else {
             let (reply, changes) = self.call(request)?;
             command.changes = changes;
+            command.values.extend(request.values_in(&reply));
             vec![reply]
         };
         if command.name == "WATCH" {

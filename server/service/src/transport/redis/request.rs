@@ -6,8 +6,8 @@ use std::time::Duration;
 use bytes::Bytes;
 use script::text::{clip_to, one_line};
 
-use super::Server;
-use super::wire::{Words, number, shown};
+use super::wire::{Value, Words, number, shown};
+use super::{Server, values};
 use crate::limits::TEXT_CHARACTERS_MAX;
 use crate::step::commands::{Command, Key, Reach};
 use crate::step::hash;
@@ -44,6 +44,8 @@ pub struct Request {
     pub shape: u64,
     /// It may look at how long its keys live.
     pub reads_lifetimes: bool,
+    /// For an EXEC: the commands since MULTI.
+    queued: Vec<Words>,
 }
 
 fn capitals(word: Option<&Bytes>) -> String {
@@ -111,6 +113,7 @@ impl Request {
             reach: if names_all_keys { Reach::NamedKeys } else { Reach::Everything },
             keys,
             may_write: !has_flag("readonly") && name != "WATCH",
+            values: values::in_command(&words),
             reply: None,
             changes: Vec::new(),
             name,
@@ -118,7 +121,8 @@ impl Request {
         let has_condition = command.name.contains("EXPIRE") && words.len() > 3;
         let reads_lifetimes =
             has_condition || matches!(command.name.as_str(), "TTL" | "PTTL" | "EXPIRETIME" | "PEXPIRETIME");
-        let mut request = Self { shape: hash(&command.name), words, class, command, reads_lifetimes };
+        let mut request =
+            Self { shape: hash(&command.name), words, class, command, reads_lifetimes, queued: Vec::new() };
         request.read_script(server)?;
         Ok(request)
     }
@@ -152,18 +156,26 @@ impl Request {
 
     /// Makes an EXEC stand for what MULTI has queued, and for the keys that were watched.
     pub fn absorb(&mut self, queued: &[Self], watched: Vec<Key>) {
+        self.queued = queued.iter().map(|request| request.words.clone()).collect();
         let queued = Vec::from_iter(queued.iter().filter(|request| request.class != Class::Passes));
         let commands = || queued.iter().map(|request| &request.command);
         let texts = commands().map(|command| command.text.as_str());
         let text = Vec::from_iter(["MULTI"].into_iter().chain(texts).chain(["EXEC"])).join("; ");
         self.command.text = clip_to(&text, TEXT_CHARACTERS_MAX);
         self.command.keys = commands().flat_map(|command| command.keys.clone()).chain(watched).collect();
+        self.command.values = commands().flat_map(|command| command.values.clone()).collect();
         self.command.may_write = commands().any(|command| command.may_write);
         if commands().all(|command| command.reach == Reach::NamedKeys) {
             self.command.reach = Reach::NamedKeys;
         }
         self.reads_lifetimes = queued.iter().any(|request| request.reads_lifetimes);
         self.shape = hash(Vec::from_iter(queued.iter().map(|request| request.shape)));
+    }
+
+    /// The values in its reply, each with its key or field.
+    pub fn values_in(&self, reply: &Value) -> Vec<(Bytes, Bytes)> {
+        let commands = self.queued.iter().zip(reply.items()).chain([(&self.words, reply)]);
+        commands.flat_map(|(words, reply)| values::in_reply(words, reply)).collect()
     }
 
     /// A hash of the shape, and of the parts of its keys that are no ids.

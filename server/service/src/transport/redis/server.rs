@@ -55,8 +55,7 @@ pub struct Server {
 
 impl Server {
     /// The error is a sentence for the user.
-    pub async fn start(port: u16, folder: &Path) -> Result<Self, String> {
-        let password = uuid::Uuid::new_v4().simple().to_string();
+    pub async fn start(port: u16, password: String, folder: &Path) -> Result<Self, String> {
         // It would load a file of the usual name that it finds in the folder.
         let settings = format!(
             "bind 127.0.0.1\nport {port}\nrequirepass {password}\nsave \"\"\nappendonly no\nloglevel warning\n\
@@ -64,7 +63,7 @@ impl Server {
             uuid::Uuid::new_v4().simple()
         );
         let (env, log) = ([("INTERLEAVE_REDIS_SETTINGS".to_owned(), settings)], Log::default());
-        let process = Process::start(COMMAND, folder, &env, &[], log.clone(), async {})
+        let process = Process::start(COMMAND, folder, &env, &[], None, log.clone(), async {})
             .map_err(|error| format!("redis-server cannot be started: {error}."))?;
         let began = Instant::now();
         let control = loop {
@@ -76,12 +75,12 @@ impl Server {
             {
                 break link;
             } else if process.status().is_some_and(|status| status.code() == Some(NOT_FOUND)) {
-                return Err("{{redis_url}} needs the program redis-server or valkey-server, and neither is on the PATH. \
+                return Err("the test's Redis needs the program redis-server or valkey-server, and neither is on the PATH. \
                             Install one, for example with `apt-get install redis-server` or `brew install valkey`."
                     .into());
             } else if process.status().is_some() || began.elapsed() > START_TIMEOUT {
                 let output = log.last_output().replace(&password, "…");
-                return Err(format!("the server for {{{{redis_url}}}} did not start. {output}"));
+                return Err(format!("the test's Redis did not start. {output}"));
             }
             tokio::time::sleep(START_PAUSE).await;
         };

@@ -12,7 +12,11 @@ import { type Driver, sqlstate } from './driver.js';
 
 const CANCEL_REQUEST_CODE = 80877102;
 
-export const pool = new pg.Pool({ connectionString: process.env.DATABASE_URL, max: Number(process.env.POOL_SIZE ?? 10) });
+export const pool = new pg.Pool({
+  connectionString: process.env.DATABASE_URL,
+  max: Number(process.env.POOL_SIZE ?? 10),
+  maxUses: Number(process.env.POOL_USES ?? Infinity),
+});
 pool.on('error', (error) => console.warn('lost an idle connection:', error.message));
 
 /** pg has no public call for a CancelRequest. */

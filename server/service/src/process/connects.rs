@@ -1,0 +1,199 @@
+//! Starts a command, on Linux, so that each `connect` of its processes waits until a [`Policy`] has decided it.
+//!
+//! A connection is redirected by connecting a copy of the process's socket. Where we may not take one, as under Docker's
+//! default profile, a socket of ours takes its place. A call that cannot be examined fails.
+
+use std::ffi::OsStr;
+use std::fs::{self, File};
+use std::io;
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, SocketAddrV6};
+use std::os::fd::{AsFd, RawFd};
+use std::os::unix::ffi::OsStrExt;
+use std::os::unix::fs::FileExt;
+use std::path::{Path, PathBuf};
+use std::process::Stdio;
+use std::rc::Rc;
+use std::sync::OnceLock;
+
+use rustix::fs::{OFlags, fcntl_getfl};
+use rustix::process::{Pid, PidfdFlags, PidfdGetfdFlags, pidfd_getfd, pidfd_open};
+use socket2::{Domain, Socket, Type};
+use tokio::io::Interest;
+use tokio::io::unix::AsyncFd;
+use tokio::process::{Child, Command};
+use tracing::debug;
+
+use super::seccomp::{Answer, Call, Listener};
+use super::sockets::may_be_tcp;
+use super::{Decision, Peer, Policy};
+
+/// The size of `sockaddr_storage`.
+const ADDRESS_BYTES_MAX: usize = 128;
+
+/// Whether this system lets us decide connections. The error says why not.
+pub fn support() -> Result<(), String> {
+    static SUPPORT: OnceLock<Result<(), String>> = OnceLock::new();
+    SUPPORT.get_or_init(probe).clone()
+}
+
+fn probe() -> Result<(), String> {
+    let mut command = std::process::Command::new("/bin/sh");
+    command.args(["-c", "read -r _"]).stdin(Stdio::piped());
+    let (listener, mut child) =
+        filtered(|| command.spawn()).map_err(|error| format!("seccomp cannot be used: {error}"))?;
+    let memory = File::open(format!("/proc/{}/mem", child.id()));
+    let can_redirect = copy_of(child.id(), 0).is_ok() || listener.can_replace_sockets();
+    // That closes its input first.
+    drop(child.wait());
+    memory.map_err(|error| format!("the memory of a child process cannot be read: {error}"))?;
+    can_redirect.then_some(()).ok_or_else(|| "it needs Linux 5.9 or newer".into())
+}
+
+/// Calls `spawn` on a thread of its own, since a filter cannot be removed.
+fn filtered<T: Send>(spawn: impl FnOnce() -> io::Result<T> + Send) -> io::Result<(Listener, T)> {
+    std::thread::scope(|scope| {
+        let thread =
+            std::thread::Builder::new().spawn_scoped(scope, || Ok((Listener::install()?, spawn()?)))?;
+        thread.join().map_err(|_| io::Error::other("the thread that starts it has failed"))?
+    })
+}
+
+/// The policy applies until the command's last process has ended, or the policy's token is cancelled.
+pub fn spawn(command: &mut Command, policy: Rc<dyn Policy>) -> io::Result<Child> {
+    let runtime = tokio::runtime::Handle::current();
+    let (listener, child) = filtered(|| {
+        let _context = runtime.enter();
+        command.spawn()
+    })?;
+    let supervision = policy.begin().run_until_cancelled_owned(supervise(listener.register()?, policy));
+    tokio::task::spawn_local(supervision);
+    Ok(child)
+}
+
+async fn supervise(listener: AsyncFd<Listener>, policy: Rc<dyn Policy>) {
+    loop {
+        let call = match listener.async_io(Interest::READABLE, Listener::receive).await {
+            Ok(Some(call)) => call,
+            Ok(None) => return,
+            // The thread was killed or interrupted before we came to its call.
+            Err(error) if matches!(error.kind(), io::ErrorKind::NotFound | io::ErrorKind::Interrupted) => {
+                continue;
+            }
+            Err(error) => return policy.note_failure(&error),
+        };
+        let listener = listener.get_ref();
+        let answer = decide(listener, &call, &*policy).unwrap_or_else(|error| {
+            if listener.is_waiting(&call) {
+                policy.note_failure(&error);
+            }
+            Answer::Fail(libc::EPERM)
+        });
+        listener.answer(&call, answer);
+    }
+}
+
+fn decide(listener: &Listener, call: &Call, policy: &dyn Policy) -> io::Result<Answer> {
+    let mut bytes = vec![0; call.address_bytes.min(ADDRESS_BYTES_MAX)];
+    if File::open(format!("/proc/{}/mem", call.thread))?.read_exact_at(&mut bytes, call.address).is_err() {
+        return Ok(Answer::Fail(libc::EFAULT));
+    }
+    let Some(peer) = peer_of(&bytes, call.thread) else { return Ok(Answer::Continue) };
+    let decision = policy.decide(&peer);
+    debug!(%peer, ?decision, "connection decided");
+    let descriptor = PathBuf::from(format!("/proc/{}/fd/{}", call.thread, call.socket));
+    let (port, destination) = match (decision, peer) {
+        (Decision::Refuse, _) => return Ok(Answer::Fail(libc::ECONNREFUSED)),
+        (Decision::Redirect(port), Peer::Tcp(destination)) if may_be_tcp(&descriptor) => (port, destination),
+        _ => return Ok(Answer::Continue),
+    };
+    if fs::symlink_metadata(&descriptor).is_err() {
+        return Ok(Answer::Fail(libc::EBADF));
+    }
+    let is_v6 = family_of(&bytes) == Some(libc::AF_INET6);
+    let copy = copy_of(call.thread, call.socket).ok().filter(|_| listener.is_waiting(call));
+    let is_replaced = copy.is_none();
+    let socket = copy.map_or_else(|| replacement(listener, call, is_v6), Ok)?;
+    let answer = match connect(&socket, is_v6, port)? {
+        // Some clients would call again to learn the result, and their socket would be replaced again.
+        Answer::Fail(libc::EINPROGRESS) if is_replaced => Answer::Succeed,
+        answer => answer,
+    };
+    if let Some(source) = socket.local_addr()?.as_socket() {
+        policy.note_redirect(source, destination);
+    }
+    Ok(answer)
+}
+
+fn family_of(address: &[u8]) -> Option<i32> {
+    address.first_chunk().map(|family| u16::from_ne_bytes(*family).into())
+}
+
+/// Reads a `sockaddr`. None if it is of another family, or too short.
+fn peer_of(address: &[u8], thread: u32) -> Option<Peer> {
+    let port = || Some(u16::from_be_bytes(*address.get(2..)?.first_chunk()?));
+    match family_of(address)? {
+        libc::AF_INET => {
+            let ip = Ipv4Addr::from(*address.get(4..)?.first_chunk::<4>()?);
+            Some(Peer::Tcp((ip, port()?).into()))
+        }
+        libc::AF_INET6 => {
+            let ip = Ipv6Addr::from(*address.get(8..)?.first_chunk::<16>()?);
+            let scope = address.get(24..)?.first_chunk().map_or(0, |scope| u32::from_ne_bytes(*scope));
+            Some(Peer::Tcp(match ip.to_ipv4_mapped() {
+                Some(ip) => (ip, port()?).into(),
+                None => SocketAddrV6::new(ip, port()?, 0, scope).into(),
+            }))
+        }
+        libc::AF_UNIX => Some(Peer::Unix(match address.get(2..)? {
+            [0, name @ ..] => format!("@{}", String::from_utf8_lossy(name).trim_end_matches('\0')).into(),
+            path => {
+                let path = Path::new(OsStr::from_bytes(path.split(|byte| *byte == 0).next()?));
+                fs::read_link(format!("/proc/{thread}/cwd")).unwrap_or_default().join(path)
+            }
+        })),
+        _ => None,
+    }
+}
+
+/// The value of a line such as `Tgid: 7` in a file of `/proc`.
+fn field(path: &str, name: &str, radix: u32) -> io::Result<i32> {
+    let text = fs::read_to_string(path)?;
+    let value =
+        text.lines().find_map(|line| i32::from_str_radix(line.strip_prefix(name)?.trim(), radix).ok());
+    value.ok_or_else(|| io::Error::other(format!("{path} lacks {name}")))
+}
+
+fn copy_of(thread: u32, descriptor: RawFd) -> io::Result<Socket> {
+    let process = Pid::from_raw(field(&format!("/proc/{thread}/status"), "Tgid:", 10)?);
+    let process = pidfd_open(process.ok_or(io::ErrorKind::NotFound)?, PidfdFlags::empty())?;
+    Ok(pidfd_getfd(process, descriptor, PidfdGetfdFlags::empty())?.into())
+}
+
+/// The process loses the options that it has set on its socket, and a registration with epoll that came before the call.
+fn replacement(listener: &Listener, call: &Call, is_v6: bool) -> io::Result<Socket> {
+    let flags = field(&format!("/proc/{}/fdinfo/{}", call.thread, call.socket), "flags:", 8)?;
+    let socket = Socket::new(if is_v6 { Domain::IPV6 } else { Domain::IPV4 }, Type::STREAM, None)?;
+    socket.set_nonblocking(flags & libc::O_NONBLOCK != 0)?;
+    socket.set_tcp_nodelay(true)?;
+    listener.replace_socket(call, socket.as_fd(), flags & libc::O_CLOEXEC != 0)?;
+    Ok(socket)
+}
+
+/// Connects to our port on loopback. It never blocks, since this thread must also accept.
+fn connect(socket: &Socket, is_v6: bool, port: u16) -> io::Result<Answer> {
+    let mut ip = IpAddr::from(Ipv4Addr::LOCALHOST);
+    if is_v6 {
+        // If that fails, so does the connection.
+        drop(socket.set_only_v6(false));
+        ip = Ipv4Addr::LOCALHOST.to_ipv6_mapped().into();
+    }
+    let is_blocking = !fcntl_getfl(socket)?.contains(OFlags::NONBLOCK);
+    socket.set_nonblocking(true)?;
+    let result = socket.connect(&SocketAddr::new(ip, port).into());
+    socket.set_nonblocking(!is_blocking)?;
+    Ok(match result.err().and_then(|error| error.raw_os_error()) {
+        None => Answer::Succeed,
+        Some(libc::EINPROGRESS) if is_blocking => Answer::Succeed,
+        Some(code) => Answer::Fail(code),
+    })
+}

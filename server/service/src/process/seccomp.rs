@@ -1,0 +1,166 @@
+//! The system calls with which we decide a process's `connect`; see seccomp_unotify(2).
+//!
+//! No crate offers them without the C library libseccomp, and the build needs no system library.
+#![expect(unsafe_code, reason = "neither std nor rustix has seccomp's notifications")]
+
+use std::io;
+use std::mem::offset_of;
+use std::os::fd::{AsFd, AsRawFd, BorrowedFd, FromRawFd, OwnedFd, RawFd};
+
+use libc::{c_long, c_ulong, seccomp_data, seccomp_notif, sock_filter};
+use tokio::io::Interest;
+use tokio::io::unix::AsyncFd;
+
+/// The kernel's `AUDIT_ARCH_*`. Programs of another architecture number their calls differently, and pass.
+const ARCHITECTURE: u32 = if cfg!(target_arch = "x86_64") { 0xc000_003e } else { 0xc000_00b7 };
+
+/// Receives the calls of the processes under one filter. Once it is closed, each of them fails with ENOSYS.
+pub struct Listener(OwnedFd);
+
+/// A `connect` that waits for its answer.
+#[derive(Clone, Copy)]
+pub struct Call {
+    id: u64,
+    pub thread: u32,
+    pub socket: RawFd,
+    /// Where the address lies in the thread's memory.
+    pub address: u64,
+    pub address_bytes: usize,
+}
+
+pub enum Answer {
+    /// The kernel makes the call as it is.
+    Continue,
+    Succeed,
+    Fail(i32),
+}
+
+fn checked(result: impl Into<c_long>) -> io::Result<c_long> {
+    Some(result.into()).filter(|result| *result >= 0).ok_or_else(io::Error::last_os_error)
+}
+
+/// Reports `connect`. It also denies io_uring, which connects without that call; its users then fall back to epoll.
+fn program() -> [sock_filter; 8] {
+    let instruction = |code: u32, k: u32, jt: u8, jf: u8| sock_filter { code: code as u16, jt, jf, k };
+    let load = |offset: usize| instruction(libc::BPF_LD | libc::BPF_W | libc::BPF_ABS, offset as u32, 0, 0);
+    let skip_unless = |value: u32, count: u8| instruction(libc::BPF_JMP | libc::BPF_JEQ, value, 0, count);
+    let end = |action: u32| instruction(libc::BPF_RET, action, 0, 0);
+    [
+        load(offset_of!(seccomp_data, arch)),
+        skip_unless(ARCHITECTURE, 5),
+        load(offset_of!(seccomp_data, nr)),
+        skip_unless(libc::SYS_connect as u32, 1),
+        end(libc::SECCOMP_RET_USER_NOTIF),
+        skip_unless(libc::SYS_io_uring_setup as u32, 1),
+        end(libc::SECCOMP_RET_ERRNO | libc::ENOSYS as u32),
+        end(libc::SECCOMP_RET_ALLOW),
+    ]
+}
+
+fn set_filter(flags: c_ulong) -> io::Result<Listener> {
+    let mut instructions = program();
+    let program = libc::sock_fprog { len: instructions.len() as u16, filter: instructions.as_mut_ptr() };
+    let flags = flags | libc::SECCOMP_FILTER_FLAG_NEW_LISTENER | libc::SECCOMP_FILTER_FLAG_SPEC_ALLOW;
+    // SAFETY: the kernel copies the program, which outlives the call.
+    let descriptor =
+        checked(unsafe { libc::syscall(libc::SYS_seccomp, libc::SECCOMP_SET_MODE_FILTER, flags, &program) })?;
+    // SAFETY: the call has just opened this descriptor, and nothing else owns it.
+    Ok(Listener(unsafe { OwnedFd::from_raw_fd(descriptor as RawFd) }))
+}
+
+impl Listener {
+    /// Puts the calling thread under the filter for good, and so every process that it starts. Other threads stay free.
+    pub fn install() -> io::Result<Self> {
+        // Before Linux 5.19, a signal may interrupt a call that we are answering.
+        let install = || set_filter(libc::SECCOMP_FILTER_FLAG_WAIT_KILLABLE_RECV).or_else(|_| set_filter(0));
+        install().or_else(|_| {
+            // Only an administrator may filter a process that can still gain privileges, as by sudo.
+            let (on, unused): (c_ulong, c_ulong) = (1, 0);
+            // SAFETY: it takes no pointer.
+            checked(unsafe { libc::prctl(libc::PR_SET_NO_NEW_PRIVS, on, unused, unused, unused) })?;
+            install()
+        })
+    }
+
+    /// Has the runtime tell when a call waits.
+    pub fn register(self) -> io::Result<AsyncFd<Self>> {
+        // SAFETY: it owns its descriptor, and neither closes nor replaces it while it lives.
+        Ok(unsafe { AsyncFd::register_with_interest(self, Interest::READABLE) }?)
+    }
+
+    /// The next call, without waiting. None if no process is left, and `WouldBlock` if none calls.
+    pub fn receive(&self) -> io::Result<Option<Call>> {
+        let mut poll = libc::pollfd { fd: self.0.as_raw_fd(), events: libc::POLLIN, revents: 0 };
+        // SAFETY: it is given one valid `pollfd`.
+        checked(unsafe { libc::poll(&mut poll, 1, 0) })?;
+        if poll.revents & libc::POLLIN == 0 {
+            return if poll.revents & libc::POLLHUP == 0 {
+                Err(io::ErrorKind::WouldBlock.into())
+            } else {
+                Ok(None)
+            };
+        }
+        let data = seccomp_data { nr: 0, arch: 0, instruction_pointer: 0, args: [0; 6] };
+        let mut notification = seccomp_notif { id: 0, pid: 0, flags: 0, data };
+        // SAFETY: this request fills a `seccomp_notif`.
+        checked(unsafe { libc::ioctl(poll.fd, libc::SECCOMP_IOCTL_NOTIF_RECV, &mut notification) })?;
+        let [socket, address, length, ..] = notification.data.args;
+        Ok(Some(Call {
+            id: notification.id,
+            thread: notification.pid,
+            socket: socket as RawFd,
+            address,
+            address_bytes: length as u32 as usize,
+        }))
+    }
+
+    /// Whether the thread still waits, so that its id has not gone to another.
+    pub fn is_waiting(&self, call: &Call) -> bool {
+        // SAFETY: this request reads a `u64`.
+        unsafe { libc::ioctl(self.0.as_raw_fd(), libc::SECCOMP_IOCTL_NOTIF_ID_VALID, &call.id) == 0 }
+    }
+
+    /// Puts a socket of ours in the place of the call's.
+    pub fn replace_socket(
+        &self,
+        call: &Call,
+        socket: BorrowedFd<'_>,
+        closes_on_exec: bool,
+    ) -> io::Result<()> {
+        let request = libc::seccomp_notif_addfd {
+            id: call.id,
+            flags: libc::SECCOMP_ADDFD_FLAG_SETFD as u32,
+            srcfd: socket.as_raw_fd().cast_unsigned(),
+            newfd: call.socket.cast_unsigned(),
+            newfd_flags: if closes_on_exec { libc::O_CLOEXEC as u32 } else { 0 },
+        };
+        // SAFETY: this request reads a `seccomp_notif_addfd`.
+        checked(unsafe { libc::ioctl(self.0.as_raw_fd(), libc::SECCOMP_IOCTL_NOTIF_ADDFD, &request) })
+            .map(drop)
+    }
+
+    /// Whether the kernel has [`Self::replace_socket`]. It then looks for the call, and finds none.
+    pub fn can_replace_sockets(&self) -> bool {
+        let none = Call { id: 0, thread: 0, socket: 0, address: 0, address_bytes: 0 };
+        let result = self.replace_socket(&none, self.0.as_fd(), false);
+        result.is_err_and(|error| error.kind() == io::ErrorKind::NotFound)
+    }
+
+    /// A thread that has been killed meanwhile needs no answer.
+    pub fn answer(&self, call: &Call, answer: Answer) {
+        let (error, flags) = match answer {
+            Answer::Continue => (0, libc::SECCOMP_USER_NOTIF_FLAG_CONTINUE as u32),
+            Answer::Succeed => (0, 0),
+            Answer::Fail(code) => (-code, 0),
+        };
+        let mut response = libc::seccomp_notif_resp { id: call.id, val: 0, error, flags };
+        // SAFETY: this request takes a `seccomp_notif_resp`.
+        unsafe { libc::ioctl(self.0.as_raw_fd(), libc::SECCOMP_IOCTL_NOTIF_SEND, &mut response) };
+    }
+}
+
+impl AsRawFd for Listener {
+    fn as_raw_fd(&self) -> RawFd {
+        self.0.as_raw_fd()
+    }
+}

@@ -1,0 +1,153 @@
+//! Tells the protocol of a connection by the first bytes that its client sends.
+
+use std::time::Duration;
+
+use tokio::net::TcpStream;
+use tokio::time::Instant;
+
+use crate::process::environment::ServerKind;
+
+/// The start of a connection that is examined. It holds the head of an HTTP request, or the first record of TLS.
+const OPENING_BYTES_MAX: usize = 16 * 1024;
+/// How long the rest of an opening may take to come, and the pause between two looks.
+const OPENING_TIMEOUT: Duration = Duration::from_secs(1);
+const LOOK_PAUSE: Duration = Duration::from_millis(1);
+/// The major version in PostgreSQL's requests for TLS, for GSS and to cancel a statement.
+const POSTGRES_REQUEST: u16 = 1234;
+const POSTGRES_VERSION: u16 = 3;
+const KAFKA_API_KEY_MAX: u16 = 127;
+const KAFKA_VERSION_MAX: u16 = 31;
+/// The key, the version, the correlation id and the length of the client's id.
+const KAFKA_HEADER_BYTES: usize = 10;
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Opening {
+    Plain(ServerKind),
+    /// With the kind of server, if the handshake tells it.
+    Tls(Option<ServerKind>),
+    Other,
+}
+
+/// Waits until the client speaks, and leaves its bytes unread. None if it closes the connection first.
+pub async fn opening_of(client: &TcpStream) -> Option<Opening> {
+    let mut bytes = vec![0; OPENING_BYTES_MAX];
+    let mut deadline = None;
+    loop {
+        let count = client.peek(&mut bytes).await.ok().filter(|count| *count > 0)?;
+        let is_late = Instant::now() > *deadline.get_or_insert_with(|| Instant::now() + OPENING_TIMEOUT);
+        match recognize(&bytes[..count]) {
+            None if count < OPENING_BYTES_MAX && !is_late => tokio::time::sleep(LOOK_PAUSE).await,
+            opening => return Some(opening.unwrap_or(Opening::Other)),
+        }
+    }
+}
+
+/// None if more must come.
+fn recognize(bytes: &[u8]) -> Option<Opening> {
+    match bytes {
+        [] | [b'*' | 0x16] => None,
+        [b'*', b'1'..=b'9', ..] => Some(Opening::Plain(ServerKind::Redis)),
+        [0x16, 3, ..] => tls(bytes),
+        [0, ..] => framed(bytes),
+        _ if bytes.starts_with(b"AMQP") => Some(Opening::Plain(ServerKind::Amqp)),
+        _ if bytes.starts_with(b"POST ") => http(bytes),
+        _ if b"AMQP".starts_with(bytes) || b"POST ".starts_with(bytes) => None,
+        _ => Some(Opening::Other),
+    }
+}
+
+fn number_at(bytes: &[u8], offset: usize) -> Option<u16> {
+    Some(u16::from_be_bytes(*bytes.get(offset..)?.first_chunk()?))
+}
+
+fn contains(bytes: &[u8], text: &str) -> bool {
+    bytes.windows(text.len()).any(|window| window.eq_ignore_ascii_case(text.as_bytes()))
+}
+
+/// The name of the host and that of the protocol are not encrypted.
+fn tls(bytes: &[u8]) -> Option<Opening> {
+    let hello = bytes.get(5..5 + usize::from(number_at(bytes, 3)?))?;
+    let is_sqs = ["sqs.", "sqs-fips.", "queue.amazonaws."].iter().any(|name| contains(hello, name))
+        && [".amazonaws.com", ".api.aws"].iter().any(|domain| contains(hello, domain));
+    let kind = if is_sqs {
+        Some(ServerKind::Sqs)
+    } else {
+        contains(hello, "\npostgresql").then_some(ServerKind::Postgres)
+    };
+    Some(Opening::Tls(kind))
+}
+
+/// A request of SQS names its operation, or the service for which it is signed.
+fn http(bytes: &[u8]) -> Option<Opening> {
+    let head = &bytes[..bytes.windows(4).position(|window| window == b"\r\n\r\n")?];
+    let is_sqs = contains(head, "\nX-Amz-Target: AmazonSQS.") || contains(head, "/sqs/aws4_request");
+    Some(if is_sqs { Opening::Plain(ServerKind::Sqs) } else { Opening::Other })
+}
+
+/// PostgreSQL and Kafka both begin with a size and two numbers. Version 3.0 of the one is a request for metadata of the
+/// other, but is followed by a name and not by a counter.
+fn framed(bytes: &[u8]) -> Option<Opening> {
+    let size = u32::from_be_bytes(*bytes.first_chunk()?) as usize;
+    if size < 8 {
+        return Some(Opening::Other);
+    }
+    let (major, minor) = (number_at(bytes, 4)?, number_at(bytes, 6)?);
+    if major == POSTGRES_REQUEST || major == POSTGRES_VERSION && bytes.get(8)?.is_ascii_graphic() {
+        return Some(Opening::Plain(ServerKind::Postgres));
+    }
+    // ZooKeeper begins with zeros, and no client of Kafka with a produce of version 0.
+    if major > KAFKA_API_KEY_MAX
+        || minor > KAFKA_VERSION_MAX
+        || (major, minor) == (0, 0)
+        || size < KAFKA_HEADER_BYTES
+    {
+        return Some(Opening::Other);
+    }
+    let id_bytes = number_at(bytes, 12)?;
+    let is_kafka = id_bytes == u16::MAX || usize::from(id_bytes) <= size - KAFKA_HEADER_BYTES;
+    Some(if is_kafka { Opening::Plain(ServerKind::Kafka) } else { Opening::Other })
+}
+
+#[cfg(test)]
+mod tests {
+    use proptest::prelude::*;
+
+    use super::*;
+
+    #[test]
+    fn an_opening_is_recognised_however_it_is_cut() {
+        let plain = Opening::Plain;
+        let cases: [(&[u8], Opening); 15] = [
+            (b"\0\0\0\x08\x04\xd2\x16\x2f", plain(ServerKind::Postgres)),
+            (b"\0\0\0\x10\0\x03\0\0user\0a\0\0", plain(ServerKind::Postgres)),
+            (b"\0\0\0\x10\0\x03\0\x02user\0a\0\0", plain(ServerKind::Postgres)),
+            (b"*1\r\n$4\r\nPING\r\n", plain(ServerKind::Redis)),
+            (b"AMQP\0\0\x09\x01", plain(ServerKind::Amqp)),
+            (b"\0\0\0\x0b\0\x12\0\x03\0\0\0\x01\0\x01a", plain(ServerKind::Kafka)),
+            (b"\0\0\0\x0e\0\x03\0\0\0\0\0\x01\xff\xff\0\0\0\0", plain(ServerKind::Kafka)),
+            (b"POST / HTTP/1.1\r\nx-amz-target: AmazonSQS.SendMessage\r\n\r\n", plain(ServerKind::Sqs)),
+            (b"\x16\x03\x01\0\x1bsqs.eu-west-1.amazonaws.com", Opening::Tls(Some(ServerKind::Sqs))),
+            (b"\x16\x03\x01\0\x1as3.eu-west-1.amazonaws.com", Opening::Tls(None)),
+            (b"POST / HTTP/1.1\r\nX-Amz-Target: DynamoDB_20120810.GetItem\r\n\r\n", Opening::Other),
+            (b"GET / HTTP/1.1\r\n\r\n", Opening::Other),
+            // ZooKeeper, Thrift and MongoDB.
+            (b"\0\0\0\x2c\0\0\0\0\0\0\0\0\0\0\0\0", Opening::Other),
+            (b"\0\0\0\x11\x80\x01\0\x01\0\0\0\x04ping", Opening::Other),
+            (b"\0\x01\0\0\x01\0\0\0\0\0\0\0\xd4\x07\0\0", Opening::Other),
+        ];
+        for (bytes, opening) in cases {
+            assert_eq!(recognize(bytes), Some(opening), "{bytes:?}");
+            for end in 0..bytes.len() {
+                assert!(recognize(&bytes[..end]).is_none_or(|early| early == opening), "{:?}", &bytes[..end]);
+            }
+        }
+    }
+
+    proptest! {
+        #[test]
+        fn more_bytes_do_not_change_an_answer(bytes in prop::collection::vec(0..24_u8, 0..40), end in 0..40_usize) {
+            let early = recognize(&bytes[..end.min(bytes.len())]);
+            prop_assert!(early.is_none() || early == recognize(&bytes));
+        }
+    }
+}

@@ -1,0 +1,315 @@
+//! Decides each connection of one process before it is made.
+//!
+//! | a connection to | gets |
+//! |---|---|
+//! | our ports, those of DNS and the web, and a server that the test file names | through |
+//! | the Unix socket of PostgreSQL or Redis | refused |
+//! | anything else | a port of ours, where its first bytes decide |
+//! | … of PostgreSQL, Redis, AMQP, Kafka or SQS | the test's own server |
+//! | … of TLS, for one of those | refused |
+//! | … of another protocol, or none because the server speaks first | relayed to its destination |
+
+use std::cell::{Cell, RefCell};
+use std::collections::HashMap;
+use std::io;
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
+use std::path::Path;
+use std::rc::Rc;
+use std::time::Duration;
+
+use tokio::net::TcpStream;
+use tokio::time::{sleep, timeout};
+use tokio_util::sync::CancellationToken;
+
+use super::{Guard, is_local};
+use crate::limits::{CACHED_MAX, CONNECTIONS_MAX};
+use crate::process::environment::ServerKind;
+use crate::process::{Decision, Peer, Policy, redis_process_at};
+use crate::transport::sniff::{Opening, opening_of};
+use crate::transport::{Event, Ports, Reporter};
+use crate::world::servers::Servers;
+
+const DNS_PORT: u16 = 53;
+const WEB_PORTS: [u16; 2] = [80, 443];
+/// After this much silence, the client may be waiting for the server, as with MySQL or SMTP.
+const SILENCE: Duration = Duration::from_millis(100);
+/// How long a silent client may still begin if nothing listens at its destination.
+const LONG_SILENCE: Duration = Duration::from_secs(2);
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
+
+pub struct Redirector {
+    servers: Servers,
+    ports: Ports,
+    /// Where redirected connections come in.
+    port: Cell<u16>,
+    /// The destination of each that has not been accepted yet, by its source.
+    destinations: RefCell<HashMap<(IpAddr, u16), SocketAddr>>,
+    /// Each relayed connection holds a clone.
+    relays: Rc<()>,
+    /// Ends the supervision of the latest start.
+    supervision: RefCell<CancellationToken>,
+}
+
+fn kind_by_port(port: u16) -> Option<ServerKind> {
+    match port {
+        5432 | 6432 => Some(ServerKind::Postgres),
+        6379 | 6380 => Some(ServerKind::Redis),
+        5671 | 5672 => Some(ServerKind::Amqp),
+        9092..=9094 | 9096 => Some(ServerKind::Kafka),
+        _ => None,
+    }
+}
+
+fn key_of(source: SocketAddr) -> (IpAddr, u16) {
+    (source.ip().to_canonical(), source.port())
+}
+
+impl Redirector {
+    pub async fn listen(servers: Servers, ports: &Ports) -> io::Result<Rc<Self>> {
+        let redirector = Rc::new(Self {
+            servers,
+            ports: ports.clone(),
+            port: Cell::default(),
+            destinations: RefCell::default(),
+            relays: Rc::default(),
+            supervision: RefCell::default(),
+        });
+        let own = Rc::clone(&redirector);
+        redirector
+            .port
+            .set(ports.listen(move |client, reporter| Rc::clone(&own).serve(client, reporter)).await?);
+        Ok(redirector)
+    }
+
+    pub fn port(&self) -> u16 {
+        self.port.get()
+    }
+
+    fn guard(&self) -> &Guard {
+        &self.servers.shared.guard
+    }
+
+    fn stop(&self, cause: String) {
+        self.guard().stop(self.servers.process, cause);
+        let reporter = self.ports.reporter();
+        tokio::task::spawn_local(async move { reporter.send(Event::Woken).await });
+    }
+
+    /// `way` is how the process has tried to reach a server of the user's.
+    fn refuse(&self, kind: ServerKind, peer: &Peer, way: &str) {
+        let setting = self.guard().server_of(peer).map(|(_, setting)| setting);
+        let setting = setting.unwrap_or_else(|| "the setting that has this address".into());
+        let consent = match kind {
+            ServerKind::Postgres => "",
+            _ => " To use your own server, add assume = [\"other-connections\"].",
+        };
+        self.stop(format!(
+            "tried to reach {} at {peer} {way}, which cannot be led to the test's own server, so it was refused. Nothing \
+             was sent there. Change {setting} to TCP without TLS, or replace it in env with {{{{{}}}}}.{consent}",
+            kind.name(),
+            kind.placeholder()
+        ));
+    }
+
+    /// Whether a process of the test listens there.
+    fn is_own(&self, address: SocketAddr) -> bool {
+        let (guard, peer) = (self.guard(), Peer::Tcp(address));
+        if !is_local(address) || guard.seen.borrow().foreign.contains(&address) {
+            return false;
+        }
+        let is_own =
+            guard.seen.borrow().starts.values().any(|(_, members)| members.listen_on(address.port()));
+        if is_own {
+            guard.let_pass(peer);
+        } else if guard.seen.borrow().foreign.len() < CACHED_MAX {
+            guard.seen.borrow_mut().foreign.insert(address);
+        }
+        is_own
+    }
+
+    /// Its bytes cannot be looked at: a relay would lose the descriptors and credentials that such sockets carry.
+    fn server_at_socket(&self, path: &Path, peer: &Peer) -> Option<ServerKind> {
+        let is_abstract = path.as_os_str().as_encoded_bytes().starts_with(b"@");
+        let real = if is_abstract { path.to_owned() } else { path.canonicalize().ok()? };
+        let names = [path, &real].map(|path| path.file_name().unwrap_or_default().to_string_lossy());
+        if names.iter().any(|name| name.starts_with(".s.PGSQL.")) {
+            return Some(ServerKind::Postgres);
+        }
+        if let Some(process) = redis_process_at(&real) {
+            let is_own =
+                self.guard().seen.borrow().starts.values().any(|(_, members)| members.contain(process));
+            return (!is_own).then_some(ServerKind::Redis);
+        }
+        // It may run in a container, or under another name.
+        let is_named = |word: &&str| {
+            names.iter().any(|name| name.contains(word))
+                || real.parent().is_some_and(|folder| folder.ends_with(word))
+        };
+        let is_redis =
+            ["redis", "valkey"].iter().any(is_named) || self.guard().servers.server_of(peer).is_some();
+        is_redis.then_some(ServerKind::Redis)
+    }
+
+    /// The ports of the web pass unseen, unless a request for SQS or a known server may be behind them.
+    fn passes(&self, address: SocketAddr, peer: &Peer) -> bool {
+        let guard = self.guard();
+        let may_be_sqs = guard.servers.may_use_aws
+            && !guard.allows_others
+            && !guard.servers.is_kind_chosen(ServerKind::Sqs);
+        match address.port() {
+            0 | DNS_PORT => true,
+            // Kafka's stand-in tells its clients to come here, and we must know who comes.
+            port if port == self.port() => false,
+            _ if guard.is_ours(peer) || guard.seen.borrow().passing.contains(peer) => true,
+            _ if guard.servers.is_chosen(peer) => guard.databases.server_of(peer).is_none(),
+            port => WEB_PORTS.contains(&port) && !may_be_sqs && guard.server_of(peer).is_none(),
+        }
+    }
+
+    async fn serve(self: Rc<Self>, client: TcpStream, reporter: Reporter) {
+        // Any login is accepted here, so another program's connection is dropped.
+        let source = client.peer_addr().map(key_of);
+        let Some(destination) = source.ok().and_then(|source| self.destinations.borrow_mut().remove(&source))
+        else {
+            return;
+        };
+        reporter.send(Event::Woken).await;
+        let (guard, peer) = (self.guard(), Peer::Tcp(destination));
+        let named = guard.server_of(&peer).map(|(kind, _)| kind);
+        let expected = named.or_else(|| kind_by_port(destination.port()));
+        let mut server = None;
+        let opening = tokio::select! {
+            biased;
+            opening = opening_of(&client) => opening,
+            opening = self.await_greeting(destination, &mut server), if expected.is_none() => opening,
+        };
+        let is_guarded = |kind: &ServerKind| {
+            guard.is_ours(&peer) || !guard.allows(*kind, &peer) && !self.is_own(destination)
+        };
+        let (kind, is_tls) = match opening {
+            None => return,
+            Some(Opening::Plain(kind)) => (Some(kind), false),
+            Some(Opening::Tls(kind)) => (kind.or(expected), true),
+            // Redis also takes commands as lines of text.
+            Some(Opening::Other) => (expected.filter(|kind| *kind == ServerKind::Redis), false),
+        };
+        match kind.filter(is_guarded) {
+            Some(kind) if is_tls => self.refuse(kind, &peer, "with TLS"),
+            Some(kind) => {
+                drop(server);
+                if !guard.is_ours(&peer) {
+                    guard.note_redirect(kind, destination);
+                }
+                self.servers.clone().serve(kind, client, reporter, Some(destination)).await;
+            }
+            None => self.relay(client, server, destination).await,
+        }
+    }
+
+    /// Once the client has been silent for a while, connects to its destination without sending anything, and waits until
+    /// that speaks. A client that is only slow thus still gets our server. None if the connection should be closed.
+    async fn await_greeting(
+        &self,
+        destination: SocketAddr,
+        server: &mut Option<TcpStream>,
+    ) -> Option<Opening> {
+        let was_silent = self.guard().seen.borrow().silent.contains(&destination);
+        if !was_silent {
+            sleep(SILENCE).await;
+        }
+        *server = self.connect(destination).await;
+        let has_spoken = match server {
+            Some(server) => {
+                self.note_other(destination);
+                server.peek(&mut [0]).await.is_ok_and(|count| count > 0)
+            }
+            None => {
+                sleep(if was_silent { SILENCE } else { LONG_SILENCE }).await;
+                false
+            }
+        };
+        let silent = &mut self.guard().seen.borrow_mut().silent;
+        if silent.len() < CACHED_MAX {
+            silent.insert(destination);
+        }
+        has_spoken.then_some(Opening::Other)
+    }
+
+    /// The client believes that it is connected, so it will not try the other address of `localhost` itself.
+    async fn connect(&self, destination: SocketAddr) -> Option<TcpStream> {
+        let loopback = [IpAddr::from(Ipv4Addr::LOCALHOST), Ipv6Addr::LOCALHOST.into()];
+        let others =
+            loopback.into_iter().filter(|ip| loopback.contains(&destination.ip()) && *ip != destination.ip());
+        let addresses =
+            Vec::from_iter([destination].into_iter().chain(others.map(|ip| (ip, destination.port()).into())));
+        let server = timeout(CONNECT_TIMEOUT, TcpStream::connect(&addresses[..])).await.ok()?.ok()?;
+        drop(server.set_nodelay(true));
+        Some(server)
+    }
+
+    fn note_other(&self, destination: SocketAddr) {
+        let peer = Peer::Tcp(destination);
+        if !self.guard().is_ours(&peer) && !self.is_own(destination) {
+            self.guard().note_other(self.servers.process, &peer);
+        }
+    }
+
+    async fn relay(&self, mut client: TcpStream, server: Option<TcpStream>, destination: SocketAddr) {
+        let relays = Rc::clone(&self.relays);
+        if Rc::strong_count(&relays) > CONNECTIONS_MAX + 1 {
+            return self.stop(format!(
+                "has more than the limit of {CONNECTIONS_MAX} connections to other servers, the last to {destination}."
+            ));
+        }
+        let server = if server.is_some() { server } else { self.connect(destination).await };
+        if let Some(mut server) = server {
+            self.note_other(destination);
+            // A connection that fails is the client's matter.
+            drop(tokio::io::copy_bidirectional(&mut client, &mut server).await);
+        }
+    }
+}
+
+impl Policy for Redirector {
+    /// What is left of the last start must not pass for the new one.
+    fn begin(&self) -> CancellationToken {
+        self.supervision.take().cancel();
+        self.supervision.borrow().clone()
+    }
+
+    fn decide(&self, peer: &Peer) -> Decision {
+        match peer {
+            Peer::Tcp(address) if self.passes(*address, peer) => Decision::Allow,
+            Peer::Tcp(_) => Decision::Redirect(self.port()),
+            Peer::Unix(_) if self.guard().seen.borrow().passing.contains(peer) => Decision::Allow,
+            Peer::Unix(path) => match self.server_at_socket(path, peer) {
+                Some(kind) if !self.guard().allows(kind, peer) => {
+                    self.refuse(kind, peer, "through a Unix socket");
+                    Decision::Refuse
+                }
+                _ => {
+                    // A socket that is missing may still become a server's.
+                    if path.exists() {
+                        self.guard().let_pass(peer.clone());
+                    }
+                    Decision::Allow
+                }
+            },
+        }
+    }
+
+    fn note_redirect(&self, source: SocketAddr, destination: SocketAddr) {
+        let mut destinations = self.destinations.borrow_mut();
+        if destinations.len() >= CACHED_MAX {
+            destinations.clear();
+        }
+        destinations.insert(key_of(source), destination);
+    }
+
+    fn note_failure(&self, error: &io::Error) {
+        self.stop(format!(
+            "made a connection that could not be examined ({error}), so it was refused. Keep its processes in the \
+             foreground and under your own user, or run the test with --no-guard."
+        ));
+    }
+}

@@ -1,0 +1,62 @@
+//! Hands a connection of one process to the PostgreSQL proxy, to our Redis or to a stand-in broker.
+
+use std::net::SocketAddr;
+use std::rc::Rc;
+
+use broker::Protocol;
+use tokio::net::TcpStream;
+
+use super::slot::Shared;
+use crate::process::environment::ServerKind;
+use crate::transport::redis::{self, Role};
+use crate::transport::{Event, Reporter, brokers, postgres};
+
+#[derive(Clone)]
+pub struct Servers {
+    pub shared: Shared,
+    pub process: usize,
+    pub role: Role,
+}
+
+impl Servers {
+    /// `asked` is the address that the process had asked for, if the guard has brought it here. Any login is then right.
+    pub async fn serve(
+        self,
+        kind: ServerKind,
+        stream: TcpStream,
+        reporter: Reporter,
+        asked: Option<SocketAddr>,
+    ) {
+        let Shared { connectors, proxy, brokers, .. } = &self.shared;
+        let protocol = match kind {
+            ServerKind::Postgres => {
+                let connector = connectors.borrow().for_role(self.role);
+                return postgres::serve(stream, reporter, connector, Rc::clone(proxy), asked).await;
+            }
+            ServerKind::Redis => return self.serve_redis(stream, reporter, asked).await,
+            ServerKind::Amqp => Protocol::Amqp,
+            ServerKind::Kafka => Protocol::Kafka,
+            ServerKind::Sqs => Protocol::Sqs,
+        };
+        brokers::serve(stream, reporter, Rc::clone(brokers), protocol).await;
+    }
+
+    async fn serve_redis(&self, stream: TcpStream, reporter: Reporter, asked: Option<SocketAddr>) {
+        let Shared { redis, guard, .. } = &self.shared;
+        if redis.get().is_none() {
+            // The process does not count as idle while the server starts.
+            reporter.send(Event::Connecting).await;
+            if let Err(cause) = redis.start().await {
+                let place = asked.map(|address| format!(" at {address}")).unwrap_or_default();
+                guard.stop(
+                    self.process,
+                    format!("connects to Redis{place}, and gets the test's own instead. But {cause}"),
+                );
+            }
+            reporter.send(Event::Connected { refusal: None }).await;
+        }
+        if let Some(server) = redis.get() {
+            redis::serve(stream, reporter, Rc::clone(server), self.role, asked.is_some()).await;
+        }
+    }
+}
