@@ -42,9 +42,14 @@ after() {
     local needed=$1
     while [ "$2" = after ]; do shift 2; done
     steps_not_passed+=$3$'\n'
-    step_running=$3
+    leave_out "$3" "NOT RUN: needs \"$needed\""
+}
+
+# leave_out NAME REASON: shows a step in the table without running it.
+leave_out() {
+    step_running=$1
     step_began=$SECONDS
-    end_step "NOT RUN: needs \"$needed\""
+    end_step "$2"
 }
 
 # Reads the output of cargo test, unittest or Playwright, and prints the failed tests.
