@@ -1,6 +1,6 @@
 // Measures the dashboard's server-side targets against a running server that is not shared.
 //
-//   node server/benches/dashboard.mjs URL [press] [card] [throughput] [overload] [watchers] [feed] [soak] [options]
+//   node server/benches/dashboard.mjs URL [press] [card] [throughput] [overload] [watchers] [feed] [tracing] [soak] [options]
 //
 //   --store sqlite --broker embedded   the engines of the systems and of the lab run
 //   --seconds 10 --rounds 3            length and number of measurements; the median counts
@@ -26,6 +26,7 @@ const engine = { store: options.store, broker: options.broker };
 const agent = new Agent({ keepAlive: true });
 
 const WATCHERS = 200;
+const WITH_TRACES = '?traces=1';
 /** Numbers of closed-loop clients. The last one overflows the queue of 192 orders. */
 const CROWDS = [8, 64, 300];
 /** The longest wait for a trigger's effect or for an idle system. */
@@ -92,9 +93,9 @@ async function idle(system) {
 }
 
 /** Opens a feed. Node 20 has no websocket client; this one counts bytes, answers pings, and parses frames only for `onFrame`. */
-async function watch(system) {
+async function watch(system, query = '') {
   const headers = { connection: 'upgrade', upgrade: 'websocket', 'sec-websocket-version': 13, 'sec-websocket-key': randomBytes(16).toString('base64') };
-  const sent = request(new URL(`/api/v1${system}/feed`, url), { headers, agent: false }).end();
+  const sent = request(new URL(`/api/v1${system}/feed${query}`, url), { headers, agent: false }).end();
   sent.on('response', (response) => sent.destroy(new Error(`The feed was refused with ${response.statusCode}.`)));
   const [, socket, head] = await once(sent, 'upgrade');
   const watcher = { bytes: 0, onFrame: undefined, isOpen: true, close: () => socket.destroy() };
@@ -188,9 +189,9 @@ async function card() {
 }
 
 /** Events handled a second under closed-loop clients, from the first order until the backlog has drained. */
-function eventsPerSecond(watcherCount) {
+function eventsPerSecond(watcherCount, query = '') {
   return withSystem(UNLIMITED, async (system) => {
-    const watchers = await Promise.all(Array.from({ length: watcherCount }, () => watch(system)));
+    const watchers = await Promise.all(Array.from({ length: watcherCount }, () => watch(system, query)));
     const start = performance.now();
     const until = start + positive('seconds') * 1000;
     const client = async (_, number) => {
@@ -295,20 +296,27 @@ async function watchers() {
   console.log(`       the same under closed-loop clients: ${saturated.text}`);
 }
 
-/** Bytes a second to one watcher after the snapshot. Without protections, anomalies add notices. */
+/** Only a watcher of traces has background orders traced. */
+async function tracing() {
+  const { ratio, text } = await compare(() => eventsPerSecond(1, WITH_TRACES), () => eventsPerSecond(1));
+  report(ratio >= 0.95, `throughput with a watcher of traces, relative to a plain one: ${text} (target: at least 0.95)`);
+}
+
+/** Bytes a second to one watcher of traces after the snapshot, with one burst. Without protections, anomalies add notices. */
 async function feed() {
   const OFF = { stock: 'none', requests: 'none', publishing: 'after-commit', routing: 'shared-queue', dedup: 'none', ordering: 'last-write-wins' };
   for (const [rate, protections] of [[200, undefined], [2000, undefined], [2000, OFF]]) {
     await withSystem({ orders_per_s: rate }, async (system) => {
       await call('PATCH', system, { protections });
-      const watcher = await watch(system);
+      const watcher = await watch(system, WITH_TRACES);
       await sleep(1000);
       const [bytes, start] = [watcher.bytes, performance.now()];
+      await call('POST', `${system}/actions`, { kind: 'burst' });
       await sleep(positive('seconds') * 1000);
       const kilobytes = (watcher.bytes - bytes) / (performance.now() - start);
       watcher.close();
-      const text = `feed at ${rate} orders/s, protections ${protections ? 'off' : 'on'}: ${kilobytes.toFixed(1)} kB/s (target: at most 50)`;
-      report(kilobytes <= 50, text);
+      const text = `feed at ${rate} orders/s, protections ${protections ? 'off' : 'on'}: ${kilobytes.toFixed(1)} kB/s (target: at most 30)`;
+      report(kilobytes <= 30, text);
     });
   }
 }
@@ -339,13 +347,13 @@ async function soak() {
   });
 }
 
-const BENCHMARKS = { press, card, throughput, overload, watchers, feed, soak };
+const BENCHMARKS = { press, card, throughput, overload, watchers, feed, tracing, soak };
 if (!URL.canParse(url ?? '') || !chosen.every((name) => Object.hasOwn(BENCHMARKS, name))) {
   fail(`Usage: node server/benches/dashboard.mjs URL [${Object.keys(BENCHMARKS).join('] [')}]`);
 }
 console.log(`${url}: ${engine.store}, ${engine.broker} broker`);
 try {
-  for (const name of chosen.length ? chosen : ['press', 'card', 'throughput', 'overload', 'watchers', 'feed']) await BENCHMARKS[name]();
+  for (const name of chosen.length ? chosen : ['press', 'card', 'throughput', 'overload', 'watchers', 'feed', 'tracing']) await BENCHMARKS[name]();
 } catch (error) {
   fail(error.message);
 }

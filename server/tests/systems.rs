@@ -15,3 +15,5 @@ mod client;
 mod feed;
 #[path = "systems/routes.rs"]
 mod routes;
+#[path = "systems/traces.rs"]
+mod traces;

@@ -64,6 +64,7 @@ use crate::schedule::turn::Turn;
 pub(crate) use batch::{ACKNOWLEDGED_KNOB, TOGETHER_KNOB};
 pub(crate) use buffer::BUFFER_TABLE;
 pub use buffer::Buffered;
+pub(crate) use causal_order::wait_for_send_entry;
 pub(crate) use checkout::SAGAS_TABLE;
 pub use checkout::{End, Service};
 

@@ -1,6 +1,6 @@
 //! Runs the dashboard's standing shops, which take orders and triggers until they are stopped.
 //!
-//! A shop uses the labs' adapters and bench steps. Its entries feed counters and evidence and are then dropped, and
+//! A shop uses the labs' adapters and bench steps. Its entries feed counters, evidence and traces and are then dropped, and
 //! its anomalies come from an audit of its tables.
 
 mod audit;
@@ -8,8 +8,10 @@ mod consumer;
 mod evidence;
 mod feed;
 mod health;
+mod held;
 mod instance;
 mod ledger;
+mod manual;
 mod meter;
 mod network;
 mod orders;
@@ -24,6 +26,8 @@ mod shop;
 mod stock_audit;
 mod switches;
 mod tables;
+mod tour;
+mod tracer;
 mod traffic;
 mod triggers;
 mod validation;
@@ -42,6 +46,7 @@ use crate::StartError;
 use crate::runs::{Lab, Priority};
 pub use feed::Watcher;
 pub use instance::System;
+pub use tour::record_tour;
 
 /// The most systems on one server. One place is reserved for the teacher.
 pub const SYSTEMS_MAX: usize = 64;

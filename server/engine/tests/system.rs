@@ -10,5 +10,7 @@ mod nats_outages;
 mod operation;
 #[path = "system/results.rs"]
 mod results;
+#[path = "system/traces.rs"]
+mod traces;
 #[path = "system/triggers.rs"]
 mod triggers;

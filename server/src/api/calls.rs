@@ -14,7 +14,7 @@ use super::{
 use crate::state::AppState;
 
 /// All calls, in the order in which the documentation shows them.
-pub const ALL: [&Call; 47] = [
+pub const ALL: [&Call; 49] = [
     &catalog::CATALOG,
     &runs::CREATE,
     &matrix::MATRIX,
@@ -37,6 +37,8 @@ pub const ALL: [&Call; 47] = [
     &systems::CHANGE,
     &systems::ACT,
     &systems::RESULT,
+    &systems::TRACE,
+    &systems::HELD,
     &systems::ORDER,
     &systems::TABLE,
     &systems::EVIDENCE,

@@ -175,6 +175,7 @@ fn system_parameters(call: &Call) -> impl Iterator<Item = Value> {
             "The number that the trigger returned.",
             json!({ "type": "integer", "minimum": 1 }),
         ),
+        in_path("order_id", "The id of the order.", json!({ "type": "integer", "minimum": 1 })),
         call.refusals.contains(&NOT_YOURS).then(|| header(TOKEN_HEADER.as_str(), token)),
         (call.id == systems::ORDER.id)
             .then(|| header(IDEMPOTENCY_KEY, "Identifies the request, so that it is safe to repeat.")),
@@ -289,6 +290,8 @@ fn schemas() -> Map<String, Value> {
     generator.subschema_for::<system::Evidence>();
     generator.subschema_for::<system::Frame>();
     generator.subschema_for::<system::FrameDetails>();
+    generator.subschema_for::<system::Held>();
+    generator.subschema_for::<system::ManualAction>();
     generator.subschema_for::<system::MarkedRows>();
     generator.subschema_for::<system::OrderPlaced>();
     generator.subschema_for::<system::OrderRequest>();
@@ -296,7 +299,13 @@ fn schemas() -> Map<String, Value> {
     generator.subschema_for::<system::Rows>();
     generator.subschema_for::<system::Settings>();
     generator.subschema_for::<system::Status>();
+    generator.subschema_for::<system::Trace>();
+    generator.subschema_for::<system::TraceFrame>();
     let mut schemas = generator.take_definitions(true);
+    if let Some((manual, actions)) = schemas.remove("SystemManualAction").zip(schemas.get_mut("SystemAction"))
+    {
+        super::systems::add_variants(actions, &manual);
+    }
     let draft = spec_schema::spec(&schemas);
     schemas.extend(draft.map(|draft| ("SpecDraft".to_owned(), draft)));
     schemas.extend(scripts::schemas());

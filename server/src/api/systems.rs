@@ -14,8 +14,8 @@ use axum::response::{IntoResponse, Response};
 use engine::Priority;
 use engine::system::System;
 use lab::system::{
-    Accepted, Action, ActionResult, Evidence, MarkedRows, OrderRequest, Patch, RESULTS_KEPT, RowFilter,
-    Settings, Status, TABLE_ROWS_MAX, Traffic,
+    Accepted, Action, ActionResult, AnyAction, Evidence, Held, MarkedRows, OrderRequest, Patch, RESULTS_KEPT,
+    RowFilter, Settings, Status, TABLE_ROWS_MAX, TRACED_TRIGGERS, Trace, Traffic,
 };
 
 use self::owners::Owner;
@@ -26,7 +26,9 @@ use crate::class::follow;
 use crate::http::problem::{ApiError, SystemProblem};
 use crate::state::AppState;
 
+pub(super) use self::body::add_variants;
 pub use self::calls::{ACT, CHANGE, CREATE, EVIDENCE, FEED, ORDER, RESULT, SHOW, STOP, TABLE};
+pub(super) use self::calls::{HELD, TRACE};
 
 /// The path of all calls on systems.
 pub const SYSTEMS: &str = "/api/v1/systems";
@@ -44,6 +46,8 @@ const TABLE_ROWS_DEFAULT: u64 = 100;
 const ROW_NUMBER_MAX: u64 = i64::MAX.unsigned_abs();
 /// The values of the filter `wrong`; the first is the default.
 const WRONG_ONLY: &[&str] = &["false", "true"];
+/// The values of the feed's `traces`; the first is the default.
+const WITH_TRACES: &[&str] = &["0", "1"];
 
 /// The running system that the path names.
 struct Found(System);
@@ -160,9 +164,13 @@ async fn act(
     shown: HeaderMap,
     request: Request,
 ) -> Result<(StatusCode, Json<Accepted>), ApiError> {
-    let action: Action = body::read(request, &body::ACTION).await?;
-    let is_sale = matches!(action, Action::FlashSale { .. });
-    let accepted = system.start_action(action).await?;
+    let action: AnyAction = body::read(request, &body::ACTION).await?;
+    let is_sale = matches!(action, AnyAction::Trigger(Action::FlashSale { .. }));
+    let accepted = match action {
+        AnyAction::Trigger(trigger) => system.start_action(trigger).await?,
+        AnyAction::Manual(manual) => system.act_manually(manual).await?,
+        other => return Err(ApiError::Broken(format!("the action {} has no handler", other.kind()))),
+    };
     if is_sale && state.is_teacher(&shown) {
         state.room.set_activity(Activity::buy());
     }
@@ -182,6 +190,24 @@ async fn result(
              or the last reset"
         ))
     })
+}
+
+/// `GET /systems/{id}/traces/{order_id}`.
+async fn trace(
+    Found(system): Found,
+    Path((_, order)): Path<(String, String)>,
+) -> Result<Json<Trace>, ApiError> {
+    order.parse().ok().and_then(|order| system.trace(order)).map(Json).ok_or_else(|| {
+        let (id, order) = (system.id(), clip(&order));
+        ApiError::NoSuchPath(format!(
+            "{SYSTEMS}/{id}/traces/{order}: order {order} is not among those of the last {TRACED_TRIGGERS} triggers"
+        ))
+    })
+}
+
+/// `GET /systems/{id}/held`.
+async fn held(Found(system): Found) -> Json<Held> {
+    Json(system.held())
 }
 
 /// `POST /systems/{id}/orders`.

@@ -46,6 +46,8 @@ async fn a_guest_cannot_change_the_teachers_system() {
     for (method, path, body) in [
         ("POST", "/actions", r#"{"kind":"burst"}"#),
         ("POST", "/actions", r#"{"kind":"reset"}"#),
+        ("POST", "/actions", r#"{"kind":"hold"}"#),
+        ("POST", "/actions", r#"{"kind":"deliver","event":"order-1.1"}"#),
         ("PATCH", "", r#"{"protections":{"stock":"none"}}"#),
         ("DELETE", "", ""),
     ] {

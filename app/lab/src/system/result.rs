@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
-use super::{Action, Anomalies, AnomalyKind, Counters, Protection, Protections, Rows, Status};
+use super::{Action, Anomalies, AnomalyKind, AnyAction, Counters, Protection, Protections, Rows, Status};
 use crate::journal::event::Value;
 
 /// The results of this many triggers are kept.
@@ -104,17 +104,23 @@ pub struct MarkedRows {
 /// The effect of one trigger on the orders that it placed or struck.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "SystemActionResult"))]
+#[serde(remote = "Self")]
 #[non_exhaustive]
 pub struct ActionResult {
     /// The trigger's number.
     pub action: u64,
     /// The trigger's kind.
     pub kind: String,
-    /// The trigger as it was sent.
+    /// The trigger as it was sent. For a manual action, which this type cannot hold, it is `reorder`.
+    #[serde(skip, default = "unread_trigger")]
     pub trigger: Action,
+    /// The action as it was sent.
+    #[serde(rename = "trigger")]
+    #[cfg_attr(feature = "schema", schemars(with = "Action"))]
+    pub sent: AnyAction,
     /// True once the audit has judged all its orders. An order with a dead letter counts as judged.
     pub settled: bool,
-    /// True while its outage or its sale lasts. More orders can then join, and `settled` can turn false again.
+    /// True while its outage or its sale lasts, or its events are held. More orders can then join, and `settled` can turn false again.
     pub ongoing: bool,
     /// The switches when it struck.
     pub protections: Protections,
@@ -139,13 +145,37 @@ pub struct ActionResult {
     pub error: Option<String>,
 }
 
+/// Stands in for `trigger` until `sent` has been read.
+const fn unread_trigger() -> Action {
+    Action::Reset {}
+}
+
+impl Serialize for ActionResult {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        Self::serialize(self, serializer)
+    }
+}
+
+impl<'de> Deserialize<'de> for ActionResult {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        let result = Self::deserialize(deserializer)?;
+        Ok(Self { trigger: result.sent.as_trigger(), ..result })
+    }
+}
+
 impl ActionResult {
     /// The result of a trigger that has just been accepted.
     pub fn new(action: u64, trigger: Action, protections: Protections) -> Self {
+        Self::of(action, trigger.into(), protections)
+    }
+
+    /// The same for any action.
+    pub fn of(action: u64, sent: AnyAction, protections: Protections) -> Self {
         Self {
             action,
-            kind: trigger.kind().to_owned(),
-            trigger,
+            kind: sent.kind().to_owned(),
+            trigger: sent.as_trigger(),
+            sent,
             settled: false,
             ongoing: false,
             protections,

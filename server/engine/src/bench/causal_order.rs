@@ -220,7 +220,7 @@ impl Tools {
 
 /// Waits for the entry that recorded the sending of a message or request, and returns its sequence number. In a live
 /// run a message may arrive before that entry is written, and its arrival must not be recorded first.
-pub(super) async fn wait_for_send_entry(find: impl Fn() -> Option<u64>) -> Option<u64> {
+pub(crate) async fn wait_for_send_entry(find: impl Fn() -> Option<u64>) -> Option<u64> {
     for _ in 0..SENDER_CHECKS_MAX {
         if let Some(seq) = find() {
             return Some(seq);

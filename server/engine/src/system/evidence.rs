@@ -83,6 +83,11 @@ impl EvidenceLog {
         }
     }
 
+    /// The entries of an order that are still kept.
+    pub fn entries(&self, order: u64) -> &[Entry] {
+        self.by_order.get(&order).map_or(&[], Vec::as_slice)
+    }
+
     fn of(&self, order: u64, operations: &[Text]) -> impl Iterator<Item = &Entry> {
         let is_wanted =
             move |entry: &&Entry| entry.operation.as_ref().is_some_and(|it| operations.contains(it));

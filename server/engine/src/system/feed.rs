@@ -4,7 +4,9 @@ use std::collections::{BTreeMap, VecDeque};
 use std::sync::{Arc, Mutex};
 use std::time::Instant;
 
-use lab::system::{AuditSummary, Evidence, Frame, FrameDetails, Notice, NoticeKind, Sample, Status};
+use lab::system::{
+    AuditSummary, Evidence, Frame, FrameDetails, Notice, NoticeKind, Sample, Status, TraceFrame,
+};
 use serde::Serialize;
 use tokio::sync::Notify;
 use tokio::sync::broadcast::{self, error::RecvError};
@@ -28,11 +30,20 @@ pub(super) struct Feed {
     history: Mutex<History>,
     /// Asks for the next sample to be sent early.
     pub changed: Notify,
+    /// Each watcher of traces holds a clone.
+    trace_watchers: Arc<()>,
+}
+
+/// One message of the feed, as JSON.
+#[derive(Clone)]
+struct Message {
+    json: Arc<str>,
+    is_trace: bool,
 }
 
 struct History {
     /// `None` once the system has stopped.
-    frames: Option<broadcast::Sender<Arc<str>>>,
+    frames: Option<broadcast::Sender<Message>>,
     /// The last frame of a system that has stopped.
     last_frame: Option<Arc<str>>,
     samples: VecDeque<Sample>,
@@ -65,9 +76,13 @@ fn push_bounded<T>(queue: &mut VecDeque<T>, item: T) {
 
 impl History {
     fn send<F: Serialize>(&self, frame: impl FnOnce() -> F) {
+        self.broadcast(|| Message { json: json(&frame()), is_trace: false });
+    }
+
+    fn broadcast(&self, message: impl FnOnce() -> Message) {
         if let Some(frames) = self.frames.as_ref().filter(|frames| frames.receiver_count() > 0) {
             // It fails only if the last watcher has just left.
-            let _ = frames.send(json(&frame()));
+            let _ = frames.send(message());
         }
     }
 
@@ -100,7 +115,12 @@ impl Feed {
             last_notice: 0,
             audit: None,
         };
-        Self { started: Instant::now(), history: Mutex::new(history), changed: Notify::new() }
+        Self {
+            started: Instant::now(),
+            history: Mutex::new(history),
+            changed: Notify::new(),
+            trace_watchers: Arc::default(),
+        }
     }
 
     /// Has the next sample sent early.
@@ -115,6 +135,20 @@ impl Feed {
 
     pub fn has_watchers(&self) -> bool {
         locked(&self.history).frames.as_ref().is_some_and(|frames| frames.receiver_count() > 0)
+    }
+
+    pub fn has_trace_watchers(&self) -> bool {
+        Arc::strong_count(&self.trace_watchers) > 1
+    }
+
+    /// Sends steps to the watchers of traces. They are not kept, so a watcher who joins later gets no backlog.
+    pub fn send_traces(&self, frames: &[TraceFrame]) {
+        if self.has_trace_watchers() {
+            for frame in frames {
+                let message = Message { json: json(frame), is_trace: true };
+                locked(&self.history).broadcast(|| message);
+            }
+        }
     }
 
     /// Publishes the current status. It is read under the feed's lock, so that samples never go back.
@@ -179,7 +213,7 @@ impl Feed {
     fn join(
         &self,
         status: impl FnOnce() -> (Status, FrameDetails),
-    ) -> (Arc<str>, Option<broadcast::Receiver<Arc<str>>>) {
+    ) -> (Arc<str>, Option<broadcast::Receiver<Message>>) {
         let mut history = locked(&self.history);
         // The snapshot may have a summary that no sample had, so the next sample must send its own.
         history.audit = None;
@@ -197,22 +231,32 @@ impl Feed {
 pub struct Watcher {
     system: System,
     first: Option<Arc<str>>,
-    frames: Option<broadcast::Receiver<Arc<str>>>,
+    frames: Option<broadcast::Receiver<Message>>,
+    /// `None` if it does not want traces.
+    trace_watcher: Option<Arc<()>>,
 }
 
 impl Watcher {
-    pub(super) fn new(system: System) -> Self {
+    pub(super) fn new(system: System, wants_traces: bool) -> Self {
+        let trace_watcher = wants_traces.then(|| system.feed().trace_watchers.clone());
         let (first, frames) = system.feed().join(|| system.snapshot());
-        Self { system, first: Some(first), frames }
+        if wants_traces {
+            system.resend_ongoing_traces();
+        }
+        Self { system, first: Some(first), frames, trace_watcher }
     }
 
     /// The next [`Frame`] as JSON, a snapshot first; `None` after the system has stopped. It is cancel-safe.
+    ///
+    /// A watcher of traces also gets [`TraceFrame`]s.
     pub async fn next(&mut self) -> Option<Arc<str>> {
-        if self.first.is_none() {
+        let wants_traces = self.trace_watcher.is_some();
+        while self.first.is_none() {
             match self.frames.as_mut()?.recv().await {
-                Ok(frame) => return Some(frame),
+                Ok(Message { is_trace: true, .. }) if !wants_traces => {}
+                Ok(Message { json, .. }) => return Some(json),
                 Err(RecvError::Closed) => return None,
-                Err(RecvError::Lagged(_)) => *self = Self::new(self.system.clone()),
+                Err(RecvError::Lagged(_)) => *self = Self::new(self.system.clone(), wants_traces),
             }
         }
         self.first.take()

@@ -6,8 +6,8 @@ use std::time::Duration;
 
 use lab::system::{
     Accepted, Action, ActionResult, AuditSummary, Counters, EngineNames, Engines, Evidence, FrameDetails,
-    Gauges, Link, MarkedRows, NoticeKind, OrderPlaced, OrderRequest, Patch, Protection, Protections,
-    RowFilter, Rows, Sample, Settings, State, Status, Traffic,
+    Gauges, Held, Link, ManualAction, MarkedRows, NoticeKind, OrderPlaced, OrderRequest, Patch, Protection,
+    Protections, RowFilter, Rows, Sample, Settings, State, Status, Trace, Traffic,
 };
 use tokio::time::timeout;
 use tokio_util::sync::CancellationToken;
@@ -212,9 +212,30 @@ impl System {
             let system = self.clone();
             detached(async move { system.reset().await }).await?
         } else {
+            // The first steps are sent while the trigger's first order is still being placed.
+            self.changed();
             self.running_shop().await?.trigger(action).await?
         };
         Ok(Accepted::new(number, self.changed()))
+    }
+
+    /// Holds, delivers or releases events. A delivery returns the number of its hold's result.
+    ///
+    /// # Errors
+    /// When too many orders are held, the event is not held, or a link is down.
+    pub async fn act_manually(&self, action: ManualAction) -> Result<Accepted, SystemError> {
+        let shop = self.running_shop().await?;
+        self.changed();
+        let acting = shop.clone().spawn(async move {
+            let number = shop.act_manually(action).await?;
+            // So that the trace has the delivery when the call returns.
+            shop.wait_for_journal().await;
+            Ok(number)
+        });
+        match acting.await {
+            Ok(Some(number)) => number.map(|number| Accepted::new(number, self.changed())),
+            _ => Err(SystemError::Unavailable("The system was reset or stopped during this action.".into())),
+        }
     }
 
     /// Orders one unit. A repeated `key` gets the first response while the `requests` protection is on.
@@ -287,7 +308,29 @@ impl System {
 
     /// Joins the feed.
     pub fn watch(&self) -> Watcher {
-        Watcher::new(self.clone())
+        Watcher::new(self.clone(), false)
+    }
+
+    /// Joins the feed, and also gets the steps of the orders that the stage draws.
+    pub fn watch_with_traces(&self) -> Watcher {
+        Watcher::new(self.clone(), true)
+    }
+
+    /// The steps of an order, if it belongs to one of the newest triggers or was traced for the feed.
+    pub fn trace(&self, order: u64) -> Option<Trace> {
+        self.shop().current_tracer().trace(order)
+    }
+
+    /// The events that wait for the user to deliver them.
+    pub fn held(&self) -> Held {
+        let mut held = Held::default();
+        held.events = locked(&self.shop().network.held).list();
+        held
+    }
+
+    pub(super) fn resend_ongoing_traces(&self) {
+        let shop = self.shop();
+        shop.current_tracer().resend(|action| shop.results.is_ongoing(action));
     }
 
     /// Stops the system and drops its tables.
@@ -368,7 +411,7 @@ impl System {
                 *locked(&self.0.shop) = shop.clone();
                 let _work = shop.progress.work();
                 self.0.feed.restart(|| self.snapshot());
-                let number = shop.begin_result(&Action::Reset {});
+                let number = shop.begin_result(&Action::Reset {}.into());
                 shop.results.finish(number, None);
                 Ok(number)
             }
@@ -392,6 +435,9 @@ impl System {
         let inner = &self.0;
         while !inner.stopped.is_cancelled() {
             let began = tokio::time::Instant::now();
+            // Before the sample, so that a result does not overtake its steps.
+            let traces = self.shop().current_tracer().take_unsent();
+            inner.feed.send_traces(&traces);
             inner.feed.sample(|| {
                 let shop = self.shop();
                 self.with_details(shop.results.take_unsent(&shop.progress))

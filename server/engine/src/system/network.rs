@@ -1,4 +1,4 @@
-//! Simulates the network in front of the shop's topic: outages, reordering, duplicates and poison messages.
+//! Simulates the network in front of the shop's topic: outages, reordering, duplicates, poison messages and held events.
 
 use std::collections::{BTreeSet, HashMap};
 use std::pin::pin;
@@ -9,9 +9,10 @@ use std::time::{Duration, Instant};
 use futures::future::{BoxFuture, ready};
 use lab::event::{Event, InFlightAction, Message, Value};
 use lab::hand::{InFlightActionKind, NETWORK};
-use tokio::sync::Notify;
+use tokio::sync::{Notify, oneshot};
 use tokio::time::sleep;
 
+use super::held::HeldEvents;
 use super::locked;
 use super::progress::{Progress, TargetedFault};
 use super::schema::{LAST_VERSION, order_of};
@@ -21,6 +22,7 @@ use crate::backends::broker::{
     Availability, Broker, DeadLetter, Delivery, MessagePosition, PollResult, PublishError,
 };
 use crate::backends::store::BackendError;
+use crate::bench::wait_for_send_entry;
 use crate::journal::recorder::{Draft, Recorder};
 
 /// The field that makes a message unreadable.
@@ -33,10 +35,14 @@ const DELAY_MAX: Duration = Duration::from_secs(30);
 const POLL_EVERY: Duration = Duration::from_millis(100);
 /// Stands for the entry of a publish that is no longer known.
 const UNKNOWN_SEQ: u64 = 1;
+/// The `card` of a delivery that the broker does not wait for. Held events get the numbers above it.
+const EXTRA_CARD: u64 = 2;
 
 /// The [`Broker`] that the shop's actors see.
 pub(super) struct ShopNetwork {
     pub topic: Arc<dyn Topic>,
+    /// Its lock may be held while any other is taken.
+    pub held: Mutex<HeldEvents>,
     arrivals: Arc<Notify>,
     progress: Arc<Progress>,
     recorder: Recorder,
@@ -50,11 +56,15 @@ pub(super) struct ShopNetwork {
 struct State {
     /// The entry that published each message in the topic.
     publications: HashMap<MessagePosition, u64>,
-    /// Deliveries that only the network has; one for each trigger at most.
+    /// Deliveries that only the network has; one for each trigger or manual delivery at most.
     extras: Vec<ExtraDelivery>,
     dead_letters: Vec<DeadLetter>,
     /// Orders with a publish that was sent and not confirmed.
     in_doubt: BTreeSet<u64>,
+    /// The held events that were delivered so far.
+    manual_deliveries: u64,
+    /// By `card`, the callers who wait until such an event has been handled.
+    awaited: HashMap<u64, oneshot::Sender<()>>,
 }
 
 /// A delayed or duplicated delivery. It is due once its order's last event has been handled.
@@ -76,6 +86,7 @@ impl ShopNetwork {
     ) -> Self {
         Self {
             topic,
+            held: Mutex::default(),
             arrivals,
             progress,
             recorder,
@@ -163,7 +174,7 @@ impl ShopNetwork {
                 return Some(state.extras.remove(due).delivery);
             }
             let mut delivery = self.topic.take(consumer)?;
-            // With 0, the bench waits for the entry of the publish. One that was never confirmed has none.
+            // At 0, the entry of the publish is still to come. One that was never confirmed has none.
             let has_no_entry = delivery.number > 1 || self.progress.is_in_doubt(order(&delivery.message));
             let unknown = if has_no_entry { UNKNOWN_SEQ } else { 0 };
             delivery.seq = state.publications.get(&delivery.place).copied().unwrap_or(unknown);
@@ -171,6 +182,14 @@ impl ShopNetwork {
         };
         let (id, version) = (order(&delivery.message), delivery.message.version);
         self.progress.reached(id, version);
+        if delivery.seq == 0 {
+            // A fault must not be recorded before the publish of its event.
+            delivery.seq =
+                wait_for_send_entry(|| self.publication(delivery.place)).await.unwrap_or(UNKNOWN_SEQ);
+        }
+        if locked(&self.held).wants(id, version) {
+            return self.hold(delivery).await;
+        }
         if version == LAST_VERSION && self.progress.take_fault(id, TargetedFault::Duplicate) {
             self.add_extra(
                 Delivery { copy: true, number: 2, ..delivery.clone() },
@@ -190,9 +209,46 @@ impl ShopNetwork {
         Some(delivery)
     }
 
-    fn add_extra(&self, delivery: Delivery, act: InFlightActionKind) {
-        let (id, seq) = (delivery.message.id.clone(), delivery.seq.max(UNKNOWN_SEQ));
-        self.progress.opened(order(&delivery.message));
+    /// Takes an event out of the broker and keeps it for the user. Returns it if it must be delivered after all.
+    async fn hold(&self, mut delivery: Delivery) -> Option<Delivery> {
+        if self.topic.ack(delivery.place).await.is_err() {
+            return Some(delivery);
+        }
+        delivery.seq = self.forget(delivery.place).unwrap_or(UNKNOWN_SEQ);
+        let (id, mut held) = (order(&delivery.message), locked(&self.held));
+        if !held.hold(id, &delivery) {
+            // It was released meanwhile, and must not overtake the events that were held before it.
+            let delivery = Delivery { card: EXTRA_CARD, ..delivery };
+            locked(&self.state).extras.push(ExtraDelivery { delivery, until: Instant::now() });
+            return None;
+        }
+        self.record(&delivery, InFlightActionKind::Hold);
+        self.progress.park(id, 1);
+        self.progress.closed(id, None);
+        None
+    }
+
+    /// Passes a held event to the consumer of its partition. The signal tells when it has been handled.
+    pub fn deliver_held(&self, delivery: Delivery, stays_held: bool) -> oneshot::Receiver<()> {
+        let id = order(&delivery.message);
+        self.progress.opened(id);
+        if stays_held {
+            self.record(&delivery, InFlightActionKind::Double);
+        } else {
+            self.progress.park(id, -1);
+        }
+        let (handled, signal) = oneshot::channel();
+        let mut state = locked(&self.state);
+        state.manual_deliveries += 1;
+        let card = EXTRA_CARD + state.manual_deliveries;
+        state.awaited.insert(card, handled);
+        state.extras.push(ExtraDelivery { delivery: Delivery { card, ..delivery }, until: Instant::now() });
+        self.arrivals.notify_waiters();
+        signal
+    }
+
+    fn record(&self, delivery: &Delivery, act: InFlightActionKind) {
+        let id = delivery.message.id.clone();
         let event = Event::Tray(InFlightAction {
             act,
             card: id.clone(),
@@ -205,9 +261,13 @@ impl ShopNetwork {
             operation: Some(id),
             ..Draft::of_run(0, event)
         });
-        // A `card` of 2 marks a delivery that the broker does not wait for.
+    }
+
+    fn add_extra(&self, delivery: Delivery, act: InFlightActionKind) {
+        self.progress.opened(order(&delivery.message));
+        self.record(&delivery, act);
         let extra = ExtraDelivery {
-            delivery: Delivery { card: 2, seq, ..delivery },
+            delivery: Delivery { card: EXTRA_CARD, seq: delivery.seq.max(UNKNOWN_SEQ), ..delivery },
             until: Instant::now() + DELAY_MAX,
         };
         locked(&self.state).extras.push(extra);
@@ -294,6 +354,12 @@ impl Broker for ShopNetwork {
             for delivery in deliveries {
                 self.remove(delivery).await?;
                 self.progress.closed(order(&delivery.message), Some(delivery.message.version));
+                if delivery.card > EXTRA_CARD
+                    && let Some(handled) = locked(&self.state).awaited.remove(&delivery.card)
+                {
+                    // It fails only if the caller has stopped waiting.
+                    let _ = handled.send(());
+                }
             }
             self.arrivals.notify_waiters();
             Ok(())
@@ -316,7 +382,7 @@ impl Broker for ShopNetwork {
             let id = order(&message);
             let letter =
                 DeadLetter { message, place, deliveries: number, reason: reason.into(), redriven: false };
-            self.progress.dead_letter(id, 1);
+            self.progress.park(id, 1);
             locked(&self.state).dead_letters.push(letter.clone());
             self.progress.closed(id, None);
             Ok(Some(letter))
@@ -338,7 +404,7 @@ impl Broker for ShopNetwork {
             let place = self.append(&message, letter.place.partition).await?;
             self.published_as(place, UNKNOWN_SEQ);
             locked(&self.state).dead_letters.retain(|other| other.place != letter.place);
-            self.progress.dead_letter(order(&message), -1);
+            self.progress.park(order(&message), -1);
             Ok(place)
         })
     }

@@ -130,6 +130,7 @@ impl Shop {
         let id = self.progress.begin(request.aim);
         let row = request.product.row.clone();
         if let Some(action) = request.action {
+            locked(&self.network.held).assign(action, id);
             self.results.add(action, [id]);
         } else if request.product.is_ticket && request.not_on_sale.is_none() {
             self.results.add_to_sale(&row.key, id);
@@ -177,7 +178,9 @@ impl Shop {
         }
         bench.work_as(actor(order), event_id(order, version), 1);
         // Nothing remembers an event whose publish fails. That is the flaw of a dual write.
-        let _ = bench.publish(&event(order, version)).await;
+        if !matches!(bench.publish(&event(order, version)).await, Ok(true)) {
+            self.give_up_holding(order, version);
+        }
         // The outage may have begun during the publish.
         self.results.add_to_outage(order);
     }

@@ -20,6 +20,7 @@ pub(super) enum TargetedFault {
     Reorder,
     Stall,
     Poison,
+    Hold,
 }
 
 /// The anomalies that the audit has found in one order.
@@ -46,7 +47,8 @@ pub(super) struct Order {
     open: u16,
     /// Its publishes that failed and that the broker may have stored all the same.
     in_doubt: u16,
-    dead: u16,
+    /// Its dead letters and held events, which wait for the user.
+    parked: u16,
     /// Rises with every change, so that the audit notices one during its query.
     changes: u32,
     pub found: OrderFindings,
@@ -62,7 +64,7 @@ pub(super) enum OrderState {
     /// It has no row: it was refused, or it got a stored response.
     Refused,
     InFlight,
-    /// It waits for a redrive.
+    /// It waits for a redrive, or its events are held.
     Parked,
     Settled(Order),
 }
@@ -236,9 +238,9 @@ impl Progress {
         locked(&self.0).orders.contains_key(&id)
     }
 
-    /// The order has one dead letter more, or one less.
-    pub fn dead_letter(&self, id: u64, change: i16) {
-        self.change_order(id, |order| order.dead = order.dead.saturating_add_signed(change));
+    /// The order has one dead letter or held event more, or one less.
+    pub fn park(&self, id: u64, change: i16) {
+        self.change_order(id, |order| order.parked = order.parked.saturating_add_signed(change));
     }
 
     pub fn handled(&self, id: u64) -> u64 {
@@ -278,7 +280,7 @@ impl Progress {
                 None => OrderState::Refused,
                 Some(_) if state.placing.contains(id) => OrderState::Placing,
                 Some(order) if !state.unsettled.contains(id) => OrderState::Settled(*order),
-                Some(order) if order.is_at_rest() && order.dead > 0 => OrderState::Parked,
+                Some(order) if order.is_at_rest() && order.parked > 0 => OrderState::Parked,
                 Some(_) => OrderState::InFlight,
             };
         }
@@ -314,7 +316,7 @@ impl Progress {
     pub fn settling(&self, has_backlog: bool, limit: usize) -> Vec<(u64, Order)> {
         let state = locked(&self.0);
         let orders = state.unsettled.iter().filter_map(|id| Some((*id, *state.orders.get(id)?)));
-        let waits = |order: &Order| order.dead > 0 || has_backlog && order.awaits_relay();
+        let waits = |order: &Order| order.parked > 0 || has_backlog && order.awaits_relay();
         orders.filter(|(_, order)| order.is_at_rest() && !waits(order)).take(limit).collect()
     }
 
@@ -328,10 +330,10 @@ impl Progress {
         state.unsettled.remove(&id)
     }
 
-    /// Whether nothing has changed since `revision`, and only orders with a dead letter are unsettled.
+    /// Whether nothing has changed since `revision`, and only parked orders are unsettled.
     pub fn is_quiet_since(&self, revision: u64) -> bool {
         let state = locked(&self.0);
-        let is_parked = |id: &u64| state.orders.get(id).is_some_and(|it| it.is_at_rest() && it.dead > 0);
+        let is_parked = |id: &u64| state.orders.get(id).is_some_and(|it| it.is_at_rest() && it.parked > 0);
         state.revision == revision && state.work == 0 && state.unsettled.iter().all(is_parked)
     }
 

@@ -7,7 +7,9 @@ use std::collections::VecDeque;
 use std::sync::Mutex;
 
 use lab::event::Entry;
-use lab::system::{Action, ActionResult, Evidence, Link, Protection, Protections, RESULTS_KEPT};
+use lab::system::{
+    Action, ActionResult, AnyAction, Evidence, Link, ManualAction, Protection, Protections, RESULTS_KEPT,
+};
 
 use self::record::Record;
 use super::locked;
@@ -35,9 +37,10 @@ impl Results {
     }
 
     /// Starts the result of a trigger that was accepted.
-    pub fn begin(&self, action: u64, trigger: &Action, protections: Protections) {
+    pub fn begin(&self, action: u64, sent: &AnyAction, protections: Protections) {
         let mut records = locked(&self.0);
-        let mut record = Record::new(ActionResult::new(action, trigger.clone(), protections));
+        let mut record = Record::new(ActionResult::of(action, sent.clone(), protections));
+        let trigger = &record.result.trigger.clone();
         // A second cut of a link, or a second sale, takes over from the first.
         let ends = |other: &Action| match (trigger, other) {
             (Action::Cut { target }, Action::Cut { target: cut }) => target == cut,
@@ -47,7 +50,8 @@ impl Results {
         for other in records.iter_mut().filter(|other| other.result.ongoing && ends(&other.result.trigger)) {
             other.end();
         }
-        record.result.ongoing = matches!(trigger, Action::Cut { .. } | Action::FlashSale { .. });
+        record.result.ongoing = matches!(trigger, Action::Cut { .. } | Action::FlashSale { .. })
+            || *sent == ManualAction::Hold {}.into();
         records.push_back(record);
         if records.len() > RESULTS_KEPT {
             // An outage that lasts must go on collecting its orders.
@@ -111,6 +115,24 @@ impl Results {
         if let Some((action, outage)) = action.zip(outage) {
             self.change(action, |record| record.take_over(outage));
         }
+    }
+
+    /// A held event is on its way, so the result of its hold must settle again. The last one ends the hold.
+    pub fn resume_hold(&self, action: u64, was_last: bool, protections: Protections) {
+        self.change(action, |record| record.resume(was_last, protections));
+    }
+
+    pub fn is_ongoing(&self, action: u64) -> bool {
+        locked(&self.0).iter().any(|record| record.result.action == action && record.result.ongoing)
+    }
+
+    /// The orders that have joined a result since the last call, each after the number of its trigger.
+    pub fn take_joined(&self) -> Vec<(u64, u64)> {
+        let mut joined = Vec::new();
+        for record in locked(&self.0).iter_mut() {
+            joined.extend(record.joined.drain(..).map(|order| (record.result.action, order)));
+        }
+        joined
     }
 
     /// Notes a switch in the results that have not settled.

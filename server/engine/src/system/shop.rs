@@ -29,6 +29,7 @@ use super::schema::{self, query};
 use super::stock_audit::StockAudit;
 use super::switches::Switches;
 use super::tables::{INSPECTOR, Inspector, unavailable};
+use super::tracer::Tracer;
 use super::triggers::TRIGGERS_MAX;
 use super::workers::{Pool, RECONNECT_EVERY};
 use super::{Limits, PARTITIONS, SystemError, locked};
@@ -78,6 +79,7 @@ pub(super) struct Shop {
     pub stock_audit: tokio::sync::Mutex<StockAudit>,
     pub meter: Mutex<Meter>,
     pub results: Results,
+    pub tracer: Mutex<Tracer>,
     pub ledger: Mutex<Ledger>,
     /// Wakes the relay.
     pub outbox_written: Notify,
@@ -91,7 +93,7 @@ pub(super) struct Shop {
     pub next_stall: tokio::sync::Mutex<Instant>,
     pub redriving: tokio::sync::Mutex<()>,
     trails: Mutex<EvidenceLog>,
-    /// The last entry that the meter and the evidence log have seen.
+    /// The last entry that the meter, the tracer and the evidence log have seen.
     journal_read: watch::Sender<u64>,
     /// Keeps the shop's own idempotency keys apart from those of callers.
     key_prefix: u16,
@@ -141,6 +143,7 @@ impl Shop {
             stock_audit: StockAudit::default().into(),
             meter: Mutex::default(),
             results: Results::default(),
+            tracer: Mutex::default(),
             ledger: Mutex::default(),
             outbox_written: Notify::new(),
             queue: Arc::new(Semaphore::new(resources.limits.orders_in_flight)),
@@ -175,6 +178,7 @@ impl Shop {
             self.spawn(self.clone().consume(bench, number));
         }
         self.spawn(audit::run(self.clone()));
+        self.spawn(self.clone().release_abandoned());
         self.spawn(self.clone().generate_traffic());
     }
 
@@ -219,6 +223,15 @@ impl Shop {
         locked(&self.trails)
     }
 
+    /// The tracer, after it has been told of the orders that joined a trigger.
+    pub fn current_tracer(&self) -> MutexGuard<'_, Tracer> {
+        let mut tracer = locked(&self.tracer);
+        for (action, order) in self.results.take_joined() {
+            tracer.follow(action, order, self.trails().entries(order));
+        }
+        tracer
+    }
+
     pub fn next_number(&self) -> u64 {
         self.last_number.fetch_add(1, Ordering::Relaxed) + 1
     }
@@ -243,6 +256,10 @@ impl Shop {
             };
             self.results.count(&entries);
             {
+                let wants_background = self.feed.has_trace_watchers();
+                let mut tracer = self.current_tracer();
+                entries.iter().for_each(|entry| tracer.see(entry, wants_background));
+                // Under the tracer's lock, so that an order that joins a trigger finds each entry in exactly one of them.
                 let mut trails = self.trails();
                 entries.drain(..).for_each(|entry| trails.see(entry));
             }

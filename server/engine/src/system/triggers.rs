@@ -6,8 +6,8 @@ use std::time::Duration;
 use futures::future::join_all;
 use lab::event::Event;
 use lab::system::{
-    Action, BURST_CLIENTS_DEFAULT, Link, NoticeKind, OrderRequest, Process, Publishing,
-    SALE_PAYMENT_CHECK_MS_DEFAULT, Sale, Stock,
+    Action, AnyAction, BURST_CLIENTS_DEFAULT, Link, ManualAction, NoticeKind, OrderRequest, Process,
+    Publishing, SALE_PAYMENT_CHECK_MS_DEFAULT, Sale, Stock,
 };
 use tokio::time::timeout;
 
@@ -45,7 +45,7 @@ impl Shop {
             ))
         })?;
         let (shop, work, kind) = (self.clone(), self.progress.work(), action.kind());
-        let number = self.begin_result(&action);
+        let number = self.begin_result(&action.clone().into());
         let takes_long = matches!(action, Action::Burst { .. } | Action::SlowConsumer {});
         let task = self.spawn(async move {
             let done = shop.run_trigger(number, action).await;
@@ -66,9 +66,17 @@ impl Shop {
     }
 
     /// Announces a trigger and starts its result. Returns the number of both.
-    pub fn begin_result(&self, action: &Action) -> u64 {
-        let number = self.feed.notice_with_id(NoticeKind::Trigger, action.kind(), announcement(action));
+    pub fn begin_result(&self, action: &AnyAction) -> u64 {
+        let text = match action {
+            AnyAction::Trigger(trigger) => announcement(trigger),
+            AnyAction::Manual(ManualAction::Hold {}) => "Hold: an order's events wait for you".into(),
+            _ => "Release of the held events".into(),
+        };
+        let number = self.feed.notice_with_id(NoticeKind::Trigger, action.kind(), text);
         self.results.begin(number, action, self.switches.protections());
+        let mut tracer = locked(&self.tracer);
+        tracer.begin(number, action, self.recorder.last_seq());
+        tracer.prune(|action| self.results.is_ongoing(action));
         self.feed.wake();
         number
     }
@@ -150,7 +158,7 @@ impl Shop {
     }
 
     /// Places one order with a fault aimed at it.
-    async fn aim(self: &Arc<Self>, number: u64, aim: Option<TargetedFault>) -> Result<(), SystemError> {
+    pub async fn aim(self: &Arc<Self>, number: u64, aim: Option<TargetedFault>) -> Result<(), SystemError> {
         self.order(&Request { aim, action: Some(number), ..self.own_request().await? }).await.map(drop)
     }
 

@@ -6,7 +6,7 @@ use std::sync::LazyLock;
 
 use axum::extract::Request;
 use lab::spec::{FieldError, FieldErrors};
-use lab::system::{Action, OrderRequest, Patch, Settings};
+use lab::system::{Action, ManualAction, OrderRequest, Patch, Settings};
 use schemars::JsonSchema;
 use schemars::generate::SchemaSettings;
 use serde::de::DeserializeOwned;
@@ -24,12 +24,23 @@ const TAG: &str = "kind";
 
 pub(super) static SETTINGS: LazyLock<Value> = LazyLock::new(schema::<Settings>);
 pub(super) static PATCH: LazyLock<Value> = LazyLock::new(schema::<Patch>);
-pub(super) static ACTION: LazyLock<Value> = LazyLock::new(schema::<Action>);
+pub(super) static ACTION: LazyLock<Value> = LazyLock::new(|| {
+    let mut actions = schema::<Action>();
+    add_variants(&mut actions, &schema::<ManualAction>());
+    actions
+});
 pub(super) static ORDER: LazyLock<Value> = LazyLock::new(schema::<OrderRequest>);
 
 fn schema<T: JsonSchema>() -> Value {
     let settings = SchemaSettings::draft2020_12().with(|settings| settings.inline_subschemas = true);
     settings.into_generator().into_root_schema_for::<T>().into()
+}
+
+/// Adds the variants of one tagged enum's schema to another's.
+pub(in crate::api) fn add_variants(schema: &mut Value, more: &Value) {
+    if let Some(variants) = schema["oneOf"].as_array_mut() {
+        variants.extend(items(&more["oneOf"]).cloned());
+    }
 }
 
 /// Reads a body that is declared as JSON. An empty body counts as `{}`.
@@ -96,6 +107,8 @@ fn check(value: &Value, schema: &Value, field: &str, faults: &mut Vec<FieldError
             (schema["minimum"].as_u64().unwrap_or(0), schema["maximum"].as_u64().unwrap_or(u64::MAX));
         let is_in_range = value.as_u64().is_some_and(|number| (min..=max).contains(&number));
         (is_in_range, format!("a whole number from {min} to {max}"))
+    } else if is("boolean") {
+        (value.is_boolean(), "true or false".to_owned())
     } else if is("string") {
         (value.is_string(), "a string".to_owned())
     } else if let Some(object) = value.as_object() {

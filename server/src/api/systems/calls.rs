@@ -4,16 +4,16 @@ use axum::http::Method;
 use axum::routing::{delete, get, patch, post};
 use engine::system::{ORDERS_IN_FLIGHT_MAX, OUTBOX_DEPTH_MAX, SYSTEMS_MAX, UNWATCHED_MAX};
 use lab::system::{
-    CUSTOMER_CHARS_MAX, IDEMPOTENCY_KEY_BYTES_MAX, ORDERS_PER_S, RESULT_ORDERS_MAX, RESULTS_KEPT,
-    TABLE_ROWS_MAX,
+    CUSTOMER_CHARS_MAX, HELD_ORDERS_MAX, IDEMPOTENCY_KEY_BYTES_MAX, ORDERS_PER_S, RESULT_ORDERS_MAX,
+    RESULTS_KEPT, TABLE_ROWS_MAX, TRACED_TRIGGERS,
 };
 
 use super::owners::{
     GUEST_ORDERS_PER_S_MAX, GUEST_SYSTEMS_MAX, GUESTS_ORDERS_PER_S_MAX, PROGRAMS_SYSTEMS_MAX,
 };
 use super::{
-    OWNER, SYSTEMS, TABLE_ROWS_DEFAULT, WRONG_ONLY, act, change, create, evidence, examples, feed, order,
-    result, show, stop, table,
+    OWNER, SYSTEMS, TABLE_ROWS_DEFAULT, WITH_TRACES, WRONG_ONLY, act, change, create, evidence, examples,
+    feed, held, order, result, show, stop, table, trace,
 };
 use crate::api::calls::{Call, Content, Limit, Parameter, ParameterType, SuccessResponse};
 use crate::api::feed::CLIENT_MESSAGE_BYTES_MAX;
@@ -159,7 +159,8 @@ pub const ACT: Call = Call {
     path: "/api/v1/systems/{id}/actions",
     summary: "Trigger a race, a fault, a flash sale or a reset",
     text: "`kind` is one of burst, lose-response, crash, cut, restore, duplicate, reorder, slow-consumer, poison, redrive, \
-           restock, flash-sale, end-sale and reset. A trigger places the orders that it needs.",
+           restock, flash-sale, end-sale and reset. A trigger places the orders that it needs. With hold, deliver and \
+           release you deliver an order's events yourself; deliver returns when its event has been handled.",
     query: &[],
     body: Some(json("SystemAction", Some(examples::ACTION))),
     answers: &[SuccessResponse {
@@ -180,7 +181,11 @@ pub const ACT: Call = Call {
         "system-busy",
         "system-unavailable",
     ],
-    limits: &[],
+    limits: &[Limit {
+        name: "orders whose events are held",
+        max: HELD_ORDERS_MAX as u64,
+        text: "More are refused: not-possible.",
+    }],
     handler: || post(act),
 };
 
@@ -209,6 +214,40 @@ pub const RESULT: Call = Call {
         },
     ],
     handler: || get(result),
+};
+
+/// `GET /systems/{id}/traces/{order_id}`.
+pub(in crate::api) const TRACE: Call = Call {
+    id: "getSystemTrace",
+    method: Method::GET,
+    path: "/api/v1/systems/{id}/traces/{order_id}",
+    summary: "The steps of one order, from its request to its rows",
+    text: "Each step comes from the journal. The first 64 orders of a trigger also have their SQL.",
+    query: &[],
+    body: None,
+    answers: &[ok("The steps so far.", json("SystemTrace", Some(examples::TRACE)))],
+    refusals: &["no-such-system", "no-such-path"],
+    limits: &[Limit {
+        name: "triggers whose orders have a trace",
+        max: TRACED_TRIGGERS as u64,
+        text: "Those of older triggers are gone: no-such-path.",
+    }],
+    handler: || get(trace),
+};
+
+/// `GET /systems/{id}/held`.
+pub(in crate::api) const HELD: Call = Call {
+    id: "getSystemHeld",
+    method: Method::GET,
+    path: "/api/v1/systems/{id}/held",
+    summary: "The events that wait for a deliver or a release",
+    text: "All are released after five minutes without a hold or a delivery.",
+    query: &[],
+    body: None,
+    answers: &[ok("The held events.", json("SystemHeld", Some(examples::HELD)))],
+    refusals: &["no-such-system"],
+    limits: &[],
+    handler: || get(held),
 };
 
 /// `POST /systems/{id}/orders`.
@@ -285,11 +324,6 @@ pub const TABLE: Call = Call {
             takes: ParameterType::Text("411"),
         },
         Parameter {
-            name: "before",
-            text: "The `next` of the previous page.",
-            takes: ParameterType::Text("411"),
-        },
-        Parameter {
             name: "order_id",
             text: "Only the rows of this order; in stock, its product.",
             takes: ParameterType::Text("412"),
@@ -340,7 +374,11 @@ pub const FEED: Call = Call {
            follow five times a second, and events as they happen. A new snapshot follows a reset, and replaces the frames \
            that a slow client missed. The last frame is `stopped`. An open feed keeps the system running. \
            Snapshots and samples also have the fields of SystemFrameDetails.",
-    query: &[],
+    query: &[Parameter {
+        name: "traces",
+        text: "With 1, the feed also has messages of the type `trace`: SystemTraceFrame.",
+        takes: ParameterType::Name(WITH_TRACES),
+    }],
     body: None,
     answers: &[SuccessResponse {
         status: 101,

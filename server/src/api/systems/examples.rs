@@ -53,6 +53,17 @@ pub(super) const RESULT: &str = r#"{
   "evidence": [7], "error": null
 }"#;
 
+pub(super) const TRACE: &str = r#"{
+  "order_id": 398,
+  "steps": [
+    { "seq": 9120, "kind": "published", "version": 3, "partition": 2 },
+    { "seq": 9124, "kind": "delivered", "version": 3, "partition": 2, "consumer": 2 },
+    { "seq": 9127, "kind": "applied", "version": 3, "consumer": 2, "view": { "from": 2, "to": 3 }, "shipment": 392 }
+  ]
+}"#;
+
+pub(super) const HELD: &str = r#"{ "events": [{ "event": "order-398.2", "order_id": 398, "version": 2 }] }"#;
+
 pub(super) const EVIDENCE: &str = r#"{
   "id": 7, "kind": "double_shipments", "text": "Order 398 was shipped twice.",
   "protections": ["dedup"], "orders": [398], "entries": []
@@ -66,7 +77,8 @@ pub(super) const FRAME: &str = r#"{
 #[cfg(test)]
 mod tests {
     use lab::system::{
-        Action, ActionResult, Evidence, Frame, MarkedRows, OrderPlaced, OrderRequest, Patch, Settings, Status,
+        Action, ActionResult, Evidence, Frame, Held, MarkedRows, OrderPlaced, OrderRequest, Patch, Settings,
+        Status, Trace,
     };
     use serde_json::from_str;
 
@@ -82,6 +94,8 @@ mod tests {
         from_str::<Status>(STATUS).expect("a status");
         from_str::<MarkedRows>(ROWS).expect("rows");
         from_str::<ActionResult>(RESULT).expect("a result");
+        from_str::<Trace>(TRACE).expect("a trace");
+        from_str::<Held>(HELD).expect("held events");
         from_str::<Evidence>(EVIDENCE).expect("evidence");
         from_str::<Frame>(FRAME).expect("a frame");
     }

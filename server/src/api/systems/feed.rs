@@ -1,4 +1,4 @@
-//! `GET /systems/{id}/feed`: streams a system's samples and notices over a websocket.
+//! `GET /systems/{id}/feed`: streams a system's samples, notices and traces over a websocket.
 
 use std::sync::Arc;
 
@@ -11,9 +11,10 @@ use engine::system::Watcher;
 use lab::system::Frame;
 use tokio_util::sync::CancellationToken;
 
-use super::Found;
+use super::{Found, WITH_TRACES};
 use crate::api::feed::socket::{DeliveryOptions, Disconnect, FeedSocket};
 use crate::api::feed::{CLIENT_MESSAGE_BYTES_MAX, permit};
+use crate::api::query::Pairs;
 use crate::http::problem::ApiError;
 use crate::state::AppState;
 
@@ -22,8 +23,11 @@ pub(super) async fn open(
     State(state): State<AppState>,
     Found(system): Found,
     shown: HeaderMap,
+    mut query: Pairs,
     upgrade: Result<WebSocketUpgrade, WebSocketUpgradeRejection>,
 ) -> Result<Response, ApiError> {
+    let wants_traces = query.name("traces", WITH_TRACES) == "1";
+    query.end()?;
     let upgrade = upgrade.map_err(|rejection| ApiError::NotAWebsocket(rejection.body_text()))?;
     let permit = permit(&state, &shown)?;
     let (stop, metrics) = (state.stop.clone(), Arc::clone(&state.metrics));
@@ -34,7 +38,8 @@ pub(super) async fn open(
         let _permit = permit;
         let mut socket =
             FeedSocket::new(socket, metrics, DeliveryOptions { is_binary: false, is_asked: false });
-        let sent = match send_frames(&mut socket, system.watch(), stop).await {
+        let watcher = if wants_traces { system.watch_with_traces() } else { system.watch() };
+        let sent = match send_frames(&mut socket, watcher, stop).await {
             Err(Disconnect::Closed) => socket.hang_up().await,
             sent => sent,
         };

@@ -22,11 +22,18 @@ struct Due {
     action: u64,
     examples: Vec<u64>,
     ticket: Option<String>,
-    /// Its number of orders and whether it was ongoing, if all orders were judged.
-    settled_as: Option<(usize, bool)>,
+    /// Its extent, if all orders were judged.
+    settled_as: Option<Extent>,
 }
 
+/// A result's number of orders, whether it is ongoing, and its number of resumptions.
+type Extent = (usize, bool, u64);
+
 impl Record {
+    fn extent(&self) -> Extent {
+        (self.orders.len(), self.result.ongoing, self.resumptions)
+    }
+
     fn due(&self, counted_up_to: u64) -> Option<Due> {
         let is_judged = |(id, state): (&u64, &OrderState)| match state {
             OrderState::Placing | OrderState::InFlight => false,
@@ -40,7 +47,7 @@ impl Record {
             action: self.result.action,
             examples: self.examples(ORDERS_READ_MAX),
             ticket: self.ticket.clone(),
-            settled_as: is_settled.then_some((self.orders.len(), self.result.ongoing)),
+            settled_as: is_settled.then_some(self.extent()),
         })
     }
 }
@@ -78,7 +85,7 @@ impl Shop {
                 record.follow(&self.progress);
                 pages.into_iter().for_each(|(table, page)| store(&mut record.result, table, page));
                 record.rows_read = Instant::now();
-                record.result.settled = settled_as == Some((record.orders.len(), record.result.ongoing));
+                record.result.settled = settled_as == Some(record.extent());
                 if !record.result.is_open() {
                     record.meter = Meter::default();
                 }

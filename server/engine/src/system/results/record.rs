@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::time::Instant;
 
 use lab::system::{
-    Action, ActionResult, Anomalies, Counters, Evidence, Link, Protection, Protections, RESULT_ORDERS_MAX,
-    WrongRow, order_of_row,
+    Action, ActionResult, Anomalies, Counters, Evidence, Link, ManualAction, Protection, Protections,
+    RESULT_ORDERS_MAX, WrongRow, order_of_row,
 };
 
 use crate::system::meter::Meter;
@@ -16,6 +16,10 @@ use crate::system::progress::{OrderState, Progress};
 pub(super) struct Record {
     pub result: ActionResult,
     pub orders: BTreeMap<u64, OrderState>,
+    /// The orders that the tracer does not know of yet.
+    pub joined: Vec<u64>,
+    /// How often a held event was delivered.
+    pub resumptions: u64,
     pub meter: Meter,
     pub evidence: Vec<Evidence>,
     /// The product of a flash sale.
@@ -32,6 +36,8 @@ impl Record {
         Self {
             result,
             orders: BTreeMap::new(),
+            joined: Vec::new(),
+            resumptions: 0,
             meter: Meter::default(),
             evidence: Vec::new(),
             ticket: None,
@@ -58,6 +64,7 @@ impl Record {
             return;
         }
         self.orders.insert(order, OrderState::Placing);
+        self.joined.push(order);
         self.result.settled = false;
     }
 
@@ -66,17 +73,34 @@ impl Record {
         (self.result.ongoing, self.result.settled, self.is_unsent) = (false, false, true);
     }
 
+    /// A held event is delivered with these switches. A consumer's protection counts as on only if it always was.
+    pub fn resume(&mut self, was_last: bool, now: Protections) {
+        let result = &mut self.result;
+        if !now.is_on(Protection::Dedup) {
+            result.protections.dedup = now.dedup;
+        }
+        if !now.is_on(Protection::Ordering) {
+            result.protections.ordering = now.ordering;
+        }
+        result.settled = false;
+        result.ongoing &= !was_last;
+        self.resumptions += 1;
+    }
+
     /// Continues with the orders of an outage.
     pub fn take_over(&mut self, outage: Self) {
         let ActionResult { protections, switched, truncated, .. } = outage.result;
         (self.result.protections, self.result.switched, self.result.truncated) =
             (protections, switched, truncated);
         (self.orders, self.meter, self.evidence) = (outage.orders, outage.meter, outage.evidence);
+        self.joined = self.orders.keys().copied().collect();
     }
 
     pub fn switch(&mut self, now: Protections, changed: &[Protection]) {
-        // A burst or a slow consumer may wait for the one before it, and a sale for its first order.
-        if self.orders.is_empty() && !matches!(self.result.trigger, Action::Cut { .. }) {
+        // A burst or a slow consumer may wait for the one before it, a sale for its first order, and a hold for its
+        // first delivery.
+        let is_untouched_hold = self.result.sent == ManualAction::Hold {}.into() && self.resumptions == 0;
+        if is_untouched_hold || self.orders.is_empty() && !matches!(self.result.trigger, Action::Cut { .. }) {
             self.result.protections = now;
         } else {
             self.result.switched.extend(changed);

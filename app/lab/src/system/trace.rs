@@ -1,0 +1,220 @@
+//! Defines the trace of an order: its journal entries, condensed into the steps that the stage plays.
+
+use serde::{Deserialize, Serialize};
+
+use super::Process;
+use crate::journal::event::{Sql, Text};
+
+/// The orders of this many triggers keep their traces.
+pub const TRACED_TRIGGERS: usize = 10;
+
+/// What happened in one step.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "SystemStepKind"))]
+#[serde(rename_all = "kebab-case")]
+#[non_exhaustive]
+pub enum StepKind {
+    /// The request for `product` reached the order service.
+    Requested,
+    /// The request waits for a lock or a lease on the stock.
+    Waited,
+    /// The request read `stock`.
+    Read,
+    /// A version check, a fence or the database refused the request's write.
+    Conflict,
+    /// The request waits for `wait_ms`, and then tries again.
+    Retry,
+    /// The order committed at `version`.
+    Committed,
+    /// The request ended without an order, because no unit is left.
+    SoldOut,
+    /// The request ended without an order, for another reason.
+    Failed,
+    /// The response did not reach the customer.
+    ResponseLost,
+    /// The request got the stored response of `other_order`.
+    Replayed,
+    /// The broker stored the event in `partition`.
+    Published,
+    /// The event did not reach the broker.
+    PublishFailed,
+    /// `process` crashed while it had the event.
+    Crashed,
+    /// The network delays the event.
+    Delayed,
+    /// The event now exists twice.
+    Duplicated,
+    /// The event is held until the user delivers it.
+    Held,
+    /// `consumer` received the event.
+    Delivered,
+    /// The consumer stalled before it handled the event. The step is recorded when the stall ends.
+    Stalled,
+    /// The consumer committed the event's effects: `view`, `shipment` or both.
+    Applied,
+    /// The inbox knew the event's id, so nothing was written.
+    DuplicateDropped,
+    /// The version check kept a late event out of the view.
+    LateIgnored,
+    /// The version check kept an event out of the view that had been handled before.
+    RepeatIgnored,
+    /// The consumer could not read the event, and gave it back.
+    Rejected,
+    /// The event became a dead letter.
+    DeadLettered,
+}
+
+/// A stock row as a statement returned it.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "SystemStockRow"))]
+#[non_exhaustive]
+pub struct StockRow {
+    /// The units left.
+    pub amount: i64,
+    /// The row's version.
+    pub version: i64,
+}
+
+impl StockRow {
+    /// Creates the row.
+    pub const fn new(amount: i64, version: i64) -> Self {
+        Self { amount, version }
+    }
+}
+
+/// A write to an order's row in `order_view`.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "SystemViewChange"))]
+#[non_exhaustive]
+pub struct ViewChange {
+    /// The row's version before; 0 if there was no row.
+    pub from: u8,
+    /// Its version after.
+    pub to: u8,
+}
+
+impl ViewChange {
+    /// Creates the change.
+    pub const fn new(from: u8, to: u8) -> Self {
+        Self { from, to }
+    }
+}
+
+/// One step of an order. Fields that do not apply to its kind are left out.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "SystemStep"))]
+#[non_exhaustive]
+pub struct TraceStep {
+    /// The number of its journal entry, which orders the steps of all orders.
+    pub seq: u64,
+    /// What happened.
+    pub kind: StepKind,
+    /// The event's version: 1 for placed, 2 for paid, and 3 for shipped.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub version: Option<u8>,
+    /// The product that was ordered.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub product: Option<Text>,
+    /// The stock row that was read or committed.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub stock: Option<StockRow>,
+    /// The wait before a retry, in milliseconds.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub wait_ms: Option<u32>,
+    /// Whether the commit put the event into the outbox.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub in_outbox: bool,
+    /// Whether the delivered event had been held.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub was_held: bool,
+    /// The order whose stock write this commit replaced without having read it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub overwrote: Option<u64>,
+    /// An earlier order with the same request key.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub other_order: Option<u64>,
+    /// The partition, from 0.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub partition: Option<u8>,
+    /// The consumer, from 0.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub consumer: Option<u8>,
+    /// The process that crashed.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub process: Option<Process>,
+    /// The write to `order_view`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub view: Option<ViewChange>,
+    /// The id of the new row in `shipments`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub shipment: Option<u64>,
+    /// The statements that led to the step. The feed leaves them out.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub sql: Vec<Sql>,
+}
+
+impl TraceStep {
+    /// A step without details.
+    pub const fn new(seq: u64, kind: StepKind, version: Option<u8>) -> Self {
+        Self {
+            seq,
+            kind,
+            version,
+            product: None,
+            stock: None,
+            wait_ms: None,
+            in_outbox: false,
+            was_held: false,
+            overwrote: None,
+            other_order: None,
+            partition: None,
+            consumer: None,
+            process: None,
+            view: None,
+            shipment: None,
+            sql: Vec::new(),
+        }
+    }
+}
+
+/// The steps of one order so far.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "SystemTrace"))]
+#[non_exhaustive]
+pub struct Trace {
+    /// The order.
+    pub order_id: u64,
+    /// Its steps, oldest first.
+    pub steps: Vec<TraceStep>,
+}
+
+impl Trace {
+    /// Creates the trace.
+    pub const fn new(order_id: u64, steps: Vec<TraceStep>) -> Self {
+        Self { order_id, steps }
+    }
+}
+
+/// A feed's message of the type `trace`: new steps of one order.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "SystemTraceFrame"))]
+#[serde(tag = "type", rename = "trace")]
+#[non_exhaustive]
+pub struct TraceFrame {
+    /// The number of the order's trigger; null for an order of the background traffic.
+    pub action: Option<u64>,
+    /// The kind of that trigger.
+    pub trigger: Option<String>,
+    /// The position of the first of `steps` in the whole trace. At 0, they replace all earlier steps.
+    pub from: usize,
+    /// The order and the steps.
+    #[serde(flatten)]
+    pub trace: Trace,
+}
+
+impl TraceFrame {
+    /// A frame that starts the trace of a background order.
+    pub const fn new(trace: Trace) -> Self {
+        Self { action: None, trigger: None, from: 0, trace }
+    }
+}
