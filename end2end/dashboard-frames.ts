@@ -1,4 +1,5 @@
-// Measures the dashboard's frame times and memory at 200 orders a second, with a trigger every five seconds.
+// Measures the dashboard's frame times and memory at 200 orders a second, with a trigger every five seconds, and the
+// time from each press to its first chip.
 //
 //   npx playwright test -c dashboard-frames.config.ts
 //
@@ -25,13 +26,35 @@ function frames(page: Page, periodMs: number): Promise<number[]> {
   }, periodMs);
 }
 
-/** The JavaScript heap and the DOM after a garbage collection. */
+/** Presses a trigger, and returns the milliseconds until a request of its scene is on the stage. */
+function press(page: Page, trigger: string): Promise<number> {
+  return page.evaluate((testid: string): Promise<number> => {
+    const requests = (): string[] => [...document.querySelectorAll<HTMLElement>('[data-key^="request-"]')].map((chip) => chip.dataset.key!);
+    const [known, start] = [requests(), performance.now()];
+    document.querySelector<HTMLElement>(`[data-testid="${testid}"]`)!.click();
+    return new Promise((resolve) => {
+      const observer = new MutationObserver(() => {
+        // A background order has no protection's label.
+        if (!document.querySelector('.shop-guard[data-on]') || requests().every((key) => known.includes(key))) return;
+        observer.disconnect();
+        resolve(performance.now() - start);
+      });
+      observer.observe(document.querySelector('[data-testid="stage"]')!, { childList: true, subtree: true, attributes: true });
+    });
+  }, `trigger-${trigger}`);
+}
+
+/** The JavaScript heap, the wasm's memory and the DOM after a garbage collection. */
 async function memory(page: Page): Promise<string> {
   const session = await page.context().newCDPSession(page);
   await session.send('HeapProfiler.collectGarbage');
   const { usedSize } = await session.send('Runtime.getHeapUsage');
   const { nodes } = await session.send('Memory.getDOMCounters');
-  return `${(usedSize / 1e6).toFixed(1)} MB of JavaScript heap, ${nodes} DOM nodes`;
+  const { result } = await session.send('Runtime.evaluate', { expression: 'WebAssembly.Memory.prototype' });
+  const { objects } = await session.send('Runtime.queryObjects', { prototypeObjectId: result.objectId! });
+  const functionDeclaration = 'function () { return Math.max(...this.map((memory) => memory.buffer.byteLength)); }';
+  const wasm = await session.send('Runtime.callFunctionOn', { objectId: objects.objectId!, functionDeclaration });
+  return `${(usedSize / 1e6).toFixed(1)} MB of JavaScript heap, ${(wasm.result.value / 1e6).toFixed(1)} MB of wasm memory, ${nodes} DOM nodes`;
 }
 
 test('the dashboard stays smooth at 200 orders a second', async ({ lab }) => {
@@ -39,8 +62,9 @@ test('the dashboard stays smooth at 200 orders a second', async ({ lab }) => {
   await expect(lab.at('dashboard')).toHaveAttribute('data-phase', 'live');
   const rounds = Math.ceil((SECONDS * 1_000) / TRIGGER_EVERY_MS);
   const times: number[] = [];
+  const waits: number[] = [];
   for (let round = 0; round < rounds; round++) {
-    await lab.at(`trigger-${TRIGGERS[round % TRIGGERS.length]}`).click();
+    waits.push(await press(lab.page, TRIGGERS[round % TRIGGERS.length]!));
     times.push(...(await frames(lab.page, TRIGGER_EVERY_MS)));
     if (round === Math.floor(rounds / 3)) console.log(`after a third: ${await memory(lab.page)}`);
   }
@@ -48,5 +72,8 @@ test('the dashboard stays smooth at 200 orders a second', async ({ lab }) => {
   const share = times.filter((time) => time <= FRAME_MS_MAX).length / times.length;
   const longest = times.reduce((most, time) => Math.max(most, time), 0);
   console.log(`${times.length} frames, ${(share * 100).toFixed(2)} % within ${FRAME_MS_MAX} ms, longest ${longest.toFixed(0)} ms`);
+  waits.sort((one, other) => one - other);
+  const rate = (times.length * 1_000) / times.reduce((all, time) => all + time, 0);
+  console.log(`${rate.toFixed(1)} frames a second; first chip after ${waits[waits.length >> 1]!.toFixed(0)} ms (median), ${waits.at(-1)!.toFixed(0)} ms at most`);
   expect(share).toBeGreaterThanOrEqual(0.99);
 });

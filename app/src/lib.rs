@@ -62,6 +62,9 @@ pub fn shell(options: LeptosOptions, visit: Visit, is_shared: bool) -> impl Into
     let outline = use_context::<pages::outline::Outline>().map(|outline| {
         view! { <script type="application/json" id=pages::outline::ELEMENT nonce=leptos::nonce::use_nonce() inner_html=outline.embedded()></script> }
     });
+    let tour = home::tour::embedded().map(|json| {
+        view! { <script type="application/json" id=home::tour::ELEMENT nonce=leptos::nonce::use_nonce() inner_html=json></script> }
+    });
     let has_teachers_system = use_context::<pages::dashboard::TeachersSystem>().is_some();
     let visit_json = visit.carried();
     let has_files = visit.page == Page::Recipe;
@@ -88,6 +91,7 @@ pub fn shell(options: LeptosOptions, visit: Visit, is_shared: bool) -> impl Into
                 {has_files.then(|| view! { <scripts::CopyScript /> })}
                 {is_shared.then(|| view! { <scripts::RoomScript /> })}
                 {outline}
+                {tour}
                 <MetaTags />
             </head>
             <body>

@@ -12,7 +12,7 @@ for (const path of QUIET) {
       const words = (page: Document) => {
         const main = page.querySelector('main')!.cloneNode(true) as HTMLElement;
         // A picture is drawn anew, and where there are scripts nobody is told what works without.
-        main.querySelectorAll('svg, canvas, noscript').forEach((element) => element.remove());
+        main.querySelectorAll('svg, canvas, noscript, .shop-stage').forEach((element) => element.remove());
         return [...main.querySelectorAll('h1, h2, h3, p, dt, dd, summary, a, label')].map((element) =>
           element.textContent!.replace(/\s+/g, ' ').trim(),
         );
@@ -44,7 +44,7 @@ test('a half of the program that is lost on the way is asked for again', async (
 test('a page of links does not fetch the second module', async ({ lab }) => {
   const fetched: string[] = [];
   lab.page.on('request', (request) => request.url().endsWith('-later.wasm') && fetched.push(lab.page.url()));
-  for (const address of ['/', '/labs', '/recipes']) {
+  for (const address of ['/labs', '/recipes']) {
     await lab.open(address);
     await lab.page.waitForLoadState('networkidle');
   }

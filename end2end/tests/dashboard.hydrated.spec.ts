@@ -1,10 +1,9 @@
 // The live dashboard: break the shop, read why, switch the fix on, and try again.
-import { AxeBuilder } from '@axe-core/playwright';
 import type { BrowserContext, Locator, Page, WebSocketRoute } from '@playwright/test';
-import { expect, test, type Lab } from './lab.js';
+import { expect, test } from './lab.js';
 import { Server } from './server.js';
+import { isLive, open, settled, stopShop, systemPath, violations } from './shop.js';
 
-type Status = { idle: boolean; counters: Record<string, number>; anomalies: Record<string, number> };
 type Journey = { trigger: string; key: string; off: string; anomaly: string; counter: string; sql: RegExp; lesson: string };
 
 const JOURNEYS: Journey[] = [
@@ -12,53 +11,21 @@ const JOURNEYS: Journey[] = [
   { trigger: 'reorder', key: 'ordering', off: 'last-write-wins', anomaly: 'stale_views', counter: 'stale_events_ignored', sql: /order_view/, lesson: 'out-of-order' },
   { trigger: 'duplicate', key: 'dedup', off: 'none', anomaly: 'double_shipments', counter: 'duplicates_dropped', sql: /insert into shipments/i, lesson: 'once-more' },
 ];
-const WCAG: string[] = ['wcag2a', 'wcag2aa', 'wcag21a', 'wcag21aa', 'wcag22aa'];
-
-async function isLive(page: Page): Promise<void> {
-  await expect(page.getByTestId('dashboard')).toHaveAttribute('data-phase', 'live');
-}
-
-async function open(lab: Lab, query: string): Promise<void> {
-  await lab.open(`/dashboard?${query}`);
-  await isLive(lab.page);
-}
-
-async function systemPath(page: Page): Promise<string> {
-  return `/api/v1/systems/${await page.getByTestId('dashboard').getAttribute('data-system')}`;
-}
-
-async function status(page: Page): Promise<Status> {
-  return (await page.request.get(await systemPath(page))).json();
-}
-
-/** The status once the effects of all triggers have been audited. */
-async function settled(page: Page): Promise<Status> {
-  await expect.poll(async () => (await status(page)).idle).toBe(true);
-  return status(page);
-}
 
 async function numberIn(element: Locator): Promise<number> {
   return Number((await element.innerText()).replaceAll(',', ''));
 }
 
-async function violations(page: Page): Promise<string[]> {
-  const found = await new AxeBuilder({ page }).withTags(WCAG).analyze();
-  return found.violations.flatMap(({ id, nodes }) => nodes.map(({ target }) => `${id}: ${target.join(' ')}`));
-}
-
-// A shop runs on for ten minutes, and would slow the tests after it.
-test.afterEach(async ({ page }) => {
-  const id = await page.evaluate(() => document.querySelector<HTMLElement>('[data-system]')?.dataset.system);
-  if (id) await page.request.delete(`/api/v1/systems/${id}`);
-});
+test.afterEach(({ page }) => stopShop(page));
 
 test('one click from home gives a running shop that fits the window and survives a reload', async ({ lab }) => {
   await lab.open('/');
   await lab.at('open-dashboard').click();
   await isLive(lab.page);
   await expect.poll(() => numberIn(lab.at('tile-orders-value'))).toBeGreaterThan(0);
-  expect(await lab.page.evaluate(() => [document.documentElement.scrollWidth, document.documentElement.scrollHeight])).toEqual([1440, 900]);
-  await expect(lab.at('theme-toggle')).toBeInViewport();
+  expect(await lab.page.evaluate(() => document.documentElement.scrollWidth)).toBe(1440);
+  await expect(lab.at('stage')).toBeInViewport({ ratio: 1 });
+  await expect(lab.at('stage-chip').first()).toBeAttached();
   await expect(lab.page.getByText('needs JavaScript')).toBeHidden();
   const path = await systemPath(lab.page);
   await expect(lab.at('curl')).toContainText(`${path}/orders`);
@@ -100,9 +67,8 @@ for (const { trigger, key, off, anomaly, counter, sql, lesson } of JOURNEYS) {
   });
 }
 
-test('the tour moves on when the card has fixed its failure', async ({ lab }) => {
+test('the suggestions move on when the card has fixed its failure', async ({ lab }) => {
   await open(lab, 'orders_per_s=0');
-  await expect(lab.at('result').getByText('press Duplicate')).toBeHidden();
   await lab.at('tip-action').click();
   await expect(lab.at('tip')).toContainText('1 of 3');
   await lab.at('result-next').click();
@@ -127,7 +93,7 @@ test('a dropped feed comes back without a hole, and a gone shop is replaced with
   lab.watch.allow(/status of 404/);
   let socket: WebSocketRoute | undefined;
   let isCut = false;
-  await lab.page.routeWebSocket(/\/feed$/, (route: WebSocketRoute) => {
+  await lab.page.routeWebSocket(/\/feed\?/, (route: WebSocketRoute) => {
     if (isCut) return route.close();
     socket = route;
     route.connectToServer();

@@ -29,20 +29,26 @@ test.describe('home', () => {
     await expect(lab.at('services')).toContainText('--ui');
   });
 
-  for (const address of ['/', '/services']) {
-    test(`${address} draws the saved report of the events example`, async ({ lab }) => {
-      const { summary } = JSON.parse(readFileSync(SAVED_REPORT, 'utf8')) as SavedReport;
+  test('has the stage as a still picture of a conflict and its retry', async ({ lab }) => {
+    await lab.page.goto('/');
+    await expect(lab.at('stage')).toBeInViewport({ ratio: 1 });
+    await expect(lab.at('stage').locator('.shop-mark')).toHaveText([/commits|conflict/, /commits|conflict/, 'commits']);
+    await expect(lab.at('stage-caption')).toContainText('retries');
+  });
+
+  test('has the verdict of the saved report, which /services draws whole', async ({ lab }) => {
+    const { summary } = JSON.parse(readFileSync(SAVED_REPORT, 'utf8')) as SavedReport;
+    for (const address of ['/', '/services']) {
       await lab.page.goto(address);
       await expect(lab.at('report-verdict')).toContainText(summary.headline.replaceAll('`', ''));
-      const steps = lab.at('report-steps');
-      await expect(steps.locator('th[data-lane]')).toHaveText(summary.lanes);
-      await expect(steps.locator('tbody tr')).toContainText(summary.lines.map(({ text }) => text));
-      await expect(steps.getByTestId('sql-mark')).toHaveCount(summary.lines.filter((line) => line.is_marked).length);
-      await expect(lab.at('report-rows').locator('ins')).toHaveText('98');
-      await lab.at('report-recipe').click();
-      await expect(lab.page).toHaveURL(/\/recipes\/inbox$/);
-    });
-  }
+      await expect(lab.at('report-recipe')).toHaveAttribute('href', '/recipes/inbox');
+    }
+    const steps = lab.at('report-steps');
+    await expect(steps.locator('th[data-lane]')).toHaveText(summary.lanes);
+    await expect(steps.locator('tbody tr')).toContainText(summary.lines.map(({ text }) => text));
+    await expect(steps.getByTestId('sql-mark')).toHaveCount(summary.lines.filter((line) => line.is_marked).length);
+    await expect(lab.at('report-rows').locator('ins')).toHaveText('98');
+  });
 
   test('has one button that plays the classic failure, and four ways on', async ({ lab }) => {
     await lab.page.goto('/');
@@ -90,6 +96,7 @@ test.describe('home', () => {
     const run = await lab.api.finished(CLASSIC);
     await lab.page.goto('/');
     const card = lab.at('lab-concurrency');
+    await card.locator('summary').click();
     await expect(card.getByRole('img', { name: /2 actors.*1 row.*2 reads/ })).toBeVisible();
     await expect(card.locator('figcaption')).toContainText(WORDING.lostUpdate);
     await card.getByRole('link', { name: WORDING.latestRun }).click();

@@ -61,5 +61,5 @@ async function darkPhone(page: Page): Promise<void> {
 
 async function looksLike(page: Page, name: string, fullPage = false): Promise<void> {
   await page.evaluate(() => document.fonts.ready.then(() => undefined));
-  await expect.soft(page).toHaveScreenshot(name, { fullPage });
+  await expect.soft(page).toHaveScreenshot(name, { fullPage, mask: [page.getByTestId('tour')] });
 }

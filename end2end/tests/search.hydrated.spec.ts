@@ -32,11 +32,11 @@ test('results appear while a query is typed', async ({ page, lab }) => {
   await expect(page).toHaveURL(/q=DLQ$/);
 });
 
-test('search and the tabs of Check your code lead to testing a service', async ({ page, lab }) => {
+test('search and the tabs of Your code lead to testing a service', async ({ page, lab }) => {
   await page.goto('/search?q=test+my+service');
   await expect(page.getByTestId('search-result').first()).toHaveAttribute('href', '/services');
   await lab.at('to-sql').click();
-  await page.getByRole('navigation', { name: 'Check your code' }).getByRole('link', { name: 'Your own service' }).click();
+  await page.getByRole('navigation', { name: 'Your code' }).getByRole('link', { name: 'Your own service' }).click();
   await expect(lab.at('service-commands').locator('pre')).toHaveText([/--init/, /postgres=temporary/, /--ui/]);
   expect((await new AxeBuilder({ page }).analyze()).violations).toEqual([]);
 });

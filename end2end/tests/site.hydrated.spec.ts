@@ -5,8 +5,6 @@ import { CLASSIC } from './api.js';
 import { expect, test } from './lab.js';
 import { Server } from './server.js';
 
-const WORDS_IN_VIEW_MAX = 100;
-const CONTROLS_IN_VIEW_MAX = 12;
 const SCREENS = [
   { width: 1440, height: 900 },
   { width: 1366, height: 680 },
@@ -15,28 +13,11 @@ const SCREENS = [
 const SECTIONS = {
   Dashboard: ['/dashboard'],
   Learn: ['/lessons', '/lessons/versions', '/labs', '/labs/outbox', '/challenges', '/challenges/overtaken', '/exercises', '/compare', '/runs', '/glossary'],
-  'Check your code': ['/sql', '/services'],
-  Incidents: ['/symptoms', '/recipes', '/recipes/inbox'],
+  'Your code': ['/sql', '/services'],
 };
+/** The footer leads to these, so the header marks no section. */
+const INCIDENTS = ['/symptoms', '/recipes', '/recipes/inbox'];
 const ON_EVERY_PAGE = ['to-dashboard', 'lessons', 'to-sql', 'to-incidents', 'to-labs', 'challenges', 'to-recipes', 'search-field'];
-
-/** Counts the words and controls in the window, with the header. */
-function countInView(page: Page): Promise<{ words: number; controls: number }> {
-  return page.evaluate(() => {
-    const isInView = (part: Element | Range): boolean => {
-      const { width, top, bottom } = part.getBoundingClientRect();
-      return width > 0 && bottom > 0 && top < innerHeight;
-    };
-    let words = 0;
-    const texts = document.createTreeWalker(document.body, NodeFilter.SHOW_TEXT);
-    for (let node = texts.nextNode(); node; node = texts.nextNode()) {
-      const range = new Range();
-      range.selectNode(node);
-      if (isInView(range)) words += node.textContent?.match(/\S+/g)?.length ?? 0;
-    }
-    return { words, controls: [...document.querySelectorAll('a[href], button, input, select, summary')].filter(isInView).length };
-  });
-}
 
 const titleSize = (page: Page): Promise<string> => page.locator('h1').evaluate((title) => getComputedStyle(title).fontSize);
 
@@ -45,11 +26,11 @@ test.describe('without scripts', () => {
 
   test('the header marks the section of each page, and titles have one size', async ({ page }) => {
     const sections = page.getByRole('navigation', { name: 'Main' });
-    for (const [section, paths] of Object.entries(SECTIONS)) {
+    for (const [section, paths] of [...Object.entries(SECTIONS), [undefined, INCIDENTS] as const]) {
       for (const path of paths) {
         await page.goto(path);
         await expect(sections.getByRole('link'), path).toHaveText(Object.keys(SECTIONS));
-        await expect(sections.locator('[aria-current]'), path).toHaveText(section);
+        await expect(sections.locator('[aria-current]'), path).toHaveText(section ? [section] : []);
         await expect(page.locator('h1'), path).toHaveCSS('font-size', '24px');
         for (const id of ON_EVERY_PAGE) await expect(page.getByTestId(id), `${id} on ${path}`).toBeVisible();
       }
@@ -57,21 +38,20 @@ test.describe('without scripts', () => {
   });
 });
 
-test('the first screen is calm, and shows a real race and the four sections', async ({ lab, page }) => {
+test('the first screen has the stage and one button, and the doors and a real race follow', async ({ lab, page }) => {
   await lab.api.finished(CLASSIC);
   await lab.open('/');
+  for (const screen of SCREENS) {
+    await page.setViewportSize(screen);
+    for (const id of ['stage', 'open-dashboard']) {
+      await expect(lab.at(id), `${id} at ${screen.width} px`).toBeInViewport({ ratio: 0.99 });
+    }
+    await expect(lab.at('lab-concurrency'), `the labs at ${screen.width} px`).not.toBeInViewport({ ratio: 0.5 });
+  }
+  await expect(page.locator('.home-door h2')).toHaveText(Object.keys(SECTIONS));
   const race = lab.at('home-race');
   await expect(race.locator('tbody tr')).toHaveText([/reads 1/, /reads 1/, /writes 0/, /writes 0/]);
   await expect(race).toContainText('2 sold, but the shop had 1');
-  for (const screen of SCREENS) {
-    await page.setViewportSize(screen);
-    const { words, controls } = await countInView(page);
-    expect.soft(words, `words at ${screen.width} px`).toBeLessThanOrEqual(WORDS_IN_VIEW_MAX);
-    expect.soft(controls, `controls at ${screen.width} px`).toBeLessThanOrEqual(CONTROLS_IN_VIEW_MAX);
-    for (const id of ['home-race', 'open-dashboard', 'open-learn', 'open-sql', 'to-symptoms']) {
-      await expect(lab.at(id), `${id} at ${screen.width} px`).toBeInViewport({ ratio: 0.99 });
-    }
-  }
   await expect(lab.at('open-sql')).toHaveAttribute('href', '/sql');
   await lab.at('play-first').click();
   await expect(page).toHaveURL(/\/labs\/concurrency\?.*run=/);

@@ -83,8 +83,12 @@ async fn show(state: AppState, page: Page, mut request: Request) -> Response {
     let document = move || app::shell(options.clone(), visit.clone(), is_shared);
     let catalog = state.lab.catalog();
     let has_teachers_system = page == Page::Dashboard && state.owners.teachers(&state.systems).is_some();
+    let tour = if page == Page::Home { Some(state.samples.tour(&state.lab).await) } else { None };
     let context = move || {
         take_nonce();
+        if let Some(tour) = tour.clone() {
+            provide_context(tour);
+        }
         if let Some(outline) = outline.clone() {
             provide_context(outline);
         }

@@ -1,7 +1,8 @@
 //! Calls the routes under `/api/v1/systems`.
 
 use lab::system::{
-    Action, Evidence, MarkedRows, OrderPlaced, OrderRequest, Patch, RowFilter, Settings, Status,
+    Action, AnyAction, Evidence, MarkedRows, OrderPlaced, OrderRequest, Patch, RowFilter, Settings, Status,
+    Trace,
 };
 
 use super::transport::{Failure, Method, call, json};
@@ -33,6 +34,16 @@ pub async fn patch(id: &str, patch: &Patch) -> Result<Status, Failure> {
 
 /// Sends a trigger.
 pub async fn act(id: &str, action: &Action) -> Result<Status, Failure> {
+    send(id, &action.clone().into()).await
+}
+
+/// Fetches the steps of an order.
+pub(crate) async fn trace(id: &str, order: u64) -> Result<Trace, Failure> {
+    call(Method::Get, &path(id, &format!("/traces/{order}")), None).await?.parse()
+}
+
+/// Sends a trigger or a manual action.
+pub(crate) async fn send(id: &str, action: &AnyAction) -> Result<Status, Failure> {
     call(Method::Post, &path(id, "/actions"), json(action)).await?.parse()
 }
 

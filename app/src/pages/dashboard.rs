@@ -4,24 +4,27 @@ mod buy;
 mod card;
 mod chart;
 mod commands;
-mod dots;
 mod evidence;
 mod flow;
 mod head;
 mod history;
 mod integrity;
+mod manual;
 mod metrics;
 mod notices;
 mod rows;
 mod sale;
+mod scenes;
 mod session;
 mod settings;
 mod setup;
 mod state;
+mod steps;
 mod storage;
 mod switches;
 mod testids;
 mod tips;
+mod tour;
 mod triggers;
 mod why;
 
@@ -57,6 +60,7 @@ pub fn show(PageData { catalog, .. }: PageData) -> AnyView {
     set_title(|| crate::words::titled(words::TITLE));
     let request = Request::read(&address::query());
     let is_customer = address::initial_value(BUY_KEY).is_some();
+    let has_settings = request.has_settings;
     let shop = Shop::new(&request);
     effect(move || untrack(|| session::open(shop, request.clone(), is_customer)));
     if is_customer {
@@ -65,6 +69,7 @@ pub fn show(PageData { catalog, .. }: PageData) -> AnyView {
     keep_address(shop);
     sync_followers(shop);
     listen_to_keys(shop);
+    tour::prepare(shop, has_settings);
     let shows_sale = Memo::new(move |_| shop.wants_sale.get() || shop.sale.with(Option::is_some));
     view! {
         <div
@@ -77,22 +82,23 @@ pub fn show(PageData { catalog, .. }: PageData) -> AnyView {
         >
             {head::head(shop)}
             {head::banners(shop)}
-            {tips::tips(shop)}
             {triggers::toolbar(shop)}
             {flow::diagram(shop)}
+            {tips::tips(shop)}
             <div class="dash-bottom" class:has-sale=flag(move || shows_sale.get())>
                 <ResultCard shop />
                 {piece(move || {
                     let shows_sale = shows_sale.get();
                     untrack(|| if shows_sale { sale::panel(shop) } else { chart::panel(shop) })
                 })}
+                {metrics::tiles(shop)}
                 {integrity::panel(shop)}
             </div>
-            {metrics::tiles(shop)}
             {settings::footer(shop)}
             {settings::dialog(shop, catalog.engines)}
             {why::dialog(shop)}
             {rows::dialog(shop)}
+            {steps::dialog(shop)}
         </div>
     }
     .into_any()
@@ -107,7 +113,12 @@ fn keep_address(shop: Shop) {
         let named = shop.named_system.get().map(|id| (SYSTEM_KEY.to_owned(), id));
         let flags = [(SALE_KEY, shop.wants_sale.get()), (PRESENT_KEY, shop.is_presenting.get())];
         let flags = flags.into_iter().filter(|(_, is_on)| *is_on).map(|(key, _)| (key.into(), "1".into()));
-        named.into_iter().chain(shop.setup.with(setup::Setup::pairs)).chain(flags).collect()
+        let mut setup = shop.setup.get();
+        // The tour's switches are not the user's.
+        if let Some(tour) = shop.tour.get_value().filter(|_| shop.is_touring.get()) {
+            setup.protections = tour.protections;
+        }
+        named.into_iter().chain(setup.pairs()).chain(flags).collect()
     };
     address::keep_updated(Arc::new(pairs), Arc::new(Vec::new));
 }

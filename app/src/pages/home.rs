@@ -1,8 +1,9 @@
-//! Renders the home page: a race that plays by itself, the four sections, the three parts, and a card for each lab.
+//! Renders the home page: the tour, three ways on, and a list of the labs.
 
-mod parts;
+mod doors;
 mod race;
 mod shortcuts;
+pub(crate) mod tour;
 
 use std::sync::Arc;
 
@@ -12,8 +13,10 @@ use lab::schedule::Schedule;
 use lab::spec::{Engines, Pace, Spec};
 use leptos::prelude::*;
 
-use self::shortcuts::{Shortcuts, label};
-use super::frame::{Section, set_title};
+use self::shortcuts::Shortcuts;
+use super::dashboard;
+use super::frame::set_title;
+use super::later::{LazyPart, later};
 use crate::pages::page_data::{EmbeddedRun, PageData};
 use crate::parts::play::{Play, RunStarter, workbench_of};
 use crate::platform::reactive::{Each, fixed, piece, text};
@@ -24,26 +27,15 @@ use crate::state::CatalogHandle;
 use crate::testids;
 use crate::words::{home as words, summary};
 
-/// The width of a card's diagram, in SVG units.
-const PICTURE_WIDTH: f64 = 760.0;
-/// The width on a phone, where the wide diagram's text would be too small.
-const NARROW_WIDTH: f64 = 340.0;
-/// The height that a card's lanes are fitted into, as far as they can shrink.
+/// The width of a lab's diagram, in SVG units. It fits a phone.
+const PICTURE_WIDTH: f64 = 340.0;
+/// The height that a diagram's lanes are fitted into, as far as they can shrink.
 const PICTURE_HEIGHT: f64 = 360.0;
 /// The scenario whose live run shows the fix at work instead of the failure.
 const OUTBOX_SCENARIO: &str = "order-placed";
 /// The broker is down while most orders are placed, so the outbox fills for about five seconds and then drains.
 const OUTBOX_WORKLOAD: [(&str, u64); 4] =
     [("services", 2), ("orders", 6), ("outage_ms", 600), ("mark_together", 1)];
-
-/// The size of a lab's card.
-#[derive(Clone, Copy)]
-enum Size {
-    /// A whole row, with the diagram beside the text.
-    Wide,
-    /// Half a row, with the diagram folded.
-    Small,
-}
 
 /// Renders the home page. It works without diagrams, so an unreadable journal is not an error.
 pub fn show(PageData { catalog, shown, .. }: PageData) -> AnyView {
@@ -56,6 +48,11 @@ pub fn show(PageData { catalog, shown, .. }: PageData) -> AnyView {
         Some((lab.clone(), scenario.clone(), others, shown.cloned()))
     });
     let labs: Vec<_> = labs.collect();
+    provide_context(tour::OnHomePage);
+    let tour = later(
+        LazyPart::Dashboard(PageData { catalog: catalog.clone(), shown: Vec::new(), problem: None }),
+        "home-tour",
+    );
     let shelf = StoredValue::new(catalog);
     let race = labs.first().map(|(_, scenario, _, shown)| {
         let (spec, shown) = (scenario.classic.clone(), shown.clone());
@@ -63,48 +60,34 @@ pub fn show(PageData { catalog, shown, .. }: PageData) -> AnyView {
         view! {
             <div class="race panel" data-testid="home-race">
                 {fixed("race-steps", move || shelf.with_value(|catalog| race::show(shown.as_ref(), catalog)))}
-                <PlayClassic spec shelf starting testid=testids::PLAY_FIRST />
+                <PlayClassic spec shelf starting class="button primary" testid=testids::PLAY_FIRST />
                 <p class="fault" role="alert">{piece(move || starting.problem.get())}</p>
             </div>
         }
         .into_any()
     });
-    let cards = labs.into_iter().enumerate().map(|(index, (lab, scenario, others, shown))| {
-        let size = if index == 0 { Size::Wide } else { Size::Small };
-        view! { <LabSection lab scenario others shown size shelf /> }.into_any()
+    let cards = labs.into_iter().map(|(lab, scenario, others, shown)| {
+        view! { <LabSection lab scenario others shown shelf /> }.into_any()
     });
     view! {
         <div class="home">
             <div class="home-start">
                 <div class="home-head">
                     <h1>{words::PRODUCT}</h1>
-                    <p>{words::PRODUCT_MORE}</p>
+                    <p class="quiet">{words::PRODUCT_MORE}</p>
                 </div>
-                {race}
-                {fixed("home-sections", sections)}
+                <a class="button primary" href=dashboard::PAGE data-testid=testids::OPEN_DASHBOARD>{words::OPEN_DASHBOARD}</a>
             </div>
-            {fixed("home-parts", parts::show)}
+            {tour}
+            {fixed("home-doors", doors::show)}
             <h2>{words::LABS}</h2>
-            <div class="lab-cards">{cards.each()}</div>
-            <h2>{words::TOOLS}</h2>
-            <Shortcuts shelf />
+            <div class="home-labs">
+                <div class="lab-list panel">{cards.each()}</div>
+                <div class="home-aside">{race}<Shortcuts shelf /></div>
+            </div>
         </div>
     }
     .into_any()
-}
-
-/// A card for each section of the site.
-fn sections() -> AnyView {
-    let cards = Section::ALL.into_iter().map(|section| {
-        let (testid, about) = match section {
-            Section::Dashboard => (testids::OPEN_DASHBOARD, words::DASHBOARD),
-            Section::Learn => ("open-learn", words::LEARN),
-            Section::Check => ("open-sql", words::CHECK),
-            Section::Incidents => ("to-symptoms", words::INCIDENTS),
-        };
-        view! { <li><a href=section.address() data-testid=testid>{label([section.title(), about])}</a></li> }
-    });
-    view! { <ul class="link-cards">{cards.collect_view()}</ul> }.into_any()
 }
 
 #[component]
@@ -113,7 +96,6 @@ fn LabSection(
     scenario: ScenarioCard,
     others: Vec<ScenarioCard>,
     shown: Option<EmbeddedRun>,
-    size: Size,
     shelf: CatalogHandle,
 ) -> impl IntoView {
     let starting = RunStarter::default();
@@ -136,38 +118,30 @@ fn LabSection(
             Some(spec) => play_link(other.title, spec, testids::PLAY_OTHER).into_any(),
             None => view! { <li><a href=address(&other.classic)>{other.title}</a></li> }.into_any(),
         });
-    let others = others.each();
-    let others = (!others.is_empty()).then(|| {
-        view! {
-            <ul class="small-links">
-                <li class="quiet">{words::OTHER_SITUATIONS}</li>
-                {others}
-            </ul>
-        }
-    });
     view! {
-        <section class="lab-card panel" aria-labelledby=format!("lab-{}", lab.name) data-testid=format!("lab-{}", lab.name)>
-            <div class="lab-words">
+        <section class="lab-line" aria-labelledby=format!("lab-{}", lab.name) data-testid=format!("lab-{}", lab.name)>
+            <div class="lab-about">
                 <h3 id=format!("lab-{}", lab.name)>{lab.title.clone()}</h3>
-                <p>{lab.idea.clone()}</p>
-                <PlayClassic spec=scenario.classic.clone() shelf starting testid=testids::PLAY_CLASSIC />
-                <ul class="small-links">
-                    {cure}
-                    {play_link(words::BY_HAND.to_owned(), by_hand, testids::PLAY_BY_HAND)}
-                    {crowd}
-                    <li>
-                        <a href=format!("/labs/{}", lab.name)>{words::WORKBENCH}</a>
-                    </li>
-                </ul>
-                {others}
-                <p class="fault" role="alert">{piece(move || starting.problem.get())}</p>
+                " "
+                <p class="quiet">{lab.idea.clone()}</p>
             </div>
-            <RunPicture shown size shelf />
+            <PlayClassic spec=scenario.classic.clone() shelf starting class="button" testid=testids::PLAY_CLASSIC />
+            <ul class="small-links">
+                {cure}
+                {play_link(words::BY_HAND.to_owned(), by_hand, testids::PLAY_BY_HAND)}
+                {crowd}
+                <li>
+                    <a href=format!("/labs/{}", lab.name)>{words::WORKBENCH}</a>
+                </li>
+                {others.each()}
+            </ul>
+            <RunPicture shown shelf />
+            <p class="fault" role="alert">{piece(move || starting.problem.get())}</p>
         </section>
     }
 }
 
-/// The live run on a scenario's card, with the text of its link.
+/// The live run in a lab's line, with the text of its link.
 fn live_run(scenario: &ScenarioCard) -> Option<(String, Spec)> {
     let crowd = scenario.crowd.as_ref()?;
     let mut spec = Spec { schedule: Schedule::Live, ..crowd.of(&scenario.classic) };
@@ -207,10 +181,11 @@ fn PlayClassic(
     spec: Spec,
     shelf: CatalogHandle,
     starting: RunStarter,
+    class: &'static str,
     testid: &'static str,
 ) -> impl IntoView {
     view! {
-        <Play spec shelf starting class="button primary" testid=testid.to_owned()>
+        <Play spec shelf starting class testid=testid.to_owned()>
             {text(move || if starting.is_on.get() { words::STARTING } else { words::BREAK_IT })}
         </Play>
     }
@@ -218,31 +193,22 @@ fn PlayClassic(
 
 /// The diagram of the latest run of the typical failure, or of the server's sample run if there is none.
 #[component]
-fn RunPicture(shown: Option<EmbeddedRun>, size: Size, shelf: CatalogHandle) -> impl IntoView {
+fn RunPicture(shown: Option<EmbeddedRun>, shelf: CatalogHandle) -> impl IntoView {
     let Some(EmbeddedRun { run, entries, .. }) = shown else {
-        return view! { <p class="no-picture">{words::NO_PICTURE}</p> }.into_any();
+        return ().into_any();
     };
     let entries = Arc::new(entries);
-    let picture = |class, width| {
-        let (entries, verdict) = (Arc::clone(&entries), run.verdict.clone());
-        let draw = move || {
-            let of = |verdict| shelf.with_value(|catalog| Violation::of(&verdict, catalog, &entries));
-            let breaches = verdict.map(of).unwrap_or_default();
-            let stage = Stage::of(&*entries);
-            let look = DiagramOptions {
-                room: Some(PICTURE_HEIGHT),
-                ..DiagramOptions::still(width, Axis::Entries, breaches)
-            };
-            (Picture::of(&stage, &look), summary::stage(&stage))
+    let judged = run.verdict.clone();
+    let picture = still("narrow", move || {
+        let of = |verdict| shelf.with_value(|catalog| Violation::of(&verdict, catalog, &entries));
+        let breaches = judged.map(of).unwrap_or_default();
+        let stage = Stage::of(&*entries);
+        let look = DiagramOptions {
+            room: Some(PICTURE_HEIGHT),
+            ..DiagramOptions::still(PICTURE_WIDTH, Axis::Entries, breaches)
         };
-        still(class, draw)
-    };
-    let narrow = picture("narrow", NARROW_WIDTH);
-    let pictures = match size {
-        // The style sheet shows one of the two.
-        Size::Wide => view! { {picture("wide", PICTURE_WIDTH)}{narrow} }.into_any(),
-        Size::Small => view! { <details><summary>{words::DIAGRAM}</summary>{narrow}</details> }.into_any(),
-    };
+        (Picture::of(&stage, &look), summary::stage(&stage))
+    });
     let verdict = run.verdict.map(|verdict| {
         let describe = if verdict.is_broken() { summary::breaches } else { summary::verdict };
         shelf.with_value(|catalog| describe(&verdict, catalog))
@@ -254,7 +220,7 @@ fn RunPicture(shown: Option<EmbeddedRun>, size: Size, shelf: CatalogHandle) -> i
     };
     view! {
         <figure class="lab-picture">
-            {pictures}
+            <details><summary>{words::DIAGRAM}</summary>{picture}</details>
             <figcaption>{source}{verdict.map(|verdict| format!(" {verdict}."))}</figcaption>
         </figure>
     }

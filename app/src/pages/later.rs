@@ -12,7 +12,7 @@ use crate::pages::page_data::PageData;
 use crate::pages::subpage::Subpage;
 use crate::pages::workbench::{RunDisplay, Workbench};
 use crate::pages::{
-    challenges, compare, dashboard, exercises, game, lesson, lessons, playground, run, workbench,
+    challenges, compare, dashboard, exercises, game, home, lesson, lessons, playground, run, workbench,
 };
 
 /// A part of a page whose code is loaded lazily.
@@ -31,7 +31,7 @@ pub enum LazyPart {
     Lesson(PageData, String),
     /// The list of challenges, or the [`Subpage`] in the context.
     Challenges(PageData),
-    /// The live dashboard.
+    /// The live dashboard, or on the home page its tour.
     Dashboard(PageData),
     /// The SQL playground.
     Playground,
@@ -57,6 +57,7 @@ fn show(part: LazyPart) -> AnyView {
             Some(Subpage::Exercise(name)) => exercises::show(&name),
             Some(Subpage::Services) | None => challenges::show(parcel),
         },
+        LazyPart::Dashboard(_) if use_context::<home::tour::OnHomePage>().is_some() => home::tour::show(),
         LazyPart::Dashboard(parcel) => dashboard::show(parcel),
         LazyPart::Playground => playground::show(),
     }

@@ -1,4 +1,4 @@
-//! Draws the boxes and gauges of a system's flow, for the dashboard's shop and for a system under `interleave test`.
+//! Draws the boxes and gauges of a system's flow, for a system under `interleave test`.
 //!
 //! Their style is `style/pages/dashboard-flow.css`.
 
@@ -19,7 +19,7 @@ pub enum Trouble {
 }
 
 impl Trouble {
-    const fn name(self) -> &'static str {
+    pub(crate) const fn name(self) -> &'static str {
         match self {
             Self::Down(_) => "down",
             Self::Behind(_) => "behind",
@@ -27,7 +27,7 @@ impl Trouble {
         }
     }
 
-    const fn label(self) -> &'static str {
+    pub(crate) const fn label(self) -> &'static str {
         match self {
             Self::Down(label) | Self::Behind(label) | Self::Unused(label) => label,
         }

@@ -5,6 +5,7 @@ pub mod integrity;
 pub mod metrics;
 pub(crate) mod result;
 pub mod sale;
+pub(crate) mod stage;
 pub mod triggers;
 
 use std::ops::RangeInclusive;
@@ -86,7 +87,7 @@ pub const SIMULATED: [&str; 6] = [
     "Duplicates and reordering. They are injected in the network behind the broker, so partitioning does not prevent them.",
     "A lost response and a broker outage. The network drops the messages; the broker keeps running.",
     "Crashes. The service, the relay and the consumers are tasks in the server, which lose their work in progress and restart.",
-    "A slow consumer and a poison message.",
+    "A slow consumer, a poison message, and held events, which wait in the server's memory.",
     "The relay's speed limit, which makes a backlog drain slowly enough to watch.",
 ];
 

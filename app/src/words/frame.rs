@@ -7,7 +7,7 @@ pub const NAVIGATION: &str = "Main";
 /// Names the links in the footer.
 pub(crate) const MORE: &str = "More";
 /// The section of the SQL playground and of testing a service.
-pub const SQL: &str = "Check your code";
+pub const SQL: &str = "Your code";
 /// The section of the symptoms and the recipes.
 pub(crate) const INCIDENTS: &str = "Incidents";
 /// Precedes the links below the learning path.

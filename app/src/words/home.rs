@@ -10,37 +10,25 @@ pub fn titled() -> String {
 /// The heading.
 pub const PRODUCT: &str = "Break data on purpose, then fix it.";
 /// The introduction.
-pub const PRODUCT_MORE: &str =
-    "Cause races, duplicates and lost events on a real database, and see the SQL behind each.";
-/// Describes the section Dashboard.
-pub(crate) const DASHBOARD: &str = "Inject faults into a running shop.";
-/// Describes the section Learn.
-pub(crate) const LEARN: &str = "Lessons, labs, challenges and exercises.";
-/// Describes the section Check your code.
-pub(crate) const CHECK: &str = "Find races in your SQL or service.";
-/// Describes the section Incidents.
-pub(crate) const INCIDENTS: &str = "Go from a symptom to its fix.";
+pub const PRODUCT_MORE: &str = "Real orders meet races, duplicates and outages on a real database.";
+/// The button on the first screen.
+pub(crate) const OPEN_DASHBOARD: &str = "Try it yourself";
 
-/// The heading of the part about the dashboard.
-pub(crate) const WATCH: &str = "Watch a running shop";
-pub(crate) const WATCH_ABOUT: &str = "Orders flow through an outbox, a broker and four consumers. Trigger a duplicate, a \
-    reordering or an outage, and see the conflicts, retries and wrong rows as they happen.";
-pub(crate) const WATCH_FIRST: &str = "To begin, switch Inbox off and press Duplicate. One order ships twice.";
+/// Describes the section Dashboard.
+pub(crate) const DASHBOARD: &str =
+    "Inject faults into a running shop, switch its protections, and deliver its messages by hand.";
+pub(crate) const WATCH_FIRST: &str = "To begin, switch Inbox off and press Duplicate.";
 pub(crate) const WATCH_LINK: &str = "Watch the shop";
 
-/// The heading of the part about the workshop.
-pub(crate) const TEACH: &str = "Run a workshop";
-pub(crate) const TEACH_ABOUT: &str = "In 90 minutes, your team oversells a flash sale from their phones, and fixes SQL \
-    that is graded in every interleaving. You see who is stuck.";
-pub(crate) const TEACH_COMMAND: &str = "interleave serve --listen 0.0.0.0:3000 --share --playlist workshop";
+/// Describes the section Learn.
+pub(crate) const LEARN: &str =
+    "Lessons, labs and challenges show one failure at a time, with the SQL behind it.";
+pub(crate) const TEACH: &str = "Teach a team in 90 minutes with `--playlist workshop`.";
 pub(crate) const TEACH_LINK: &str = "Try the exercises";
 
-/// The heading of the part about `interleave test`.
-pub(crate) const OWN: &str = "Test your own code";
-pub(crate) const OWN_ABOUT: &str = "`interleave test` runs your services unchanged, and tries races, redeliveries and \
-    crashes. This is its report on `examples/events`, a TypeScript system with Kafka, after one $49 order.";
+/// Describes the section Your code.
+pub(crate) const CHECK: &str = "`interleave test` finds the races in your own services, unchanged.";
 pub(crate) const OWN_LINK: &str = "Test a service";
-pub(crate) const OWN_SQL_LINK: &str = "Paste SQL instead";
 
 /// The heading of the labs.
 pub const LABS: &str = "Labs";
@@ -111,6 +99,8 @@ pub const CRASH_POINTS: Shortcut =
 /// The link to all interleavings.
 pub const INTERLEAVINGS: Shortcut =
     ["All interleavings", "Run two buyers in every possible order and count the failures."];
+/// The link to the symptoms.
+pub(crate) const INCIDENTS: Shortcut = ["Incidents", "Go from a symptom to its fix."];
 
 // Texts of earlier releases.
 #[doc(hidden)]

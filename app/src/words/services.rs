@@ -93,3 +93,8 @@ pub const PLAYGROUND: &str = "Only have SQL? Use the playground";
 
 pub const FILE: &str = "The test behind the finding";
 pub const FILE_NAME: &str = "examples/events/double-charge.toml";
+
+/// The saved report's finding in one line, for the home page.
+pub fn example(headline: &str, anomaly: &str) -> String {
+    format!("In our example it finds: {}.", finding(headline, anomaly))
+}

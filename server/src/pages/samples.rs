@@ -1,16 +1,26 @@
-//! Runs each lab's classic failure once at startup, for the home page's diagrams; these runs are not stored or listed.
+//! Runs each lab's classic failure and the tour once, for the home page; these runs are not stored or listed.
 
 use std::collections::HashMap;
-use std::sync::{Mutex, PoisonError};
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
 
 use engine::Lab;
 use lab::catalog::Catalog;
 use lab::event::Entry;
 use lab::spec::{Pace, Spec};
+use lab::system::TourRecording;
+use tokio::sync::OnceCell;
 
-/// The journals of the sample runs, by scenario.
+/// How long the home page waits for the tour's recording. It is then served without it.
+const TOUR_WAIT_MAX: Duration = Duration::from_secs(20);
+
+/// The real runs that the home page shows.
 #[derive(Debug, Default)]
-pub struct Samples(Mutex<HashMap<String, Vec<Entry>>>);
+pub struct Samples {
+    /// By scenario.
+    journals: Mutex<HashMap<String, Vec<Entry>>>,
+    tour: OnceCell<TourRecording>,
+}
 
 impl Samples {
     /// Runs each lab's first classic failure in turn. One that fails to start gets no diagram.
@@ -19,7 +29,7 @@ impl Samples {
             let scenario = classic.scenario.clone();
             match lab.run_headless(classic, |_| ()).await {
                 Ok(entries) => {
-                    self.0.lock().unwrap_or_else(PoisonError::into_inner).insert(scenario, entries);
+                    self.journals.lock().unwrap_or_else(PoisonError::into_inner).insert(scenario, entries);
                 }
                 Err(error) => tracing::warn!(scenario, %error, "the home page has no picture"),
             }
@@ -28,7 +38,23 @@ impl Samples {
 
     /// Returns the journal of a scenario's sample run, once it has finished.
     pub fn of(&self, scenario: &str) -> Option<Vec<Entry>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).get(scenario).cloned()
+        self.journals.lock().unwrap_or_else(PoisonError::into_inner).get(scenario).cloned()
+    }
+
+    /// Returns the traces of the tour. The first visitor has them recorded, so a server without one does not pay for it.
+    pub(crate) async fn tour(self: &Arc<Self>, lab: &Lab) -> TourRecording {
+        let (samples, lab) = (self.clone(), lab.clone());
+        // In a task, so that a visitor who leaves does not leave the recording's shops running.
+        let recording = tokio::spawn(async move {
+            let record = || async {
+                engine::system::record_tour(lab).await.unwrap_or_else(|error| {
+                    tracing::warn!(%error, "the home page has no tour");
+                    TourRecording::default()
+                })
+            };
+            samples.tour.get_or_init(record).await.clone()
+        });
+        tokio::time::timeout(TOUR_WAIT_MAX, recording).await.ok().and_then(Result::ok).unwrap_or_default()
     }
 }
 

@@ -5,7 +5,7 @@ use std::ops::Range;
 use super::{assert_none, files};
 
 /// Literals that look like user-facing text but are not, each with the reason.
-const EXCEPTIONS: [(&str, &str); 11] = [
+const EXCEPTIONS: [(&str, &str); 15] = [
     ("Enter", "the browser's name of a key"),
     ("Escape", "the browser's name of a key"),
     ("Home", "the browser's name of a key"),
@@ -14,6 +14,10 @@ const EXCEPTIONS: [(&str, &str); 11] = [
     ("ArrowRight", "the browser's name of a key"),
     ("ArrowUp", "the browser's name of a key"),
     ("ArrowDown", "the browser's name of a key"),
+    ("Shift", "the browser's name of a key"),
+    ("Control", "the browser's name of a key"),
+    ("Alt", "the browser's name of a key"),
+    ("Meta", "the browser's name of a key"),
     ("async fn", "Rust"),
     ("create table ", "SQL"),
     ("drop table {name};", "SQL"),

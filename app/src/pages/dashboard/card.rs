@@ -3,7 +3,7 @@
 mod comparison;
 mod excerpt;
 
-use lab::system::{ActionResult, Protections};
+use lab::system::{ActionResult, ManualAction, Protections};
 use leptos::prelude::*;
 
 use self::comparison::{Comparison, Step, guards, is_fixed};
@@ -11,9 +11,10 @@ use super::state::Shop;
 use super::{testids, why};
 use crate::parts::result_side::{self, ResultSide};
 use crate::parts::widgets::Button;
-use crate::platform::reactive::text;
+use crate::platform::reactive::{Each, text};
 use crate::words::dashboard::integrity::WHY;
 use crate::words::dashboard::result::{self as words, Outcome};
+use crate::words::dashboard::stage;
 
 /// The key that presses the card's button.
 pub const KEY: &str = "f";
@@ -24,7 +25,10 @@ pub fn ResultCard(
     /// The page's state.
     shop: Shop,
 ) -> impl IntoView {
-    let comparison = Memo::new(move |_| shop.results.with(|results| Comparison::of(results)));
+    let comparison = Memo::new(move |_| {
+        let comparison = shop.results.with(|results| Comparison::of(results));
+        if shop.scenes.is_unfinished() { comparison.map(Comparison::without_ending) } else { comparison }
+    });
     let of_latest =
         move |read: fn(&ActionResult) -> String| comparison.with(|it| it.as_ref().map(|it| read(&it.latest)));
     let label =
@@ -56,11 +60,12 @@ pub fn take_step(shop: Shop) {
     let Some(comparison) = shop.results.with_untracked(|results| Comparison::of(results)) else { return };
     match comparison.next_step() {
         Step::Send(trigger) => shop.act(trigger),
+        Step::Release => shop.act(ManualAction::Release {}),
         Step::Switch(protections, is_on) => {
             // One that is on stays as it is: the stock has several protections.
             let moved = protections.into_iter().filter(|it| untrack(|| shop.is_on(*it)) != is_on);
             shop.switch_all(moved, if is_on { Protections::ON } else { Protections::OFF });
-            shop.act(comparison.latest.trigger);
+            shop.act(comparison.latest.sent);
         }
     }
 }
@@ -68,6 +73,7 @@ pub fn take_step(shop: Shop) {
 fn step_label(shop: Shop, comparison: &Comparison) -> String {
     match comparison.next_step() {
         Step::Send(trigger) => words::send(&trigger).to_owned(),
+        Step::Release => stage::RELEASE.to_owned(),
         Step::Switch(protections, is_on) => {
             let is_switched = protections.iter().all(|it| shop.is_on(*it) == is_on);
             words::switch_and_repeat(&protections, is_on, is_switched)
@@ -76,13 +82,12 @@ fn step_label(shop: Shop, comparison: &Comparison) -> String {
 }
 
 fn invitation() -> AnyView {
+    let experiment = |(trigger, without, with): (&'static str, &'static str, &'static str)| {
+        view! { <li><b>{trigger}</b><p data-outcome="broken">{without}</p><p data-outcome="intact">{with}</p></li> }
+    };
     view! {
-        <div class="dash-invitation">
-            // While the tour is shown, it alone says what to do.
-            <p class="quiet dash-awaiting">{words::AWAITING}</p>
-            <p>{words::INVITATION}</p>
-            <p class="quiet dash-keys">{words::KEYS}</p>
-        </div>
+        <p class="quiet">{words::AWAITING}" "<span class="dash-keys">{words::KEYS}</span></p>
+        <ul class="dash-experiments">{words::EXPERIMENTS.map(experiment).each()}</ul>
     }
     .into_any()
 }
@@ -107,7 +112,7 @@ fn untried(latest: &ActionResult, is_fixed: bool) -> AnyView {
     let protections = if is_fixed { Protections::ON } else { Protections::OFF };
     view! {
         <div class="dash-side" data-testid=side_id(is_fixed) data-outcome="untried">
-            <h3>{words::side(&latest.trigger, guards(&latest.trigger), protections, is_fixed)}</h3>
+            <h3>{words::side(&latest.trigger, guards(latest), protections, is_fixed)}</h3>
             <p class="quiet">{words::UNTRIED}</p>
         </div>
     }
@@ -115,7 +120,7 @@ fn untried(latest: &ActionResult, is_fixed: bool) -> AnyView {
 }
 
 fn side(shop: Shop, result: &ActionResult, is_latest: bool) -> AnyView {
-    let (guards, is_fixed) = (guards(&result.trigger), is_fixed(result));
+    let (guards, is_fixed) = (guards(result), is_fixed(result));
     let (outcome, verdict) = words::verdict(result);
     let outcome = match outcome {
         Outcome::Broken => result_side::Outcome::Broken,

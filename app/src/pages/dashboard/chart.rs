@@ -24,7 +24,7 @@ const LABEL_ROWS: usize = 3;
 /// The width of one character of a label, and of the room around it, in pixels; both a little generous.
 const LABEL_PX: (u64, u64) = (7, 18);
 /// The plot takes at least this share of the window's width.
-const PLOT_SHARE_MIN: f64 = 0.5;
+const PLOT_SHARE_MIN: f64 = 0.25;
 /// The page is never wider than this, in pixels.
 const PAGE_PX_MAX: f64 = 1_600.0;
 

@@ -1,6 +1,6 @@
 //! Sends triggers and switches to the server one at a time, in the order in which they were pressed.
 
-use lab::system::{Action, Patch, Protection, Protections, ProtectionsPatch, TrafficPatch};
+use lab::system::{Action, AnyAction, Patch, Protection, Protections, ProtectionsPatch, TrafficPatch};
 use leptos::prelude::*;
 use leptos::task::spawn_local;
 
@@ -15,13 +15,13 @@ const QUEUED_MAX: usize = 32;
 #[derive(Debug, Clone)]
 pub enum Command {
     Patch(Patch),
-    Act(Action),
+    Act(AnyAction),
 }
 
 impl Shop {
-    /// Queues a trigger.
-    pub fn act(self, action: Action) {
-        self.submit(Command::Act(action));
+    /// Queues a trigger or a manual action.
+    pub fn act(self, action: impl Into<AnyAction>) {
+        self.submit(Command::Act(action.into()));
     }
 
     /// Queues a change of protections.
@@ -60,13 +60,20 @@ impl Shop {
         if !untrack(|| self.can_control()) {
             return;
         }
+        self.end_tour();
         self.pause(false);
         change(self.problem, None);
         // Do not queue this: a queued switch may be waiting for the very outage that it ends.
         let is_cut = |link| self.down.with_untracked(|down| down.cut.contains(link));
-        if matches!(&command, Command::Act(Action::Restore { target }) if is_cut(target)) {
+        if matches!(&command, Command::Act(AnyAction::Trigger(Action::Restore { target })) if is_cut(target))
+        {
             return spawn_local(self.send(command));
         }
+        self.enqueue(command);
+    }
+
+    /// Sends a command after those that are queued.
+    pub fn enqueue(self, command: Command) {
         let queued = self.commands.with_value(|commands| commands.len());
         if queued >= QUEUED_MAX {
             return self.problem.set(Some(words::TOO_MANY_COMMANDS.to_owned()));
@@ -86,7 +93,7 @@ impl Shop {
         let Some(id) = self.id.get_untracked() else { return };
         let outcome = match &command {
             Command::Patch(patch) => systems::patch(&id, patch).await,
-            Command::Act(action) => systems::act(&id, action).await,
+            Command::Act(action) => systems::send(&id, action).await,
         };
         match outcome {
             _ if self.id.get_untracked() != Some(id) => {}

@@ -1,61 +1,68 @@
-//! Draws the path of an order through the shop, with each protection below the stage that it guards.
-
-use std::sync::Arc;
+//! Shows the stage with the live state of the shop around it, and each protection below the part that it guards.
 
 use lab::system::{Anomalies, DEAD_LETTERS, Link, Process, Protection};
 use leptos::prelude::*;
 
-use super::dots::{self, Wire};
 use super::history::Series;
 use super::state::Shop;
-use super::{rows, switches, testids};
-use crate::parts::system_flow::{self, Trouble, figure};
+use super::{manual, rows, steps, switches, testids};
+use crate::parts::shop_stage::{self, Subject, Surroundings, TOOL, Zone};
+use crate::parts::system_flow::Trouble;
 use crate::parts::widgets::Button;
-use crate::platform::reactive::{Each, Live, attribute, flag, text};
-use crate::words::dashboard::{flow as words, number};
+use crate::platform::reactive::{Each, effect, flag, text};
+use crate::words::dashboard::{flow as words, stage};
 
-/// The shop has this many partitions, and a consumer for each.
-const PARTITIONS: usize = 4;
-/// The backlog at which the outbox is drawn half full.
-const OUTBOX_HALF_FULL: u64 = 200;
-/// The lag at which a partition is drawn half full.
-const PARTITION_HALF_FULL: u64 = 15;
 /// An outbox whose oldest row has waited this long has a backlog.
 const BACKLOG_MS: u64 = 1_000;
+/// The protections, in the order in which an order meets them.
+const PROTECTIONS: [Protection; 6] = [
+    Protection::Requests,
+    Protection::Stock,
+    Protection::Publishing,
+    Protection::Routing,
+    Protection::Dedup,
+    Protection::Ordering,
+];
+/// The tables that have a button.
+const TABLES: [&str; 7] = ["stock", "orders", "outbox", DEAD_LETTERS, "inbox", "order_view", "shipments"];
 
-/// A box of the diagram.
-struct Node {
-    name: &'static str,
-    title: &'static str,
-    body: AnyView,
-    tables: &'static [&'static str],
-    /// The box's problem, if it has one.
-    state: Memo<Option<Trouble>>,
-    /// The link to the next box.
-    wire: Option<Wire>,
-    control: AnyView,
-}
-
-/// Renders the flow diagram with its switches.
+/// Renders the stage with its switches.
 pub fn diagram(shop: Shop) -> AnyView {
-    dots::animate(shop);
+    let player = shop.scenes.player;
+    let is_paused = Memo::new(move |_| shop.is_paused.get());
+    effect(move || {
+        let is_paused = is_paused.get();
+        untrack(|| player.pause(is_paused));
+    });
     let note = Memo::new(move |_| note(shop));
-    let nodes =
-        [customers, service, outbox, relay, broker, consumers, results].map(|node| stage(shop, node(shop)));
+    let has_order = flag(move || player.shown.with(|shown| shown.orders > 0));
+    let show_steps = move || {
+        if let Some(order) = player.with_scene(|scene| scene.traces.last().map(|trace| trace.order_id)) {
+            steps::open(shop, order);
+        }
+    };
+    let tools = view! {
+        {Button::new(testids::REPLAY, stage::REPLAY).class(TOOL).on_press(move || shop.scenes.replay())}
+        {Button::new(testids::STEPS, stage::STEPS).class(TOOL).enabled(has_order).on_press(show_steps)}
+    };
+    let around = Memo::new(move |_| surroundings(shop));
+    let table = |table: &'static str| {
+        Button::new(&format!("table-{table}"), table)
+            .class("dash-table")
+            .enabled(flag(move || shop.is_running()))
+            .on_press(move || rows::open_at_problems(shop, table))
+    };
     view! {
-        <section class="dash-flow panel" aria-labelledby="flow-title">
-            <div class="dash-panel-head">
-                <h2 id="flow-title">{words::TITLE}</h2>
-                <p class="dash-note" role="status" data-testid=testids::FLOW_NOTE>{text(move || note.get())}</p>
-                <p class="dash-hint quiet">{text(move || shop.hint.get())}</p>
-                {switches::all(shop)}
+        <section class="dash-shop panel" aria-label=words::TITLE>
+            {manual::around(shop, shop_stage::stage(player, around, tools.into_any()))}
+            <div class="dash-protections" role="group" aria-label=words::PROTECTIONS>
+                {PROTECTIONS.map(|protection| switches::protection(shop, protection)).each()}
             </div>
-            <div class="dash-stages" class:is-direct=flag(move || !shop.is_on(Protection::Publishing))>
-                {nodes.each()}
-                <div class="dash-bypass" aria-hidden="true">
-                    <span>{words::DIRECT}</span>
-                    {wire(shop, Wire::Direct)}
-                </div>
+            <p class="dash-note" role="status" data-testid=testids::FLOW_NOTE>{text(move || note.get())}</p>
+            <div class="dash-shop-foot">
+                <div class="dash-tables" role="group" aria-label=words::TABLES>{TABLES.map(table).each()}</div>
+                {switches::relay_limit(shop)}
+                {switches::all(shop)}
             </div>
         </section>
     }
@@ -76,6 +83,10 @@ fn note(shop: Shop) -> String {
         words::OUTRUN
     } else if is_draining(shop) {
         words::DRAINING
+    } else if shop.scenes.has_held.get()
+        && shop.scenes.player.shown.with(|shown| shown.subject != Subject::Manual)
+    {
+        stage::STILL_HELD
     } else {
         ""
     };
@@ -94,177 +105,68 @@ fn is_draining(shop: Shop) -> bool {
     has_backlog(shop) && is_falling
 }
 
-fn stage(shop: Shop, Node { name, title, body, tables, state, wire: next, control }: Node) -> AnyView {
-    let table = |table: &&'static str| {
-        let table = *table;
-        Button::new(&format!("table-{table}"), table)
-            .class("dash-table")
-            .enabled(flag(move || shop.is_running()))
-            .on_press(move || rows::open_at_problems(shop, table))
+fn surroundings(shop: Shop) -> Surroundings {
+    let (shown, gauges) = (shop.scenes.player.shown.get(), shop.sample.with(|sample| sample.gauges.clone()));
+    // A scene plays with the gates that its orders met, even if the user has switched one since.
+    let is_in_past =
+        !shop.scenes.player.has_ended.get() && shown.subject != Subject::Manual && shown.orders > 0;
+    let rate = |series| shop.value(Series::Rate(series));
+    let requests = rate(|counters| counters.orders + counters.refused + counters.requests_replayed);
+    let orders = shop.sample.with(|sample| sample.counters.orders);
+    let figure = |zone| match zone {
+        Zone::Customers => stage::per_second(requests),
+        Zone::Service => stage::orders(orders),
+        // The drawn events leave the outbox later than the real ones.
+        Zone::Outbox => stage::figure(gauges.outbox_depth.max(shown.unsent as u64) as f64, words::UNSENT),
+        Zone::Broker => stage::lag(gauges.consumer_lag),
+        Zone::Consumers => stage::figure(rate(|counters| counters.handled), words::EVENTS_PER_S),
+        Zone::Relay | Zone::Results => String::new(),
     };
-    let tables = (!tables.is_empty()).then(|| {
-        view! { <div class="dash-tables" role="group" aria-label=words::TABLES>{tables.iter().map(table).each()}</div> }
-    });
-    let content = view! { {body}{tables}{next.map(|next| wire(shop, next))} }.into_any();
-    let node = system_flow::node(name, title.to_owned(), Arc::new(move || state.get()), content);
-    view! { <div class="dash-stage">{node}{control}</div> }.into_any()
+    Surroundings {
+        protections: if is_in_past && !shown.is_switched { shown.protections } else { shop.protections() },
+        is_broker_cut: shop.is_down(Link::Broker) || is_in_past && shown.subject == Subject::Outage,
+        has_traffic: requests >= 1.0 && !shop.is_paused.get(),
+        outbox_depth: gauges.outbox_depth,
+        figures: Zone::ALL.map(figure),
+        troubles: Zone::ALL.map(|zone| trouble(shop, zone, shown.crashed.filter(|_| is_in_past))),
+        partition_lag: gauges.partition_lag,
+    }
 }
 
-fn wire(shop: Shop, wire: Wire) -> AnyView {
-    let state = move || match wire {
-        Wire::ToOutbox | Wire::ToRelay | Wire::ToBroker if !shop.is_on(Protection::Publishing) => {
-            Some("unused")
-        }
-        Wire::ToBroker | Wire::Direct | Wire::Deliveries if shop.is_down(Link::Broker) => Some("cut"),
-        Wire::ToOutbox | Wire::ToRelay | Wire::Effects if shop.is_down(Link::Database) => Some("cut"),
-        _ => None,
-    };
-    view! { <div class="dash-wire" id=wire.id() data-state=attribute(state) aria-hidden="true"></div> }
-        .into_any()
-}
-
-fn rate(shop: Shop, series: Series, unit: &'static str) -> AnyView {
-    figure(text(move || number(shop.value(series))), unit)
-}
-
-fn crashed(shop: Shop, process: Process) -> Option<Trouble> {
-    shop.down.with(|down| down.crashed.contains(&process)).then_some(Trouble::Down(words::CRASHED))
-}
-
-fn without_database(shop: Shop) -> Option<Trouble> {
-    shop.is_down(Link::Database).then_some(Trouble::Down(words::NO_DATABASE))
-}
-
-/// The relay keeps running until the outbox is empty, even after the outbox was switched off.
-fn unused(shop: Shop) -> Option<Trouble> {
+/// The problem of a part of the shop. A crash is shown when the scene reaches it.
+fn trouble(shop: Shop, zone: Zone, crashed: Option<Process>) -> Option<Trouble> {
+    let crash = |process| (crashed == Some(process)).then_some(Trouble::Down(words::CRASHED));
+    let without_database = shop.is_down(Link::Database).then_some(Trouble::Down(words::NO_DATABASE));
+    // The relay keeps running until the outbox is empty, even after the outbox was switched off.
     let is_empty = shop.sample.with(|sample| sample.gauges.outbox_depth == 0);
-    (is_empty && !shop.is_on(Protection::Publishing)).then_some(Trouble::Unused(words::UNUSED))
-}
-
-fn customers(shop: Shop) -> Node {
-    let requests = Series::Rate(|counters| counters.orders + counters.refused + counters.requests_replayed);
-    Node {
-        name: "customers",
-        title: words::CUSTOMERS,
-        body: rate(shop, requests, words::REQUESTS_PER_S),
-        tables: &[],
-        state: Memo::new(|_| None),
-        wire: Some(Wire::Requests),
-        control: switches::protection(shop, Protection::Requests),
+    let unused = (is_empty && !shop.is_on(Protection::Publishing)).then_some(Trouble::Unused(words::UNUSED));
+    match zone {
+        Zone::Customers => None,
+        Zone::Service => crash(Process::Service).or(without_database),
+        Zone::Outbox if has_backlog(shop) => {
+            Some(Trouble::Behind(if is_draining(shop) { words::IS_DRAINING } else { words::BACKLOG }))
+        }
+        Zone::Outbox => unused,
+        Zone::Relay => crash(Process::Relay).or(unused),
+        Zone::Broker if shop.is_down(Link::Broker) => Some(Trouble::Down(words::UNREACHABLE)),
+        Zone::Broker => shop
+            .sample
+            .with(|sample| sample.gauges.dead_letters > 0)
+            .then_some(Trouble::Behind(words::DEAD_LETTERS)),
+        Zone::Consumers => {
+            let stalled =
+                shop.down.with(|down| !down.stalled.is_empty()).then_some(Trouble::Behind(words::STALLED));
+            crash(Process::Consumer).or(without_database).or(stalled)
+        }
+        Zone::Results => wrong_rows(shop),
     }
 }
 
-fn service(shop: Shop) -> Node {
-    Node {
-        name: "service",
-        title: words::SERVICE,
-        body: figure(
-            text(move || number(shop.sample.with(|sample| sample.counters.orders) as f64)),
-            words::ORDERS,
-        ),
-        tables: &["stock", "orders"],
-        state: Memo::new(move |_| crashed(shop, Process::Service).or_else(|| without_database(shop))),
-        wire: Some(Wire::ToOutbox),
-        control: switches::protection(shop, Protection::Stock),
-    }
-}
-
-fn outbox(shop: Shop) -> Node {
-    let depth = move || shop.sample.with(|sample| sample.gauges.outbox_depth);
-    let body = view! {
-        {system_flow::level(Arc::new(depth), OUTBOX_HALF_FULL)}
-        {figure(text(move || number(depth() as f64)), words::UNSENT)}
-    };
-    let backlog =
-        move || Trouble::Behind(if is_draining(shop) { words::IS_DRAINING } else { words::BACKLOG });
-    Node {
-        name: "outbox",
-        title: words::OUTBOX,
-        body: body.into_any(),
-        tables: &["outbox"],
-        state: Memo::new(move |_| has_backlog(shop).then(backlog).or_else(|| unused(shop))),
-        wire: Some(Wire::ToRelay),
-        control: switches::protection(shop, Protection::Publishing),
-    }
-}
-
-fn relay(shop: Shop) -> Node {
-    let published = move || match unused(shop) {
-        Some(_) => 0.0,
-        None => shop.value(Series::Rate(|counters| counters.published)),
-    };
-    Node {
-        name: "relay",
-        title: words::RELAY,
-        body: figure(text(move || number(published())), words::EVENTS_PER_S),
-        tables: &[],
-        state: Memo::new(move |_| crashed(shop, Process::Relay).or_else(|| unused(shop))),
-        wire: Some(Wire::ToBroker),
-        control: switches::relay_limit(shop),
-    }
-}
-
-fn broker(shop: Shop) -> Node {
-    let lag = |index: usize| -> Live<u64> {
-        Arc::new(move || {
-            shop.sample.with(|sample| sample.gauges.partition_lag.get(index).copied().unwrap_or(0))
-        })
-    };
-    let lags = (0..PARTITIONS).map(lag).collect();
-    let state = move |_: Option<&_>| {
-        let dead_letters = shop.sample.with(|sample| sample.gauges.dead_letters);
-        let outage = shop.is_down(Link::Broker).then_some(Trouble::Down(words::UNREACHABLE));
-        outage.or((dead_letters > 0).then_some(Trouble::Behind(words::DEAD_LETTERS)))
-    };
-    Node {
-        name: "broker",
-        title: words::BROKER,
-        body: system_flow::partitions(words::LAG, words::PARTITION_LAG, lags, PARTITION_HALF_FULL),
-        tables: &[DEAD_LETTERS],
-        state: Memo::new(state),
-        wire: Some(Wire::Deliveries),
-        control: switches::protection(shop, Protection::Routing),
-    }
-}
-
-fn consumers(shop: Shop) -> Node {
-    let stalled =
-        move || shop.down.with(|down| !down.stalled.is_empty()).then_some(Trouble::Behind(words::STALLED));
-    let consumer = |index: usize| {
-        view! { <i class:is-stalled=flag(move || shop.down.with(|down| down.stalled.contains(&(index as u64))))></i> }
-    };
-    let body = view! {
-        <span class="dash-consumers" aria-hidden="true">{(0..PARTITIONS).map(consumer).each()}</span>
-        {rate(shop, Series::Rate(|counters| counters.handled), words::EVENTS_PER_S)}
-    };
-    Node {
-        name: "consumers",
-        title: words::CONSUMERS,
-        body: body.into_any(),
-        tables: &["inbox"],
-        state: Memo::new(move |_| {
-            crashed(shop, Process::Consumer).or_else(|| without_database(shop)).or_else(stalled)
-        }),
-        wire: Some(Wire::Effects),
-        control: switches::protection(shop, Protection::Dedup),
-    }
-}
-
-fn results(shop: Shop) -> Node {
+fn wrong_rows(shop: Shop) -> Option<Trouble> {
     let has_wrong_rows = |found: Anomalies| found.double_shipments + found.stale_views > 0;
-    let state =
-        move || match shop.audit.with(|audit| (has_wrong_rows(audit.new), has_wrong_rows(audit.earlier))) {
-            (true, _) => Some(Trouble::Down(words::WRONG_ROWS)),
-            (false, true) => Some(Trouble::Behind(words::EARLIER_ROWS)),
-            (false, false) => None,
-        };
-    Node {
-        name: "results",
-        title: words::RESULTS,
-        body: ().into_any(),
-        tables: &["shipments", "order_view"],
-        state: Memo::new(move |_| state()),
-        wire: None,
-        control: switches::protection(shop, Protection::Ordering),
+    match shop.audit.with(|audit| (has_wrong_rows(audit.new), has_wrong_rows(audit.earlier))) {
+        (true, _) if !shop.scenes.is_unfinished() => Some(Trouble::Down(words::WRONG_ROWS)),
+        (_, true) => Some(Trouble::Behind(words::EARLIER_ROWS)),
+        _ => None,
     }
 }

@@ -8,7 +8,7 @@ use leptos::prelude::*;
 use super::state::Shop;
 use super::{testids, why};
 use crate::parts::icon::{Icon, Sign};
-use crate::platform::reactive::{Each, Piece, Row, flag, press, rows, text};
+use crate::platform::reactive::{Each, Piece, Row, flag, piece_when, press, rows, text};
 use crate::words::dashboard::integrity as words;
 
 /// Renders the audit's verdict, the anomalies, the other activity and the totals.
@@ -48,6 +48,7 @@ pub fn panel(shop: Shop) -> AnyView {
                 </span>
             </div>
             <p class="dash-audit quiet" data-testid=testids::AUDIT>{text(summary)}</p>
+            <ul class="dash-totals">{AnomalyKind::ALL.iter().map(total).each()}</ul>
             <div
                 class="dash-lists"
                 on:pointerenter=move |_| is_pointed_at.set(true)
@@ -56,11 +57,11 @@ pub fn panel(shop: Shop) -> AnyView {
                 <ul class="dash-notices dash-problems" aria-label=words::PROBLEMS data-testid=testids::PROBLEMS>
                     {list(findings, move |it: &Finding| key(it.id, it.is_new), move |it| problem(shop, it))}
                 </ul>
+                {piece_when(move || activity.with(Vec::is_empty), || view! { <p class="quiet">{words::NO_ACTIVITY}</p> })}
                 <ul class="dash-notices dash-activity" tabindex="0" aria-label=words::ACTIVITY data-testid=testids::ACTIVITY>
                     {list(activity, move |it: &Notice| key(it.id, false), notice)}
                 </ul>
             </div>
-            <ul class="dash-totals">{AnomalyKind::ALL.iter().map(total).each()}</ul>
             <p class="visually-hidden" aria-live="polite">{text(move || shop.announcement.get())}</p>
         </section>
     }

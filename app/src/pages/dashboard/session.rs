@@ -22,6 +22,8 @@ const ATTEMPTS_MAX: u32 = 150;
 const POLL_INTERVAL_MS: u32 = 1_000;
 /// The most polls: about three hours.
 const POLLS_MAX: u32 = 10_000;
+/// How the server begins a message of the type `trace`.
+const TRACE_START: &str = r#"{"type":"trace""#;
 
 /// Whether the server was started with `--share`.
 pub fn is_shared() -> bool {
@@ -176,8 +178,14 @@ async fn follow(shop: Shop, status: Status, is_owner: bool) {
     shop.apply_status(&status);
     let mut attempts = 0;
     let reason = loop {
-        if let Some(mut socket) = Socket::open(&systems::path(&id, "/feed")) {
+        if let Some(mut socket) = Socket::open(&systems::path(&id, "/feed?traces=1")) {
             while let Some(text) = socket.next().await.filter(|_| is_current()) {
+                if text.starts_with(TRACE_START)
+                    && let Ok(frame) = serde_json::from_str(&text)
+                {
+                    shop.scenes.receive(frame);
+                    continue;
+                }
                 let frame = serde_json::from_str(&text)
                     .unwrap_or_else(|_| Frame::Stopped { reason: OTHER_VERSION.to_owned() });
                 let is_last = matches!(frame, Frame::Stopped { .. });

@@ -12,7 +12,10 @@ use super::commands::Command;
 use super::history::{History, Series};
 use super::metrics::Metric;
 use super::notices::Notices;
+use super::scenes::Scenes;
 use super::setup::{Request, Setup};
+use super::tour::Tour;
+pub use crate::parts::shop_stage::change;
 use crate::platform::reactive::{Live, flag};
 use crate::state::following;
 
@@ -74,8 +77,6 @@ pub struct Shop {
     /// The results of recent triggers, oldest first.
     pub results: RwSignal<Vec<ActionResult>>,
     pub audit: RwSignal<AuditSummary>,
-    /// The help of the trigger that was last pointed at.
-    pub hint: RwSignal<&'static str>,
     /// The next announcement for screen readers.
     pub announcement: RwSignal<String>,
     announce_from_ms: StoredValue<u64>,
@@ -93,13 +94,11 @@ pub struct Shop {
     /// The table whose rows were last asked for.
     pub table: RwSignal<Option<&'static str>>,
     pub filter: RwSignal<RowFilter>,
-}
-
-/// Sets a signal only if the value differs, so that nothing is redrawn needlessly five times a second.
-pub fn change<T: PartialEq + Send + Sync + 'static>(signal: RwSignal<T>, value: T) {
-    if signal.with_untracked(|current| *current != value) {
-        signal.set(value);
-    }
+    pub scenes: Scenes,
+    /// The order whose steps were last asked for.
+    pub selected_order: RwSignal<Option<u64>>,
+    pub tour: StoredValue<Option<Tour>>,
+    pub is_touring: RwSignal<bool>,
 }
 
 impl Shop {
@@ -123,7 +122,6 @@ impl Shop {
             notices: RwSignal::default(),
             results: RwSignal::default(),
             audit: RwSignal::default(),
-            hint: RwSignal::new(""),
             announcement: RwSignal::default(),
             announce_from_ms: StoredValue::default(),
             commands: StoredValue::default(),
@@ -136,6 +134,10 @@ impl Shop {
             why: RwSignal::default(),
             table: RwSignal::default(),
             filter: RwSignal::default(),
+            scenes: Scenes::new(request.setup.protections),
+            selected_order: RwSignal::default(),
+            tour: StoredValue::default(),
+            is_touring: RwSignal::default(),
         }
     }
 
@@ -196,6 +198,7 @@ impl Shop {
         if matches!(frame, Frame::Snapshot { .. } | Frame::Sample(_)) {
             change(self.tickets_left, details.tickets_left);
         }
+        let is_sample = matches!(frame, Frame::Sample(_));
         match frame {
             Frame::Snapshot { status, samples, events } => {
                 let (mut history, mut notices) = (History::default(), Notices::default());
@@ -206,6 +209,7 @@ impl Shop {
                 self.results.set(Vec::new());
                 self.clock_ms.set(0);
                 self.pause(false);
+                self.scenes.restart(&details.results, &status);
                 self.apply_sample(*status);
                 change(self.phase, Phase::Live);
             }
@@ -213,7 +217,11 @@ impl Shop {
             Frame::Event(notice) => self.apply_notice(notice),
             Frame::Stopped { reason } => self.phase.set(Phase::Gone(reason)),
         }
+        let changed = is_sample.then(|| details.results.clone());
         self.apply_details(details);
+        if let Some(changed) = changed {
+            self.scenes.advance(self, &changed);
+        }
     }
 
     fn apply_details(self, FrameDetails { results, audit, .. }: FrameDetails) {

@@ -6,6 +6,8 @@ use leptos::prelude::window;
 pub const SYSTEM: &str = "dashboard-system";
 /// The number of first-visit suggestions that are done.
 pub const TIPS: &str = "dashboard-tips";
+/// While a tour runs: its system, and the switches before it.
+pub const TOUR: &str = "dashboard-tour";
 /// The customer's nickname.
 pub const NICKNAME: &str = "dashboard-nickname";
 

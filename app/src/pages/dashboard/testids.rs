@@ -1,6 +1,6 @@
 //! Names the dashboard's elements for browser tests.
 //!
-//! Triggers are `trigger-KIND` or `trigger-KIND-TARGET`, switches `protection-KEY`, tiles `tile-NAME`, the diagram's boxes
+//! Triggers are `trigger-KIND` or `trigger-KIND-TARGET`, switches `protection-KEY`, tiles `tile-NAME`, the stage's parts
 //! `node-NAME`, tables `table-NAME`, the audit's totals `anomalies-KIND` and engine choices `engine-PORT`.
 
 pub const DASHBOARD: &str = "dashboard";
@@ -19,6 +19,13 @@ pub const ALL_OFF: &str = "all-off";
 pub const RELAY_LIMIT: &str = "relay-limit";
 pub const PAYMENT_CHECK: &str = "payment-check";
 pub const FLOW_NOTE: &str = "flow-note";
+pub const TOUR: &str = "tour";
+pub const HOLD: &str = "hold";
+pub const HOLD_KEEP: &str = "hold-keep";
+pub const HOLD_RELEASE: &str = "hold-release";
+pub const REPLAY: &str = "stage-replay";
+pub const STEPS: &str = "stage-steps";
+pub const STEPS_DIALOG: &str = "steps-dialog";
 pub const CHART: &str = "chart";
 pub const CHART_SPAN: &str = "chart-span";
 pub const RESULT: &str = "result";

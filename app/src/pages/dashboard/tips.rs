@@ -37,7 +37,7 @@ pub fn tips(shop: Shop) -> AnyView {
         done.set(next);
         storage::set(storage::TIPS, &next.to_string());
     };
-    // The tour also follows the toolbar and the card: the failure counts as tried, and its fix completes the step.
+    // The suggestions also follow the toolbar and the card: the failure counts as tried, and its fix completes the step.
     let latest = Memo::new(move |_| {
         shop.results
             .with(|results| results.last().map(|last| (last.action, last.trigger.clone(), last.protections)))
@@ -45,6 +45,9 @@ pub fn tips(shop: Shop) -> AnyView {
     effect(move || {
         let (Some((_, trigger, used)), index) = (latest.get(), done.get_untracked()) else { return };
         let Some((_, action, protection)) = EXPERIMENTS.get(index) else { return };
+        if shop.is_touring.get_untracked() {
+            return;
+        }
         match protection.filter(|_| discriminant(action) == discriminant(&trigger)) {
             Some(protection) if !used.is_on(protection) => is_tried.set(true),
             Some(_) if is_tried.get_untracked() => go_to(index + 1),
@@ -80,6 +83,7 @@ pub fn tips(shop: Shop) -> AnyView {
         done.get() < EXPERIMENTS.len()
             && has_system
             && !shop.is_follower
+            && !shop.is_touring.get()
             && !shop.wants_sale.get()
             && shop.sale.with(Option::is_none)
     };

@@ -5,7 +5,7 @@ use leptos::prelude::*;
 use wasm_bindgen::JsCast;
 
 use super::state::Shop;
-use super::testids;
+use super::{manual, testids, tour};
 use crate::parts::widgets::Button;
 use crate::platform::browser;
 use crate::platform::reactive::{Each, effect, flag, text};
@@ -34,14 +34,13 @@ const MORE: [Action; 6] = [
 ];
 const MENU: &str = "trigger-menu";
 
-/// Renders the traffic slider, the triggers and their menu.
+/// Renders the tour's button, the triggers and their menu.
 pub fn toolbar(shop: Shop) -> AnyView {
-    let hint = shop.hint;
     let main = MAIN.into_iter().zip(1_u8..).map(|(action, key)| {
         let help = words::help(&action);
         let title = crate::words::dashboard::with_key(help, &key.to_string());
         view! {
-            <span class="dash-trigger" title=title on:pointerenter=move |_| hint.set(help) on:focusin=move |_| hint.set(help)>
+            <span class="dash-trigger" title=title>
                 {trigger(shop, action)}
             </span>
         }
@@ -53,14 +52,16 @@ pub fn toolbar(shop: Shop) -> AnyView {
     close_menu_on_outside_press();
     view! {
         <section class="dash-toolbar" aria-label=words::TITLE>
-            {traffic(shop)}
             <div class="dash-triggers">
+                {tour::button(shop)}
+                {manual::button(shop)}
                 {main.each()}
                 <details class="dash-menu" id=MENU>
                     <summary class="button" id=testids::MORE data-testid=testids::MORE>{words::MORE}</summary>
                     <ul>{more.each()}</ul>
                 </details>
             </div>
+            {traffic(shop)}
         </section>
     }
     .into_any()

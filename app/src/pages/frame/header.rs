@@ -1,4 +1,4 @@
-//! Renders the header: the four sections, the search field, and the tabs of the current section.
+//! Renders the header: the three sections, the search field, and the tabs of the current section.
 
 use leptos::prelude::*;
 
@@ -35,8 +35,8 @@ pub(crate) enum Section {
 }
 
 impl Section {
-    /// The sections, in the order of the header.
-    pub(crate) const ALL: [Self; 4] = [Self::Dashboard, Self::Learn, Self::Check, Self::Incidents];
+    /// The sections of the header. The footer links to the incidents.
+    const IN_HEADER: [Self; 3] = [Self::Dashboard, Self::Learn, Self::Check];
 
     fn of(page: Page) -> Option<Self> {
         match page {
@@ -74,7 +74,7 @@ impl Section {
         }
     }
 
-    fn testid(self) -> &'static str {
+    pub(super) fn testid(self) -> &'static str {
         match self {
             Self::Dashboard => testids::TO_DASHBOARD,
             Self::Learn => testids::LESSONS,
@@ -150,7 +150,7 @@ fn Navigation(location: Location) -> impl IntoView {
         Location::App(page) => (Section::of(page), words::search::PLACEHOLDER),
         Location::Class | Location::Join | Location::Other => (None, words::search::TITLE),
     };
-    let links = Section::ALL.map(|section| {
+    let links = Section::IN_HEADER.map(|section| {
         let mark = (current == Some(section)).then_some("true");
         view! { <a href=section.address() aria-current=mark data-testid=section.testid()>{section.title()}</a> }
     });

@@ -1,12 +1,12 @@
-//! Links the home page to message reordering, the comparison, the crash points and all interleavings.
+//! Links the home page to message reordering, the comparison, the crash points, all interleavings and the incidents.
 
 use lab::catalog::{Catalog, ScenarioCard};
 use lab::schedule::Schedule;
 use lab::spec::{Pace, Spec};
 use leptos::prelude::*;
 
-use crate::pages::compare;
 use crate::pages::workbench::Section;
+use crate::pages::{compare, symptoms};
 use crate::parts::play::{Play, RunStarter};
 use crate::platform::reactive::{Each, piece};
 use crate::state::CatalogHandle;
@@ -30,6 +30,7 @@ pub fn Shortcuts(shelf: CatalogHandle) -> impl IntoView {
             (words::COMPARE, testids::TO_COMPARISON, comparison),
             (words::CRASH_POINTS, testids::TO_CRASH_POINTS, section("order-placed", Section::CrashPoints)),
             (words::INTERLEAVINGS, testids::TO_INTERLEAVINGS, section("stock", Section::Interleavings)),
+            (words::INCIDENTS, "to-symptoms", Some(symptoms::PAGE.to_owned())),
         ]
     });
     let links = links.into_iter().filter_map(|(words, testid, address)| {
@@ -37,13 +38,13 @@ pub fn Shortcuts(shelf: CatalogHandle) -> impl IntoView {
         Some(view! { <li><a href=address data-testid=testid>{label(words)}</a></li> })
     });
     view! {
-        <ul class="link-cards" aria-label=words::TOOLS>{reorder}{links.each()}</ul>
+        <ul class="home-shortcuts" aria-label=words::TOOLS>{reorder}{links.each()}</ul>
         <p class="fault" role="alert">{piece(move || starting.problem.get())}</p>
     }
 }
 
-/// The content of a card that is a link.
-pub(super) fn label([title, about]: Shortcut) -> AnyView {
+/// The content of a link.
+fn label([title, about]: Shortcut) -> AnyView {
     view! { <b>{title}</b> " " <span class="quiet">{about}</span> }.into_any()
 }
 

@@ -57,6 +57,18 @@ struct ChangedCell {
     new: Option<String>,
 }
 
+/// Renders only the verdict, with a link to its fix.
+pub(in crate::pages) fn verdict() -> AnyView {
+    let Ok(Report { summary, .. }) = serde_json::from_str(SAVED) else { return ().into_any() };
+    view! {
+        <p class="quiet" data-testid="report-verdict">
+            {with_code(&words::example(&summary.headline, &summary.anomaly))}" "
+            <a href=format!("{}/{}", recipes::PAGE, summary.recipe) data-testid="report-recipe">{words::RECIPE}</a>
+        </p>
+    }
+    .into_any()
+}
+
 /// Renders the command, the verdict with its cause and fix, and the steps.
 pub(in crate::pages) fn show() -> AnyView {
     // A unit test reads the file too, so a build that passes its tests always has a report.

@@ -112,6 +112,10 @@ pub fn found(kind: AnomalyKind, total: u64) -> String {
     }
 }
 
+/// Stands in for the list of activity while that is empty.
+pub(crate) const NO_ACTIVITY: &str =
+    "Each wrong row will be listed here with its SQL, and so will each fault that a protection stops.";
+
 /// Minutes and seconds since the shop started.
 pub fn clock(ms: u64) -> String {
     format!("{}:{:02}", ms / 60_000, ms / 1_000 % 60)

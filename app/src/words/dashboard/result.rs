@@ -2,18 +2,31 @@
 
 use lab::event::Value;
 use lab::names::{ORDERS, SHIPMENTS, STOCK, VIEW};
-use lab::system::{Action, ActionResult, AnomalyKind, DEAD_LETTERS, Link, Process, Protection, Protections};
+use lab::system::{
+    Action, ActionResult, AnomalyKind, DEAD_LETTERS, Link, ManualAction, Process, Protection, Protections,
+};
 
 use super::{flow, integrity, many, texts, triggers};
 
 texts! {
     TITLE = "Result";
-    INVITATION = "Switch Inbox off and press Duplicate. This card then shows what happened to the order, with its real rows.";
     AWAITING = "What a trigger does to an order appears here, with its real rows.";
     KEYS = "On the keyboard: i switches the inbox, 3 presses Duplicate, and f fixes and repeats.";
     UNTRIED = "Not tried yet.";
     NO_ROW = "no row";
     WRONG = "wrong";
+}
+
+/// Before the first trigger: four triggers, each with what happens without its protection and with it.
+pub const EXPERIMENTS: [(&str, &str, &str); 4] = [
+    ("Burst", "Unprotected, orders overwrite each other.", "Optimistic locking makes them retry."),
+    ("Duplicate", "Without the inbox, an order ships twice.", "The inbox drops the copy."),
+    ("Reorder", "A late event overwrites a newer one.", "The version check ignores it."),
+    ("Cut broker", "Without the outbox, events are lost.", "The outbox keeps them, and drains."),
+];
+
+fn is_hold(result: &ActionResult) -> bool {
+    result.sent == ManualAction::Hold {}.into()
 }
 
 /// The state of a trigger's orders.
@@ -28,6 +41,9 @@ pub enum Outcome {
 /// The trigger, and the fault that it injects.
 pub fn title(result: &ActionResult) -> String {
     let order = result.orders.first().map_or_else(|| "an order".to_owned(), |id| format!("order {id}"));
+    if is_hold(result) {
+        return format!("{}: you deliver the events of {order}", super::stage::HOLD);
+    }
     let fault = match &result.trigger {
         Action::Burst { clients } => {
             format!(
@@ -169,11 +185,13 @@ fn damage(result: &ActionResult) -> String {
 fn obstacle(result: &ActionResult) -> Option<String> {
     let is_cut = |target| result.ongoing && result.trigger == Action::Cut { target };
     let has_orders = result.counters.orders > 0;
-    Some(if is_cut(Link::Database) {
+    Some(if is_hold(result) && result.ongoing {
+        "Waiting for you to deliver its events".to_owned()
+    } else if is_cut(Link::Database) {
         "Orders fail until the database is back".to_owned()
     } else if is_cut(Link::Broker) && has_orders && result.protections.is_on(Protection::Publishing) {
         format!("The events of {} wait in the outbox", all_orders(result))
-    } else if result.ongoing && !has_orders {
+    } else if result.ongoing && !has_orders && result.orders.is_empty() {
         "No order so far".to_owned()
     } else if !result.settled {
         "Waiting for the orders to settle\u{2026}".to_owned()

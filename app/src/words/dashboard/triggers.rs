@@ -21,7 +21,7 @@ texts! {
 pub const TIPS: [(&str, &str); 3] = [
     (
         "Ship an order twice: switch the inbox off and deliver an event twice.",
-        "The card shows both shipments. Its button switches the inbox on and repeats the trigger.",
+        "Watch the copy pass. The card's button then switches the inbox on and repeats the trigger.",
     ),
     (
         "Lose an update: switch the stock protection off and send a burst of concurrent orders.",

@@ -1,6 +1,6 @@
 //! Pairs the latest trigger's result with its counterpart, and chooses the step that the card offers next.
 
-use lab::system::{Action, ActionResult, AnomalyKind, Link, Process, Protection};
+use lab::system::{Action, ActionResult, AnomalyKind, Link, ManualAction, Process, Protection};
 
 /// The latest result beside the same trigger's result on the other side of its protection.
 #[derive(Debug, Clone, PartialEq)]
@@ -14,13 +14,16 @@ pub struct Comparison {
 pub enum Step {
     /// Sends a trigger.
     Send(Action),
+    /// Delivers the held events.
+    Release,
     /// Switches protections on (`true`) or off, and repeats the trigger.
     Switch(Vec<Protection>, bool),
 }
 
-/// The protections against a trigger, each of which is enough.
-pub const fn guards(trigger: &Action) -> &'static [Protection] {
-    match trigger {
+/// The protections against a result's trigger. Each is enough, but held events need both of theirs.
+pub fn guards(result: &ActionResult) -> &'static [Protection] {
+    match result.trigger {
+        _ if is_hold(result) => &[Protection::Dedup, Protection::Ordering],
         Action::Burst { .. } | Action::FlashSale { .. } => &[Protection::Stock],
         Action::LoseResponse {} => &[Protection::Requests],
         Action::Crash { target: Process::Service } | Action::Cut { target: Link::Broker } => {
@@ -33,14 +36,21 @@ pub const fn guards(trigger: &Action) -> &'static [Protection] {
     }
 }
 
+fn is_hold(result: &ActionResult) -> bool {
+    result.sent == ManualAction::Hold {}.into()
+}
+
 const fn is_about_dead_letters(trigger: &Action) -> bool {
     matches!(trigger, Action::Poison {} | Action::Redrive {})
 }
 
 /// Whether a result belongs on the right: a protection against it was on, or it is the redrive after a poison message.
 pub fn is_fixed(result: &ActionResult) -> bool {
-    result.trigger == Action::Redrive {}
-        || guards(&result.trigger).iter().any(|guard| result.protections.is_on(*guard))
+    let mut switches = guards(result).iter().map(|guard| result.protections.is_on(*guard));
+    if is_hold(result) {
+        return switches.all(|is_on| is_on);
+    }
+    result.trigger == Action::Redrive {} || switches.any(|is_on| is_on)
 }
 
 fn are_comparable(one: &Action, other: &Action) -> bool {
@@ -55,28 +65,41 @@ impl Comparison {
     pub fn of(results: &[ActionResult]) -> Option<Self> {
         let has_card = |result: &&ActionResult| {
             !matches!(result.trigger, Action::Restore { .. } | Action::EndSale {} | Action::Reset {})
+                && result.sent != ManualAction::Release {}.into()
         };
         let latest = results.iter().rfind(has_card)?;
         let other = results.iter().rfind(|other| {
-            are_comparable(&latest.trigger, &other.trigger) && is_fixed(other) != is_fixed(latest)
+            let is_same_kind =
+                are_comparable(&latest.trigger, &other.trigger) && is_hold(latest) == is_hold(other);
+            has_card(other) && is_same_kind && is_fixed(other) != is_fixed(latest)
         });
         Some(Self { latest: latest.clone(), other: other.cloned() })
     }
 
+    /// Hides how the latest trigger ended, while the stage still plays it.
+    pub fn without_ending(self) -> Self {
+        let ActionResult { action, sent, protections, ongoing, orders, error, .. } = self.latest;
+        let mut latest = ActionResult::of(action, sent, protections);
+        (latest.ongoing, latest.orders, latest.error) = (ongoing, orders, error);
+        Self { latest, ..self }
+    }
+
     pub fn has_two_sides(&self) -> bool {
-        !guards(&self.latest.trigger).is_empty() || is_about_dead_letters(&self.latest.trigger)
+        !guards(&self.latest).is_empty() || is_about_dead_letters(&self.latest.trigger)
     }
 
     pub fn next_step(&self) -> Step {
         let latest = &self.latest;
         match latest.trigger {
+            _ if is_hold(latest) && latest.ongoing => return Step::Release,
             Action::Cut { target } if latest.ongoing => return Step::Send(Action::Restore { target }),
             Action::Poison {} => return Step::Send(Action::Redrive {}),
             Action::Redrive {} => return Step::Send(Action::Poison {}),
             _ => {}
         }
-        let guards = guards(&latest.trigger);
+        let guards = guards(latest);
         let mut missing = if is_fixed(latest) { Vec::new() } else { guards.to_vec() };
+        missing.retain(|guard| !latest.protections.is_on(*guard));
         for kind in AnomalyKind::ALL.iter().filter(|kind| latest.anomalies.of(**kind) > 0) {
             let guard = kind.protection();
             if !latest.protections.is_on(guard) && !missing.contains(&guard) {

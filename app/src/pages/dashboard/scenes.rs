@@ -1,0 +1,274 @@
+//! Decides what the stage plays: the latest trigger, else the held events, else one background order at a time.
+
+use lab::event::Value;
+use lab::names::STOCK;
+use lab::system::{
+    Action, ActionResult, AnyAction, Link, ManualAction, Protections, Status, StockRow, Trace, TraceFrame,
+};
+use leptos::prelude::*;
+
+use super::state::Shop;
+use crate::parts::shop_stage::{Player, Scene, Subject, change, has_held_events};
+use crate::words::dashboard::result::verdict;
+use crate::words::dashboard::stage::SWITCHED;
+
+/// A trigger's last picture stays this long before a background order replaces it, in milliseconds.
+const LINGER_MS: u64 = 8_000;
+/// The same before held events come back.
+const LINGER_BEFORE_HELD_MS: u64 = 2_500;
+/// The steps of an ongoing trigger follow a snapshot within this time.
+const CATCH_UP_MS: u64 = 1_000;
+/// The most frames between two samples. The server sends far fewer.
+const PENDING_MAX: usize = 512;
+
+/// The stage's player, and what is needed to choose its scenes. Copies share it.
+#[derive(Clone, Copy)]
+pub struct Scenes {
+    pub player: Player,
+    /// Whether the scene is a trigger's, played for the first time.
+    is_premiere: RwSignal<bool>,
+    pub has_held: RwSignal<bool>,
+    state: StoredValue<State>,
+}
+
+#[derive(Default)]
+struct State {
+    /// Frames wait for the next sample, which has their trigger.
+    pending: Vec<TraceFrame>,
+    newest_action: u64,
+    /// The orders that have held events.
+    held: Vec<Trace>,
+    /// The scene of the latest trigger, once another has replaced it.
+    replaced: Option<Scene>,
+    /// When a trigger's scene was last seen playing, on the system's clock.
+    played_ms: u64,
+    /// Steps that arrive up to this time happened before the page connected, and are shown without being played.
+    catches_up_until_ms: u64,
+}
+
+fn is_manual(frame: &TraceFrame) -> bool {
+    let kinds =
+        [ManualAction::Hold {}, ManualAction::Release {}].map(|action| AnyAction::from(action).kind());
+    frame.trigger.as_deref().is_some_and(|kind| kinds.contains(&kind))
+}
+
+/// The first stock row of a result. A burst, a sale and a restock have one.
+fn stock_of(result: &ActionResult) -> Option<(String, StockRow)> {
+    let row = result.rows_of(STOCK).first()?;
+    match (row.get("product")?, row.get("amount")?, row.get("version")?) {
+        (Value::Text(product), Value::Integer(amount), Value::Integer(version)) => {
+            Some((product.to_string(), StockRow::new(*amount, *version)))
+        }
+        _ => None,
+    }
+}
+
+/// Brings a scene up to date with its result.
+fn take_findings(scene: &mut Scene, result: &ActionResult) {
+    // In manual mode, the stage follows the switches itself.
+    if scene.subject != Subject::Manual {
+        // A sale gets its orders, and its protection, after it has begun.
+        scene.protections = result.protections;
+        scene.order_count = scene.order_count.max(result.counters.orders + result.counters.refused);
+        scene.switched.clone_from(&result.switched);
+    }
+    scene.last_stock = stock_of(result);
+    scene.has_lost_update = result.anomalies.lost_updates > 0;
+    scene.damage = (result.anomalies.total() > 0).then(|| format!("{}.", verdict(result).1));
+}
+
+impl Scenes {
+    pub fn new(protections: Protections) -> Self {
+        Self {
+            player: Player::new(Scene::idle(protections)),
+            is_premiere: RwSignal::new(false),
+            has_held: RwSignal::new(false),
+            state: StoredValue::default(),
+        }
+    }
+
+    /// Whether the chips of the latest trigger are still on their way (tracked).
+    pub fn is_unfinished(self) -> bool {
+        self.is_premiere.get() && !self.player.has_ended.get()
+    }
+
+    /// The number of the newest trigger that the page has heard of.
+    pub fn newest_action(self) -> u64 {
+        self.state.with_value(|state| state.newest_action)
+    }
+
+    /// Clears the stage. The triggers of a snapshot are in the past: only an ongoing outage or sale is shown.
+    pub fn restart(self, results: &[ActionResult], status: &Status) {
+        let newest_action = results.last().map_or(0, |result| result.action);
+        let mut state = State { newest_action, ..State::default() };
+        let mut scene = Scene::idle(status.protections);
+        if let Some(result) =
+            results.iter().rfind(|result| result.ongoing && matches!(result.sent, AnyAction::Trigger(_)))
+        {
+            scene = Scene::of(result.action, &result.sent, result.protections);
+            take_findings(&mut scene, result);
+            state.catches_up_until_ms = status.sample.at_ms + CATCH_UP_MS;
+        }
+        self.state.set_value(state);
+        change(self.is_premiere, false);
+        self.player.play(scene);
+    }
+
+    /// Takes a frame of the feed.
+    pub fn receive(self, frame: TraceFrame) {
+        self.state.update_value(|state| {
+            if state.pending.len() < PENDING_MAX {
+                state.pending.push(frame);
+            }
+        });
+    }
+
+    /// Plays the latest trigger's scene again, or else the current one.
+    pub fn replay(self) {
+        let replaced = self.state.try_update_value(|state| state.replaced.take()).flatten();
+        let scene = replaced.unwrap_or_else(|| self.player.with_scene(Scene::clone));
+        change(self.is_premiere, false);
+        self.player.play(scene);
+    }
+
+    /// Takes the results of a sample, and the frames that came before it.
+    pub fn advance(self, shop: Shop, results: &[ActionResult]) {
+        for result in results {
+            self.see_result(shop, result);
+        }
+        let frames =
+            self.state.try_update_value(|state| std::mem::take(&mut state.pending)).unwrap_or_default();
+        self.keep_held(&frames);
+        let (action, subject, background) = self.player.with_scene(|scene| {
+            (scene.action, scene.subject, scene.traces.first().map(|trace| trace.order_id))
+        });
+        let (own, others): (Vec<_>, Vec<_>) = frames.into_iter().partition(|frame| match subject {
+            Subject::Manual => is_manual(frame),
+            Subject::Background => Some(frame.trace.order_id) == background,
+            _ => frame.action == action,
+        });
+        if !own.is_empty() {
+            let is_catching_up =
+                self.state.with_value(|state| shop.clock_ms.get_untracked() < state.catches_up_until_ms);
+            self.player.update(|scene| {
+                own.into_iter().for_each(|frame| scene.add(frame));
+                if is_catching_up {
+                    scene.resume(scene.traces.clone());
+                }
+            });
+        }
+        self.follow_switches(shop);
+        change(self.has_held, self.state.with_value(|state| !state.held.is_empty()));
+        self.fill_pause(shop, others.into_iter().rfind(|frame| frame.action.is_none() && frame.from == 0));
+    }
+
+    fn see_result(self, shop: Shop, result: &ActionResult) {
+        if result.action > self.newest_action() {
+            self.state.update_value(|state| state.newest_action = result.action);
+            self.begin(shop, result);
+        }
+        if self.player.with_scene(|scene| scene.action == Some(result.action)) {
+            self.player.update(|scene| take_findings(scene, result));
+        }
+    }
+
+    fn begin(self, shop: Shop, result: &ActionResult) {
+        let is_release = result.sent == ManualAction::Release {}.into();
+        let goes_on = is_release && self.player.with_scene(|scene| scene.subject == Subject::Manual);
+        if goes_on || result.sent == (Action::Reset {}).into() {
+            return;
+        }
+        let mut scene = Scene::of(result.action, &result.sent, result.protections);
+        scene.is_brief = shop.is_touring.get_untracked();
+        scene.earlier = self.player.last_rows();
+        if scene.subject == Subject::Manual {
+            scene.resume(self.state.with_value(|state| state.held.clone()));
+        }
+        self.player.with_scene(|before| {
+            if scene.continues(before) {
+                scene.resume(before.traces.clone());
+            }
+        });
+        self.state.update_value(|state| {
+            state.replaced = None;
+            state.catches_up_until_ms = 0;
+            state.played_ms = shop.clock_ms.get_untracked();
+        });
+        change(self.is_premiere, true);
+        self.player.play(scene);
+    }
+
+    /// Keeps the traces of held orders, whose frames are always whole.
+    fn keep_held(self, frames: &[TraceFrame]) {
+        self.state.update_value(|state| {
+            for frame in frames.iter().filter(|frame| is_manual(frame)) {
+                state.held.retain(|trace| trace.order_id != frame.trace.order_id);
+                state.held.extend(Some(frame.trace.clone()).filter(has_held_events));
+            }
+            state.held.sort_by_key(|trace| trace.order_id);
+        });
+    }
+
+    /// Takes a finished scene off the stage when a switch moves, since its chips met other gates.
+    fn follow_switches(self, shop: Shop) {
+        let (player, protections) = (self.player, untrack(|| shop.protections()));
+        let is_outdated = player.with_scene(|scene| scene.protections != protections);
+        if !is_outdated || !player.has_ended.get_untracked() || shop.is_touring.get_untracked() {
+            return;
+        }
+        let scene = player.with_scene(Scene::clone);
+        let is_open = |result: &ActionResult| Some(result.action) == scene.action && result.is_open();
+        let mut next = Scene::idle(protections);
+        if scene.subject == Subject::Manual && self.has_held.get_untracked() {
+            next = Scene { protections, opening: SWITCHED.to_owned(), ..scene.clone() };
+            next.resume(scene.traces);
+        } else if shop.results.with_untracked(|results| results.iter().any(is_open)) {
+            return;
+        } else {
+            next.earlier = player.last_rows();
+            if scene.subject != Subject::Background {
+                self.state.update_value(|state| state.replaced = Some(scene));
+            }
+        }
+        change(self.is_premiere, false);
+        player.play(next);
+    }
+
+    /// Once a scene has ended and its last picture was seen, shows the held events or a background order.
+    fn fill_pause(self, shop: Shop, background: Option<TraceFrame>) {
+        let (player, now_ms) = (self.player, shop.clock_ms.get_untracked());
+        let subject = player.with_scene(|scene| scene.subject);
+        let is_busy = !player.has_ended.get_untracked() || player.is_paused.get_untracked();
+        if is_busy && subject != Subject::Background {
+            self.state.update_value(|state| state.played_ms = now_ms);
+        }
+        let (held, rested_ms) =
+            self.state.with_value(|state| (state.held.clone(), now_ms.saturating_sub(state.played_ms)));
+        let has_rested = |ms| subject == Subject::Background || rested_ms >= ms;
+        let is_ongoing = match subject {
+            Subject::Outage => untrack(|| shop.is_down(Link::Broker)),
+            Subject::Race => shop.sale.with_untracked(Option::is_some),
+            Subject::Manual => !held.is_empty(),
+            _ => false,
+        };
+        if is_busy || is_ongoing || shop.is_touring.get_untracked() {
+            return;
+        }
+        let protections = untrack(|| shop.protections());
+        let mut next = match background {
+            _ if !held.is_empty() && has_rested(LINGER_BEFORE_HELD_MS) => {
+                let mut scene = Scene::of(self.newest_action(), &ManualAction::Hold {}.into(), protections);
+                scene.resume(held);
+                scene
+            }
+            Some(frame) if has_rested(LINGER_MS) => Scene::background(frame.trace, protections),
+            _ => return,
+        };
+        next.earlier = player.last_rows();
+        if subject != Subject::Background {
+            self.state.update_value(|state| state.replaced = Some(player.with_scene(Scene::clone)));
+        }
+        change(self.is_premiere, false);
+        player.play(next);
+    }
+}

@@ -1,0 +1,37 @@
+//! Renders the three ways on from the home page: the dashboard, learning, and tests of the user's own code.
+
+use leptos::prelude::*;
+
+use crate::pages::frame::Section;
+use crate::pages::recipes::with_code;
+use crate::pages::services::report;
+use crate::pages::{dashboard, subpage};
+use crate::words::home as words;
+
+pub(super) fn show() -> AnyView {
+    let title = |section: Section, testid: &'static str| {
+        view! { <h2><a href=section.address() data-testid=testid>{section.title()}</a></h2> }
+    };
+    view! {
+        <section class="home-door panel">
+            {title(Section::Dashboard, "door-dashboard")}
+            <p>{words::DASHBOARD}</p>
+            <p class="quiet" data-testid="home-dashboard">
+                {words::WATCH_FIRST}" "<a href=dashboard::PAGE>{words::WATCH_LINK}</a>
+            </p>
+        </section>
+        <section class="home-door panel">
+            {title(Section::Learn, "open-learn")}
+            <p>{words::LEARN}</p>
+            <p class="quiet" data-testid="home-workshop">
+                {with_code(words::TEACH)}" "<a href=subpage::EXERCISES>{words::TEACH_LINK}</a>
+            </p>
+        </section>
+        <section class="home-door panel" data-testid="home-own-code">
+            {title(Section::Check, "open-sql")}
+            <p>{with_code(words::CHECK)}" "<a href=subpage::SERVICES data-testid="open-services">{words::OWN_LINK}</a></p>
+            {report::verdict()}
+        </section>
+    }
+    .into_any()
+}

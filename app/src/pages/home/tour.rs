@@ -1,0 +1,146 @@
+//! Plays the tour on the home page, from the traces that this server has recorded.
+
+use std::time::Duration;
+
+use lab::system::{Protections, TOUR, TourRecording};
+use leptos::prelude::*;
+
+use crate::parts::shop_stage::{self, Player, Scene, Subject, Surroundings, Zone};
+use crate::parts::system_flow::Trouble;
+use crate::platform::reactive::{Each, attribute, effect, press};
+use crate::words::dashboard::{flow, stage as words};
+
+/// The id of the script element that holds the recording.
+pub(crate) const ELEMENT: &str = "tour-recording";
+/// The scene whose last picture the server renders: the conflict and its retry.
+const STILL: usize = 1;
+
+/// In the context of a lazy part that is the home page's tour, and not the dashboard.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct OnHomePage;
+
+/// Returns the server's recording as JSON that is safe inside a script element.
+#[cfg(feature = "ssr")]
+pub(crate) fn embedded() -> Option<String> {
+    Some(serde_json::to_string(&use_context::<TourRecording>()?).ok()?.replace('<', "\\u003c"))
+}
+
+fn recording() -> TourRecording {
+    if !cfg!(feature = "hydrate") {
+        return use_context().unwrap_or_default();
+    }
+    let json = document().get_element_by_id(ELEMENT).and_then(|element| element.text_content());
+    json.and_then(|json| serde_json::from_str(&json).ok()).unwrap_or_default()
+}
+
+/// The tour's scenes, each with the index of its chapter.
+fn scenes(recording: TourRecording) -> Vec<(usize, Scene)> {
+    let stops = TOUR
+        .into_iter()
+        .enumerate()
+        .flat_map(|(chapter, stops)| stops.iter().map(move |stop| (chapter, stop)));
+    let mut scenes: Vec<(usize, Scene)> = Vec::new();
+    for ((chapter, stop), traces) in stops.zip(recording.stops) {
+        let mut scene = Scene::of(0, &stop.trigger.clone().into(), stop.protections);
+        if let Some((_, before)) = scenes.last().filter(|(_, before)| scene.continues(before)) {
+            scene.resume(before.traces.clone());
+        }
+        (scene.traces, scene.is_brief) = (traces, true);
+        scenes.push((chapter, scene));
+    }
+    scenes
+}
+
+/// Renders the stage and the list of chapters.
+pub(crate) fn show() -> AnyView {
+    let scenes = scenes(recording());
+    let player = Player::new(
+        scenes.get(STILL).map_or_else(|| Scene::idle(Protections::ON), |(_, scene)| scene.clone()),
+    );
+    let (scenes, current) = (StoredValue::new(scenes), RwSignal::new(0));
+    effect(move || {
+        let index = current.get();
+        if let Some((_, scene)) = scenes.with_value(|scenes| scenes.get(index).cloned()) {
+            untrack(|| player.play(scene));
+        }
+    });
+    effect(move || {
+        if !player.has_ended.get() || player.is_paused.get() {
+            return;
+        }
+        let next = move || current.update(|index| *index = (*index + 1) % scenes.with_value(Vec::len).max(1));
+        if let Ok(timer) = set_timeout_with_handle(next, Duration::from_millis(player.tour_pause_ms().into()))
+        {
+            on_cleanup(move || timer.clear());
+        }
+    });
+    let around = Memo::new(move |_| {
+        player.shown.with(|shown| {
+            let mut around = Surroundings::quiet(shown.protections);
+            around.is_broker_cut = shown.subject == Subject::Outage;
+            around.troubles[Zone::Broker as usize] =
+                around.is_broker_cut.then_some(Trouble::Down(flow::UNREACHABLE));
+            if matches!(shown.subject, Subject::Outage | Subject::Recovery)
+                && shown.protections == Protections::ON
+            {
+                around.figures[Zone::Outbox as usize] = words::figure(shown.unsent as f64, flow::UNSENT);
+            }
+            around
+        })
+    });
+    let chapter = |(chapter, (title, about)): (usize, (&'static str, &'static str))| {
+        let is_current = move || {
+            scenes.with_value(|scenes| scenes.get(current.get()).is_some_and(|scene| scene.0 == chapter))
+        };
+        let start = move || {
+            current.set(
+                scenes.with_value(|scenes| scenes.iter().position(|scene| scene.0 == chapter)).unwrap_or(0),
+            )
+        };
+        view! {
+            <li>
+                <button type="button" aria-current=attribute(move || is_current().then_some("step")) on:click=press(start)>
+                    <b>{title}</b>
+                    <span class="home-key" aria-hidden="true">{key(chapter)}</span>
+                    <span class="quiet">{about}</span>
+                </button>
+            </li>
+        }
+    };
+    view! {
+        <section class="panel" aria-label=words::TOUR data-testid="tour">
+            {shop_stage::stage(player, around, ().into_any())}
+            <ol class="home-chapters">{words::CHAPTERS.into_iter().enumerate().map(chapter).each()}</ol>
+        </section>
+    }
+    .into_any()
+}
+
+/// A small picture of what to look for in a chapter.
+fn key(chapter: usize) -> AnyView {
+    let part = |class: &'static str, text: &'static str| view! { <span class=class>{text}</span> }.into_any();
+    let parts = match chapter {
+        0 => vec![
+            part("shop-mark is-bad", words::CONFLICT),
+            part("shop-note is-retry has-sign", words::RETRY),
+            part("shop-mark is-good", words::COMMITS),
+        ],
+        2 => vec![
+            part("shop-chip is-copy is-thrown hue-1", words::status(3)),
+            part("home-key-gate", ""),
+            part("shop-mark is-good", words::DROPPED),
+        ],
+        3 => vec![
+            part("shop-chip hue-1", words::status(2)),
+            part("home-key-gate", ""),
+            part("shop-mark is-good", words::IGNORED),
+        ],
+        _ => vec![
+            part("home-key-tank is-full", ""),
+            part("home-key-tank is-half", ""),
+            part("home-key-tank", ""),
+            part("shop-note", words::DRAINS),
+        ],
+    };
+    parts.into_any()
+}

@@ -1,0 +1,170 @@
+//! Draws the fixed parts of the stage: the service, the outbox, the lanes, the consumers, the gates and the tables.
+
+use lab::names::{SHIPMENTS, VIEW};
+use lab::system::{Protection, Protections};
+use leptos::prelude::*;
+
+use super::layout::{LANES, Layout, Part, Zone, area_style};
+use crate::parts::system_flow::Trouble;
+use crate::platform::reactive::{Each, attribute, flag, piece, text};
+use crate::words::dashboard::{flow, stage as words};
+
+/// The backlog at which the outbox is drawn half full.
+const OUTBOX_HALF_FULL: u64 = 200;
+/// The most grey marks in a lane.
+const LAG_MARKS_MAX: u64 = 24;
+/// The grey dots that stand for customers.
+const CUSTOMERS: usize = 9;
+
+/// The state of the shop around the drawn orders.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Surroundings {
+    pub protections: Protections,
+    pub is_broker_cut: bool,
+    /// Whether background orders pass.
+    pub has_traffic: bool,
+    pub outbox_depth: u64,
+    pub partition_lag: Vec<u64>,
+    /// For each of [`Zone::ALL`], the figure beside its name.
+    pub figures: [String; Zone::ALL.len()],
+    /// For each, its problem.
+    pub troubles: [Option<Trouble>; Zone::ALL.len()],
+}
+
+impl Surroundings {
+    /// A shop without other orders.
+    pub fn quiet(protections: Protections) -> Self {
+        Self {
+            protections,
+            is_broker_cut: false,
+            has_traffic: false,
+            outbox_depth: 0,
+            partition_lag: Vec::new(),
+            figures: Default::default(),
+            troubles: Default::default(),
+        }
+    }
+}
+
+const fn names(zone: Zone) -> (&'static str, &'static str) {
+    match zone {
+        Zone::Customers => ("customers", flow::CUSTOMERS),
+        Zone::Service => ("service", flow::SERVICE),
+        Zone::Outbox => ("outbox", flow::OUTBOX),
+        Zone::Relay => ("relay", words::RELAY),
+        Zone::Broker => ("broker", flow::BROKER),
+        Zone::Consumers => ("consumers", flow::CONSUMERS),
+        Zone::Results => ("results", words::TABLES),
+    }
+}
+
+/// Renders the backdrop.
+pub fn backdrop(around: Memo<Surroundings>) -> AnyView {
+    let is_on = move |protection| around.with(|around| around.protections.is_on(protection));
+    let routes = Memo::new(move |_| (is_on(Protection::Publishing), is_on(Protection::Routing)));
+    let level = move || {
+        let depth = around.with(|around| around.outbox_depth);
+        format!("--fill:{}", depth * 100 / (depth + OUTBOX_HALF_FULL))
+    };
+    let gate = |part, protection, on: &'static str, off: &'static str| {
+        view! {
+            <div class="shop-part shop-gate" class:is-open=flag(move || !is_on(protection)) style=area_style(part)>
+                <span>{text(move || if is_on(protection) { on } else { off })}</span>
+            </div>
+        }
+    };
+    let table = |part, name: &'static str| view! { <div class="shop-part shop-table" style=area_style(part)>{name}</div> };
+    let consumer =
+        |lane| view! { <div class="shop-part shop-consumer" style=area_style(Part::Consumer(lane))></div> };
+    view! {
+        <div class="shop-backdrop" aria-hidden="true">
+            {piece(move || {
+                let (has_outbox, is_partitioned) = routes.get();
+                Layout::BOTH.map(|layout| wires(layout, has_outbox, is_partitioned)).each()
+            })}
+            <div class="shop-part shop-customers" style=area_style(Part::Zone(Zone::Customers))>
+                {(0..CUSTOMERS).map(|_| view! { <i></i> }).each()}
+            </div>
+            <div class="shop-part shop-service" style=area_style(Part::Service)></div>
+            <div class="shop-part shop-tank" class:is-unused=flag(move || !is_on(Protection::Publishing)) style=area_style(Part::Tank)>
+                <i style=text(level)></i>
+                <span>{words::NO_OUTBOX}</span>
+            </div>
+            {piece(move || lanes(around, routes.get().1))}
+            <div class="shop-part shop-cut" style=area_style(Part::Zone(Zone::Broker))><span>{words::CUT}</span></div>
+            {(0..LANES).map(consumer).each()}
+            {gate(Part::InboxGate, Protection::Dedup, words::INBOX_GATE, words::NO_INBOX)}
+            {gate(Part::VersionGate, Protection::Ordering, words::VERSION_GATE, words::NO_VERSION_GATE)}
+            {table(Part::Views, VIEW)}
+            {table(Part::Shipments, SHIPMENTS)}
+        </div>
+        {Zone::ALL.map(|zone| heading(around, zone)).each()}
+        <div class="shop-part shop-tray" style=area_style(Part::Tray)>{words::HELD}</div>
+    }
+    .into_any()
+}
+
+fn heading(around: Memo<Surroundings>, zone: Zone) -> AnyView {
+    let (name, title) = names(zone);
+    let trouble = move || around.with(|around| around.troubles[zone as usize]);
+    view! {
+        <div
+            class="shop-part shop-zone"
+            style=area_style(Part::Zone(zone))
+            data-zone=name
+            data-testid=format!("node-{name}")
+            data-state=attribute(move || trouble().map(Trouble::name))
+        >
+            <b>{title}</b>
+            " "
+            <span>{text(move || around.with(|around| around.figures[zone as usize].clone()))}</span>
+            " "
+            <em>{text(move || trouble().map_or("", Trouble::label))}</em>
+        </div>
+    }
+    .into_any()
+}
+
+fn lanes(around: Memo<Surroundings>, is_partitioned: bool) -> Vec<AnyView> {
+    let lane = |part, label: String, lag: Box<dyn Fn(&[u64]) -> u64 + Send + Sync>| {
+        let marks = move || {
+            format!("--marks:{}", around.with(|around| lag(&around.partition_lag)).min(LAG_MARKS_MAX))
+        };
+        view! {
+            <div class="shop-part shop-lane" style=area_style(part)>
+                <span>{label}</span>
+                <i style=text(marks)></i>
+                <u></u>
+            </div>
+        }
+        .into_any()
+    };
+    if !is_partitioned {
+        return vec![lane(
+            Part::SharedLane,
+            words::SHARED_QUEUE.to_owned(),
+            Box::new(|lags| lags.iter().sum()),
+        )];
+    }
+    let partition = |number: u8| {
+        let index = usize::from(number);
+        lane(
+            Part::Lane(number),
+            words::partition(index),
+            Box::new(move |lags| lags.get(index).copied().unwrap_or(0)),
+        )
+    };
+    (0..LANES).map(partition).collect()
+}
+
+fn wires(layout: Layout, has_outbox: bool, is_partitioned: bool) -> AnyView {
+    let mut path = String::new();
+    for consumer in 0..LANES {
+        let lane = is_partitioned.then_some(consumer);
+        path += &layout.wire_to_lane(lane, has_outbox);
+        path += &layout.wire_to_consumer(lane, consumer);
+    }
+    let (width, height) = layout.size();
+    let class = if layout == Layout::Wide { "shop-wires is-wide" } else { "shop-wires is-narrow" };
+    view! { <svg class=class viewBox=format!("0 0 {width} {height}")><path d=path></path></svg> }.into_any()
+}

@@ -1,0 +1,238 @@
+//! Tests films and their sprites on traces as the shop writes them.
+
+use lab::system::{Action, AnyAction, Link, ManualAction, Protections, Trace};
+use serde_json::{Value, json};
+
+use super::*;
+use crate::parts::shop_stage::layout::Layout;
+use crate::parts::shop_stage::picture::Place;
+use crate::parts::shop_stage::sprites::sprites;
+
+/// Builds a scene from steps in the journal's order, each with its `order`.
+fn scene(action: impl Into<AnyAction>, steps: impl IntoIterator<Item = Value>) -> Scene {
+    let mut scene = Scene::of(1, &action.into(), Protections::ON);
+    for (mut step, seq) in steps.into_iter().zip(1..) {
+        step["seq"] = seq.into();
+        let order = step["order"].as_u64().unwrap_or(1);
+        if scene.traces.iter().all(|trace| trace.order_id != order) {
+            scene.traces.push(Trace::new(order, Vec::new()));
+        }
+        let trace = scene.traces.iter_mut().find(|trace| trace.order_id == order).expect("just added");
+        trace.steps.push(serde_json::from_value(step).expect("a step"));
+    }
+    scene
+}
+
+fn step(kind: &str, version: u8) -> Value {
+    json!({ "kind": kind, "version": version, "in_outbox": kind == "committed", "partition": 2, "consumer": 2 })
+}
+
+fn applied(from: u8, to: u8, shipment: Option<u64>) -> Value {
+    json!({ "kind": "applied", "version": to, "consumer": 2, "view": { "from": from, "to": to }, "shipment": shipment })
+}
+
+fn sent(version: u8) -> [Value; 2] {
+    [step("committed", version), step("published", version)]
+}
+
+fn duplicate(second: Value) -> Scene {
+    let first = [step("duplicated", 3), step("delivered", 3), applied(2, 3, Some(8))];
+    scene(Action::Duplicate {}, sent(3).into_iter().chain(first).chain([step("delivered", 3), second]))
+}
+
+fn reorder(late: Value) -> Scene {
+    let overtaking = sent(3).into_iter().chain([step("delivered", 3), applied(1, 3, Some(8))]);
+    let steps = sent(2).into_iter().chain([step("delayed", 2)]).chain(overtaking);
+    scene(Action::Reorder {}, steps.chain([step("delivered", 2), late]))
+}
+
+/// Orders that read one version. In each round one commits, and the others retry.
+fn burst(orders: u64) -> Scene {
+    let mut steps: Vec<Value> =
+        (1..=orders).map(|order| json!({ "order": order, "kind": "requested", "product": "lamp" })).collect();
+    for winner in 1..=orders {
+        let stock = |version: u64| json!({ "amount": 10 - version, "version": version });
+        steps.extend(
+            (winner..=orders)
+                .map(|order| json!({ "order": order, "kind": "read", "stock": stock(winner - 1) })),
+        );
+        steps.push(json!({ "order": winner, "kind": "committed", "version": 1, "in_outbox": true, "stock": stock(winner) }));
+        for order in winner + 1..=orders {
+            steps.extend([
+                json!({ "order": order, "kind": "conflict" }),
+                json!({ "order": order, "kind": "retry", "wait_ms": 5 }),
+            ]);
+        }
+    }
+    scene(Action::Burst { clients: Some(orders) }, steps)
+}
+
+/// The places of one copy of an event, without repeats.
+fn journey(film: &Film, version: u8, copy: usize) -> Vec<Place> {
+    let chips = film.0.iter().flat_map(|beat| &beat.picture.events);
+    let mut places: Vec<Place> =
+        chips.filter(|chip| (chip.version, chip.copy) == (version, copy)).map(|chip| chip.place).collect();
+    places.dedup();
+    places
+}
+
+fn end(film: &Film) -> &Beat {
+    film.beat(usize::MAX)
+}
+
+#[test]
+fn the_inbox_throws_the_twin_out() {
+    let film = Film::of(&duplicate(step("duplicate-dropped", 3)));
+    assert_eq!(
+        journey(&film, 3, 0),
+        [Place::Outbox, Place::Partition(2), Place::Consumer(2), Place::Applied]
+    );
+    assert_eq!(
+        journey(&film, 3, 1),
+        [Place::Partition(2), Place::Consumer(2), Place::AtInbox(2), Place::Dropped(2)]
+    );
+    assert_eq!((end(&film).picture.tables.shipments.len(), end(&film).caption.tone), (1, Tone::Good));
+}
+
+#[test]
+fn rows_turn_wrong_only_when_the_twin_has_arrived() {
+    let scene = duplicate(applied(3, 3, Some(9)));
+    let film = Film::of(&scene);
+    let wrong = |beat: &Beat| {
+        sprites(&scene, &beat.picture).iter().filter(|sprite| sprite.class.contains("is-wrong")).count()
+    };
+    let (last, earlier) = film.0.split_last().expect("a beat");
+    assert_eq!((wrong(last), last.caption.tone), (2, Tone::Bad));
+    assert!(earlier.iter().all(|beat| wrong(beat) == 0 && beat.caption.tone == Tone::Plain));
+}
+
+#[test]
+fn a_late_event_stops_at_the_version_check_or_spoils_the_view() {
+    let (stopped, spoiled) =
+        (Film::of(&reorder(step("late-ignored", 2))), Film::of(&reorder(applied(3, 2, None))));
+    assert_eq!(
+        journey(&stopped, 2, 0)[2..],
+        [Place::Delayed(2), Place::Consumer(2), Place::AtVersionCheck(2), Place::Ignored(2)]
+    );
+    let view = |film: &Film| end(film).picture.tables.views[0];
+    assert_eq!((view(&stopped).version, view(&stopped).is_wrong()), (3, false));
+    assert_eq!((view(&spoiled).version, view(&spoiled).is_wrong()), (2, true));
+}
+
+#[test]
+fn the_loser_of_a_conflict_reaches_the_row_and_comes_again() {
+    let film = Film::of(&burst(2));
+    let states = film.0.iter().filter_map(|beat| beat.picture.request(2)).map(|it| (it.last, it.is_writing));
+    let mut states: Vec<_> = states.collect();
+    states.dedup();
+    let (read, writing) = ((StepKind::Read, false), (StepKind::Read, true));
+    let [conflict, retry, commit] =
+        [StepKind::Conflict, StepKind::Retry, StepKind::Committed].map(|kind| (kind, false));
+    assert_eq!(states[1..], [read, writing, conflict, retry, read, writing, commit]);
+}
+
+#[test]
+fn a_failed_publish_loses_only_an_event_without_an_outbox_row() {
+    let place = |in_outbox: bool| {
+        let steps =
+            [json!({ "kind": "committed", "version": 1, "in_outbox": in_outbox }), step("publish-failed", 1)];
+        end(&Film::of(&scene(Action::Cut { target: Link::Broker }, steps))).picture.events[0].place
+    };
+    assert_eq!([place(true), place(false)], [Place::Outbox, Place::Lost]);
+}
+
+#[test]
+fn the_outbox_drains_one_event_at_a_time_and_oldest_first() {
+    let steps = [1, 2, 3]
+        .map(|version| step("committed", version))
+        .into_iter()
+        .chain([1, 2, 3].map(|version| step("published", version)));
+    let mut scene = scene(Action::Restore { target: Link::Broker }, steps);
+    scene.played_seq = 3;
+    let unsent = |beat: &Beat| -> Vec<u8> {
+        beat.picture
+            .events
+            .iter()
+            .filter(|chip| chip.place == Place::Outbox)
+            .map(|chip| chip.version)
+            .collect()
+    };
+    let mut levels: Vec<_> = Film::of(&scene).0.iter().map(unsent).collect();
+    levels.dedup();
+    assert_eq!(levels, [vec![1, 2, 3], vec![2, 3], vec![3], vec![]]);
+}
+
+#[test]
+fn a_kept_event_stays_held_as_a_twin() {
+    let steps = sent(3).into_iter().chain([
+        step("held", 3),
+        step("duplicated", 3),
+        json!({ "kind": "delivered", "version": 3, "was_held": true }),
+        applied(0, 3, Some(8)),
+    ]);
+    let scene = scene(ManualAction::Hold {}, steps);
+    let film = Film::of(&scene);
+    assert_eq!((journey(&film, 3, 0).pop(), journey(&film, 3, 1)), (Some(Place::Applied), vec![Place::Held]));
+    assert!(crate::parts::shop_stage::has_held_events(&scene.traces[0]));
+}
+
+#[test]
+fn scenes_take_three_to_eight_seconds_and_stay_on_the_stage() {
+    for scene in [burst(2), burst(6), duplicate(step("duplicate-dropped", 3)), reorder(applied(3, 2, None))] {
+        let film = Film::of(&scene);
+        let total_ms: u32 = film.0.iter().map(|beat| beat.duration_ms).sum();
+        assert!((2_990..=8_000).contains(&total_ms), "{total_ms} ms for {}", scene.opening);
+        for sprite in film.0.iter().flat_map(|beat| sprites(&scene, &beat.picture)) {
+            for ((x, y), (width, height)) in sprite.at.into_iter().zip(Layout::BOTH.map(Layout::size)) {
+                assert!((0..=width).contains(&x) && (0..=height).contains(&y), "{sprite:?}");
+            }
+        }
+    }
+}
+
+#[test]
+fn later_steps_do_not_change_the_pictures_before_them() {
+    let whole = reorder(step("late-ignored", 2));
+    let pictures = |scene: &Scene| Film::of(scene).0.into_iter().map(|beat| beat.picture).collect::<Vec<_>>();
+    for count in 0..whole.traces[0].steps.len() {
+        let mut part = whole.clone();
+        part.traces[0].steps.truncate(count);
+        let mut known = pictures(&part);
+        // Steps of other chips may still join the last beat.
+        known.pop();
+        assert!(pictures(&whole).starts_with(&known), "after {count} steps");
+    }
+}
+
+#[test]
+fn a_retry_without_a_conflict_is_not_told_as_one() {
+    let steps = [json!({ "kind": "requested" }), json!({ "kind": "retry" }), step("committed", 1)];
+    assert_eq!(end(&Film::of(&scene(Action::Burst { clients: None }, steps))).caption.tone, Tone::Plain);
+}
+
+#[test]
+fn damage_among_orders_that_are_not_drawn_has_the_last_word() {
+    let scene = Scene { damage: Some("7 lost updates".to_owned()), ..burst(2) };
+    assert_eq!(end(&Film::of(&scene)).caption.tone, Tone::Bad);
+}
+
+#[test]
+fn an_unconfirmed_event_that_arrives_is_not_lost() {
+    let steps = [
+        json!({ "kind": "committed", "version": 3 }),
+        step("publish-failed", 3),
+        step("delivered", 3),
+        applied(0, 3, Some(8)),
+    ];
+    let film = Film::of(&scene(Action::Duplicate {}, steps));
+    assert_eq!((journey(&film, 3, 0).pop(), end(&film).caption.tone), (Some(Place::Applied), Tone::Plain));
+}
+
+#[test]
+fn rows_that_may_still_change_do_not_outlast_their_scene() {
+    let mut scene = reorder(applied(3, 2, None));
+    assert_eq!(end(&Film::of(&scene)).picture.settled_rows().views.len(), 1);
+    scene.traces[0].steps.pop();
+    let rows = end(&Film::of(&scene)).picture.settled_rows();
+    assert!(rows.views.is_empty() && rows.shipments.is_empty());
+}
