@@ -1,0 +1,53 @@
+// Records the home page's tour as docs/tour.gif, for the README. It needs ffmpeg.
+//
+//   npm run tour-picture
+//
+// The page's timers and animations are stepped by hand, so the picture is as smooth on a slow machine as on a fast one.
+import { execFileSync } from 'node:child_process';
+import { mkdirSync, statSync } from 'node:fs';
+import { fileURLToPath } from 'node:url';
+import type { Page } from '@playwright/test';
+import { expect, test } from './tests/lab.js';
+
+const PICTURE: string = fileURLToPath(new URL('../docs/tour.gif', import.meta.url));
+const FRAME_MS = 80;
+/** A minute: the tour takes about half of it. */
+const FRAMES_MAX = 750;
+const BYTES_MAX = 2_000_000;
+/** Few colours without dithering, and only the part of a frame that has changed. */
+const FILTER = 'split[a][b];[a]palettegen=max_colors=96[p];[b][p]paletteuse=dither=none:diff_mode=rectangle';
+
+/** Moves the page's clock, and every transition with it, on by one frame. */
+async function step(page: Page): Promise<void> {
+  await page.clock.runFor(FRAME_MS);
+  await page.evaluate((frameMs: number): void => {
+    for (const animation of document.getAnimations()) {
+      const time = (animation.playState === 'paused' ? Number(animation.currentTime) : 0) + frameMs;
+      animation.pause();
+      animation.currentTime = time;
+      if (time >= Number(animation.effect?.getComputedTiming().endTime)) animation.finish();
+    }
+  }, FRAME_MS);
+}
+
+test('the tour as a moving picture', async ({ lab, page }, info) => {
+  const frames = info.outputPath('frames');
+  mkdirSync(frames);
+  await page.setViewportSize({ width: 1120, height: 800 });
+  await page.clock.install();
+  await lab.open('/');
+  await page.clock.pauseAt((await page.evaluate(() => Date.now())) + 5_000);
+  const chapters = lab.at('tour').getByRole('listitem').getByRole('button');
+  await chapters.first().dispatchEvent('click');
+  const clip = (await lab.at('tour').boundingBox())!;
+  let hasLeftFirst = false;
+  for (let frame = 0; frame < FRAMES_MAX; frame++) {
+    await step(page);
+    const isInFirst = (await chapters.first().getAttribute('aria-current')) !== null;
+    if (isInFirst && hasLeftFirst) break;
+    hasLeftFirst ||= !isInFirst;
+    await page.screenshot({ path: `${frames}/${frame}.png`, clip });
+  }
+  execFileSync('ffmpeg', ['-y', '-loglevel', 'error', '-framerate', String(1_000 / FRAME_MS), '-i', `${frames}/%d.png`, '-vf', FILTER, PICTURE]);
+  expect(statSync(PICTURE).size).toBeLessThan(BYTES_MAX);
+});
