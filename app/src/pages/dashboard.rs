@@ -60,7 +60,7 @@ pub fn show(PageData { catalog, .. }: PageData) -> AnyView {
     set_title(|| crate::words::titled(words::TITLE));
     let request = Request::read(&address::query());
     let is_customer = address::initial_value(BUY_KEY).is_some();
-    let has_settings = request.has_settings;
+    let has_settings = request.has_settings && request.system.is_none();
     let shop = Shop::new(&request);
     effect(move || untrack(|| session::open(shop, request.clone(), is_customer)));
     if is_customer {

@@ -187,7 +187,8 @@ impl ShopNetwork {
             delivery.seq =
                 wait_for_send_entry(|| self.publication(delivery.place)).await.unwrap_or(UNKNOWN_SEQ);
         }
-        if locked(&self.held).wants(id, version) {
+        let is_wanted = locked(&self.held).wants(id, version);
+        if is_wanted || self.has_manual_delivery(id) {
             return self.hold(delivery).await;
         }
         if version == LAST_VERSION && self.progress.take_fault(id, TargetedFault::Duplicate) {
@@ -209,6 +210,13 @@ impl ShopNetwork {
         Some(delivery)
     }
 
+    /// Whether an event of this order has left the user's hands and not yet reached its consumer.
+    fn has_manual_delivery(&self, id: u64) -> bool {
+        let is_meant =
+            |extra: &ExtraDelivery| extra.delivery.card > EXTRA_CARD && order(&extra.delivery.message) == id;
+        locked(&self.state).extras.iter().any(is_meant)
+    }
+
     /// Takes an event out of the broker and keeps it for the user. Returns it if it must be delivered after all.
     async fn hold(&self, mut delivery: Delivery) -> Option<Delivery> {
         if self.topic.ack(delivery.place).await.is_err() {
@@ -216,8 +224,8 @@ impl ShopNetwork {
         }
         delivery.seq = self.forget(delivery.place).unwrap_or(UNKNOWN_SEQ);
         let (id, mut held) = (order(&delivery.message), locked(&self.held));
-        if !held.hold(id, &delivery) {
-            // It was released meanwhile, and must not overtake the events that were held before it.
+        if !held.wants(id, delivery.message.version) || !held.hold(id, &delivery) {
+            // Its order was released meanwhile, and it must not overtake the events that were held before it.
             let delivery = Delivery { card: EXTRA_CARD, ..delivery };
             locked(&self.state).extras.push(ExtraDelivery { delivery, until: Instant::now() });
             return None;
