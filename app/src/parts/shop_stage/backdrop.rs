@@ -126,35 +126,31 @@ fn heading(around: Memo<Surroundings>, zone: Zone) -> AnyView {
 }
 
 fn lanes(around: Memo<Surroundings>, is_partitioned: bool) -> Vec<AnyView> {
-    let lane = |part, label: String, lag: Box<dyn Fn(&[u64]) -> u64 + Send + Sync>| {
-        let marks = move || {
-            format!("--marks:{}", around.with(|around| lag(&around.partition_lag)).min(LAG_MARKS_MAX))
-        };
-        view! {
-            <div class="shop-part shop-lane" style=area_style(part)>
-                <span>{label}</span>
-                <i style=text(marks)></i>
-                <u></u>
-            </div>
-        }
-        .into_any()
-    };
-    if !is_partitioned {
-        return vec![lane(
-            Part::SharedLane,
-            words::SHARED_QUEUE.to_owned(),
-            Box::new(|lags| lags.iter().sum()),
-        )];
+    if is_partitioned {
+        (0..LANES).map(|partition| lane(around, Some(partition))).collect()
+    } else {
+        vec![lane(around, None)]
     }
-    let partition = |number: u8| {
-        let index = usize::from(number);
-        lane(
-            Part::Lane(number),
-            words::partition(index),
-            Box::new(move |lags| lags.get(index).copied().unwrap_or(0)),
-        )
+}
+
+/// One partition, or the shared queue.
+fn lane(around: Memo<Surroundings>, partition: Option<u8>) -> AnyView {
+    let (part, label) = match partition {
+        Some(number) => (Part::Lane(number), words::partition(number.into())),
+        None => (Part::SharedLane, words::SHARED_QUEUE.to_owned()),
     };
-    (0..LANES).map(partition).collect()
+    let lag = move |around: &Surroundings| match partition {
+        Some(number) => around.partition_lag.get(usize::from(number)).copied().unwrap_or(0),
+        None => around.partition_lag.iter().sum(),
+    };
+    view! {
+        <div class="shop-part shop-lane" style=area_style(part)>
+            <span>{label}</span>
+            <i style=text(move || format!("--marks:{}", around.with(lag).min(LAG_MARKS_MAX)))></i>
+            <u></u>
+        </div>
+    }
+    .into_any()
 }
 
 fn wires(layout: Layout, has_outbox: bool, is_partitioned: bool) -> AnyView {
