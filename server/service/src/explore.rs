@@ -444,6 +444,11 @@ impl<'w> Explorer<'w> {
             baseline.repeat(&mut self.runner, &mut self.attempt.activity).await?;
         }
         self.runner.world.check_connections()?;
+        if let Some(doubt) = self.merged_servers_doubt() {
+            // A finding may come from keys that would never meet on the user's servers.
+            (self.attempt.finding, self.attempt.serial_finding) = (None, None);
+            self.doubt(doubt);
+        }
         self.explain_finding().await?;
         let (world, attempt) = (&*self.runner.world, &mut self.attempt);
         let mut doubts = Vec::from_iter(self.baseline.as_ref().and_then(|baseline| baseline.doubt.clone()));
@@ -476,6 +481,16 @@ impl<'w> Explorer<'w> {
         let is_blind =
             world.file.faults.contains(&FaultKind::Expire) && !has_struck && self.attempt.has_claim;
         is_blind.then(|| error_at(world.line_of(0), cause))
+    }
+
+    fn merged_servers_doubt(&self) -> Option<ScriptError> {
+        let world = &*self.runner.world;
+        let cause = format!(
+            "the Redis servers at {} were all led to the test's one, where their keys mix. For the test, give them one \
+             address and different database numbers",
+            world.merged_redis_servers()?
+        );
+        Some(error_at(world.line_of(0), cause))
     }
 
     /// What goes on there is neither scheduled nor reset, which matters as soon as work may come from it or be lost in it.

@@ -139,6 +139,9 @@ impl World {
             brokers: brokers::start(&file),
             guard: Rc::new(Guard::new(&file, &cast, postgres, options.guard)),
         };
+        if let Some((notify, exceptions)) = options.on_notice.as_ref().zip(shared.guard.exception_notice()) {
+            notify(&exceptions);
+        }
         let mut slots = Vec::new();
         for process in 0..=cast.setup_process() {
             match Slot::listen(process, &cast, &shared).await {

@@ -100,6 +100,17 @@ impl Guard {
         }
     }
 
+    /// Warns of the user's servers that this test file lets the processes reach.
+    pub fn exception_notice(&self) -> Option<String> {
+        let chosen = self.servers.chosen_labels();
+        let reached = match self.allows_others {
+            true => "your own Redis and brokers, because of assume = [\"other-connections\"]".to_owned(),
+            false if chosen.is_empty() => return None,
+            false => format!("your own {}", chosen.join(" and ")),
+        };
+        Some(format!("Not guarded: this test reaches {reached}. Data there may change."))
+    }
+
     /// Whether the variables that name a Redis or a broker are changed.
     pub fn changes_variables(&self) -> bool {
         !self.decides && !self.allows_others
@@ -213,6 +224,19 @@ impl World {
         let seen = self.shared.guard.seen.borrow();
         let others = Vec::from_iter(seen.others.iter().map(String::as_str));
         (!others.is_empty()).then(|| others.join(", and "))
+    }
+
+    /// The addresses of several Redis servers, if they were all led to the test's one.
+    pub fn merged_redis_servers(&self) -> Option<String> {
+        let seen = self.shared.guard.seen.borrow();
+        let mut servers = BTreeMap::new();
+        for (_, address) in seen.redirects.iter().filter(|(kind, _)| *kind == ServerKind::Redis) {
+            // `localhost` has two addresses.
+            let host =
+                Some(address.ip().to_canonical()).filter(|ip| !ip.is_loopback() && !ip.is_unspecified());
+            servers.entry((host, address.port())).or_insert_with(|| address.to_string());
+        }
+        (servers.len() > 1).then(|| Vec::from_iter(servers.into_values()).join(" and "))
     }
 
     /// What the report says about the user's servers.

@@ -48,6 +48,18 @@ class Guarded(DevelopmentCase):
         self.launcher = without("pidfd_getfd")
         self.assert_led_to_ours(shop())
 
+    def test_several_redis_servers_are_undecided(self) -> None:
+        ports = [free_port(), free_port()]
+        code = f"import redis\nfor port in {ports}: redis.Redis('localhost', port).ping()"
+        self.assert_undecided(with_setup(code), *(f":{port}" for port in ports), "keys mix")
+
+    def test_exceptions_are_named_before_the_first_command(self) -> None:
+        assumed = with_setup("", assume=["other-connections"])
+        self.assertRegex(self.expect(HOLDS, assumed).stderr.splitlines()[1], "Not guarded: .*other-connections")
+        named = with_setup("")
+        named["service"].setdefault("env", {})["CACHE_URL"] = self.redis_url
+        self.assertRegex(self.expect(HOLDS, named).stderr.splitlines()[1], "Not guarded: .*Redis of CACHE_URL")
+
     def test_servers_need_not_run(self) -> None:
         database = f"postgres://shop:wrong@localhost:{free_port()}/shop"
         self.write_configuration(DATABASE_URL=database, REDIS_URL=f"redis://shop:wrong@localhost:{free_port()}/2")

@@ -223,6 +223,7 @@ impl Explorer<'_> {
         doubts.extend(with_baseline.idle_workers(world));
         doubts.extend((!with_baseline.has_changed).then(|| error_at(world.line_of(0), NO_EFFECT)));
         doubts.extend(self.other_connections_doubt());
+        doubts.extend(self.merged_servers_doubt());
         doubts
             .extend(self.attempt.judge.as_ref().and_then(|judge| judge.serial.as_ref()?.doubt(&self.runner)));
         doubts

@@ -96,6 +96,11 @@ impl OtherServers {
         self.found.iter().find(|found| found.is(peer)).map(|found| (found.kind, found.setting.label()))
     }
 
+    /// The servers that the test file names, each with its setting.
+    pub fn chosen_labels(&self) -> Vec<String> {
+        self.chosen().map(|found| format!("{} of {}", found.kind.name(), found.setting.label())).collect()
+    }
+
     fn chosen(&self) -> impl Iterator<Item = &Found> {
         self.found
             .iter()
