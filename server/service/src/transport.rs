@@ -170,6 +170,8 @@ pub struct Backend {
     pub may_hold_locks: bool,
     pub has_uncommitted_writes: bool,
     pub has_lock_timeout: bool,
+    /// A hash of the name of the database that the client asked for. Every name leads to the scratch database.
+    pub asked_database: u64,
 }
 
 /// One start of a process. What an earlier start has sent is dropped.

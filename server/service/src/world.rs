@@ -75,6 +75,8 @@ pub struct World {
     pub needs_restart: bool,
     /// A process has started since this was last cleared.
     pub has_cold_process: bool,
+    /// The `asked_database` of the connection that took the first advisory lock.
+    pub advisory_lock_database: Option<u64>,
     /// When the processes first became ready.
     pub ready_since: Instant,
     postgres: String,
@@ -168,6 +170,7 @@ impl World {
             restarts_for_each_run: false,
             needs_restart: false,
             has_cold_process: true,
+            advisory_lock_database: None,
             ready_since: Instant::now(),
             postgres: postgres.to_owned(),
             trials: BTreeMap::new(),

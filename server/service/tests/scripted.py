@@ -56,6 +56,11 @@ def aside(*steps: Step) -> Table:
     return {"do": "aside", "steps": steps}
 
 
+def in_database(name: str, sql: str) -> Table:
+    """Runs a statement on a connection that asks for this database."""
+    return {"do": "in_database", "name": name, "sql": sql}
+
+
 def once(sql: str) -> Table:
     """Runs a statement only the first time in each process, as behind a cache."""
     return {"do": "once", "sql": sql}

@@ -37,6 +37,14 @@ fn is_running(world: &World, channel: ChannelId) -> bool {
     world.router.stage(channel) == Stage::Running
 }
 
+const MERGED_ADVISORY_LOCKS: &str = "advisory locks were taken in several databases, where they would not exclude each \
+    other. The test has one database, so they did, which can hide a race; take them all in one database";
+
+fn takes_advisory_lock(sql: &str) -> bool {
+    let sql = sql.to_ascii_lowercase();
+    sql.contains("pg_advisory_") || sql.contains("pg_try_advisory_")
+}
+
 impl Run<'_> {
     fn statement_mut(&mut self, step: usize) -> Option<&mut Statement> {
         match &mut self.record.steps[step].body {
@@ -279,6 +287,21 @@ impl Run<'_> {
         }
     }
 
+    /// PostgreSQL keeps the advisory locks of each database apart, and a test has only one database.
+    fn doubt_merged_advisory_locks(&mut self, sent: Sent) {
+        let statement = self.record.steps[sent.step].statement();
+        if !statement.is_some_and(|statement| takes_advisory_lock(&statement.source)) {
+            return;
+        }
+        let Some(backend) = self.world.router.line(sent.channel).and_then(|line| line.backend()) else {
+            return;
+        };
+        if *self.world.advisory_lock_database.get_or_insert(backend.asked_database) != backend.asked_database
+        {
+            self.doubt(sent.actor, MERGED_ADVISORY_LOCKS.into());
+        }
+    }
+
     /// `finished` is none if the connection has closed.
     fn note_result(&mut self, sent: Sent, finished: Option<Finished>, cause: usize) {
         let Sent { actor, operation, step, .. } = sent;
@@ -289,6 +312,7 @@ impl Run<'_> {
         if let Some(finished) = finished {
             self.record.steps[step].body = finished.step;
         }
+        self.doubt_merged_advisory_locks(sent);
         let (mut has_failed, mut is_empty) = (false, false);
         if let Some(statement) = self.statement_mut(step) {
             statement.resumed_after = waits_for.as_ref().map(|_| cause.max(step));

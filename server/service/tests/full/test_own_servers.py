@@ -14,7 +14,7 @@ from harness import BAD_FILE, HOLDS, Table, python, wait_until
 from kafka import KafkaAdminClient, KafkaProducer
 from python.walker import open_channel
 from real_brokers import throwaway
-from scripted import ADD, COUNTER, ScriptedCase, query, scripted, two
+from scripted import ADD, COUNTER, ScriptedCase, in_database, query, scripted, two
 
 WAITING = 5
 
@@ -52,6 +52,11 @@ class Guarded(DevelopmentCase):
         ports = [free_port(), free_port()]
         code = f"import redis\nfor port in {ports}: redis.Redis('localhost', port).ping()"
         self.assert_undecided(with_setup(code), *(f":{port}" for port in ports), "keys mix")
+
+    def test_advisory_locks_in_several_databases_are_undecided(self) -> None:
+        lock = "select pg_advisory_xact_lock(1)"
+        self.expect(HOLDS, scripted(two(in_database("audit", lock), ADD), preemptions=0))
+        self.assert_undecided(scripted(two(in_database("audit", lock), lock, ADD), preemptions=0), "several databases")
 
     def test_exceptions_are_named_before_the_first_command(self) -> None:
         assumed = with_setup("", assume=["other-connections"])

@@ -118,6 +118,10 @@ class Work:
     def aside(self, steps: list[Step]) -> None:
         run(steps, self.values)
 
+    def in_database(self, name: str, sql: str) -> None:
+        with psycopg.connect(os.environ["DATABASE_URL"], dbname=name, autocommit=True) as conn:
+            conn.execute(sql.encode())
+
     def once(self, sql: str) -> None:
         if sql not in cached:
             cached.add(sql)
