@@ -44,20 +44,30 @@ function press(page: Page, trigger: string): Promise<number> {
   }, `trigger-${trigger}`);
 }
 
+type Watched = Window & { wasmMemory?: WebAssembly.Memory };
+
+/** Runs in the page before its scripts. The first module exports the memory, which the lazy one shares. */
+function keepWasmMemory(): void {
+  const instantiate = WebAssembly.instantiateStreaming;
+  WebAssembly.instantiateStreaming = async (source, imports): Promise<WebAssembly.WebAssemblyInstantiatedSource> => {
+    const loaded = await instantiate(source, imports);
+    (window as Watched).wasmMemory ??= loaded.instance.exports.memory as WebAssembly.Memory;
+    return loaded;
+  };
+}
+
 /** The JavaScript heap, the wasm's memory and the DOM after a garbage collection. */
 async function memory(page: Page): Promise<string> {
   const session = await page.context().newCDPSession(page);
   await session.send('HeapProfiler.collectGarbage');
   const { usedSize } = await session.send('Runtime.getHeapUsage');
   const { nodes } = await session.send('Memory.getDOMCounters');
-  const { result } = await session.send('Runtime.evaluate', { expression: 'WebAssembly.Memory.prototype' });
-  const { objects } = await session.send('Runtime.queryObjects', { prototypeObjectId: result.objectId! });
-  const functionDeclaration = 'function () { return Math.max(...this.map((memory) => memory.buffer.byteLength)); }';
-  const wasm = await session.send('Runtime.callFunctionOn', { objectId: objects.objectId!, functionDeclaration });
-  return `${(usedSize / 1e6).toFixed(1)} MB of JavaScript heap, ${(wasm.result.value / 1e6).toFixed(1)} MB of wasm memory, ${nodes} DOM nodes`;
+  const wasmBytes = await page.evaluate((): number => (window as Watched).wasmMemory!.buffer.byteLength);
+  return `${(usedSize / 1e6).toFixed(1)} MB of JavaScript heap, ${(wasmBytes / 1e6).toFixed(1)} MB of wasm memory, ${nodes} DOM nodes`;
 }
 
 test('the dashboard stays smooth at 200 orders a second', async ({ lab }) => {
+  await lab.page.addInitScript(keepWasmMemory);
   await lab.open('/dashboard?orders_per_s=200');
   await expect(lab.at('dashboard')).toHaveAttribute('data-phase', 'live');
   const rounds = Math.ceil((SECONDS * 1_000) / TRIGGER_EVERY_MS);
