@@ -13,8 +13,8 @@ use super::{
 };
 use crate::state::AppState;
 
-/// All calls, in the order in which the documentation shows them.
-pub const ALL: [&Call; 49] = [
+/// The calls that the documentation shows first. The length is part of this released type, so more go into `FURTHER`.
+pub const ALL: [&Call; 47] = [
     &catalog::CATALOG,
     &runs::CREATE,
     &matrix::MATRIX,
@@ -37,8 +37,6 @@ pub const ALL: [&Call; 49] = [
     &systems::CHANGE,
     &systems::ACT,
     &systems::RESULT,
-    &systems::TRACE,
-    &systems::HELD,
     &systems::ORDER,
     &systems::TABLE,
     &systems::EVIDENCE,
@@ -65,6 +63,13 @@ pub const ALL: [&Call; 49] = [
     &health::READY,
     &metrics::METRICS,
 ];
+
+const FURTHER: [&Call; 2] = [&systems::TRACE, &systems::HELD];
+
+/// All calls, in the order in which the documentation shows them.
+pub(crate) fn all() -> impl Iterator<Item = &'static Call> {
+    ALL.into_iter().chain(FURTHER)
+}
 
 /// The calls that are also served at the root, where monitoring tools expect them.
 const AT_ROOT: [(&str, &Call); 3] =
@@ -165,7 +170,7 @@ impl Call {
 
 /// Returns the routes of the calls whose path starts with `prefix`, without that prefix.
 pub fn below(prefix: &str) -> Router<AppState> {
-    let calls = ALL.iter().filter_map(|call| Some((call, call.path.strip_prefix(prefix)?)));
+    let calls = all().filter_map(|call| Some((call, call.path.strip_prefix(prefix)?)));
     calls.fold(Router::new(), |router, (call, path)| {
         let handler = (call.handler)();
         let has_no_query = call.query.is_empty();

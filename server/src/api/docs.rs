@@ -43,8 +43,8 @@ pub async fn named(Path(name): Path<String>) -> Result<Redirect, ApiError> {
 }
 
 async fn page(layout: Layout) -> Html<String> {
-    let calls: Vec<_> = calls::ALL.into_iter().map(section).collect();
-    let entries: Vec<_> = calls::ALL.into_iter().map(nav_entry).collect();
+    let calls: Vec<_> = calls::all().map(section).collect();
+    let entries: Vec<_> = calls::all().map(nav_entry).collect();
     let all: Vec<_> = problem::examples().iter().map(|error| error_entry(error.problem(), true)).collect();
     let body = view! {
         <style nonce=layout.nonce.to_string() inner_html=STYLE></style>

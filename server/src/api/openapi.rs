@@ -93,7 +93,7 @@ fn key(header: &str, about: &str) -> Value {
 
 fn paths() -> Map<String, Value> {
     let mut paths = Map::new();
-    for call in calls::ALL {
+    for call in calls::all() {
         let methods = paths.entry(call.path).or_insert_with(|| json!({}));
         methods[call.method.as_str().to_lowercase()] = operation(call);
     }
@@ -348,7 +348,7 @@ mod tests {
     #[test]
     fn every_declared_error_exists() {
         let known: Vec<&str> = problem::examples().iter().map(|error| error.name()).collect();
-        for call in calls::ALL {
+        for call in calls::all() {
             for name in call.refusals {
                 assert!(known.contains(name), "{} names {name}", call.id);
             }
