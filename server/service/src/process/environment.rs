@@ -72,6 +72,8 @@ pub struct OtherDatabases {
     implied: Vec<(String, Field)>,
     /// Each with what a message calls it.
     servers: Vec<(Server, String)>,
+    /// For each database that a replaced URL names: the first such variable.
+    variable_of_database: BTreeMap<String, String>,
 }
 
 /// A variable that leads to another database.
@@ -102,6 +104,18 @@ impl OtherDatabases {
             if let Some(servers) = address::servers(&setting.value) {
                 others.servers.extend(servers.into_iter().map(|server| (server, setting.label())));
                 others.found.push(Found { setting: (*setting).clone(), form: Form::Address });
+                let is_overridden =
+                    settings.iter().any(|other| other.name == setting.name && names_scratch(other));
+                let name = address::database_name(&setting.value).filter(|_| !is_overridden);
+                // A variable that stands in several files still has only one value.
+                if let Some(name) = name
+                    && !others.variable_of_database.values().any(|known| *known == setting.name)
+                {
+                    others
+                        .variable_of_database
+                        .entry(name.to_owned())
+                        .or_insert_with(|| setting.name.clone());
+                }
             }
         }
         for group in split::groups(&settings) {
@@ -116,6 +130,12 @@ impl OtherDatabases {
             );
         }
         others
+    }
+
+    /// The variables whose different databases all become the scratch database, if there are several.
+    pub fn merged_variables(&self) -> Option<String> {
+        let variables = Vec::from_iter(self.variable_of_database.values().map(String::as_str));
+        (variables.len() > 1).then(|| variables.join(" and "))
     }
 
     /// Has [`Self::server_of`] know one more server.

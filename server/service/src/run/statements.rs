@@ -293,6 +293,13 @@ impl Run<'_> {
         if !statement.is_some_and(|statement| takes_advisory_lock(&statement.source)) {
             return;
         }
+        if let Some(variables) = self.world.merged_database_variables() {
+            let cause = format!(
+                "{variables} name different databases, which the test makes one, so advisory locks may exclude each \
+                 other only here; if all are taken in one database, set the other variables to {{{{database_url}}}} in env"
+            );
+            return self.doubt(sent.actor, cause);
+        }
         let Some(backend) = self.world.router.line(sent.channel).and_then(|line| line.backend()) else {
             return;
         };

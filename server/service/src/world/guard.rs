@@ -226,6 +226,11 @@ impl World {
         (!others.is_empty()).then(|| others.join(", and "))
     }
 
+    /// The variables that name different databases, and were all led to the scratch database.
+    pub fn merged_database_variables(&self) -> Option<String> {
+        self.shared.guard.databases.merged_variables()
+    }
+
     /// The addresses of several Redis servers, if they were all led to the test's one.
     pub fn merged_redis_servers(&self) -> Option<String> {
         let seen = self.shared.guard.seen.borrow();
