@@ -107,10 +107,10 @@ fn LabSection(
         }
     };
     let address = |spec: &Spec| workbench_of(spec, shelf);
-    let cure = shelf.with_value(|catalog| catalog.strategy(&scenario.name, &scenario.cure).cloned());
+    let fix = shelf.with_value(|catalog| catalog.strategy(&scenario.name, &scenario.cure).cloned());
     let with_fix = Spec { strategy: scenario.cure.clone(), ..scenario.classic.clone() };
-    let cure =
-        cure.map(|card| play_link(format!("{}{}", words::CURE, card.title), with_fix, testids::PLAY_CURE));
+    let fix =
+        fix.map(|card| play_link(format!("{}{}", words::CURE, card.title), with_fix, testids::PLAY_CURE));
     let by_hand = Spec { schedule: Schedule::ByHand { choices: Vec::new() }, ..scenario.classic.clone() };
     let crowd = live_run(&scenario).map(|(words, spec)| play_link(words, spec, testids::PLAY_CROWD));
     let others =
@@ -127,7 +127,7 @@ fn LabSection(
             </div>
             <PlayClassic spec=scenario.classic.clone() shelf starting class="button" testid=testids::PLAY_CLASSIC />
             <ul class="small-links">
-                {cure}
+                {fix}
                 {play_link(words::BY_HAND.to_owned(), by_hand, testids::PLAY_BY_HAND)}
                 {crowd}
                 <li>

@@ -38,7 +38,7 @@ const PATTERNS: [(&[&str], &str); 10] = [
     (&["k_live_", "k_test_", "whsec_"], r"\b(?:[sr]k_(?:live|test)|whsec)_[0-9A-Za-z+/=]{4,}"),
     (&["PRIVATE KEY-"], r"-----BEGIN [A-Z ]*PRIVATE KEY-----([^-…]+)"),
     (&["PASSWORD '", "password '"], r"\b(?:PASSWORD|password) '((?:[^']|'')+)"),
-    // Whoever has such a URL can post to it.
+    // Such a URL is itself the credential.
     (
         &["hooks.slack.com/", "/api/webhooks/", "webhook.office.com/"],
         r"(?:hooks\.slack\.com/[a-z]+|discord(?:app)?\.com/api/webhooks|webhook\.office\.com/[a-z0-9]+)/([0-9A-Za-z/@_-]+)",
