@@ -185,3 +185,15 @@ proptest! {
         prop_assert!(servers[0].is(&tcp("127.0.0.1:7")), "{}", value);
     }
 }
+
+#[test]
+fn urls_of_different_databases_are_known_to_be_merged() {
+    let merged = |second: &str| {
+        let env = [("SHOP_URL", "postgres://shop@localhost/shop"), ("OTHER_URL", second)];
+        let env = env.map(|(name, value)| (name.to_owned(), value.to_owned()));
+        OtherDatabases::among(&super::dotenv::settings(&[], &env, Vec::new())).merged_variables()
+    };
+    assert_eq!(merged("postgres://shop@localhost/audit").as_deref(), Some("OTHER_URL and SHOP_URL"));
+    assert_eq!(merged("postgres://admin@localhost/shop?sslmode=disable"), None);
+    assert_eq!(merged("{{database_url}}"), None);
+}
