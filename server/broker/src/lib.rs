@@ -3,6 +3,7 @@
 //! - Handshakes, declarations and heartbeats are answered at once.
 //! - A publish, an ack and an offset commit are *held* on their connection until the caller applies them.
 //! - Nothing is delivered unless the caller picks one of [`Broker::deliveries`]. Until then, polls are parked.
+//! - Time is logical, and passes only in [`Broker::age`].
 //! - An operation that the model lacks is a [`Broker::refusal`], which names it.
 
 mod amqp;
@@ -16,13 +17,13 @@ mod step;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use bytes::Bytes;
 use connection::{Codec, Connection};
 pub use message::{Address, Draft, Published};
 use model::Model;
-pub use model::{Debt, Delivery};
+pub use model::{Deadline, Debt, Delivery};
 pub use step::{Step, Verb};
 
 /// The caller's number for a process, which stays the same when the process is restarted.
@@ -182,6 +183,8 @@ impl Broker {
         let steps = self
             .receiver(batch)
             .and_then(|id| self.with(id, |connection, model| connection.deliver(batch, model)));
+        // The next message may have expired behind these.
+        self.model.route_dead_letters();
         steps.unwrap_or_default()
     }
 
@@ -317,6 +320,20 @@ impl Broker {
     /// A group that has got records, and has never been seen to commit an offset.
     pub fn group_without_commits(&self) -> Option<&str> {
         self.model.logs.group_without_commits()
+    }
+}
+
+/// The logical time, which [`Broker::begin_run`] and [`Broker::restore`] reset.
+impl Broker {
+    /// The earliest moment at which time alone makes a message deliverable or dead. A delay of a few seconds is no
+    /// deadline: its message is among the [`Self::deliveries`] at once, with a [`Delivery::delay`].
+    pub fn next_deadline(&self) -> Option<Deadline> {
+        self.model.queues.next_deadline()
+    }
+
+    /// Advances the time, and returns a step for each message that has expired, arrived or become visible.
+    pub fn age(&mut self, by: Duration) -> Vec<Step> {
+        self.model.age(by)
     }
 }
 

@@ -20,6 +20,8 @@ pub const DECLARATIONS_MAX: usize = 1_000;
 pub const PARTITIONS_MAX: usize = 256;
 /// Exchanges and dead-letter queues through which one message is routed.
 pub const HOPS_MAX: usize = 16;
+/// Deadlines at which one advance of the time stops.
+pub(crate) const DEADLINES_MAX: usize = MESSAGES_MAX * HOPS_MAX;
 /// Headers of one request of SQS.
 pub const HTTP_HEADERS_MAX: usize = 100;
 /// Doubts that are kept.

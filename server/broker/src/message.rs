@@ -1,6 +1,6 @@
 //! A message, and where it is sent.
 
-use std::time::{SystemTime, UNIX_EPOCH};
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use amq_protocol::protocol::basic::AMQPProperties;
 use bytes::Bytes;
@@ -52,7 +52,7 @@ pub struct Draft {
 pub(crate) enum Envelope {
     None,
     Amqp(Box<AMQPProperties>),
-    Sqs { attributes: Json, deduplication_id: Option<String> },
+    Sqs { attributes: Json, deduplication_id: Option<String>, delay: Option<Duration> },
 }
 
 #[derive(Debug, Clone)]

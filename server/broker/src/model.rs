@@ -7,15 +7,17 @@ mod queues;
 
 use std::collections::BTreeSet;
 use std::rc::Rc;
+use std::time::Duration;
 
 pub use exchanges::{Binding, ExchangeKind, Exchanges, Target};
 pub use groups::{CommitKind, Extent, Offsets};
 pub use logs::{Logs, PartitionId};
-pub use queues::{Consumer, DeadLetters, Fate, Order, QueueId, Queues, Receipt, Settings, Taken};
+use queues::DeadLetter;
+pub use queues::{Consumer, DeadLetters, Deadline, Fate, Order, QueueId, Queues, Receipt, Settings, Taken};
 use tracing::debug;
 
-use crate::amqp::properties::dead_letter;
-use crate::limits::{DOUBTS_MAX, HOPS_MAX, MESSAGES_BYTES_MAX, MESSAGES_MAX};
+use crate::amqp::properties::{dead_letter, is_in_a_cycle};
+use crate::limits::{DEADLINES_MAX, DOUBTS_MAX, HOPS_MAX, MESSAGES_BYTES_MAX, MESSAGES_MAX};
 use crate::message::{Envelope, Message};
 use crate::{Address, ConnectionId, Draft, Process, Protocol, Published, Step, Verb};
 
@@ -52,6 +54,8 @@ pub struct Delivery {
     pub name: Option<String>,
     /// It has failed twice, and nothing has changed since. Trying it at once could keep every other message waiting.
     pub is_deferred: bool,
+    /// What is left of a short delay. The message is offered although that time has yet to pass.
+    pub delay: Duration,
     pub(crate) process: Process,
     pub(crate) source: Source,
     /// It can come only in one batch with the message before it.
@@ -93,6 +97,7 @@ pub struct Model {
     pub published: Vec<Published>,
     pub refusal: Option<(Process, String)>,
     pub doubts: BTreeSet<String>,
+    is_running: bool,
     /// Messages so far, and when the state was saved.
     count: usize,
     saved_count: usize,
@@ -178,15 +183,9 @@ impl Model {
             self.logs.placement_doubt().into_iter().for_each(|cause| self.doubt(cause));
             return Placement { number: self.count, offset, is_routed: true };
         }
-        let is_routed = self.enqueue(&message, false);
-        Placement { number: self.count, offset: 0, is_routed }
-    }
-
-    /// Tells whether a queue took it.
-    fn enqueue(&mut self, message: &Rc<Message>, is_deferred: bool) -> bool {
-        let queues = self.queues_for(&message.draft.address);
-        queues.iter().for_each(|queue| self.queues.push(queue, Rc::clone(message), is_deferred));
-        !queues.is_empty()
+        let (queues, now) = (self.queues_for(&message.draft.address), self.queues.now());
+        queues.iter().for_each(|queue| self.queues.push(queue, Rc::clone(&message), now));
+        Placement { number: self.count, offset: 0, is_routed: !queues.is_empty() }
     }
 
     fn queues_for(&self, address: &Address) -> Vec<QueueId> {
@@ -200,33 +199,74 @@ impl Model {
         }
     }
 
-    /// Moves on the messages that were rejected, have failed too often or have outlived their time.
-    fn route_dead_letters(&mut self) {
+    /// Moves on the messages that were rejected, have failed too often or have expired. Returns a step for each expiry.
+    pub fn route_dead_letters(&mut self) -> Vec<Step> {
+        for dead in self.queues.take_dead_letters() {
+            self.route_dead_letter(dead);
+        }
+        let mut steps = Vec::new();
         for _ in 0..HOPS_MAX {
-            for dead in self.queues.take_dead_letters() {
-                let mut message = Message::clone(&dead.message);
-                match dead.target {
-                    DeadLetters::Queue(name) => message.draft.address = Address::Queue(name),
-                    DeadLetters::Exchange { name, routing_key } => {
-                        let properties = dead_letter(&message, &dead.queue.name, dead.reason);
-                        let own_key = match &message.draft.address {
-                            Address::Exchange { routing_key, .. } => routing_key.clone(),
-                            _ => String::new(),
-                        };
-                        message.draft.envelope = Envelope::Amqp(Box::new(properties));
-                        message.draft.address =
-                            Address::Exchange { name, routing_key: routing_key.unwrap_or(own_key) };
-                    }
-                }
-                self.enqueue(&Rc::new(message), dead.is_deferred);
+            self.queues.time_doubt().into_iter().for_each(|cause| self.doubt(cause));
+            let expired = self.queues.expire_messages(self.is_running);
+            if expired.is_empty() {
+                break;
+            }
+            for (dead, mut step) in expired {
+                let targets = Vec::from_iter(self.route_dead_letter(dead).iter().map(QueueId::to_string));
+                step.title += &match targets.is_empty() {
+                    true => ", and is dropped".to_owned(),
+                    false => format!(", and arrives in {}", targets.join(", ")),
+                };
+                step.places.extend(targets);
+                steps.push(step);
             }
         }
+        steps
+    }
+
+    /// Returns the queues that took it.
+    fn route_dead_letter(&mut self, dead: DeadLetter) -> Vec<QueueId> {
+        let mut message = Message::clone(&dead.message);
+        match dead.target {
+            None => return Vec::new(),
+            Some(DeadLetters::Queue(name)) => message.draft.address = Address::Queue(name),
+            Some(DeadLetters::Exchange { name, routing_key }) => {
+                let properties = dead_letter(&message, &dead.queue.name, dead.reason);
+                let own_key = match &message.draft.address {
+                    Address::Exchange { routing_key, .. } => routing_key.clone(),
+                    _ => String::new(),
+                };
+                message.draft.envelope = Envelope::Amqp(Box::new(properties));
+                message.draft.address =
+                    Address::Exchange { name, routing_key: routing_key.unwrap_or(own_key) };
+            }
+        }
+        let mut queues = self.queues_for(&message.draft.address);
+        queues.retain(|queue| queue.protocol != Protocol::Amqp || !is_in_a_cycle(&message, &queue.name));
+        let message = Rc::new(message);
+        queues.iter().for_each(|queue| self.queues.push(queue, Rc::clone(&message), dead.arrives));
+        queues
+    }
+
+    /// Goes from deadline to deadline, so that messages arrive in the order in which they are due.
+    pub fn age(&mut self, by: Duration) -> Vec<Step> {
+        let end = self.queues.now().saturating_add(by);
+        let mut steps = Vec::new();
+        for _ in 0..DEADLINES_MAX {
+            let next = self.queues.next_deadline().map(|next| self.queues.now().saturating_add(next.after));
+            let Some(next) = next.filter(|next| *next < end) else { break };
+            steps.extend(self.queues.advance_to(next));
+            steps.extend(self.route_dead_letters());
+        }
+        steps.extend(self.queues.advance_to(end));
+        steps.extend(self.route_dead_letters());
+        steps
     }
 
     pub fn deliveries(&self, process: Process) -> Vec<Delivery> {
         let mut deliveries = self.queues.deliveries(process);
         deliveries.extend(self.logs.deliveries(process));
-        deliveries.sort_by_key(|delivery| delivery.step.messages.first().copied());
+        deliveries.sort_by_key(|delivery| (delivery.delay, delivery.step.messages.first().copied()));
         deliveries
     }
 
@@ -325,6 +365,7 @@ impl Model {
     pub fn restore(&mut self) {
         self.count = self.saved_count;
         self.bytes = self.saved_bytes;
+        self.is_running = false;
         self.published.clear();
         self.queues.restore();
         self.logs.restore();
@@ -332,6 +373,7 @@ impl Model {
 
     pub fn begin_run(&mut self, messages: impl IntoIterator<Item = Draft>) {
         self.restore();
+        self.is_running = true;
         self.logs.begin_run();
         for draft in messages {
             self.publish(draft);

@@ -33,6 +33,11 @@ fn text<'a>(request: &'a Json, field: &str) -> Result<&'a str, Refusal> {
     request[field].as_str().ok_or_else(|| format!("a request of SQS lacks its {field}"))
 }
 
+/// Attributes have their numbers as text.
+fn seconds(value: &Json) -> Option<Duration> {
+    value.as_u64().or_else(|| value.as_str()?.parse().ok()).map(Duration::from_secs)
+}
+
 /// A queue exists once it is named.
 fn queue_of(request: &Json, model: &mut Model) -> Result<QueueId, Refusal> {
     if model.queues.is_full() {
@@ -73,11 +78,16 @@ fn send(request: Json, model: &mut Model) -> Result<Progress, Refusal> {
     Ok(Progress::Held(Command::Publish(drafts), Box::new(answer)))
 }
 
-/// A longer visibility timeout changes nothing, since only the fault `expire` ends one.
+/// A visibility timeout above zero is no step. It begins to matter when the job has ended without a delete.
 fn settle(request: &Json, fate: Fate, wire: &mut Wire<'_>) -> Progress {
     let is_settled = |entry: &&Json| fate == Fate::Ack || entry["VisibilityTimeout"] == 0;
     let receipt = |entry: &Json| entry["ReceiptHandle"].as_str()?.parse::<Receipt>().ok();
     let receipts = Vec::from_iter(entries(request).iter().filter(is_settled).filter_map(receipt));
+    for entry in entries(request).iter().filter(|entry| !is_settled(entry)) {
+        if let Some((receipt, timeout)) = receipt(entry).zip(seconds(&entry["VisibilityTimeout"])) {
+            wire.model.queues.hide(receipt, timeout);
+        }
+    }
     let response = http::response(&results(request, vec![json!({}); entries(request).len()]));
     if receipts.is_empty() {
         wire.output.extend_from_slice(&response);
@@ -88,6 +98,9 @@ fn settle(request: &Json, fate: Fate, wire: &mut Wire<'_>) -> Progress {
 
 fn set_attributes(request: &Json, model: &mut Model) -> Result<QueueId, Refusal> {
     let queue = queue_of(request, model)?;
+    if let Some(delay) = seconds(&request["Attributes"]["DelaySeconds"]) {
+        model.queues.settings(&queue).delay = delay;
+    }
     if let Some(policy) = request["Attributes"]["RedrivePolicy"].as_str() {
         let policy: Json =
             serde_json::from_str(policy).map_err(|error| format!("a RedrivePolicy is not JSON: {error}"))?;

@@ -26,6 +26,8 @@ pub enum Verb {
     AutoCommit,
     /// It loses its messages or partitions while it lives.
     Lose,
+    /// Time passes, and a message expires, arrives or becomes visible.
+    Due,
 }
 
 /// A step of a producer or a consumer.

@@ -1,5 +1,7 @@
 //! Declares the exchanges, queues, bindings and consumers of AMQP.
 
+use std::time::Duration;
+
 use amq_protocol::protocol::{AMQPClass, basic, exchange, queue};
 use amq_protocol::types::{FieldTable, ShortString};
 
@@ -49,15 +51,18 @@ fn settings_of(declare: &queue::Declare, wire: &mut Wire<'_>) -> Result<Settings
     };
     let routing_key = argument("x-dead-letter-routing-key");
     let returns_max = argument("x-delivery-limit").and_then(|limit| limit.parse::<u32>().ok());
+    let duration = |name| argument(name)?.parse().ok().map(Duration::from_millis);
     Ok(Settings {
         order,
         dead_letters: argument("x-dead-letter-exchange")
             .map(|name| DeadLetters::Exchange { name, routing_key }),
         deliveries_max: returns_max.map(|limit| limit.saturating_add(1)),
-        has_time_to_live: argument("x-message-ttl").is_some(),
+        time_to_live: duration("x-message-ttl"),
+        unused_max: duration("x-expires"),
         has_single_consumer: argument("x-single-active-consumer").is_some_and(|flag| flag == "true"),
         is_auto_deleted: declare.auto_delete,
         owner: declare.exclusive.then_some(wire.id),
+        ..Settings::default()
     })
 }
 

@@ -65,18 +65,33 @@ pub fn for_delivery(taken: &Taken) -> AMQPProperties {
     properties.with_headers(headers)
 }
 
+/// The latest comes first.
+fn deaths_of(headers: &FieldTable) -> &[AMQPValue] {
+    match headers.inner().get(DEATHS) {
+        Some(AMQPValue::FieldArray(deaths)) => deaths.as_slice(),
+        _ => &[],
+    }
+}
+
+fn field(death: &AMQPValue, name: &str) -> String {
+    match death {
+        AMQPValue::FieldTable(death) => death.inner().get(name).map(text_of).unwrap_or_default(),
+        _ => String::new(),
+    }
+}
+
+/// RabbitMQ drops a dead letter that returns to a queue, unless a consumer has rejected it on the way.
+pub fn is_in_a_cycle(message: &Message, queue: &str) -> bool {
+    let headers = of(message).headers().clone().unwrap_or_default();
+    let mut unrejected = deaths_of(&headers).iter().take_while(|death| field(death, "reason") != "rejected");
+    unrejected.any(|death| field(death, "queue") == queue)
+}
+
 /// The properties of a message that leaves a queue as a dead letter. `x-death` counts that by queue and reason.
 pub fn dead_letter(message: &Message, queue: &str, reason: &str) -> AMQPProperties {
     let properties = of(message);
     let mut headers = properties.headers().clone().unwrap_or_default();
-    let mut deaths = match headers.inner().get(DEATHS) {
-        Some(AMQPValue::FieldArray(deaths)) => deaths.as_slice().to_vec(),
-        _ => Vec::new(),
-    };
-    let field = |death: &AMQPValue, name: &str| match death {
-        AMQPValue::FieldTable(death) => death.inner().get(name).map(text_of).unwrap_or_default(),
-        _ => String::new(),
-    };
+    let mut deaths = deaths_of(&headers).to_vec();
     let is_same = |death: &mut AMQPValue| field(death, "queue") == queue && field(death, "reason") == reason;
     let earlier = deaths.extract_if(.., is_same).last();
     let count = earlier.and_then(|death| field(&death, "count").parse::<i64>().ok()).unwrap_or(0);
@@ -87,6 +102,7 @@ pub fn dead_letter(message: &Message, queue: &str, reason: &str) -> AMQPProperti
     let mut death = FieldTable::default();
     for (name, value) in [("queue", queue), ("reason", reason), ("exchange", exchange)] {
         death.insert(short(name), text(value));
+        headers.insert(short(&format!("x-last-death-{name}")), text(value));
         let first = format!("x-first-death-{name}");
         if !headers.contains_key(&first) {
             headers.insert(short(&first), text(value));
@@ -95,6 +111,9 @@ pub fn dead_letter(message: &Message, queue: &str, reason: &str) -> AMQPProperti
     death.insert(short("count"), AMQPValue::LongLongInt(count.saturating_add(1)));
     death.insert(short("routing-keys"), AMQPValue::FieldArray(vec![text(routing_key)].into()));
     death.insert(short("time"), AMQPValue::Timestamp(message.draft.timestamp.unsigned_abs() / 1_000));
+    if let Some(expiration) = properties.expiration() {
+        death.insert(short("original-expiration"), text(expiration.as_str()));
+    }
     deaths.insert(0, AMQPValue::FieldTable(death));
     headers.insert(short(DEATHS), AMQPValue::FieldArray(deaths.into()));
     without_expiration(&properties).with_headers(headers)

@@ -8,6 +8,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
+use std::time::Duration;
 
 use super::{Debt, Delivery, Logs, PartitionId, Source};
 use crate::message::Message;
@@ -311,6 +312,7 @@ impl Logs {
             step,
             name: record.draft.name.clone(),
             is_deferred: cursor.failures > 1,
+            delay: Duration::ZERO,
             process: member.process,
             source: Source::Log { member: id.to_owned(), partition: partition_id.clone(), index },
             is_successor: false,

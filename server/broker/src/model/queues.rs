@@ -2,9 +2,15 @@
 //!
 //! A message keeps its place while a consumer holds it, so it comes again before those behind it.
 
+mod clock;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::rc::Rc;
+use std::time::Duration;
+
+use clock::DEDUPLICATION_WINDOW;
+pub use clock::Deadline;
 
 use super::{Debt, Delivery, Source};
 use crate::limits::DECLARATIONS_MAX;
@@ -46,7 +52,11 @@ pub struct Settings {
     pub dead_letters: Option<DeadLetters>,
     /// After so many deliveries a message is a dead letter.
     pub deliveries_max: Option<u32>,
-    pub has_time_to_live: bool,
+    pub time_to_live: Option<Duration>,
+    /// RabbitMQ deletes the queue after this long without a consumer.
+    pub unused_max: Option<Duration>,
+    /// SQS hides a new message for this long.
+    pub delay: Duration,
     pub has_single_consumer: bool,
     pub is_auto_deleted: bool,
     /// The connection with which it ends.
@@ -84,12 +94,24 @@ struct Entry {
     /// How often a consumer has given it back.
     failures: u32,
     is_deferred: bool,
+    /// Later than now during a delay. A message that arrives earlier may overtake it.
+    arrives: Duration,
+    /// The end of a long delay or visibility timeout.
+    hidden_until: Option<Duration>,
+    /// The end of its TTL.
+    expires: Option<Duration>,
 }
 
 #[derive(Clone, Default)]
 struct Contents {
     entries: Vec<Entry>,
-    deduplication_ids: BTreeSet<String>,
+    /// Each with the time at which it is forgotten.
+    deduplication_ids: BTreeMap<String, Duration>,
+    /// No message expires before the one ahead of it.
+    last_expiry: Duration,
+    /// A message has come before its delay was over, and nothing has changed since. The next such message may be its
+    /// retry, and is deferred.
+    has_hurried: bool,
 }
 
 #[derive(Default)]
@@ -98,6 +120,8 @@ struct Queue {
     contents: Contents,
     saved: Contents,
     consumers: Vec<Consumer>,
+    /// It has ever had a consumer or a poll.
+    was_consumed: bool,
     /// The processes that have ever asked it for a message.
     pollers: BTreeSet<Process>,
     /// Those that have asked for several at once.
@@ -129,10 +153,11 @@ pub struct Taken {
 pub struct DeadLetter {
     pub message: Rc<Message>,
     pub queue: QueueId,
-    pub target: DeadLetters,
+    /// None if the message is dropped.
+    pub target: Option<DeadLetters>,
     /// As RabbitMQ's header `x-death` names it.
     pub reason: &'static str,
-    pub is_deferred: bool,
+    pub arrives: Duration,
 }
 
 #[derive(Default)]
@@ -143,6 +168,9 @@ pub struct Queues {
     dead_letters: Vec<DeadLetter>,
     /// The processes that have lost a consumer to an error of its channel, and have not consumed since.
     cut_off: BTreeSet<Process>,
+    /// The logical time, and what it was when the state was saved.
+    now: Duration,
+    saved_now: Duration,
 }
 
 impl QueueId {
@@ -208,6 +236,7 @@ impl Queues {
 
     pub fn consume(&mut self, id: &QueueId, consumer: Consumer) {
         self.cut_off.remove(&consumer.process);
+        self.queue(id).was_consumed = true;
         self.queue(id).consumers.push(consumer);
     }
 
@@ -218,6 +247,7 @@ impl Queues {
 
     /// Notes a poll, and tells whether the process has polled this queue before.
     pub fn poll(&mut self, id: &QueueId, process: Process) -> bool {
+        self.queue(id).was_consumed = true;
         !self.queue(id).pollers.insert(process)
     }
 
@@ -261,29 +291,41 @@ impl Queues {
 
 /// Messages.
 impl Queues {
-    pub fn push(&mut self, id: &QueueId, message: Rc<Message>, is_deferred: bool) {
+    pub fn push(&mut self, id: &QueueId, message: Rc<Message>, arrives: Duration) {
+        let now = self.now;
         let queue = self.queue(id);
-        if let Envelope::Sqs { deduplication_id: Some(known), .. } = &message.draft.envelope
-            && !queue.contents.deduplication_ids.insert(known.clone())
-        {
-            return;
+        let mut delay = queue.settings.delay;
+        if let Envelope::Sqs { deduplication_id, delay: own_delay, .. } = &message.draft.envelope {
+            delay = own_delay.unwrap_or(delay);
+            if let Some(key) = deduplication_id {
+                let known = &mut queue.contents.deduplication_ids;
+                if known.get(key).is_some_and(|until| now < *until) {
+                    return;
+                }
+                known.insert(key.clone(), now.saturating_add(DEDUPLICATION_WINDOW));
+            }
         }
-        let has_time_to_live = match &message.draft.envelope {
-            Envelope::Amqp(properties) => properties.expiration().is_some(),
-            _ => false,
+        let mut entry = Entry {
+            expires: queue.time_to_live(&message).map(|life| arrives.saturating_add(life)),
+            message,
+            deliveries: 0,
+            receipt: 0,
+            is_held: false,
+            failures: 0,
+            is_deferred: false,
+            arrives,
+            hidden_until: None,
         };
-        // No time passes, so a delay ends at once, and the message then waits until something has changed.
-        if queue.is_a_delay() || has_time_to_live && !queue.is_consumed() {
-            return self.bury(id, message, "expired", true);
+        if !delay.is_zero() {
+            entry.delay(now, delay);
         }
-        let entry = Entry { message, deliveries: 0, receipt: 0, is_held: false, failures: 0, is_deferred };
+        entry.is_deferred = entry.arrives > now && queue.contents.has_hurried;
         queue.contents.entries.push(entry);
     }
 
-    fn bury(&mut self, id: &QueueId, message: Rc<Message>, reason: &'static str, is_deferred: bool) {
-        if let Some(target) = self.settings(id).dead_letters.clone() {
-            self.dead_letters.push(DeadLetter { message, queue: id.clone(), target, reason, is_deferred });
-        }
+    fn bury(&mut self, id: &QueueId, message: Rc<Message>, reason: &'static str) {
+        let target = self.settings(id).dead_letters.clone();
+        self.dead_letters.push(DeadLetter { message, queue: id.clone(), target, reason, arrives: self.now });
     }
 
     pub fn take_dead_letters(&mut self) -> Vec<DeadLetter> {
@@ -313,9 +355,8 @@ impl Queues {
             }
             let has_auto_ack = consumer.is_some_and(|consumer| consumer.has_auto_ack);
             let verb = if has_auto_ack { Verb::ReceiveWithAutoAck } else { Verb::Receive };
-            deliveries.extend(
-                queue.candidates(consumer).into_iter().map(|entry| queue.delivery(id, entry, verb, process)),
-            );
+            let candidates = queue.candidates(consumer).into_iter();
+            deliveries.extend(candidates.map(|entry| queue.delivery(id, entry, verb, process, self.now)));
         }
         deliveries
     }
@@ -326,7 +367,8 @@ impl Queues {
         let mut entries = queue.contents.entries.iter().skip_while(|entry| entry.message.number != number);
         let group = &entries.next()?.message.draft.key;
         let next = entries.find(|entry| entry.message.draft.key == *group && !entry.is_held)?;
-        self.takes_batches(id, process).then(|| queue.delivery(id, next, Verb::Receive, process))
+        let is_offered = self.takes_batches(id, process) && next.hidden_until.is_none();
+        is_offered.then(|| queue.delivery(id, next, Verb::Receive, process, self.now))
     }
 
     /// Hands a message to a process. With auto-ack, the queue forgets it.
@@ -347,6 +389,8 @@ impl Queues {
         entry.deliveries += 1;
         entry.receipt = self.receipts;
         entry.is_held = true;
+        queue.contents.has_hurried |= entry.arrives > self.now;
+        entry.arrives = entry.arrives.min(self.now);
         let message = Rc::clone(&entry.message);
         let taken = Taken {
             receipt: self.receipts,
@@ -393,11 +437,14 @@ impl Queues {
         let is_valid = !lease.is_expired || lease.queue.protocol == Protocol::Sqs && fate == Fate::Ack;
         match fate {
             _ if !is_valid => {}
-            Fate::Requeue => self.give_back(&lease.queue, receipt, true),
+            Fate::Requeue => {
+                self.reveal(receipt);
+                self.give_back(&lease.queue, receipt, true);
+            }
             Fate::Ack => _ = self.remove(&lease.queue, receipt),
             Fate::Reject => {
                 if let Some(message) = self.remove(&lease.queue, receipt) {
-                    self.bury(&lease.queue, message, "rejected", false);
+                    self.bury(&lease.queue, message, "rejected");
                 }
             }
         }
@@ -420,7 +467,7 @@ impl Queues {
         if queue.settings.deliveries_max.is_some_and(|most| entry.deliveries >= most)
             && let Some(message) = self.remove(id, receipt)
         {
-            self.bury(id, message, "delivery_limit", false);
+            self.bury(id, message, "delivery_limit");
         }
     }
 
@@ -457,7 +504,10 @@ impl Queues {
                 expired.push((*receipt, lease.queue.clone(), lease.message.label()));
             }
         }
-        expired.iter().for_each(|(receipt, queue, _)| self.give_back(queue, *receipt, false));
+        for (receipt, queue, _) in &expired {
+            self.reveal(*receipt);
+            self.give_back(queue, *receipt, false);
+        }
         self.deactivate(process);
         expired.into_iter().map(|(.., label)| label).collect()
     }
@@ -473,19 +523,24 @@ impl Queues {
     }
 
     pub fn revive(&mut self) {
-        let entries = self.queues.values_mut().flat_map(|queue| &mut queue.contents.entries);
-        entries.for_each(|entry| entry.is_deferred = false);
+        for queue in self.queues.values_mut() {
+            queue.contents.has_hurried = false;
+            queue.contents.entries.iter_mut().for_each(|entry| entry.is_deferred = false);
+        }
     }
 
     pub fn save(&mut self) {
+        self.saved_now = self.now;
         self.queues.values_mut().for_each(|queue| queue.saved = queue.contents.clone());
     }
 
     pub fn forget_saved(&mut self) {
+        self.saved_now = Duration::ZERO;
         self.queues.values_mut().for_each(|queue| queue.saved = Contents::default());
     }
 
     pub fn restore(&mut self) {
+        self.now = self.saved_now;
         self.leases.clear();
         self.dead_letters.clear();
         for queue in self.queues.values_mut() {
@@ -496,7 +551,7 @@ impl Queues {
 }
 
 impl Queue {
-    fn delivery(&self, id: &QueueId, entry: &Entry, verb: Verb, process: Process) -> Delivery {
+    fn delivery(&self, id: &QueueId, entry: &Entry, verb: Verb, process: Process, now: Duration) -> Delivery {
         let mut step = Step::receive(verb, &entry.message, entry.deliveries > 0, &id.name);
         let is_private = self.settings.owner.is_some() || self.settings.is_auto_deleted;
         step.subject = if is_private { "a temporary queue".into() } else { id.to_string() };
@@ -505,6 +560,7 @@ impl Queue {
             step,
             name: entry.message.draft.name.clone(),
             is_deferred: entry.is_deferred,
+            delay: entry.arrives.saturating_sub(now),
             process,
             source: Source::Queue(id.clone(), entry.message.number),
             is_successor: false,
@@ -516,19 +572,20 @@ impl Queue {
     }
 
     fn is_a_delay(&self) -> bool {
-        self.settings.has_time_to_live && self.settings.dead_letters.is_some() && !self.is_consumed()
+        self.settings.time_to_live.is_some() && self.settings.dead_letters.is_some() && !self.is_consumed()
     }
 
     /// The messages that may come next. `consumer` is none for a poll.
     fn candidates(&self, consumer: Option<&Consumer>) -> Vec<&Entry> {
         let entries = self.contents.entries.iter();
         let mut waiting = entries.clone().filter(|entry| !entry.is_held);
+        let is_visible = |entry: &&Entry| entry.hidden_until.is_none();
         match self.settings.order {
-            Order::None => waiting.collect(),
+            Order::None => waiting.filter(is_visible).collect(),
             Order::Groups => {
                 let held = entries.filter(|entry| entry.is_held);
                 let mut groups = BTreeSet::from_iter(held.map(|entry| &entry.message.draft.key));
-                waiting.filter(|entry| groups.insert(&entry.message.draft.key)).collect()
+                waiting.filter(|entry| groups.insert(&entry.message.draft.key)).filter(is_visible).collect()
             }
             Order::Queue | Order::Quorum => {
                 let Some(first) = waiting.next() else { return Vec::new() };
@@ -539,8 +596,17 @@ impl Queue {
                 let was_returned = |entry: &Entry| {
                     entry.failures > 0 || self.settings.order == Order::Quorum && entry.deliveries > 0
                 };
-                let next = waiting.find(|entry| !was_returned(entry));
-                [first].into_iter().chain(next.filter(|_| was_returned(first) && can_be_passed)).collect()
+                let mut may_pass = was_returned(first) && can_be_passed;
+                let (mut candidates, mut earliest) = (vec![first], first.arrives);
+                for entry in waiting {
+                    let passes = may_pass && !was_returned(entry);
+                    if passes || entry.arrives < earliest {
+                        candidates.push(entry);
+                        earliest = entry.arrives;
+                        may_pass &= !passes;
+                    }
+                }
+                candidates
             }
         }
     }

@@ -8,7 +8,7 @@ use bytes::{BufMut, Bytes};
 use md5::{Digest, Md5};
 use serde_json::{Map, Value as Json, json};
 
-use super::text;
+use super::{seconds, text};
 use crate::connection::Refusal;
 use crate::message::Envelope;
 use crate::model::{Order, Taken};
@@ -65,6 +65,7 @@ pub fn draft(entry: &Json, queue: &str, is_fifo: bool) -> Result<Draft, Refusal>
         envelope: Envelope::Sqs {
             attributes: attributes.clone(),
             deduplication_id: is_fifo.then_some(deduplication_id),
+            delay: seconds(&entry["DelaySeconds"]),
         },
         ..Draft::new(Address::Queue(queue.to_owned()), body.to_owned().into())
     })
