@@ -25,6 +25,7 @@ const BODY_FRAME_BYTES: usize = 4_088;
 /// A parked `basic.get` is answered after this long, before a client gives up.
 const POLL_TIMEOUT: Duration = Duration::from_secs(15);
 const NO_ROUTE: u16 = 312;
+const NOT_FOUND: u16 = 404;
 const PRECONDITION_FAILED: u16 = 406;
 const CAPABILITIES: [&str; 6] = [
     "publisher_confirms",
@@ -174,7 +175,15 @@ impl Amqp {
                 let pause = Duration::from_secs(tune.heartbeat.into()) / 2;
                 self.heartbeat = (tune.heartbeat > 0).then(|| (pause, Instant::now() + pause));
             }
-            Method::Open(_) => reply(Method::OpenOk(connection::OpenOk {}))?,
+            Method::Open(open) => {
+                reply(Method::OpenOk(connection::OpenOk {}))?;
+                let host = open.virtual_host.as_str();
+                if wire.model.virtual_host.get_or_insert_with(|| host.to_owned()) != host {
+                    let cause = "clients opened several virtual hosts, which share their queues and exchanges here; use \
+                                 one for the test";
+                    wire.model.doubt(cause.into());
+                }
+            }
             Method::Close(_) => {
                 return reply(Method::CloseOk(connection::CloseOk {})).map(|()| Progress::Closed);
             }
@@ -231,9 +240,7 @@ impl Amqp {
                 let reply = AMQPClass::Confirm(confirm::AMQPMethod::SelectOk(confirm::SelectOk {}));
                 if select.nowait { Ok(None) } else { send(number, reply, wire.output).map(|()| None) }
             }
-            (AMQPFrame::Method(_, method), Some(channel)) => {
-                channel.declare(number, method, wire).map(|()| None)
-            }
+            (AMQPFrame::Method(_, method), Some(channel)) => channel.declare(number, method, wire),
             (frame @ (AMQPFrame::Header(..) | AMQPFrame::Body(..)), Some(channel)) => {
                 channel.on_content(number, frame, wire)
             }
@@ -440,6 +447,9 @@ impl Channel {
             ));
         }
         declarations::check_room(wire.model)?;
+        declarations::routing_doubt(&method, &properties, wire.model)
+            .into_iter()
+            .for_each(|cause| wire.model.doubt(cause));
         let address = Address::Exchange {
             name: method.exchange.to_string(),
             routing_key: method.routing_key.to_string(),

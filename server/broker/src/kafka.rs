@@ -9,6 +9,7 @@ use std::ops::RangeInclusive;
 use std::time::{Duration, Instant};
 
 use bytes::{Buf, BufMut, Bytes, BytesMut};
+use coordinator::Heartbeat;
 use kafka_protocol::ResponseError;
 use kafka_protocol::messages::api_versions_response::ApiVersion;
 use kafka_protocol::messages::fetch_response::{FetchableTopicResponse, PartitionData};
@@ -56,6 +57,9 @@ const FETCH_WAIT_MAX: Duration = Duration::from_secs(30);
 pub struct Kafka {
     address: SocketAddr,
     parked: Option<Fetch>,
+    heartbeat: Option<Heartbeat>,
+    /// How long a heartbeat may be parked.
+    patience: Duration,
     /// After version 0 of the handshake of SASL, the login comes as a frame without a header.
     awaits_login: bool,
 }
@@ -247,34 +251,49 @@ impl Fetch {
         is_own && asked.any(|id| id == *wanted)
     }
 
-    /// Each of `records` is a partition, its batch, and the offset that follows that.
-    fn answer(&self, records: &[(&PartitionId, Bytes, i64)], output: &mut BytesMut) -> Result<(), Refusal> {
+    /// Each of `records` is a partition and its batch.
+    fn answer(&self, records: &[(&PartitionId, Bytes)], wire: &mut Wire<'_>) -> Result<(), Refusal> {
         let topics = self.fetch.topics.iter().map(|topic| {
             let partitions = topic.partitions.iter().map(|asked| {
                 let id = partition_id(&topic.topic, asked.partition);
-                let own = records.iter().filter(|(other, ..)| **other == id);
-                let end = own.clone().next_back().map_or(asked.fetch_offset, |(.., end)| *end);
+                let own = records.iter().filter(|(other, _)| **other == id);
+                // The gap between two runs is no lag.
+                let log = wire.model.logs.partition(&id).filter(|log| !log.records.is_empty());
+                let end = log.map_or(0, |log| log.end()).max(asked.fetch_offset);
                 PartitionData::default()
                     .with_partition_index(asked.partition)
                     .with_high_watermark(end)
                     .with_last_stable_offset(end)
                     .with_log_start_offset(0)
-                    .with_records(Some(own.flat_map(|(_, batch, _)| batch.clone()).collect()))
+                    .with_records(Some(own.flat_map(|(_, batch)| batch.clone()).collect()))
             });
             FetchableTopicResponse::default()
                 .with_topic(topic.topic.clone())
                 .with_partitions(partitions.collect())
         });
-        output.extend_from_slice(
-            &self.request.answer(&FetchResponse::default().with_responses(topics.collect()))?,
-        );
+        let response = self.request.answer(&FetchResponse::default().with_responses(topics.collect()))?;
+        wire.output.extend_from_slice(&response);
         Ok(())
     }
 }
 
 impl Kafka {
     pub fn new(address: SocketAddr) -> Self {
-        Self { address, parked: None, awaits_login: false }
+        Self { address, parked: None, heartbeat: None, patience: Duration::ZERO, awaits_login: false }
+    }
+
+    /// Answers the parked heartbeat if it is due, or if its member no longer waits.
+    fn answer_heartbeat(
+        &mut self,
+        is_due: impl Fn(Instant) -> bool,
+        wire: &mut Wire<'_>,
+    ) -> Result<(), Refusal> {
+        let is_over =
+            |parked: &mut Heartbeat| is_due(parked.since) || !wire.model.logs.is_waiting(&parked.member);
+        if let Some(parked) = self.heartbeat.take_if(is_over) {
+            wire.output.extend_from_slice(&parked.answer(wire.model)?);
+        }
+        Ok(())
     }
 
     /// Any login is right. With another mechanism than PLAIN, we would have to prove that we know the password.
@@ -305,6 +324,7 @@ impl Codec for Kafka {
         }
         // Responses keep the order of their requests.
         self.dismiss_poll(wire)?;
+        self.answer_heartbeat(|_| true, wire)?;
         wire.input.advance(SIZE_BYTES);
         let frame = wire.input.split_to(size).freeze();
         if std::mem::take(&mut self.awaits_login) {
@@ -321,14 +341,17 @@ impl Codec for Kafka {
                 return Ok(Progress::Served);
             }
             ApiKey::ApiVersions => api_versions(&request),
-            ApiKey::Metadata => cluster::metadata(&request, self.address, wire.model),
+            ApiKey::Metadata => cluster::metadata(&request, self.address, wire),
             ApiKey::CreateTopics => cluster::create_topics(&request, wire.model),
             ApiKey::ListOffsets => cluster::list_offsets(&request, wire.model),
             ApiKey::InitProducerId => cluster::init_producer_id(&request, wire.id),
-            ApiKey::FindCoordinator => coordinator::find(&request, self.address),
-            ApiKey::JoinGroup => coordinator::join(&request, wire),
+            ApiKey::FindCoordinator => coordinator::find(&request, self.address, wire),
+            ApiKey::JoinGroup => coordinator::join(&request, &mut self.patience, wire),
             ApiKey::SyncGroup => coordinator::sync(&request, wire.model),
-            ApiKey::Heartbeat => coordinator::heartbeat(&request, wire.model),
+            ApiKey::Heartbeat => {
+                self.heartbeat = Some(Heartbeat::of(request)?);
+                return self.answer_heartbeat(|_| false, wire).map(|()| Progress::Served);
+            }
             ApiKey::LeaveGroup => coordinator::leave(&request, wire.model),
             ApiKey::OffsetFetch => coordinator::offsets(&request, wire.model),
             ApiKey::SaslHandshake => self.begin_login(&request),
@@ -351,21 +374,24 @@ impl Codec for Kafka {
         let Some(fetch) = self.parked.take() else { return Ok(Vec::new()) };
         let (mut records, mut steps) = (Vec::new(), Vec::new());
         for delivery in batch {
-            let Source::Log { member, partition, index } = &delivery.source else { continue };
-            let Some((message, offset)) = wire.model.logs.take(member, partition, *index) else { continue };
-            records.push((partition, records::encode(&message.draft, offset)?, offset + 1));
+            let Source::Log { partition, .. } = &delivery.source else { continue };
+            let Some((message, offset)) = wire.model.logs.take(delivery) else { continue };
+            records.push((partition, records::encode(&message.draft, offset)?));
             steps.push(delivery.step.clone());
         }
-        fetch.answer(&records, wire.output)?;
+        fetch.answer(&records, wire)?;
         Ok(steps)
     }
 
     fn dismiss_poll(&mut self, wire: &mut Wire<'_>) -> Result<(), Refusal> {
-        self.parked.take().map_or(Ok(()), |fetch| fetch.answer(&[], wire.output))
+        self.answer_heartbeat(|_| false, wire)?;
+        self.parked.take().map_or(Ok(()), |fetch| fetch.answer(&[], wire))
     }
 
     fn tick(&mut self, now: Instant, wire: &mut Wire<'_>) -> Result<(), Refusal> {
-        self.parked.take_if(|fetch| now >= fetch.due).map_or(Ok(()), |fetch| fetch.answer(&[], wire.output))
+        let patience = self.patience;
+        self.answer_heartbeat(|since| now >= since + patience, wire)?;
+        self.parked.take_if(|fetch| now >= fetch.due).map_or(Ok(()), |fetch| fetch.answer(&[], wire))
     }
 
     fn is_polling_a_queue(&self) -> bool {

@@ -255,6 +255,48 @@ impl Broker {
     }
 }
 
+/// The rebalances of Kafka's groups.
+impl Broker {
+    /// Says that another process runs the same command. Call it before the process starts.
+    pub fn expect_copy(&mut self, process: Process) {
+        self.model.logs.copies.insert(process);
+    }
+
+    /// Tells whether the consumer must join its group again before this delivery, and asks it to. It then owes a
+    /// [`Debt::Rejoin`]. A delivery whose verb is [`Verb::Assign`] is nothing but that.
+    pub fn begin_rebalance(&mut self, delivery: &Delivery) -> bool {
+        self.model.logs.begin_rebalance(delivery)
+    }
+
+    /// Learns whether a process has sent an operation in that rebalance. The first time that one has is news.
+    pub fn learn_listener(&mut self, process: Process, has_acted: bool) {
+        self.model.logs.learn_listener(process, has_acted);
+    }
+
+    /// Whether the next run needs new consumers, because these must not keep their partitions.
+    pub fn needs_new_consumers(&self) -> bool {
+        self.model.logs.has_old_assignment()
+    }
+}
+
+/// Queues, exchanges and topics that a client has asked for, and was told are missing.
+impl Broker {
+    /// Whether no client has created one of them since.
+    pub fn has_missing(&self) -> bool {
+        self.model.has_missing()
+    }
+
+    /// Takes them to have been created elsewhere.
+    pub fn assume_missing(&mut self) {
+        self.model.assume_missing();
+    }
+
+    /// From now on, whatever a client asks for exists.
+    pub fn assume_everything(&mut self) {
+        self.model.lookups.is_closed = true;
+    }
+}
+
 /// Faults, and offsets that a timer commits.
 impl Broker {
     /// Whether a process has a message or a partition that it could lose while it lives.

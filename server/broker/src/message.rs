@@ -52,7 +52,13 @@ pub struct Draft {
 pub(crate) enum Envelope {
     None,
     Amqp(Box<AMQPProperties>),
-    Sqs { attributes: Json, deduplication_id: Option<String>, delay: Option<Duration> },
+    /// The names of the headers that have no value.
+    Kafka(Vec<String>),
+    Sqs {
+        attributes: Json,
+        deduplication_id: Option<String>,
+        delay: Option<Duration>,
+    },
 }
 
 #[derive(Debug, Clone)]

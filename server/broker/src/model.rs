@@ -3,6 +3,7 @@
 mod exchanges;
 mod groups;
 mod logs;
+mod lookups;
 mod queues;
 
 use std::collections::BTreeSet;
@@ -10,8 +11,9 @@ use std::rc::Rc;
 use std::time::Duration;
 
 pub use exchanges::{Binding, ExchangeKind, Exchanges, Target};
-pub use groups::{CommitKind, Extent, Offsets};
+pub use groups::{CommitKind, Extent, Join, Offsets, Standing};
 pub use logs::{Logs, PartitionId};
+pub use lookups::{Lookups, Resource};
 use queues::DeadLetter;
 pub use queues::{Consumer, DeadLetters, Deadline, Fate, Order, QueueId, Queues, Receipt, Settings, Taken};
 use tracing::debug;
@@ -44,7 +46,7 @@ pub struct Placement {
     pub is_routed: bool,
 }
 
-/// A message that a process could get next.
+/// A message that a process could get next, or the assignment of the partition in which that message is.
 #[derive(Debug, Clone)]
 #[non_exhaustive]
 pub struct Delivery {
@@ -94,10 +96,13 @@ pub struct Model {
     pub queues: Queues,
     pub exchanges: Exchanges,
     pub logs: Logs,
+    pub lookups: Lookups,
+    /// The first virtual host that a client of AMQP has opened.
+    pub virtual_host: Option<String>,
     pub published: Vec<Published>,
     pub refusal: Option<(Process, String)>,
     pub doubts: BTreeSet<String>,
-    is_running: bool,
+    pub is_running: bool,
     /// Messages so far, and when the state was saved.
     count: usize,
     saved_count: usize,
@@ -180,7 +185,8 @@ impl Model {
         let message = Rc::new(Message { number: self.count, draft });
         if let Address::Topic { .. } = message.draft.address {
             let offset = self.logs.append(message);
-            self.logs.placement_doubt().into_iter().for_each(|cause| self.doubt(cause));
+            let doubts = [self.logs.placement_doubt(), self.logs.compaction_doubt()];
+            doubts.into_iter().flatten().for_each(|cause| self.doubt(cause));
             return Placement { number: self.count, offset, is_routed: true };
         }
         let (queues, now) = (self.queues_for(&message.draft.address), self.queues.now());
@@ -275,11 +281,12 @@ impl Model {
             Source::Queue(queue, number) => self.queues.next_of_group(queue, *number, delivery.process),
             Source::Log { member, partition, index } => self.logs.delivery(member, partition, index + 1),
         };
-        next.map(|next| Delivery { is_successor: true, ..next })
+        next.filter(|next| next.step.is_delivery()).map(|next| Delivery { is_successor: true, ..next })
     }
 
     pub fn can_share_a_batch(&self, one: &Delivery, other: &Delivery) -> bool {
         match (&one.source, &other.source) {
+            _ if !one.step.is_delivery() || !other.step.is_delivery() => false,
             (Source::Log { member: one, .. }, Source::Log { member: other, .. }) => one == other,
             (Source::Queue(queue, _), Source::Queue(other, _)) => {
                 queue == other && self.queues.takes_batches(queue, one.process)
@@ -315,7 +322,7 @@ impl Model {
     pub fn disconnect(&mut self, id: ConnectionId) {
         self.close_channels(id, None);
         self.queues.remove_exclusive(id).iter().for_each(|name| self.exchanges.unbind_queue(name));
-        self.logs.remove_members(|member| member.connection == id);
+        self.logs.disconnect(id);
     }
 
     /// Ends the consumers and leases of one channel of AMQP, or of all.

@@ -26,6 +26,8 @@ pub enum Verb {
     AutoCommit,
     /// It loses its messages or partitions while it lives.
     Lose,
+    /// It is assigned partitions in a rebalance.
+    Assign,
     /// Time passes, and a message expires, arrives or becomes visible.
     Due,
 }

@@ -3,6 +3,7 @@
 use std::net::SocketAddr;
 
 use bytes::Bytes;
+use kafka_protocol::ResponseError;
 use kafka_protocol::messages::create_topics_response::CreatableTopicResult;
 use kafka_protocol::messages::list_offsets_response::{
     ListOffsetsPartitionResponse, ListOffsetsTopicResponse,
@@ -17,15 +18,16 @@ use kafka_protocol::messages::{
 
 use super::{Request, TRANSACTIONS, check_room, partition_id};
 use crate::ConnectionId;
-use crate::connection::Refusal;
-use crate::model::Model;
+use crate::connection::{Refusal, Wire};
+use crate::model::{Model, Resource};
 
 pub const NODE: BrokerId = BrokerId(1);
 /// The times with which a client asks for an end of a partition.
 const LATEST: i64 = -1;
 const EARLIEST: i64 = -2;
 
-pub fn metadata(request: &Request, address: SocketAddr, model: &mut Model) -> Result<Bytes, Refusal> {
+pub fn metadata(request: &Request, address: SocketAddr, wire: &mut Wire<'_>) -> Result<Bytes, Refusal> {
+    let model = &mut *wire.model;
     let metadata: MetadataRequest = request.decode()?;
     // In version 0, an empty list asks for all topics.
     let names = match metadata.topics.filter(|topics| request.version > 0 || !topics.is_empty()) {
@@ -35,6 +37,13 @@ pub fn metadata(request: &Request, address: SocketAddr, model: &mut Model) -> Re
     let mut topics = Vec::new();
     for name in names {
         check_room(model)?;
+        // A consumer would wait for a topic that is missing.
+        let creates = metadata.allow_auto_topic_creation || model.logs.consumers.contains(&wire.process);
+        if !creates && !model.look_up(&Resource::Topic(name.to_string()), wire.process) {
+            let missing = MetadataResponseTopic::default().with_name(Some(name));
+            topics.push(missing.with_error_code(ResponseError::UnknownTopicOrPartition.code()));
+            continue;
+        }
         let partitions = (0..model.logs.create_topic(&name, 1) as i32).map(|index| {
             MetadataResponsePartition::default()
                 .with_partition_index(index)
@@ -58,16 +67,30 @@ pub fn metadata(request: &Request, address: SocketAddr, model: &mut Model) -> Re
     request.answer(&response)
 }
 
-/// A topic that exists keeps its partitions.
+/// A topic of the test file keeps its partitions, and the first client that creates it is not refused.
 pub fn create_topics(request: &Request, model: &mut Model) -> Result<Bytes, Refusal> {
     let create: CreateTopicsRequest = request.decode()?;
     let mut results = Vec::new();
     for topic in create.topics {
         check_room(model)?;
         let wanted = usize::try_from(topic.num_partitions).unwrap_or(1);
-        let partitions =
-            if create.validate_only { wanted } else { model.logs.create_topic(&topic.name, wanted) };
+        let name = topic.name.to_string();
         let result = CreatableTopicResult::default().with_name(topic.name).with_error_message(None);
+        if model.logs.created.contains(&name) {
+            let exists = result.with_error_code(ResponseError::TopicAlreadyExists.code());
+            results.push(exists.with_error_message(Some(format!("Topic '{name}' already exists.").into())));
+            continue;
+        }
+        let mut partitions = wanted;
+        if !create.validate_only {
+            partitions = model.logs.create_topic(&name, wanted);
+            let policy = topic.configs.iter().find(|config| config.name == *"cleanup.policy");
+            let policy = policy.and_then(|config| config.value.as_deref()).unwrap_or_default();
+            if policy.split(',').any(|part| part.trim() == "compact") {
+                model.logs.compacted.insert(name.clone());
+            }
+            model.logs.created.insert(name);
+        }
         results.push(result.with_num_partitions(partitions as i32).with_replication_factor(1));
     }
     request.answer(&CreateTopicsResponse::default().with_topics(results))

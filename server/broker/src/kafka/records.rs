@@ -12,6 +12,7 @@ use kafka_protocol::records::{
 
 use crate::connection::Refusal;
 use crate::limits::{MESSAGES_MAX, REQUEST_BYTES_MAX};
+use crate::message::Envelope;
 use crate::{Address, Draft};
 
 const BATCH_VERSION: i8 = 2;
@@ -40,6 +41,8 @@ pub fn decode(batches: Bytes, address: &Address) -> Result<Vec<Draft>, Refusal> 
     let records =
         read_all(batches).map_err(|error| format!("a batch of Kafka records cannot be read: {error}"))?;
     let draft = |record: Record| {
+        let nulls = record.headers.iter().filter(|(_, value)| value.is_none());
+        let envelope = Envelope::Kafka(nulls.map(|(name, _)| name.to_string()).collect());
         let headers =
             record.headers.into_iter().map(|(name, value)| (name.to_string(), value.unwrap_or_default()));
         Draft {
@@ -47,6 +50,7 @@ pub fn decode(batches: Bytes, address: &Address) -> Result<Vec<Draft>, Refusal> 
             headers: headers.collect(),
             body: record.value,
             timestamp: record.timestamp,
+            envelope,
             ..Draft::new(address.clone(), Bytes::new())
         }
     };
@@ -68,6 +72,7 @@ fn read_all(mut batches: Bytes) -> anyhow::Result<Vec<Record>> {
 
 /// A batch of one record.
 pub fn encode(draft: &Draft, offset: i64) -> Result<Bytes, Refusal> {
+    let is_null = |name| matches!(&draft.envelope, Envelope::Kafka(nulls) if nulls.contains(name));
     let record = Record {
         transactional: false,
         control: false,
@@ -84,7 +89,7 @@ pub fn encode(draft: &Draft, offset: i64) -> Result<Bytes, Refusal> {
         headers: draft
             .headers
             .iter()
-            .map(|(name, value)| (name.clone().into(), Some(value.clone())))
+            .map(|(name, value)| (name.clone().into(), (!is_null(name)).then(|| value.clone())))
             .collect(),
     };
     let mut batch = BytesMut::new();

@@ -28,19 +28,39 @@ pub struct Binding {
 pub struct Exchanges {
     kinds: BTreeMap<String, ExchangeKind>,
     bindings: BTreeSet<Binding>,
+    /// Those that are taken to have been declared elsewhere.
+    assumed: BTreeSet<String>,
 }
 
 impl Exchanges {
     pub fn is_full(&self) -> bool {
-        self.kinds.len().max(self.bindings.len()) >= DECLARATIONS_MAX
+        self.kinds.len().max(self.bindings.len()).max(self.assumed.len()) >= DECLARATIONS_MAX
     }
 
-    pub fn declare(&mut self, name: &str, kind: ExchangeKind) {
-        self.kinds.insert(name.to_owned(), kind);
+    /// Tells whether it is new, or has this kind.
+    pub fn declare(&mut self, name: &str, kind: ExchangeKind) -> bool {
+        *self.kinds.entry(name.to_owned()).or_insert(kind) == kind
+    }
+
+    pub fn assume(&mut self, name: &str) {
+        self.assumed.insert(name.to_owned());
+    }
+
+    pub fn exists(&self, name: &str) -> bool {
+        name.is_empty()
+            || name.starts_with("amq.")
+            || self.kinds.contains_key(name)
+            || self.assumed.contains(name)
+            || self.bindings.iter().any(|binding| binding.source == name)
+    }
+
+    pub fn names(&self) -> impl Iterator<Item = &str> {
+        self.kinds.keys().map(String::as_str)
     }
 
     pub fn delete(&mut self, name: &str) {
         self.kinds.remove(name);
+        self.assumed.remove(name);
         let target = Target::Exchange(name.to_owned());
         self.bindings.retain(|binding| binding.source != name && binding.target != target);
     }

@@ -1,16 +1,24 @@
 //! The consumer groups of Kafka: who owns a partition, and which offsets are committed.
 //!
-//! - On the wire each member is alone in its group, and fetches every partition. The first to get a record of a
-//!   partition owns it, so a rebalance costs the other members nothing.
+//! - The first member to get a record of a partition owns it, and with it those that the client's assignor keeps
+//!   together with it. [`rebalances`] says what a member is assigned on the wire.
 //! - A member that has lost its partitions learns that as from the real broker: its commit or its heartbeat is refused.
 //! - The commits of a timer come at no fixed point of a run. They are answered and dropped, and the caller decides when
 //!   the timer has fired.
+
+mod members;
+mod rebalances;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 use std::time::Duration;
 
+use bytes::Bytes;
+pub use members::{Join, Standing};
+use rebalances::{Listener, Rebalance};
+
 use super::{Debt, Delivery, Logs, PartitionId, Source};
+use crate::limits::MESSAGES_MAX;
 use crate::message::Message;
 use crate::{ConnectionId, Process, Step, Verb};
 
@@ -20,7 +28,7 @@ pub type Offsets = Vec<(PartitionId, i64)>;
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Extent {
     All,
-    /// Up to the latest record, and past it if the timer is known to fire while a handler works.
+    /// What earlier polls have returned, and the latest records too if the timer is known to fire while a handler works.
     BeforeCrash,
 }
 
@@ -42,6 +50,14 @@ pub struct Group {
     /// It was first seen in this run, so it has no committed offsets.
     is_new: bool,
     cursors: BTreeMap<PartitionId, Cursor>,
+    generation: i32,
+    /// It has had members in two processes.
+    has_rivals: bool,
+    listener: Listener,
+    /// Partitions that its assignor never separates.
+    shares: Vec<BTreeSet<PartitionId>>,
+    /// The first subscription to each set of topics.
+    subscriptions: BTreeMap<BTreeSet<String>, Bytes>,
 }
 
 /// A group's progress in a partition, as indexes of records.
@@ -49,8 +65,12 @@ pub struct Group {
 struct Cursor {
     committed: Option<usize>,
     owner: Option<String>,
-    /// Where the owner took over.
-    start: usize,
+    /// The first record that the owner has got.
+    start: Option<usize>,
+    /// It lost an owner after this join.
+    freed_after: Option<usize>,
+    /// The metadata of commits, by their offsets.
+    metadata: BTreeMap<i64, String>,
     /// The furthest that a commit which was dropped would have gone.
     dropped: usize,
     /// Records before this one have been delivered.
@@ -64,8 +84,16 @@ pub struct Member {
     pub connection: ConnectionId,
     group: String,
     client_id: String,
+    instance: Option<String>,
     /// Empty if another member of its process and group reads them.
     pub topics: BTreeSet<String>,
+    /// The number of its latest join, among those of all members.
+    joined: usize,
+    /// None if it is assigned every partition.
+    assigned: Option<BTreeSet<PartitionId>>,
+    rebalance: Rebalance,
+    /// It has got a record since it joined.
+    has_handled: bool,
     /// The offsets that it fetches next.
     positions: BTreeMap<PartitionId, i64>,
     job: Job,
@@ -77,163 +105,16 @@ pub struct Member {
 #[derive(Default)]
 struct Job {
     records: BTreeMap<PartitionId, usize>,
+    /// Where the latest batch of each partition begins.
+    batches: BTreeMap<PartitionId, usize>,
     uncommitted: BTreeSet<PartitionId>,
     unfetched: BTreeSet<PartitionId>,
     /// A timer has tried to commit them.
     is_auto_committed: bool,
     /// Its handler seems to have returned.
     has_returned: bool,
-}
-
-/// Membership.
-impl Logs {
-    /// Returns the member's id. `known` is the id that the client has sent.
-    pub fn join(
-        &mut self,
-        known: &str,
-        group: &str,
-        client_id: &str,
-        (process, connection): (Process, ConnectionId),
-        mut topics: BTreeSet<String>,
-    ) -> String {
-        let is_known = self.members.contains_key(known);
-        self.leave(known);
-        self.joined += 1;
-        let id = if is_known { known.to_owned() } else { format!("member-{}", self.joined) };
-        let is_read_here =
-            |other: &Member| other.process == process && other.group == group && other.topics == topics;
-        if self.members.values().any(is_read_here) {
-            topics.clear();
-        }
-        self.subscribers.extend(topics.iter().map(|topic| (process, topic.clone())));
-        let is_new = self.is_running;
-        self.groups.entry(group.to_owned()).or_insert_with(|| Group { is_new, ..Group::default() });
-        let member = Member {
-            process,
-            connection,
-            group: group.to_owned(),
-            client_id: client_id.to_owned(),
-            topics,
-            positions: BTreeMap::new(),
-            job: Job::default(),
-            lost: None,
-        };
-        self.members.insert(id.clone(), member);
-        id
-    }
-
-    /// Why the members of a process cannot be scheduled as they would run.
-    pub fn membership_doubt(&self, id: &str) -> Option<String> {
-        let member = self.members.get(id)?;
-        let is_rival = |other: &&Member| {
-            let is_same_client = other.process == member.process && other.client_id == member.client_id;
-            is_same_client && !std::ptr::eq(*other, member) && !other.topics.is_disjoint(&member.topics)
-        };
-        let rival = self.members.values().find(is_rival)?;
-        Some(format!(
-            "two consumers in one process, of the groups {} and {}, read one topic under one client id, so their fetches \
-             cannot be told apart; give each a client id of its own",
-            rival.group, member.group
-        ))
-    }
-
-    /// None if the group does not know the member.
-    pub fn is_standby(&self, id: &str) -> Option<bool> {
-        self.members.get(id).map(|member| member.topics.is_empty())
-    }
-
-    pub fn has_idle_member(&self, process: Process) -> bool {
-        let members = || self.members_of(process).map(|(_, member)| member);
-        members().filter(|idle| idle.topics.is_empty()).any(|idle| {
-            let topics =
-                members().filter(|member| member.group == idle.group).flat_map(|member| &member.topics);
-            topics.flat_map(|topic| self.partitions_of(topic)).count() > 1
-        })
-    }
-
-    pub fn leave(&mut self, id: &str) {
-        if self.members.remove(id).is_some() {
-            self.free_partitions(id);
-        }
-    }
-
-    pub fn remove_members(&mut self, is_gone: impl Fn(&Member) -> bool) {
-        let gone = self.members.iter().filter(|(_, member)| is_gone(member)).map(|(id, _)| id.clone());
-        Vec::from_iter(gone).iter().for_each(|id| self.leave(id));
-    }
-
-    fn free_partitions(&mut self, id: &str) -> BTreeSet<PartitionId> {
-        let cursors = self.groups.values_mut().flat_map(|group| &mut group.cursors);
-        let free = |(partition, cursor): (&PartitionId, &mut Cursor)| {
-            cursor.owner.take_if(|owner| owner == id).map(|_| partition.clone())
-        };
-        cursors.filter_map(free).collect()
-    }
-
-    pub fn end_process(&mut self, process: Process) {
-        self.evicted.retain(|(evicted, _)| *evicted != process);
-    }
-
-    /// Tells whether the group still knows the member. One that no other can replace must join again.
-    pub fn heartbeat(&mut self, id: &str) -> bool {
-        if self.members.get(id).is_some_and(|member| self.must_rejoin(member) && member.job.has_returned) {
-            self.evict(id);
-        }
-        self.members.contains_key(id)
-    }
-
-    fn must_rejoin(&self, member: &Member) -> bool {
-        member.lost.is_some() && !self.has_peer(member)
-    }
-
-    fn has_peer(&self, member: &Member) -> bool {
-        let is_peer = |other: &Member| {
-            other.group == member.group && other.process != member.process && other.topics == member.topics
-        };
-        self.members.values().any(is_peer)
-    }
-
-    fn evict(&mut self, id: &str) {
-        self.evicted.extend(self.members.remove(id).map(|member| (member.process, member.group)));
-    }
-
-    pub fn was_evicted(&self, process: Process) -> bool {
-        self.evicted.iter().any(|(evicted, _)| *evicted == process)
-    }
-
-    fn members_of(&self, process: Process) -> impl Iterator<Item = (&String, &Member)> {
-        self.members.iter().filter(move |(_, member)| member.process == process)
-    }
-
-    fn members_of_mut(&mut self, process: Process) -> impl Iterator<Item = &mut Member> {
-        self.members.values_mut().filter(move |member| member.process == process)
-    }
-
-    /// The topics of which a member has fetched every partition.
-    fn fetched_topics(&self, member: &Member) -> usize {
-        let is_fetched =
-            |topic: &&String| self.partitions_of(topic).all(|(id, _)| member.positions.contains_key(&id));
-        member.topics.iter().filter(is_fetched).count()
-    }
-
-    pub fn subscriptions(&self, process: Process) -> usize {
-        self.members_of(process).map(|(_, member)| self.fetched_topics(member)).sum()
-    }
-
-    pub(super) fn restore_groups(&mut self) {
-        self.evicted.clear();
-        self.has_ignored_a_commit = false;
-        self.groups
-            .retain(|name, group| !group.is_new || self.members.values().any(|member| member.group == *name));
-        for group in self.groups.values_mut() {
-            group.cursors.clear();
-            group.is_new = false;
-        }
-        for member in self.members.values_mut() {
-            member.job = Job::default();
-            member.lost = None;
-        }
-    }
+    /// The job is a rebalance, and has no records.
+    is_rebalance: bool,
 }
 
 /// Fetches and deliveries.
@@ -252,7 +133,10 @@ impl Logs {
         let Some(partition) = self.partition_mut(partition_id) else { return };
         partition.reached = partition.reached.max(offset.min(partition.end()));
         let index = partition.index_of(offset);
-        let Some(member) = self.members.get_mut(id) else { return };
+        let Some(member) = self.members.get_mut(id).filter(|member| member.rebalance != Rebalance::Joined)
+        else {
+            return;
+        };
         member.positions.insert(partition_id.clone(), offset);
         member.job.unfetched.remove(partition_id);
         let asks_again = member.job.records.get(partition_id).is_some_and(|record| index <= *record);
@@ -276,12 +160,16 @@ impl Logs {
     fn next_index(&self, id: &str, partition_id: &PartitionId) -> Option<usize> {
         let member = self.members.get(id).filter(|member| member.lost.is_none())?;
         let cursor = self.cursor(&member.group, partition_id);
-        let start = match &cursor.owner {
-            Some(owner) => (owner == id).then_some(cursor.start)?,
-            None => cursor.committed.unwrap_or(0),
+        if cursor.owner.as_ref().is_some_and(|owner| owner != id) {
+            return None;
+        }
+        let position = match member.positions.get(partition_id) {
+            Some(offset) => self.partition(partition_id)?.index_of(*offset),
+            // It fetches the partition after a rebalance.
+            None if member.assigned.is_some() || self.has_rivals(member) => 0,
+            None => return None,
         };
-        let position = self.partition(partition_id)?.index_of(*member.positions.get(partition_id)?);
-        Some(position.max(start))
+        Some(position.max(cursor.start.or(cursor.committed).unwrap_or(0)))
     }
 
     pub fn deliveries(&self, process: Process) -> Vec<Delivery> {
@@ -291,10 +179,14 @@ impl Logs {
             if self.evicted.contains(&(process, member.group.clone())) && self.has_peer(member) {
                 continue;
             }
+            // A member joins again only between two jobs.
+            let is_busy = self.members_of(process).any(|(_, own)| !own.job.batches.is_empty());
+            let is_possible =
+                |delivery: &Delivery| !member.job.is_rebalance && (!is_busy || delivery.step.is_delivery());
             for (partition, _) in member.topics.iter().flat_map(|topic| self.partitions_of(topic)) {
-                deliveries.extend(
-                    self.next_index(id, &partition).and_then(|index| self.delivery(id, &partition, index)),
-                );
+                let next =
+                    self.next_index(id, &partition).and_then(|index| self.delivery(id, &partition, index));
+                deliveries.extend(next.filter(is_possible));
             }
         }
         deliveries
@@ -308,6 +200,9 @@ impl Logs {
         let mut step = Step::receive(Verb::Receive, record, index < cursor.delivered, &source);
         step.subject = partition_id.to_string();
         step.places = vec![partition_id.to_string()];
+        if let Some(assignment) = self.assignment_step(member, partition_id) {
+            step = Step { messages: step.messages, ..assignment };
+        }
         Some(Delivery {
             step,
             name: record.draft.name.clone(),
@@ -319,12 +214,23 @@ impl Logs {
         })
     }
 
+    /// Whether the member has asked for this record since its latest rebalance.
     pub fn is_next(&self, id: &str, partition: &PartitionId, index: usize) -> bool {
-        self.next_index(id, partition) == Some(index)
+        let has_asked = |member: &Member| {
+            member.rebalance == Rebalance::None
+                && !member.lacks(partition)
+                && member.positions.contains_key(partition)
+        };
+        self.members.get(id).is_some_and(has_asked) && self.next_index(id, partition) == Some(index)
     }
 
     /// Hands a record to a member, and returns it with its offset.
-    pub fn take(&mut self, id: &str, partition_id: &PartitionId, index: usize) -> Option<(Rc<Message>, i64)> {
+    pub fn take(&mut self, delivery: &Delivery) -> Option<(Rc<Message>, i64)> {
+        let Source::Log { member: id, partition: partition_id, index } = &delivery.source else {
+            return None;
+        };
+        let index = *index;
+        self.claim(id, partition_id);
         let partition = self.partition_mut(partition_id)?;
         let (record, offset) = (Rc::clone(partition.records.get(index)?), partition.offset_of(index));
         partition.reached = partition.reached.max(offset + 1);
@@ -333,14 +239,17 @@ impl Logs {
         member.job.records.insert(partition_id.clone(), index);
         member.job.uncommitted.insert(partition_id.clone());
         member.job.is_auto_committed = false;
+        member.has_handled = true;
+        if !delivery.is_successor {
+            member.job.batches.insert(partition_id.clone(), index);
+        }
         let group = self.groups.get_mut(&member.group)?;
         group.has_received = true;
         let cursor = group.cursors.entry(partition_id.clone()).or_default();
-        self.has_ignored_a_commit |= index < cursor.dropped && cursor.owner.is_none();
+        self.has_ignored_a_commit |= index < cursor.dropped && cursor.start.is_none();
         cursor.delivered = cursor.delivered.max(index + 1);
-        if cursor.owner.replace(id.to_owned()).is_none() {
-            cursor.start = index;
-        }
+        cursor.start.get_or_insert(index);
+        cursor.freed_after = None;
         Some((record, offset))
     }
 
@@ -366,7 +275,9 @@ impl Logs {
         self.members_of(process).find_map(|(_, member)| {
             if !member.job.uncommitted.is_empty() && !self.has_timer(member) {
                 Some(Debt::Commit)
-            } else if self.must_rejoin(member) {
+            } else if self.must_rejoin(member)
+                || member.job.is_rebalance && self.fetched_topics(member) < member.topics.len()
+            {
                 Some(Debt::Rejoin)
             } else {
                 (!member.job.unfetched.is_empty()).then_some(Debt::Poll)
@@ -396,7 +307,7 @@ impl Logs {
     /// Returns the names of the partitions, and adds them to the step.
     pub fn expire(&mut self, process: Process, step: &mut Step) -> Vec<String> {
         let mut names = Vec::new();
-        for id in Vec::from_iter(self.members_of(process).map(|(id, _)| id.clone())) {
+        for id in self.ids_where(|member| member.process == process) {
             let lost = self.free_partitions(&id);
             names.extend(lost.iter().map(|partition| format!("the partition {partition}")));
             step.places.extend(lost.iter().map(PartitionId::to_string));
@@ -415,6 +326,29 @@ impl Logs {
         let is_new = self.groups.get(group).map_or(self.is_running, |group| group.is_new);
         let index = self.cursor(group, id).committed.or((!is_new).then_some(0))?;
         Some(self.partition(id)?.offset_of(index))
+    }
+
+    /// The topics to which a group has subscribed.
+    pub fn topics_of(&self, group: &str) -> BTreeSet<&str> {
+        let subscriptions = self.groups.get(group).into_iter().flat_map(|group| group.subscriptions.keys());
+        subscriptions.flatten().map(String::as_str).collect()
+    }
+
+    pub fn committed_metadata(&self, group: &str, id: &PartitionId) -> String {
+        let offset = self.committed_offset(group, id);
+        offset.and_then(|offset| self.cursor(group, id).metadata.remove(&offset)).unwrap_or_default()
+    }
+
+    /// Keeps the metadata of a commit that a partition's owner asks for.
+    pub fn note_metadata(&mut self, id: &str, partition: &PartitionId, offset: i64, text: String) {
+        let group = self.members.get(id).and_then(|member| self.groups.get_mut(&member.group));
+        let cursor = group.and_then(|group| group.cursors.get_mut(partition));
+        let is_kept = |cursor: &&mut Cursor| {
+            cursor.owner.as_deref() == Some(id) && cursor.metadata.len() < MESSAGES_MAX
+        };
+        if let Some(cursor) = cursor.filter(is_kept) {
+            cursor.metadata.insert(offset, text);
+        }
     }
 
     fn has_timer(&self, member: &Member) -> bool {
@@ -511,7 +445,12 @@ impl Logs {
             let offset = |(partition_id, cursor): (&PartitionId, &Cursor)| {
                 let is_working = member.job.records.contains_key(partition_id);
                 let is_whole = extent == Extent::All || group.commits_early && is_working;
-                let index = self.next_index(id, partition_id)?.checked_sub(usize::from(!is_whole))?;
+                let next = self.next_index(id, partition_id)?;
+                let index = match member.job.batches.get(partition_id) {
+                    _ if is_whole => next,
+                    Some(first) if is_working => *first,
+                    _ => next.checked_sub(1)?,
+                };
                 let offset = self.partition(partition_id)?.offset_of(index);
                 (index > cursor.committed.unwrap_or(0)).then(|| (partition_id.clone(), offset))
             };

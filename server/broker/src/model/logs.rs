@@ -33,8 +33,15 @@ pub struct Logs {
     topics: BTreeMap<String, Vec<Partition>>,
     pub(super) groups: BTreeMap<String, Group>,
     pub(super) members: BTreeMap<String, Member>,
-    /// How many members have ever joined.
+    /// Orders the joins of all members.
     pub(super) joined: usize,
+    /// Until the first run: the processes that have a copy, which will probably join the same groups.
+    pub copies: BTreeSet<Process>,
+    /// The processes that have looked for the coordinator of a group.
+    pub consumers: BTreeSet<Process>,
+    /// The topics that a client has created since the processes were new.
+    pub created: BTreeSet<String>,
+    pub compacted: BTreeSet<String>,
     /// The processes that have had a member for a topic.
     pub(super) subscribers: BTreeSet<(Process, String)>,
     /// In this run: the processes that were told that a group no longer knows them.
@@ -78,6 +85,10 @@ impl Logs {
         self.topics.entry(name.to_owned()).or_insert_with(new).len()
     }
 
+    pub fn has_topic(&self, name: &str) -> bool {
+        self.topics.contains_key(name)
+    }
+
     pub fn topics(&self) -> impl Iterator<Item = &str> {
         self.topics.keys().map(String::as_str)
     }
@@ -90,7 +101,7 @@ impl Logs {
         self.topics.get_mut(&id.topic)?.get_mut(id.index)
     }
 
-    pub(super) fn partitions_of(&self, topic: &str) -> impl Iterator<Item = (PartitionId, &Partition)> {
+    pub fn partitions_of(&self, topic: &str) -> impl Iterator<Item = (PartitionId, &Partition)> {
         let partitions = self.topics.get(topic).into_iter().flatten().enumerate();
         partitions.map(|(index, partition)| (PartitionId { topic: topic.to_owned(), index }, partition))
     }
@@ -133,6 +144,20 @@ impl Logs {
         })
     }
 
+    /// Compaction can remove a record before a consumer has read it, if a later one has the same key.
+    pub fn compaction_doubt(&self) -> Option<String> {
+        let repeats_a_key = |name: &&String| {
+            let records = self.partitions_of(name).flat_map(|(_, partition)| &partition.records);
+            let mut keys = BTreeSet::new();
+            records.filter_map(|record| record.draft.key.as_ref()).any(|key| !keys.insert(key))
+        };
+        let name = self.compacted.iter().filter(|name| self.is_consumed(name)).find(repeats_a_key)?;
+        Some(format!(
+            "the topic {name} is compacted, so a slow consumer may miss the earlier records of a key, which no run tries; \
+             remove cleanup.policy for the test"
+        ))
+    }
+
     pub fn is_consumed(&self, topic: &str) -> bool {
         self.members.values().any(|member| member.topics.contains(topic))
     }
@@ -146,11 +171,13 @@ impl Logs {
     }
 
     pub fn forget_saved(&mut self) {
+        self.created.clear();
         self.all_partitions().for_each(|partition| partition.saved.clear());
     }
 
     pub fn restore(&mut self) {
         let has_consumers = !self.members.is_empty();
+        self.created.retain(|_| has_consumers);
         for partition in self.all_partitions() {
             partition.records.clone_from(&partition.saved);
             if !has_consumers {
@@ -167,6 +194,7 @@ impl Logs {
 
     pub fn begin_run(&mut self) {
         self.is_running = true;
+        self.copies.clear();
     }
 }
 

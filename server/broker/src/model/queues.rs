@@ -9,6 +9,7 @@ use std::fmt;
 use std::rc::Rc;
 use std::time::Duration;
 
+use bytes::Bytes;
 use clock::DEDUPLICATION_WINDOW;
 pub use clock::Deadline;
 
@@ -57,7 +58,10 @@ pub struct Settings {
     pub unused_max: Option<Duration>,
     /// SQS hides a new message for this long.
     pub delay: Duration,
+    pub deduplicates_by_group: bool,
     pub has_single_consumer: bool,
+    /// The arguments or attributes with which a client has created it. None if it was only named.
+    pub declared: Option<BTreeMap<String, String>>,
     pub is_auto_deleted: bool,
     /// The connection with which it ends.
     pub owner: Option<ConnectionId>,
@@ -105,8 +109,8 @@ struct Entry {
 #[derive(Clone, Default)]
 struct Contents {
     entries: Vec<Entry>,
-    /// Each with the time at which it is forgotten.
-    deduplication_ids: BTreeMap<String, Duration>,
+    /// Each with its group if that is its scope, and with the time at which it is forgotten.
+    deduplication_ids: BTreeMap<(Option<Bytes>, String), Duration>,
     /// No message expires before the one ahead of it.
     last_expiry: Duration,
     /// A message has come before its delay was over, and nothing has changed since. The next such message may be its
@@ -222,8 +226,9 @@ impl Queues {
         (entries.len() - held, held)
     }
 
+    /// SQS also deletes the messages that are in flight.
     pub fn purge(&mut self, id: &QueueId) {
-        self.queue(id).contents.entries.retain(|entry| entry.is_held);
+        self.queue(id).contents.entries.retain(|entry| entry.is_held && id.protocol != Protocol::Sqs);
     }
 
     pub fn delete(&mut self, id: &QueueId) {
@@ -297,12 +302,14 @@ impl Queues {
         let mut delay = queue.settings.delay;
         if let Envelope::Sqs { deduplication_id, delay: own_delay, .. } = &message.draft.envelope {
             delay = own_delay.unwrap_or(delay);
-            if let Some(key) = deduplication_id {
+            if let Some(own) = deduplication_id {
+                let key =
+                    (message.draft.key.clone().filter(|_| queue.settings.deduplicates_by_group), own.clone());
                 let known = &mut queue.contents.deduplication_ids;
-                if known.get(key).is_some_and(|until| now < *until) {
+                if known.get(&key).is_some_and(|until| now < *until) {
                     return;
                 }
-                known.insert(key.clone(), now.saturating_add(DEDUPLICATION_WINDOW));
+                known.insert(key, now.saturating_add(DEDUPLICATION_WINDOW));
             }
         }
         let mut entry = Entry {
@@ -488,6 +495,11 @@ impl Queues {
 
     fn deactivate(&mut self, process: Process) {
         self.queues.values_mut().for_each(|queue| _ = queue.active.take_if(|active| *active == process));
+    }
+
+    /// Whether the visibility timeout of this delivery has ended.
+    pub fn has_expired(&self, receipt: Receipt) -> bool {
+        self.leases.get(&receipt).is_some_and(|lease| lease.is_expired)
     }
 
     pub fn has_lease(&self, process: Process) -> bool {

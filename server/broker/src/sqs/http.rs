@@ -1,8 +1,9 @@
 //! Frames the requests and responses of SQS in HTTP/1.1. Signatures are not checked.
 
 use bytes::{Buf, Bytes, BytesMut};
-use serde_json::Value as Json;
+use serde_json::{Value as Json, json};
 
+use super::checks::Error;
 use crate::connection::Refusal;
 use crate::limits::{HTTP_HEADERS_MAX, REQUEST_BYTES_MAX};
 
@@ -44,7 +45,17 @@ pub fn request(input: &mut BytesMut) -> Result<Option<(String, Json)>, Refusal> 
 }
 
 pub fn response(body: &Json) -> Bytes {
+    framed("200 OK", "", body)
+}
+
+pub fn error(error: &Error) -> Bytes {
+    let header = format!("x-amzn-query-error: {};Sender\r\n", error.code());
+    let body = json!({ "__type": format!("com.amazonaws.sqs#{}", error.kind), "message": error.message });
+    framed("400 Bad Request", &header, &body)
+}
+
+fn framed(status: &str, headers: &str, body: &Json) -> Bytes {
     let body = body.to_string();
-    let head = "HTTP/1.1 200 OK\r\ncontent-type: application/x-amz-json-1.0\r\nx-amzn-requestid: interleave";
-    format!("{head}\r\ncontent-length: {}\r\n\r\n{body}", body.len()).into()
+    let usual = "content-type: application/x-amz-json-1.0\r\nx-amzn-requestid: interleave";
+    format!("HTTP/1.1 {status}\r\n{headers}{usual}\r\ncontent-length: {}\r\n\r\n{body}", body.len()).into()
 }

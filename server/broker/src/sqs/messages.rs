@@ -51,7 +51,7 @@ fn message_id(number: usize) -> String {
     format!("00000000-0000-4000-8000-{number:012}")
 }
 
-/// A FIFO queue that takes a message without a deduplication id deduplicates by content.
+/// A message of a FIFO queue without a deduplication id is deduplicated by its content.
 pub fn draft(entry: &Json, queue: &str, is_fifo: bool) -> Result<Draft, Refusal> {
     let body = text(entry, "MessageBody")?;
     let attributes = &entry["MessageAttributes"];

@@ -52,9 +52,13 @@ fn opened() -> Client {
 }
 
 fn publish(properties: basic::AMQPProperties, body: &[u8]) -> Vec<u8> {
+    publish_to("q", properties, body)
+}
+
+fn publish_to(queue: &str, properties: basic::AMQPProperties, body: &[u8]) -> Vec<u8> {
     let header = AMQPContentHeader { class_id: basic::CLASS_ID, body_size: body.len() as u64, properties };
     let mut all =
-        basic(basic::AMQPMethod::Publish(basic::Publish { routing_key: "q".into(), ..Default::default() }));
+        basic(basic::AMQPMethod::Publish(basic::Publish { routing_key: queue.into(), ..Default::default() }));
     all.extend(bytes(&AMQPFrame::Header(CHANNEL, header)));
     all.extend(body.chunks(1_000).flat_map(|part| bytes(&AMQPFrame::Body(CHANNEL, part.to_vec()))));
     all
@@ -134,4 +138,132 @@ fn a_transaction_is_refused_by_name() {
     let mut client = opened();
     client.send(&method(AMQPClass::Tx(tx::AMQPMethod::Select(tx::Select {}))), usize::MAX);
     assert!(client.refusal().contains("tx.select"), "{}", client.refusal());
+}
+
+fn declare(name: &str, texts: &[(&str, &str)]) -> Vec<u8> {
+    let mut arguments = FieldTable::default();
+    for (name, text) in texts {
+        arguments.insert((*name).into(), AMQPValue::LongString((*text).into()));
+    }
+    let declare = queue::Declare { queue: name.into(), arguments, ..Default::default() };
+    method(AMQPClass::Queue(queue::AMQPMethod::Declare(declare)))
+}
+
+/// A run with the queue `later`, whose dead letters go to `q`. The messages are sent to these queues, with these TTLs.
+fn delayed(queue_ttl: Option<&str>, messages: &[(&str, Option<&str>)]) -> Client {
+    let mut client = opened();
+    let mut arguments = vec![("x-dead-letter-exchange", ""), ("x-dead-letter-routing-key", "q")];
+    arguments.extend(queue_ttl.map(|millis| ("x-message-ttl", millis)));
+    client.send(&declare("later", &arguments), usize::MAX);
+    client.broker.begin_run([]);
+    for (queue, ttl) in messages {
+        let plain = basic::AMQPProperties::default();
+        let properties = ttl.map_or(plain.clone(), |millis| plain.with_expiration(millis.into()));
+        client.send(&publish_to(queue, properties, b"1"), usize::MAX);
+    }
+    client
+}
+
+fn close_code(answer: &[u8]) -> Option<u16> {
+    frames(answer).into_iter().find_map(|frame| match frame {
+        AMQPFrame::Method(_, AMQPClass::Channel(channel::AMQPMethod::Close(close))) => Some(close.reply_code),
+        _ => None,
+    })
+}
+
+#[test]
+fn a_long_delay_arrives_when_it_is_due_and_behind_later_messages() {
+    let mut client = delayed(Some("300000"), &[("later", None), ("q", None)]);
+    assert_eq!(client.broker.next_deadline().expect("it waits").subject, "a message in the queue later");
+    assert!(client.age(299).is_empty());
+    assert_eq!(client.deadline(), Some(1));
+    assert_eq!(client.age(1), ["message 1 expires in later, and arrives in q"]);
+    assert_eq!((client.offered(), client.deadline()), (vec![2], None));
+    client.deliver();
+    assert_eq!(client.offered(), [1]);
+}
+
+#[test]
+fn a_new_run_begins_at_the_same_time() {
+    let mut client = delayed(Some("300000"), &[("later", None)]);
+    client.broker.save();
+    client.age(400);
+    client.broker.begin_run([]);
+    assert_eq!(client.deadline(), Some(300));
+}
+
+#[test]
+fn a_short_delay_comes_in_both_orders_without_the_clock() {
+    let client = delayed(Some("2000"), &[("later", None), ("later", None), ("q", None)]);
+    assert_eq!((client.offered(), client.deadline()), (vec![3, 1], None));
+    assert_eq!(client.broker.deliveries(PROCESS)[1].delay.as_secs(), 2);
+    assert_eq!(delayed(Some("2000"), &[("q", None), ("later", None)]).offered(), [1]);
+}
+
+#[test]
+fn a_message_expires_only_at_the_head_of_its_queue() {
+    let mut client = delayed(None, &[("later", Some("600000")), ("later", Some("1000"))]);
+    assert_eq!((client.offered(), client.deadline()), (vec![], Some(600)));
+    assert_eq!(client.age(600).len(), 2);
+}
+
+#[test]
+fn a_requeued_message_keeps_its_expiry() {
+    let mut client = delayed(None, &[("q", Some("60000"))]);
+    client.deliver();
+    assert!(client.age(61).is_empty());
+    client.broker.expire(PROCESS);
+    assert_eq!((client.offered(), client.doubts()), (vec![], String::new()));
+}
+
+#[test]
+fn a_message_with_a_ttl_waits_for_a_consumer_that_starts_later() {
+    let mut client = opened();
+    let properties = basic::AMQPProperties::default().with_expiration("60000".into());
+    client.send(&publish_to("new", properties, b"1"), usize::MAX);
+    let consume = basic::Consume { queue: "new".into(), ..Default::default() };
+    client.send(&basic(basic::AMQPMethod::Consume(consume)), usize::MAX);
+    assert_eq!(client.offered(), [1]);
+}
+
+#[test]
+fn a_short_ttl_before_a_consumer_is_a_doubt() {
+    assert!(delayed(None, &[("q", Some("1000"))]).doubts().contains("expires after 1s"));
+}
+
+#[test]
+fn times_that_are_negative_far_off_or_no_times_change_nothing() {
+    for ttl in ["-1", "soon", "18446744073709551615"] {
+        let mut client = delayed(None, &[("later", Some(ttl))]);
+        assert!(client.age(18_000).is_empty(), "{ttl}");
+    }
+}
+
+#[test]
+fn a_second_declaration_with_other_arguments_closes_the_channel() {
+    assert_eq!(close_code(&opened().send(&declare("q", &[]), usize::MAX)), Some(406));
+    assert_eq!(
+        close_code(&opened().send(&declare("q", &[("x-dead-letter-exchange", "")]), usize::MAX)),
+        None
+    );
+}
+
+#[test]
+fn a_queue_is_missing_until_it_is_assumed_to_exist() {
+    let ask = queue::Declare { queue: "new".into(), passive: true, ..Default::default() };
+    let ask = method(AMQPClass::Queue(queue::AMQPMethod::Declare(ask)));
+    let mut client = opened();
+    assert_eq!(close_code(&client.send(&ask, usize::MAX)), Some(404));
+    assert!(client.broker.has_missing());
+    client.broker.assume_missing();
+    assert_eq!(close_code(&client.send(&[opening()[1].clone(), ask].concat(), usize::MAX)), None);
+}
+
+#[test]
+fn routing_by_a_header_is_a_doubt() {
+    let mut headers = FieldTable::default();
+    headers.insert("CC".into(), AMQPValue::FieldArray(Vec::new().into()));
+    let mut client = opened();
+    client.send(&publish(basic::AMQPProperties::default().with_headers(headers), b"1"), usize::MAX);
+    assert!(client.doubts().contains("CC"));
 }

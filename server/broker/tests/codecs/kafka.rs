@@ -13,25 +13,26 @@ use proptest::prelude::*;
 use crate::{Client, PROCESS};
 
 /// The start of a list of one item.
-const ONE: &[u8] = &1_i32.to_be_bytes();
-const ZERO: &[u8] = &0_i32.to_be_bytes();
-const NONE: &[u8] = &(-1_i32).to_be_bytes();
+pub const ONE: &[u8] = &1_i32.to_be_bytes();
+pub const ZERO: &[u8] = &0_i32.to_be_bytes();
+pub const NONE: &[u8] = &(-1_i32).to_be_bytes();
 const NO_TEXT: &[u8] = &(-1_i16).to_be_bytes();
 /// Where the batch begins in the answer to [`fetch`].
 const BATCH_START: usize = 53;
+const WATERMARK_START: usize = 29;
 const UNKNOWN_MEMBER_ID: [u8; 2] = [0, 25];
 const COMPRESSIONS: [Compression; 5] =
     [Compression::None, Compression::Gzip, Compression::Snappy, Compression::Lz4, Compression::Zstd];
 
-fn text(text: &str) -> Vec<u8> {
+pub fn text(text: &str) -> Vec<u8> {
     [&(text.len() as i16).to_be_bytes(), text.as_bytes()].concat()
 }
 
-fn sized(bytes: &[u8]) -> Vec<u8> {
+pub fn sized(bytes: &[u8]) -> Vec<u8> {
     [&(bytes.len() as i32).to_be_bytes(), bytes].concat()
 }
 
-fn request(key: i16, version: i16, fields: &[&[u8]]) -> Vec<u8> {
+pub fn request(key: i16, version: i16, fields: &[&[u8]]) -> Vec<u8> {
     sized(&[&key.to_be_bytes()[..], &version.to_be_bytes(), ONE, &text("client"), &fields.concat()].concat())
 }
 
@@ -187,4 +188,43 @@ fn what_is_not_served_is_refused_by_name() {
         client.send(&request, usize::MAX);
         assert!(client.refusal().contains(name), "{}", client.refusal());
     }
+}
+
+#[test]
+fn metadata_creates_a_topic_only_if_the_client_allows_it() {
+    for (allows, is_missing) in [(0, true), (1, false)] {
+        let mut client = Client::new(Protocol::Kafka);
+        client.send(&request(3, 4, &[ONE, &text("q"), &[allows]]), usize::MAX);
+        assert_eq!(client.broker.has_missing(), is_missing);
+    }
+}
+
+#[test]
+fn a_topic_can_be_created_once() {
+    let create = request(19, 2, &[ONE, &text("q"), ONE, &[0, 1], ZERO, ZERO, ONE, &[0]]);
+    let mut client = Client::new(Protocol::Kafka);
+    let is_refused = |answer: Vec<u8>| answer.ends_with(b"already exists.");
+    assert_eq!([(); 2].map(|()| is_refused(client.send(&create, usize::MAX))), [false, true]);
+}
+
+#[test]
+fn the_high_watermark_is_the_end_of_the_log() {
+    let mut client = opened();
+    client.send(&[plain(), plain(), fetch(0)].concat(), usize::MAX);
+    let answer = client.deliver().expect("a record waits");
+    assert_eq!(answer[WATERMARK_START..][..8], 2_i64.to_be_bytes());
+}
+
+#[test]
+fn a_timer_commits_only_what_earlier_polls_have_returned() {
+    let mut client = opened();
+    client.send(&[plain(), plain(), fetch(0)].concat(), usize::MAX);
+    let first = client.broker.deliveries(PROCESS).remove(0);
+    let second = client.broker.successor(&first).expect("the partition has two records");
+    client.broker.deliver(&[first, second]);
+    client.broker.learn_timer(PROCESS);
+    assert!(!client.broker.can_commit_before_crash(PROCESS));
+    client.send(&[plain(), fetch(2)].concat(), usize::MAX);
+    client.deliver();
+    assert_eq!(client.broker.commit_before_crash(PROCESS).expect("it commits").messages, [1, 2]);
 }

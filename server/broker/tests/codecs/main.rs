@@ -3,6 +3,7 @@
 //! `PROPTEST_CASES=1000000 cargo test -p broker damaged` is a long fuzzing run.
 
 mod amqp;
+mod groups;
 mod kafka;
 mod sqs;
 
@@ -52,6 +53,23 @@ impl Client {
         Some(self.broker.take_output(self.id).into())
     }
 
+    /// The numbers of the messages that could come next.
+    fn offered(&self) -> Vec<usize> {
+        self.broker.deliveries(PROCESS).into_iter().flat_map(|delivery| delivery.step.messages).collect()
+    }
+
+    fn age(&mut self, seconds: u64) -> Vec<String> {
+        self.broker.age(Duration::from_secs(seconds)).into_iter().map(|step| step.title).collect()
+    }
+
+    fn deadline(&self) -> Option<u64> {
+        self.broker.next_deadline().map(|deadline| deadline.after.as_secs())
+    }
+
+    fn doubts(&self) -> String {
+        self.broker.doubts().collect()
+    }
+
     fn refusal(&self) -> &str {
         self.broker.refusal().map_or("", |(_, cause)| cause)
     }
@@ -92,6 +110,7 @@ proptest! {
             client.deliver();
         }
         client.broker.expire(PROCESS);
+        client.broker.age(Duration::MAX);
         client.broker.tick(client.id, Instant::now() + Duration::from_secs(60));
         prop_assert!(client.refusal().is_empty() || client.broker.is_closed(client.id));
         client.broker.end_process(PROCESS);

@@ -74,14 +74,97 @@ fn a_fifo_queue_drops_a_duplicate_and_offers_the_first_of_each_group() {
         );
     }
     client.send(&receives("q.fifo"), 100);
-    let offered = |client: &Client| {
-        Vec::from_iter(
-            client.broker.deliveries(PROCESS).into_iter().flat_map(|delivery| delivery.step.messages),
-        )
-    };
-    assert_eq!(offered(&client), [1, 3]);
+    assert_eq!(client.offered(), [1, 3]);
     client.deliver();
-    assert_eq!(offered(&client), [3]);
+    assert_eq!(client.offered(), [3]);
+}
+
+fn call(client: &mut Client, operation: &str, queue: &str, body: Json) -> Json {
+    body_of(&client.send(&request(operation, queue, body), usize::MAX))
+}
+
+fn fifo(attributes: Json) -> Client {
+    let mut client = Client::new(Protocol::Sqs);
+    call(&mut client, "CreateQueue", "", json!({ "QueueName": "q.fifo", "Attributes": attributes }));
+    client
+}
+
+fn send_to_group(client: &mut Client, group: &str) {
+    let message = json!({ "MessageBody": "1", "MessageGroupId": group, "MessageDeduplicationId": "same" });
+    call(client, "SendMessage", "q.fifo", message);
+}
+
+#[test]
+fn a_deduplication_id_is_forgotten_after_five_minutes() {
+    let mut client = fifo(json!({}));
+    for (group, seconds) in [("a", 299), ("b", 1), ("c", 0)] {
+        send_to_group(&mut client, group);
+        client.age(seconds);
+    }
+    client.send(&receives("q.fifo"), 100);
+    assert_eq!(client.offered(), [1, 3]);
+}
+
+#[test]
+fn deduplication_may_be_limited_to_a_group() {
+    let mut client = fifo(json!({ "DeduplicationScope": "messageGroup" }));
+    ["a", "b"].into_iter().for_each(|group| send_to_group(&mut client, group));
+    client.send(&receives("q.fifo"), 100);
+    assert_eq!(client.offered(), [1, 2]);
+}
+
+#[test]
+fn a_long_delay_and_a_visibility_timeout_end_by_the_clock() {
+    let mut client = Client::new(Protocol::Sqs);
+    call(&mut client, "SendMessage", "q", json!({ "MessageBody": "1", "DelaySeconds": 60 }));
+    client.send(&receives("q"), 100);
+    assert_eq!((client.offered(), client.deadline()), (vec![], Some(60)));
+    assert_eq!(client.age(60), ["message 1 becomes visible in q"]);
+    client.deliver();
+    call(
+        &mut client,
+        "ChangeMessageVisibility",
+        "q",
+        json!({ "ReceiptHandle": "1", "VisibilityTimeout": 900 }),
+    );
+    assert_eq!(client.deadline(), None);
+    client.broker.end_job(PROCESS);
+    assert_eq!((client.offered(), client.deadline()), (vec![], Some(900)));
+    client.age(900);
+    assert_eq!(client.offered(), [1]);
+}
+
+#[test]
+fn an_expired_message_cannot_be_extended() {
+    let mut client = Client::new(Protocol::Sqs);
+    client.send(&conversation()[..2].concat(), 100);
+    client.deliver();
+    client.broker.expire(PROCESS);
+    let change = json!({ "ReceiptHandle": "1", "VisibilityTimeout": 60 });
+    let answer = call(&mut client, "ChangeMessageVisibility", "q", change);
+    assert_eq!(answer["__type"], "com.amazonaws.sqs#MessageNotInflight");
+}
+
+#[test]
+fn what_sqs_refuses_is_an_error_or_a_failed_entry() {
+    let mut client = fifo(json!({ "VisibilityTimeout": "90" }));
+    let entry = json!({ "Id": "a", "MessageBody": "1", "MessageGroupId": "g" });
+    for (operation, queue, body, error) in [
+        ("SendMessage", "q.fifo", entry.clone(), "InvalidParameterValue"),
+        ("SendMessageBatch", "q", json!({ "Entries": [] }), "EmptyBatchRequest"),
+        ("SendMessageBatch", "q", json!({ "Entries": [entry, entry] }), "BatchEntryIdsNotDistinct"),
+        ("DeleteMessage", "q", json!({ "ReceiptHandle": "nonsense" }), "ReceiptHandleIsInvalid"),
+        ("GetQueueUrl", "", json!({ "QueueName": "missing" }), "QueueDoesNotExist"),
+    ] {
+        assert_eq!(call(&mut client, operation, queue, body)["__type"], format!("com.amazonaws.sqs#{error}"));
+    }
+    let late = json!({ "Id": "b", "MessageBody": "1", "DelaySeconds": 901 });
+    let answer = call(&mut client, "SendMessageBatch", "q", json!({ "Entries": [late, entry] }));
+    assert_eq!((&answer["Failed"][0]["Id"], &answer["Successful"][0]["Id"]), (&json!("b"), &json!("a")));
+    assert_eq!(
+        call(&mut client, "GetQueueAttributes", "q.fifo", json!({}))["Attributes"]["VisibilityTimeout"],
+        "90"
+    );
 }
 
 #[test]

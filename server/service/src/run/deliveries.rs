@@ -98,13 +98,14 @@ impl Run<'_> {
         Some(choice)
     }
 
-    /// If a copy of the consumer could get the message, that shows the same races as an overlap in one process.
+    /// If a copy of the consumer could get the message, that shows most races of an overlap in one process. A copy that has
+    /// not worked does not count, so that every run with fewer copies is also a run with more.
     fn is_only_taker(&self, actor: ActorId, delivery: &Delivery) -> bool {
         let is_same = |other: &Delivery| {
             other.step.messages == delivery.step.messages && other.step.places == delivery.step.places
         };
-        let mut copies =
-            self.workers().filter(|other| *other != actor && self.class_of(*other) == self.class_of(actor));
+        let is_copy = |other: &ActorId| *other != actor && self.class_of(*other) == self.class_of(actor);
+        let mut copies = self.workers().filter(is_copy).filter(|copy| self.actors[*copy].worker.jobs > 0);
         !delivery.is_deferred && !copies.any(|copy| self.deliveries(copy).iter().any(is_same))
     }
 
@@ -136,6 +137,9 @@ impl Run<'_> {
         let batch = self.batch_of(actor, action);
         let Some(first) = batch.first() else { return Ok(()) };
         let (process, is_overlap) = (self.process_of(actor), self.is_under_way(actor));
+        if !is_overlap && self.rebalance(actor, &batch).await? {
+            return Ok(());
+        }
         self.await_receiver(actor, &batch, is_overlap).await?;
         let is_learning = is_overlap && !self.variation.floods_consumers;
         let (before, since) = (self.progress_of(actor), Instant::now());
@@ -168,6 +172,50 @@ impl Run<'_> {
             return Err(Halt::Learned);
         }
         Ok(())
+    }
+
+    /// Lets a consumer of Kafka join its group again if the broker asks for that. Tells whether that was the whole move.
+    async fn rebalance(&mut self, actor: ActorId, batch: &[Delivery]) -> Result<bool, Halt> {
+        let Some(cause) =
+            batch.iter().find(|delivery| self.world.change_broker(|broker| broker.begin_rebalance(delivery)))
+        else {
+            return Ok(false);
+        };
+        let (process, before, since) = (self.process_of(actor), self.progress_of(actor), Instant::now());
+        let is_a_job = cause.step.verb == Verb::Assign;
+        if is_a_job {
+            self.begin_job(actor, None, shape_of(&cause.step));
+            self.actors[actor].open_deliveries = 1;
+            self.add_step(actor, cause.step.clone().into());
+        }
+        self.release(actor);
+        let is_back = |world: &World| world.ask_broker(|broker| broker.debt(process)) != Some(Debt::Rejoin);
+        let limit = self.world.file.timeout + POLL_ALLOWANCE;
+        loop {
+            self.world.change_broker(|broker| broker.dismiss_fetches(process));
+            self.world.router.dismiss_all(process);
+            if self.await_progress_or(actor, before, DISMISS_PAUSE, is_back).await? {
+                break;
+            } else if since.elapsed() > limit {
+                self.stall(actor, &silence(Some(Debt::Rejoin), limit));
+                return Ok(true);
+            }
+        }
+        if is_a_job {
+            return self.await_actor(actor).await.map(|()| true);
+        }
+        // Some clients call their listener while they already fetch.
+        self.world.await_idle(process).await?;
+        if self.notice_exit() {
+            return Ok(true);
+        }
+        let has_acted = self.progress_of(actor) != before;
+        self.world.change_broker(|broker| broker.learn_listener(process, has_acted));
+        if has_acted {
+            self.timing.forget();
+            return Err(Halt::Learned);
+        }
+        Ok(false)
     }
 
     /// Waits until the consumer polls where the messages are. One that is at work may not poll at all.

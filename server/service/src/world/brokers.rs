@@ -8,13 +8,15 @@ use script::text::clip;
 use script::{Failure, ScriptError};
 use tokio::time::Instant;
 
-use super::World;
+use super::{Cast, World};
 use crate::file::template::{fill, fill_json};
 use crate::file::{Body, Destination, Message, Parts, error_at};
 use crate::transport::brokers::{Brokers, PLACEHOLDERS, shape_of};
 
 /// Once some consumer has subscribed, the others get this long.
 const SUBSCRIBE_TIMEOUT: Duration = Duration::from_secs(5);
+/// A client that was told that a queue or a topic is missing gets this long to create it.
+const CREATE_TIMEOUT: Duration = Duration::from_secs(2);
 const LOOK_PAUSE: Duration = Duration::from_millis(100);
 const CASES_OF_A_RULE: usize = 3;
 /// Destinations without a consumer that a report names.
@@ -33,6 +35,10 @@ pub(super) fn start(file: &Parts) -> Rc<Brokers> {
         Brokers::new(named.map(|(protocol, _)| protocol).chain(of_messages).chain(of_topics).collect());
     for topic in &file.topics {
         brokers.change(|broker| broker.create_topic(&topic.name, topic.partitions));
+    }
+    let cast = Cast::of(file);
+    for process in cast.processes().filter(|process| cast.has_twin(*process)) {
+        brokers.change(|broker| broker.expect_copy(process));
     }
     Rc::new(brokers)
 }
@@ -103,10 +109,13 @@ impl World {
         self.cast.processes().all(is_done)
     }
 
+    /// Whether a consumer has been turned away, or has partitions that it must not keep for the next run.
     pub(super) fn has_lost_a_consumer(&self) -> bool {
-        self.cast
-            .processes()
-            .any(|process| self.ask_broker(|broker| broker.debt(process)) == Some(Debt::Rejoin))
+        self.ask_broker(Broker::needs_new_consumers)
+            || self
+                .cast
+                .processes()
+                .any(|process| self.ask_broker(|broker| broker.debt(process)) == Some(Debt::Rejoin))
     }
 
     /// Why the test cannot go on: a client has asked for something that the stand-in lacks, or a message has no consumer.
@@ -115,6 +124,16 @@ impl World {
             self.ask_broker(|broker| broker.refusal().map(|(process, cause)| (process, cause.to_owned())));
         let refusal = refusal.map(|(process, cause)| error_at(self.line_of(process), cause));
         refusal.or_else(|| self.unconsumed.clone())
+    }
+
+    /// Whether a client was told that a queue, an exchange or a topic is missing, and does not create it.
+    pub(super) async fn has_missing_declarations(&mut self) -> Result<bool, Failure> {
+        let deadline = Instant::now() + CREATE_TIMEOUT;
+        while self.ask_broker(Broker::has_missing) && Instant::now() < deadline && self.first_exit().is_none()
+        {
+            self.run_free(LOOK_PAUSE).await?;
+        }
+        Ok(self.ask_broker(Broker::has_missing))
     }
 
     /// Waits until each message of the file has a consumer.
@@ -126,6 +145,9 @@ impl World {
             world.ask_broker(|broker| broker.is_consumed(&world.address_of(message)))
         };
         while let Some(message) = file.messages.iter().find(|message| !is_consumed(self, message)) {
+            if self.has_missing_declarations().await? {
+                return Err(error_at(message.line, unconsumed(message, true)).into());
+            }
             self.check_exits("while it was idle")?;
             if self.cast.processes().any(|process| self.consumes(process)) {
                 deadline = deadline.min(Instant::now() + SUBSCRIBE_TIMEOUT);

@@ -28,6 +28,9 @@ const SLOW_SETUP: Duration = Duration::from_secs(5);
 /// How long a request of the setup may wait for a job before parked polls are answered.
 const DISMISS_PAUSE: Duration = Duration::from_millis(200);
 
+/// How often the setup is repeated because a client asked for a queue or a topic, and did not create it.
+const SETUPS_FOR_MISSING_MAX: u32 = 2;
+
 /// What a client carries from one request to the next.
 #[derive(Clone, Default)]
 pub struct Client {
@@ -37,7 +40,37 @@ pub struct Client {
 
 impl World {
     pub async fn set_up(&mut self) -> Result<(), Failure> {
-        self.bring_to_saved_state().await?;
+        let mut result = async {
+            self.bring_to_saved_state().await?;
+            self.study_processes().await
+        }
+        .await;
+        // A client may have relied on a queue or a topic that is created elsewhere, and was told that it is missing.
+        for attempt in 1..=SETUPS_FOR_MISSING_MAX {
+            let is_missing = match result {
+                Ok(()) => self.has_missing_declarations().await?,
+                Err(_) => self.ask_broker(Broker::has_missing),
+            };
+            if !is_missing {
+                break;
+            }
+            self.change_broker(Broker::assume_missing);
+            if attempt == SETUPS_FOR_MISSING_MAX {
+                self.change_broker(Broker::assume_everything);
+            }
+            self.unconsumed = None;
+            self.slots.iter().for_each(|slot| slot.log.clear());
+            result = async {
+                self.set_up_again().await?;
+                self.study_processes().await
+            }
+            .await;
+        }
+        self.change_broker(Broker::assume_everything);
+        result
+    }
+
+    async fn study_processes(&mut self) -> Result<(), Failure> {
         let bypass = self.database.external().row_security_doubt().await?;
         self.doubts.extend(bypass.map(|cause| error_at(self.line_of(0), cause)));
         if !self.file.workers.is_empty() || self.has_brokers() {

@@ -6,6 +6,8 @@ import shlex
 from consumers import (
     CLIENTS,
     KAFKA,
+    WALLET,
+    ConsumerCase,
     Shared,
     balance_is,
     credit,
@@ -116,6 +118,39 @@ class Librdkafka(Kafka.Consumer):
 
     def test_tls_is_named(self) -> None:
         self.assert_named(self.credits(copies=2, SETTINGS=json.dumps({"security.protocol": "ssl"})), "TLS")
+
+
+class Groups(ConsumerCase):
+    command = python("full/brokers/with_rebalances.py")
+    broker = KAFKA
+
+    def two_topics(self, assignor: str) -> Table:
+        file = self.credits(messages=2, copies=2, KEEPS="nothing", HANDLER="read and write", ASSIGNOR=assignor)
+        topics = ("credits", "refunds")
+        for message, topic in zip(file["message"], topics, strict=True):
+            message |= {"topic": topic, "partition": 0}
+        return file | {"topic": [{"name": topic, "partitions": 3} for topic in topics]}
+
+    def test_range_keeps_two_topics_together(self) -> None:
+        self.assert_holds(self.two_topics("range"))
+
+    def test_round_robin_separates_two_topics(self) -> None:
+        self.assert_lost_update(self.two_topics("roundrobin"))
+
+    def test_state_that_is_loaded_at_each_assignment_holds(self) -> None:
+        for assignor in ("range", "cooperative-sticky"):
+            with self.subTest(assignor):
+                self.assert_holds(self.credits("crash", messages=2, copies=2, KEEPS="balance", ASSIGNOR=assignor))
+
+    def test_state_that_is_loaded_once_is_stale_after_a_takeover(self) -> None:
+        self.assert_broken(self.credits("crash", messages=2, copies=2, KEEPS="balance", LOADS="once"))
+
+    def test_only_the_owner_takes_a_fencing_token(self) -> None:
+        sql = f"{WALLET} create table owner (epoch int); insert into owner values (0)"
+        self.assert_holds(self.credits(messages=2, copies=2, KEEPS="epoch") | {"setup": {"sql": sql}})
+
+    def test_asking_for_a_topic_does_not_create_it(self) -> None:
+        self.assert_lost_update(self.credits(messages=2, copies=2, KEEPS="topic", HANDLER="read and write"))
 
 
 class Aiokafka(Kafka.Consumer):

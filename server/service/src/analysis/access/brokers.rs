@@ -14,9 +14,9 @@ pub fn find(run: &Run, pairs: &mut Pairs) {
             pairs.add(*index, *other);
         }
     }
-    // A crash gives messages back.
-    let deliveries =
-        Vec::from_iter(all.iter().filter(|(_, step)| step.is_delivery()).map(|(index, _)| *index));
+    // A crash gives messages and partitions back.
+    let takes = |step: &Step| step.is_delivery() || step.verb == Verb::Assign;
+    let deliveries = Vec::from_iter(all.iter().filter(|(_, step)| takes(step)).map(|(index, _)| *index));
     pairs.add_each(&run.steps_where(|step| is_crash(&run.steps[step])), &deliveries);
 }
 

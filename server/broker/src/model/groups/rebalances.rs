@@ -1,0 +1,197 @@
+//! Rebalances: which partitions a member is assigned on the wire, and when it must join again.
+//!
+//! A rebalance waits for a heartbeat, which takes seconds. So a run makes one only if the consumer can notice it.
+//!
+//! 1. The members of a group with several processes begin without partitions. The first delivery is preceded by a real
+//!    rebalance, which shows whether the rebalance listener (`on_assign`, `on_revoke`) sends an operation.
+//! 2. If it does not, every member fetches every partition, and the model decides who gets the records.
+//! 3. If it does, a member is assigned only what it owns. Each assignment is then a move with a real rebalance.
+
+use std::collections::BTreeSet;
+
+use super::{Extent, Group, Member};
+use crate::model::{Delivery, Logs, PartitionId, Source};
+use crate::{Process, Step, Verb};
+
+/// What a group's rebalance listener is known to do.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub enum Listener {
+    #[default]
+    Unknown,
+    /// It sent nothing at a first assignment. It may when a member that has handled records takes a partition over.
+    SilentAtFirst,
+    Silent,
+    Active,
+}
+
+/// How far a member is in a rebalance that we have begun.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub enum Rebalance {
+    #[default]
+    None,
+    /// Its next heartbeat tells it.
+    Announced,
+    /// It has joined again, and has yet to ask for its assignment.
+    Joined,
+}
+
+impl Group {
+    /// The partitions that its assignor keeps together with this one.
+    fn share_of(&self, partition: &PartitionId) -> BTreeSet<PartitionId> {
+        let share = self.shares.iter().find(|share| share.contains(partition));
+        share.cloned().unwrap_or_else(|| [partition.clone()].into())
+    }
+}
+
+impl Member {
+    pub(super) fn lacks(&self, partition: &PartitionId) -> bool {
+        self.assigned.as_ref().is_some_and(|assigned| !assigned.contains(partition))
+    }
+}
+
+impl Logs {
+    pub(super) fn listener_of(&self, member: &Member) -> Listener {
+        self.groups.get(&member.group).map_or(Listener::Unknown, |group| group.listener)
+    }
+
+    /// Whether another process is in the member's group, has been, or is about to join it.
+    pub(super) fn has_rivals(&self, member: &Member) -> bool {
+        self.copies.contains(&member.process)
+            || self.groups.get(&member.group).is_some_and(|group| group.has_rivals)
+    }
+
+    /// What a member may be assigned now. None stands for every partition.
+    pub(super) fn assignment_for(&self, id: &str, member: &Member) -> Option<BTreeSet<PartitionId>> {
+        let group = self.groups.get(&member.group)?;
+        let owned = group.cursors.iter().filter(|(_, cursor)| cursor.owner.as_deref() == Some(id));
+        match group.listener {
+            _ if member.topics.is_empty() => Some(BTreeSet::new()),
+            Listener::Active => Some(owned.map(|(partition, _)| partition.clone()).collect()),
+            Listener::Unknown if self.has_rivals(member) && !member.job.is_rebalance => Some(BTreeSet::new()),
+            _ => None,
+        }
+    }
+
+    /// Takes what the client's assignor has given to each of the members that it was shown. Partitions of topics with
+    /// equally many stay together if the assignor has left them so.
+    pub fn learn_shares(&mut self, id: &str, assignments: &[BTreeSet<PartitionId>]) {
+        let size = |partition: &PartitionId| self.partitions_of(&partition.topic).count();
+        let mut shares = Vec::new();
+        for assignment in assignments {
+            for partition in assignment {
+                let mates = assignment.iter().filter(|other| other.index == partition.index);
+                let share =
+                    BTreeSet::from_iter(mates.filter(|other| size(other) == size(partition)).cloned());
+                if share.len() > 1 && !shares.contains(&share) {
+                    shares.push(share);
+                }
+            }
+        }
+        let Some(member) = self.members.get(id).filter(|member| self.has_rivals(member)) else { return };
+        let Some(group) = self.groups.get_mut(&member.group) else { return };
+        group.shares.retain(|share| share.iter().all(|partition| !member.topics.contains(&partition.topic)));
+        group.shares.extend(shares);
+    }
+
+    /// Ends a member's rebalance, and returns those of the partitions that it gets. None if it is unknown.
+    pub fn sync(&mut self, id: &str, mut partitions: BTreeSet<PartitionId>) -> Option<BTreeSet<PartitionId>> {
+        let assigned = self.assignment_for(id, self.members.get(id)?);
+        let member = self.members.get_mut(id)?;
+        member.assigned = assigned;
+        if member.rebalance == Rebalance::Joined {
+            member.rebalance = Rebalance::None;
+        }
+        partitions.retain(|partition| !member.lacks(partition));
+        Some(partitions)
+    }
+
+    /// Makes a member the owner of a partition, and of those that stay together with it.
+    pub(super) fn claim(&mut self, id: &str, partition: &PartitionId) {
+        let Some(member) = self.members.get(id) else { return };
+        let Some(group) = self.groups.get_mut(&member.group) else { return };
+        for mate in group.share_of(partition).into_iter().filter(|mate| member.topics.contains(&mate.topic)) {
+            group.cursors.entry(mate).or_default().owner.get_or_insert_with(|| id.to_owned());
+        }
+    }
+
+    /// The step in which a member is assigned a partition, if it needs one before it can get a record from there.
+    pub(super) fn assignment_step(&self, member: &Member, partition: &PartitionId) -> Option<Step> {
+        let group = self.groups.get(&member.group)?;
+        if group.listener != Listener::Active || !member.lacks(partition) {
+            return None;
+        }
+        let places = Vec::from_iter(group.share_of(partition).iter().map(PartitionId::to_string));
+        let title = format!("is assigned {} in a rebalance", places.join(", "));
+        Some(Step { subject: partition.to_string(), places, ..Step::new(Verb::Assign, title) })
+    }
+
+    /// Tells whether the delivery needs a rebalance, and begins that.
+    pub fn begin_rebalance(&mut self, delivery: &Delivery) -> bool {
+        let Source::Log { member: id, partition, .. } = &delivery.source else { return false };
+        let Some(member) = self.members.get(id) else { return false };
+        let is_takeover = self.cursor(&member.group, partition).freed_after >= Some(member.joined);
+        let is_needed = match self.listener_of(member) {
+            Listener::Unknown => self.has_rivals(member) || member.lacks(partition),
+            Listener::SilentAtFirst => is_takeover && member.has_handled,
+            Listener::Silent => false,
+            Listener::Active => member.lacks(partition),
+        };
+        if !is_needed {
+            return false;
+        }
+        // A client that commits on a timer also commits before it gives its partitions up.
+        for (_, offsets) in
+            self.timer_offsets(delivery.process, Extent::All).iter().filter(|own| own.0 == *id)
+        {
+            self.commit(id, offsets);
+        }
+        if delivery.step.verb == Verb::Assign {
+            self.claim(id, partition);
+        }
+        self.members.entry(id.clone()).and_modify(|member| {
+            member.rebalance = Rebalance::Announced;
+            member.job.is_rebalance = true;
+        });
+        true
+    }
+
+    /// Learns whether the process has sent an operation in its rebalance. That is news unless it was known.
+    pub fn learn_listener(&mut self, process: Process, has_acted: bool) {
+        let rebalanced = self.members_of_mut(process).find(|member| member.job.is_rebalance);
+        let Some(name) = rebalanced.map(|member| member.group.clone()) else { return };
+        let Some(group) = self.groups.get_mut(&name).filter(|group| group.listener != Listener::Active)
+        else {
+            return;
+        };
+        self.has_news |= has_acted;
+        group.listener = match group.listener {
+            Listener::Unknown if !group.has_rivals => Listener::Unknown,
+            _ if has_acted => Listener::Active,
+            Listener::Unknown => Listener::SilentAtFirst,
+            _ => Listener::Silent,
+        };
+        let is_silent = matches!(group.listener, Listener::SilentAtFirst | Listener::Silent);
+        for member in self.members.values_mut().filter(|member| member.group == name) {
+            member.job.is_rebalance = false;
+            if is_silent && member.assigned.is_some() && !member.topics.is_empty() {
+                member.rebalance = Rebalance::Announced;
+            }
+        }
+    }
+
+    /// Whether a member has no partitions, and waits for some. Its heartbeat is parked, so that it hears of them at once.
+    pub fn is_waiting(&self, id: &str) -> bool {
+        self.members.get(id).is_some_and(|member| {
+            let has_none = member.assigned.as_ref().is_some_and(BTreeSet::is_empty);
+            has_none && !member.topics.is_empty() && member.rebalance == Rebalance::None
+        })
+    }
+
+    /// Whether a member with an active listener has partitions from an earlier run.
+    pub fn has_old_assignment(&self) -> bool {
+        self.members.values().any(|member| {
+            self.listener_of(member) == Listener::Active
+                && (member.job.is_rebalance || member.assigned.as_ref().is_none_or(|own| !own.is_empty()))
+        })
+    }
+}

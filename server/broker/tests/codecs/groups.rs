@@ -1,0 +1,132 @@
+//! A consumer group of Kafka with two processes, and two topics of two partitions each.
+
+use broker::{Address, Broker, ConnectionId, Debt, Draft, Process, Protocol, Verb};
+
+use crate::kafka::{NONE, ONE, ZERO, request, sized, text};
+
+const TWO: &[u8] = &2_i32.to_be_bytes();
+const TOPICS: [&str; 2] = ["a", "b"];
+const REBALANCE_IN_PROGRESS: [u8; 2] = [0, 27];
+/// The header and the error code before the assignment in the answer to SyncGroup.
+const ASSIGNMENT_START: usize = 14;
+
+struct Group {
+    broker: Broker,
+    connections: [ConnectionId; 2],
+}
+
+/// Each pair is a topic and one of its partitions.
+fn assignment(partitions: &[(&str, i32)]) -> Vec<u8> {
+    let topics =
+        partitions.iter().flat_map(|(topic, index)| [&text(topic), ONE, &index.to_be_bytes()].concat());
+    [&[0, 0], &(partitions.len() as i32).to_be_bytes()[..], &Vec::from_iter(topics), ZERO].concat()
+}
+
+impl Group {
+    /// A run begins with a record in the first partition of each topic.
+    fn new(assignor: &[&[(&str, i32)]]) -> Self {
+        let mut broker = Broker::default();
+        TOPICS.into_iter().for_each(|topic| broker.create_topic(topic, 2));
+        let connections = [0, 1].map(|process| {
+            broker.expect_copy(process);
+            broker.connect(Protocol::Kafka, process, ([127, 0, 0, 1], 1).into())
+        });
+        let mut group = Self { broker, connections };
+        for process in [0, 1] {
+            assert_eq!(group.join(process, assignor), assignment(&[]));
+        }
+        let record =
+            |topic: &str| Draft::new(Address::Topic { name: topic.into(), partition: Some(0) }, "1".into());
+        group.broker.begin_run(TOPICS.map(record));
+        group
+    }
+
+    fn send(&mut self, process: Process, request: &[u8]) -> Vec<u8> {
+        self.broker.receive(self.connections[process], request);
+        self.broker.take_output(self.connections[process]).into()
+    }
+
+    /// `assignor` has the partitions of each member. Returns the assignment that the process gets.
+    fn join(&mut self, process: Process, assignor: &[&[(&str, i32)]]) -> Vec<u8> {
+        let subscription = sized(&[&[0, 0], TWO, &text("a"), &text("b"), NONE].concat());
+        let protocol = [&text("consumer"), ONE, &text("range"), &subscription].concat();
+        self.send(process, &request(11, 0, &[&text("g"), &6_000_i32.to_be_bytes(), &text(""), &protocol]));
+        let given = assignor.iter().flat_map(|own| [text("any"), sized(&assignment(own))].concat());
+        let given = [&(assignor.len() as i32).to_be_bytes()[..], &Vec::from_iter(given)].concat();
+        self.send(process, &request(14, 0, &[&text("g"), ONE, &member(process), &given]))
+            .split_off(ASSIGNMENT_START)
+    }
+
+    fn heartbeat(&mut self, process: Process) -> Vec<u8> {
+        self.send(process, &request(12, 0, &[&text("g"), ONE, &member(process)]))
+    }
+
+    fn fetch(&mut self, process: Process) {
+        let partition = |index: &[u8]| [index, &0_i64.to_be_bytes(), ONE].concat();
+        let topics =
+            TOPICS.map(|topic| [&text(topic), TWO, &partition(ZERO), &partition(ONE)].concat()).concat();
+        self.send(process, &request(1, 4, &[NONE, ONE, ONE, ONE, &[0], TWO, &topics]));
+    }
+
+    /// Makes the rebalance before the first process's first delivery, and returns its assignment.
+    fn rebalance(&mut self, assignor: &[&[(&str, i32)]]) -> Vec<u8> {
+        let delivery = self.broker.deliveries(0).remove(0);
+        assert!(self.broker.begin_rebalance(&delivery));
+        assert_eq!(self.broker.debt(0), Some(Debt::Rejoin));
+        assert!(self.heartbeat(0).ends_with(&REBALANCE_IN_PROGRESS));
+        let assignment = self.join(0, assignor);
+        self.fetch(0);
+        assert_eq!(self.broker.debt(0), None);
+        assignment
+    }
+
+    fn offered(&self, process: Process) -> Vec<String> {
+        self.broker.deliveries(process).into_iter().map(|delivery| delivery.step.subject).collect()
+    }
+}
+
+fn member(process: Process) -> Vec<u8> {
+    text(&format!("member-{}", process + 1))
+}
+
+const RANGE: &[&[(&str, i32)]] = &[&[("a", 0), ("b", 0)], &[("a", 1), ("b", 1)]];
+const ROUND_ROBIN: &[&[(&str, i32)]] = &[&[("a", 0)], &[("a", 1)], &[("b", 0)], &[("b", 1)]];
+
+#[test]
+fn the_assignor_decides_which_partitions_stay_together() {
+    for (assignor, left) in [(RANGE, &[][..]), (ROUND_ROBIN, &["b/0"])] {
+        let mut group = Group::new(assignor);
+        group.rebalance(assignor);
+        group.broker.learn_listener(0, false);
+        let delivery = group.broker.deliveries(0).remove(0);
+        assert_eq!(group.broker.deliver(&[delivery]).len(), 1);
+        assert_eq!(group.offered(1), left);
+    }
+}
+
+#[test]
+fn the_heartbeat_of_a_member_without_partitions_is_parked_until_it_gets_some() {
+    let mut group = Group::new(RANGE);
+    assert!(group.heartbeat(1).is_empty());
+    group.rebalance(RANGE);
+    group.broker.learn_listener(0, false);
+    group.broker.dismiss_polls(1);
+    assert!(group.send(1, &[]).ends_with(&REBALANCE_IN_PROGRESS));
+    assert!(!group.broker.take_news() && !group.broker.needs_new_consumers());
+}
+
+#[test]
+fn a_member_whose_listener_acts_is_assigned_only_what_it_owns() {
+    let mut group = Group::new(RANGE);
+    group.rebalance(RANGE);
+    group.broker.learn_listener(0, true);
+    assert!(group.broker.take_news() && group.broker.needs_new_consumers());
+    let step = group.broker.deliveries(1).remove(0);
+    assert_eq!(
+        (step.step.verb, step.step.title.as_str()),
+        (Verb::Assign, "is assigned a/0, b/0 in a rebalance")
+    );
+    assert!(group.broker.begin_rebalance(&step));
+    assert_eq!(group.join(1, RANGE), assignment(RANGE[0]));
+    assert!(group.offered(0).is_empty());
+}
