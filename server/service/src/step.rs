@@ -77,13 +77,15 @@ pub enum StepBody {
     Fault(Fault),
 }
 
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Http {
     pub method: String,
     /// The path and the query.
     pub target: String,
     /// Shortened, and on one line.
     pub body: String,
+    /// Only of a call.
+    pub idempotency_key: Option<String>,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]

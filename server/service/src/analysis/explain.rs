@@ -14,6 +14,8 @@ mod keys;
 mod lines;
 mod locks;
 mod messages;
+mod order;
+mod patterns;
 mod reads;
 mod relevance;
 mod sql;
@@ -26,6 +28,8 @@ use std::cmp::Reverse;
 
 pub use cells::changed_cells;
 use history::History;
+pub use order::has_overlap;
+use patterns::Pattern;
 use script::{Cause, Ending, InvariantValue};
 pub use summary::summarize;
 pub use transcript::transcript;
@@ -81,32 +85,49 @@ pub enum CauseTest {
 
 /// The possible causes, the likeliest first.
 pub fn causes(evidence: &Evidence) -> Vec<Candidate> {
-    let history = History::new(evidence);
-    let mut races = reads::stale_reads(&history);
-    let mut overwrite = messages::stale_overwrite(&history);
+    diagnoses(&History::new(evidence)).into_iter().map(|(_, candidate)| candidate).collect()
+}
+
+/// The same, each with the mistake that it shows if that has a name of its own.
+fn diagnoses(history: &History) -> Vec<(Option<Pattern>, Candidate)> {
+    let mut races = reads::stale_reads(history);
+    let mut overwrite = messages::stale_overwrite(history);
     // After a rebalance the older message also runs twice, which says less.
     let after_fault =
         overwrite.take_if(|(_, found)| found.test == CauseTest::WithoutFault && races.is_empty());
     races.extend(overwrite);
     races.sort_by_key(|(weight, _)| Reverse(*weight));
 
-    let all = locks::aborts(&history)
-        .into_iter()
-        .chain(keys::lost_lock(&history))
-        .chain(after_fault.map(|(_, candidate)| candidate))
-        .chain(faults::cause(&history))
-        .chain(keys::stale_cache(&history))
-        .chain(races.into_iter().map(|(_, candidate)| candidate));
-    let mut candidates: Vec<Candidate> = Vec::new();
-    for candidate in all {
-        if candidates.len() < CANDIDATES_MAX && candidates.iter().all(|other| other.test != candidate.test) {
-            candidates.push(candidate);
+    let refined = |candidate: Candidate| match patterns::refine(history, &candidate.cause) {
+        Some((pattern, cause)) => (Some(pattern), Candidate { cause, ..candidate }),
+        None => (None, candidate),
+    };
+    let named = |(pattern, candidate)| (Some(pattern), candidate);
+    let reordered = |candidate| (Some(Pattern::Reordered), candidate);
+    let mut key = patterns::changing_key(history).map(named);
+    let all = (locks::aborts(history).into_iter().map(refined))
+        .chain(key.take_if(|(_, found)| found.test == CauseTest::WithoutFault))
+        .chain(keys::lost_lock(history).map(refined))
+        .chain(after_fault.map(|(_, candidate)| refined(candidate)))
+        .chain(faults::cause(history).map(refined))
+        .chain(keys::stale_cache(history).map(refined))
+        .chain(order::came_early(history).map(reordered))
+        .chain(races.into_iter().map(|(_, candidate)| refined(candidate)))
+        .chain(patterns::dropped_update(history).map(named))
+        .chain(order::overtaken(history).map(reordered));
+    let mut found: Vec<(Option<Pattern>, Candidate)> = Vec::new();
+    for (pattern, candidate) in all {
+        if found.len() < CANDIDATES_MAX && found.iter().all(|(_, other)| other.test != candidate.test) {
+            found.push((pattern, candidate));
         }
     }
-    // No rerun can refute it, so it comes last.
-    if let Some(candidate) = messages::duplicate(&history) {
-        candidates.truncate(CANDIDATES_MAX - 1);
-        candidates.push(candidate);
+    // No rerun can refute these, so they come last.
+    let last = key
+        .or_else(|| messages::duplicate(history).map(refined))
+        .or_else(|| order::delivered_out_of_order(history).map(reordered));
+    if let Some(last) = last {
+        found.truncate(CANDIDATES_MAX - 1);
+        found.push(last);
     }
-    candidates
+    found
 }

@@ -7,6 +7,7 @@ use super::Explorer;
 use super::findings::Finding;
 use super::saved::SavedRun;
 use super::shown::Shown;
+use crate::analysis::explain::has_overlap;
 use crate::file::{FaultKind, error_at};
 use crate::report::{Bound, Tested};
 use crate::step::hash;
@@ -188,7 +189,7 @@ impl Explorer<'_> {
         let mut notes = [world.guard_notes(), world.notes.clone(), world.broker_notes()].concat();
         let mut add = |applies: bool, note: &str| notes.extend(applies.then(|| note.to_owned()));
         add(
-            finding.is_some_and(|record| record.is_serial()),
+            finding.is_some_and(|record| record.is_serial() && !has_overlap(&record.steps)),
             if world.file.sessions.is_empty() {
                 "No jobs overlap in this run, and it has no fault. --verbose shows what the workers printed."
             } else {

@@ -4,7 +4,7 @@ use script::limits::ROWS_MAX;
 use script::{Ending, Explanation, Step};
 
 use super::findings::Finding;
-use crate::analysis::explain::{changed_cells, summarize, transcript};
+use crate::analysis::explain::{changed_cells, has_overlap, summarize, transcript};
 use crate::report::Details;
 use crate::report::secrets::Secrets;
 use crate::run::record::Record;
@@ -64,7 +64,9 @@ impl Shown {
         let is_broken = !ending.broken().is_empty();
         shown.details.summary =
             is_broken.then(|| summarize(&finding.evidence(serial), finding.cause.as_ref(), &mask));
-        if let Some(summary) = shown.details.summary.as_mut().filter(|_| record.is_serial()) {
+        if let Some(summary) =
+            shown.details.summary.as_mut().filter(|_| record.is_serial() && !has_overlap(&record.steps))
+        {
             summary.cause.get_or_insert_with(|| NO_RACE.to_owned());
         }
         shown.explanation.cause = finding.cause.clone();

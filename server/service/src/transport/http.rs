@@ -142,6 +142,7 @@ impl Outgoing {
     pub fn shown(&self) -> Http {
         let body = self.summary.as_ref().map_or(&self.request.body()[..], String::as_bytes);
         Http {
+            idempotency_key: None,
             method: self.request.method().to_string(),
             target: self.uri().to_string(),
             body: shown_body(body),

@@ -38,6 +38,14 @@ impl Call {
         self.stage = Stage::Closed;
     }
 
+    /// A header such as `Idempotency-Key`, or a field such as `idempotencyKey`.
+    fn idempotency_key(&self) -> Option<String> {
+        let row = self.row();
+        let mut fields = ["headers", "body"].into_iter().filter_map(|part| row[part].as_object()).flatten();
+        let (_, key) = fields.find(|(name, _)| name.to_lowercase().contains("idempoten"))?;
+        key.as_str().map(str::to_owned)
+    }
+
     fn row(&self) -> Json {
         let uri = self.request.uri();
         let headers = self.request.headers().iter();
@@ -66,6 +74,7 @@ impl Channel for Call {
             method: self.request.method().to_string(),
             target: self.request.uri().to_string(),
             body: shown_body(self.request.body()),
+            idempotency_key: self.idempotency_key(),
         }))
     }
 

@@ -111,26 +111,31 @@ fn repeated_work(history: &History, step: usize, fault: &Fault) -> Option<(u32, 
     Some((again.weight(&history.relevance), cause.with_kind(kind)))
 }
 
-/// An effect that the serial run has after the last one before the crash, and that this run lacks.
-fn missing_work(history: &History, crash: usize, was_answered: bool) -> Option<(u32, Cause)> {
+/// The weightiest effect that the crashed request or job has in the serial run, and that this run lacks.
+pub fn missing_effect<'h, 'a>(history: &'h History<'a>, crash: usize) -> Option<&'h Effect<'a>> {
     let (counts, serial_counts) =
         (effects::counts(&history.effects), effects::counts(&history.serial_effects));
+    let is_missing = |effect: &&Effect| {
+        let (own, serial) = (&history.steps[crash], &history.evidence.serial_steps[effect.step]);
+        own.line == serial.line && counts.get(&*effect.shape) < serial_counts.get(&*effect.shape)
+    };
+    history
+        .serial_effects
+        .iter()
+        .rev()
+        .filter(is_missing)
+        .max_by_key(|effect| effect.weight(&history.relevance))
+}
+
+/// The crash came between that effect and an earlier one.
+fn missing_work(history: &History, crash: usize, was_answered: bool) -> Option<(u32, Cause)> {
     let struck = struck_effects(history, crash);
     let done = struck
         .iter()
         .filter(|effect| effect.commit < crash)
         .max_by_key(|effect| (effect.commit, effect.weight(&history.relevance)));
     let is_worker = history.kind(crash) == ActorKind::Worker;
-    let is_missing = |effect: &&Effect| {
-        let (own, serial) = (&history.steps[crash], &history.evidence.serial_steps[effect.step]);
-        own.line == serial.line && counts.get(&*effect.shape) < serial_counts.get(&*effect.shape)
-    };
-    let missing = history
-        .serial_effects
-        .iter()
-        .rev()
-        .filter(is_missing)
-        .max_by_key(|effect| effect.weight(&history.relevance))?;
+    let missing = missing_effect(history, crash)?;
     let (name, lost) = (history.name(crash), missing.noun(&history.relevance));
     let weight = missing.weight(&history.relevance);
     if was_answered {

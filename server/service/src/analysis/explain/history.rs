@@ -8,7 +8,7 @@ use super::effects::{self, Effect};
 use super::relevance::Relevance;
 use super::sql::Sql;
 use crate::step::rows::RowChange;
-use crate::step::{ActorId, ActorKind, Statement, Step};
+use crate::step::{ActorId, ActorKind, Statement, Step, StepBody};
 
 /// Changes of one statement that are looked at.
 const CHANGES_MAX: usize = 20;
@@ -109,6 +109,10 @@ impl<'a> History<'a> {
     pub fn after(&self, step: usize) -> &[usize] {
         let task = self.task(step);
         &task[task.partition_point(|other| *other <= step)..]
+    }
+
+    pub fn has_fault(&self) -> bool {
+        self.steps.iter().any(|step| matches!(&step.body, StepBody::Fault(fault) if fault.is_injected()))
     }
 
     /// Whether the step is a call, a publish, or a write that was committed.

@@ -1,7 +1,7 @@
 //! Chooses the steps of the short transcript, and folds the others.
 
 use std::cmp::Reverse;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use script::external::{Role, fill_parameters};
 
@@ -12,6 +12,7 @@ use super::relevance::{cell, changed_columns};
 use super::sql::Sql;
 use super::{Mask, transcript};
 use crate::report::SummaryLine;
+use crate::step::commands::commands;
 use crate::step::{ActorId, ActorKind, Fault, Reply, Statement, StepBody};
 
 /// Lines of the transcript, with those of folded steps.
@@ -23,6 +24,8 @@ const SHORT_RUN: usize = 16;
 const STATEMENT_ENDS: (usize, usize) = (70, 90);
 /// Characters of any other step, of an error's message and of an origin.
 const TEXT_CHARACTERS_MAX: usize = 100;
+/// Reads that are shown although no cause names them.
+const DECISIONS_MAX: usize = 6;
 /// Cells of a result.
 const CELLS_MAX: usize = 3;
 
@@ -31,6 +34,8 @@ const CELLS_MAX: usize = 3;
 enum Reason {
     Cause,
     Failure,
+    /// A read on which one of those, or a wrong write, may rest.
+    Decision,
     /// It begins or ends a request with one of those.
     Frame,
     WrongData(Reverse<u32>),
@@ -81,6 +86,10 @@ impl<'h, 'a> Lines<'h, 'a> {
         let mut wanted: Vec<(Reason, usize)> =
             (0..history.steps.len()).filter_map(|step| Some((lines.reason(step)?, step))).collect();
         wanted.sort_unstable();
+        let decisions = lines.decisions(&wanted);
+        wanted.retain(|(_, step)| !decisions.contains(step));
+        wanted.extend(decisions.into_iter().map(|step| (Reason::Decision, step)));
+        wanted.sort_unstable();
         let key_steps = wanted.iter().take_while(|(reason, _)| *reason <= Reason::Failure).take(LINES_MAX);
         let key_tasks: Vec<&[usize]> = key_steps.map(|(_, step)| history.task(*step)).collect();
         for (reason, step) in &mut wanted {
@@ -129,6 +138,39 @@ impl<'h, 'a> Lines<'h, 'a> {
             _ if self.marked.is_empty() && history.is_effect(step) => Some(Reason::Context),
             _ => None,
         }
+    }
+
+    /// For the effects that matter most: the latest read before each in its request or job, of data that the run changes.
+    /// A read of a table that matters goes before a later one of another.
+    fn decisions(&self, wanted: &[(Reason, usize)]) -> BTreeSet<usize> {
+        let history = self.history;
+        let mut tables = BTreeMap::new();
+        for change in (0..history.steps.len()).flat_map(|step| history.changes(step)) {
+            let weight = tables.entry(change.table.name.as_str()).or_default();
+            *weight = history.relevance.of_change(change).max(*weight);
+        }
+        let weight_of = |step: usize| match &history.steps[step].body {
+            StepBody::Statement(read) if read.role == Role::Data && read.changes.is_empty() => tables
+                .iter()
+                .filter(|(name, _)| history.sql(step).names(name))
+                .map(|(_, weight)| *weight)
+                .max(),
+            StepBody::Command(read) if read.changes.is_empty() => {
+                let is_written = |key| commands(history.steps).any(|(_, other)| other.has_changed(key));
+                read.keys.iter().any(is_written).then_some(self.best_weight)
+            }
+            _ => None,
+        };
+        let read_before = |effect: usize| {
+            let earlier = history.task(effect).iter().copied().filter(|step| *step < effect);
+            earlier.filter_map(|step| Some((weight_of(step)?, step))).max().map(|(_, step)| step)
+        };
+        let matters = |(reason, step): &&(Reason, usize)| {
+            matches!(reason, Reason::Cause | Reason::WrongData(_)) && history.is_effect(*step)
+        };
+        let reads =
+            wanted.iter().filter(matters).take(DECISIONS_MAX).filter_map(|(_, step)| read_before(*step));
+        reads.filter(|step| !self.marked.contains(step) && history.error_code(*step).is_none()).collect()
     }
 
     /// Folded steps stand where the first of them ran.

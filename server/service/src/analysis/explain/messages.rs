@@ -7,7 +7,7 @@ use super::effects::Effect;
 use super::history::History;
 use super::relevance::{changed_columns, is_same_row};
 use super::{Candidate, CauseTest};
-use crate::step::{ActorKind, StepBody};
+use crate::step::ActorKind;
 
 /// Effects of deliveries that are compared with each other.
 const EFFECTS_MAX: usize = 200;
@@ -80,12 +80,10 @@ pub fn stale_overwrite(history: &History) -> Option<(u32, Candidate)> {
             format!("{late} is the older message, but it was applied after {early} and overwrote `{cell}`.")
         }
     };
-    let has_fault =
-        history.steps.iter().any(|step| matches!(&step.body, StepBody::Fault(fault) if fault.is_injected()));
     let test = match deliveries {
         // Two handlers of one process overlapped, and their steps cannot be told apart.
         Some(((old_delivery, _), _)) if late == early && old_delivery < newer.commit => return None,
-        Some(_) if has_fault => CauseTest::WithoutFault,
+        Some(_) if history.has_fault() => CauseTest::WithoutFault,
         // A worker's jobs cannot be put in another order by holding it back, but the serial run has that order.
         Some(_) if late == early => history.evidence.serial_differences.map(|_| CauseTest::None)?,
         _ => CauseTest::Delay { step: *history.task(newer.step).first()?, until: older.commit },

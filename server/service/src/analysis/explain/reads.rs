@@ -7,7 +7,7 @@ use script::{Cause, CauseKind};
 use super::brokers::{delivery_of, publish_of};
 use super::effects::verb;
 use super::history::History;
-use super::relevance::{cell, changed_columns, is_number, is_same_row};
+use super::relevance::{cell, changed_columns, is_number, is_same_row, is_time};
 use super::{Candidate, CauseTest};
 use crate::step::rows::{Row, RowChange};
 use crate::step::{ActorKind, Statement, StepBody};
@@ -183,6 +183,9 @@ impl Miss<'_, '_> {
             && history.changes(self.read).iter().any(inserts_too)
         {
             true => CauseKind::DuplicateInsert,
+            false if !has_written_it && sql.has("select") && self.is_missed_in_turn(self.read) => {
+                CauseKind::WriteSkew
+            }
             false => CauseKind::CheckThenAct,
         };
         Some((weight, Cause::unseen_write(&subject, &self.missed_change(), self.steps(&[])).with_kind(kind)))
@@ -208,6 +211,7 @@ impl Miss<'_, '_> {
         let consequence = (lost.map(|(_, consequence)| consequence))
             .or_else(|| self.second_insert())
             .or_else(|| self.read_skew())
+            .or_else(|| self.check_after_write())
             .or_else(|| self.decision())?;
         let (reader, steps) = (self.history.name(self.read), self.steps(&consequence.steps));
         let cause = match self.has_waited() {
@@ -355,6 +359,31 @@ impl Miss<'_, '_> {
         })
     }
 
+    /// The same by any statement of the writer's transaction, also one that follows its write.
+    fn is_missed_in_turn(&self, own_write: usize) -> bool {
+        let transaction = self.history.transaction(self.write);
+        self.history
+            .evidence
+            .missed
+            .iter()
+            .any(|(read, write)| *write == own_write && transaction.contains(read))
+    }
+
+    /// Both transactions wrote rows of their own, checked the result without the other's row, and committed.
+    fn check_after_write(&self) -> Option<Consequence> {
+        let history = self.history;
+        let commit = history.commit(self.read).filter(|_| self.rewrites().next().is_none())?;
+        let is_skewed = |step: &usize| {
+            let changes = history.changes(*step);
+            *step < self.read
+                && changes.iter().all(|own| !is_same_row(own, self.change))
+                && history.relevance.of_changes(changes) > 0
+                && self.is_missed_in_turn(*step)
+        };
+        let write = history.transaction(self.read).iter().copied().find(is_skewed)?;
+        Some(Consequence { kind: CauseKind::WriteSkew, steps: vec![write, commit], weight: FLOW })
+    }
+
     /// A later query of the reader returned another row as the same transaction had left it.
     fn read_skew(&self) -> Option<Consequence> {
         let history = self.history;
@@ -424,27 +453,42 @@ impl Miss<'_, '_> {
         history.relevance.of_change(self.change) == 0 && self.stale_columns().into_iter().any(is_repeated)
     }
 
-    /// The read asked for ids above a cursor, and returned one above that of the missed row.
+    /// The read asked for ids or times above a cursor, and returned one above that of the missed row, which it never got.
     fn skipped_by_cursor(&self) -> Option<Cause> {
-        let (table, sql) = (&self.change.table, self.history.sql(self.read));
-        let row = self.change.new.as_ref().filter(|_| self.change.old.is_none())?;
-        let column = table.columns.iter().position(|column| column.is_sequence)?;
+        let (history, table, sql) = (self.history, &self.change.table, self.history.sql(self.read));
+        let row = self.change.new.as_ref().filter(|_| sql.names(&table.name))?;
+        let is_cursor = |column: &usize| {
+            let info = &table.columns[*column];
+            let is_new = self.change.old.as_ref().is_none_or(|old| cell(old, *column) != cell(row, *column));
+            let is_polled_time = is_time(table, *column, cell(row, *column))
+                && history.kind(self.read) == ActorKind::Worker
+                && (sql.has("order") || sql.has("max"));
+            is_new && (info.is_sequence || is_polled_time) && sql.bounds_below(&info.name)
+        };
+        let column = (0..table.columns.len()).find(is_cursor)?;
         let name = &table.columns[column].name;
-        let result = self.statement.columns.iter().position(|result| is_alias(result, name))?;
-        let missed: i64 = cell(row, column)?.parse().ok()?;
-        let highest: i64 =
-            self.statement.rows.iter().filter_map(|row| cell(row, result)?.parse().ok()).max()?;
-        if highest <= missed
-            || !sql.names(&table.name)
-            || !sql.filters_by(name)
-            || !(sql.has(">") || sql.has(">="))
-        {
+        let result =
+            self.statement.columns.iter().position(|result| is_alias(result, name) || result == "max")?;
+        // Times of one column have one format, so they sort as texts.
+        let order = |value: &str| (value.parse::<i64>().ok(), value.to_owned());
+        let missed = cell(row, column)?;
+        let highest = self
+            .statement
+            .rows
+            .iter()
+            .filter_map(|row| cell(row, result))
+            .max_by_key(|value| order(value))?;
+        let gets_it = |step: usize| {
+            let poll = history.statement(step).filter(|poll| poll.source == self.statement.source);
+            poll.is_some_and(|poll| poll.rows.iter().any(|row| cell(row, result) == Some(missed)))
+        };
+        if order(highest) <= order(missed) || (self.read..history.steps.len()).any(gets_it) {
             return None;
         }
-        let (reader, writer) = (self.history.name(self.read), self.history.name(self.write));
-        let sentence = format!(
-            "{reader} read up to `{name} = {highest}` before {writer}'s row with `{name} = {missed}` committed."
-        );
+        let (reader, writer) = (history.name(self.read), history.name(self.write));
+        let (highest, missed) = (pair(name, Some(highest))?, pair(name, Some(missed))?);
+        let sentence =
+            format!("{reader} read up to `{highest}` before {writer}'s row with `{missed}` committed.");
         Some(Cause::new(sentence, self.steps(&[])).with_kind(CauseKind::CursorSkipped))
     }
 

@@ -179,6 +179,11 @@ impl Relevance {
         self.of_name("calls").max(self.of_name("published")) + DIFFERS * u32::from(self.calls_differ)
     }
 
+    pub fn is_about_keys(&self) -> bool {
+        self.named.iter().chain(&self.hinted).any(|word| word.starts_with("idempoten"))
+            || self.of_name("key") > 0
+    }
+
     pub fn of_row(&self, row: &FinalRow) -> u32 {
         let wrong = row.wrong_columns().into_iter().map(|column| self.of_column(&row.change.table, column));
         self.of_change(&row.change) + wrong.max().unwrap_or(0)

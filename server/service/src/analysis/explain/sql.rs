@@ -128,6 +128,22 @@ impl Sql {
         self.tokens.iter().skip_while(|token| !token.is("where")).any(|token| token.is_name(column))
     }
 
+    /// Whether it asks for the rows in which the column is above some value.
+    pub fn bounds_below(&self, column: &str) -> bool {
+        let condition = Vec::from_iter(self.tokens.iter().skip_while(|token| !token.is("where")));
+        // `(created_at, id) > ($1, $2)` compares its first column first.
+        let is_bounded = |index: usize| {
+            let is_row = index > 0
+                && condition[index - 1].is("(")
+                && condition.get(index + 1).is_some_and(|next| next.is(","));
+            let mut rest = condition[index + 1..]
+                .iter()
+                .skip_while(|token| is_row && token.depth >= condition[index].depth);
+            rest.nth(usize::from(is_row)).is_some_and(|next| next.is_any(&[">", ">="]))
+        };
+        (0..condition.len()).any(|index| condition[index].is_name(column) && is_bounded(index))
+    }
+
     pub fn aggregates(&self) -> bool {
         self.tokens.windows(2).any(|pair| pair[0].is_any(&AGGREGATES) && pair[1].is("("))
     }

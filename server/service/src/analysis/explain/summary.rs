@@ -9,7 +9,7 @@ use super::cells::{final_row, short};
 use super::history::History;
 use super::lines::{Lines, counted};
 use super::relevance::{FinalRow, Growth};
-use super::{Evidence, Mask};
+use super::{Evidence, Mask, Pattern, diagnoses};
 use crate::report::{ChangedRow, EXIT_INVARIANT, STATUS_INVARIANT, STATUSES_INVARIANT, Summary};
 use crate::step::{Reply, Step, StepBody};
 
@@ -51,15 +51,18 @@ pub fn summarize(evidence: &Evidence, cause: Option<&Cause>, mask: &dyn Fn(&mut 
     }
 
     let kind = cause.and_then(|cause| cause.kind);
+    let diagnosis = diagnoses(&history).into_iter().find(|(_, candidate)| Some(&candidate.cause) == cause);
+    let pattern = diagnosis.and_then(|(pattern, _)| pattern);
+    let recipe = pattern.map_or_else(|| recipe(kind?, &history, &marked), Pattern::recipe);
     let name = |actor: &usize| {
         evidence.actors.get(*actor).map(|actor| short(&actor.name, NAME_CHARACTERS_MAX, mask))
     };
     Summary {
         headline,
-        anomaly: kind.map(|kind| kind.name().to_owned()),
+        anomaly: pattern.map(Pattern::name).or(kind.map(CauseKind::name)).map(str::to_owned),
         cause: cause.map(|cause| sentence(&cause.sentence)),
-        fix: kind.map(|kind| kind.fix().to_owned()),
-        recipe: kind.and_then(|kind| recipe(kind, &history, &marked)).map(str::to_owned),
+        fix: pattern.map(Pattern::fix).or(kind.map(CauseKind::fix)).map(str::to_owned),
+        recipe: recipe.map(str::to_owned),
         lanes: lines.actors.iter().map(|actor| name(actor).unwrap_or_default()).collect(),
         lines: lines.lines(),
         rows,

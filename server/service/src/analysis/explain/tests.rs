@@ -1,6 +1,7 @@
 //! Builds runs by hand for the tests of causes and of the short report.
 
 mod causes;
+mod patterns;
 mod summaries;
 
 use std::rc::Rc;
@@ -52,7 +53,7 @@ fn difference(table: &Rc<TableInfo>, removed: &[&str], added: &[&str]) -> TableD
 }
 
 fn http(target: &str) -> Http {
-    Http { method: "POST".into(), target: target.into(), body: String::new() }
+    Http { method: "POST".into(), target: target.into(), ..Http::default() }
 }
 
 #[derive(Default)]

@@ -77,7 +77,7 @@ pub fn text(body: &StepBody) -> String {
     }
 }
 
-fn http(Http { method, target, body }: &Http) -> String {
+fn http(Http { method, target, body, .. }: &Http) -> String {
     format!("{method} {target} {body}").trim_end().to_owned()
 }
 

@@ -4,7 +4,7 @@ use super::fixture::{Script, analysis};
 use crate::step::{Http, StepBody};
 
 fn http() -> Http {
-    Http { method: "POST".into(), target: "/".into(), body: String::new() }
+    Http { method: "POST".into(), target: "/".into(), ..Http::default() }
 }
 
 /// The requests are steps 0 and 3, and the inserts 1 and 4.

@@ -1,0 +1,165 @@
+//! Explains a run whose work was right, but came in another order than in the serial run.
+
+use script::Cause;
+
+use super::brokers::{delivery_of, publish_of};
+use super::effects::{self, Effect, EffectBody, verb};
+use super::history::History;
+use super::{Candidate, CauseTest};
+use crate::step::{ActorKind, Statement, Step, StepBody};
+
+/// Effects, and statements without rows, that are compared.
+const STEPS_MAX: usize = 200;
+/// A word with a digit and this many characters may be a time or a random id.
+const VOLATILE_CHARACTERS: usize = 8;
+
+/// Whether the work of two requests or jobs was interleaved, or one job had several messages at once.
+pub fn has_overlap(steps: &[Step]) -> bool {
+    let is_delivery = |step: &Step| step.broker().is_some_and(broker::Step::is_delivery);
+    let is_work = |step: &&Step| {
+        is_delivery(step)
+            || step.body.is_outgoing()
+            || matches!(step.body, StepBody::Statement(_) | StepBody::Command(_))
+    };
+    let work = Vec::from_iter(steps.iter().filter(is_work));
+    let task = |step: &Step| (step.actor, step.line, step.attempt);
+    let mut seen = std::collections::HashSet::new();
+    work.chunk_by(|one, other| task(one) == task(other))
+        .any(|run| !seen.insert(task(run[0])) || run.iter().filter(|step| is_delivery(step)).count() > 1)
+}
+
+/// Orders messages by age: by their numbers at a broker, or else by their lines in the test file.
+fn age_of(history: &History, step: usize) -> Option<(ActorKind, usize)> {
+    let line = (history.kind(step) == ActorKind::Delivery).then_some(history.steps[step].line);
+    Some((history.kind(step), delivery_of(history, step).map(|(_, message)| message).or(line)?))
+}
+
+/// The rerun in which `early` waits for `late`. None if neither a rerun nor the serial run can show that.
+fn test_of(history: &History, early: usize, late: &Effect) -> Option<CauseTest> {
+    history.evidence.serial_differences?;
+    if history.has_fault() {
+        Some(CauseTest::WithoutFault)
+    } else if history.actor(early) == history.actor(late.step) {
+        (!has_overlap(history.steps)).then_some(CauseTest::None)
+    } else {
+        Some(CauseTest::Delay { step: *history.task(early).first()?, until: late.commit })
+    }
+}
+
+fn with_deliveries(history: &History, steps: &[usize]) -> Vec<usize> {
+    let deliveries = steps.iter().filter_map(|step| Some(delivery_of(history, *step)?.0));
+    deliveries.chain(steps.iter().copied()).collect()
+}
+
+/// A message found no row, because an older message had yet to write it. In the serial run it finds one.
+pub fn came_early(history: &History) -> Option<Candidate> {
+    let is_empty = |statement: &Statement| statement.row_count == Some(0) && statement.error.is_none();
+    let is_unusual = |step: &usize| {
+        history.statement(*step).is_some_and(|own| {
+            let serial = history.evidence.serial_steps.iter().filter_map(Step::statement);
+            let mut same = serial.filter(|other| other.source == own.source).peekable();
+            is_empty(own) && same.peek().is_some() && !same.any(is_empty)
+        })
+    };
+    (0..history.steps.len()).filter(is_unusual).take(STEPS_MAX).find_map(|step| {
+        let (kind, age) = age_of(history, step)?;
+        let publish = delivery_of(history, step).and_then(|(_, message)| publish_of(history, message));
+        let is_awaited = |effect: &&Effect| {
+            let is_read = |change: &crate::step::rows::RowChange| {
+                history.sql(step).names(&change.table.name)
+                    && !history.relevance.is_beside_the_finding(change)
+            };
+            effect.commit > step
+                && age_of(history, effect.step).is_some_and(|older| older.0 == kind && older.1 < age)
+                && publish.is_none_or(|publish| !history.task(effect.step).contains(&publish))
+                && history.changes(effect.step).iter().any(is_read)
+        };
+        let older = history.effects.iter().find(is_awaited)?;
+        let sentence = format!(
+            "{} handled a message before an older one's {} had committed, and found no row.",
+            history.name(step),
+            older.noun(&history.relevance)
+        );
+        let steps = with_deliveries(history, &[step, older.step, older.commit]);
+        Some(Candidate { cause: Cause::new(sentence, steps), test: test_of(history, step, older)? })
+    })
+}
+
+/// What a publish, a call or an insert adds, without the parts that differ from run to run.
+fn content(effect: &Effect) -> Option<Vec<String>> {
+    let text = match effect.body {
+        EffectBody::Publish(publish) => String::from_utf8_lossy(publish.body.as_deref()?).into_owned(),
+        EffectBody::Call(call) => format!("{} {}", call.target, call.body),
+        EffectBody::Write { sql, changes } if changes.iter().all(|change| verb(change) == "insert") => {
+            sql.to_owned()
+        }
+        EffectBody::Write { .. } => return None,
+    };
+    let words = text.split(|letter: char| letter.is_whitespace() || "\"',(){}[]/".contains(letter));
+    let is_steady = |word: &&str| {
+        word.len() < VOLATILE_CHARACTERS || !word.contains(|letter: char| letter.is_ascii_digit())
+    };
+    Some(words.filter(is_steady).map(str::to_owned).chain([effect.shape.clone()]).collect())
+}
+
+/// Two jobs added what they add in the serial run, in the opposite order.
+pub fn overtaken(history: &History) -> Option<Candidate> {
+    let relevance = &history.relevance;
+    if effects::counts(&history.effects) != effects::counts(&history.serial_effects) {
+        return None;
+    }
+    let serial = Vec::from_iter(history.serial_effects.iter().take(STEPS_MAX).map(content));
+    let place = |effect| {
+        let own = Some(content(effect)?);
+        Some((effect, serial.iter().position(|other| *other == own)?))
+    };
+    let is_a_job =
+        |effect: &&Effect| matches!(history.kind(effect.step), ActorKind::Worker | ActorKind::Delivery);
+    let placed = Vec::from_iter(history.effects.iter().filter(is_a_job).take(STEPS_MAX).filter_map(place));
+    // Wrong cells can follow from the order only through a consumer.
+    let are_cells_right = relevance.rows.iter().all(|row| row.wrong_columns().is_empty());
+    let is_consumed = |effect: &Effect| {
+        let EffectBody::Publish(publish) = effect.body else { return false };
+        let mut steps = history.steps.iter().filter_map(Step::broker);
+        steps.any(|step| step.is_delivery() && step.messages.iter().any(|own| publish.messages.contains(own)))
+    };
+    let pairs = placed.iter().flat_map(|early| placed.iter().map(move |late| (*early, *late)));
+    let ((early, _), (late, _)) = pairs
+        .filter(|((early, early_place), (late, late_place))| {
+            early.commit < late.commit
+                && early_place > late_place
+                && early.shape == late.shape
+                && history.task(early.step) != history.task(late.step)
+                && (are_cells_right || is_consumed(early) && is_consumed(late))
+        })
+        .min_by_key(|((early, _), _)| (!early.is_call(), early.step))?;
+    let (name, other, work) = (history.name(early.step), history.name(late.step), early.noun(relevance));
+    let overtaken = if name == other { "an older one".to_owned() } else { format!("{other}'s older one") };
+    let firsts = [early, late].into_iter().filter_map(|effect| history.task(effect.step).first().copied());
+    let steps = firsts.chain([early.step, early.commit, late.step, late.commit]).collect();
+    let cause = Cause::new(format!("{name}'s {work} overtook {overtaken}."), steps);
+    Some(Candidate { cause, test: test_of(history, early.step, late)? })
+}
+
+/// The run has only deliveries, one after another, and differs from the serial run in nothing but their order.
+pub fn delivered_out_of_order(history: &History) -> Option<Candidate> {
+    history.evidence.serial_differences?;
+    let messages = |steps: &[Step]| {
+        let deliveries = steps.iter().enumerate().filter_map(|(index, step)| Some((index, step.broker()?)));
+        let deliveries = deliveries.filter(|(_, step)| step.is_delivery());
+        Vec::from_iter(deliveries.filter_map(|(index, step)| Some((index, *step.messages.first()?))))
+    };
+    let has_other_work = (0..history.steps.len()).any(|step| delivery_of(history, step).is_none());
+    if has_other_work || history.has_fault() || has_overlap(history.steps) {
+        return None;
+    }
+    let (own, serial) = (messages(history.steps), messages(history.evidence.serial_steps));
+    let (&(early, newer), &(_, older)) = own.iter().zip(&serial).find(|(own, serial)| own.1 != serial.1)?;
+    let &(late, _) =
+        own.iter().find(|(step, message)| *step > early && *message == older && older < newer)?;
+    let sentence = format!(
+        "{} got a message before an older one, and the result depends on their order.",
+        history.name(early)
+    );
+    Some(Candidate { cause: Cause::new(sentence, vec![early, late]), test: CauseTest::None })
+}

@@ -1,0 +1,279 @@
+//! Names the mistakes that need another fix than their kind of anomaly: a row count that was ignored, an idempotency key
+//! that changes, and a publish that was not awaited.
+
+use script::{Cause, CauseKind};
+
+use super::effects::{self, Effect, EffectBody};
+use super::history::History;
+use super::relevance::{cell, changed_columns, is_same_row, is_time};
+use super::{Candidate, CauseTest, faults};
+use crate::step::rows::RowChange;
+use crate::step::{Fault, Http, Reply, Step, StepBody};
+
+/// Calls that are compared with each other.
+const CALLS_MAX: usize = 200;
+/// Characters of a key in a sentence. A longer one is left out, since a secret that is cut cannot be masked.
+const KEY_CHARACTERS_MAX: usize = 40;
+
+/// What the summary says in place of a cause's kind.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Pattern {
+    Reordered,
+    IgnoredRowCount,
+    ChangingKey,
+    UnflushedPublish,
+    /// The steps do not show whether the process had handed the message to its client.
+    LatePublish,
+}
+
+impl Pattern {
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::Reordered => "reordering",
+            Self::IgnoredRowCount => "ignored row count",
+            Self::ChangingKey => "changing idempotency key",
+            Self::UnflushedPublish => "publish not flushed",
+            Self::LatePublish => CauseKind::AcknowledgedBeforeWork.name(),
+        }
+    }
+
+    pub fn fix(self) -> &'static str {
+        match self {
+            Self::Reordered => {
+                "handle the events of one key one at a time and in order, or retry one that comes early."
+            }
+            Self::IgnoredRowCount => "check how many rows the statement changed, and stop or retry if none.",
+            Self::ChangingKey => {
+                "derive the idempotency key from the work, so that every attempt sends the same key."
+            }
+            Self::UnflushedPublish | Self::LatePublish => {
+                "publish, wait for the broker's confirmation (flush), and only then mark the work as done."
+            }
+        }
+    }
+
+    pub fn recipe(self) -> Option<&'static str> {
+        match self {
+            Self::Reordered => CauseKind::StaleOverwrite.recipe(),
+            Self::IgnoredRowCount => None,
+            Self::ChangingKey => CauseKind::RepeatedWork.recipe(),
+            Self::UnflushedPublish | Self::LatePublish => CauseKind::EventLost.recipe(),
+        }
+    }
+}
+
+/// A more exact account of a cause. It keeps the cause's kind, and has the same test.
+pub fn refine(history: &History, cause: &Cause) -> Option<(Pattern, Cause)> {
+    let kind = cause.kind?;
+    let (pattern, sentence, steps) = match kind {
+        CauseKind::AcknowledgedBeforeWork => lost_publish(history, cause)?,
+        CauseKind::CheckThenAct
+        | CauseKind::HandledTwice
+        | CauseKind::RepeatedWork
+        | CauseKind::LeaseLost => {
+            let is_marked = |call: &Call| cause.steps.contains(&call.step);
+            let key = key_change(history, is_marked).map(|(first, again)| key_account(history, first, again));
+            work_after_no_row(history, cause).or(key)?
+        }
+        _ => return None,
+    };
+    Some((pattern, Cause::new(sentence, [cause.steps.clone(), steps].concat()).with_kind(kind)))
+}
+
+/// A pattern, its sentence and its steps.
+type Account = (Pattern, String, Vec<usize>);
+
+/// The crash prevented a publish, after the step that marked its work as done.
+fn lost_publish(history: &History, cause: &Cause) -> Option<Account> {
+    let (&crash, before) = cause.steps.split_last()?;
+    let (mark, missing) = (*before.first()?, faults::missing_effect(history, crash)?);
+    let EffectBody::Publish(_) = missing.body else { return None };
+    let serial = history.evidence.serial_steps;
+    let is_mark = |step: &Step| match (&step.body, &history.steps[mark].body) {
+        (StepBody::Statement(one), StepBody::Statement(other)) => one.source == other.source,
+        (StepBody::Broker(one), StepBody::Broker(other)) => one.verb == other.verb,
+        (StepBody::Response(_), StepBody::Response(_)) => true,
+        _ => false,
+    };
+    // The same code has both orders, so the mark does not wait for the publish.
+    let publish = &serial[missing.step];
+    let is_same_task = |step: &&Step| {
+        (step.actor, step.line, step.attempt) == (publish.actor, publish.line, publish.attempt)
+    };
+    let came_first = !serial[..missing.step].iter().filter(is_same_task).any(is_mark)
+        && serial[missing.step..].iter().filter(is_same_task).any(is_mark);
+    if !came_first {
+        return Some((Pattern::LatePublish, cause.sentence.clone(), Vec::new()));
+    }
+    let (name, lost) = (history.name(crash), missing.noun(&history.relevance));
+    let sentence =
+        format!("{name} did not wait for its {lost}, which was still in its buffer when it crashed.");
+    Some((Pattern::UnflushedPublish, sentence, Vec::new()))
+}
+
+/// A conditional write that changed nothing, and the same statement of another request or job, which won.
+struct Refusal<'a> {
+    step: usize,
+    winner: usize,
+    change: &'a RowChange,
+}
+
+/// The statement is a compare-and-set that the winner's change refutes, or inserts a marker that the winner has inserted.
+fn refusal_at<'a>(history: &History<'a>, step: usize) -> Option<Refusal<'a>> {
+    let statement = history.statement(step).filter(|own| own.row_count == Some(0) && own.error.is_none())?;
+    let sql = history.sql(step);
+    sql.verb()?;
+    let is_rival = |effect: &&Effect| {
+        effect.commit <= statement.resumed_after.unwrap_or(step)
+            && history.task(effect.step) != history.task(step)
+            && effect.shape == sql.shape()
+    };
+    history.effects.iter().rev().filter(is_rival).find_map(|winner| {
+        let refutes = |change: &&RowChange| {
+            let table = &change.table;
+            match (&change.old, &change.new) {
+                (None, Some(row)) => {
+                    let is_marker =
+                        |column| table.key.contains(&column) || is_time(table, column, cell(row, column));
+                    (0..table.columns.len()).all(is_marker)
+                        && history
+                            .statement(winner.step)
+                            .is_some_and(|won| won.parameters == statement.parameters)
+                }
+                (Some(_), None) => true,
+                _ => changed_columns(change)
+                    .into_iter()
+                    .any(|column| sql.filters_by(&table.columns[column].name)),
+            }
+        };
+        let change = history.changes(winner.step).iter().find(refutes)?;
+        Some(Refusal { step, winner: winner.step, change })
+    })
+}
+
+/// The loser of a conditional write did the work that follows it, as the winner did.
+fn work_after_no_row(history: &History, cause: &Cause) -> Option<Account> {
+    let counts = effects::counts(&history.effects);
+    let serial_counts = effects::counts(&history.serial_effects);
+    let is_extra = |effect: &&Effect| {
+        let is_known = history.evidence.serial_differences.is_some();
+        cause.steps.contains(&effect.step)
+            && (!is_known || counts.get(&*effect.shape) > serial_counts.get(&*effect.shape))
+    };
+    history.effects.iter().rev().filter(is_extra).find_map(|work| {
+        let earlier = history.task(work.step).iter().rev().filter(|step| **step < work.step);
+        let refusal = earlier.filter_map(|step| refusal_at(history, *step)).find(|refusal| {
+            let is_winners = |other: &Effect| {
+                other.shape == work.shape && history.after(refusal.winner).contains(&other.step)
+            };
+            history.effects.iter().any(is_winners) && !is_retried(history, refusal.step)
+        })?;
+        let (name, verb) = (history.name(work.step), history.sql(refusal.step).verb()?);
+        let sentence = format!(
+            "{name}'s {verb} changed no row of `{}`, but {name} went on with its {}.",
+            refusal.change.table.name,
+            work.noun(&history.relevance)
+        );
+        Some((Pattern::IgnoredRowCount, sentence, vec![refusal.winner, refusal.step]))
+    })
+}
+
+fn is_retried(history: &History, step: usize) -> bool {
+    history.after(step).iter().any(|later| history.sql(*later).shape() == history.sql(step).shape())
+}
+
+/// An optimistic lock refused an update, and its request or job ended as if it had succeeded.
+pub fn dropped_update(history: &History) -> Option<(Pattern, Candidate)> {
+    let gives_up = |step: &usize| match &history.steps[*step].body {
+        StepBody::Response(reply) => !matches!(reply, Reply::Answered { status: ..300, .. }),
+        StepBody::Broker(sent) => matches!(sent.verb, broker::Verb::Requeue | broker::Verb::Reject),
+        StepBody::Fault(_) => true,
+        _ => false,
+    };
+    (0..history.steps.len()).filter_map(|step| refusal_at(history, step)).find_map(
+        |Refusal { step, winner, change }| {
+            let row = history.relevance.rows.iter().find(|row| is_same_row(&row.change, change))?;
+            let is_wrong = |column: &usize| {
+                let name = &change.table.columns[*column].name;
+                history.sql(step).names(name) && !history.sql(step).filters_by(name)
+            };
+            let is_dropped = row.wrong_columns().iter().any(is_wrong)
+                && !history.relevance.is_beside_the_finding(change)
+                && history.commit(step).is_some()
+                && !is_retried(history, step)
+                && !history.after(step).iter().any(gives_up);
+            let is_own_read = |(read, write): &&(usize, usize)| {
+                *write == winner && *read < step && history.task(step).contains(read)
+            };
+            let &(read, _) = history.evidence.missed.iter().find(is_own_read).filter(|_| is_dropped)?;
+            let (name, other, commit) = (history.name(step), history.name(winner), history.commit(winner)?);
+            let sentence = format!(
+                "{name}'s update changed no row after {other}'s, and {name} neither retried nor failed."
+            );
+            let cause =
+                Cause::new(sentence, vec![read, winner, commit, step]).with_kind(CauseKind::LostUpdate);
+            Some((
+                Pattern::IgnoredRowCount,
+                Candidate { cause, test: CauseTest::Delay { step: read, until: commit } },
+            ))
+        },
+    )
+}
+
+#[derive(Clone, Copy)]
+struct Call<'a> {
+    step: usize,
+    http: &'a Http,
+    key: &'a str,
+}
+
+/// Two wanted calls that differ in nothing but their idempotency keys.
+fn key_change<'a>(history: &History<'a>, is_wanted: impl Fn(&Call) -> bool) -> Option<(Call<'a>, Call<'a>)> {
+    let call = |effect: &Effect<'a>| match effect.body {
+        EffectBody::Call(http) => {
+            Some(Call { step: effect.step, http, key: http.idempotency_key.as_deref()? })
+        }
+        _ => None,
+    };
+    let calls = Vec::from_iter(history.effects.iter().filter_map(call).filter(is_wanted).take(CALLS_MAX));
+    let rest = |call: &Call<'a>| (&call.http.method, &call.http.target, call.http.body.replace(call.key, ""));
+    let is_repeat = |first: &Call<'a>, again: &Call<'a>| {
+        first.key != again.key
+            && history.steps[first.step].line == history.steps[again.step].line
+            && (rest(first) == rest(again)
+                || first.http.target == again.http.target && first.http.body == again.http.body)
+    };
+    calls.iter().enumerate().find_map(|(index, first)| {
+        Some((*first, *calls[index + 1..].iter().find(|again| is_repeat(first, again))?))
+    })
+}
+
+fn key_account(history: &History, first: Call, again: Call) -> Account {
+    let fits = |key: &&str| key.chars().count() <= KEY_CHARACTERS_MAX && !key.contains(['`', '\n']);
+    let keys = match [first.key, again.key].iter().all(fits) {
+        true => format!(": `{}`, then `{}`", first.key, again.key),
+        false => String::new(),
+    };
+    let sentence =
+        format!("{} repeated a call with another idempotency key{keys}.", history.name(again.step));
+    (Pattern::ChangingKey, sentence, vec![first.step, again.step])
+}
+
+/// The broken invariant is about idempotency keys, and the run has more of them than it should.
+pub fn changing_key(history: &History) -> Option<(Pattern, Candidate)> {
+    let has_serial_run = history.evidence.serial_differences.is_some();
+    let (counts, serial_counts) =
+        (effects::counts(&history.effects), effects::counts(&history.serial_effects));
+    let is_extra = |call: &Call| {
+        let shape =
+            history.effects.iter().find(|effect| effect.step == call.step).map_or("", |effect| &effect.shape);
+        !has_serial_run || counts.get(shape) > serial_counts.get(shape)
+    };
+    let (first, again) = key_change(history, is_extra).filter(|_| history.relevance.is_about_keys())?;
+    let (pattern, sentence, mut steps) = key_account(history, first, again);
+    let is_fault = |step: &Step| matches!(&step.body, StepBody::Fault(fault) if Fault::is_injected(fault));
+    let fault = history.steps.iter().position(is_fault);
+    steps.extend(fault);
+    let test = if fault.is_some() && has_serial_run { CauseTest::WithoutFault } else { CauseTest::None };
+    Some((pattern, Candidate { cause: Cause::new(sentence, steps).with_kind(CauseKind::RepeatedWork), test }))
+}
