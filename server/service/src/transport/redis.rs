@@ -11,6 +11,7 @@ mod keyspace;
 mod libraries;
 mod link;
 mod request;
+mod scripts;
 mod server;
 mod values;
 mod wire;

@@ -53,6 +53,20 @@ class Keys(Case):
         other = session(call("/commands", commands=[["INCR", "other"]]), name="other", copies=1)
         self.assert_holds(with_redis(session(*requests, copies=1), other, invariant=rule))
 
+    def test_time_to_live_is_true_in_a_transaction_a_script_and_after_a_rename(self) -> None:
+        longer = ["EVAL", "return redis.call('expire', KEYS[1], 90, 'GT')", 1, "a"]
+        keys = [["SET", "a", 1, "EX", 60], ["SET", "b", 1, "EX", 30]]
+        other = session(call("/commands", commands=[["INCR", "other"]]), name="other", copies=1)
+        for commands, reply in [
+            ([["MULTI"], ["TTL", "a"], ["EXEC"]], "[60]"),
+            ([longer, ["TTL", "a"]], "90"),
+            ([["RENAME", "a", "b"], ["TTL", "b"]], "60"),
+        ]:
+            with self.subTest(reply):
+                rule = f"select body = '{reply}' from interleave.responses where session = 'reader'"
+                reader = session(call("/commands", commands=keys + commands), name="reader", copies=1)
+                self.assert_holds(with_redis(reader, other, invariant=rule))
+
     def test_changed_keys_without_an_invariant_are_undecided(self) -> None:
         self.assert_undecided(with_redis(session(call("/count")), invariant=None), "count, are not compared")
 

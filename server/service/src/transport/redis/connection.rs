@@ -122,6 +122,15 @@ impl Connection {
         self.receive(Vec::new());
     }
 
+    pub fn watches(&self, keys: &[Key]) -> bool {
+        // An EXEC that is held has taken over the watched keys.
+        let executed = match &self.state {
+            State::Held(request) if request.is_watching => &request.command.keys[..],
+            _ => &[],
+        };
+        self.watched.iter().chain(executed).any(|key| keys.contains(key))
+    }
+
     pub fn is_popping(&self) -> bool {
         matches!(&self.state, State::Parked(request, _) | State::Offered(request, _) if !libraries::is_noise(request))
     }
@@ -224,10 +233,9 @@ impl Connection {
             return self.reply(Value::error(&format!("interleave test does not allow {name}")).encode());
         }
         if name == "EXEC" {
-            let is_watching = !self.watched.is_empty();
             request.absorb(&self.queued.take().unwrap_or_default(), std::mem::take(&mut self.watched));
             // To thaw its keys would fail it.
-            if is_watching && std::mem::take(&mut request.reads_lifetimes) {
+            if request.is_watching && std::mem::take(&mut request.reads_lifetimes) {
                 self.server.doubt("a MULTI after WATCH reads a time to live, and got a wrong one".into());
             }
             return self.hold_unless(libraries::is_noise(&request), request);
@@ -270,6 +278,7 @@ impl Connection {
         let name = &request.command.name;
         let cause = match request.class {
             _ if self.role == Role::Setup => return,
+            _ if request.doubt.is_some() => request.doubt.clone().unwrap_or_default(),
             Class::Refused => {
                 format!("`{name}` was refused, since the test could not schedule Redis after it")
             }
@@ -367,7 +376,13 @@ impl Connection {
             self.awaits_messages |= !libraries::is_noise(request);
             self.until_fence(vec![request.words.clone()])?
         } else {
-            let (reply, changes) = self.call(request)?;
+            let database = self.database;
+            let before =
+                Vec::from_iter(command.keys.iter().map(|key| (key.clone(), self.server.time_to_live(key))));
+            let (mut reply, changes) = self.call(request)?;
+            request.correct_lifetimes(&mut reply, |name| {
+                before.iter().find(|(key, _)| key.database == database && key.name == name)?.1
+            });
             command.changes = changes;
             command.values.extend(request.values_in(&reply));
             vec![reply]
@@ -408,6 +423,13 @@ impl Connection {
         let surveyed = if command.reach == Reach::NamedKeys { &command.keys[..] } else { &[] };
         let thawed = if request.reads_lifetimes { &command.keys[..] } else { &[] };
         let thaws = keyspace.thaw(thawed);
+        if !thaws.is_empty() && server.is_watched(thawed) {
+            server.doubt(format!(
+                "`{}` needed the time to live of a key that another client watches, which may have failed that \
+                 client's EXEC; read it with TTL or PTTL",
+                command.name
+            ));
+        }
         let (reply, found) = if matches!(request.class, Class::Pop | Class::Wait) {
             (self.without_waiting(request.words.clone())?, self.link.call(survey(surveyed))?)
         } else {

@@ -14,7 +14,7 @@ use super::wire::{Value, Words, number, words};
 use crate::limits::{DUMP_BYTES_MAX, REDIS_KEYS_MAX};
 use crate::step::commands::{Key, KeyChange, Lifetime};
 
-const CENTURY: Duration = Duration::from_secs(100 * 365 * 24 * 60 * 60);
+pub const CENTURY: Duration = Duration::from_secs(100 * 365 * 24 * 60 * 60);
 /// For each of its keys, or else for all: the name, a digest, and the milliseconds to live that it found.
 const SURVEY: &str = "
 local century, limit, found = tonumber(ARGV[1]), tonumber(ARGV[2]), {}

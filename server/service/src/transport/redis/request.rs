@@ -6,6 +6,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use script::text::{clip_to, one_line};
 
+use super::keyspace::CENTURY;
 use super::wire::{Value, Words, number, shown};
 use super::{Server, values};
 use crate::limits::TEXT_CHARACTERS_MAX;
@@ -16,6 +17,23 @@ use crate::transport::is_steady;
 const NAME_CHARACTERS_MAX: usize = 40;
 /// Characters of a script's digest that a transcript shows.
 const DIGEST_CHARACTERS: usize = 8;
+pub const LIFETIME_READS: [&str; 4] = ["TTL", "PTTL", "EXPIRETIME", "PEXPIRETIME"];
+/// Commands whose result depends on chance or on the clock.
+pub const UNFORESEEABLE: [&str; 13] = [
+    "SPOP",
+    "SRANDMEMBER",
+    "HRANDFIELD",
+    "ZRANDMEMBER",
+    "RANDOMKEY",
+    "XCLAIM",
+    "XAUTOCLAIM",
+    "HEXPIRE",
+    "HPEXPIRE",
+    "HEXPIREAT",
+    "HPEXPIREAT",
+    "HSETEX",
+    "HGETEX",
+];
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Class {
@@ -44,6 +62,10 @@ pub struct Request {
     pub shape: u64,
     /// It may look at how long its keys live.
     pub reads_lifetimes: bool,
+    /// What cannot be scheduled in its script.
+    pub doubt: Option<String>,
+    /// It is an EXEC after WATCH.
+    pub is_watching: bool,
     /// For an EXEC: the commands since MULTI.
     queued: Vec<Words>,
 }
@@ -87,8 +109,8 @@ fn class_by_name(name: &str, words: &[Bytes]) -> Option<Class> {
         }
         "XREAD" | "XREADGROUP" if has_option("BLOCK") => Class::Wait,
         "XREAD" | "XREADGROUP" => Class::Step,
-        "SPOP" | "SRANDMEMBER" | "HRANDFIELD" | "ZRANDMEMBER" | "RANDOMKEY" | "XCLAIM" | "XAUTOCLAIM"
-        | "HEXPIRE" | "HPEXPIRE" | "HEXPIREAT" | "HPEXPIREAT" | "HSETEX" | "HGETEX" => Class::Unforeseeable,
+        "XPENDING" if has_option("IDLE") => Class::Unforeseeable,
+        _ if UNFORESEEABLE.contains(&name) => Class::Unforeseeable,
         _ => return None,
     })
 }
@@ -118,11 +140,23 @@ impl Request {
             changes: Vec::new(),
             name,
         };
-        let has_condition = command.name.contains("EXPIRE") && words.len() > 3;
-        let reads_lifetimes =
-            has_condition || matches!(command.name.as_str(), "TTL" | "PTTL" | "EXPIRETIME" | "PEXPIRETIME");
-        let mut request =
-            Self { shape: hash(&command.name), words, class, command, reads_lifetimes, queued: Vec::new() };
+        let is_comparison =
+            |word: &Bytes| word.eq_ignore_ascii_case(b"GT") || word.eq_ignore_ascii_case(b"LT");
+        let reads_lifetimes = match command.name.as_str() {
+            "EXPIRE" | "PEXPIRE" | "EXPIREAT" | "PEXPIREAT" => words.iter().skip(3).any(is_comparison),
+            // The last three carry a time to live to another key. We answer TTL and PTTL ourselves.
+            name => matches!(name, "EXPIRETIME" | "PEXPIRETIME" | "RENAME" | "RENAMENX" | "COPY"),
+        };
+        let mut request = Self {
+            shape: hash(&command.name),
+            words,
+            class,
+            command,
+            reads_lifetimes,
+            doubt: None,
+            is_watching: false,
+            queued: Vec::new(),
+        };
         request.read_script(server)?;
         Ok(request)
     }
@@ -141,8 +175,8 @@ impl Request {
             }
             _ => return Ok(()),
         };
-        match server.script_reads_lifetimes(&digest) {
-            Some(reads_lifetimes) => self.reads_lifetimes = reads_lifetimes,
+        match server.script(&digest) {
+            Some(script) => (self.reads_lifetimes, self.doubt) = (script.reads_lifetimes, script.doubt),
             // The server answers NOSCRIPT, or that it does not compile.
             None => self.class = Class::Passes,
         }
@@ -156,6 +190,7 @@ impl Request {
 
     /// Makes an EXEC stand for what MULTI has queued, and for the keys that were watched.
     pub fn absorb(&mut self, queued: &[Self], watched: Vec<Key>) {
+        self.is_watching = !watched.is_empty();
         self.queued = queued.iter().map(|request| request.words.clone()).collect();
         let queued = Vec::from_iter(queued.iter().filter(|request| request.class != Class::Passes));
         let commands = || queued.iter().map(|request| &request.command);
@@ -170,6 +205,23 @@ impl Request {
         }
         self.reads_lifetimes = queued.iter().any(|request| request.reads_lifetimes);
         self.shape = hash(Vec::from_iter(queued.iter().map(|request| request.shape)));
+    }
+
+    /// Puts the true times to live into the reply to an EXEC. One that its transaction has set is true already.
+    pub fn correct_lifetimes(&self, reply: &mut Value, time_to_live: impl Fn(&Bytes) -> Option<Duration>) {
+        let Value::List(_, replies) = reply else { return };
+        for (words, reply) in self.queued.iter().zip(replies) {
+            let unit = match name_of(words).as_str() {
+                "TTL" => 1_000,
+                "PTTL" => 1,
+                _ => continue,
+            };
+            let is_frozen =
+                number::<u128>(&reply.bytes()).is_some_and(|left| left * unit >= CENTURY.as_millis() / 2);
+            if let Some(left) = words.get(1).and_then(&time_to_live).filter(|_| is_frozen) {
+                *reply = Value::integer((left.as_millis() + unit / 2) / unit);
+            }
+        }
     }
 
     /// The values in its reply, each with its key or field.

@@ -14,6 +14,7 @@ use super::keyspace::{Keyspace, select, survey};
 use super::libraries;
 use super::link::{Link, succeeded};
 use super::request::Request;
+use super::scripts::Script;
 use super::wire::{Value, Words, words};
 use crate::limits::{CACHED_MAX, CONNECTIONS_MAX, REDIS_KEYS_MAX};
 use crate::process::{Log, Process};
@@ -37,8 +38,8 @@ pub struct Server {
     connections: RefCell<Vec<Weak<RefCell<Connection>>>>,
     /// By command; none if the server does not know it.
     flags: RefCell<HashMap<Bytes, Option<Vec<Bytes>>>>,
-    /// By digest: whether the script may look at a time to live.
-    scripts: RefCell<HashMap<Bytes, bool>>,
+    /// By digest.
+    scripts: RefCell<HashMap<Bytes, Script>>,
     /// The names of the steps, by the keys of their operations.
     names: RefCell<HashMap<u64, String>>,
     /// The processes that get work by a blocking pop.
@@ -187,14 +188,13 @@ impl Server {
         } else if self.scripts.borrow().len() >= CACHED_MAX {
             return Err(io::Error::other(format!("it has more than the limit of {CACHED_MAX} scripts")));
         }
-        let reads_lifetimes = || source.windows(3).any(|letters| letters.eq_ignore_ascii_case(b"ttl"));
-        self.scripts.borrow_mut().entry(digest.bytes()).or_insert_with(reads_lifetimes);
+        self.scripts.borrow_mut().entry(digest.bytes()).or_insert_with(|| Script::read(source));
         Ok(digest.bytes())
     }
 
     /// None if the script is unknown.
-    pub(super) fn script_reads_lifetimes(&self, digest: &Bytes) -> Option<bool> {
-        self.scripts.borrow().get(digest).copied()
+    pub(super) fn script(&self, digest: &Bytes) -> Option<Script> {
+        self.scripts.borrow().get(digest).cloned()
     }
 
     /// Learns what a command tells about the library that sent it.
@@ -204,6 +204,14 @@ impl Server {
         if let Some(check) = libraries::stalled_check(request).filter(|_| sweeps.len() < REDIS_KEYS_MAX) {
             sweeps.insert(check.clone(), request.words.clone());
         }
+    }
+
+    /// Whether a connection other than this one watches one of the keys.
+    pub(super) fn is_watched(&self, keys: &[Key]) -> bool {
+        // The connection that asks is in use.
+        let watches =
+            |other: &Rc<RefCell<Connection>>| other.try_borrow().is_ok_and(|other| other.watches(keys));
+        self.connections().iter().any(watches)
     }
 
     pub(super) fn knows_sweep(&self, request: &Request) -> bool {
