@@ -97,8 +97,13 @@ pub fn missed_writes(
         }
         for writer in (0..=end).filter(is_in(commit.transaction)) {
             let changes = record.steps[writer].statement().map_or(&[][..], |write| &write.changes);
-            if changes.iter().any(|change| world.analysis.may_read(read, change)) {
-                missed.insert((reader, writer));
+            // The step that takes a snapshot has the conflicts of all reads from it.
+            let last = if read.has_snapshot { record.steps.len() - 1 } else { reader };
+            for reader in (reader..=last).filter(is_in(read.transaction)) {
+                let Some(read) = record.steps[reader].statement() else { continue };
+                if changes.iter().any(|change| world.analysis.may_read(read, change)) {
+                    missed.insert((reader, writer));
+                }
             }
         }
     }
