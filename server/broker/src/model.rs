@@ -235,7 +235,12 @@ impl Model {
         let mut message = Message::clone(&dead.message);
         match dead.target {
             None => return Vec::new(),
-            Some(DeadLetters::Queue(name)) => message.draft.address = Address::Queue(name),
+            Some(DeadLetters::Queue(name)) => {
+                message.draft.address = Address::Queue(name);
+                if let Envelope::Sqs { delay, .. } = &mut message.draft.envelope {
+                    *delay = None;
+                }
+            }
             Some(DeadLetters::Exchange { name, routing_key }) => {
                 let properties = dead_letter(&message, &dead.queue.name, dead.reason);
                 let own_key = match &message.draft.address {

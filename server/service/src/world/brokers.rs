@@ -88,17 +88,23 @@ impl World {
     }
 
     /// Whether a process is known to leave this message waiting while it handles one from the source `busy_with`. That
-    /// may depend on the message, as with a mutex for each key, so only several cases make a rule.
+    /// may depend on the message, as with a mutex for each key, so only several cases make a rule. Copies share them.
     pub fn leaves_waiting(&self, process: usize, busy_with: u64, delivery: &Delivery) -> bool {
         let source = shape_of(&delivery.step);
-        let cases =
-            self.slots[process].left_waiting.iter().filter(|case| case.0 == busy_with && case.1 == source);
+        let cases = self.slots[self.cast.first_twin(process)]
+            .left_waiting
+            .iter()
+            .filter(|case| case.0 == busy_with && case.1 == source);
         let names = Vec::from_iter(cases.map(|(.., name)| name));
         names.len() >= CASES_OF_A_RULE || names.contains(&&delivery.name)
     }
 
     pub fn note_left_waiting(&mut self, process: usize, busy_with: u64, delivery: &Delivery) {
-        self.slots[process].left_waiting.push((busy_with, shape_of(&delivery.step), delivery.name.clone()));
+        self.slots[self.cast.first_twin(process)].left_waiting.push((
+            busy_with,
+            shape_of(&delivery.step),
+            delivery.name.clone(),
+        ));
     }
 
     /// Whether every consumer of a run that was halted has come to the end of its message.

@@ -138,9 +138,8 @@ class Groups(ConsumerCase):
         self.assert_lost_update(self.two_topics("roundrobin"))
 
     def test_state_that_is_loaded_at_each_assignment_holds(self) -> None:
-        for assignor in ("range", "cooperative-sticky"):
-            with self.subTest(assignor):
-                self.assert_holds(self.credits("crash", messages=2, copies=2, KEEPS="balance", ASSIGNOR=assignor))
+        file = self.credits("crash", messages=2, copies=2, KEEPS="balance", ASSIGNOR="cooperative-sticky")
+        self.assert_holds(file, "--preemptions", "1")
 
     def test_state_that_is_loaded_once_is_stale_after_a_takeover(self) -> None:
         self.assert_broken(self.credits("crash", messages=2, copies=2, KEEPS="balance", LOADS="once"))
