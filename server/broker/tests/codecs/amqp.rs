@@ -6,7 +6,7 @@ use amq_protocol::types::{AMQPValue, FieldTable};
 use broker::Protocol;
 use proptest::prelude::*;
 
-use crate::Client;
+use crate::{Client, PROCESS};
 
 const CHANNEL: u16 = 1;
 

@@ -219,6 +219,7 @@ impl World {
         let cast = self.cast.clone();
         if self.has_tables().await? {
             match self.start(cast.processes()).await {
+                Err(failure) if self.ask_broker(Broker::has_missing) => return Err(failure),
                 Err(_) if self.first_exit().is_some() && cast.processes().len() > 1 => {
                     self.kill_processes().await?;
                     self.slots.iter().for_each(|slot| slot.log.clear());

@@ -154,12 +154,10 @@ pub fn delivered_out_of_order(history: &History) -> Option<Candidate> {
         return None;
     }
     let (own, serial) = (messages(history.steps), messages(history.evidence.serial_steps));
-    let (&(early, newer), &(_, older)) = own.iter().zip(&serial).find(|(own, serial)| own.1 != serial.1)?;
-    let &(late, _) =
-        own.iter().find(|(step, message)| *step > early && *message == older && older < newer)?;
-    let sentence = format!(
-        "{} got a message before an older one, and the result depends on their order.",
-        history.name(early)
-    );
+    let (&(early, _), &(_, usual)) = own.iter().zip(&serial).find(|(own, serial)| own.1 != serial.1)?;
+    let &(late, _) = own.iter().find(|(step, message)| *step > early && *message == usual)?;
+    let name = history.name(early);
+    let sentence =
+        format!("{name} got a message that had overtaken another, and the result depends on their order.");
     Some(Candidate { cause: Cause::new(sentence, vec![early, late]), test: CauseTest::None })
 }

@@ -91,7 +91,9 @@ fn lost_publish(history: &History, cause: &Cause) -> Option<Account> {
     let serial = history.evidence.serial_steps;
     let is_mark = |step: &Step| match (&step.body, &history.steps[mark].body) {
         (StepBody::Statement(one), StepBody::Statement(other)) => one.source == other.source,
-        (StepBody::Broker(one), StepBody::Broker(other)) => one.verb == other.verb,
+        (StepBody::Broker(one), StepBody::Broker(other)) => {
+            one.verb == other.verb && one.verb != broker::Verb::AutoCommit
+        }
         (StepBody::Response(_), StepBody::Response(_)) => true,
         _ => false,
     };
@@ -103,7 +105,8 @@ fn lost_publish(history: &History, cause: &Cause) -> Option<Account> {
     let came_first = !serial[..missing.step].iter().filter(is_same_task).any(is_mark)
         && serial[missing.step..].iter().filter(is_same_task).any(is_mark);
     if !came_first {
-        return Some((Pattern::LatePublish, cause.sentence.clone(), Vec::new()));
+        let marks_a_row = history.statement(mark).is_some();
+        return marks_a_row.then(|| (Pattern::LatePublish, cause.sentence.clone(), Vec::new()));
     }
     let (name, lost) = (history.name(crash), missing.noun(&history.relevance));
     let sentence =
