@@ -31,9 +31,7 @@ class Kafka:
         compressions: tuple[str, ...] = ("gzip",)
 
         def overwrites(self, *faults: str, handler: str) -> Table:
-            return self.credits(
-                *faults, messages=2, copies=2, HANDLER=handler
-            ) | balance_is(10)
+            return self.credits(*faults, messages=2, copies=2, HANDLER=handler) | balance_is(10)
 
         def forwarded(self, compression: str = "gzip", **env: str) -> Table:
             file = self.credits(copies=2, FORWARD=compression, **env)
@@ -42,27 +40,15 @@ class Kafka:
             return file | rule(f"{sql} and destination = 'credited'")
 
         def test_lost_update_is_impossible_within_one_partition(self) -> None:
-            self.assert_holds(
-                self.credits(messages=2, copies=2, HANDLER="read and write")
-            )
+            self.assert_holds(self.credits(messages=2, copies=2, HANDLER="read and write"))
 
         def test_two_partitions_lose_an_update(self) -> None:
             file = self.credits(messages=2, copies=2, HANDLER="read and write")
-            file["message"] = [
-                message | {"partition": index}
-                for index, message in enumerate(file["message"])
-            ]
-            self.assert_lost_update(
-                file | {"topic": [{"name": "credits", "partitions": 2}]}
-            )
+            file["message"] = [message | {"partition": index} for index, message in enumerate(file["message"])]
+            self.assert_lost_update(file | {"topic": [{"name": "credits", "partitions": 2}]})
 
         def test_stale_overwrite_returns_after_a_rebalance(self) -> None:
-            self.assert_found(
-                self.overwrites("expire", handler="overwrite"),
-                1,
-                "stale-overwrite",
-                "lease-lost",
-            )
+            self.assert_found(self.overwrites("expire", handler="overwrite"), 1, "stale-overwrite", "lease-lost")
 
         def test_version_check_survives_a_rebalance(self) -> None:
             self.assert_holds(self.overwrites("expire", handler="overwrite if newer"))
@@ -73,9 +59,7 @@ class Kafka:
                     self.assert_holds(self.forwarded(compression))
 
         def assert_auto_commit_loses_a_message(self) -> None:
-            report = self.assert_broken(
-                self.credits("crash", ACK="auto", HANDLER="add once")
-            )
+            report = self.assert_broken(self.credits("crash", ACK="auto", HANDLER="add once"))
             self.assertIn("auto-commits offset", texts(report))
 
 
@@ -83,19 +67,13 @@ class KafkaPython(Kafka.Consumer):
     command = python("python/with_kafka_python.py")
 
     def test_commit_before_the_work_loses_it(self) -> None:
-        self.assert_found(
-            self.credits("crash", ACK="first"), 0, "acknowledged-before-work"
-        )
+        self.assert_found(self.credits("crash", ACK="first"), 0, "acknowledged-before-work")
 
     def test_auto_commit_loses_nothing(self) -> None:
         self.assert_holds(self.credits("crash", ACK="auto", HANDLER="add once"))
 
     def test_auto_commit_repeats_the_work(self) -> None:
-        self.assert_found(
-            self.credits("crash", ACK="auto", HANDLER="read and write", messages=2),
-            12,
-            "handled-twice",
-        )
+        self.assert_found(self.credits("crash", ACK="auto", HANDLER="read and write", messages=2), 12, "handled-twice")
 
     def test_messages_with_one_key_share_a_partition(self) -> None:
         file = self.credits(messages=2, copies=2, HANDLER="read and write")
@@ -113,9 +91,7 @@ class Librdkafka(Kafka.Consumer):
     compressions = COMPRESSIONS
 
     def test_commit_before_the_work_loses_it(self) -> None:
-        self.assert_found(
-            self.credits("crash", ACK="first"), 0, "acknowledged-before-work"
-        )
+        self.assert_found(self.credits("crash", ACK="first"), 0, "acknowledged-before-work")
 
     def test_auto_commit_loses_a_message(self) -> None:
         self.assert_auto_commit_loses_a_message()
@@ -127,9 +103,7 @@ class Librdkafka(Kafka.Consumer):
         self.assert_holds(self.forwarded(PRODUCER="idempotent"))
 
     def test_transactions_are_undecided(self) -> None:
-        self.assert_undecided(
-            self.forwarded(PRODUCER="transactional"), "(?i)transaction"
-        )
+        self.assert_undecided(self.forwarded(PRODUCER="transactional"), "(?i)transaction")
 
     def test_any_plain_login_is_right_and_scram_is_named(self) -> None:
         settings = {
@@ -143,10 +117,7 @@ class Librdkafka(Kafka.Consumer):
         self.assert_named(self.credits(copies=2, SETTINGS=json.dumps(settings)), "SASL")
 
     def test_tls_is_named(self) -> None:
-        self.assert_named(
-            self.credits(copies=2, SETTINGS=json.dumps({"security.protocol": "ssl"})),
-            "TLS",
-        )
+        self.assert_named(self.credits(copies=2, SETTINGS=json.dumps({"security.protocol": "ssl"})), "TLS")
 
 
 class Groups(ConsumerCase):
@@ -154,13 +125,7 @@ class Groups(ConsumerCase):
     broker = KAFKA
 
     def two_topics(self, assignor: str) -> Table:
-        file = self.credits(
-            messages=2,
-            copies=2,
-            KEEPS="nothing",
-            HANDLER="read and write",
-            ASSIGNOR=assignor,
-        )
+        file = self.credits(messages=2, copies=2, KEEPS="nothing", HANDLER="read and write", ASSIGNOR=assignor)
         topics = ("credits", "refunds")
         for message, topic in zip(file["message"], topics, strict=True):
             message |= {"topic": topic, "partition": 0}
@@ -173,30 +138,18 @@ class Groups(ConsumerCase):
         self.assert_lost_update(self.two_topics("roundrobin"))
 
     def test_state_that_is_loaded_at_each_assignment_holds(self) -> None:
-        file = self.credits(
-            "crash",
-            messages=2,
-            copies=2,
-            KEEPS="balance",
-            ASSIGNOR="cooperative-sticky",
-        )
+        file = self.credits("crash", messages=2, copies=2, KEEPS="balance", ASSIGNOR="cooperative-sticky")
         self.assert_holds(file, "--preemptions", "1")
 
     def test_state_that_is_loaded_once_is_stale_after_a_takeover(self) -> None:
-        self.assert_broken(
-            self.credits("crash", messages=2, copies=2, KEEPS="balance", LOADS="once")
-        )
+        self.assert_broken(self.credits("crash", messages=2, copies=2, KEEPS="balance", LOADS="once"))
 
     def test_only_the_owner_takes_a_fencing_token(self) -> None:
         sql = f"{WALLET} create table owner (epoch int); insert into owner values (0)"
-        self.assert_holds(
-            self.credits(messages=2, copies=2, KEEPS="epoch") | {"setup": {"sql": sql}}
-        )
+        self.assert_holds(self.credits(messages=2, copies=2, KEEPS="epoch") | {"setup": {"sql": sql}})
 
     def test_asking_for_a_topic_does_not_create_it(self) -> None:
-        self.assert_lost_update(
-            self.credits(messages=2, copies=2, KEEPS="topic", HANDLER="read and write")
-        )
+        self.assert_lost_update(self.credits(messages=2, copies=2, KEEPS="topic", HANDLER="read and write"))
 
 
 class Aiokafka(Kafka.Consumer):
@@ -210,11 +163,7 @@ class Kafkajs(Kafka.Consumer):
     command = node_client("kafkajs")
 
     def test_publish_before_the_commit_is_broken(self) -> None:
-        self.assert_found(
-            self.payment(node_client("kafkajs", "service"), "/early"),
-            0,
-            "queued-before-commit",
-        )
+        self.assert_found(self.payment(node_client("kafkajs", "service"), "/early"), 0, "queued-before-commit")
 
     def test_publish_after_the_commit_holds(self) -> None:
         self.assert_holds(self.payment(node_client("kafkajs", "service"), "/late"))
@@ -223,9 +172,7 @@ class Kafkajs(Kafka.Consumer):
         self.assert_holds(self.forwarded(PRODUCER="idempotent"))
 
     def test_transactions_are_undecided(self) -> None:
-        self.assert_undecided(
-            self.forwarded(PRODUCER="transactional"), "(?i)transaction"
-        )
+        self.assert_undecided(self.forwarded(PRODUCER="transactional"), "(?i)transaction")
 
 
 class Sarama(Kafka.Consumer):
@@ -237,18 +184,8 @@ class SpringKafka(Kafka.Consumer):
     # The options shorten its start, and keep the native libraries that it unpacks in the test's folder.
     command = shlex.join(
         [
-            *(
-                "java",
-                "-XX:TieredStopAtLevel=1",
-                "-XX:+UseSerialGC",
-                "-XX:-UsePerfData",
-                "-Djava.io.tmpdir=.",
-            ),
-            *(
-                "-cp",
-                f"{CLIENTS}/dist/spring/classes:{CLIENTS}/dist/spring/dependency/*",
-                "billing.Billing",
-            ),
+            *("java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-XX:-UsePerfData", "-Djava.io.tmpdir=."),
+            *("-cp", f"{CLIENTS}/dist/spring/classes:{CLIENTS}/dist/spring/dependency/*", "billing.Billing"),
         ]
     )
     compressions = COMPRESSIONS

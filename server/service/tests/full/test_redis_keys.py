@@ -14,15 +14,10 @@ class Keys(Case):
     def cache(self, how: str) -> Table:
         reader = session(call("/amount", how=how), name="reader", copies=1)
         writer = session(call("/restock", how=how), name="writer", copies=1)
-        return with_redis(
-            reader, writer, invariant=last_answer_is("5"), after=[call("/amount")]
-        )
+        return with_redis(reader, writer, invariant=last_answer_is("5"), after=[call("/amount")])
 
     def test_cache_that_is_filled_after_its_invalidation_is_broken(self) -> None:
-        self.assertEqual(
-            self.assert_broken(self.cache("delete"))["summary"]["anomaly"],
-            "stale cache",
-        )
+        self.assertEqual(self.assert_broken(self.cache("delete"))["summary"]["anomaly"], "stale cache")
 
     def test_cache_that_is_written_through_holds(self) -> None:
         self.assert_holds(self.cache("write through"))
@@ -30,14 +25,8 @@ class Keys(Case):
     def test_key_may_expire_between_two_reads(self) -> None:
         def reads(*commands: list[str]) -> Table:
             rule = "select bool_and(body = '\"5\"') from interleave.responses where session = 'reader'"
-            reader = session(
-                call("/commands", commands=[["INCR", "reads"], *commands]),
-                name="reader",
-                copies=1,
-            )
-            other = session(
-                call("/commands", commands=[["INCR", "reads"]]), name="other", copies=1
-            )
+            reader = session(call("/commands", commands=[["INCR", "reads"], *commands]), name="reader", copies=1)
+            other = session(call("/commands", commands=[["INCR", "reads"]]), name="other", copies=1)
             fill = call("/commands", commands=[["SET", "amount", 5, "EX", 60]])
             file = with_redis(reader, other, invariant=rule, faults=["expire"])
             return file | {"setup": {"sql": SCHEMA, "request": [fill]}}
@@ -46,14 +35,9 @@ class Keys(Case):
         self.assert_holds(reads(["GET", "amount"]))
 
     def counter(self, how: str) -> Table:
-        file = with_redis(
-            session(call("/count", how=how)), invariant=last_answer_is('"12"'), resp="2"
-        )
+        file = with_redis(session(call("/count", how=how)), invariant=last_answer_is('"12"'), resp="2")
         after = call("/commands", commands=[["GET", "count"]])
-        return file | {
-            "setup": {"sql": SCHEMA, "command": f"{PROGRAM} seed"},
-            "after": [after],
-        }
+        return file | {"setup": {"sql": SCHEMA, "command": f"{PROGRAM} seed"}, "after": [after]}
 
     def test_transaction_that_watches_another_key_is_broken(self) -> None:
         self.assert_broken(self.counter("careless"))
@@ -63,32 +47,16 @@ class Keys(Case):
 
     def test_time_to_live_stands_still(self) -> None:
         script = ["EVAL", "return redis.call('ttl', KEYS[1])", 1, "long"]
-        commands = [
-            ["SET", "long", 1, "EX", 60],
-            ["SET", "short", 1, "PX", 50],
-            ["GET", "long"],
-            ["EXISTS", "short"],
-        ]
-        requests = [
-            call("/commands", commands=each, pause=0.03)
-            for each in (commands, [script])
-        ]
+        commands = [["SET", "long", 1, "EX", 60], ["SET", "short", 1, "PX", 50], ["GET", "long"], ["EXISTS", "short"]]
+        requests = [call("/commands", commands=each, pause=0.03) for each in (commands, [script])]
         rule = "select array_agg(body::text order by body::text) = '{1,1,60}' from interleave.responses"
-        other = session(
-            call("/commands", commands=[["INCR", "other"]]), name="other", copies=1
-        )
-        self.assert_holds(
-            with_redis(session(*requests, copies=1), other, invariant=rule)
-        )
+        other = session(call("/commands", commands=[["INCR", "other"]]), name="other", copies=1)
+        self.assert_holds(with_redis(session(*requests, copies=1), other, invariant=rule))
 
-    def test_time_to_live_is_true_in_a_transaction_a_script_and_after_a_rename(
-        self,
-    ) -> None:
+    def test_time_to_live_is_true_in_a_transaction_a_script_and_after_a_rename(self) -> None:
         longer = ["EVAL", "return redis.call('expire', KEYS[1], 90, 'GT')", 1, "a"]
         keys = [["SET", "a", 1, "EX", 60], ["SET", "b", 1, "EX", 30]]
-        other = session(
-            call("/commands", commands=[["INCR", "other"]]), name="other", copies=1
-        )
+        other = session(call("/commands", commands=[["INCR", "other"]]), name="other", copies=1)
         for commands, reply in [
             ([["MULTI"], ["TTL", "a"], ["EXEC"]], "[60]"),
             ([longer, ["TTL", "a"]], "90"),
@@ -96,45 +64,27 @@ class Keys(Case):
         ]:
             with self.subTest(reply):
                 rule = f"select body = '{reply}' from interleave.responses where session = 'reader'"
-                reader = session(
-                    call("/commands", commands=keys + commands), name="reader", copies=1
-                )
+                reader = session(call("/commands", commands=keys + commands), name="reader", copies=1)
                 self.assert_holds(with_redis(reader, other, invariant=rule))
 
     def test_changed_keys_without_an_invariant_are_undecided(self) -> None:
-        self.assert_undecided(
-            with_redis(session(call("/count")), invariant=None),
-            "count, are not compared",
-        )
+        self.assert_undecided(with_redis(session(call("/count")), invariant=None), "count, are not compared")
 
     def test_commands_that_cannot_be_scheduled_are_named(self) -> None:
-        commands = [
-            ["SPOP", "set"],
-            ["CONFIG", "SET", "dir", str(self.folder)],
-            ["NO.SUCH"],
-        ]
+        commands = [["SPOP", "set"], ["CONFIG", "SET", "dir", str(self.folder)], ["NO.SUCH"]]
         file = with_redis(session(call("/commands", commands=commands)))
         self.assert_undecided(file, "`SPOP`", "`CONFIG SET` was refused", r"`NO\.SUCH`")
 
     def test_missing_server_is_named(self) -> None:
         self.env["PATH"] = str(self.folder)
-        self.assert_refused(
-            with_redis(session(call("/count"))), "redis-server or valkey-server"
-        )
+        self.assert_refused(with_redis(session(call("/count"))), "redis-server or valkey-server")
 
 
 class Queues(Case):
     def queue(self, how: str, worker: str, copies: int = 1, **keys: object) -> Table:
-        mailer = {
-            "name": "mailer",
-            "command": f"{PROGRAM} {worker}",
-            "env": ENV,
-            "copies": copies,
-        }
+        mailer = {"name": "mailer", "command": f"{PROGRAM} {worker}", "env": ENV, "copies": copies}
         buyer = session(call("/enqueue", how=how), copies=1)
-        return with_redis(
-            buyer, invariant=MAILED_ONCE, resp="3", worker=[mailer], **keys
-        )
+        return with_redis(buyer, invariant=MAILED_ONCE, resp="3", worker=[mailer], **keys)
 
     def test_job_that_is_pushed_before_the_commit_is_broken(self) -> None:
         self.assert_broken(self.queue("early", "pop"))
@@ -154,6 +104,4 @@ class Queues(Case):
         self.assert_holds(self.queue("publish", "subscribe", copies=1))
 
     def test_poll_on_a_timer_is_undecided(self) -> None:
-        self.assert_undecided(
-            self.queue("late", "poll"), "`RPOP` is sent to Redis on a timer"
-        )
+        self.assert_undecided(self.queue("late", "poll"), "`RPOP` is sent to Redis on a timer")

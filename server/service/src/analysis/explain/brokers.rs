@@ -17,6 +17,12 @@ pub fn publish_of(history: &History, message: usize) -> Option<usize> {
     history.steps.iter().position(|step| step.broker().is_some_and(publishes))
 }
 
+/// Whether a message came only when time had passed.
+pub fn was_delayed(history: &History, message: usize) -> bool {
+    let mut steps = history.steps.iter().filter_map(|step| step.broker());
+    steps.any(|step| step.verb == Verb::Due && step.messages.contains(&message))
+}
+
 /// The step after which the message of the crashed job could no longer come again, and what it did as a clause.
 pub fn acknowledgement(history: &History, crash: usize) -> Option<(usize, &'static str)> {
     let (_, message) = delivery_of(history, crash)?;

@@ -2,7 +2,7 @@
 
 use script::{Cause, CauseKind};
 
-use super::brokers::delivery_of;
+use super::brokers::{delivery_of, was_delayed};
 use super::effects::Effect;
 use super::history::History;
 use super::relevance::{changed_columns, is_same_row};
@@ -84,6 +84,12 @@ pub fn stale_overwrite(history: &History) -> Option<(u32, Candidate)> {
         // Two handlers of one process overlapped, and their steps cannot be told apart.
         Some(((old_delivery, _), _)) if late == early && old_delivery < newer.commit => return None,
         Some(_) if history.has_fault() => CauseTest::WithoutFault,
+        // A delay has reordered them, so no run has the other order.
+        Some(((_, message), _))
+            if was_delayed(history, message) && history.relevance.of_change(change) > 0 =>
+        {
+            CauseTest::None
+        }
         // A worker's jobs cannot be put in another order by holding it back, but the serial run has that order.
         Some(_) if late == early => history.evidence.serial_differences.map(|_| CauseTest::None)?,
         _ => CauseTest::Delay { step: *history.task(newer.step).first()?, until: older.commit },

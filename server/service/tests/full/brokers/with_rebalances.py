@@ -29,18 +29,14 @@ def on_assign(_: Consumer, partitions: list[TopicPartition]) -> None:
     if partitions and KEEPS == "balance" and "LOADS" not in os.environ:
         load()
     elif partitions and KEEPS == "epoch":
-        [(state["epoch"],)] = database.execute(
-            "update owner set epoch = epoch + 1 returning epoch"
-        )
+        [(state["epoch"],)] = database.execute("update owner set epoch = epoch + 1 returning epoch")
 
 
 def credit(event: dict[str, int]) -> None:
     # A later message has a greater amount, so the balance shows which ones it has.
     if KEEPS == "balance" and state["balance"] < event["amount"]:
         state["balance"] += event["amount"]
-        database.execute(
-            "update wallet set balance = %(balance)s where balance < %(balance)s", state
-        )
+        database.execute("update wallet set balance = %(balance)s where balance < %(balance)s", state)
     elif KEEPS == "epoch":
         fenced = "update wallet set balance = balance + %(amount)s where (select epoch from owner) = %(epoch)s"
         database.execute(fenced, event | state)
@@ -57,12 +53,8 @@ if KEEPS == "topic":
             admin.create_topics([NewTopic("credits", 2, 1)])["credits"].result()
 
 assignor = {"partition.assignment.strategy": os.environ.get("ASSIGNOR", "range")}
-consumer = Consumer(
-    SERVERS | assignor | {"group.id": "billing", "enable.auto.commit": False}
-)
-consumer.subscribe(
-    ["credits", "refunds"] if KEEPS == "nothing" else ["credits"], on_assign=on_assign
-)
+consumer = Consumer(SERVERS | assignor | {"group.id": "billing", "enable.auto.commit": False})
+consumer.subscribe(["credits", "refunds"] if KEEPS == "nothing" else ["credits"], on_assign=on_assign)
 while True:
     message = consumer.poll(1.0)
     if message is not None and not message.error():
