@@ -5,9 +5,11 @@
 //! - When a run teaches us of a poller or a timer, the search begins again.
 //! - `holds` needs an exhausted search, some bursts, a last serial run like the first, and no doubt.
 
+mod aged_values;
 mod bursts;
 mod causes;
 mod conflicts;
+mod evidence;
 mod findings;
 pub mod live;
 mod long_leases;
@@ -16,6 +18,8 @@ pub mod saved;
 mod schedule;
 mod shown;
 pub mod stepper;
+#[cfg(test)]
+mod tests;
 pub mod triggers;
 
 use std::collections::BTreeSet;
@@ -28,35 +32,32 @@ use live::Desk;
 use saved::SavedRun;
 use script::external::run_on_thread;
 use script::text::{clip_to, one_line};
-use script::{ErrorCount, Failure, Progress, ScriptError};
-use search::{End, Limits, Outcome, Plan, Reason, Search};
+use script::{ErrorCount, Failure, Progress};
+use search::{End, Limits, Outcome, Plan, Search};
 use tokio::task::LocalSet;
 use tokio::time::Instant;
 use tracing::{debug, info};
 
 use crate::Options;
-use crate::file::{Assumption, FaultKind, TestFile, error_at};
+use crate::doubt::{Doubt, Doubts, Reason};
+use crate::file::{Assumption, FaultKind, TestFile};
 use crate::judge::activity::Activity;
 use crate::judge::baseline::Baseline;
+use crate::judge::takeovers::Takeovers;
 use crate::judge::{Judge, Judged};
 use crate::report::{Replayed, Tested};
-use crate::run::record::{Abort, Record};
+use crate::run::record::Record;
 use crate::run::{Halt, Reading, Runner, Variation};
-use crate::step::{Step, hash};
+use crate::step::Step;
+use crate::waits;
 use crate::world::World;
 
 /// How often the search begins again with what a run has taught.
 const RESTARTS_MAX: usize = 40;
-/// Kinds of error that are counted, and doubts that are kept.
+/// Kinds of error that are counted.
 const ERRORS_MAX: usize = 20;
-const DOUBTS_MAX: usize = 20;
 /// How far the search goes on for a race after a finding in a serial order.
 const RUNS_AFTER_SERIAL_FINDING: u64 = 300;
-const TIME_AFTER_SERIAL_FINDING: Duration = Duration::from_secs(30);
-/// Before a verdict, timers and pollers get this long to show themselves.
-const HORIZON: Duration = Duration::from_millis(2_200);
-/// The same if runs fill an outbox or a job table, and nothing has taken it up.
-const LONG_HORIZON: Duration = Duration::from_millis(10_500);
 
 pub struct Explorer<'w> {
     runner: Runner<'w>,
@@ -88,7 +89,12 @@ struct Attempt {
     serial_finding: Option<Finding>,
     /// A violation that was seen, and cannot be claimed.
     unconfirmed: Option<Finding>,
-    doubts: Vec<ScriptError>,
+    doubts: Doubts,
+    /// Those of the runs that did not end, each with the number of such runs.
+    stalls: Vec<(Doubt, usize)>,
+    takeovers: Takeovers,
+    /// Work that a run has left for after the horizon.
+    postponed: Option<String>,
     errors: Vec<ErrorCount>,
     /// A statement ran several steps, between which no other actor could move.
     has_hidden_steps: bool,
@@ -145,7 +151,7 @@ pub async fn explore(
     match options.cancel.run_until_cancelled(explorer.run(progress)).await {
         Some(result) => explorer.excuse_by_obstacle(result)?,
         None if explorer.runs == 0 => return Err(Failure::Cancelled),
-        None => explorer.attempt.search.iter_mut().for_each(|search| search.stop(Reason::Cancelled)),
+        None => explorer.attempt.search.iter_mut().for_each(|search| search.stop(search::Reason::Cancelled)),
     }
     Ok(explorer.report())
 }
@@ -172,7 +178,8 @@ impl<'w> Explorer<'w> {
     /// A search that fails in a world that cannot be tested is undecided, and no fault of the user's.
     fn excuse_by_obstacle(&mut self, result: Result<(), Failure>) -> Result<(), Failure> {
         let Some(obstacle) = self.runner.world.obstacle().filter(|_| result.is_err()) else { return result };
-        self.attempt = Attempt { doubts: vec![obstacle], ..Attempt::default() };
+        self.attempt = Attempt::default();
+        self.attempt.doubts.add(obstacle);
         Ok(())
     }
 
@@ -208,11 +215,9 @@ impl<'w> Explorer<'w> {
             self.recover(halt).await?;
             info!(restart, "the search begins again");
         }
-        let cause = format!(
-            "the search began again {RESTARTS_MAX} times, because statements kept coming at other times. Switch timers off \
-             for the test; RUST_LOG=service=info names them"
-        );
-        self.doubt(error_at(self.runner.world.line_of(0), cause));
+        self.attempt
+            .doubts
+            .add(Reason::TimersKeptComing { restarts: RESTARTS_MAX }.at(self.runner.world.line_of(0)));
         Ok(())
     }
 
@@ -228,7 +233,7 @@ impl<'w> Explorer<'w> {
     /// Begins an attempt: takes the baseline unless it still holds, and finds the generated values.
     async fn prepare(&mut self) -> Result<(), Halt> {
         if let Some(obstacle) = self.runner.world.obstacle() {
-            return Err(Failure::from(obstacle).into());
+            return Err(Failure::from(obstacle.to_error()).into());
         }
         let is_retaken = std::mem::replace(&mut self.has_begun, true);
         self.attempt = Attempt::default();
@@ -248,9 +253,12 @@ impl<'w> Explorer<'w> {
 
     async fn search(&mut self, progress: &mut dyn FnMut(Progress)) -> Result<(), Halt> {
         self.prepare().await?;
+        if self.first_run.is_none() {
+            self.runner.world.announce_sql_error();
+        }
         let (file, activity) = (self.runner.world.file.clone(), &self.attempt.activity);
         if activity.is_all_turned_away(&file) && !activity.has_changed && file.programs.len() == 1 {
-            activity.turned_away(&file).into_iter().for_each(|doubt| self.doubt(doubt));
+            self.attempt.doubts.extend(activity.turned_away(&file));
             return Ok(());
         }
         let commits = |step: &Step| step.broker().is_some_and(|step| step.verb == Verb::Commit);
@@ -306,7 +314,7 @@ impl<'w> Explorer<'w> {
         let serial = self.attempt.serial_finding.as_ref();
         let has_gone_on = serial.is_some_and(|finding| {
             self.runs >= finding.run + RUNS_AFTER_SERIAL_FINDING
-                || finding.found.elapsed() > TIME_AFTER_SERIAL_FINDING
+                || finding.found.elapsed() > waits::AFTER_SERIAL_FINDING
         });
         let is_found =
             self.attempt.finding.is_some() || has_gone_on || serial.is_some() && !self.may_find_more();
@@ -315,13 +323,13 @@ impl<'w> Explorer<'w> {
         if is_found {
             search.found();
         } else if is_stop_asked {
-            search.stop(Reason::Cancelled);
+            search.stop(search::Reason::Cancelled);
         } else if search.pending() > 0 && self.runs >= self.options.max_runs {
-            search.stop(Reason::Runs);
+            search.stop(search::Reason::Runs);
         } else if search.pending() > 0
             && self.first_run.is_some_and(|first| first.elapsed() >= self.options.max_time)
         {
-            search.stop(Reason::Time);
+            search.stop(search::Reason::Time);
         }
         search.next_run()
     }
@@ -349,9 +357,9 @@ impl<'w> Explorer<'w> {
             let step = record.move_of_step.iter().position(|taken| *taken >= plan.followed());
             self.attempt.divergence = step.map(|step| record.steps[step].body.outline());
         }
-        let outcome = match &record.abort {
-            Some(Abort::Stall { error, .. }) => Outcome::Stalled(format!("{}:{}", error.line, error.message)),
-            _ => Outcome::Completed {
+        let outcome = match record.stall() {
+            Some(stall) => Outcome::Stalled(stall.reason.to_string()),
+            None => Outcome::Completed {
                 conflicts: conflicts::between_moves(self.runner.world, &record),
                 was_contended: record.was_contended,
                 was_unusual: record.was_unusual,
@@ -382,6 +390,22 @@ impl<'w> Explorer<'w> {
     fn note(&mut self, record: &Record) {
         self.attempt.activity.add(self.runner.world, record);
         self.attempt.lease_trials.add(record);
+        self.attempt.takeovers.add(record);
+        // A retry that a fault has put off beyond the default horizon was not tested.
+        let is_default = self.runner.world.file.horizon.is_none()
+            && self.runner.horizon.limit == self.runner.world.file.horizon();
+        let untested = self.postponed_repair(record).filter(|_| record.has_fault && is_default);
+        self.attempt.doubts.extend(untested);
+        if let Some(postponed) = &record.postponed {
+            self.attempt.postponed.get_or_insert_with(|| postponed.subject.clone());
+        }
+        if let Some(stall) = record.stall() {
+            let stalls = &mut self.attempt.stalls;
+            match stalls.iter().position(|(known, _)| known == stall) {
+                Some(known) => stalls[known].1 += 1,
+                None => stalls.extend((stalls.len() < ERRORS_MAX).then(|| (stall.clone(), 1))),
+            }
+        }
         self.attempt.has_claim |= record.has_claim;
         self.attempt.struck.extend(
             record.moves.iter().filter(|choice| choice.is_fault()).map(|choice| choice.offered.shape),
@@ -397,12 +421,15 @@ impl<'w> Explorer<'w> {
             };
             if let Some(clause) = self.runner.world.analysis.hides_steps(statement).or_else(batch) {
                 self.attempt.has_hidden_steps = true;
-                let cause = format!(
-                    "no other actor was let run inside `{}`: {clause}. Check that SQL with `interleave check`, or if it locks \
-                     what it reads, add assume = [\"atomic-routines\"]",
-                    clip_to(&one_line(&statement.source), 80)
-                );
-                (!is_atomic).then(|| self.doubt(error_at(step.line, cause)));
+                let statement = clip_to(&one_line(&statement.source), 80);
+                let doubt = Reason::StepsInsideStatement { statement, clause }.at(step.line);
+                // A statement with its values in it is another one in each run.
+                let is_known = |known: &Doubt| {
+                    known.line == step.line && matches!(known.reason, Reason::StepsInsideStatement { .. })
+                };
+                if !is_atomic && !self.attempt.doubts.iter().any(is_known) {
+                    self.attempt.doubts.add(doubt);
+                }
             }
             let Some(error) = &statement.error else { continue };
             let errors = &mut self.attempt.errors;
@@ -416,18 +443,6 @@ impl<'w> Explorer<'w> {
         }
     }
 
-    /// Doubts of one line that differ only in their values count as one.
-    fn doubt(&mut self, doubt: ScriptError) {
-        let words =
-            |doubt: &ScriptError| doubt.message.replace(|letter: char| !letter.is_alphabetic(), "").len();
-        let doubts = &mut self.attempt.doubts;
-        if doubts.len() < DOUBTS_MAX
-            && !doubts.iter().any(|known| known.line == doubt.line && words(known) == words(&doubt))
-        {
-            doubts.push(doubt);
-        }
-    }
-
     /// The checks between the last run of the search and the verdict.
     async fn conclude(&mut self) -> Result<(), Halt> {
         let end = self.attempt.search.as_ref().map(Search::end);
@@ -436,22 +451,16 @@ impl<'w> Explorer<'w> {
             self.watch_for_auto_commits().await?;
             self.look_for_long_leases().await?;
             let has_backlog = self.attempt.activity.unattended_queue(self.runner.world).is_some();
-            let horizon = if has_backlog { LONG_HORIZON } else { HORIZON };
-            self.runner.await_timers(self.runner.world.file.settle.unwrap_or(horizon)).await?;
+            let settle = if has_backlog { waits::SETTLE_WITH_BACKLOG } else { waits::SETTLE };
+            self.runner.await_timers(self.runner.world.file.settle.unwrap_or(settle)).await?;
         }
-        let has_stalled = matches!(end, Some(End::Stopped(Reason::Stalled(_))));
+        let has_stalled = matches!(end, Some(End::Stopped(search::Reason::Stalled(_))));
         if let Some(baseline) = self.baseline.as_mut().filter(|_| !has_stalled) {
             baseline.repeat(&mut self.runner, &mut self.attempt.activity).await?;
         }
         self.runner.world.check_connections()?;
-        if let Some(doubt) = self.merged_servers_doubt() {
-            // A finding may come from keys that would never meet on the user's servers.
-            (self.attempt.finding, self.attempt.serial_finding) = (None, None);
-            self.doubt(doubt);
-        }
         self.explain_finding().await?;
         let (world, attempt) = (&*self.runner.world, &mut self.attempt);
-        let mut doubts = Vec::from_iter(self.baseline.as_ref().and_then(|baseline| baseline.doubt.clone()));
         // Neither says anything about the code under test.
         if attempt.activity.is_all_turned_away(&world.file)
             || !attempt.activity.idle_workers(world).is_empty() && !attempt.activity.has_changed
@@ -459,54 +468,15 @@ impl<'w> Explorer<'w> {
             attempt.serial_finding = None;
         }
         if attempt.finding.is_none() && attempt.serial_finding.is_none() {
-            doubts.extend(attempt.activity.doubts(world).into_iter().filter(|_| !has_stalled));
-            doubts
-                .extend(attempt.judge.as_ref().and_then(|judge| judge.serial.as_ref()?.doubt(&self.runner)));
-            doubts.extend(self.other_connections_doubt());
-            doubts.extend(self.expiry_doubt().filter(|_| end == Some(End::Exhausted)));
-        } else if attempt.finding.is_none() {
-            doubts.extend(attempt.activity.turned_away(&world.file));
-            doubts.extend(attempt.activity.idle_workers(world));
+            let doubts = self.doubts_about_search(end.as_ref());
+            self.attempt.doubts.extend(doubts);
+            return Ok(());
         }
-        doubts.into_iter().for_each(|doubt| self.doubt(doubt));
+        attempt.doubts.extend(self.baseline.as_ref().and_then(|baseline| baseline.doubt.clone()));
+        if attempt.finding.is_none() {
+            attempt.doubts.extend(attempt.activity.turned_away(&world.file));
+            attempt.doubts.extend(attempt.activity.idle_workers(world));
+        }
         Ok(())
-    }
-
-    /// A job that commits before it ends may hold a lease that we cannot recognise.
-    fn expiry_doubt(&self) -> Option<ScriptError> {
-        let world = &*self.runner.world;
-        let has_struck = self.attempt.struck.contains(&hash(FaultKind::Expire.name()));
-        let cause = "the fault expire found no lease, although a job commits before it ends. A lease is a row with a time near \
-                     the present; give the SQL that frees a job as reaper in its [[worker]], or remove the fault";
-        let is_blind =
-            world.file.faults.contains(&FaultKind::Expire) && !has_struck && self.attempt.has_claim;
-        is_blind.then(|| error_at(world.line_of(0), cause))
-    }
-
-    fn merged_servers_doubt(&self) -> Option<ScriptError> {
-        let world = &*self.runner.world;
-        let cause = format!(
-            "the Redis servers at {} were all led to the test's one, where their keys mix. For the test, give them one \
-             address and different database numbers",
-            world.merged_redis_servers()?
-        );
-        Some(error_at(world.line_of(0), cause))
-    }
-
-    /// What goes on there is neither scheduled nor reset, which matters as soon as work may come from it or be lost in it.
-    fn other_connections_doubt(&self) -> Option<ScriptError> {
-        let world = &*self.runner.world;
-        let has_background = !world.file.workers.is_empty()
-            || !world.router.background.rounds.is_empty()
-            || world.has_brokers();
-        let matters = has_background || !world.file.faults.is_empty();
-        let others = world
-            .other_connections()
-            .filter(|_| matters && !world.file.assume.contains(&Assumption::OtherConnections))?;
-        let cause = format!(
-            "{others}, which the test neither schedules nor resets. Point it at {{{{outside}}}}, {{{{redis_url}}}} or a \
-             broker's placeholder, or switch it off; if it cannot matter, add assume = [\"other-connections\"]"
-        );
-        Some(error_at(world.line_of(0), cause))
     }
 }

@@ -64,6 +64,8 @@ pub struct Parts {
     pub allowed_statuses: Vec<u16>,
     /// How long background work must be quiet; by default it follows from what was observed.
     pub settle: Option<Duration>,
+    /// How much time may pass in a run, if the file says so.
+    pub horizon: Option<Duration>,
     /// The longest that a request may be silent.
     pub timeout: Duration,
     /// Present if the file has a request.
@@ -83,6 +85,15 @@ pub struct Parts {
 impl Parts {
     pub fn program(&self, session: usize) -> &Program {
         &self.programs[self.sessions[session].program]
+    }
+
+    pub fn horizon(&self) -> Duration {
+        self.horizon.unwrap_or(Duration::from_secs(crate::limits::HORIZON_SECONDS as u64))
+    }
+
+    /// A time that is further from the present is a constant, and never gets older.
+    pub fn reach(&self) -> Duration {
+        crate::step::times::NEAR + self.horizon()
     }
 
     pub fn has_faults(&self) -> bool {

@@ -4,7 +4,10 @@ pub mod activity;
 mod backlog;
 pub mod baseline;
 mod chance;
+mod horizon;
 mod serial;
+pub mod takeovers;
+pub mod verdict;
 
 use script::text::clip;
 use script::{Ending, Failure};

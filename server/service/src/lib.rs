@@ -6,7 +6,10 @@
 //! `docs/internals/services.md` describes the layers.
 
 mod analysis;
+mod cast;
 mod database;
+mod doubt;
+mod driver;
 mod explore;
 mod file;
 mod judge;
@@ -16,6 +19,7 @@ mod report;
 mod run;
 mod step;
 mod transport;
+mod waits;
 mod world;
 
 use std::panic::RefUnwindSafe;
@@ -98,7 +102,7 @@ impl Options {
 
     /// Tells the user whether the connections of a test will be guarded, or only watched.
     pub fn guard_notice(&self) -> String {
-        world::guard_notice(self.guard)
+        driver::guard_notice(self.guard)
     }
 }
 

@@ -6,6 +6,11 @@ use std::time::Duration;
 pub const SESSIONS_MAX: usize = 12;
 /// Steps of one run.
 pub const STEPS_MAX: usize = 50_000;
+/// Jobs of one worker in one run.
+pub const JOBS_MAX: u32 = 40;
+/// The default of `horizon_seconds`. A day would end most retention periods.
+pub const HORIZON_SECONDS: usize = 5 * 60 * 60;
+pub const HORIZON_SECONDS_MAX: usize = 366 * 24 * 60 * 60;
 /// How often one delivery is sent.
 pub const ATTEMPTS_MAX: u32 = 8;
 /// The size of one frame of PostgreSQL's protocol.
@@ -34,8 +39,6 @@ pub const TEXT_CHARACTERS_MAX: usize = 2_000;
 pub const OUTPUT_BYTES_MAX: usize = 16 * 1024;
 /// The longest that `setup.command` or `setup.sql` may take.
 pub const SETUP_TIMEOUT: Duration = Duration::from_secs(600);
-/// How long a timer that nothing has announced is awaited, as after the setup's requests.
-pub const LINGER: Duration = Duration::from_millis(1_100);
 /// Files that one test file extends, directly or not.
 pub const BASES_MAX: usize = 8;
 /// The compiled size of a capture's regular expression.

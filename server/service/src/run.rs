@@ -5,6 +5,8 @@
 
 mod burst;
 mod clients;
+pub mod clock;
+mod deadlines;
 mod deliveries;
 mod ending;
 mod faults;
@@ -14,7 +16,9 @@ mod leases;
 mod moves;
 pub mod record;
 mod recovery;
+mod rest;
 mod retries;
+mod short_delays;
 mod statements;
 mod timing;
 mod waiting;
@@ -24,10 +28,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
 use clients::ClientState;
+use clock::{Clock, Horizon};
 pub use ending::Reading;
-pub use faults::long_lease_cause;
 use keys::KeyLeases;
-use leases::{Aging, Leases};
+pub use leases::Claim;
+use leases::Leases;
 pub use moves::{Action, Choice};
 use record::{Abort, Record};
 use retries::Repeats;
@@ -39,9 +44,11 @@ use tokio::time::Instant;
 use tracing::trace;
 use workers::WorkerState;
 
-use crate::file::{Assumption, error_at};
+use crate::doubt::{Doubt, Reason, Stall};
+use crate::file::Assumption;
 use crate::limits::STEPS_MAX;
 use crate::step::queues::is_library_table;
+use crate::step::rows::ColumnId;
 use crate::step::{Actor, ActorId, ActorKind, Step, StepBody, outline_of};
 use crate::world::router::Surprise;
 use crate::world::{Phase, World};
@@ -68,6 +75,9 @@ impl From<Failure> for Halt {
 pub struct Runner<'w> {
     pub world: &'w mut World,
     pub timing: Timing,
+    pub horizon: Horizon,
+    /// The columns that never get older, since the processes use their times as values.
+    pub fixed_columns: BTreeSet<ColumnId>,
 }
 
 /// How a run differs from the file.
@@ -83,8 +93,8 @@ pub struct Variation {
     pub offers_other_faults: bool,
     /// Every sequence starts further ahead.
     pub advances_sequences: bool,
-    /// The fault `expire` makes a request's rows a year older.
-    pub expires_by_a_year: bool,
+    /// The fault `expire` makes a request's rows older than any lease is long.
+    pub expires_beyond_horizon: bool,
 }
 
 /// What every kind of actor has.
@@ -124,9 +134,9 @@ pub struct Run<'r> {
     last_change: Instant,
     /// Something has committed since the listeners were last asked.
     may_have_notified: bool,
-    /// How often time has passed, and which rows get how much older the next time.
-    waits: u32,
-    next_wait: Option<(Aging, u32)>,
+    clock: Clock,
+    /// An invariant was false at the horizon's checkpoint.
+    wrong_before_deadline: Option<Doubt>,
     /// Polls are made although their trials find nothing.
     is_checking_trials: bool,
     /// For the router's turns: the consumer's job that sent what came then.
@@ -138,7 +148,12 @@ pub struct Run<'r> {
 
 impl<'w> Runner<'w> {
     pub fn new(world: &'w mut World) -> Self {
-        Self { world, timing: Timing::default() }
+        Self {
+            horizon: Horizon::of(&world.file),
+            world,
+            timing: Timing::default(),
+            fixed_columns: BTreeSet::new(),
+        }
     }
 
     pub async fn begin(&mut self, variation: &Variation) -> Result<Run<'_>, Halt> {
@@ -149,22 +164,28 @@ impl<'w> Runner<'w> {
         let mut run = Run {
             actors: self.world.cast.actors.iter().map(|_| ActorState::default()).collect(),
             record: Record::new(self.world, variation),
+            leases: Leases::new(
+                self.world.file.horizon(),
+                self.world.file.reach(),
+                self.fixed_columns.clone(),
+            ),
             world: self.world,
             timing: &mut self.timing,
             variation: variation.clone(),
             last: None,
             sent: Vec::new(),
             accepted: 0,
-            leases: Leases::default(),
             keys: KeyLeases::default(),
             last_change: Instant::now(),
             may_have_notified: false,
-            waits: 0,
-            next_wait: None,
+            clock: Clock::new(self.horizon.clone()),
+            wrong_before_deadline: None,
             is_checking_trials: false,
             job_of_turn: BTreeMap::new(),
             connection_lanes: BTreeMap::new(),
         };
+        let (rows, read) = &run.world.timed_rows;
+        run.leases.seed(rows, read.elapsed().unwrap_or_default());
         run.prepare_clients();
         Ok(run)
     }
@@ -262,10 +283,7 @@ impl Run<'_> {
         self.collect(cause).await?;
         self.restart_crashed().await?;
         if self.record.steps.len() >= STEPS_MAX {
-            let cause = format!(
-                "took part in a run of more than the limit of {STEPS_MAX} steps; it may repeat something for ever"
-            );
-            self.stall(actor, &cause);
+            self.stall(actor, Stall::TooManySteps);
         }
         Ok(())
     }
@@ -310,14 +328,11 @@ impl Run<'_> {
         let is_racy =
             |read: &&Rc<str>| analysis.tables_read(read).is_some_and(|tables| !tables.is_disjoint(&written));
         if let Some(read) = reads.iter().find(is_racy) {
-            let cause = format!(
-                "after a crash, {} sends `{}` as it starts and then acts on the result, and no other actor was let run in \
-                 between. Lock what it reads, or move that work into a poll; if it cannot race, add assume = \
-                 [\"atomic-routines\"]",
-                self.world.cast.title(process),
-                outline_of(read)
-            );
-            self.doubt(self.world.cast.worker_in(process), cause);
+            let reason = Reason::RecoveryNotInterleaved {
+                process: self.world.cast.title(process),
+                read: outline_of(read),
+            };
+            self.doubt(self.world.cast.worker_in(process), reason);
         }
     }
 
@@ -329,18 +344,18 @@ impl Run<'_> {
         }
     }
 
-    /// Ends the run, because an actor makes no progress. `cause` follows the name of its work.
-    fn stall(&mut self, actor: ActorId, cause: &str) {
-        let subject = match self.request_of(actor) {
+    /// Ends the run, because an actor makes no progress.
+    fn stall(&mut self, actor: ActorId, stall: Stall) {
+        let work = match self.request_of(actor) {
             Some((_, request)) => format!("{} of {}", request.title(), self.actor(actor).name),
             None => format!("the worker {}", self.actor(actor).name),
         };
-        let error = error_at(self.line_of(actor), format!("{subject} {cause}"));
+        let doubt = Reason::Stall { actor: work, stall }.at(self.line_of(actor));
         let process = self.process_of(actor);
-        self.record.abort.get_or_insert(Abort::Stall { error, process });
+        self.record.abort.get_or_insert(Abort::Stall { doubt, process });
     }
 
-    fn doubt(&mut self, actor: ActorId, cause: String) {
-        self.record.doubts.push(error_at(self.line_of(actor), cause));
+    fn doubt(&mut self, actor: ActorId, reason: Reason) {
+        self.record.doubts.add(reason.at(self.line_of(actor)));
     }
 }

@@ -1,11 +1,14 @@
 //! The actors of a run and their steps.
 
 pub mod commands;
+pub mod edits;
 pub mod queues;
 pub mod rows;
+pub mod times;
 
 use std::hash::{Hash, Hasher};
 use std::rc::Rc;
+use std::time::Duration;
 
 use script::StepError;
 use script::external::Role;
@@ -109,8 +112,8 @@ pub enum Fault {
     LostCall(Http),
     /// The actor's lease ends while the actor lives. The changes made its rows older.
     Expire(Vec<RowChange>),
-    /// No injected fault: nothing else could happen, so leases and delays ran out. The changes made their rows older.
-    TimePasses(Vec<RowChange>),
+    /// No injected fault: nothing else could happen, so this much time passed. The changes made rows older.
+    TimePasses(Vec<RowChange>, Duration),
 }
 
 /// A statement, a commit or a rollback. BEGIN and settings are no steps.
@@ -153,9 +156,18 @@ pub enum TransactionEnd {
     RolledBack,
 }
 
+impl Statement {
+    /// The server's message if it refuses the statement whatever the rows are: a name, the syntax or a type is wrong.
+    pub fn coding_error(&self) -> Option<&str> {
+        const CODES: [&str; 10] =
+            ["3F000", "42501", "42601", "42702", "42703", "42803", "42804", "42883", "42P01", "42P10"];
+        self.error.as_ref().filter(|error| CODES.contains(&error.code.as_str())).map(|error| &*error.message)
+    }
+}
+
 impl Fault {
     pub fn is_injected(&self) -> bool {
-        !matches!(self, Self::TimePasses(_))
+        !matches!(self, Self::TimePasses(..))
     }
 }
 

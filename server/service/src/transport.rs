@@ -13,7 +13,7 @@ pub mod sniff;
 
 use std::cell::{Cell, RefCell};
 use std::io;
-use std::net::Ipv4Addr;
+use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::rc::Rc;
 use std::time::Duration;
 
@@ -170,7 +170,8 @@ pub struct Backend {
     pub may_hold_locks: bool,
     pub has_uncommitted_writes: bool,
     pub has_lock_timeout: bool,
-    /// A hash of the name of the database that the client asked for. Every name leads to the scratch database.
+    /// A hash of the database that the client means: its name, its server, and the setting that gave the login. They
+    /// all lead to the scratch database.
     pub asked_database: u64,
 }
 
@@ -271,4 +272,10 @@ pub fn is_steady(value: &str) -> bool {
     const DIGITS_MAX: usize = 2;
     let digits = value.bytes().filter(u8::is_ascii_digit).count();
     digits == 0 || digits <= DIGITS_MAX && value.contains(char::is_alphabetic)
+}
+
+/// What tells the server at an address from others. `localhost` has several addresses.
+pub fn server_at(address: SocketAddr) -> (Option<IpAddr>, u16) {
+    let host = Some(address.ip().to_canonical()).filter(|ip| !ip.is_loopback() && !ip.is_unspecified());
+    (host, address.port())
 }

@@ -1,54 +1,50 @@
 //! The system under test: its processes, its scratch database, and the traffic between them.
 //!
 //! [`World::set_up`] brings it to the saved state, and [`World::reset`] brings it back before each run. The world holds
-//! what the processes send; which step comes next is decided above it.
+//! what the processes send; which step comes next is decided above it. Its input and output go through `driver`.
 
-mod aws;
 pub mod background;
 mod brokers;
 mod captures;
-mod cast;
-mod guard;
+mod heartbeats;
 mod idleness;
 mod processes;
 mod redis;
 mod registrations;
 mod reset;
 pub mod router;
-mod servers;
 mod setup;
-mod slot;
+mod standbys;
 mod study;
 mod trials;
 
 use std::cell::RefCell;
-use std::collections::{BTreeMap, BTreeSet, HashSet};
+use std::collections::{BTreeSet, HashSet};
 use std::rc::Rc;
 use std::sync::Arc;
+use std::time::SystemTime;
 
-pub use cast::Cast;
-use guard::Guard;
-pub use guard::notice as guard_notice;
-use redis::Redis;
+pub use brokers::start as start_brokers;
+pub use processes::Phase;
+use processes::ProcessState;
 use router::{Owner, Router, Surprise};
-use script::external::Connector;
 use script::{Failure, ScriptError};
 pub use setup::Client;
-pub use slot::Phase;
-use slot::{Connectors, Shared, Slot};
-use tokio::sync::mpsc;
 use tokio::time::Instant;
 use tracing::debug;
 
 use crate::analysis::access::Analysis;
-use crate::database::{Database, SetupCache};
+use crate::cast::Cast;
+use crate::doubt::{Doubt, Doubts, SqlError};
+use crate::driver::{Driver, Guard, Links, Processes, Store};
 use crate::file::Parts;
 use crate::limits::EVENTS_MAX;
 use crate::report::secrets::Secrets;
 use crate::step::StepBody;
+use crate::step::commands::Key;
+use crate::step::rows::{Row, TableInfo};
 use crate::transport::http::{Outgoing, Response, SendError};
 use crate::transport::outside::CallLog;
-use crate::transport::postgres::{Proxy, TrialConnection};
 use crate::transport::{ChannelId, Effect, Event, Origin};
 use crate::{Notify, Options};
 
@@ -57,18 +53,17 @@ pub struct World {
     pub cast: Cast,
     /// The database server's name and version.
     pub server: String,
-    pub database: Database,
+    pub database: Box<dyn Store>,
+    pub guard: Rc<Guard>,
     pub router: Router,
     pub analysis: Analysis,
-    pub calls: CallLog,
     pub secrets: Secrets,
-    /// The captures and cookies of the setup.
-    pub client: Client,
-    /// What the report should say about the setup and the cleanup.
+    /// What the report should say about the setup.
     pub notes: Vec<String>,
-    pub warnings: Vec<String>,
     /// Why no run can prove anything.
-    pub doubts: Vec<ScriptError>,
+    pub doubts: Doubts,
+    /// The first that a poll or a serial run has met, with the line of its process.
+    pub sql_error: Option<(usize, SqlError)>,
     /// The processes remember earlier runs, so each run gets new ones.
     pub restarts_for_each_run: bool,
     /// The processes are in no known state.
@@ -79,31 +74,37 @@ pub struct World {
     pub advisory_lock_database: Option<u64>,
     /// When the processes first became ready.
     pub ready_since: Instant,
-    postgres: String,
-    cache: SetupCache,
+    /// The rows of the saved state with a time near the present, and when they were read.
+    pub timed_rows: (Vec<(Rc<TableInfo>, Row)>, SystemTime),
+    processes: Box<dyn Processes>,
+    slots: Vec<ProcessState>,
+    links: Links,
+    /// The captures and cookies of the setup.
+    client: Client,
+    warnings: Vec<String>,
+    on_notice: Option<Notify>,
     /// Other tests may use the state that the setup leaves.
     shares_setup: bool,
     /// The setup has run or was loaded before, so it is now repeated.
     was_filled: bool,
-    slots: Vec<Slot>,
-    shared: Shared,
-    events: mpsc::Receiver<(Origin, Event)>,
-    on_notice: Option<Notify>,
-    trials: BTreeMap<usize, TrialConnection>,
     /// Each request that has no response yet holds a clone.
     requests: Rc<()>,
     /// The tables that any run has written.
     written: BTreeSet<u32>,
     /// The keys and answers of the statements before the state was saved.
     setup_answers: HashSet<(u64, u64)>,
+    /// The lists and sorted sets that the setup's command has left in Redis, with their lengths.
+    setup_queues: Vec<(Key, u64)>,
+    /// Those from which a process takes work as it starts.
+    hidden_queues: Vec<Key>,
     /// The database is as the setup left it.
     is_fresh: bool,
     /// The latest study saw a write that belongs to no round.
     has_written_once: bool,
     /// Why the latest connection that failed could not be opened.
     refusal: Option<String>,
-    /// A message of the file has no consumer.
-    unconsumed: Option<ScriptError>,
+    /// Why the test cannot go on.
+    dead_end: Option<Doubt>,
     /// Where runs have published without a consumer.
     unread: BTreeSet<String>,
 }
@@ -125,86 +126,73 @@ impl Pending {
 impl World {
     /// Creates the scratch database, and listens. Call [`Self::close`] in every case.
     pub async fn open(file: Arc<Parts>, options: &Options) -> Result<Self, Failure> {
-        let (postgres, cache) = (options.postgres.as_str(), options.setups.clone().map(|setups| setups.0));
-        let redis = Rc::new(Redis::of(&file).await?);
-        let mut database = Database::create(postgres).await?;
         let cast = Cast::of(&file);
-        let (sender, events) = mpsc::channel(EVENTS_MAX);
-        let shared = Shared {
-            file: Arc::clone(&file),
-            events: sender,
-            channels: Rc::default(),
-            connectors: Rc::new(RefCell::new(Connectors::of(database.external()))),
-            proxy: Rc::new(Proxy::new()),
-            calls: CallLog::default(),
-            redis,
-            brokers: brokers::start(&file),
-            guard: Rc::new(Guard::new(&file, &cast, postgres, options.guard)),
-        };
-        if let Some((notify, exceptions)) = options.on_notice.as_ref().zip(shared.guard.exception_notice()) {
+        let links = Links::new(&cast, start_brokers(&file));
+        let driver = Driver::open(&file, options, &cast, &links).await?;
+        if let Some((notify, exceptions)) = options.on_notice.as_ref().zip(driver.guard.exception_notice()) {
             notify(&exceptions);
         }
-        let mut slots = Vec::new();
-        for process in 0..=cast.setup_process() {
-            match Slot::listen(process, &cast, &shared).await {
-                Ok(slot) => slots.push(slot),
-                Err(error) => {
-                    database.into_external().remove().await?;
-                    return Err(Failure::Engine(format!("The proxy cannot listen on loopback: {error}.")));
-                }
-            }
-        }
-        let mut secrets = Secrets::of(&file);
-        secrets.add(&shared.proxy.password);
-        secrets.add(&shared.redis.password);
-        Ok(Self {
-            server: database.external().version().to_owned(),
+        Ok(Self::new(file, options, links, driver))
+    }
+
+    pub fn new(file: Arc<Parts>, options: &Options, links: Links, driver: Driver) -> Self {
+        let (cast, mut secrets) = (Cast::of(&file), Secrets::of(&file));
+        driver.passwords.iter().for_each(|password| secrets.add(password));
+        Self {
+            server: driver.server,
+            database: driver.store,
+            guard: driver.guard,
+            processes: driver.processes,
+            slots: links.ports.iter().map(|_| ProcessState::new()).collect(),
             router: Router::new(cast.clone()),
             analysis: Analysis::new(Default::default(), &[]),
-            calls: Rc::clone(&shared.calls),
             on_notice: options.on_notice.clone(),
+            shares_setup: options.setups.is_some(),
             client: Client::default(),
             notes: Vec::new(),
             warnings: Vec::new(),
-            doubts: Vec::new(),
+            doubts: Doubts::default(),
+            sql_error: None,
             restarts_for_each_run: false,
             needs_restart: false,
             has_cold_process: true,
             advisory_lock_database: None,
             ready_since: Instant::now(),
-            postgres: postgres.to_owned(),
-            trials: BTreeMap::new(),
+            timed_rows: (Vec::new(), SystemTime::now()),
             requests: Rc::default(),
             written: BTreeSet::new(),
             setup_answers: HashSet::new(),
+            setup_queues: Vec::new(),
+            hidden_queues: Vec::new(),
             is_fresh: true,
             has_written_once: false,
+            was_filled: false,
             refusal: None,
-            unconsumed: None,
+            dead_end: None,
             unread: BTreeSet::new(),
             file,
             cast,
-            database,
             secrets,
-            shares_setup: cache.is_some(),
-            was_filled: false,
-            cache: cache.unwrap_or_default(),
-            slots,
-            shared,
-            events,
-        })
+            links,
+        }
     }
 
     /// Ends the processes and drops the database. Returns the warnings, also one if that failed.
     pub async fn close(mut self) -> Vec<String> {
-        self.end_processes().await;
-        if let Some(redis) = self.redis() {
-            redis.stop().await;
-        }
-        self.trials.clear();
+        self.processes.close().await;
+        (0..self.slots.len()).for_each(|process| self.router.close(process));
         let mut warnings = self.warnings;
-        warnings.extend(self.database.into_external().remove_or_warn().await);
+        warnings.extend(self.database.close().await);
         warnings
+    }
+
+    pub fn calls(&self) -> &CallLog {
+        &self.links.calls
+    }
+
+    /// Ends the search with this doubt alone.
+    pub fn give_up(&mut self, doubt: Doubt) -> Failure {
+        self.dead_end.get_or_insert(doubt).to_error().into()
     }
 
     pub fn mask(&self, mut failure: Failure) -> Failure {
@@ -214,17 +202,14 @@ impl World {
         failure
     }
 
-    fn connector(&self) -> Connector {
-        self.shared.connectors.borrow().service.clone()
-    }
-
     /// Sends a request to a process.
     pub fn send(&self, process: usize, request: Outgoing) -> Pending {
-        let slot = &self.slots[process];
-        let (address, reporter, pending) = (slot.address, slot.ports.reporter(), Pending::default());
+        let (sending, reporter) =
+            (self.processes.send(process, request), self.links.ports[process].reporter());
+        let pending = Pending::default();
         let (response, in_flight) = (Rc::clone(&pending.0), Rc::clone(&self.requests));
         tokio::task::spawn_local(async move {
-            response.replace(Some(request.send(address).await));
+            response.replace(Some(sending.await));
             drop(in_flight);
             reporter.send(Event::Woken).await;
         });
@@ -233,7 +218,8 @@ impl World {
 
     /// Handles what the processes send, and tells whether something came before the deadline.
     pub async fn pump(&mut self, deadline: Instant) -> Result<bool, Failure> {
-        let Ok(Some((origin, event))) = tokio::time::timeout_at(deadline, self.events.recv()).await else {
+        let Ok(Some((origin, event))) = tokio::time::timeout_at(deadline, self.links.events.recv()).await
+        else {
             return Ok(false);
         };
         self.handle(origin, event).await?;
@@ -255,19 +241,19 @@ impl World {
     pub async fn drain(&mut self) -> Result<bool, Failure> {
         let mut count = 0;
         while count < EVENTS_MAX
-            && let Ok((origin, event)) = self.events.try_recv()
+            && let Ok((origin, event)) = self.links.events.try_recv()
         {
             self.handle(origin, event).await?;
             count += 1;
         }
         self.sort_out_unexpected();
         self.check_guard()?;
-        self.obstacle().map_or(Ok(count > 0), |obstacle| Err(obstacle.into()))
+        self.obstacle().map_or(Ok(count > 0), |obstacle| Err(obstacle.to_error().into()))
     }
 
     async fn handle(&mut self, origin: Origin, event: Event) -> Result<(), Failure> {
         let slot = &mut self.slots[origin.process];
-        if slot.ports.origin() != origin {
+        if self.links.ports[origin.process].origin() != origin {
             return Ok(());
         }
         match event {
@@ -281,9 +267,7 @@ impl World {
                 self.router.open(origin.process, id, channel);
             }
             Event::Changed(id) => self.router.route(id),
-            Event::Cancel(pid) if self.router.is_running_on(pid) => {
-                self.database.external().cancel(pid).await?
-            }
+            Event::Cancel(pid) if self.router.is_running_on(pid) => self.database.cancel(pid).await?,
             Event::Cancel(_) | Event::Woken => {}
         }
         Ok(())

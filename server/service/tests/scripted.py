@@ -61,6 +61,11 @@ def in_database(name: str, sql: str) -> Table:
     return {"do": "in_database", "name": name, "sql": sql}
 
 
+def through(variable: str, sql: str) -> Table:
+    """Runs a statement on a connection to the address in this variable."""
+    return {"do": "through", "variable": variable, "sql": sql}
+
+
 def once(sql: str) -> Table:
     """Runs a statement only the first time in each process, as behind a cache."""
     return {"do": "once", "sql": sql}
@@ -68,6 +73,16 @@ def once(sql: str) -> Table:
 
 def later(seconds: float, *steps: Step) -> Table:
     return {"do": "later", "steps": steps, "seconds": seconds}
+
+
+def every(seconds: float, *steps: Step) -> Table:
+    """Repeats the steps in a thread of their own."""
+    return {"do": "every", "steps": steps, "seconds": seconds}
+
+
+def lead() -> Table:
+    """Tries an advisory lock until it has it."""
+    return {"do": "lead"}
 
 
 def run_file(path: str) -> Table:

@@ -30,7 +30,7 @@ use routines::History;
 use run::Run;
 pub use schema::Schema;
 use statement::{Access, Command, Statements};
-pub use tokens::words;
+pub use tokens::{names_the_clock, words};
 
 use crate::step::rows::RowChange;
 use crate::step::{Statement, Step};

@@ -17,7 +17,7 @@ with recursive base (type, base) as (
 select c.oid, c.oid::regclass, format('%I.%I', nspname, relname), a.attname, coalesce(domain.base, a.atttypid),
     a.attidentity <> '' or coalesce(root.attidentity, '') <> ''
         or coalesce(strpos(adbin::text, format(':funcid %s ', 'nextval(regclass)'::regprocedure::oid)), 0) > 0,
-    array_position(conkey, a.attnum)
+    array_position(conkey, a.attnum), a.attgenerated <> ''
 from pg_class c join pg_namespace n on n.oid = relnamespace
     left join pg_attribute a on a.attrelid = c.oid and a.attnum > 0 and not a.attisdropped
     left join pg_attribute root on root.attrelid = pg_partition_root(c.oid) and root.attname = a.attname
@@ -37,13 +37,16 @@ pub struct Tables {
 
 impl Tables {
     pub(super) async fn read(external: &mut ExternalDatabase) -> Result<Self> {
-        let rows = cells::<7>(external.own_query(COLUMNS).await?)?;
+        let rows = cells::<8>(external.own_query(COLUMNS).await?)?;
         let tables =
             rows.chunk_by(|[one, ..], [other, ..]| one == other).map(|rows| table(rows).map(Rc::new));
-        let by_name = tables.collect::<Result<Vec<_>>>()?;
+        tables.collect::<Result<_>>().map(Self::new)
+    }
+
+    pub fn new(by_name: Vec<Rc<TableInfo>>) -> Self {
         let mut by_oid = by_name.clone();
         by_oid.sort_by_key(|table| table.oid);
-        Ok(Self { by_name: by_name.into(), by_oid: by_oid.into() })
+        Self { by_name: by_name.into(), by_oid: by_oid.into() }
     }
 
     /// Sorted by schema and name.
@@ -62,12 +65,12 @@ impl Tables {
 }
 
 /// Reads the rows of [`COLUMNS`] for one table.
-fn table(rows: &[[String; 7]]) -> Result<TableInfo> {
+fn table(rows: &[[String; 8]]) -> Result<TableInfo> {
     let [oid, name, sql, ..] = &rows[0];
     let mut columns = Vec::new();
     let mut key = Vec::<(usize, usize)>::new();
-    for [.., name, type_oid, is_sequence, place_in_key] in
-        rows.iter().filter(|[.., name, _, _, _]| !name.is_empty())
+    for [.., name, type_oid, is_sequence, place_in_key, is_generated] in
+        rows.iter().filter(|[.., name, _, _, _, _]| !name.is_empty())
     {
         if !place_in_key.is_empty() {
             key.push((number(place_in_key)?, columns.len()));
@@ -76,6 +79,7 @@ fn table(rows: &[[String; 7]]) -> Result<TableInfo> {
             name: name.clone(),
             type_oid: number(type_oid)?,
             is_sequence: is_sequence == "true",
+            is_generated: is_generated == "true",
         });
     }
     key.sort_unstable();

@@ -1,21 +1,17 @@
 //! Makes some runs without the scheduler before `holds`, also with all sessions in one process.
 
-use std::time::Duration;
-
 use tokio::time::Instant;
 
 use super::Explorer;
 use super::findings::Finding;
-use crate::file::error_at;
+use crate::doubt::Reason;
 use crate::judge::Judged;
-use crate::run::record::Abort;
 use crate::run::{Halt, Reading, Variation};
+use crate::waits;
 
 /// Bursts of each kind: usually, and where a statement hides several steps or a violation must happen again.
 const BURSTS: usize = 3;
 const MANY_BURSTS: usize = 60;
-/// After this long, each kind makes only its first.
-const BURSTS_TIMEOUT: Duration = Duration::from_secs(10);
 
 impl Explorer<'_> {
     /// The burst of the consumers. It is scheduled, so a finding can be replayed like any other.
@@ -27,9 +23,7 @@ impl Explorer<'_> {
         run.flood().await?;
         let record = run.finish(reading).await?;
         self.bursts += 1;
-        if let Some(Abort::Stall { error, .. }) = &record.abort {
-            self.doubt(error.clone());
-        }
+        self.attempt.doubts.extend(record.stall().cloned());
         let judged = self.judge(record).await?;
         self.consider(judged).await
     }
@@ -49,25 +43,18 @@ impl Explorer<'_> {
             let Some(seen) = self.burst_until_broken(&variation, count).await? else { continue };
             let broken = seen.ending.broken();
             // Another run would take what this one has put off for its own.
-            self.await_repairs(&seen, &broken).await?;
+            let mut violation = self.bring_to_rest(&seen.record, &broken).await?;
             if *shares_one_process && self.is_due_to_placement(&variation, &broken).await? {
                 continue;
             }
-            if self
-                .burst_until_broken(&variation, MANY_BURSTS)
-                .await?
-                .is_some_and(|again| again.breaks_any(&broken))
-            {
-                self.attempt.finding = Some(Finding::new(seen, self.runs));
-            } else {
-                let cause = format!(
-                    "a burst without the scheduler broke {:?} once, and no other run did. Look for a race inside a statement \
-                     or trigger, and for a connection that requests share",
-                    broken.join("; ")
-                );
-                self.doubt(error_at(self.runner.world.line_of(0), cause));
-                self.attempt.unconfirmed.get_or_insert(Finding::new(seen, self.runs));
+            let again = self.burst_until_broken(&variation, MANY_BURSTS).await?;
+            violation.is_repeatable = again.is_some_and(|again| again.breaks_any(&broken));
+            if !violation.is_repeatable {
+                self.attempt
+                    .doubts
+                    .add(Reason::BurstNotReproduced { invariants: broken }.at(self.runner.world.line_of(0)));
             }
+            self.keep(Finding::new(seen, violation, self.runs));
             break;
         }
         Ok(())
@@ -86,11 +73,11 @@ impl Explorer<'_> {
             let record = run.finish(Reading::Tables).await?;
             self.bursts += 1;
             // With a pool of one, or a server that takes one request at a time, a burst may never end.
-            let has_stalled = record.has_stalled();
+            let has_stalled = record.stall().is_some();
             let judged = self.judge(record).await?;
             if !has_stalled && !judged.ending.broken().is_empty() && !self.cannot_attribute_calls(&judged) {
                 return Ok(Some(judged));
-            } else if has_stalled || began.elapsed() > BURSTS_TIMEOUT {
+            } else if has_stalled || began.elapsed() > waits::BURSTS {
                 break;
             }
         }

@@ -5,22 +5,22 @@ use std::time::Duration;
 use script::{Cause, SERIAL_INVARIANT};
 use tokio::time::Instant;
 
+use super::Explorer;
 use super::schedule::Schedule;
-use super::{Explorer, HORIZON};
-use crate::file::error_at;
+use crate::doubt::{Doubt, Reason};
 use crate::judge::Judged;
+use crate::judge::verdict::{Ending, Violation};
 use crate::report::{EXIT_INVARIANT, STATUS_INVARIANT};
+use crate::run::record::Record;
 use crate::run::{Halt, Reading};
+use crate::waits;
 
 /// Replays in which a violation must happen again once.
 const REPLAYS_MAX: usize = 4;
-/// If even the first run is broken, a slow relay is likely. It gets this long to show itself.
-const LONG_LINGER: Duration = Duration::from_millis(5_500);
-/// The last lines of a process's output may still be on their way.
-const OUTPUT_PAUSE: Duration = Duration::from_millis(50);
 
 pub struct Finding {
     pub judged: Judged,
+    pub violation: Violation,
     /// The number of the run that first showed it, and the time.
     pub run: u64,
     pub found: Instant,
@@ -31,8 +31,16 @@ pub struct Finding {
 }
 
 impl Finding {
-    pub fn new(judged: Judged, run: u64) -> Self {
-        Self { judged, run, found: Instant::now(), cause: None, conflicts: Vec::new(), missed: Vec::new() }
+    pub fn new(judged: Judged, violation: Violation, run: u64) -> Self {
+        Self {
+            judged,
+            violation,
+            run,
+            found: Instant::now(),
+            cause: None,
+            conflicts: Vec::new(),
+            missed: Vec::new(),
+        }
     }
 }
 
@@ -66,60 +74,104 @@ impl Explorer<'_> {
 
     /// Takes in a run of the search.
     pub(super) async fn consider(&mut self, judged: Judged) -> Result<(), Halt> {
-        judged.record.doubts.iter().for_each(|doubt| self.doubt(doubt.clone()));
+        self.attempt.doubts.extend(judged.record.doubts.to_vec());
         let broken = self.newly_broken(&judged);
         if broken.is_empty() {
             return Ok(());
-        } else if let Some(doubt) =
-            judged.record.unfinished_work.clone().filter(|_| !broken.iter().any(|name| is_final(name)))
-        {
-            self.doubt(doubt);
-            self.attempt.unconfirmed.get_or_insert(Finding::new(judged, self.runs));
+        }
+        let mut seen = self.violation_of(&judged.record, &broken);
+        if self.attempt.unconfirmed.is_none() || seen.doubts().next().is_none() {
+            seen.excuses.extend(self.check_aged_values(&judged.record, &broken).await?);
+        }
+        // Another replay may do without a reply of ours.
+        if seen.doubts().any(|doubt| doubt.reason != Reason::MadeUpReply) {
+            self.keep(Finding::new(judged, seen, self.runs));
             return Ok(());
         }
-        self.await_repairs(&judged, &broken).await?;
         // Only new consumers of Kafka get offsets from 0. What the setup's requests left in memory would not survive that.
         let world = &mut *self.runner.world;
         world.needs_restart |= world.has_kafka() && world.file.setup.requests.is_empty();
-        let schedule = Schedule::of(&judged.record);
+        let (schedule, mut excused) = (Schedule::of(&judged.record), None);
         for _ in 0..REPLAYS_MAX {
-            let again = self.play(&schedule, Reading::Tables).await?;
-            again.record.doubts.iter().for_each(|doubt| self.doubt(doubt.clone()));
-            if again.breaks_any(&broken) {
-                self.keep(again);
+            self.warm_up().await?;
+            let (record, _) = schedule.play(&mut self.runner, Reading::Tables).await?;
+            let violation = self.bring_to_rest(&record, &broken).await?;
+            let again = self.judge(record).await?;
+            self.attempt.doubts.extend(again.record.doubts.to_vec());
+            if again.breaks_any(&broken) && violation.is_proven() {
+                self.keep(Finding::new(again, violation, self.runs));
                 return Ok(());
+            } else if again.breaks_any(&broken) {
+                excused = Some(Finding::new(again, violation, self.runs));
             }
         }
-        let advice = match judged.ending.serial {
-            Some(_) => "Random values may make the rows differ; write an [[invariant]]",
-            None => "Look for random values and timers",
-        };
-        let cause = format!("a run broke {:?}, but its replays did not. {advice}", broken.join("; "));
-        self.doubt(error_at(self.runner.world.line_of(0), cause));
-        self.attempt.unconfirmed.get_or_insert(Finding::new(judged, self.runs));
+        if excused.is_none() {
+            let reason =
+                Reason::NotReproduced { invariants: broken, has_invariants: judged.ending.serial.is_none() };
+            self.attempt.doubts.add(reason.at(self.runner.world.line_of(0)));
+        }
+        self.keep(excused.unwrap_or_else(|| Finding::new(judged, seen, self.runs)));
         Ok(())
     }
 
-    /// Gives a timer or a poller that would repair the rows the time to show itself.
-    pub(super) async fn await_repairs(&mut self, judged: &Judged, broken: &[String]) -> Result<(), Halt> {
-        let world = &self.runner.world;
-        let is_always_broken = self.baseline.as_ref().is_some_and(|baseline| baseline.is_broken());
-        let horizon = match world.file.settle {
-            _ if broken.iter().all(|name| is_final(name)) => OUTPUT_PAUSE,
-            Some(settle) => settle,
-            None if is_always_broken && world.router.background.rounds.is_empty() => LONG_LINGER,
-            None => HORIZON,
-        };
-        self.runner.await_timers_of(&judged.record, horizon).await
+    /// What is known of a run that has only just broken these invariants.
+    pub(super) fn violation_of(&self, record: &Record, broken: &[String]) -> Violation {
+        let ending = if broken.iter().any(|name| is_final(name)) { Ending::Final } else { Ending::InMotion };
+        Violation { is_repeatable: false, ending, excuses: self.excuses(record) }
     }
 
-    fn keep(&mut self, judged: Judged) {
-        let is_serial = judged.record.is_serial();
-        let finding = Finding::new(judged, self.runs);
-        if is_serial && self.attempt.serial_finding.is_none() {
-            self.attempt.serial_finding = Some(finding);
+    /// Lets the processes run free after a run that has just ended, and that repeats a violation of these invariants.
+    pub(super) async fn bring_to_rest(
+        &mut self,
+        record: &Record,
+        broken: &[String],
+    ) -> Result<Violation, Halt> {
+        let missed_work = self.runner.rest(record, self.settle_time(broken)).await?;
+        self.runner.world.check_connections()?;
+        Ok(self.rested_violation(record, broken, missed_work))
+    }
+
+    /// The same for a run that has had its rest, with the result of that.
+    pub(super) fn rested_violation(
+        &self,
+        record: &Record,
+        broken: &[String],
+        missed_work: Option<Doubt>,
+    ) -> Violation {
+        let mut violation = Violation { is_repeatable: true, ..self.violation_of(record, broken) };
+        violation.excuses.extend(missed_work);
+        if violation.ending == Ending::InMotion {
+            violation.ending = Ending::AtRest;
+        }
+        violation
+    }
+
+    fn settle_time(&self, broken: &[String]) -> Duration {
+        let world = &self.runner.world;
+        let is_always_broken = self.baseline.as_ref().is_some_and(|baseline| baseline.is_broken());
+        match world.file.settle {
+            _ if broken.iter().all(|name| is_final(name)) => waits::OUTPUT,
+            Some(settle) => settle,
+            None if is_always_broken && world.router.background.rounds.is_empty() => {
+                waits::SETTLE_IF_ALWAYS_BROKEN
+            }
+            None => waits::SETTLE,
+        }
+    }
+
+    /// The report shows a finding that is not proven only if there is no other.
+    pub(super) fn keep(&mut self, finding: Finding) {
+        let attempt = &mut self.attempt;
+        if !finding.violation.is_proven() {
+            attempt.doubts.extend(finding.violation.doubts().cloned());
+            attempt.unconfirmed.get_or_insert(finding);
+        } else if finding.judged.record.is_serial()
+            && attempt.serial_finding.is_none()
+            && attempt.replayed.is_none()
+        {
+            attempt.serial_finding = Some(finding);
         } else {
-            self.attempt.finding = Some(finding);
+            attempt.finding = Some(finding);
         }
     }
 

@@ -1,15 +1,16 @@
 //! Looks for a request's lease that outlasts the fault `expire`, and whose length is in a query or in the code.
 //!
-//! A run in which the expiry let nobody take over is made again, with the rows a year older. That run is not judged, since
-//! a year also ends retention periods.
+//! A run in which the expiry let no other request take over is made again, with the rows years older. That run is not judged, since
+//! that also ends retention periods.
 
 use std::collections::BTreeMap;
 
 use super::Explorer;
 use super::schedule::Schedule;
-use crate::file::{Assumption, error_at};
+use crate::doubt::Reason;
+use crate::file::Assumption;
 use crate::run::record::Record;
-use crate::run::{Halt, Reading, long_lease_cause};
+use crate::run::{Halt, Reading};
 use crate::step::rows::RowChange;
 use crate::step::{ActorKind, Fault, Step, StepBody, hash};
 
@@ -90,11 +91,15 @@ impl Explorer<'_> {
             return Ok(());
         }
         for mut trial in std::mem::take(&mut self.attempt.lease_trials).0.into_values() {
-            trial.schedule.variation.expires_by_a_year = true;
+            trial.schedule.variation.expires_beyond_horizon = true;
             self.warm_up().await?;
             let (record, _) = trial.schedule.play(&mut self.runner, Reading::Invariants).await?;
             if let Some(pause) = Pause::of(&record).filter(|pause| pause.effects() > trial.effects) {
-                self.doubt(error_at(pause.expiry.line, long_lease_cause(&trial.table)));
+                let reason = Reason::LeaseBeyondHorizon {
+                    table: trial.table,
+                    horizon: self.runner.world.file.horizon(),
+                };
+                self.attempt.doubts.add(reason.at(pause.expiry.line));
                 break;
             }
         }

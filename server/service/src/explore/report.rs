@@ -1,14 +1,16 @@
-//! Writes the report of a search. This is the only place that says `holds`.
+//! Writes the report of a search.
 
 use script::{Checked, Database, Report, ScriptError, Unfinished, Verdict};
-use search::{End, Reason, Search};
+use search::{End, Search};
 
 use super::Explorer;
 use super::findings::Finding;
 use super::saved::SavedRun;
 use super::shown::Shown;
 use crate::analysis::explain::has_overlap;
-use crate::file::{FaultKind, error_at};
+use crate::doubt::{Doubt, Doubts, Reason, span};
+use crate::file::FaultKind;
+use crate::judge::verdict::{Evidence, verdict};
 use crate::report::{Bound, Tested};
 use crate::step::hash;
 
@@ -16,56 +18,70 @@ use crate::step::hash;
 enum Stop {
     /// The user can let it go further.
     Limit(String),
-    Doubt(ScriptError),
+    Doubt(Doubt),
 }
 
 impl Explorer<'_> {
-    pub(super) fn report(&mut self) -> Tested {
-        let end = self.attempt.search.as_ref().map(Search::end);
-        let stop = match &end {
-            Some(End::Stopped(reason)) => Some(self.stop_for(reason)),
+    /// None if the search has come to its end.
+    fn stop(&self) -> Option<Stop> {
+        match self.attempt.search.as_ref().map(Search::end) {
+            Some(End::Stopped(reason)) => Some(self.stop_for(&reason)),
             _ if !self.attempt.is_over && self.attempt.doubts.is_empty() => {
                 Some(Stop::Limit("it was interrupted".into()))
             }
             _ => None,
-        };
-        let mut limit = None;
-        match stop {
-            Some(Stop::Limit(reason)) => limit = Some(reason),
-            Some(Stop::Doubt(doubt)) => self.attempt.doubts.insert(0, doubt),
-            None => {}
         }
-        [self.runner.world.doubts.clone(), self.runner.timing.doubts.clone()]
-            .concat()
-            .into_iter()
-            .for_each(|doubt| self.doubt(doubt));
-        let world = &*self.runner.world;
-        self.attempt.doubts.iter_mut().for_each(|doubt| world.secrets.mask(&mut doubt.message));
+    }
 
-        let confirmed = self.attempt.finding.as_ref().or(self.attempt.serial_finding.as_ref());
-        let is_done = end == Some(End::Exhausted) || self.attempt.replayed.is_some();
-        let is_certain =
-            self.attempt.is_over && self.attempt.doubts.is_empty() && self.attempt.unconfirmed.is_none();
-        let verdict = match confirmed {
-            Some(_) => Verdict::Broken,
-            None if is_done && is_certain => Verdict::Holds,
-            None => Verdict::Undecided,
+    /// The verdict, and the doubts that the report lists.
+    pub(super) fn decide(&self) -> (Verdict, Doubts) {
+        let (world, attempt, mut doubts) = (&*self.runner.world, &self.attempt, Doubts::default());
+        if let Some(Stop::Doubt(doubt)) = self.stop() {
+            doubts.add(doubt);
+        }
+        doubts.extend(
+            [&attempt.doubts, &world.doubts, &self.runner.timing.doubts]
+                .into_iter()
+                .flat_map(|all| all.to_vec()),
+        );
+        let finding =
+            attempt.finding.as_ref().or(attempt.serial_finding.as_ref()).or(attempt.unconfirmed.as_ref());
+        let has_all_runs =
+            attempt.search.as_ref().map(Search::end) == Some(End::Exhausted) || attempt.replayed.is_some();
+        let verdict = verdict(&Evidence {
+            violation: finding.map(|finding| &finding.violation),
+            is_complete: has_all_runs && attempt.is_over,
+            doubts: &doubts,
+        });
+        if verdict == Verdict::Undecided && !doubts.is_empty() {
+            doubts.extend(world.sql_error.clone().map(|(line, error)| Reason::SqlError(error).at(line)));
+        }
+        (verdict, doubts)
+    }
+
+    pub(super) fn report(&mut self) -> Tested {
+        let (verdict, doubts) = self.decide();
+        let limit = match self.stop() {
+            Some(Stop::Limit(reason)) => Some(reason),
+            _ => None,
         };
-        let first_doubt =
-            self.attempt.doubts.first().map(|doubt| format!("of line {}: {}", doubt.line, doubt.message));
+        let world = &*self.runner.world;
+        let mut doubts: Vec<ScriptError> = doubts.iter().map(Doubt::to_error).collect();
+        doubts.iter_mut().for_each(|doubt| world.secrets.mask(&mut doubt.message));
+        let confirmed = self.attempt.finding.as_ref().or(self.attempt.serial_finding.as_ref());
+        let first_doubt = doubts.first().map(|doubt| format!("of line {}: {}", doubt.line, doubt.message));
         let has_more = self.attempt.search.as_ref().is_some_and(|search| search.pending() > 0);
         let cut_short = (verdict == Verdict::Broken && has_more)
             .then(|| "the search stops at the first counterexample".to_owned());
         let mut checked = Checked::from(self.outline(verdict, limit.clone().or(first_doubt).or(cut_short)));
-        let covered =
-            self.attempt.search.as_ref().and_then(Search::covered).filter(|_| self.attempt.doubts.is_empty());
+        let covered = self.attempt.search.as_ref().and_then(Search::covered).filter(|_| doubts.is_empty());
         // With faults, a bound of 0 includes runs of cost 1.
         let covered = covered.filter(|cost| *cost > 0 || world.file.faults.is_empty());
         checked.unfinished =
             limit.filter(|_| verdict == Verdict::Undecided).map(|reason| Unfinished::new(reason, covered));
         checked.assumptions =
             world.file.assume.iter().map(|assumption| assumption.name().to_owned()).collect();
-        checked.doubts.clone_from(&self.attempt.doubts);
+        checked.doubts = doubts;
 
         let finding = confirmed.or(self.attempt.unconfirmed.as_ref());
         let details = finding.map(|finding| {
@@ -122,7 +138,7 @@ impl Explorer<'_> {
             sessions: self.runner.world.file.sessions.iter().map(|session| session.name.clone()).collect(),
             errors: self.attempt.errors.clone(),
             ignored_columns: serial.map(|serial| serial.comparison.renamed_columns()).unwrap_or_default(),
-            notes: self.notes(),
+            notes: self.notes(verdict),
             final_states: Vec::new(),
             journal: None,
         }
@@ -143,50 +159,58 @@ impl Explorer<'_> {
         }
     }
 
-    fn stop_for(&self, reason: &Reason) -> Stop {
-        let doubt = |cause: String| Stop::Doubt(error_at(self.runner.world.line_of(0), cause));
+    fn stop_for(&self, reason: &search::Reason) -> Stop {
+        let doubt = |reason: Reason| Stop::Doubt(reason.at(self.runner.world.line_of(0)));
         match reason {
-            Reason::Runs => Stop::Limit(format!(
+            search::Reason::Runs => Stop::Limit(format!(
                 "the limit of {} runs was reached; raise it with --max-runs",
                 self.options.max_runs
             )),
-            Reason::Time => Stop::Limit(format!(
+            search::Reason::Time => Stop::Limit(format!(
                 "the limit of {:?} was reached; raise --max-time, or lower --preemptions",
                 self.options.max_time
             )),
-            Reason::Branches => {
+            search::Reason::Branches => {
                 Stop::Limit("more branches were pending than the search can keep; lower --preemptions".into())
             }
-            Reason::Stalled(cause) => {
-                let (line, message) = cause.split_once(':').unwrap_or(("1", cause));
-                Stop::Doubt(error_at(line.parse().unwrap_or(1), message))
+            search::Reason::Stalled(_)
+                if let Some((stall, _)) =
+                    self.attempt.stalls.iter().rev().max_by_key(|(_, count)| *count) =>
+            {
+                Stop::Doubt(stall.clone())
             }
-            Reason::Diverged(name) => {
+            search::Reason::Diverged(name) => {
                 let actor =
                     self.runner.world.cast.actors.get(name.actor).map_or("an actor", |actor| &actor.name);
-                let step =
-                    self.attempt.divergence.as_ref().map(|step| format!(" at `{step}`")).unwrap_or_default();
-                doubt(format!(
-                    "replays diverged{step}: after the same steps, {actor} did something else. Switch off caches that hold \
-                     data, timers, and choices by chance"
-                ))
+                doubt(Reason::ReplaysDiverged { actor: actor.into(), step: self.attempt.divergence.clone() })
             }
-            Reason::Disturbed => doubt(
-                "a run was disturbed by a timer each time that it was made; switch timers off for the test"
-                    .into(),
-            ),
+            search::Reason::Disturbed => doubt(Reason::RunsDisturbed),
             _ => Stop::Limit("it was interrupted".into()),
         }
     }
 
-    fn notes(&self) -> Vec<String> {
+    fn time_notes(&self) -> Vec<String> {
+        let cut = self.baseline.as_ref().and_then(|baseline| baseline.horizon_note.clone());
+        let postponed = self.attempt.postponed.as_ref().map(|subject| {
+            let horizon = span(self.runner.horizon.limit);
+            format!("Time went on for at most {horizon}, and {subject} was still to come. horizon_seconds sets that limit.")
+        });
+        Vec::from_iter(cut.or(postponed))
+    }
+
+    fn notes(&self, verdict: Verdict) -> Vec<String> {
         let (world, attempt) = (&*self.runner.world, &self.attempt);
         let finding = attempt
             .finding
             .as_ref()
             .or(attempt.serial_finding.as_ref())
             .map(|finding| &finding.judged.record);
-        let mut notes = [world.guard_notes(), world.notes.clone(), world.broker_notes()].concat();
+        // Otherwise it is the first doubt.
+        let sql_error = world.sql_error.iter().filter(|_| verdict != Verdict::Undecided);
+        let mut notes = Vec::from_iter(sql_error.map(|(_, error)| error.to_string()));
+        notes.extend(
+            [world.guard.notes(), world.notes.clone(), world.broker_notes(), self.time_notes()].concat(),
+        );
         let mut add = |applies: bool, note: &str| notes.extend(applies.then(|| note.to_owned()));
         add(
             finding.is_some_and(|record| record.is_serial() && !has_overlap(&record.steps)),
@@ -198,7 +222,7 @@ impl Explorer<'_> {
         );
         add(
             finding.is_none() && world.file.faults.contains(&FaultKind::Expire) && !world.has_brokers(),
-            "Leases got older by at most 5 hours.",
+            &format!("Leases got older by at most {}.", span(world.file.horizon())),
         );
         match finding
             .filter(|record| record.is_burst)
@@ -260,7 +284,10 @@ impl Explorer<'_> {
         }
         if attempt.doubts.is_empty() {
             notes.extend(
-                world.other_connections().map(|others| format!("Not scheduled and not reset: {others}.")),
+                world
+                    .guard
+                    .other_connections()
+                    .map(|others| format!("Not scheduled and not reset: {others}.")),
             );
         }
         notes.iter_mut().for_each(|note| world.secrets.mask(note));

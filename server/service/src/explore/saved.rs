@@ -7,13 +7,14 @@ use serde::{Deserialize, Serialize};
 use super::Explorer;
 use super::findings::Finding;
 use super::schedule::{Entry, Schedule};
+use crate::cast::Cast;
 use crate::file::Parts;
-use crate::limits::{LINGER, STEPS_MAX};
+use crate::limits::STEPS_MAX;
 use crate::report::Replayed;
-use crate::run::record::{Abort, Record};
+use crate::run::record::Record;
 use crate::run::{Halt, Reading, Variation};
 use crate::step::Actor;
-use crate::world::Cast;
+use crate::waits;
 
 /// A release that names steps differently must raise it, and still read the older ones.
 const FORMAT: u32 = 1;
@@ -128,20 +129,19 @@ impl Explorer<'_> {
         self.runs = 1;
         self.attempt.replayed = Some(Replayed { followed, choices: schedule.entries.len() });
         self.attempt.activity.add(self.runner.world, &record);
+        self.attempt.doubts.extend(record.doubts.iter().chain(record.stall()).cloned());
+        // Without an invariant, only the judge knows what is broken, and it makes runs of its own.
+        let missed_work =
+            self.runner.rest(&record, self.runner.world.file.settle.unwrap_or(waits::SETTLE)).await?;
         let judged = self.judge(record).await?;
-        self.runner.await_timers(self.runner.world.file.settle.unwrap_or(2 * LINGER)).await?;
-        let mut doubts = judged.record.doubts.clone();
-        if let Some(Abort::Stall { error, .. }) = &judged.record.abort {
-            doubts.push(error.clone());
-        } else if judged.ending.broken().is_empty() {
-            doubts.extend(self.attempt.activity.turned_away(&self.runner.world.file));
-        } else if let Some(doubt) = judged.record.unfinished_work.clone() {
-            doubts.push(doubt);
-            self.attempt.unconfirmed = Some(Finding::new(judged, 1));
-        } else {
-            self.attempt.finding = Some(Finding::new(judged, 1));
+        let broken = judged.ending.broken();
+        if broken.is_empty() {
+            self.attempt.doubts.extend(self.attempt.activity.turned_away(&self.runner.world.file));
+            self.attempt.doubts.extend(judged.record.doubts.iter().cloned().chain(missed_work));
+        } else if judged.record.stall().is_none() {
+            let violation = self.rested_violation(&judged.record, &broken, missed_work);
+            self.keep(Finding::new(judged, violation, 1));
         }
-        doubts.into_iter().for_each(|doubt| self.doubt(doubt));
         self.explain_finding().await
     }
 }

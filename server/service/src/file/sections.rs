@@ -15,7 +15,7 @@ use super::{
     Assumption, FaultKind, Invariant, Launch, Located, Parts, Program, Read, Service, Session, Setup, Stub,
     Worker, error_at, fingerprint, name_of_copy,
 };
-use crate::limits::{SESSIONS_MAX, STEPS_MAX};
+use crate::limits::{HORIZON_SECONDS_MAX, SESSIONS_MAX, STEPS_MAX};
 
 /// The transcript's columns for work outside the sessions.
 const RESERVED: [&str; 2] = ["after", "background"];
@@ -76,6 +76,8 @@ fn parts(top: &Top<'_>, folder: &Path, read: Read<'_>) -> Result<Parts, ScriptEr
         ignore: each(&top.items("ignore")?, Value::located)?,
         allowed_statuses: each(&top.items("allow_status")?, |status| Ok(status.number(500..=599)? as u16))?,
         settle: number("settle_ms", 1..=MILLISECONDS_MAX)?.map(milliseconds),
+        horizon: number("horizon_seconds", 0..=HORIZON_SECONDS_MAX)?
+            .map(|count| Duration::from_secs(count as u64)),
         timeout: milliseconds(number("timeout_ms", 100..=MILLISECONDS_MAX)?.unwrap_or(TIMEOUT_MS)),
         service,
         workers,

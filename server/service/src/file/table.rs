@@ -12,8 +12,17 @@ use toml::de::{DeTable, DeValue};
 use super::{Located, error_at};
 
 /// The keys that belong before the first table.
-pub const TOP_KEYS: [&str; 8] =
-    ["extends", "faults", "preemptions", "assume", "ignore", "allow_status", "settle_ms", "timeout_ms"];
+pub const TOP_KEYS: [&str; 9] = [
+    "extends",
+    "faults",
+    "preemptions",
+    "assume",
+    "ignore",
+    "allow_status",
+    "settle_ms",
+    "timeout_ms",
+    "horizon_seconds",
+];
 
 /// The text of a test file, or of a file that it extends.
 pub struct Document {

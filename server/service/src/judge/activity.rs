@@ -2,12 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use script::ScriptError;
-
 use super::backlog::Backlog;
 use super::chance::Chance;
-use crate::file::{Parts, Request, error_at};
-use crate::run::record::{Answer, Record, Status};
+use crate::doubt::{Doubt, Reason, Status};
+use crate::file::{Parts, Request};
+use crate::run::record::{Answer, Record};
 use crate::step::{ActorKind, StepBody};
 use crate::world::World;
 
@@ -15,6 +14,10 @@ use crate::world::World;
 const TURNED_AWAY: [u16; 13] = [301, 302, 307, 308, 400, 401, 403, 404, 405, 406, 415, 419, 422];
 /// With these a service asks for a login.
 const LOGGED_OUT: [u16; 4] = [302, 401, 403, 419];
+
+/// A path with one of these in it is a login.
+const LOGIN_WORDS: [&str; 9] =
+    ["login", "logon", "signin", "sign_in", "sign-in", "sso", "oauth", "oauth2", "authorize"];
 
 /// A request of the file: the index of its program, or none for `[[after]]`, and its own.
 type Place = (Option<usize>, usize);
@@ -27,12 +30,16 @@ pub struct Activity {
     usual: BTreeSet<(Place, Status)>,
     /// A line, and a status with which its request was turned away only after a fault.
     logged_out: Option<(usize, Status)>,
+    /// A session's request has been neither refused nor sent to a login, or was expected to be.
+    has_succeeded: bool,
+    /// The first request of a session for which that was not so.
+    first_failure: Option<Doubt>,
     /// The first process of each kind whose worker has had a step.
     have_worked: BTreeSet<usize>,
     /// A run has changed a row or called `{{outside}}`.
     pub has_changed: bool,
     has_statements: bool,
-    /// Two steps could run in either order, or a fault could strike.
+    /// Two steps could run in either order, a fault could strike, or time has passed.
     pub had_choice: bool,
     backlog: Backlog,
     chance: Chance,
@@ -54,18 +61,36 @@ fn is_turned_away(file: &Parts, request: &Request, answer: &Answer, is_message: 
     seems_so && !request.statuses.contains(&code)
 }
 
+/// Why a request has done nothing although its status may have a meaning of its own, such as 409 or 303.
+fn failure_of(request: &Request, answer: &Answer) -> Option<Reason> {
+    let is_login =
+        |path: &str| path.to_lowercase().split(['/', '.', '?']).any(|part| LOGIN_WORDS.contains(&part));
+    match &answer.location {
+        _ if request.statuses.contains(&answer.status.code) => None,
+        Some(address) if is_login(address) && !is_login(&request.path) => {
+            Some(Reason::SentToLogin { address: address.clone() })
+        }
+        _ => (400..500).contains(&answer.status.code).then(|| always_refused(request, answer.status)),
+    }
+}
+
+fn always_refused(request: &Request, status: Status) -> Reason {
+    Reason::AlwaysRefused { request: request.title(), status, is_signed: request.sign.is_some() }
+}
+
 impl Activity {
     pub fn add(&mut self, world: &World, record: &Record) {
         let file = &world.file;
         self.has_changed |= record.has_effect;
+        self.had_choice |= !record.passages.is_empty();
         self.backlog.add(record);
         self.chance.add(record);
         for step in &record.steps {
             let actor = &record.actors[step.actor];
             self.has_statements |=
                 matches!(step.body, StepBody::Statement(_) | StepBody::Command(_) | StepBody::Broker(_));
-            self.have_worked
-                .extend((actor.kind == ActorKind::Worker).then(|| world.cast.first_twin(actor.process)));
+            let is_job = actor.kind == ActorKind::Worker && !matches!(step.body, StepBody::Fault(_));
+            self.have_worked.extend(is_job.then(|| world.cast.first_twin(actor.process)));
         }
         for ((actor, index), answer) in &record.answers {
             let program = file.sessions.get(*actor).map(|session| session.program);
@@ -82,6 +107,11 @@ impl Activity {
             {
                 self.logged_out = Some((request.line, status));
             }
+            match failure_of(request, answer) {
+                _ if program.is_none() => {}
+                Some(reason) => _ = self.first_failure.get_or_insert(reason.at(request.line)),
+                None => self.has_succeeded = true,
+            }
             let known = self.turned_away.entry(place).or_insert(Some(status));
             *known = known.and(is_turned_away.then_some(status));
         }
@@ -95,91 +125,66 @@ impl Activity {
     /// Whether there are sessions, and none of their requests has got through so far.
     pub fn is_all_turned_away(&self, file: &Parts) -> bool {
         let mut of_sessions = requests(file).filter(|((program, _), _)| program.is_some());
-        !file.sessions.is_empty() && of_sessions.all(|(place, _)| self.turned_away.get(&place) != Some(&None))
+        let are_all = of_sessions.all(|(place, _)| self.turned_away.get(&place) != Some(&None));
+        !file.sessions.is_empty() && are_all
+            || self.failure_of_all().is_some_and(|doubt| matches!(doubt.reason, Reason::SentToLogin { .. }))
+    }
+
+    fn failure_of_all(&self) -> Option<&Doubt> {
+        self.first_failure.as_ref().filter(|_| !self.has_succeeded)
     }
 
     /// The doubts about requests that have not got through so far.
-    pub fn turned_away(&self, file: &Parts) -> Vec<ScriptError> {
+    pub fn turned_away(&self, file: &Parts) -> Vec<Doubt> {
         let doubt = |(place, request): (Place, &Request)| {
-            let status = (*self.turned_away.get(&place)?)?;
-            let advice = match status.code {
-                _ if status.has_errors => "see the errors in its response",
-                400 | 401 | 403 if request.sign.is_some() => "check the scheme and the secret of sign",
-                302 | 401 | 403 | 419 => {
-                    "log in first, and send the token in headers or set cookies = true. Replicas need a fixed secret in \
-                     env; if logins live in a process's memory, set processes = 1"
-                }
-                301 | 307 | 308 => "redirects are not followed, so write the final path",
-                404 | 405 => "check its method and path, and that [setup] creates the rows that it needs",
-                500.. => "see the service's output without allow_status",
-                _ => "check its body and headers",
-            };
-            let cause = format!(
-                "{} was always answered with {status}, so it tested nothing; {advice}. If that answer is the right one, add \
-                 status = [{}]",
-                request.title(),
-                status.code
-            );
-            Some(error_at(request.line, cause))
+            Some(always_refused(request, (*self.turned_away.get(&place)?)?).at(request.line))
         };
-        requests(file).filter_map(doubt).collect()
+        let doubts = Vec::from_iter(requests(file).filter_map(doubt));
+        if doubts.is_empty() { Vec::from_iter(self.failure_of_all().cloned()) } else { doubts }
     }
 
     /// The doubts about declared workers that have had no work so far.
-    pub fn idle_workers(&self, world: &World) -> Vec<ScriptError> {
+    pub fn idle_workers(&self, world: &World) -> Vec<Doubt> {
         let declared = world.cast.service_processes..world.cast.setup_process();
         let idle = declared.filter(|process| {
             world.cast.first_twin(*process) == *process && !self.have_worked.contains(process)
         });
-        let doubt = |process: usize| {
-            let cause = format!(
-                "{} never got work, so it was not tested; queue a job in [setup] or by a request, and check that it takes \
-                 jobs of that kind and that they do not fail.",
-                world.cast.title(process)
-            );
-            error_at(world.line_of(process), world.explain(process, &cause))
+        let doubt = |process| {
+            world.doubt_about(process, Reason::WorkerWithoutWork { worker: world.cast.title(process) })
         };
         idle.map(doubt).collect()
     }
 
     /// The doubt about a request that a fault has logged out.
-    pub fn logout(&self) -> Option<ScriptError> {
-        let (line, status) = self.logged_out?;
-        let cause = format!(
-            "after a fault this request was answered with {status}, so its retry was not tested; if a restart ends logins, \
-             give the service a fixed secret in env"
-        );
-        Some(error_at(line, cause))
+    pub fn logout(&self) -> Option<Doubt> {
+        self.logged_out.map(|(line, status)| Reason::LoggedOutByFault { status }.at(line))
     }
 
     /// Why a search without a finding proves nothing.
-    pub fn doubts(&self, world: &World) -> Vec<ScriptError> {
+    pub fn doubts(&self, world: &World) -> Vec<Doubt> {
         let file = &world.file;
         let mut doubts = self.turned_away(file);
         let mut of_sessions = requests(file).filter(|((program, _), _)| program.is_some());
         if let Some((_, request)) = of_sessions.find(|(place, _)| !self.turned_away.contains_key(place)) {
-            let cause =
-                format!("{} was never sent, because a capture before it found nothing", request.title());
-            doubts.push(error_at(request.line, cause));
+            doubts.push(Reason::NeverSent { request: request.title() }.at(request.line));
         }
         doubts.extend(self.logout());
         doubts.extend(self.idle_workers(world));
         doubts.extend(self.backlog.doubt(world));
         doubts.extend(self.chance.doubt(file));
-        let cause = if !doubts.is_empty() {
+        let reason = if !doubts.is_empty() {
             return doubts;
         } else if !self.has_statements {
-            "no request sent a statement through the proxy, so nothing was tested; check that the requests use DATABASE_URL"
+            Reason::NoStatement
         } else if !self.has_changed {
-            "no run changed a row or called {{outside}}, so nothing was tested; check the requests, and the rows that [setup] creates"
+            Reason::NoEffect
         } else if !self.had_choice && file.sessions.is_empty() {
-            "a single worker has nothing to race with; add copies = 2 or faults"
+            Reason::SingleWorker
         } else if !self.had_choice {
-            "a single session has nothing to race with; add faults, another session or copies = 2"
+            Reason::SingleSession
         } else {
             return doubts;
         };
-        let first = requests(file).next().map_or_else(|| world.line_of(0), |(_, request)| request.line);
-        vec![error_at(first, cause)]
+        vec![reason.at(requests(file).next().map_or_else(|| world.line_of(0), |(_, request)| request.line))]
     }
 }

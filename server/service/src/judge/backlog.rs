@@ -2,10 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use script::ScriptError;
-
 use crate::analysis::access::words;
-use crate::file::{Invariant, error_at};
+use crate::doubt::{Doubt, Reason};
+use crate::file::Invariant;
 use crate::run::record::Record;
 use crate::step::queues::is_library_table;
 use crate::step::rows::TableInfo;
@@ -49,7 +48,7 @@ impl Backlog {
 
     /// The name of such a table, unless the file says how slow its timers are.
     pub fn table(&self, world: &World) -> Option<&str> {
-        let is_polled = |oid: u32| world.router.background.rounds.iter().any(|round| round.may_touch(oid));
+        let is_polled = |oid: u32| world.router.background.is_polled(oid);
         let mut filled = self.filled.iter().filter(|_| world.file.settle.is_none());
         filled
             .find(|(oid, _)| !self.taken_up.contains(oid) && !is_polled(**oid))
@@ -57,16 +56,13 @@ impl Backlog {
     }
 
     /// The doubt about an invariant that seems to be about the work of a poller which never ran.
-    pub fn doubt(&self, world: &World) -> Option<ScriptError> {
+    pub fn doubt(&self, world: &World) -> Option<Doubt> {
         let table = self.table(world)?;
         let invariant = world.file.invariants.iter().find(|invariant| self.is_untested(invariant))?;
-        let cause = format!(
-            "nothing took up the rows of {table}, and no run changed what the invariant {:?} is about. If a slow poller \
-             does, shorten its interval for the test; if another process does, add it as a [[worker]]; if nothing should, \
-             set settle_ms",
-            invariant.name
-        );
-        Some(error_at(invariant.sql.line, cause))
+        Some(
+            Reason::QueueNotTakenUp { table: table.into(), invariant: invariant.name.clone() }
+                .at(invariant.sql.line),
+        )
     }
 
     fn is_untested(&self, invariant: &Invariant) -> bool {

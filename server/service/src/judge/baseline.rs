@@ -2,15 +2,18 @@
 
 use std::collections::BTreeMap;
 
-use script::{Failure, ScriptError};
+use script::Failure;
 
 use super::activity::Activity;
-use crate::file::{error_at, failure_at};
-use crate::limits::LINGER;
-use crate::run::record::{Abort, Record, Status};
+use super::horizon;
+use crate::doubt::{Doubt, Reason, Status};
+use crate::file::failure_at;
+use crate::run::clock::Horizon;
+use crate::run::record::{Abort, Record};
 use crate::run::{Halt, Reading, RequestId, Runner, Variation};
 use crate::step::queues::is_library_table;
 use crate::step::rows::TableDifference;
+use crate::waits;
 use crate::world::World;
 
 /// Digits of a number that may be a counter, and is too small to be a time.
@@ -32,16 +35,23 @@ pub struct Baseline {
     pub record: Record,
     /// The first requests of a process send statements that later ones do not.
     needs_warming: bool,
-    pub doubt: Option<ScriptError>,
+    pub doubt: Option<Doubt>,
+    pub horizon_note: horizon::Note,
 }
 
 impl Baseline {
     pub async fn take(runner: &mut Runner<'_>, activity: &mut Activity) -> Result<Self, Halt> {
+        runner.horizon = Horizon::of(&runner.world.file);
         let mut cold = run(runner).await?;
+        let horizon_note = horizon::fit(runner, &cold).await?;
+        if runner.horizon != Horizon::of(&runner.world.file) {
+            runner.world.needs_restart |= runner.world.file.setup.requests.is_empty();
+            cold = run(runner).await?;
+        }
         runner.world.check_connections()?;
         if !runner.world.has_connected() && !runner.world.was_refused() && cold.abort.is_none() {
             // All its work may follow its responses.
-            runner.await_timers_of(&cold, runner.world.file.settle.unwrap_or(2 * LINGER)).await?;
+            runner.rest(&cold, runner.world.file.settle.unwrap_or(waits::SETTLE)).await?;
         }
         refuse_unusable(runner.world, &mut cold)?;
         activity.add(runner.world, &cold);
@@ -69,7 +79,7 @@ impl Baseline {
         let needs_warming = cold.shapes != warm.shapes && !runner.world.restarts_for_each_run;
         let record = if runner.world.restarts_for_each_run { cold } else { warm };
         activity.add(runner.world, &record);
-        Ok(Self { signature: first, record, needs_warming, doubt })
+        Ok(Self { signature: first, record, needs_warming, doubt, horizon_note })
     }
 
     /// Whether the requests break an invariant even one after another.
@@ -116,7 +126,9 @@ impl Baseline {
             }
         }
         self.doubt = Some(match &record.abort {
-            Some(Abort::Exit(exit)) => error_at(runner.world.line_of(0), format!("in the last run {exit}")),
+            Some(Abort::Exit(exit)) => {
+                Reason::ExitInLastRun { exit: exit.clone() }.at(runner.world.line_of(0))
+            }
             _ => hidden_state(runner.world, &difference),
         });
         Ok(())
@@ -144,26 +156,22 @@ impl Signature {
 /// A restart ends the timers of the last run, so each new path must wait for its own.
 fn restart_for_each_run(runner: &mut Runner<'_>) {
     runner.world.restarts_for_each_run = true;
-    runner.timing.wait_for_timers(runner.world.file.settle.unwrap_or(LINGER));
+    runner.timing.wait_for_timers(runner.world.file.settle.unwrap_or(waits::TIMER));
 }
 
 async fn run(runner: &mut Runner<'_>) -> Result<Record, Halt> {
     runner.begin(&Variation::default()).await?.finish(Reading::Changes).await
 }
 
-fn hidden_state(world: &World, difference: &str) -> ScriptError {
-    let cause = format!(
-        "the same requests in the same order ended differently: {difference}. They depend on something that no reset \
-         reaches, such as a file, another server, the clock or chance; take that out of the test, or add the table to ignore"
-    );
-    error_at(world.line_of(0), cause)
+fn hidden_state(world: &World, difference: &str) -> Doubt {
+    Reason::HiddenState { difference: difference.into() }.at(world.line_of(0))
 }
 
 /// Fails if the first run shows that the service cannot be tested like this.
 fn refuse_unusable(world: &mut World, first: &mut Record) -> Result<(), Failure> {
     world.secrets.extend(&first.secrets);
-    if let Some(Abort::Stall { error, process }) = &first.abort {
-        return Err(failure_at(error.line, world.explain(*process, &format!("{}.", error.message))));
+    if let Some(Abort::Stall { doubt, process }) = &first.abort {
+        return Err(failure_at(doubt.line, world.explain(*process, &format!("{}.", doubt.reason))));
     }
     let has_got_through = first.answers.values().any(|answer| !(300..500).contains(&answer.status.code));
     if !world.has_connected() && (has_got_through || world.was_refused()) {
@@ -183,7 +191,9 @@ fn refuse_unusable(world: &mut World, first: &mut Record) -> Result<(), Failure>
 fn differences<'a>(world: &'a World, record: &'a Record) -> impl Iterator<Item = &'a TableDifference> {
     let is_ignored = |name: &str| world.file.ignore.iter().any(|entry| entry.text == name);
     let all = record.ended.iter().flat_map(|ended| &ended.differences);
-    all.filter(move |difference| !is_ignored(&difference.table.name) && !is_library_table(&difference.table))
+    all.filter(move |TableDifference { table, .. }| {
+        !is_ignored(&table.name) && !is_library_table(table) && !world.router.heartbeats.has_table(table)
+    })
 }
 
 fn signature(world: &World, record: &Record) -> Signature {

@@ -5,10 +5,9 @@
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
-use script::ScriptError;
-
 use crate::analysis::access::words;
-use crate::file::{Parts, error_at};
+use crate::doubt::{Doubt, Reason};
+use crate::file::Parts;
 use crate::limits::CACHED_MAX;
 use crate::run::Variation;
 use crate::run::record::Record;
@@ -80,18 +79,14 @@ impl Chance {
     }
 
     /// The doubt about a choice in a table by which runs are judged.
-    pub fn doubt(&self, file: &Parts) -> Option<ScriptError> {
+    pub fn doubt(&self, file: &Parts) -> Option<Doubt> {
         let names =
             BTreeSet::from_iter(file.invariants.iter().flat_map(|invariant| words(&invariant.sql.text)));
         self.choices.iter().find_map(|((table, column), line)| {
             let column = format!("{table}.{column}");
             let is_ignored = file.ignore.iter().any(|entry| [table, &column].contains(&&entry.text));
             let is_judged = file.invariants.is_empty() || table.split('.').any(|name| names.contains(name));
-            let cause = format!(
-                "{column} got other values after the same steps, so it is chosen by chance, and the other choices were \
-                 not tried. Leave only one choice in the test; if it cannot matter, add {column:?} to ignore"
-            );
-            (is_judged && !is_ignored).then(|| error_at(*line, cause))
+            (is_judged && !is_ignored).then(|| Reason::ChosenByChance { column }.at(*line))
         })
     }
 }

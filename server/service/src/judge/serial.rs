@@ -8,24 +8,24 @@ use std::time::Duration;
 
 use script::external::next_permutation;
 use script::limits::SERIAL_ORDERS_MAX;
-use script::{InvariantResult, ScriptError, SerialOrders};
+use script::{InvariantResult, SerialOrders};
 use search::Offer;
 
 use crate::analysis::compare::{Comparison, Ended};
-use crate::file::{Parts, error_at};
+use crate::doubt::{Doubt, Reason, Status};
+use crate::file::Parts;
 use crate::limits::CACHED_MAX;
 use crate::report::STATUSES_INVARIANT;
-use crate::run::record::{Answer, Record, Status};
+use crate::run::record::{Answer, Record};
 use crate::run::{Action, Choice, Halt, Reading, RequestId, Runner, Variation};
 use crate::step::ActorId;
 use crate::step::queues::is_library_table;
+use crate::waits::CLOCK_TICK;
 
 /// With these a service says that a request lost a race, and may be sent again.
 const CONFLICTS: [u16; 4] = [409, 412, 423, 429];
 /// Differing cells that a report lists.
 const CELLS_MAX: usize = 8;
-/// Some clocks count whole seconds.
-const CLOCK_TICK: Duration = Duration::from_millis(1_050);
 
 #[derive(Clone, PartialEq, Eq, Hash)]
 struct Order {
@@ -129,10 +129,7 @@ impl Serial {
             }
         };
         if !orders.complete {
-            let cause = format!(
-                "a run equals none of the serial orders that could be tried, up to the limit of {SERIAL_ORDERS_MAX}; write an [[invariant]]"
-            );
-            record.doubts.push(error_at(first_line(runner), cause));
+            record.doubts.add(Reason::TooManySerialOrders.at(first_line(runner)));
             return Ok((orders, Vec::new()));
         } else if orders.matches() {
             record.invariants.push(InvariantResult {
@@ -297,17 +294,16 @@ impl Serial {
     }
 
     /// Why a match with the serial orders proves nothing.
-    pub fn doubt(&self, runner: &Runner<'_>) -> Option<ScriptError> {
+    pub fn doubt(&self, runner: &Runner<'_>) -> Option<Doubt> {
         if let Some(cause) = &self.doubt {
-            return Some(error_at(first_line(runner), cause.clone()));
+            return Some(Reason::RowsNotCompared(cause.clone()).at(first_line(runner)));
         }
         // Every order of the messages is a serial order, so a wrong result of the later one coming first would pass.
         let file = &runner.world.file;
         let over_http =
             file.programs.iter().filter(|program| program.is_message).map(|program| program.requests[0].line);
         let second = over_http.chain(file.messages.iter().map(|message| message.line)).nth(1)?;
-        let cause = "the final rows depend on the order of the messages; write an [[invariant]] that says which are right";
-        (self.states.len() > 1).then(|| error_at(second, cause))
+        (self.states.len() > 1).then(|| Reason::DependsOnMessageOrder.at(second))
     }
 }
 

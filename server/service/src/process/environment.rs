@@ -72,7 +72,7 @@ pub struct OtherDatabases {
     implied: Vec<(String, Field)>,
     /// Each with what a message calls it.
     servers: Vec<(Server, String)>,
-    /// For each database that a replaced URL names: the first such variable.
+    /// For each database that a split setting names: the first such variable.
     variable_of_database: BTreeMap<String, String>,
 }
 
@@ -104,18 +104,6 @@ impl OtherDatabases {
             if let Some(servers) = address::servers(&setting.value) {
                 others.servers.extend(servers.into_iter().map(|server| (server, setting.label())));
                 others.found.push(Found { setting: (*setting).clone(), form: Form::Address });
-                let is_overridden =
-                    settings.iter().any(|other| other.name == setting.name && names_scratch(other));
-                let name = address::database_name(&setting.value).filter(|_| !is_overridden);
-                // A variable that stands in several files still has only one value.
-                if let Some(name) = name
-                    && !others.variable_of_database.values().any(|known| *known == setting.name)
-                {
-                    others
-                        .variable_of_database
-                        .entry(name.to_owned())
-                        .or_insert_with(|| setting.name.clone());
-                }
             }
         }
         for group in split::groups(&settings) {
@@ -124,6 +112,12 @@ impl OtherDatabases {
                 continue;
             }
             others.implied.extend(group.missing());
+            // A variable that stands in several files still has only one value.
+            if let Some((name, _)) = group.members.iter().find(|(_, field)| *field == Field::Name)
+                && !settings.iter().any(|other| other.name == name.name && is_scratch_name(other))
+            {
+                others.variable_of_database.entry(name.value.clone()).or_insert_with(|| name.name.clone());
+            }
             let members = group.members.into_iter();
             others.found.extend(
                 members.map(|(setting, field)| Found { setting: setting.clone(), form: Form::Split(field) }),
@@ -132,7 +126,8 @@ impl OtherDatabases {
         others
     }
 
-    /// The variables whose different databases all become the scratch database, if there are several.
+    /// The split settings whose different databases all become the scratch database, if there are several. They may
+    /// share a login, so a connection does not show which was meant.
     pub fn merged_variables(&self) -> Option<String> {
         let variables = Vec::from_iter(self.variable_of_database.values().map(String::as_str));
         (variables.len() > 1).then(|| variables.join(" and "))
@@ -156,7 +151,7 @@ impl OtherDatabases {
             };
             if is_in_effect {
                 variables.entry(setting.name.clone()).or_insert_with(|| match form {
-                    Form::Address => address::redirect(&setting.value, scratch),
+                    Form::Address => address::redirect(&setting.value, &self.marked(scratch, setting)),
                     Form::Split(field) => field.redirect(&setting.value, scratch),
                 });
             }
@@ -165,6 +160,16 @@ impl OtherDatabases {
             variables.entry(name.clone()).or_insert_with(|| field.redirect("", scratch));
         }
         variables.into_iter().collect()
+    }
+
+    /// The scratch database with a password by which the proxy tells this address from that of `DATABASE_URL`.
+    fn marked(&self, scratch: &Scratch, setting: &Setting) -> Scratch {
+        let mut equal = self.found.iter().filter(|found| found.setting.value == setting.value);
+        if equal.any(|found| found.setting.name == "DATABASE_URL") {
+            return scratch.clone();
+        }
+        let number = self.found.iter().position(|found| found.setting.value == setting.value).unwrap_or(0);
+        Scratch { password: format!("{}{number}", scratch.password), ..scratch.clone() }
     }
 
     /// The sentence that tells the user which variables were redirected. It contains no value.
@@ -199,6 +204,10 @@ fn redirect_notice<'a>(target: &str, settings: impl Iterator<Item = &'a Setting>
 fn names_scratch(setting: &Setting) -> bool {
     let is_of_proxy = |name: &String| ["database_url", "database_port"].contains(&name.as_str());
     template::names(&setting.value).iter().any(is_of_proxy)
+}
+
+fn is_scratch_name(setting: &Setting) -> bool {
+    template::names(&setting.value).iter().any(|name| name == "database_name")
 }
 
 #[cfg(test)]

@@ -137,7 +137,7 @@ impl Secrets {
                     self.learn_changes(&statement.changes);
                     self.learn_text(&statement.sql);
                 }
-                StepBody::Fault(Fault::Expire(changes) | Fault::TimePasses(changes)) => {
+                StepBody::Fault(Fault::Expire(changes) | Fault::TimePasses(changes, _)) => {
                     self.learn_changes(changes)
                 }
                 StepBody::Response(_) | StepBody::Fault(Fault::Crash { .. } | Fault::LostResponse(_)) => {}

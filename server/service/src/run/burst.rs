@@ -3,22 +3,16 @@
 //! It is the net under the scheduler, which never switches inside a statement and never lets requests share a connection.
 //! The statements go in waves, so that they overlap in the server as much as possible.
 
-use std::time::Duration;
-
 use tokio::time::Instant;
 
 use super::record::Abort;
 use super::{Halt, Run};
-use crate::file::error_at;
+use crate::doubt::{Reason, Stall};
 use crate::step::{Actor, ActorId, ActorKind, StepBody};
 use crate::transport::{ChannelId, OperationKind, Stage};
+use crate::waits;
 use crate::world::World;
 use crate::world::router::{Mode, Owner};
-
-/// How long a wave may run before the next starts beside it, as when a statement waits for a lock.
-const WAVE_TIMEOUT: Duration = Duration::from_millis(3);
-/// Silence after which parked polls are answered, since they may hold the only connection.
-const DISMISS_PAUSE: Duration = Duration::from_millis(50);
 
 impl Run<'_> {
     /// Runs the sessions to their end. Call [`Self::finish`] for the workers and `[[after]]`.
@@ -40,7 +34,8 @@ impl Run<'_> {
             }
             // A timer that is due by now has woken its process, which is then not idle before it has sent its work.
             let are_timers_due = last_progress.elapsed() >= self.timing.longest_delay();
-            for process in 0..self.world.cast.service_processes {
+            // A worker that listens takes part too.
+            for process in self.world.cast.processes() {
                 self.world.await_idle(process).await?;
             }
             let has_open_work = self.run_wave().await?;
@@ -50,11 +45,12 @@ impl Run<'_> {
             } else if !has_open_work && !is_waiting && are_timers_due {
                 break;
             } else if last_progress.elapsed() > self.stall_limit() + self.timing.longest_delay() {
-                let error = error_at(self.world.line_of(0), "a burst did not end");
-                self.record.abort = Some(Abort::Stall { error, process: 0 });
-            } else if !self.world.pump(Instant::now() + DISMISS_PAUSE).await? {
+                let doubt = Reason::Stall { actor: "a burst".into(), stall: Stall::EndlessBurst }
+                    .at(self.world.line_of(0));
+                self.record.abort = Some(Abort::Stall { doubt, process: 0 });
+            } else if !self.world.pump(Instant::now() + waits::DISMISS_PAUSE).await? {
                 (0..self.world.cast.service_processes)
-                    .for_each(|process| drop(self.world.router.dismiss_all(process)));
+                    .for_each(|process| self.world.router.dismiss_all(process));
             }
         }
         self.world.router.set_mode(Mode::Scheduled);
@@ -79,7 +75,7 @@ impl Run<'_> {
             }
         }
         let has_ended = |world: &World| wave.iter().all(|id| world.router.stage(*id) != Stage::Running);
-        self.world.pump_until(Instant::now() + WAVE_TIMEOUT, has_ended).await?;
+        self.world.pump_until(Instant::now() + waits::WAVE, has_ended).await?;
         let done = self.world.router.lines().filter(|(_, line)| line.stage() == Stage::Done);
         for id in Vec::from_iter(done.map(|(id, _)| id)) {
             let (lane, operation) = (self.lane_of(id), self.world.router.operation(id));

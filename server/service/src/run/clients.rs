@@ -1,11 +1,13 @@
 //! Sessions, messages and `[[after]]`: when each sends a request, and what it makes of the response.
 
+use std::time::Duration;
+
 use script::Failure;
 use serde_json::json;
 
-use super::leases::Aging;
-use super::record::Status;
+use super::leases::Holder;
 use super::{Action, Choice, Halt, Run};
+use crate::doubt::Status;
 use crate::file::{Request, failure_at};
 use crate::limits::{ATTEMPTS_MAX, BODY_BYTES_MAX};
 use crate::step::{ActorId, ActorKind, Reply, StepBody, hash};
@@ -30,8 +32,8 @@ pub struct ClientState {
     /// A delivery was refused. This is [`Run::accepted`] from when it was sent.
     refused_at: Option<usize>,
     accepted_before: usize,
-    /// Its retry was told to come back later, which it does once time has passed.
-    pub waits_for_time: bool,
+    /// Its retry was told to come back later, at this time of the run.
+    pub waits_since: Option<Duration>,
     /// Its request goes on only after a worker has moved.
     pub waits_for_worker: bool,
     client: Client,
@@ -106,7 +108,12 @@ impl Run<'_> {
         let state = &self.actors[actor].client;
         // A delivery that is refused twice with nothing accepted in between will be refused for ever.
         let is_hopeless = state.repeats > 1 && state.refused_at == Some(self.accepted);
-        state.request < self.requests(actor).len() && !is_hopeless && !state.waits_for_time
+        state.request < self.requests(actor).len() && !is_hopeless && state.waits_since.is_none()
+    }
+
+    /// Whether a session is at work, or will send a request.
+    pub(super) fn has_more_to_do(&self, actor: ActorId) -> bool {
+        self.is_under_way(actor) || self.actors[actor].client.request < self.requests(actor).len()
     }
 
     /// A refused delivery comes again when the other sessions have ended, and in turn with other refused ones.
@@ -196,6 +203,7 @@ impl Run<'_> {
         }
         let step = self.add_step(actor, StepBody::Response(reply_of(&response)));
         self.world.router.has_ended[actor] = true;
+        self.note_end_of_work(actor);
         self.actors[actor].is_last_step_undone = false;
         self.actors[actor].client.waits_for_worker = false;
         let (status, can_go_on) = match &response {
@@ -208,15 +216,17 @@ impl Run<'_> {
                 (Status::default(), false)
             }
         };
-        self.record.answers.entry((actor, index)).or_default().status = status;
+        let answer = self.record.answers.entry((actor, index)).or_default();
+        answer.status = status;
+        answer.location = response.as_ref().ok().and_then(Response::redirect_path);
         self.accepted += usize::from(status.is_accepted());
         let is_expected =
             request.statuses.contains(&status.code) || file.allowed_statuses.contains(&status.code);
         let has_failed = (status.code == 0 || status.code >= 500) && !is_expected;
         let is_sent_again = self.plan_retry(actor, status, has_failed);
         // After a fault, a request may fail. Its retries must not.
-        let is_retried =
-            is_sent_again && (self.has_request_left(actor) || self.actors[actor].client.waits_for_time);
+        let is_retried = is_sent_again
+            && (self.has_request_left(actor) || self.actors[actor].client.waits_since.is_some());
         if has_failed && !(self.record.has_fault && is_retried) {
             let answered = if status.code == 0 {
                 "got no response".into()
@@ -271,11 +281,11 @@ impl Run<'_> {
     /// Tells whether the client will send its request again.
     fn plan_retry(&mut self, actor: ActorId, status: Status, has_failed: bool) -> bool {
         let kind = self.actor(actor).kind;
-        let was_struck = self.leases.was_left_by(actor) || self.has_keys(Aging::LeftBy(actor));
+        let was_struck = self.leases.was_left_by(actor) || self.has_keys(Holder::Struck(actor));
         let state = &mut self.actors[actor].client;
         let is_refused_delivery = kind == ActorKind::Delivery && !(200..300).contains(&status.code);
         if was_struck && TRY_LATER.contains(&status.code) && kind != ActorKind::After {
-            state.waits_for_time = true;
+            state.waits_since = Some(self.clock.now());
         } else if is_refused_delivery && state.repeats + 1 < ATTEMPTS_MAX {
             state.refused_at = Some(state.accepted_before);
             state.repeats += 1;

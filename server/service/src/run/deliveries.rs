@@ -10,26 +10,16 @@ use broker::{Broker, Debt, Delivery, Verb};
 use serde_json::{Value as Json, json};
 use tokio::time::Instant;
 
-use super::waiting::DISMISS_PAUSE;
 use super::{Action, Choice, Halt, Run};
-use crate::file::{FaultKind, error_at};
-use crate::limits::LINGER;
+use crate::doubt::{Reason, Stall};
+use crate::file::FaultKind;
 use crate::step::{ActorId, BACKGROUND, Reply, StepBody, hash};
 use crate::transport::OperationKind;
 use crate::transport::brokers::{commit_key, shape_of};
 use crate::transport::http::json_of;
+use crate::waits::{AUTO_COMMIT, DELETE, DISMISS_PAUSE, FETCH_PAUSE_MAX, LATE_COMMIT, POLL_ALLOWANCE, TIMER};
 use crate::world::router::Owner;
 use crate::world::{Phase, World};
-
-/// Longer than the 5 s after which the clients of Kafka commit by default.
-const AUTO_COMMIT_TIMEOUT: Duration = Duration::from_secs(7);
-/// A commit that comes this long after its process fell idle is a timer's.
-const LATE_COMMIT: Duration = Duration::from_millis(250);
-/// A consumer may sleep between two polls, and learns of a rebalance only from its next heartbeat.
-const POLL_ALLOWANCE: Duration = Duration::from_secs(10);
-/// A handler in a thread of its own gets this long to go on, before its message counts as failed.
-const DELETE_TIMEOUT: Duration = Duration::from_secs(3);
-const PAUSE_MAX: Duration = Duration::from_millis(400);
 
 impl Run<'_> {
     pub(super) fn deliveries(&self, actor: ActorId) -> Vec<Delivery> {
@@ -157,7 +147,7 @@ impl Run<'_> {
             self.release(actor);
             if is_learning {
                 // Nothing else shows whether its handler has begun with a pause, or has not begun.
-                self.await_progress(actor, before, LINGER + 2 * self.timing.longest_reaction).await?;
+                self.await_progress(actor, before, TIMER + 2 * self.timing.longest_reaction).await?;
             }
             self.await_actor(actor).await?;
         }
@@ -197,7 +187,7 @@ impl Run<'_> {
             if self.await_progress_or(actor, before, DISMISS_PAUSE, is_back).await? {
                 break;
             } else if since.elapsed() > limit {
-                self.stall(actor, &silence(Some(Debt::Rejoin), limit));
+                self.stall(actor, Stall::NoRejoin(limit));
                 return Ok(true);
             }
         }
@@ -230,11 +220,10 @@ impl Run<'_> {
         let limit = self.world.file.timeout + POLL_ALLOWANCE;
         while !can_deliver(self.world) && !self.notice_exit() {
             if since.elapsed() > limit {
-                let cause = format!("did not ask for its next message within {limit:.1?}");
-                self.stall(actor, &cause);
+                self.stall(actor, Stall::NoFetch(limit));
                 break;
             }
-            if is_overlap && since.elapsed() > LINGER {
+            if is_overlap && since.elapsed() > TIMER {
                 break;
             }
             self.world.change_broker(|broker| broker.dismiss_polls(process));
@@ -267,20 +256,20 @@ impl Run<'_> {
         let (since, mut pause) = (Instant::now(), DISMISS_PAUSE);
         while !self.await_progress_or(actor, before, pause, has_ended).await? {
             let limit = match debt(self.world) {
-                Some(Debt::Commit) if since.elapsed() > AUTO_COMMIT_TIMEOUT => {
+                Some(Debt::Commit) if since.elapsed() > AUTO_COMMIT => {
                     return self.learn_timer(process);
                 }
-                Some(Debt::Delete) if since.elapsed() > DELETE_TIMEOUT => return Ok(()),
+                Some(Debt::Delete) if since.elapsed() > DELETE => return Ok(()),
                 Some(Debt::Ack) => self.world.file.timeout,
                 _ => self.world.file.timeout + POLL_ALLOWANCE,
             };
             if since.elapsed() > limit {
-                self.stall(actor, &silence(debt(self.world), limit));
+                self.stall(actor, silence(debt(self.world), limit));
                 return Ok(());
             }
             self.world.router.dismiss_all(process);
             self.world.change_broker(|broker| broker.dismiss_fetches(process));
-            pause = PAUSE_MAX.min(2 * pause);
+            pause = FETCH_PAUSE_MAX.min(2 * pause);
         }
         let has_commit = self.held_work(actor).iter().any(|(_, operation)| operation.key == commit_key());
         if has_commit && since.elapsed() > LATE_COMMIT { self.learn_timer(process) } else { Ok(()) }
@@ -380,7 +369,7 @@ impl Run<'_> {
             if is_paused && is_open(self.world) && !watched.contains(&kind) {
                 watched.push(kind);
                 let has_fired = |world: &World| !is_open(world) || world.router.surprise.is_some();
-                self.world.pump_until(Instant::now() + AUTO_COMMIT_TIMEOUT, has_fired).await?;
+                self.world.pump_until(Instant::now() + AUTO_COMMIT, has_fired).await?;
                 self.check_for_surprise()?;
             }
             self.take(choice).await?;
@@ -413,21 +402,19 @@ impl Run<'_> {
         let line = self.world.line_of(0);
         self.world.note_unread_messages();
         let silent = self.world.ask_broker(|broker| broker.group_without_commits().map(str::to_owned));
-        let excuse = silent.filter(|_| self.record.has_fault).map(|group| {
-            let cause = format!(
-                "the group {group} committed no offset within {AUTO_COMMIT_TIMEOUT:.0?} of a record, so we cannot tell \
-                 what comes again after a fault; commit each record, or shorten auto.commit.interval.ms"
-            );
-            error_at(line, cause)
-        });
-        let ignored = self.world.ask_broker(Broker::has_ignored_a_commit).then(|| {
-            let cause = "a record came again although its offset had been committed, because a commit that is late or \
-                         left out looks like a timer's; commit each record as soon as it is handled";
-            error_at(line, cause)
-        });
-        self.record.unfinished_work = self.record.unfinished_work.take().or(excuse.clone()).or(ignored);
-        self.record.doubts.extend(excuse);
-        self.record.doubts.extend(self.world.broker_doubts().into_iter().map(|cause| error_at(line, cause)));
+        let silent = silent
+            .filter(|_| self.record.has_fault)
+            .map(|group| Reason::GroupWithoutCommits { group }.at(line));
+        let ignored =
+            self.world.ask_broker(Broker::has_ignored_a_commit).then(|| Reason::CommitIgnored.at(line));
+        self.record.excuses.extend(silent.clone().or(ignored));
+        self.record.doubts.extend(silent);
+        let doubts = Vec::from_iter(self.world.broker_doubts().into_iter().map(|reason| reason.at(line)));
+        // Without a race or a fault, a wrong result is likely to come from what the stand-in lacks.
+        if self.record.is_serial() {
+            self.record.excuses.extend(doubts.clone());
+        }
+        self.record.doubts.extend(doubts);
     }
 }
 
@@ -436,20 +423,10 @@ pub(super) fn was_sent_later(kind: OperationKind) -> bool {
     kind != OperationKind::Broker
 }
 
-fn silence(debt: Option<Debt>, limit: Duration) -> String {
+fn silence(debt: Option<Debt>, waited: Duration) -> Stall {
     match debt {
-        Some(Debt::Ack) => format!(
-            "neither acknowledged nor rejected its message within {limit:.1?}. It must not wait for a batch, or for a \
-             countdown as Celery's retry does; if it is only slow, raise timeout_ms"
-        ),
-        Some(Debt::Rejoin) => {
-            format!(
-                "did not consume again within {limit:.1?} after its group or its channel had turned it away"
-            )
-        }
-        _ => format!(
-            "was silent for {limit:.1?} in the middle of a message. It hangs, or waits for something that the test does \
-             not provide; if it is only slow, raise timeout_ms"
-        ),
+        Some(Debt::Ack) => Stall::NoAck(waited),
+        Some(Debt::Rejoin) => Stall::NoRejoin(waited),
+        _ => Stall::SilentConsumer(waited),
     }
 }

@@ -2,12 +2,15 @@
 
 use std::time::SystemTime;
 
-use script::{Failure, InvariantResult};
+use script::{Failure, InvariantResult, InvariantValue};
 
+use super::clock::Deadline;
+use super::leases::Holder;
 use super::record::{Abort, Record};
 use super::{Halt, Run};
 use crate::analysis::compare::Ended;
-use crate::file::{Assumption, error_at};
+use crate::doubt::Reason;
+use crate::file::Assumption;
 use crate::limits::{CACHED_MAX, CALLS_MAX};
 use crate::report::{EXIT_INVARIANT, STATUS_INVARIANT};
 use crate::world::Phase;
@@ -53,7 +56,7 @@ impl Run<'_> {
         }
         self.add_failures();
         self.record.calls =
-            self.world.calls.borrow().len() + self.world.ask_broker(|broker| broker.published().len());
+            self.world.calls().borrow().len() + self.world.ask_broker(|broker| broker.published().len());
         let reading = if self.record.breaks_an_invariant() { Reading::Tables } else { reading };
         if reading >= Reading::Changes {
             self.world.note_written();
@@ -69,58 +72,84 @@ impl Run<'_> {
         self.doubt_long_lease();
         self.note_redis_doubts();
         self.note_broker_doubts();
+        self.excuse_time_in_message();
+        self.record.claims = self.leases.claims;
         Ok(self.record)
     }
 
     async fn come_to_rest(&mut self) -> Result<(), Halt> {
         let line = self.world.line_of(0);
         if self.world.quiesce().await? {
-            let cause = "a transaction was left open after it had written; commit it or roll it back";
-            self.record.doubts.push(error_at(line, cause));
+            self.record.doubts.add(Reason::TransactionLeftOpen.at(line));
         }
         self.check_for_surprise()?;
         if let Some(read) = self.world.take_outdated_read() {
             return Err(Halt::Surprised(read));
         }
-        if self.world.calls.borrow().len() >= CALLS_MAX {
-            let cause = format!("a run made more than the limit of {CALLS_MAX} calls to {{{{outside}}}}");
-            self.record.doubts.push(error_at(line, cause));
+        if self.world.calls().borrow().len() >= CALLS_MAX {
+            self.record.doubts.add(Reason::TooManyCalls.at(line));
         }
         for actor in 0..self.actors.len() {
-            if let Some(failure) = self.actors[actor].worker.failure.take() {
-                let cause = format!(
-                    "a job of {} fails each time that it is taken, and stays in the queue: {failure}.",
-                    self.actor(actor).name
-                );
-                self.doubt(actor, self.world.explain(self.process_of(actor), &cause));
+            if let Some(error) = self.actors[actor].worker.failure.take() {
+                let reason = Reason::JobAlwaysFails { worker: self.actor(actor).name.clone(), error };
+                self.record.doubts.add(self.world.doubt_about(self.process_of(actor), reason));
             }
         }
         self.add_unscheduled_steps();
         self.notice_exit();
-        for statement in self.leases.rejuvenating_statements() {
+        Ok(())
+    }
+
+    /// Puts the times back that were made older, and judges. A process may have copied an older time, and an invariant
+    /// may compare a time with the present, so a violation counts only if it shows both before and after that.
+    async fn read_invariants(&mut self) -> Result<(), Failure> {
+        let while_older = if self.leases.has_aged() { self.invariants().await?.0 } else { Vec::new() };
+        for edit in self.leases.rejuvenating_edits() {
             // A constraint may refuse the old time, and then the row keeps the new one.
-            drop(self.world.change_rows(&[statement]).await?);
+            drop(self.world.database.edit(&[edit]).await?);
+        }
+        (self.record.invariants, self.record.values) = self.invariants().await?;
+        for (result, earlier) in self.record.invariants.iter_mut().zip(while_older) {
+            if earlier.holds() {
+                *result = earlier;
+            } else if result.holds() && !self.clock.now().is_zero() {
+                let reason = Reason::WrongOnlyWhileOlder { invariant: earlier.name };
+                self.record.doubts.add(reason.at(self.world.line_of(0)));
+            }
+        }
+        if !self.record.breaks_an_invariant() {
+            self.record.doubts.extend(self.wrong_before_deadline.take());
         }
         Ok(())
     }
 
-    async fn read_invariants(&mut self) -> Result<(), Failure> {
-        if self.world.file.invariants.is_empty() {
+    pub(super) async fn read_invariants_before(&mut self, deadline: &Deadline) -> Result<(), Failure> {
+        let Some(broken) = self.invariants().await?.0.into_iter().find(|result| !result.holds()) else {
             return Ok(());
+        };
+        let (subject, after) = (deadline.subject.clone(), self.clock.horizon.checkpoint.unwrap_or_default());
+        let reason = Reason::WrongUntilDeadline { invariant: broken.name, subject, after };
+        self.wrong_before_deadline = Some(reason.at(self.line_of(deadline.actor)));
+        Ok(())
+    }
+
+    async fn invariants(&mut self) -> Result<(Vec<InvariantResult>, Vec<InvariantValue>), Failure> {
+        if self.world.file.invariants.is_empty() {
+            return Ok(Default::default());
         }
-        let calls = self.world.calls.borrow().clone();
+        let calls = self.world.calls().borrow().clone();
         let published = self.published();
         self.world.database.set_lists(&self.record.responses, &calls, &published).await?;
-        (self.record.invariants, self.record.values) = self.world.invariants().await?;
-        Ok(())
+        self.world.invariants().await
     }
 
     /// Adds a 5xx and an exit to the invariants.
     fn add_failures(&mut self) {
         let failure = match &self.record.abort {
             Some(Abort::Exit(exit)) if self.record.has_fault => {
-                let cause = format!("after a fault {exit}, so that run could not be judged");
-                self.record.doubts.push(error_at(self.world.line_of(0), cause));
+                self.record
+                    .doubts
+                    .add(Reason::ExitAfterFault { exit: exit.clone() }.at(self.world.line_of(0)));
                 None
             }
             Some(Abort::Exit(exit)) => Some((EXIT_INVARIANT, exit.clone())),
@@ -150,25 +179,18 @@ impl Run<'_> {
     /// A crash may leave a row in a state that runs without a fault only pass through. A sweeper that is too slow for us
     /// to have seen may then finish the work, unless too much was done already.
     fn note_unfinished_work(&mut self) {
-        if self.world.file.assume.contains(&Assumption::NoRedelivery)
-            || self.record.calls > self.timing.usual_calls
-        {
+        if self.record.calls > self.timing.usual_calls {
+            self.record.has_done_too_much = true;
+            return;
+        } else if self.world.file.assume.contains(&Assumption::NoRedelivery) {
             return;
         }
-        let is_polled =
-            |table: u32| self.world.router.background.rounds.iter().any(|round| round.may_touch(table));
-        let left = self.leases.abandoned().find(|row| {
-            let is_passing_state = self.timing.is_rewritten.get(&(row.table.oid, row.shape)) == Some(&true);
-            is_passing_state && (row.has_times() || !row.was_retried && !is_polled(row.table.oid))
+        let left = self.leases.of(Holder::AnyStruck).find(|row| {
+            let is_polled = self.world.router.background.is_polled(row.table.oid);
+            self.timing.is_passing_state(row.table.oid, row.shape)
+                && (row.has_times() || !row.was_retried && !is_polled)
         });
-        self.record.unfinished_work = left.map(|row| {
-            let cause = format!(
-                "a fault left unfinished work in the table {}, and nothing that the test saw took it up. If a slow sweeper \
-                 does, shorten its interval for the test, or give its SQL as reaper in a [[worker]]; if nothing does, add \
-                 assume = [\"no-redelivery\"]",
-                row.table.name
-            );
-            error_at(self.world.line_of(0), cause)
-        });
+        let reason = left.map(|row| Reason::WorkLeftUnfinished { table: row.table.name.clone() });
+        self.record.excuses.extend(reason.map(|reason| reason.at(self.world.line_of(0))));
     }
 }

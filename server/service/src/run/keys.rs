@@ -1,27 +1,30 @@
-//! Keys of Redis in a run: which are leases, when they expire, and what they leave in doubt.
+//! Keys of Redis in a run: which are leases, how they get older, and what they leave in doubt.
 //!
-//! A lease is a key to which the actor's present request or job has given a time to live. It expires by the fault `expire`,
-//! or after its holder has crashed, once someone waits for it. That fault also drops a key between two reads of it.
+//! A lease is a key to which the actor's present request or job has given a time to live, or in which it has written a
+//! time. It ends by the fault `expire`, or after its holder has crashed. That fault also drops a key between two reads of
+//! it.
 
 use std::collections::{BTreeSet, HashMap};
-use std::time::Duration;
 
 use tokio::time::Instant;
 
 use super::Run;
-use super::leases::Aging;
-use crate::file::{Assumption, FaultKind, error_at};
-use crate::step::commands::{Command, Key, LEASE_MAX, leases};
+use super::clock::{Deadline, DeadlineKind};
+use super::leases::{Aging, Holder};
+use crate::doubt::{Reason, Stall};
+use crate::file::{Assumption, FaultKind};
+use crate::step::commands::{Command, Key, LEASE_MAX, Lifetime, commands, leases};
 use crate::step::{ActorId, Fault, Step, StepBody, hash};
 use crate::transport::redis::Server;
+use crate::waits;
 
 /// An actor that sends a command this often without effect waits for its keys.
 const TRIES_OF_A_WAIT: u32 = 3;
-/// Longer than a loop may run beside a paused actor.
-const WAIT_TIMEOUT: Duration = Duration::from_secs(15);
 
 #[derive(Default)]
 pub struct KeyLeases {
+    /// The keys in which a step has written a time near the present, each with that step.
+    with_times: Vec<(Key, usize)>,
     /// The steps that took leases which a crash has left behind.
     abandoned: BTreeSet<usize>,
     /// Since the last change of a key: how often each command was sent, and since when.
@@ -29,17 +32,25 @@ pub struct KeyLeases {
 }
 
 impl Run<'_> {
-    /// The leases that an aging ends, each with the step that took it.
-    fn leased_keys(&self, aging: Aging) -> Vec<(Key, usize)> {
-        let steps = &self.record.steps;
-        let is_in = |taken: usize| match aging {
-            Aging::HeldBy(actor) => steps[taken].actor == actor && self.is_present_work(taken),
-            Aging::LeftBy(actor) => steps[taken].actor == actor && self.keys.abandoned.contains(&taken),
-            Aging::Abandoned => self.keys.abandoned.contains(&taken),
-            Aging::Delayed => false,
-        };
-        let leases = leases(steps).into_iter().filter(|(_, taken)| is_in(*taken));
+    fn is_step_of(&self, step: usize, holder: Holder) -> bool {
+        let own = self.record.steps[step].actor;
+        match holder {
+            Holder::AtWork(actor) => own == actor && self.is_present_work(step),
+            Holder::Struck(actor) => own == actor && self.keys.abandoned.contains(&step),
+            Holder::AnyStruck => self.keys.abandoned.contains(&step),
+            Holder::Finished => false,
+        }
+    }
+
+    /// The holder's keys with a time to live, each with the step that gave it.
+    fn leased_keys(&self, holder: Holder) -> Vec<(Key, usize)> {
+        let leases =
+            leases(&self.record.steps).into_iter().filter(|(_, taken)| self.is_step_of(*taken, holder));
         leases.map(|(key, taken)| (key.clone(), taken)).collect()
+    }
+
+    fn keys_with_times(&self, holder: Holder) -> Vec<(Key, usize)> {
+        self.keys.with_times.iter().filter(|(_, step)| self.is_step_of(*step, holder)).cloned().collect()
     }
 
     fn is_present_work(&self, index: usize) -> bool {
@@ -52,16 +63,17 @@ impl Run<'_> {
         !self.record.steps[index..].iter().any(is_next_request)
     }
 
-    pub(super) fn has_keys(&self, aging: Aging) -> bool {
-        self.world.redis().is_some() && !self.expiring_keys(aging).is_empty()
+    pub(super) fn has_keys(&self, holder: Holder) -> bool {
+        self.world.redis().is_some()
+            && !(self.expiring_keys(holder).is_empty() && self.keys_with_times(holder).is_empty())
     }
 
-    fn expiring_keys(&self, aging: Aging) -> Vec<Key> {
-        let mut keys = BTreeSet::from_iter(self.leased_keys(aging).into_iter().map(|(key, _)| key));
-        if let Aging::HeldBy(actor) = aging {
+    fn expiring_keys(&self, holder: Holder) -> BTreeSet<Key> {
+        let mut keys = BTreeSet::from_iter(self.leased_keys(holder).into_iter().map(|(key, _)| key));
+        if let Holder::AtWork(actor) = holder {
             keys.extend(self.keys_read_again(actor));
         }
-        Vec::from_iter(keys)
+        keys
     }
 
     /// The short-lived keys that the actor has just read and is about to read again, as with EXISTS and then GET.
@@ -81,28 +93,64 @@ impl Run<'_> {
     }
 
     pub(super) fn abandon_keys(&mut self, actor: ActorId) {
-        let held = self.leased_keys(Aging::HeldBy(actor));
+        let holder = Holder::AtWork(actor);
+        let held = [self.leased_keys(holder), self.keys_with_times(holder)].concat();
         self.keys.abandoned.extend(held.into_iter().map(|(_, taken)| taken));
     }
 
-    /// A worker whose crash has left a lease behind.
-    pub(super) fn worker_with_abandoned_keys(&self) -> Option<ActorId> {
-        let holders =
-            self.leased_keys(Aging::Abandoned).into_iter().map(|(_, taken)| self.record.steps[taken].actor);
-        holders.into_iter().find(|actor| self.is_worker(*actor))
+    /// When the first lease ends that a worker's crash has left behind.
+    pub(super) fn key_deadline(&self) -> Option<Deadline> {
+        let server = self.world.redis()?;
+        let deadline = |(key, taken): (Key, usize)| {
+            let actor = Some(self.record.steps[taken].actor).filter(|actor| self.is_worker(*actor))?;
+            let after = server.time_to_live(&key)?;
+            Some(Deadline { after, actor, kind: DeadlineKind::Lease, subject: format!("the key {key}") })
+        };
+        self.leased_keys(Holder::AnyStruck)
+            .into_iter()
+            .filter_map(deadline)
+            .min_by_key(|deadline| deadline.after)
     }
 
-    pub(super) fn expire_keys(&mut self, actor: ActorId, aging: Aging) {
-        let keys = self.expiring_keys(aging);
-        let Some(server) = self.world.redis().filter(|_| !keys.is_empty()) else { return };
-        let changes = server.expire(&keys);
-        self.add_step(actor, StepBody::Command(Box::new(Command::expiry(keys, changes))));
-        self.keys.tries.clear();
+    /// Only what the run has written gets older, as with rows.
+    pub(super) fn age_keys(&mut self, actor: ActorId, aging: Aging) {
+        let Some(server) = self.world.redis() else { return };
+        let is_struck = !aging.is_shared || aging.holder != Holder::AnyStruck;
+        let mut expired = if is_struck { self.expiring_keys(aging.holder) } else { BTreeSet::new() };
+        let mut timed = self.keys_with_times(aging.holder);
+        if aging.is_shared {
+            let changes = commands(&self.record.steps).flat_map(|(_, command)| &command.changes);
+            let set = changes
+                .filter(|change| matches!(change.lifetime, Lifetime::Set(_)))
+                .map(|change| &change.key);
+            expired.extend(
+                BTreeSet::from_iter(set).into_iter().filter(|key| server.shorten(key, aging.by)).cloned(),
+            );
+            timed.clone_from(&self.keys.with_times);
+        }
+        let (timed, reach) =
+            (BTreeSet::from_iter(timed.into_iter().map(|(key, _)| key)), self.world.file.reach());
+        let older =
+            Vec::from_iter(timed.difference(&expired).flat_map(|key| server.age_times(key, aging.by, reach)));
+        let expired = Vec::from_iter(expired);
+        let expiry = (!expired.is_empty()).then(|| Command::expiry(expired.clone(), server.expire(&expired)));
+        for command in (!older.is_empty()).then(|| Command::aging(older)).into_iter().chain(expiry) {
+            self.add_step(actor, StepBody::Command(Box::new(command)));
+            self.keys.tries.clear();
+        }
     }
 
     /// Takes in a step that has finished. Time passes if it keeps asking for the lease of a process that has crashed.
-    pub(super) fn note_try(&mut self, actor: ActorId, step: usize, shape: u64) {
-        let Some(command) = self.record.steps[step].command() else { return };
+    pub(super) fn note_command(&mut self, actor: ActorId, step: usize, shape: u64) {
+        let (Some(server), Some(command)) = (self.world.redis(), self.record.steps[step].command()) else {
+            return;
+        };
+        for key in command.changes.iter().map(|change| &change.key) {
+            match server.has_times(key, self.world.file.reach()) {
+                true => self.keys.with_times.push((key.clone(), step)),
+                false => self.keys.with_times.retain(|(known, _)| known != key),
+            }
+        }
         if !command.changes.is_empty() {
             return self.keys.tries.clear();
         }
@@ -112,16 +160,16 @@ impl Run<'_> {
         if count < TRIES_OF_A_WAIT {
             return;
         }
-        if self.leased_keys(Aging::Abandoned).iter().any(|(key, _)| command.keys.contains(key)) {
-            self.add_step(actor, StepBody::Fault(Fault::TimePasses(Vec::new())));
-            self.expire_keys(actor, Aging::Abandoned);
-        } else if since.elapsed() > WAIT_TIMEOUT {
-            let cause = format!(
-                "still repeated `{}` after {WAIT_TIMEOUT:.0?}. It may wait for a lock that has no time to live, or that \
-                 was never released",
-                self.record.steps[step].body.outline()
-            );
-            self.stall(actor, &cause);
+        let holder = Holder::AnyStruck;
+        let abandoned = [self.leased_keys(holder), self.keys_with_times(holder)].concat();
+        if abandoned.iter().any(|(key, _)| command.keys.contains(key)) {
+            let lives = abandoned.iter().map(|(key, _)| server.time_to_live(key));
+            let by = lives.map(|life| life.unwrap_or(self.world.file.horizon())).max().unwrap_or_default();
+            self.add_step(actor, StepBody::Fault(Fault::TimePasses(Vec::new(), by)));
+            self.age_keys(actor, Aging { by, holder, is_shared: false });
+            self.keys.abandoned.clear();
+        } else if since.elapsed() > waits::KEY_LOOP {
+            self.stall(actor, Stall::EndlessCommand(self.record.steps[step].body.outline()));
         }
     }
 
@@ -130,50 +178,34 @@ impl Run<'_> {
         let Some(server) = self.world.redis() else { return };
         let (file, line) = (&self.world.file, self.world.line_of(0));
         let unscheduled = self.unscheduled_in_redis(server);
-        let mut doubts = unscheduled.clone();
+        let mut reasons = unscheduled.clone();
         if let Some(key) = server.changed_key().filter(|_| file.invariants.is_empty()) {
-            doubts.push(format!(
-                "keys of Redis, such as {key}, are not compared with those of a serial order; read them with an [[after]] \
-                 request, and write an invariant"
-            ));
+            reasons.push(Reason::KeysNotCompared { key: key.to_string() });
         }
         if server.has_celery() && file.faults.contains(&FaultKind::Expire) {
-            doubts.push(
-                "the fault expire does not end Celery's visibility timeout, so no task came twice".into(),
-            );
+            reasons.push(Reason::CeleryVisibilityTimeout);
         }
-        let excuse = unscheduled.into_iter().next().map(|cause| error_at(line, cause));
-        self.record.unfinished_work = self.record.unfinished_work.take().or(excuse);
-        self.record.doubts.extend(doubts.into_iter().map(|cause| error_at(line, cause)));
+        self.record.excuses.extend(unscheduled.into_iter().map(|reason| reason.at(line)));
+        self.record.doubts.extend(reasons.into_iter().map(|reason| reason.at(line)));
     }
 
-    fn unscheduled_in_redis(&self, server: &Server) -> Vec<String> {
-        let mut causes = server.doubts();
-        let polls = self.world.router.background.rounds.iter().flat_map(|round| &round.replies);
-        causes.extend(polls.filter_map(|(key, _)| server.name_of(*key)).take(1).map(|name| {
-            format!(
-                "`{name}` is sent to Redis on a timer, which is not scheduled; wait for work with a blocking pop, or \
-                 switch the timer off"
-            )
-        }));
-        if server.has_lost_a_key() {
-            causes.push(
-                "a key of Redis expired before its clock could be stopped; give it longer to live".into(),
-            );
-        }
+    fn unscheduled_in_redis(&self, server: &Server) -> Vec<Reason> {
+        let mut reasons = Vec::from_iter(server.doubts().into_iter().map(Reason::Unsupported));
+        let mut polls = self.world.router.background.rounds.iter().flat_map(|round| &round.replies);
+        reasons.extend(
+            polls.find_map(|(key, _)| server.name_of(*key)).map(|command| Reason::TimerInRedis { command }),
+        );
+        reasons.extend(server.has_lost_a_key().then_some(Reason::KeyExpiredEarly));
         let is_worker_crash = |step: &Step| {
             matches!(step.body, StepBody::Fault(Fault::Crash { .. })) && self.is_worker(step.actor)
         };
         let may_come_again = !self.world.file.assume.contains(&Assumption::NoRedelivery);
         if server.has_celery() && may_come_again && self.record.steps.iter().any(is_worker_crash) {
-            causes.push("Celery's delivery of a task after a worker's crash is not scheduled".into());
+            reasons.push(Reason::CeleryRedelivery);
         } else if let Some(key) = server.open_job().filter(|_| may_come_again && self.record.abort.is_none())
         {
-            causes.push(format!(
-                "a job was left in the key {key} of Redis, and nothing that the test saw took it up. Delays, backoffs and \
-                 your own sweepers are not scheduled; if nothing takes it up, add assume = [\"no-redelivery\"]"
-            ));
+            reasons.push(Reason::JobLeftInRedis { key: key.to_string() });
         }
-        causes
+        reasons
     }
 }

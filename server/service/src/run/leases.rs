@@ -1,46 +1,50 @@
 //! Follows the rows that a run has committed, to know which may be leases and how to make them older.
 //!
-//! No clock is ever changed. A lease runs out because the times that its holder wrote are moved into the past, and they
-//! are moved back before the run is judged.
+//! No clock is ever changed. Time passes because the times that the run wrote are moved into the past, and they are moved
+//! back before the run is judged.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::rc::Rc;
 use std::time::Duration;
 
+use crate::file::FaultKind;
+use crate::step::edits::{Cells, Edit};
 use crate::step::queues::reaper_of;
-use crate::step::rows::{Row, RowChange, TableInfo};
+use crate::step::rows::{ColumnId, ColumnInfo, ColumnKind, Row, RowChange, TableInfo};
+use crate::step::times::{self, Found};
 use crate::step::{ActorId, Step, TransactionEnd};
-use crate::transport::postgres::clock::{make_older, seconds_ahead, seconds_from_now};
 
-/// The most that a lease gets older, in seconds. A day would end retention periods.
-pub const LONGEST_AGE: u32 = 5 * 60 * 60;
 /// Rows that are followed in one run.
 const ROWS_MAX: usize = 2_000;
-/// A time in the future is a delay of a job only up to this many seconds. A later one is a deadline of the business.
-const DELAY_SECONDS_MAX: f64 = 120.0;
-/// A client's lease lasts at least this long, or until a time in its row that is at most the second number ahead.
-const CLIENT_LEASE_SECONDS: u32 = 16 * 60;
-const CLIENT_LEASE_SECONDS_MAX: f64 = 2.0 * 60.0 * 60.0;
+/// A timestamp that is further from the present means "never".
+pub const FAR: Duration = Duration::from_secs(2 * 366 * 24 * 60 * 60);
+/// A client's lease lasts at least this long, or until a time in its row that is at most the second duration ahead.
+const CLIENT_LEASE: Duration = Duration::from_secs(16 * 60);
+const CLIENT_LEASE_MAX: Duration = Duration::from_secs(2 * 60 * 60);
 /// The offset of every time zone is a multiple of this.
 const ZONE_STEP_SECONDS: f64 = 15.0 * 60.0;
-const TIMESTAMP_WITHOUT_ZONE: u32 = 1114;
-const TIMESTAMPS: [u32; 2] = [TIMESTAMP_WITHOUT_ZONE, 1184];
-/// `text` and `varchar`, which may hold a date and a time.
-const TEXTS: [u32; 2] = [25, 1043];
-/// `int8`, `int4`, `float8` and `numeric`, which may count seconds or milliseconds since 1970.
-const COUNTS: [u32; 4] = [20, 23, 701, 1700];
 
-/// The rows that get older.
+/// Rows by who wrote them last.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Aging {
-    /// Those that an actor's present work has written.
-    HeldBy(ActorId),
-    /// Those that a fault made this actor leave behind.
-    LeftBy(ActorId),
-    /// Those that a fault made any actor leave behind.
-    Abandoned,
-    /// Those with a time in the near future.
-    Delayed,
+pub enum Holder {
+    /// The actor's present work.
+    AtWork(ActorId),
+    /// Work of this actor that a fault has ended.
+    Struck(ActorId),
+    /// The same of any actor.
+    AnyStruck,
+    /// Any request or job that has come to its end.
+    Finished,
+}
+
+/// One step of time.
+#[derive(Debug, Clone, Copy)]
+pub struct Aging {
+    pub by: Duration,
+    /// Whose leases it ends: reapers free their jobs, and their keys expire.
+    pub holder: Holder,
+    /// Everything gets older. Otherwise only the holder's rows do.
+    pub is_shared: bool,
 }
 
 /// A row as the run last committed it.
@@ -49,23 +53,49 @@ pub struct Written {
     row: Row,
     /// The columns in which the run has written a time near the present.
     times: BTreeSet<usize>,
-    actor: ActorId,
+    /// Those in which it has written a timestamp that is further ahead.
+    far_times: BTreeSet<usize>,
+    /// Those in which the setup has.
+    seeded_times: BTreeSet<usize>,
+    /// None if only the setup has written it.
+    actor: Option<ActorId>,
     /// The shape of the statement that wrote it.
     pub shape: u64,
     /// The actor's present request or job wrote it.
     is_held: bool,
     /// The last write has set a deadline, so nothing has finished or released the row since.
     has_new_deadline: bool,
-    /// The columns in which that write has set a deadline beyond [`LONGEST_AGE`].
+    /// The columns in which that write has set a deadline beyond the horizon.
     long_deadlines: Vec<usize>,
+    is_finished: bool,
     /// A fault ended that work.
     is_abandoned: bool,
     /// A client sent that work again.
     pub was_retried: bool,
 }
 
-#[derive(Default)]
+/// A row that a job had committed when a fault struck that job.
+#[derive(Clone)]
+pub struct Claim {
+    pub table: Rc<TableInfo>,
+    /// That of the statement which wrote it.
+    pub shape: u64,
+    pub fault: FaultKind,
+    /// Another job has written the row since, or a poll would find it.
+    pub is_taken_over: bool,
+    identity: Row,
+    /// The job, unless it has crashed.
+    job: Option<(ActorId, u32)>,
+}
+
 pub struct Leases {
+    horizon: Duration,
+    /// How far from the present a time may be.
+    reach: Duration,
+    /// The columns that never get older.
+    fixed: BTreeSet<ColumnId>,
+    /// How much older the setup's rows have got in real time. The clock catches up with that first.
+    head_start: Duration,
     /// By transaction: the changes that are not committed yet, each with the shape of its statement.
     open: HashMap<usize, Vec<(RowChange, u64)>>,
     /// By table and identity.
@@ -74,8 +104,9 @@ pub struct Leases {
     last_commit: (usize, BTreeSet<u32>),
     /// By table and shape: a row that such a statement wrote was written again.
     pub rewritten: BTreeSet<(u32, u64)>,
-    /// A table in which one request or job has set a deadline beyond [`LONGEST_AGE`] and then removed it, as with a lease.
+    /// A table in which one request or job has set a deadline beyond the horizon and then removed it, as with a lease.
     pub long_lease: Option<Rc<TableInfo>>,
+    pub claims: Vec<Claim>,
     /// Clients for whom time has passed already.
     have_waited: BTreeSet<ActorId>,
     /// What was made older, the latest last.
@@ -84,7 +115,7 @@ pub struct Leases {
 
 impl Written {
     pub fn can_expire(&self) -> bool {
-        !self.times.is_empty() || reaper_of(&self.table).is_some()
+        self.has_times() || reaper_of(&self.table).is_some()
     }
 
     pub fn has_long_deadline(&self) -> bool {
@@ -95,59 +126,87 @@ impl Written {
         !self.times.is_empty()
     }
 
-    fn seconds_ahead(&self) -> impl Iterator<Item = f64> {
-        self.times.iter().filter_map(|column| seconds_ahead(self.row[*column].as_deref()?))
+    pub fn can_get_older(&self) -> bool {
+        self.has_times() || !self.far_times.is_empty() || !self.seeded_times.is_empty()
     }
 
-    /// Whether the column has a time in the near future. One without a zone may be in any.
-    fn is_delay(&self, column: usize) -> bool {
-        let Some(ahead) = self.row[column].as_deref().and_then(seconds_ahead) else { return false };
-        let is_local = self.table.columns[column].type_oid == TIMESTAMP_WITHOUT_ZONE;
-        (0.0..DELAY_SECONDS_MAX).contains(&if is_local { ahead.rem_euclid(ZONE_STEP_SECONDS) } else { ahead })
-    }
-
-    fn is_in(&self, aging: Aging) -> bool {
-        match aging {
-            Aging::HeldBy(actor) => self.actor == actor && self.is_held,
-            Aging::LeftBy(actor) => self.actor == actor && self.is_abandoned,
-            Aging::Abandoned => self.is_abandoned,
-            Aging::Delayed => self.times.iter().any(|column| self.is_delay(*column)),
+    /// How far ahead its times in the future are. One without a zone may be in any, so it counts twice.
+    pub fn deadlines(&self) -> Vec<Duration> {
+        let mut deadlines = Vec::new();
+        for column in &self.times {
+            for time in self.table.times_in(&self.row, *column) {
+                let ahead = time.seconds_ahead();
+                deadlines.extend(Duration::try_from_secs_f64(ahead));
+                if self.table.columns[*column].type_oid == ColumnInfo::TIMESTAMP {
+                    let in_any_zone = ahead.rem_euclid(ZONE_STEP_SECONDS);
+                    deadlines.extend(
+                        Duration::try_from_secs_f64(in_any_zone)
+                            .into_iter()
+                            .filter(|_| in_any_zone < ZONE_STEP_SECONDS / 2.0),
+                    );
+                }
+            }
         }
+        deadlines
     }
 
-    fn aging_statement(&self, aging: Aging, seconds: u32) -> Option<String> {
-        let (table, this_row) = (&self.table.sql, condition(&self.table, &self.row));
-        if aging != Aging::Delayed
-            && let Some(reaper) = reaper_of(&self.table)
-        {
-            return Some(format!(
-                "update {table} set {} where {} and {this_row}",
-                reaper.frees, reaper.is_held
-            ));
+    fn is_of(&self, holder: Holder) -> bool {
+        match holder {
+            Holder::AtWork(actor) => self.actor == Some(actor) && self.is_held,
+            Holder::Struck(actor) => self.actor == Some(actor) && self.is_abandoned,
+            Holder::AnyStruck => self.is_abandoned,
+            Holder::Finished => self.is_finished && !self.is_abandoned,
         }
-        let older = |column: &usize| {
-            let (info, cell) = (&self.table.columns[*column], self.row[*column].as_deref()?);
-            let ahead = seconds_ahead(cell).filter(|_| aging != Aging::Delayed || self.is_delay(*column));
-            let name = identifier(&info.name);
-            let is_in_seconds = cell.split('.').next().is_some_and(|whole| whole.len() == 10);
-            let value = if TIMESTAMPS.contains(&info.type_oid) {
-                format!("{name} - interval '{seconds} seconds'")
-            } else if TEXTS.contains(&info.type_oid) {
-                literal(&make_older(cell, Duration::from_secs(seconds.into()))?)
-            } else {
-                format!("{name} - {}", u64::from(seconds) * if is_in_seconds { 1 } else { 1_000 })
-            };
-            ahead.map(|_| format!("{name} = {value}"))
-        };
-        let sets = Vec::from_iter(self.times.iter().filter_map(older));
-        (!sets.is_empty()).then(|| format!("update {table} set {} where {this_row}", sets.join(", ")))
     }
 }
 
 impl Leases {
+    pub fn new(horizon: Duration, reach: Duration, fixed: BTreeSet<ColumnId>) -> Self {
+        Self {
+            fixed,
+            head_start: Duration::ZERO,
+            horizon,
+            reach,
+            open: HashMap::new(),
+            rows: BTreeMap::new(),
+            last_commit: Default::default(),
+            rewritten: BTreeSet::new(),
+            long_lease: None,
+            claims: Vec::new(),
+            have_waited: BTreeSet::new(),
+            aged: Vec::new(),
+        }
+    }
+
+    /// Follows rows of the saved state, which were read `age` ago.
+    pub fn seed(&mut self, rows: &[(Rc<TableInfo>, Row)], age: Duration) {
+        self.head_start = Duration::from_secs(age.as_secs());
+        for (table, row) in rows {
+            let is_near =
+                |column: &usize| table.times_in(row, *column).iter().any(|time| time.is_within(self.reach));
+            let seeded = Written {
+                table: Rc::clone(table),
+                row: row.clone(),
+                times: BTreeSet::new(),
+                far_times: BTreeSet::new(),
+                seeded_times: (0..row.len()).filter(is_near).collect(),
+                actor: None,
+                shape: 0,
+                is_held: false,
+                has_new_deadline: false,
+                long_deadlines: Vec::new(),
+                is_finished: false,
+                is_abandoned: false,
+                was_retried: false,
+            };
+            self.rows.insert((table.oid, table.identity(row)), seeded);
+        }
+    }
+
     /// Takes in a step that has finished.
     pub fn record(&mut self, steps: &[Step], index: usize, shape: u64) {
-        let Some(statement) = steps[index].statement() else { return };
+        let step = &steps[index];
+        let Some(statement) = step.statement() else { return };
         let open = self.open.entry(statement.transaction).or_default();
         let room = ROWS_MAX.saturating_sub(open.len());
         open.extend(statement.changes.iter().take(room).map(|change| (change.clone(), shape)));
@@ -159,49 +218,72 @@ impl Leases {
             .unwrap_or_default();
         self.last_commit = (index, changes.iter().map(|(change, _)| change.table.oid).collect());
         for (change, shape) in changes {
-            self.apply(change, steps[index].actor, shape);
+            self.note_takeover(&change, (step.actor, step.attempt));
+            self.apply(&change, step.actor, shape);
         }
     }
 
-    fn apply(&mut self, RowChange { table, old, new }: RowChange, actor: ActorId, shape: u64) {
-        let before = old.as_ref().and_then(|old| self.rows.remove(&(table.oid, identity(&table, old))));
-        self.rewritten.extend(before.as_ref().map(|before| (table.oid, before.shape)));
+    /// Follows rows that an actor wrote outside the run as if its present work had.
+    pub fn adopt(&mut self, rows: &[RowChange], actor: ActorId) {
+        rows.iter().for_each(|change| self.apply(change, actor, 0));
+    }
+
+    fn apply(&mut self, change: &RowChange, actor: ActorId, shape: u64) {
+        let RowChange { table, old, new } = change;
+        let before = old.as_ref().and_then(|old| self.rows.remove(&(table.oid, table.identity(old))));
+        self.rewritten.extend(
+            before.iter().filter(|before| before.actor.is_some()).map(|before| (table.oid, before.shape)),
+        );
         let is_released = |before: &Written| {
             let is_removed =
-                |column: &usize| new.as_ref().is_none_or(|new| long_deadline(&table, new, *column).is_none());
-            before.is_in(Aging::HeldBy(actor)) && before.long_deadlines.iter().any(is_removed)
+                |column: &usize| new.as_ref().is_none_or(|new| !self.is_long_deadline(table, new, *column));
+            before.is_of(Holder::AtWork(actor)) && before.long_deadlines.iter().any(is_removed)
         };
         if before.as_ref().is_some_and(is_released) {
-            self.long_lease = Some(Rc::clone(&table));
+            self.long_lease = Some(Rc::clone(table));
         }
-        let Some(row) = new.filter(|_| self.rows.len() < ROWS_MAX) else { return };
-        let has_changed = |column: usize| old.as_ref().is_none_or(|old| old[column] != row[column]);
-        let is_fresh = |column: &usize| {
-            let was_fresh = before.as_ref().is_some_and(|before| before.times.contains(column));
-            is_time(&table, &row, *column) && (has_changed(*column) || was_fresh)
+        let Some(row) = new.as_ref().filter(|_| self.rows.len() < ROWS_MAX) else { return };
+        let changed = BTreeSet::from_iter(change.changed_columns());
+        let (mut times, mut far_times, mut seeded_times) =
+            before.map(|before| (before.times, before.far_times, before.seeded_times)).unwrap_or_default();
+        let (mut has_new_deadline, mut long_deadlines) = (false, Vec::new());
+        for column in changed {
+            let found = table.times_in(row, column);
+            let near = Vec::from_iter(found.iter().filter(|time| time.is_within(self.reach)));
+            let is_long = self.is_long_deadline(table, row, column);
+            seeded_times.remove(&column);
+            times.remove(&column);
+            far_times.remove(&column);
+            times.extend((!near.is_empty()).then_some(column));
+            far_times.extend((is_long && near.is_empty()).then_some(column));
+            has_new_deadline |= near.iter().any(|time| time.seconds_ahead() > 0.0);
+            long_deadlines.extend(is_long.then_some(column));
+        }
+        let written = Written {
+            table: Rc::clone(table),
+            row: row.clone(),
+            times,
+            far_times,
+            seeded_times,
+            actor: Some(actor),
+            is_finished: false,
+            shape,
+            is_held: true,
+            has_new_deadline,
+            long_deadlines,
+            is_abandoned: false,
+            was_retried: false,
         };
-        let times: BTreeSet<usize> = (0..row.len()).filter(is_fresh).collect();
-        let is_ahead =
-            |column: usize| row[column].as_deref().and_then(seconds_ahead).is_some_and(|ahead| ahead > 0.0);
-        let has_new_deadline = times.iter().any(|column| has_changed(*column) && is_ahead(*column));
-        let changed = (0..row.len()).filter(|column| has_changed(*column));
-        let long_deadlines = changed.filter_map(|column| long_deadline(&table, &row, column)).collect();
-        let key = (table.oid, identity(&table, &row));
-        self.rows.insert(
-            key,
-            Written {
-                table,
-                row,
-                times,
-                actor,
-                shape,
-                is_held: true,
-                has_new_deadline,
-                long_deadlines,
-                is_abandoned: false,
-                was_retried: false,
-            },
-        );
+        self.rows.insert((table.oid, table.identity(row)), written);
+    }
+
+    /// Only a timestamp is trusted to be a time far from the present.
+    fn is_long_deadline(&self, table: &TableInfo, row: &Row, column: usize) -> bool {
+        let is_timestamp = table.columns[column].kind() == ColumnKind::Timestamp;
+        let is_long = |time: &Found| {
+            (is_timestamp || time.is_within(self.reach)) && time.seconds_ahead() > self.horizon.as_secs_f64()
+        };
+        table.times_in(row, column).iter().any(is_long)
     }
 
     /// The tables that a step has changed for everyone.
@@ -209,16 +291,27 @@ impl Leases {
         if self.last_commit.0 == step { self.last_commit.1.clone() } else { BTreeSet::new() }
     }
 
+    /// Those that the run has written.
     pub fn rows(&self) -> impl Iterator<Item = &Written> {
-        self.rows.values()
+        self.rows.values().filter(|row| row.actor.is_some())
     }
 
-    pub fn held_by(&self, actor: ActorId) -> impl Iterator<Item = &Written> {
-        self.rows().filter(move |row| row.is_in(Aging::HeldBy(actor)))
+    /// Those of the setup too.
+    pub fn timed_rows(&self) -> impl Iterator<Item = &Written> {
+        self.rows.values().filter(|row| row.can_get_older())
     }
 
-    pub fn abandoned(&self) -> impl Iterator<Item = &Written> {
-        self.rows().filter(|row| row.is_abandoned)
+    /// Says that the actor's request or job has come to its end.
+    pub fn finish(&mut self, actor: ActorId) {
+        self.rows.values_mut().filter(|row| row.actor == Some(actor)).for_each(|row| row.is_finished = true);
+    }
+
+    pub fn of(&self, holder: Holder) -> impl Iterator<Item = &Written> {
+        self.rows().filter(move |row| row.is_of(holder))
+    }
+
+    pub fn owners(&self, holder: Holder) -> BTreeSet<ActorId> {
+        self.of(holder).filter_map(|row| row.actor).collect()
     }
 
     /// The actor polls again, so what it wrote before is no lease any more. But a job that has just set a deadline may
@@ -226,128 +319,147 @@ impl Leases {
     pub fn begin_job(&mut self, actor: ActorId) {
         self.rows
             .values_mut()
-            .filter(|row| row.actor == actor)
+            .filter(|row| row.actor == Some(actor))
             .for_each(|row| row.is_held &= row.has_new_deadline);
     }
 
     /// What a client's earlier request wrote, such as a login, is no lease of its next.
     pub fn begin_request(&mut self, actor: ActorId) {
-        self.rows.values_mut().filter(|row| row.actor == actor).for_each(|row| row.is_held = false);
+        self.rows.values_mut().filter(|row| row.actor == Some(actor)).for_each(|row| row.is_held = false);
     }
 
     pub fn abandon(&mut self, actor: ActorId, is_retried: bool) {
-        for row in self.rows.values_mut().filter(|row| row.is_in(Aging::HeldBy(actor))) {
+        for row in self.rows.values_mut().filter(|row| row.is_of(Holder::AtWork(actor))) {
             row.is_abandoned = true;
             row.was_retried = is_retried;
         }
     }
 
+    /// Notes that a fault strikes a worker's job. `is_found` says that a poll would now find work.
+    pub fn strike(&mut self, actor: ActorId, job: u32, fault: FaultKind, is_found: bool) {
+        let claim = |held: &Written| Claim {
+            table: Rc::clone(&held.table),
+            shape: held.shape,
+            fault,
+            is_taken_over: is_found,
+            identity: held.table.identity(&held.row),
+            job: (fault != FaultKind::Crash).then_some((actor, job)),
+        };
+        self.claims = self.of(Holder::AtWork(actor)).map(claim).collect();
+    }
+
+    fn note_takeover(&mut self, change: &RowChange, job: (ActorId, u32)) {
+        let Some(old) = change.old.as_ref().filter(|_| !self.claims.is_empty()) else { return };
+        let identity = change.table.identity(old);
+        for claim in self.claims.iter_mut().filter(|claim| claim.job != Some(job)) {
+            claim.is_taken_over |= claim.table.oid == change.table.oid && claim.identity == identity;
+        }
+    }
+
     /// Whether a client has left a lease behind, and has not waited for it yet.
     pub fn was_left_by(&self, actor: ActorId) -> bool {
-        !self.have_waited.contains(&actor)
-            && self.rows().any(|row| row.is_in(Aging::LeftBy(actor)) && row.has_times())
+        !self.have_waited.contains(&actor) && self.of(Holder::Struck(actor)).any(Written::has_times)
     }
 
     pub fn note_wait(&mut self, actor: ActorId) {
         self.have_waited.insert(actor);
     }
 
-    /// By how much a client's rows get older.
-    pub fn client_lease_seconds(&self, actor: ActorId) -> u32 {
-        let ahead = self.rows().filter(|row| row.actor == actor).flat_map(Written::seconds_ahead);
-        let longest = ahead.filter(|seconds| *seconds < CLIENT_LEASE_SECONDS_MAX).fold(0.0, f64::max);
-        CLIENT_LEASE_SECONDS.max(longest as u32 + 60)
+    /// How long a client waits for the lease that it has left behind.
+    pub fn client_lease(&self, actor: ActorId) -> Duration {
+        let deadlines = self.rows().filter(|row| row.actor == Some(actor)).flat_map(Written::deadlines);
+        let longest = deadlines.filter(|ahead| *ahead < CLIENT_LEASE_MAX).max().unwrap_or_default();
+        CLIENT_LEASE.max(longest + Duration::from_secs(60))
     }
 
-    pub fn owners(&self, aging: Aging) -> BTreeSet<ActorId> {
-        self.rows().filter(|row| row.is_in(aging)).map(|row| row.actor).collect()
-    }
-
-    pub fn aging_statements(&self, aging: Aging, seconds: u32) -> Vec<String> {
-        self.rows()
-            .filter(|row| row.is_in(aging))
-            .filter_map(|row| row.aging_statement(aging, seconds))
-            .collect()
-    }
-
-    pub fn note_aged(&mut self, changes: &[RowChange]) {
-        for change in changes {
-            let Some(new) = &change.new else { continue };
-            if let Some(written) = self.rows.get_mut(&(change.table.oid, identity(&change.table, new))) {
-                written.row.clone_from(new);
+    /// The edits of a step of time. The setup's times get older only in the tables for which `ages_setup`.
+    pub fn edits(&self, aging: Aging, ages_setup: impl Fn(&TableInfo) -> bool) -> Vec<Edit> {
+        let mut edits = Vec::new();
+        for written in self.rows.values() {
+            let (table, row) = (Rc::clone(&written.table), written.row.clone());
+            let is_holders = written.is_of(aging.holder);
+            let reaper = reaper_of(&table).filter(|_| is_holders && aging.holder != Holder::Finished);
+            let mut values = Vec::new();
+            if aging.is_shared || is_holders && reaper.is_none() {
+                // Only trials go beyond the horizon.
+                let far = written.far_times.iter().filter(|_| aging.by > self.horizon);
+                values = self.older_cells(written, written.times.iter().chain(far), aging.by);
             }
+            if aging.is_shared && ages_setup(&table) {
+                let by = aging.by.saturating_sub(self.head_start);
+                values.extend(self.older_cells(
+                    written,
+                    written.seeded_times.iter().filter(|_| !by.is_zero()),
+                    by,
+                ));
+            }
+            // An actor that is at work may know the row by its key.
+            let is_idle = aging.is_shared && !matches!(aging.holder, Holder::AtWork(_));
+            values.retain(|(column, _)| is_idle || !table.key.contains(column));
+            edits.extend(reaper.map(|reaper| Edit::Free(Rc::clone(&table), row.clone(), reaper)));
+            if !values.is_empty() {
+                let is_optional = !is_holders && written.deadlines().is_empty();
+                edits.push(Edit::Replace(Cells { table, row, values, is_optional }));
+            }
+        }
+        edits
+    }
+
+    fn older_cells<'a>(
+        &self,
+        written: &Written,
+        columns: impl Iterator<Item = &'a usize>,
+        by: Duration,
+    ) -> Vec<(usize, String)> {
+        let reach = if by > self.horizon { FAR } else { self.reach + self.horizon };
+        let older = |column: &usize| {
+            let is_fixed = self.fixed.contains(&(written.table.sql.clone(), *column));
+            let cell = written.row[*column].as_deref().filter(|_| !is_fixed)?;
+            Some((*column, times::shift(cell, times::older_by(by), |time| time.is_within(reach))?))
+        };
+        columns.filter_map(older).collect()
+    }
+
+    pub fn note_aged(&mut self, aging: Aging, changes: &[RowChange]) {
+        for RowChange { table, old, new } in changes {
+            let Some((old, new)) = old.as_ref().zip(new.as_ref()) else { continue };
+            if let Some(written) = self.rows.remove(&(table.oid, table.identity(old))) {
+                self.rows.insert((table.oid, table.identity(new)), Written { row: new.clone(), ..written });
+            }
+        }
+        if aging.is_shared {
+            self.head_start = self.head_start.saturating_sub(aging.by);
         }
         self.aged.extend(changes.iter().filter(|change| reaper_of(&change.table).is_none()).cloned());
     }
 
-    /// Statements that put back the times that were made older and were not written since.
-    pub fn rejuvenating_statements(&self) -> Vec<String> {
-        let mut statements = Vec::new();
-        for RowChange { table, old, new } in self.aged.iter().rev() {
-            let (Some(old), Some(new)) = (old, new) else { continue };
-            for column in (0..new.len()).filter(|column| is_time(table, new, *column)) {
-                let (Some(was), Some(is)) = (&old[column], &new[column]) else { continue };
-                let name = identifier(&table.columns[column].name);
-                let this_row = condition(table, new);
-                let statement = format!(
-                    "update {} set {name} = {} where {this_row} and {name} = {}",
-                    table.sql,
-                    literal(was),
-                    literal(is)
-                );
-                statements.extend((was != is).then_some(statement));
+    pub fn has_aged(&self) -> bool {
+        !self.aged.is_empty()
+    }
+
+    /// Edits that put back the times that were made older and were not written since.
+    pub fn rejuvenating_edits(&self) -> Vec<Edit> {
+        let mut edits = Vec::new();
+        for change in self.aged.iter().rev() {
+            let RowChange { table, old: Some(old), new: Some(new) } = change else { continue };
+            let mut columns = Vec::from_iter(
+                change.changed_columns().filter(|column| !table.times_in(new, *column).is_empty()),
+            );
+            // The key comes last, since the row is found by it.
+            columns.sort_by_key(|column| table.key.contains(column));
+            let values =
+                Vec::from_iter(columns.into_iter().filter_map(|column| Some((column, old[column].clone()?))));
+            // A constraint between two columns accepts them only together, and a later write leaves only some.
+            let singly = values.iter().map(|value| vec![value.clone()]);
+            for values in (values.len() > 1).then(|| values.clone()).into_iter().chain(singly) {
+                edits.push(Edit::Replace(Cells {
+                    table: Rc::clone(table),
+                    row: new.clone(),
+                    values,
+                    is_optional: false,
+                }));
             }
         }
-        statements
+        edits
     }
-}
-
-fn is_time(table: &TableInfo, row: &Row, column: usize) -> bool {
-    let type_oid = table.columns[column].type_oid;
-    let is_text = TEXTS.contains(&type_oid)
-        && row[column].as_deref().is_some_and(|cell| make_older(cell, Duration::ZERO).is_some());
-    let may_be_time = (TIMESTAMPS.contains(&type_oid) || COUNTS.contains(&type_oid) || is_text)
-        && !table.key.contains(&column);
-    may_be_time && row[column].as_deref().and_then(seconds_ahead).is_some()
-}
-
-/// The column, if its time is more than [`LONGEST_AGE`] ahead. Only a timestamp is trusted to be a time far from now.
-fn long_deadline(table: &TableInfo, row: &Row, column: usize) -> Option<usize> {
-    let can_be_time = TIMESTAMPS.contains(&table.columns[column].type_oid) || is_time(table, row, column);
-    let ahead = seconds_from_now(row[column].as_deref().filter(|_| can_be_time)?)?;
-    (ahead > f64::from(LONGEST_AGE)).then_some(column)
-}
-
-/// The columns that tell a row from others: its key, or else all that are whole and are no times.
-fn identifying_columns(table: &TableInfo, row: &Row) -> Vec<usize> {
-    if !table.key.is_empty() {
-        return table.key.clone();
-    }
-    let is_cut = |column: usize| row[column].as_ref().is_some_and(|cell| cell.ends_with('…'));
-    (0..row.len()).filter(|column| !is_time(table, row, *column) && !is_cut(*column)).collect()
-}
-
-fn identity(table: &TableInfo, row: &Row) -> Row {
-    identifying_columns(table, row).into_iter().map(|column| row[column].clone()).collect()
-}
-
-fn condition(table: &TableInfo, row: &Row) -> String {
-    let equals = |column: usize| {
-        let name = identifier(&table.columns[column].name);
-        match &row[column] {
-            None => format!("{name} is null"),
-            Some(cell) if table.key.is_empty() => format!("format('%s', {name}) = {}", literal(cell)),
-            Some(cell) => format!("{name} = {}", literal(cell)),
-        }
-    };
-    let conditions = Vec::from_iter(identifying_columns(table, row).into_iter().map(equals));
-    if conditions.is_empty() { "true".into() } else { conditions.join(" and ") }
-}
-
-fn identifier(name: &str) -> String {
-    postgres_protocol::escape::escape_identifier(name)
-}
-
-fn literal(text: &str) -> String {
-    postgres_protocol::escape::escape_literal(text)
 }

@@ -138,6 +138,7 @@ impl Run<'_> {
         while self.record.abort.is_none() {
             self.check_for_surprise()?;
             self.try_polls().await?;
+            self.check_for_surprise()?;
             choices = self.choices();
             if !choices.is_empty() {
                 break;
@@ -251,7 +252,11 @@ impl Run<'_> {
                 (FaultKind::LostCall, Action::Release(channel)) if is_call(channel) => {
                     Action::LoseCall(channel)
                 }
-                (FaultKind::Expire, Action::Release(_)) if self.holds_a_lease(actor) => Action::Expire,
+                (FaultKind::Expire, Action::Release(_))
+                    if self.holds_a_lease(actor) || self.pause_of(actor).is_some() =>
+                {
+                    Action::Expire
+                }
                 (FaultKind::Expire, Action::Release(_) | Action::AutoCommit)
                     if self.can_lose_messages(actor) =>
                 {

@@ -3,11 +3,14 @@
 use std::collections::BTreeMap;
 use std::time::SystemTime;
 
-use script::{Failure, InvariantResult, InvariantValue, ScriptError, Table};
+use script::{Failure, InvariantResult, InvariantValue, Table};
 use serde_json::Value as Json;
 
+use super::clock::{Passage, Postponed};
+use super::leases::Claim;
 use super::{Choice, RequestId, Variation};
 use crate::analysis::compare::Ended;
+use crate::doubt::{Doubt, Doubts, Status};
 use crate::report::Output;
 use crate::report::secrets::Secrets;
 use crate::step::{Actor, ActorId, Step, StepBody};
@@ -17,34 +20,9 @@ use crate::world::World;
 #[derive(Debug, Clone)]
 pub enum Abort {
     /// An actor was silent, or waited, for too long.
-    Stall { error: ScriptError, process: usize },
+    Stall { doubt: Doubt, process: usize },
     /// A process ended by itself.
     Exit(String),
-}
-
-/// How a request was answered.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub struct Status {
-    /// 0 if there was no response.
-    pub code: u16,
-    /// The code is 2xx, and the body has a list of `errors`, as GraphQL refuses.
-    pub has_errors: bool,
-}
-
-impl Status {
-    pub fn is_accepted(self) -> bool {
-        (200..300).contains(&self.code) && !self.has_errors
-    }
-
-    pub fn is_refusal(self) -> bool {
-        self.code >= 400 || self.has_errors
-    }
-}
-
-impl std::fmt::Display for Status {
-    fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(formatter, "{}{}", self.code, if self.has_errors { " and errors" } else { "" })
-    }
 }
 
 /// What became of a request, over all its attempts.
@@ -56,6 +34,8 @@ pub struct Answer {
     pub effects: u32,
     /// A fault made the client send it again.
     pub was_resent: bool,
+    /// The path that it was redirected to.
+    pub location: Option<String>,
 }
 
 pub struct Record {
@@ -82,12 +62,20 @@ pub struct Record {
     pub calls: usize,
     pub output: Vec<Output>,
     pub secrets: Secrets,
-    pub doubts: Vec<ScriptError>,
+    /// Why it proves nothing if it is right.
+    pub doubts: Doubts,
+    /// Why it proves nothing if it is wrong.
+    pub excuses: Doubts,
     pub abort: Option<Abort>,
     /// A capture found nothing in a response with 2xx.
     pub failed_capture: Option<Failure>,
-    /// After a crash, work was left that something we have not seen may take up.
-    pub unfinished_work: Option<ScriptError>,
+    pub passages: Vec<Passage>,
+    /// The step in which rows first got older.
+    pub first_aging: Option<usize>,
+    pub postponed: Option<Postponed>,
+    pub claims: Vec<Claim>,
+    /// It has made more calls than any run without a fault, which later work cannot undo.
+    pub has_done_too_much: bool,
     pub has_fault: bool,
     /// It committed changed rows, or called out.
     pub has_effect: bool,
@@ -129,10 +117,15 @@ impl Record {
             calls: 0,
             output: Vec::new(),
             secrets: world.secrets.clone(),
-            doubts: Vec::new(),
+            doubts: Doubts::default(),
+            excuses: Doubts::default(),
             abort: None,
             failed_capture: None,
-            unfinished_work: None,
+            passages: Vec::new(),
+            first_aging: None,
+            postponed: None,
+            claims: Vec::new(),
+            has_done_too_much: false,
             has_fault: false,
             has_effect: false,
             has_claim: false,
@@ -156,8 +149,12 @@ impl Record {
         self.steps.len() - 1
     }
 
-    pub fn has_stalled(&self) -> bool {
-        matches!(self.abort, Some(Abort::Stall { .. }))
+    /// Present if an actor made no progress.
+    pub fn stall(&self) -> Option<&Doubt> {
+        match &self.abort {
+            Some(Abort::Stall { doubt, .. }) => Some(doubt),
+            _ => None,
+        }
     }
 
     /// Drops the steps from `first` on, and their moves.

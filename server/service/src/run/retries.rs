@@ -4,20 +4,20 @@
 //! outlasts our wait may still give up later, so it leaves a doubt.
 
 use std::collections::HashMap;
-use std::time::Duration;
 
 use tokio::time::Instant;
 
 use super::{Action, Choice, Halt, Run};
-use crate::file::{Assumption, error_at};
+use crate::doubt::{Reason, Stall};
+use crate::file::Assumption;
 use crate::limits::CACHED_MAX;
 use crate::step::{ActorId, hash};
 use crate::transport::{ChannelId, Operation};
+use crate::waits;
 
 /// An actor loops when it has the same result this many times more than it has alone.
 const LOOP_REPEATS: u32 = 3;
-/// How long a loop may run, and how many steps it may take.
-const LOOP_TIMEOUT: Duration = Duration::from_secs(12);
+/// How many steps a loop may take.
 const LOOP_STEPS_MAX: usize = 3_000;
 
 /// How often an actor has had each result since another actor moved.
@@ -98,8 +98,8 @@ impl Run<'_> {
             else {
                 break;
             };
-            if began.elapsed() > LOOP_TIMEOUT || self.record.steps.len() - first_step > LOOP_STEPS_MAX {
-                return self.give_up_on_loop(actor, shape, began.elapsed());
+            if began.elapsed() > waits::LOOP || self.record.steps.len() - first_step > LOOP_STEPS_MAX {
+                return self.give_up_on_loop(actor, shape);
             }
             let cause = self.record.steps.len();
             self.start(actor, next).await;
@@ -109,20 +109,15 @@ impl Run<'_> {
         Ok(())
     }
 
-    fn give_up_on_loop(&mut self, actor: ActorId, shape: u64, waited: Duration) -> Result<(), Halt> {
+    fn give_up_on_loop(&mut self, actor: ActorId, shape: u64) -> Result<(), Halt> {
         if !self.timing.endless_loops.insert(shape) {
-            self.stall(actor, "repeats a statement for ever, and no other actor can move");
+            self.stall(actor, Stall::EndlessLoop);
             return Ok(());
         }
         let statement =
             self.record.steps.iter().rfind(|step| step.actor == actor).map(|step| step.body.outline());
-        let cause = format!(
-            "`{}` was still repeated after {waited:.0?} while another actor was paused, so no run shows what happens when \
-             that loop gives up. Shorten its limit for the test; if it never gives up, or then only fails, add assume = \
-             [\"no-timeouts\"]",
-            statement.unwrap_or_default()
-        );
-        self.timing.doubts.push(error_at(self.line_of(actor), cause));
+        let reason = Reason::LoopNotEnded { statement: statement.unwrap_or_default() };
+        self.timing.doubts.add(reason.at(self.line_of(actor)));
         Err(Halt::Learned)
     }
 }

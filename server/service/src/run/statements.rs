@@ -7,20 +7,17 @@ use script::external::has_cycle;
 use tokio::time::Instant;
 
 use super::{Halt, Run};
+use crate::analysis::access::words;
+use crate::doubt::{Reason, Stall};
 use crate::file::Assumption;
 use crate::step::{ActorId, ActorKind, Statement, StepBody, TransactionEnd, hash};
 use crate::transport::{ChannelId, Effect, Finished, Operation, OperationKind, Stage};
+use crate::waits::{EXECUTE_PREPARED, LOCK_LOOK, LOCK_LOOK_MAX};
 use crate::world::World;
 use crate::world::router::Owner;
 
-/// How long a statement gets before the lock watch is asked about it.
-const FIRST_PAUSE: Duration = Duration::from_millis(1);
 /// Looks without a pause, for a statement that is likely to wait or to have been woken.
 const QUICK_LOOKS: u8 = 3;
-/// The pause between two looks doubles up to this.
-const PAUSE_MAX: Duration = Duration::from_millis(10);
-/// How long a driver may take from preparing a statement to executing it.
-const JOIN_TIMEOUT: Duration = Duration::from_secs(1);
 const DEADLOCK: &str = "40P01";
 
 /// An operation that was started.
@@ -37,12 +34,11 @@ fn is_running(world: &World, channel: ChannelId) -> bool {
     world.router.stage(channel) == Stage::Running
 }
 
-const MERGED_ADVISORY_LOCKS: &str = "advisory locks were taken in several databases, where they would not exclude each \
-    other. The test has one database, so they did, which can hide a race; take them all in one database";
-
 fn takes_advisory_lock(sql: &str) -> bool {
+    let is_lock =
+        |word: String| ["pg_advisory_", "pg_try_advisory_"].iter().any(|name| word.starts_with(name));
     let sql = sql.to_ascii_lowercase();
-    sql.contains("pg_advisory_") || sql.contains("pg_try_advisory_")
+    sql.contains("advisory") && words(&sql).any(is_lock)
 }
 
 impl Run<'_> {
@@ -62,7 +58,7 @@ impl Run<'_> {
             .operation(channel)
             .is_some_and(|operation| operation.effect == Effect::Tentative);
         if may_lock && !self.sent.is_empty() {
-            tokio::time::sleep(2 * FIRST_PAUSE).await;
+            tokio::time::sleep(2 * LOCK_LOOK).await;
         }
         let (Some(operation), Some(body)) = (self.world.router.operation(channel), self.step_of(channel))
         else {
@@ -93,7 +89,7 @@ impl Run<'_> {
     pub(super) fn label_last_call(&mut self, actor: ActorId) {
         let is_background =
             self.is_worker(actor) && self.process_of(actor) < self.world.cast.service_processes;
-        if !is_background && let Some(call) = self.world.calls.borrow_mut().last_mut() {
+        if !is_background && let Some(call) = self.world.calls().borrow_mut().last_mut() {
             call["session"] = self.actor(actor).name.as_str().into();
         }
     }
@@ -132,6 +128,7 @@ impl Run<'_> {
             let overtook = |other: &Sent| other.step < sent.step && is_running(self.world, other.channel);
             self.record.was_unusual |= sent.step != cause && self.sent.iter().any(overtook);
             self.note_result(sent, finished, cause);
+            self.check_for_sql_error(sent).await?;
             self.await_actor(sent.actor).await?;
         }
         Ok(())
@@ -152,7 +149,7 @@ impl Run<'_> {
                 !had_response && pending.as_ref().is_some_and(|pending| pending.has_come());
             matches!(world.router.stage(channel), Stage::Held | Stage::Closed) || has_new_response
         };
-        self.world.pump_until(Instant::now() + JOIN_TIMEOUT, has_next).await?;
+        self.world.pump_until(Instant::now() + EXECUTE_PREPARED, has_next).await?;
         let is_own = self.world.router.held(Owner::Actor(actor)).any(|(id, _)| id == channel);
         let next =
             self.world.router.operation(channel).filter(|next| is_own && next.shape == operation.shape);
@@ -171,7 +168,7 @@ impl Run<'_> {
         let (started, mut earlier) = (Instant::now(), None);
         // A timer takes a millisecond or two, so a statement that is likely to wait is looked at without one.
         let mut pause =
-            if self.sent.iter().all(|sent| self.may_wait(sent)) { Duration::ZERO } else { FIRST_PAUSE };
+            if self.sent.iter().all(|sent| self.may_wait(sent)) { Duration::ZERO } else { LOCK_LOOK };
         let mut quick_looks = if pause.is_zero() { QUICK_LOOKS } else { 0 };
         loop {
             let channels = self.sent.iter().map(|sent| sent.channel);
@@ -207,19 +204,16 @@ impl Run<'_> {
                     .iter()
                     .rfind(|sent| running.contains(&sent.channel))
                     .map_or(0, |sent| sent.actor);
-                self.stall(
-                    slow,
-                    &format!(
-                        "sent a statement that did not end within {:.1?}; raise timeout_ms",
-                        self.world.file.timeout
-                    ),
-                );
+                self.stall(slow, Stall::SlowStatement(self.world.file.timeout));
                 return Ok(());
             } else {
                 quick_looks = quick_looks.saturating_sub(1);
                 earlier = None;
-                pause =
-                    if quick_looks > 0 { Duration::ZERO } else { (pause * 2).clamp(FIRST_PAUSE, PAUSE_MAX) };
+                pause = if quick_looks > 0 {
+                    Duration::ZERO
+                } else {
+                    (pause * 2).clamp(LOCK_LOOK, LOCK_LOOK_MAX)
+                };
             }
         }
     }
@@ -278,12 +272,8 @@ impl Run<'_> {
         if backend.is_some_and(|backend| backend.has_lock_timeout)
             && !self.world.file.assume.contains(&Assumption::NoTimeouts)
         {
-            let cause = format!(
-                "`{}` waits for a lock with a lock_timeout, and no run let that wait time out; if the request then only \
-                 fails, add assume = [\"no-timeouts\"]",
-                self.record.steps[sent.step].body.outline()
-            );
-            self.doubt(sent.actor, cause);
+            let statement = self.record.steps[sent.step].body.outline();
+            self.doubt(sent.actor, Reason::LockTimeoutNotTried { statement });
         }
     }
 
@@ -293,20 +283,36 @@ impl Run<'_> {
         if !statement.is_some_and(|statement| takes_advisory_lock(&statement.source)) {
             return;
         }
-        if let Some(variables) = self.world.merged_database_variables() {
-            let cause = format!(
-                "{variables} name different databases, which the test makes one, so advisory locks may exclude each \
-                 other only here; if all are taken in one database, set the other variables to {{{{database_url}}}} in env"
-            );
-            return self.doubt(sent.actor, cause);
+        if let Some(variables) = self.world.guard.databases.merged_variables() {
+            return self.doubt(sent.actor, Reason::MergedDatabases { variables });
         }
         let Some(backend) = self.world.router.line(sent.channel).and_then(|line| line.backend()) else {
             return;
         };
         if *self.world.advisory_lock_database.get_or_insert(backend.asked_database) != backend.asked_database
         {
-            self.doubt(sent.actor, MERGED_ADVISORY_LOCKS.into());
+            self.doubt(sent.actor, Reason::MergedAdvisoryLocks);
         }
+    }
+
+    /// Keeps an error in the SQL of the first runs for the report. If a worker cannot go on after it, the test ends at
+    /// once, since all that it would find follows from that error.
+    async fn check_for_sql_error(&mut self, Sent { actor, step, .. }: Sent) -> Result<(), Failure> {
+        let (process, before) = (self.process_of(actor), self.progress_of(actor));
+        let statement = self.record.steps[step]
+            .statement()
+            .filter(|_| !self.timing.is_warm && !self.record.is_concurrent);
+        let Some(doubt) = statement.and_then(|statement| self.world.note_sql_error(process, statement))
+        else {
+            return Ok(());
+        };
+        if !self.is_worker(actor) {
+            return Ok(());
+        }
+        let is_repeat =
+            self.actors[actor].worker.sql_error.replace(doubt.clone()).is_some_and(|last| last == doubt);
+        let has_gone_on = !is_repeat && self.await_progress_after_error(actor, before).await?;
+        if has_gone_on { Ok(()) } else { Err(self.world.give_up(doubt)) }
     }
 
     /// `finished` is none if the connection has closed.
@@ -340,12 +346,13 @@ impl Run<'_> {
         self.leases.record(&self.record.steps, step, operation.shape);
         self.note_for_workers(actor, operation, step, has_effect);
         self.count_repeat(actor, operation, answer, step, has_effect);
-        self.note_try(actor, step, operation.shape);
+        self.note_command(actor, step, operation.shape);
     }
 
     pub(super) fn note_effect(&mut self, actor: ActorId, has_effect: bool) {
         self.record.has_effect |= has_effect;
         if has_effect {
+            self.actors[actor].worker.sql_error = None;
             let consumer = self.is_worker(actor).then(|| self.process_of(actor));
             self.world.change_broker(|broker| broker.note_effect(consumer));
         }

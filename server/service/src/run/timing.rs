@@ -3,16 +3,14 @@
 use std::collections::{HashMap, HashSet};
 use std::time::Duration;
 
-use script::ScriptError;
 use tokio::time::Instant;
 
+use crate::doubt::Doubts;
 use crate::limits::CACHED_MAX;
-
-const COINCIDENCES_MAX: u32 = 3;
 
 /// What comes in a state of an actor after everything that is held there.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Sequel {
+pub enum Continuation {
     Nothing,
     /// Its request goes on only after a worker has moved.
     AwaitsWorker,
@@ -21,9 +19,9 @@ pub enum Sequel {
 }
 
 pub struct Timing {
-    sequels: HashMap<u64, Sequel>,
-    /// By state: how often a request was waiting for what we took for a poll.
-    dismissals: HashMap<u64, u32>,
+    continuations: HashMap<u64, Continuation>,
+    /// By state: how often a request was waiting for what we took for a poll; none if it once was not.
+    dismissals: HashMap<u64, Option<u32>>,
     /// Hashes of the kinds of step that requests and jobs have ended with.
     paths: HashSet<u64>,
     /// When the last of them was new. A timer that it set has been running since then.
@@ -49,16 +47,18 @@ pub struct Timing {
     pub(super) surprises: HashMap<u64, u32>,
     /// By table and shape: whether each row that the statement wrote in a run without a fault was written again later.
     pub(super) is_rewritten: HashMap<(u32, u64), bool>,
+    /// By table: whether the server lets its rows get older.
+    pub(super) accepts_aging: HashMap<u32, bool>,
     /// The most calls in a run without a fault.
     pub(super) usual_calls: usize,
     /// What could not be waited for, each with its line and advice.
-    pub doubts: Vec<ScriptError>,
+    pub doubts: Doubts,
 }
 
 impl Default for Timing {
     fn default() -> Self {
         Self {
-            sequels: HashMap::new(),
+            continuations: HashMap::new(),
             dismissals: HashMap::new(),
             paths: HashSet::new(),
             last_new_path: Instant::now(),
@@ -73,35 +73,55 @@ impl Default for Timing {
             endless_loops: HashSet::new(),
             surprises: HashMap::new(),
             is_rewritten: HashMap::new(),
+            accepts_aging: HashMap::new(),
             usual_calls: 0,
-            doubts: Vec::new(),
+            doubts: Doubts::default(),
         }
     }
 }
 
 impl Timing {
-    pub(super) fn sequel(&self, state: u64) -> Option<Sequel> {
-        self.sequels.get(&state).copied()
+    pub(super) fn continuation(&self, state: u64) -> Option<Continuation> {
+        self.continuations.get(&state).copied()
     }
 
-    pub(super) fn note(&mut self, state: u64, sequel: Sequel) {
-        if self.sequels.len() < CACHED_MAX || self.sequels.contains_key(&state) {
-            self.sequels.entry(state).and_modify(|known| *known = sequel.max(*known)).or_insert(sequel);
+    pub(super) fn note(&mut self, state: u64, continuation: Continuation) {
+        if self.continuations.len() < CACHED_MAX || self.continuations.contains_key(&state) {
+            self.continuations
+                .entry(state)
+                .and_modify(|known| *known = continuation.max(*known))
+                .or_insert(continuation);
         }
     }
 
-    /// Notes that a request went on as soon as a poll from its turn was answered. Tells whether that is no coincidence.
-    pub(super) fn note_dismissal(&mut self, state: u64) -> bool {
-        *self.dismissals.entry(state).and_modify(|count| *count += 1).or_insert(1) >= COINCIDENCES_MAX
+    /// Notes whether a request went on as soon as a poll from its turn was answered. Returns how often it has, or 0 if it
+    /// has ever gone on by itself.
+    pub(super) fn note_dismissal(&mut self, state: u64, was_answered: bool) -> u32 {
+        if self.dismissals.len() >= CACHED_MAX {
+            self.dismissals.clear();
+        }
+        let times = self.dismissals.entry(state).or_insert(Some(0));
+        *times = times.filter(|_| was_answered).map(|times| times + 1);
+        times.unwrap_or(0)
     }
 
     /// The longest that work was put off after the end of a path.
     pub(super) fn longest_delay(&self) -> Duration {
-        let delay = |path: &u64| match self.sequel(*path) {
-            Some(Sequel::More(delay)) => 2 * delay,
+        let delay = |path: &u64| match self.continuation(*path) {
+            Some(Continuation::More(delay)) => 2 * delay,
             _ => Duration::ZERO,
         };
         self.paths.iter().map(delay).fold(self.longest_follow_up, Duration::max)
+    }
+
+    /// Whether runs without a fault always write a row again after a statement of this shape has written it.
+    pub fn is_passing_state(&self, table: u32, shape: u64) -> bool {
+        self.is_rewritten.get(&(table, shape)) == Some(&true)
+    }
+
+    /// Whether a request has gone on after its response.
+    pub fn has_seen_late_work(&self) -> bool {
+        !self.longest_follow_up.is_zero()
     }
 
     /// Tells whether a path is new.
@@ -116,7 +136,7 @@ impl Timing {
     /// Makes the next runs look again wherever nothing more seemed to come, and wait this long at the end of each path.
     pub fn wait_for_timers(&mut self, patience: Duration) {
         self.patience = self.patience.max(patience);
-        self.sequels.retain(|_, sequel| *sequel != Sequel::Nothing);
+        self.continuations.retain(|_, continuation| *continuation != Continuation::Nothing);
         self.paths.clear();
     }
 

@@ -11,26 +11,16 @@ use tokio::time::Instant;
 
 use super::record::Abort;
 use super::retries::Repeats;
-use super::timing::Sequel;
+use super::timing::Continuation;
 use super::{Halt, Run};
+use crate::doubt::{Reason, Silence, Stall};
 use crate::step::{ActorId, Reply, StepBody, hash};
+use crate::waits::{self, DISMISS_PAUSE};
 use crate::world::World;
 use crate::world::router::Owner;
 
-/// The wait for a short timer at the end of a new path.
-const AFTER_NEW_PATH: Duration = Duration::from_millis(15);
-/// The same with Kafka, whose producers collect records before they send them.
-const PRODUCER_LINGER: Duration = Duration::from_millis(200);
-/// The least wait for something that has come in the same state before.
-const EXPECTED: Duration = Duration::from_millis(400);
-/// After this much silence, a parked poll may be what keeps an actor from its connection.
-pub(super) const DISMISS_PAUSE: Duration = Duration::from_millis(50);
-/// What comes this soon after a dismissal was waiting for it.
-const PROMPT: Duration = Duration::from_millis(10);
-/// How long a process gets to end after it has dropped a request.
-const EXIT_PAUSE: Duration = Duration::from_millis(500);
-/// What comes this soon after an actor seemed quiet is taken to be that actor's.
-const JUST_MISSED: Duration = Duration::from_millis(100);
+/// How often a request may seem to wait for a poll's answer by chance.
+const COINCIDENCES_MAX: u32 = 3;
 
 /// The state in which an actor was taken to have sent everything.
 #[derive(Clone, Copy)]
@@ -59,11 +49,7 @@ impl Run<'_> {
     /// The longest that an actor may be silent. Once the service is warm, it is a part of the file's limit.
     pub(super) fn stall_limit(&self) -> Duration {
         let limit = self.world.file.timeout;
-        if self.timing.is_warm {
-            (5 * self.timing.longest_silence).clamp(limit * 3 / 10, limit)
-        } else {
-            limit
-        }
+        if self.timing.is_warm { waits::for_silence(self.timing.longest_silence, limit) } else { limit }
     }
 
     /// Waits until the actor, which has just been released, has sent what it will.
@@ -95,14 +81,18 @@ impl Run<'_> {
         held.sort_unstable();
         let state =
             hash((self.actors[actor].history, &held, self.is_blocked(actor), self.is_in_flight(actor)));
-        let known = self.timing.sequel(state);
+        // The state leaves out the rows of a poll, on which it depends whether a job follows.
+        let known = self
+            .timing
+            .continuation(state)
+            .filter(|known| *known != Continuation::Nothing || !is_at_end || !self.seems_idle(actor));
         if is_at_end && self.is_in_flight(actor) && !self.has_response(actor) {
             return self.await_owed(actor, state).await;
         }
         let (since, before) = (Instant::now(), self.progress_of(actor));
         match known {
-            Some(Sequel::More(delay)) => {
-                self.await_progress(actor, before, EXPECTED.max(3 * delay)).await?;
+            Some(Continuation::More(delay)) => {
+                self.await_progress(actor, before, waits::for_expected(delay)).await?;
             }
             Some(_) => {}
             None => {
@@ -117,7 +107,8 @@ impl Run<'_> {
             }
         }
         let has_more = self.progress_of(actor) != before;
-        self.timing.note(state, if has_more { Sequel::More(since.elapsed()) } else { Sequel::Nothing });
+        self.timing
+            .note(state, if has_more { Continuation::More(since.elapsed()) } else { Continuation::Nothing });
         self.actors[actor].quiet = Some(Quiet { state, since });
         Ok(has_more)
     }
@@ -131,11 +122,11 @@ impl Run<'_> {
     ) -> Result<(), Failure> {
         self.world.await_idle(self.process_of(actor)).await?;
         let Some(path) = path.filter(|_| self.progress_of(actor) == before) else { return Ok(()) };
-        let least = if self.world.has_kafka() { PRODUCER_LINGER } else { AFTER_NEW_PATH };
+        let least = if self.world.has_kafka() { waits::PRODUCER_BATCH } else { waits::AFTER_NEW_PATH };
         // Another way to the same end sets the same timers.
-        let wait = match self.timing.sequel(path) {
+        let wait = match self.timing.continuation(path) {
             _ if self.timing.note_path(path) => least.max(self.timing.patience),
-            Some(Sequel::More(delay)) => EXPECTED.max(3 * delay),
+            Some(Continuation::More(delay)) => waits::for_expected(delay),
             _ => return Ok(()),
         };
         let since = Instant::now();
@@ -144,7 +135,7 @@ impl Run<'_> {
             self.world.await_idle(self.process_of(actor)).await?;
         }
         if self.progress_of(actor) != before {
-            self.timing.note(path, Sequel::More(since.elapsed()));
+            self.timing.note(path, Continuation::More(since.elapsed()));
         }
         Ok(())
     }
@@ -181,72 +172,90 @@ impl Run<'_> {
         self.world.pump_until(Instant::now() + wait, has_come).await
     }
 
+    /// Tells whether a worker sends something more after the server has refused its statement, or asks for new work.
+    pub(super) async fn await_progress_after_error(
+        &mut self,
+        actor: ActorId,
+        before: (u64, bool),
+    ) -> Result<bool, Failure> {
+        let (process, is_delivery) = (self.process_of(actor), self.actors[actor].open_deliveries > 0);
+        self.world.await_idle(process).await?;
+        let has_ended = |world: &World| {
+            let owes_nothing = world.ask_broker(|broker| broker.debt(process)).is_none();
+            !is_delivery || owes_nothing || world.router.held(Owner::Actor(actor)).next().is_some()
+        };
+        let has_come = self.await_progress_or(actor, before, waits::AFTER_SQL_ERROR, has_ended).await?;
+        Ok(has_come && self.world.exit_of(process).is_none())
+    }
+
     /// Waits for a request that has nothing held, so that something must come.
     async fn await_owed(&mut self, actor: ActorId, state: u64) -> Result<bool, Halt> {
         let (process, before, since) = (self.process_of(actor), self.progress_of(actor), Instant::now());
-        if self.timing.sequel(state) == Some(Sequel::AwaitsWorker) {
+        if self.timing.continuation(state) == Some(Continuation::AwaitsWorker) {
             self.world.await_idle(process).await?;
             self.actors[actor].client.waits_for_worker = self.progress_of(actor) == before;
             return Ok(self.progress_of(actor) != before);
         }
         let (limit, mut pause) = (self.stall_limit(), DISMISS_PAUSE);
+        let mut made_up = self.world.router.made_up_replies(actor);
         while since.elapsed() < limit {
-            if self
-                .await_progress_or(actor, before, pause.min(limit - since.elapsed().min(limit)), |_| false)
-                .await?
-            {
+            let has_got_one = move |world: &World| world.router.made_up_replies(actor) > made_up;
+            let wait = pause.min(limit.saturating_sub(since.elapsed()));
+            let has_timed_out = !self.await_progress_or(actor, before, wait, has_got_one).await?;
+            if self.progress_of(actor) == before {
+                // On a busy machine it may only be slow.
+                self.world.await_idle(process).await?;
+            }
+            if self.progress_of(actor) != before || self.world.exit_of(process).is_some() {
                 self.timing.longest_silence = self.timing.longest_silence.max(since.elapsed());
+                self.note_made_up_reply(actor, state, has_got_one(self.world));
                 return Ok(true);
             }
-            // On a busy machine it may only be slow.
-            self.world.await_idle(process).await?;
-            if self.progress_of(actor) != before {
-                continue;
+            made_up = self.world.router.made_up_replies(actor);
+            if has_timed_out {
+                self.world.router.dismiss_all(process);
+                pause *= 2;
             }
-            let has_its_statement = self.world.router.dismiss_all(process).contains(&Some(actor));
-            if has_its_statement
-                && self.await_progress(actor, before, PROMPT).await?
-                && self.timing.note_dismissal(state)
-            {
-                let cause = "this request sends the same statement as a poller in its process, so the two cannot be told \
-                             apart; run the poller as a [[worker]], and switch it off in the service";
-                self.doubt(actor, cause.into());
-            }
-            pause *= 2;
         }
         self.actors[actor].client.waits_for_worker = self.can_a_worker_move().await?;
         if self.actors[actor].client.waits_for_worker {
-            self.timing.note(state, Sequel::AwaitsWorker);
+            self.timing.note(state, Continuation::AwaitsWorker);
         } else {
-            self.stall(actor, &format!("was silent for {limit:.1?}. {}", self.likely_wait(actor)));
+            self.stall(actor, Stall::SilentRequest(limit, self.silence_of(actor)));
         }
         Ok(false)
     }
 
-    fn likely_wait(&self, actor: ActorId) -> &'static str {
+    /// A poll from a request's turn may be that request's own statement, if the request goes on as soon as the poll has
+    /// got an idle answer of ours. It is not if the request has ever gone on from this state without one.
+    fn note_made_up_reply(&mut self, actor: ActorId, state: u64, has_got_one: bool) {
+        let times = self.timing.note_dismissal(state, has_got_one);
+        if times > 0 {
+            self.record.excuses.add(Reason::MadeUpReply.at(self.line_of(actor)));
+        }
+        if times >= COINCIDENCES_MAX {
+            self.doubt(actor, Reason::MadeUpReply);
+        }
+    }
+
+    fn silence_of(&self, actor: ActorId) -> Silence {
         let mut paused =
             (0..self.actors.len()).filter(|other| *other != actor && self.is_under_way(*other)).peekable();
         if paused.peek().is_none() {
-            "It hangs, or waits for something that the test does not provide; if it is only slow, raise timeout_ms"
+            Silence::Alone
         } else if paused.any(|other| self.process_of(other) == self.process_of(actor)) {
-            "It probably waits for paused work in the same process: for a mutex, a pool of one connection, or a connection \
-             that all requests share. A mutex protects nothing once there is a second process, and on a shared connection \
-             transactions mix. Give each request a connection from a pool, and lock in the database"
+            Silence::PausedWorkInSameProcess
         } else {
-            "It probably waits for paused work through something that the test cannot see, such as a lock in a file; if it \
-             only pauses, raise timeout_ms"
+            Silence::PausedWorkElsewhere
         }
     }
 
     /// Ends a run in which an actor is under way and none can move.
     pub(super) fn stall_waiting(&mut self, actor: ActorId) {
-        let cause = match self.is_blocked(actor) {
-            true => "waits for a lock that nothing will release, such as one that was kept after a request",
-            false => {
-                "waits for something that no worker has left to do; if it is only slow, raise timeout_ms"
-            }
-        };
-        self.stall(actor, cause);
+        self.stall(
+            actor,
+            if self.is_blocked(actor) { Stall::LockNeverReleased } else { Stall::NoWorkerLeft },
+        );
     }
 
     /// Halts the run if something has come unexpectedly, since its choices were then made too early.
@@ -264,9 +273,9 @@ impl Run<'_> {
         let has_come_before = self.timing.surprises.contains_key(&surprise.key);
         if let Some((actor, Quiet { state, since })) = latest
             && (surprise.owner.is_some()
-                || has_come_before && since.elapsed() < JUST_MISSED.max(self.timing.patience))
+                || has_come_before && since.elapsed() < waits::JUST_MISSED.max(self.timing.patience))
         {
-            self.timing.note(state, Sequel::More(since.elapsed()));
+            self.timing.note(state, Continuation::More(since.elapsed()));
             surprise.owner = Some(actor);
         }
         Err(Halt::Surprised(surprise))
@@ -283,7 +292,7 @@ impl Run<'_> {
     /// Gives the actor's process a moment to end, after it has dropped a request.
     pub(super) async fn await_exit(&mut self, actor: ActorId) -> Result<(), Failure> {
         let process = self.process_of(actor);
-        self.world.pump_until(Instant::now() + EXIT_PAUSE, |world| world.exit_of(process).is_some()).await?;
+        self.world.pump_until(Instant::now() + waits::EXIT, |world| world.exit_of(process).is_some()).await?;
         self.notice_exit();
         Ok(())
     }

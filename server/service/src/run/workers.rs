@@ -9,17 +9,18 @@ use script::Failure;
 use script::external::Role;
 use tokio::time::Instant;
 
-use super::waiting::DISMISS_PAUSE;
 use super::{Action, Choice, Halt, Run};
+use crate::doubt::{Doubt, Reason, Stall};
 use crate::file::FaultKind;
+use crate::limits::JOBS_MAX;
 use crate::step::{ActorId, Step, StepBody, TransactionEnd, hash};
+use crate::transport::postgres::Trial;
 use crate::transport::{ChannelId, Effect, Operation, OperationKind, Stage};
+use crate::waits::{self, DISMISS_PAUSE, DISMISS_PAUSE_MAX};
 use crate::world::background::RoundId;
 use crate::world::router::Owner;
 use crate::world::{Phase, World};
 
-/// Jobs of one worker in one run.
-const JOBS_MAX: u32 = 40;
 /// The answer that stands for "its tables were used since it last ran".
 const DUE: u64 = 0;
 
@@ -30,23 +31,25 @@ pub struct WorkerState {
     /// What each of its rounds would find; none if a step may have changed that.
     findings: Option<BTreeMap<RoundId, u64>>,
     /// Answers on which it has done nothing in this run.
-    fruitless: BTreeMap<(RoundId, u64), Hope>,
+    fruitless: BTreeMap<(RoundId, u64), Retry>,
     /// Its periodic rounds whose tables another actor has used since they last ran.
     due: BTreeSet<RoundId>,
     has_run: BTreeSet<RoundId>,
     /// The error of a job that ended without effect, and that it would take again.
     pub failure: Option<String>,
+    /// An error in its SQL, if it has had no effect since.
+    pub sql_error: Option<Doubt>,
 }
 
-/// What could make a worker do something on an answer on which it has done nothing.
+/// When a worker polls again for an answer on which it has done nothing.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Hope {
+pub enum Retry {
     /// It looked at nothing else.
-    None,
+    Never,
     /// It read other rows, which a commit or time may change.
-    Change,
+    AfterChange,
     /// Besides, another actor was paused, and may have held a lock.
-    Release,
+    AfterRelease,
 }
 
 struct Job {
@@ -87,6 +90,7 @@ impl Run<'_> {
     /// Says that what the polls would find may have changed.
     pub(super) fn outdate_trials(&mut self) {
         self.actors.iter_mut().for_each(|state| state.worker.findings = None);
+        self.clock.poll_deadline = None;
         self.last_change = Instant::now();
     }
 
@@ -96,54 +100,89 @@ impl Run<'_> {
             self.world.fetch_notifications().await?;
         }
         self.world.offer_pops()?;
+        self.world.refresh_heartbeats().await?;
+        self.end_short_delays().await?;
+        self.look_for_poll_deadline().await?;
         for actor in self.workers() {
-            self.notice_concurrent_jobs(actor);
+            self.notice_concurrent_jobs(actor).await?;
             let is_ready = self.world.router.phase(self.process_of(actor)) == Phase::Ready;
             if is_ready && self.actors[actor].worker.findings.is_none() && self.may_poll(actor) {
-                self.actors[actor].worker.findings = Some(self.findings_of(actor, &[]).await?);
+                self.actors[actor].worker.findings = Some(self.findings_of(actor).await?);
             }
         }
         Ok(())
     }
 
-    /// A worker that polls again in the middle of a job has handed that job to another thread or task.
-    fn notice_concurrent_jobs(&mut self, actor: ActorId) {
-        let Some(round) = self.actors[actor].worker.job.as_ref().and_then(|job| job.round) else { return };
-        let has_polled = self.world.router.parked(self.process_of(actor), round).is_some();
-        if has_polled && !self.held_work(actor).is_empty() {
+    /// A worker that polls again in the middle of a job has handed that job to another thread or task. The first job that
+    /// it has taken waits for one interval to show that.
+    async fn notice_concurrent_jobs(&mut self, actor: ActorId) -> Result<(), Failure> {
+        let job = self.actors[actor].worker.job.as_ref().filter(|_| !self.held_work(actor).is_empty());
+        let Some((round, is_taken)) = job.and_then(|job| Some((job.round?, job.has_commit))) else {
+            return Ok(());
+        };
+        let process = self.process_of(actor);
+        let has_polled = |world: &World| world.router.parked(process, round).is_some();
+        let known = &mut self.world.router.background.rounds[round];
+        if is_taken && !known.is_periodic && !std::mem::replace(&mut known.was_watched_in_a_job, true) {
+            let deadline = Instant::now() + waits::for_handover(known.interval);
+            self.world.pump_until(deadline, has_polled).await?;
+            self.world.await_idle(process).await?;
+        }
+        if has_polled(self.world) {
             self.world.router.background.note_handover(round);
         }
+        Ok(())
     }
 
-    /// What a worker's rounds would find after the statements of `prelude`.
-    pub(super) async fn findings_of(
-        &mut self,
-        actor: ActorId,
-        prelude: &[String],
-    ) -> Result<BTreeMap<RoundId, u64>, Failure> {
-        let process = self.process_of(actor);
-        let rounds =
-            self.world.router.background.rounds_of(process).map(|(id, round)| (id, round.is_periodic));
-        let mut findings = BTreeMap::new();
-        for (round, is_periodic) in Vec::from_iter(rounds) {
-            let answer = match is_periodic {
-                true => self.actors[actor].worker.due.contains(&round).then_some(DUE),
-                false => self.world.try_round(process, round, prelude).await?,
+    /// The rounds that a worker sends. A standby sends none.
+    pub(super) fn rounds_of(&self, actor: ActorId) -> Vec<RoundId> {
+        let (router, process) = (&self.world.router, self.process_of(actor));
+        let rounds = router.background.rounds_of(process).filter(|_| !router.standbys.contains(process));
+        rounds.map(|(id, _)| id).collect()
+    }
+
+    /// The answer of a trial, unless the worker is known to do nothing on it.
+    pub(super) fn work_in(&self, actor: ActorId, round: RoundId, trial: Trial) -> Option<u64> {
+        let answer = self.world.router.background.rounds[round].work_in(trial);
+        answer.filter(|answer| !self.actors[actor].worker.fruitless.contains_key(&(round, *answer)))
+    }
+
+    /// What a worker's rounds would find.
+    async fn findings_of(&mut self, actor: ActorId) -> Result<BTreeMap<RoundId, u64>, Failure> {
+        let (process, mut findings) = (self.process_of(actor), BTreeMap::new());
+        for round in self.rounds_of(actor) {
+            let known = &self.world.router.background.rounds[round];
+            let answer = if known.is_heartbeat && self.world.router.heartbeats.stands_in_for(process) {
+                None
+            } else if known.is_periodic {
+                self.actors[actor].worker.due.contains(&round).then_some(DUE)
+            } else {
+                let trial = self.world.trial(process, round, &[]).await?;
+                self.work_in(actor, round, trial)
             };
-            let is_promising =
-                |answer: &u64| !self.actors[actor].worker.fruitless.contains_key(&(round, *answer));
-            findings.extend(answer.filter(is_promising).map(|answer| (round, answer)));
+            findings.extend(answer.map(|answer| (round, answer)));
         }
         Ok(findings)
     }
 
-    /// A worker takes one job at a time. But if its polls overlap and it has no copy, it can race with itself.
+    /// Whether a worker may send a poll during a job. Its copies show the same races, except those within one process. So
+    /// that is tried as long as no copy has worked, which gives every run that a single copy would have.
+    fn races_with_itself(&self, actor: ActorId, round: RoundId) -> bool {
+        let mut copies =
+            self.workers().filter(|other| *other != actor && self.class_of(*other) == self.class_of(actor));
+        self.world.router.background.rounds[round].races_with_itself()
+            && copies.all(|copy| self.actors[copy].worker.jobs == 0)
+    }
+
+    /// A worker takes one job at a time, or two if it races with itself.
     fn may_poll(&self, actor: ActorId) -> bool {
-        let mut rounds = self.world.router.background.rounds_of(self.process_of(actor));
         let can_add_a_job = |job: &Job| {
             let is_taken = job.has_commit || job.has_done_more;
-            !job.is_second
-                && rounds.any(|(_, round)| round.races_with_itself() && (round.overlaps || is_taken))
+            let can_send = |round: RoundId| {
+                self.races_with_itself(actor, round)
+                    && (self.world.router.background.rounds[round].overlaps || is_taken)
+            };
+            !job.is_second && self.rounds_of(actor).into_iter().any(can_send)
         };
         !self.is_under_way(actor) || self.actors[actor].worker.job.as_ref().is_some_and(can_add_a_job)
     }
@@ -158,8 +197,7 @@ impl Run<'_> {
     pub(super) fn poll_choices(&self, actor: ActorId) -> Vec<Choice> {
         let rounds = self.actors[actor].worker.findings.iter().flat_map(BTreeMap::keys);
         let is_idle = !self.is_under_way(actor);
-        let may_send =
-            |round: &&RoundId| is_idle || self.world.router.background.rounds[**round].races_with_itself();
+        let may_send = |round: &&RoundId| is_idle || self.races_with_itself(actor, **round);
         let rounds = rounds.filter(|_| self.may_poll(actor)).filter(may_send);
         let choice = |round: &RoundId| {
             let entry = self.world.router.background.rounds[*round].replies.first().map(|(key, _)| *key);
@@ -222,10 +260,7 @@ impl Run<'_> {
             worker.has_run.insert(round);
         }
         if worker.jobs > JOBS_MAX {
-            let cause = format!(
-                "took more than the limit of {JOBS_MAX} jobs in one run. A job may fail and come back for ever"
-            );
-            self.stall(actor, &cause);
+            self.stall(actor, Stall::TooManyJobs);
         }
     }
 
@@ -264,8 +299,8 @@ impl Run<'_> {
                 self.world.router.dismiss(channel);
             }
         }
-        let poll = &self.world.router.background.rounds[round].text;
-        self.stall(actor, &format!("has work waiting, and did not send `{poll}` within {limit:.1?}"));
+        let poll = self.world.router.background.rounds[round].text.clone();
+        self.stall(actor, Stall::NoPoll { poll, waited: limit });
         Ok(None)
     }
 
@@ -289,23 +324,32 @@ impl Run<'_> {
         let (since, mut pause) = (Instant::now(), DISMISS_PAUSE);
         while !self.await_progress_or(actor, before, pause, has_ended).await? {
             if since.elapsed() > limit {
-                let cause = format!(
-                    "was silent for {limit:.1?} in the middle of a job. It hangs, or waits for something that the test does \
-                     not provide; if it is only slow, raise timeout_ms"
-                );
-                self.stall(actor, &cause);
+                self.stall(actor, Stall::SilentJob(limit));
                 break;
             }
             self.world.router.dismiss_all(process);
-            pause = (2 * pause).min(Duration::from_secs(1));
+            pause = (2 * pause).min(DISMISS_PAUSE_MAX);
         }
         Ok(())
+    }
+
+    /// Whether a worker has done nothing so far on an answer that seemed to be work.
+    pub(super) fn seems_idle(&self, actor: ActorId) -> bool {
+        let is_idle = |job: &Job| {
+            let round = job.round.map(|round| &self.world.router.background.rounds[round]);
+            !job.has_effect
+                && !job.has_done_more
+                && round.is_some_and(|round| !round.is_periodic && round.heartbeats.is_empty())
+        };
+        !self.is_checking_trials && self.actors[actor].worker.job.as_ref().is_some_and(is_idle)
     }
 
     pub(super) fn end_job(&mut self, actor: ActorId) -> Result<(), Halt> {
         let process = self.process_of(actor);
         let is_another_paused = (0..self.actors.len()).any(|other| self.is_under_way(other));
         let was_a_delivery = self.end_delivery(actor);
+        self.world.router.heartbeats.resume(process);
+        self.note_end_of_work(actor);
         let worker = &mut self.actors[actor].worker;
         let Some(job) = worker.job.take().filter(|_| !was_a_delivery) else { return Ok(()) };
         let background = &mut self.world.router.background;
@@ -324,12 +368,12 @@ impl Run<'_> {
             worker.failure = None;
             return Ok(());
         }
-        let hope = match (job.has_done_more || job.failure.is_some(), is_another_paused) {
-            (false, _) => Hope::None,
-            (true, false) => Hope::Change,
-            (true, true) => Hope::Release,
+        let retry = match (job.has_done_more || job.failure.is_some(), is_another_paused) {
+            (false, _) => Retry::Never,
+            (true, false) => Retry::AfterChange,
+            (true, true) => Retry::AfterRelease,
         };
-        worker.fruitless.insert((round, job.cause), hope);
+        worker.fruitless.insert((round, job.cause), retry);
         worker.failure = job.failure;
         let is_idle = !job.has_done_more && worker.failure.is_none() && !self.is_checking_trials;
         let is_news = is_idle && known.heartbeats.is_empty() && known.learn_quiet_answer(job.cause);
@@ -356,7 +400,7 @@ impl Run<'_> {
                 || operation.kind == OperationKind::Notification;
             is_periodic = round.is_some_and(|round| round.is_periodic);
             let heartbeats = round.map_or(&[][..], |round| &round.heartbeats);
-            let is_heartbeat = heartbeats.iter().any(|(key, _)| *key == operation.key);
+            let is_heartbeat = heartbeats.contains(&operation.key);
             job.has_changes |=
                 !is_heartbeat && statement.is_some_and(|statement| !statement.changes.is_empty());
             has_effect &= job.has_changes || heartbeats.is_empty() || statement.is_none();
@@ -375,29 +419,29 @@ impl Run<'_> {
         self.may_have_notified |=
             statement.is_some_and(|statement| statement.end == Some(TransactionEnd::Committed));
         if !is_periodic {
-            self.mark_periodic_rounds(step);
+            self.note_for_periodic_rounds(step);
         }
         let is_plain_read = operation.effect == Effect::Reads && !self.may_take_a_lock(step);
         if !is_plain_read && !matches!(operation.kind, OperationKind::Call | OperationKind::Broker) {
             self.outdate_trials();
-            self.revive_hopes(
-                if has_effect { Hope::Change } else { Hope::Release },
+            self.allow_retries(
+                if has_effect { Retry::AfterChange } else { Retry::AfterRelease },
                 Some(actor).filter(|_| !has_effect),
             );
         }
     }
 
-    /// Lets workers try again what they gave up on with at least this hope.
-    pub(super) fn revive_hopes(&mut self, least: Hope, except: Option<ActorId>) {
+    /// Lets workers try again what waits for this event, or for a lesser one.
+    pub(super) fn allow_retries(&mut self, least: Retry, except: Option<ActorId>) {
         for worker in self.workers().filter(|worker| Some(*worker) != except) {
-            self.actors[worker].worker.fruitless.retain(|_, hope| *hope < least);
+            self.actors[worker].worker.fruitless.retain(|_, retry| *retry < least);
         }
     }
 
     /// A worker that has work in sight, and has found that it cannot do it yet.
-    pub(super) fn hopeful_worker(&self) -> Option<ActorId> {
+    pub(super) fn waiting_worker(&self) -> Option<ActorId> {
         self.workers()
-            .find(|worker| self.actors[*worker].worker.fruitless.values().any(|hope| *hope > Hope::None))
+            .find(|worker| self.actors[*worker].worker.fruitless.values().any(|retry| *retry > Retry::Never))
             .or_else(|| self.deferred_delivery().map(|delivery| delivery.actor()))
     }
 
@@ -408,17 +452,19 @@ impl Run<'_> {
         statement.source.contains("advisory") || self.world.analysis.tables_read(&statement.source).is_none()
     }
 
+    fn note_for_periodic_rounds(&mut self, step: usize) {
+        let has_one = self.world.router.background.rounds.iter().any(|round| round.is_periodic);
+        if let Some(statement) = self.record.steps[step].statement().filter(|_| has_one) {
+            let read = self.world.analysis.tables_read(&statement.source).unwrap_or_default();
+            self.mark_periodic_rounds(&self.leases.committed_by(step), &read);
+        }
+    }
+
     /// A periodic round runs after its tables have changed, and once if they were only read.
-    fn mark_periodic_rounds(&mut self, step: usize) {
-        let rounds = &self.world.router.background.rounds;
-        let Some(statement) =
-            self.record.steps[step].statement().filter(|_| rounds.iter().any(|round| round.is_periodic))
-        else {
-            return;
-        };
-        let read = self.world.analysis.tables_read(&statement.source).unwrap_or_default();
-        for (id, round) in rounds.iter().enumerate().filter(|(_, round)| round.is_periodic) {
-            let is_changed = self.leases.committed_by(step).iter().any(|table| round.may_touch(*table));
+    pub(super) fn mark_periodic_rounds(&mut self, changed: &BTreeSet<u32>, read: &BTreeSet<u32>) {
+        let rounds = self.world.router.background.rounds.iter().enumerate();
+        for (id, round) in rounds.filter(|(_, round)| round.is_periodic) {
+            let is_changed = changed.iter().any(|table| round.may_touch(*table));
             let is_read = read.iter().any(|table| round.may_touch(*table));
             for process in round.senders.keys() {
                 let worker = &mut self.actors[self.world.cast.worker_in(*process)].worker;
@@ -432,9 +478,11 @@ impl Run<'_> {
     /// Lets every worker poll although its trial finds nothing, and doubts the trials if one then works.
     pub async fn check_trials(&mut self) -> Result<(), Halt> {
         for actor in self.workers() {
-            let rounds = self.world.router.background.rounds_of(self.process_of(actor));
-            let only_looking = rounds.filter(|(_, round)| !round.is_periodic && round.heartbeats.is_empty());
-            for round in Vec::from_iter(only_looking.map(|(id, _)| id)) {
+            for round in self.rounds_of(actor) {
+                let known = &self.world.router.background.rounds[round];
+                if known.is_periodic || !known.heartbeats.is_empty() {
+                    continue;
+                }
                 let first = self.record.steps.len();
                 let failure = self.actors[actor].worker.failure.clone();
                 self.is_checking_trials = true;
@@ -449,12 +497,8 @@ impl Run<'_> {
                 if self.record.steps[first..].iter().any(has_worked)
                     && self.actors[actor].worker.failure.is_none()
                 {
-                    let cause = format!(
-                        "`{}` found work although its trial had found none, so this worker was not scheduled at the right \
-                         moments. Its poll may depend on the state of its connection, or on its own clock",
-                        self.world.router.background.rounds[round].text
-                    );
-                    self.doubt(actor, cause);
+                    let poll = self.world.router.background.rounds[round].text.clone();
+                    self.doubt(actor, Reason::PollFoundMore { poll });
                 } else {
                     self.record.truncate(first);
                 }

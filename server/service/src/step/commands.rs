@@ -85,6 +85,13 @@ impl Command {
         }
     }
 
+    /// The step in which the times in these keys get older.
+    pub fn aging(changes: Vec<KeyChange>) -> Self {
+        let keys = Vec::from_iter(changes.iter().map(|change| change.key.clone()));
+        let names = Vec::from_iter(keys.iter().map(Key::to_string)).join(", ");
+        Self { text: format!("the times in {names} get older"), ..Self::expiry(keys, changes) }
+    }
+
     pub fn is_expiry(&self) -> bool {
         self.connection.is_none()
     }

@@ -2,6 +2,8 @@
 
 use std::rc::Rc;
 
+use super::times::{self, Found};
+
 /// The cells of a row as PostgreSQL prints them, in the order of [`TableInfo::columns`].
 pub type Row = Vec<Option<String>>;
 
@@ -25,6 +27,8 @@ pub struct ColumnInfo {
     pub type_oid: u32,
     /// It is an identity column, or its default calls `nextval`.
     pub is_sequence: bool,
+    /// It is computed from other columns.
+    pub is_generated: bool,
 }
 
 /// An insert has no old row, and a delete no new one. A change with neither stands for rows that are not known, as after
@@ -44,4 +48,90 @@ pub struct TableDifference {
     pub added: Vec<Row>,
     /// More rows differ than these.
     pub is_truncated: bool,
+}
+
+/// A column in every scratch database of a test: the SQL name of its table, and its index.
+pub type ColumnId = (String, usize);
+
+/// What a column's type says about the times that it may hold.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum ColumnKind {
+    Timestamp,
+    /// It may count since 1970.
+    Number,
+    /// It may be a date with a time of day, or JSON.
+    Text,
+    Json,
+    Other,
+}
+
+impl ColumnInfo {
+    pub const TIMESTAMP: u32 = 1114;
+    pub const TIMESTAMP_WITH_ZONE: u32 = 1184;
+
+    pub fn kind(&self) -> ColumnKind {
+        /// `int8`, `int4`, `float8` and `numeric`.
+        const NUMBERS: [u32; 4] = [20, 23, 701, 1700];
+        /// `text` and `varchar`.
+        const TEXTS: [u32; 2] = [25, 1043];
+        /// `json` and `jsonb`.
+        const JSONS: [u32; 2] = [114, 3802];
+        match self.type_oid {
+            Self::TIMESTAMP | Self::TIMESTAMP_WITH_ZONE => ColumnKind::Timestamp,
+            oid if NUMBERS.contains(&oid) => ColumnKind::Number,
+            oid if TEXTS.contains(&oid) => ColumnKind::Text,
+            oid if JSONS.contains(&oid) => ColumnKind::Json,
+            _ => ColumnKind::Other,
+        }
+    }
+}
+
+impl TableInfo {
+    /// The times in a cell, at any distance from the present. A key has one only if it is a timestamp.
+    pub fn times_in(&self, row: &Row, column: usize) -> Vec<Found> {
+        let (info, is_key) = (&self.columns[column], self.key.contains(&column));
+        let can_change = !info.is_generated && (!is_key || info.kind() == ColumnKind::Timestamp);
+        let Some(cell) = row[column].as_deref().filter(|cell| can_change && !is_cut(cell)) else {
+            return Vec::new();
+        };
+        let found = times::find(cell);
+        match info.kind() {
+            ColumnKind::Timestamp | ColumnKind::Number => found.take(1).filter(Found::is_at_start).collect(),
+            ColumnKind::Json => found.collect(),
+            ColumnKind::Text if cell.starts_with(['{', '[']) => found.collect(),
+            ColumnKind::Text => {
+                found.take(1).filter(|time| time.is_at_start() && !time.is_a_count()).collect()
+            }
+            ColumnKind::Other => Vec::new(),
+        }
+    }
+
+    /// The columns that tell a row from others: its key, or else all that are whole and have no times.
+    pub fn identifying_columns(&self, row: &Row) -> Vec<usize> {
+        if !self.key.is_empty() {
+            return self.key.clone();
+        }
+        let is_steady = |column: &usize| {
+            self.times_in(row, *column).is_empty() && !row[*column].as_deref().is_some_and(is_cut)
+        };
+        (0..row.len()).filter(is_steady).collect()
+    }
+
+    pub fn identity(&self, row: &Row) -> Row {
+        self.identifying_columns(row).into_iter().map(|column| row[column].clone()).collect()
+    }
+}
+
+impl RowChange {
+    /// The columns whose cells differ; all of an inserted row, and none of a deleted one.
+    pub fn changed_columns(&self) -> impl Iterator<Item = usize> {
+        let cells = self.new.iter().flatten().enumerate();
+        cells
+            .filter(|(column, cell)| self.old.as_ref().is_none_or(|old| old[*column] != **cell))
+            .map(|(column, _)| column)
+    }
+}
+
+fn is_cut(cell: &str) -> bool {
+    cell.ends_with('…')
 }

@@ -184,6 +184,13 @@ impl Response {
         with_body(self.status.to_string(), &self.body)
     }
 
+    /// Where it redirects to, without the query.
+    pub fn redirect_path(&self) -> Option<String> {
+        let location = self.headers.get(header::LOCATION).filter(|_| (300..400).contains(&self.status))?;
+        let uri: hyper::Uri = location.to_str().ok()?.parse().ok()?;
+        Some(text::clip(uri.path()))
+    }
+
     /// The names and values of the cookies that it sets.
     pub fn cookies(&self) -> impl Iterator<Item = (&str, &str)> {
         let cookies = self.headers.get_all(header::SET_COOKIE).into_iter();

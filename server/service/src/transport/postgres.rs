@@ -4,7 +4,7 @@
 //! learns the real password, and TLS is needed only on the server's side.
 
 mod admission;
-pub mod clock;
+mod clock;
 mod connection;
 mod login;
 mod notifications;
@@ -64,10 +64,6 @@ impl Proxy {
     pub fn set_schema(&self, analyzer: Analyzer, tables: Tables) {
         self.analyses.replace(Analyses::new(analyzer));
         self.tables.replace(tables);
-    }
-
-    pub fn tables(&self) -> Tables {
-        self.tables.borrow().clone()
     }
 
     /// Call it when the scratch database is replaced.

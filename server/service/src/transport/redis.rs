@@ -6,10 +6,12 @@
 //! - No key expires by the clock: see [`keyspace`].
 //! - What cannot be scheduled is noted by its name, and then no run proves anything.
 
+mod aging;
 mod connection;
 mod keyspace;
 mod libraries;
 mod link;
+mod queues;
 mod request;
 mod scripts;
 mod server;

@@ -10,6 +10,7 @@ use std::time::Duration;
 use super::router::Surprise;
 use crate::analysis::access::words;
 use crate::limits::CACHED_MAX;
+use crate::step::edits::Edit;
 use crate::step::rows::TableInfo;
 use crate::step::{StepBody, queues};
 use crate::transport::postgres::Trial;
@@ -24,8 +25,8 @@ pub struct Round {
     /// The poll, for a message.
     pub text: String,
     pub shape: u64,
-    /// The parameters that the poll had when it was learned.
-    pub parameters: Vec<String>,
+    /// The values that the poll had when it was learned.
+    pub values: BTreeSet<String>,
     /// The keys of its statements, with their idle replies.
     pub replies: Vec<(u64, Recording)>,
     /// The keys with the hashes of those replies.
@@ -34,10 +35,16 @@ pub struct Round {
     /// The tables that it names; none if it may touch any.
     pub tables: Option<BTreeSet<u32>>,
     pub interval: Duration,
+    /// Its SQL or a parameter has the present time, or it leaves its conditions to a function.
+    pub may_read_clock: bool,
     /// It writes or calls each time, like a heartbeat, so no trial can tell whether it has work.
     pub is_periodic: bool,
-    /// Beside its poll it writes a heartbeat each time: the keys of those statements, and their tables.
-    pub heartbeats: Vec<(u64, u32)>,
+    /// It is periodic, and changes nothing but the times in a row.
+    pub is_heartbeat: bool,
+    /// The tables that it writes even when it has no work.
+    pub idle_writes: BTreeSet<u32>,
+    /// Beside its poll it writes a heartbeat each time: the keys of those statements.
+    pub heartbeats: Vec<u64>,
     /// It ends with a rollback even when it has found nothing.
     pub rolls_back: bool,
     /// Its idle rows are the same each time. Otherwise only their number counts.
@@ -50,6 +57,8 @@ pub struct Round {
     pub overlaps: bool,
     /// A process hands its job to another thread or task, and polls again before that has ended.
     pub hands_over: bool,
+    /// A job was paused for long enough to show that.
+    pub was_watched_in_a_job: bool,
     /// It has committed a write or made a call in some run.
     pub has_worked: bool,
     /// The processes that send it, each with its latest poll.
@@ -69,11 +78,23 @@ impl Round {
     }
 
     pub fn races_with_itself(&self) -> bool {
-        (self.overlaps || self.hands_over) && self.senders.len() == 1 && !self.is_periodic
+        (self.overlaps || self.hands_over) && !self.is_periodic
     }
 
     pub fn may_touch(&self, table: u32) -> bool {
         self.tables.as_ref().is_none_or(|tables| tables.contains(&table))
+    }
+
+    /// The edits that may change what it finds. SQL may depend on any of the others.
+    pub fn relevant(&self, edits: &[Edit]) -> Vec<Edit> {
+        let has_sql = edits.iter().any(|edit| edit.table().is_none());
+        let matters = |edit: &&Edit| has_sql || edit.table().is_some_and(|table| self.may_touch(table.oid));
+        edits.iter().filter(matters).cloned().collect()
+    }
+
+    /// The answer of a trial, unless it means that there is nothing to do.
+    pub fn work_in(&self, trial: Trial) -> Option<u64> {
+        Some(self.answer_of(trial)).filter(|answer| !self.quiet_answers.contains(answer))
     }
 }
 
@@ -102,7 +123,13 @@ impl Background {
     }
 
     pub fn is_heartbeat_table(&self, table: u32) -> bool {
-        self.rounds.iter().flat_map(|round| &round.heartbeats).any(|(_, written)| *written == table)
+        let mut beating =
+            self.rounds.iter().filter(|round| round.is_heartbeat || !round.heartbeats.is_empty());
+        beating.any(|round| round.idle_writes.contains(&table))
+    }
+
+    pub fn is_polled(&self, table: u32) -> bool {
+        self.rounds.iter().any(|round| round.may_touch(table))
     }
 
     pub fn is_in_a_round(&self, key: u64) -> bool {
@@ -147,8 +174,10 @@ impl Background {
             let old = before.iter().find(|table| table.oid == *oid)?;
             now.iter().find(|table| table.sql == old.sql).map(|table| table.oid)
         };
-        for tables in self.rounds.iter_mut().filter_map(|round| round.tables.as_mut()) {
-            *tables = tables.iter().filter_map(renumber).collect();
+        for round in &mut self.rounds {
+            for tables in round.tables.iter_mut().chain([&mut round.idle_writes]) {
+                *tables = tables.iter().filter_map(renumber).collect();
+            }
         }
         self.ignored.clear();
     }

@@ -1,29 +1,25 @@
 //! Keeps the stand-in brokers in step with the database, and knows when a consumer is ready.
 
 use std::rc::Rc;
-use std::time::Duration;
 
 use broker::{Address, Broker, Debt, Delivery, Draft, Protocol};
+use script::Failure;
 use script::text::clip;
-use script::{Failure, ScriptError};
 use tokio::time::Instant;
 
 use super::{Cast, World};
+use crate::doubt::{Doubt, Reason};
 use crate::file::template::{fill, fill_json};
-use crate::file::{Body, Destination, Message, Parts, error_at};
+use crate::file::{Body, Destination, Message, Parts};
 use crate::transport::brokers::{Brokers, PLACEHOLDERS, shape_of};
+use crate::waits;
 
-/// Once some consumer has subscribed, the others get this long.
-const SUBSCRIBE_TIMEOUT: Duration = Duration::from_secs(5);
-/// A client that was told that a queue or a topic is missing gets this long to create it.
-const CREATE_TIMEOUT: Duration = Duration::from_secs(2);
-const LOOK_PAUSE: Duration = Duration::from_millis(100);
 const CASES_OF_A_RULE: usize = 3;
 /// Destinations without a consumer that a report names.
 const UNREAD_MAX: usize = 3;
 
 /// The stand-ins are always there, since a process may reach one by an address of its own.
-pub(super) fn start(file: &Parts) -> Rc<Brokers> {
+pub fn start(file: &Parts) -> Rc<Brokers> {
     let named = PLACEHOLDERS.into_iter().filter(|(_, placeholder)| file.names(placeholder));
     let of_messages = file.messages.iter().filter_map(|message| match message.destination {
         Destination::Topic { .. } => Some(Protocol::Kafka),
@@ -45,20 +41,20 @@ pub(super) fn start(file: &Parts) -> Rc<Brokers> {
 
 impl World {
     pub fn ask_broker<T>(&self, question: impl FnOnce(&Broker) -> T) -> T {
-        question(&self.shared.brokers.read())
+        question(&self.links.brokers.read())
     }
 
     pub fn change_broker<T>(&self, work: impl FnOnce(&mut Broker) -> T) -> T {
-        self.shared.brokers.change(work)
+        self.links.brokers.change(work)
     }
 
     /// Whether the file implies a broker, or a process has connected to one.
     pub fn has_brokers(&self) -> bool {
-        !self.shared.brokers.protocols.borrow().is_empty() || !self.file.messages.is_empty()
+        !self.links.brokers.protocols.borrow().is_empty() || !self.file.messages.is_empty()
     }
 
     pub fn has_broker(&self, protocol: Protocol) -> bool {
-        self.shared.brokers.protocols.borrow().contains(&protocol)
+        self.links.brokers.protocols.borrow().contains(&protocol)
     }
 
     pub fn has_kafka(&self) -> bool {
@@ -125,19 +121,19 @@ impl World {
     }
 
     /// Why the test cannot go on: a client has asked for something that the stand-in lacks, or a message has no consumer.
-    pub fn obstacle(&self) -> Option<ScriptError> {
+    pub fn obstacle(&self) -> Option<Doubt> {
         let refusal =
             self.ask_broker(|broker| broker.refusal().map(|(process, cause)| (process, cause.to_owned())));
-        let refusal = refusal.map(|(process, cause)| error_at(self.line_of(process), cause));
-        refusal.or_else(|| self.unconsumed.clone())
+        let refusal = refusal.map(|(process, cause)| Reason::Unsupported(cause).at(self.line_of(process)));
+        refusal.or_else(|| self.dead_end.clone())
     }
 
     /// Whether a client was told that a queue, an exchange or a topic is missing, and does not create it.
     pub(super) async fn has_missing_declarations(&mut self) -> Result<bool, Failure> {
-        let deadline = Instant::now() + CREATE_TIMEOUT;
+        let deadline = Instant::now() + waits::DECLARE;
         while self.ask_broker(Broker::has_missing) && Instant::now() < deadline && self.first_exit().is_none()
         {
-            self.run_free(LOOK_PAUSE).await?;
+            self.run_free(waits::START_LOOK).await?;
         }
         Ok(self.ask_broker(Broker::has_missing))
     }
@@ -152,20 +148,20 @@ impl World {
         };
         while let Some(message) = file.messages.iter().find(|message| !is_consumed(self, message)) {
             if self.has_missing_declarations().await? {
-                return Err(error_at(message.line, unconsumed(message, true)).into());
+                return Err(self.give_up(Reason::Unsupported(unconsumed(message, true)).at(message.line)));
             }
             self.check_exits("while it was idle")?;
             if self.cast.processes().any(|process| self.consumes(process)) {
-                deadline = deadline.min(Instant::now() + SUBSCRIBE_TIMEOUT);
+                deadline = deadline.min(Instant::now() + waits::SUBSCRIBE);
             }
             if Instant::now() > deadline {
                 let is_served =
                     self.cast.processes().any(|process| self.ask_broker(|broker| broker.has_served(process)));
-                let error = error_at(message.line, unconsumed(message, is_served));
-                self.unconsumed = Some(error.clone());
-                return Err(error.into());
+                return Err(
+                    self.give_up(Reason::Unsupported(unconsumed(message, is_served)).at(message.line))
+                );
             }
-            self.run_free(LOOK_PAUSE).await?;
+            self.run_free(waits::START_LOOK).await?;
         }
         for process in self.cast.processes() {
             self.note_subscriptions(process);
@@ -239,7 +235,7 @@ impl World {
             };
             format!("{} was a stand-in. {proof}.", protocol.name())
         };
-        let mut notes = Vec::from_iter(self.shared.brokers.protocols.borrow().iter().map(stand_in));
+        let mut notes = Vec::from_iter(self.links.brokers.protocols.borrow().iter().map(stand_in));
         let unread = Vec::from_iter(self.unread.iter().map(String::as_str)).join(", ");
         notes.extend(
             (!unread.is_empty())
@@ -249,23 +245,15 @@ impl World {
     }
 
     /// Why runs with these brokers prove nothing.
-    pub fn broker_doubts(&self) -> Vec<String> {
-        let brokers = &self.shared.brokers;
-        let mut doubts = Vec::from_iter(brokers.read().doubts().map(str::to_owned));
-        if brokers.has_unscheduled_step.get() {
-            doubts.push(
-                "a process publishes on a timer, which is not scheduled; switch that off for the test".into(),
-            );
-        }
-        let is_alone = |process: &usize| !self.cast.has_twin(*process);
-        let mut alone = self.cast.processes().filter(is_alone);
-        if let Some(process) = alone.find(|process| brokers.read().has_idle_member(*process)) {
-            doubts.push(format!(
-                "{} has several consumers of one group, and only one of them got partitions; add copies = 2 to let them race",
-                self.cast.title(process)
-            ));
-        }
-        doubts
+    pub fn broker_doubts(&self) -> Vec<Reason> {
+        let brokers = &self.links.brokers;
+        let mut reasons =
+            Vec::from_iter(brokers.read().doubts().map(|text| Reason::Unsupported(text.into())));
+        reasons.extend(brokers.has_unscheduled_step.get().then_some(Reason::PublishOnTimer));
+        let mut alone = self.cast.processes().filter(|process| !self.cast.has_twin(*process));
+        let idle = alone.find(|process| brokers.read().has_idle_member(*process));
+        reasons.extend(idle.map(|process| Reason::IdleGroupMember { process: self.cast.title(process) }));
+        reasons
     }
 }
 

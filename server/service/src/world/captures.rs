@@ -61,7 +61,7 @@ impl World {
                 return Ok(cell.map(typed).ok_or_else(|| "its query returns no row, or NULL".into()));
             }
             Source::Call(pointer) => {
-                let calls = self.calls.borrow();
+                let calls = self.calls().borrow();
                 let Some(body) = calls.last().map(|call| &call["body"]) else {
                     return Ok(Err("nothing has called {{outside}} yet".into()));
                 };

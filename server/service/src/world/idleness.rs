@@ -3,23 +3,15 @@
 //! It is idle when all its threads sleep, none has run between two looks, and nothing of it is in the proxy. That holds on
 //! a busy machine too. Without `/proc`, a quiet time stands in.
 
-use std::time::Duration;
-
 use script::Failure;
 use tokio::time::Instant;
 
-use super::World;
+use super::{Phase, World};
+use crate::waits::{IDLE, IDLE_LOOK, QUIET};
 
-/// The quiet time.
-const QUIET: Duration = Duration::from_millis(25);
-/// A process that never sleeps, such as one with a busy thread, counts as idle after this time.
-const IDLE_TIMEOUT: Duration = Duration::from_secs(2);
 /// Turns of the event loop in which bytes on a socket become an event: accept, read, parse and report.
 const TURNS: usize = 4;
-/// A timer takes over a millisecond, so the first pauses block the thread.
-const SHORT_PAUSE: Duration = Duration::from_micros(40);
 const SHORT_PAUSES_MAX: u32 = 12;
-const PAUSE: Duration = Duration::from_millis(1);
 /// After this many timeouts in a row, a process is taken to have a thread that never sleeps.
 const TIMEOUTS_MAX: u32 = 2;
 
@@ -30,14 +22,13 @@ impl World {
         let mut asleep_at = None;
         for look in 0.. {
             let has_sent = self.poll_sockets().await?;
+            if self.router.phase(process) == Phase::Stopped || self.exit_of(process).is_some() {
+                break;
+            }
             let slot = &mut self.slots[process];
             let is_waiting = slot.connecting > 0 || self.router.is_busy(process);
-            let Some(running) = slot.process.as_mut().filter(|running| running.status().is_none()) else {
-                break;
-            };
-            let activity = running
-                .activity()
-                .filter(|_| slot.is_visible != Some(false) && slot.idle_timeouts < TIMEOUTS_MAX);
+            let is_visible = slot.is_visible != Some(false) && slot.idle_timeouts < TIMEOUTS_MAX;
+            let activity = self.processes.activity(process).filter(|_| is_visible);
             if has_sent || is_waiting {
                 quiet_since = Instant::now();
             }
@@ -49,15 +40,15 @@ impl World {
             } else if progress.is_some() && progress == asleep_at && !has_sent {
                 slot.idle_timeouts = 0;
                 break;
-            } else if began.elapsed() > IDLE_TIMEOUT {
-                slot.idle_timeouts += u32::from(quiet_since.elapsed() > IDLE_TIMEOUT / 2);
+            } else if began.elapsed() > IDLE {
+                slot.idle_timeouts += u32::from(quiet_since.elapsed() > IDLE / 2);
                 break;
             }
             asleep_at = progress;
             if progress.is_none() && look < SHORT_PAUSES_MAX {
-                std::thread::sleep(SHORT_PAUSE);
+                self.processes.pause_briefly();
             } else if progress.is_none() {
-                self.pump(Instant::now() + PAUSE).await?;
+                self.pump(Instant::now() + IDLE_LOOK).await?;
             }
         }
         Ok(())

@@ -6,18 +6,59 @@ use std::time::Duration;
 use script::Failure;
 use tokio::time::Instant;
 
-use super::{Pending, Phase, World};
+use super::background::{Round, RoundId};
+use super::{Pending, World};
+use crate::doubt::{Doubt, Reason, SqlError};
 use crate::file::{Launch, failure_at};
-use crate::process::Process;
 use crate::report::Output;
+use crate::step::{Statement, outline_of};
 use crate::transport::http::Outgoing;
+use crate::waits;
 
-/// Between two attempts to reach a process that starts.
-const READY_PAUSE: Duration = Duration::from_millis(3);
-/// Between two looks at what a starting process waits for, and where it connects.
-const LOOK_PAUSE: Duration = Duration::from_millis(100);
-/// A path that is unknown for this long will stay so.
-const NOT_FOUND_TIMEOUT: Duration = Duration::from_secs(3);
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Phase {
+    Stopped,
+    /// It does not answer yet, or it is the setup's command.
+    Starting,
+    Ready,
+}
+
+/// What is known of one process, over all its starts.
+pub struct ProcessState {
+    pub started: Instant,
+    /// Its connections that have not logged in yet.
+    pub connecting: usize,
+    /// It has reached the scratch database.
+    pub has_connected: bool,
+    /// It has listened for work.
+    pub has_listened: bool,
+    /// Since its latest start, it has had its time for a first heartbeat.
+    pub was_awaited_for_heartbeat: bool,
+    /// The most queues and topics that it has consumed.
+    pub subscriptions: usize,
+    /// The messages that it has left waiting: the source of the one that it was handling, its own source, and its name.
+    pub left_waiting: Vec<(u64, u64, Option<String>)>,
+    /// False if another program serves its port, as with a container. Then `/proc` says nothing about it.
+    pub is_visible: Option<bool>,
+    /// How often in a row it did not become idle.
+    pub idle_timeouts: u32,
+}
+
+impl ProcessState {
+    pub fn new() -> Self {
+        Self {
+            started: Instant::now(),
+            connecting: 0,
+            has_connected: false,
+            has_listened: false,
+            was_awaited_for_heartbeat: false,
+            subscriptions: 0,
+            left_waiting: Vec::new(),
+            is_visible: None,
+            idle_timeouts: 0,
+        }
+    }
+}
 
 /// How far the start of a process of the service is.
 #[derive(Default)]
@@ -30,7 +71,7 @@ struct Attempt {
 impl Attempt {
     fn is_hopeless(&self) -> bool {
         let is_unknown = matches!(self.last_answer, Some(Ok(401 | 403..=405)));
-        is_unknown && self.listening_since.is_some_and(|since| since.elapsed() > NOT_FOUND_TIMEOUT)
+        is_unknown && self.listening_since.is_some_and(|since| since.elapsed() > waits::NOT_FOUND)
     }
 }
 
@@ -43,19 +84,24 @@ impl World {
     pub(super) fn spawn_as(&mut self, process: usize, launch: &Launch) -> Result<(), Failure> {
         self.has_cold_process = true;
         self.router.set_phase(process, Phase::Starting);
-        let started = self.slots[process].start(launch, self.database.external().name(), &self.shared);
-        started.map_err(|error| {
+        self.slots[process].started = Instant::now();
+        self.slots[process].was_awaited_for_heartbeat = false;
+        self.processes.spawn(process, launch).map_err(|error| {
             failure_at(launch.command.line, format!("the command cannot be started: {error}"))
         })
     }
 
-    /// Starts those of these processes that are stopped, side by side.
+    /// Starts those of these processes that are stopped, side by side. If copies elect a leader, they start in turn, so
+    /// that it is always the first.
     pub(super) async fn start(&mut self, processes: impl Iterator<Item = usize>) -> Result<(), Failure> {
         let stopped =
             Vec::from_iter(processes.filter(|process| self.router.phase(*process) == Phase::Stopped));
-        stopped.iter().try_for_each(|process| self.spawn(*process))?;
-        for process in stopped {
-            while !self.await_ready(process).await? {}
+        let together = if self.router.standbys.has_had_one() { 1 } else { stopped.len().max(1) };
+        for group in stopped.chunks(together) {
+            group.iter().try_for_each(|process| self.spawn(*process))?;
+            for process in group {
+                while !self.await_ready(*process).await? {}
+            }
         }
         Ok(())
     }
@@ -77,9 +123,10 @@ impl World {
             {
                 return Err(self.not_ready(process, attempt));
             }
-            self.pump_until(Instant::now() + READY_PAUSE, |_| false).await?;
-            if looked.elapsed() > LOOK_PAUSE {
+            self.pump_until(Instant::now() + waits::READY_LOOK, |_| false).await?;
+            if looked.elapsed() > waits::START_LOOK {
                 self.check_connections()?;
+                self.notice_standbys().await?;
                 if self.router.is_busy(process) && self.waits_for_a_lock(process).await? {
                     return Ok(false);
                 }
@@ -93,7 +140,7 @@ impl World {
         let slot = &mut self.slots[process];
         let is_first_start = process < self.cast.service_processes && slot.is_visible.is_none();
         if is_first_start {
-            slot.is_visible = slot.process.as_ref().map(|running| running.listens_on(slot.address.port()));
+            slot.is_visible = Some(self.processes.serves_its_port(process));
         }
         self.await_idle(process).await?;
         self.router.set_phase(process, Phase::Ready);
@@ -101,12 +148,14 @@ impl World {
     }
 
     async fn is_ready(&mut self, process: usize, attempt: &mut Attempt) -> bool {
-        if !self.is_subscribed(process) {
+        if self.router.standbys.contains(process) {
+            return true;
+        } else if !self.is_subscribed(process) || self.owes_first_heartbeat(process) {
             return false;
         }
         if self.cast.declared_worker(&self.file, process).is_some() {
-            let mut polls =
-                self.router.background.rounds_of(process).filter(|(_, round)| !round.is_periodic).peekable();
+            // A standby that takes over has not sent the polls of its leader before.
+            let mut polls = self.rounds_of_copies(process).filter(|(_, round)| !round.is_periodic).peekable();
             return match polls.peek() {
                 Some(_) => polls.any(|(round, _)| self.router.parked(process, round).is_some()),
                 None if self.slots[process].has_listened => self.listens(process),
@@ -119,7 +168,7 @@ impl World {
                 Some(answer.map(|response| response.status).map_err(|error| error.to_string()));
             return matches!(attempt.last_answer, Some(Ok(..400)));
         }
-        if attempt.request.is_some() || !self.slots[process].accepts().await {
+        if attempt.request.is_some() || !self.processes.accepts(process).await {
             return false;
         }
         let path = self.file.service.as_ref().and_then(|service| service.ready.as_deref());
@@ -127,6 +176,17 @@ impl World {
         attempt.listening_since.get_or_insert(Instant::now());
         attempt.request = Some(self.send(process, request));
         false
+    }
+
+    /// The rounds that a process or a copy of it sends.
+    pub(super) fn rounds_of_copies(&self, process: usize) -> impl Iterator<Item = (RoundId, &Round)> {
+        let is_copy = move |sender: &usize| self.cast.first_twin(*sender) == self.cast.first_twin(process);
+        self.router
+            .background
+            .rounds
+            .iter()
+            .enumerate()
+            .filter(move |(_, round)| round.senders.keys().any(is_copy))
     }
 
     /// Whether a process gets work without asking for it.
@@ -170,7 +230,7 @@ impl World {
                 "the service did not listen on its port within {seconds} s. It must use the variable PORT (it was {}), \
                  or put {{{{port}}}} into the command. If it only starts slowly, raise start_seconds. A process without \
                  HTTP is a [[worker]].",
-                self.slots[process].address.port()
+                self.processes.addresses(process).port
             ),
         };
         self.failure_of(process, &cause)
@@ -178,7 +238,7 @@ impl World {
 
     /// Present if the process has ended without our doing.
     pub fn exit_of(&self, process: usize) -> Option<ExitStatus> {
-        self.slots[process].exit()
+        self.processes.exit(process)
     }
 
     pub fn first_exit(&self) -> Option<(usize, ExitStatus)> {
@@ -215,9 +275,57 @@ impl World {
     }
 
     pub fn explain(&self, process: usize, cause: &str) -> String {
+        let error = self.sql_error.as_ref().map(|(_, error)| format!("{error} Then ")).unwrap_or_default();
+        format!("{error}{}{}", cause.trim_end(), self.circumstances(process))
+    }
+
+    /// The doubt about a process, with what its connections and its output tell.
+    pub fn doubt_about(&self, process: usize, reason: Reason) -> Doubt {
+        reason.at(self.line_of(process)).with_output(self.circumstances(process))
+    }
+
+    /// Sentences that follow a message.
+    fn circumstances(&self, process: usize) -> String {
         let refusal = self.refusal.as_ref().map(|refusal| format!(" {refusal}")).unwrap_or_default();
-        let output = self.slots[process].log.last_output();
-        format!("{}{refusal}{} {output}", cause.trim_end(), self.privilege_advice(&output))
+        let output = self.processes.log(process).last_output();
+        format!("{refusal}{} {output}", self.guard.privilege_advice(&output))
+    }
+
+    /// If the server has refused a statement whatever the rows are, keeps that for the report and returns it as a doubt.
+    pub fn note_sql_error(&mut self, process: usize, statement: &Statement) -> Option<Doubt> {
+        let message = statement.coding_error()?.to_owned();
+        let error =
+            SqlError { sender: self.cast.title(process), statement: outline_of(&statement.source), message };
+        let line = self.line_of(process);
+        self.sql_error.get_or_insert((line, error.clone()));
+        Some(Reason::SqlError(error).at(line))
+    }
+
+    /// Tells the user of that error before the search goes on without a fix.
+    pub fn announce_sql_error(&self) {
+        if let Some((notify, (_, error))) = self.on_notice.as_ref().zip(self.sql_error.as_ref()) {
+            let mut text = error.to_string();
+            self.secrets.mask(&mut text);
+            notify(&text);
+        }
+    }
+
+    /// Fails if a process is connected to one of the user's servers, and notes its other connections.
+    pub fn check_connections(&mut self) -> Result<(), Failure> {
+        self.processes.watch_connections();
+        self.check_guard()
+    }
+
+    /// Fails if the guard has ended the test.
+    pub(super) fn check_guard(&self) -> Result<(), Failure> {
+        let Some((process, cause)) = self.guard.stopped() else { return Ok(()) };
+        let setup = self.file.setup.command.as_ref().filter(|_| process == self.cast.setup_process());
+        let line = setup.map_or(self.line_of(process), |command| command.line);
+        Err(failure_at(line, format!("{} {cause}", self.cast.title(process))))
+    }
+
+    pub(super) fn clear_output(&self) {
+        (0..self.slots.len()).for_each(|process| self.processes.log(process).clear());
     }
 
     /// What the processes have printed since the last reset.
@@ -227,7 +335,7 @@ impl World {
             let actors =
                 if is_service { &self.cast.actors[..self.cast.sessions] } else { &self.cast.actors[..] };
             let names = actors.iter().filter(|actor| actor.process == process).map(|actor| &*actor.name);
-            Output { process: Vec::from_iter(names).join(", "), text: self.slots[process].log.text() }
+            Output { process: Vec::from_iter(names).join(", "), text: self.processes.log(process).text() }
         });
         outputs.filter(|output| !output.text.trim().is_empty()).collect()
     }
@@ -252,20 +360,10 @@ impl World {
         }
         self.slots[process].has_listened |= self.listens(process);
         self.note_subscriptions(process);
-        self.slots[process].kill().await;
+        self.processes.kill(process).await;
+        self.links.ports[process].next_start();
+        self.slots[process].connecting = 0;
         self.change_broker(|broker| broker.end_process(process));
         self.router.close(process);
-    }
-
-    /// Gives the processes a moment to end by themselves.
-    pub(super) async fn end_processes(&mut self) {
-        let processes = Vec::from_iter(self.slots.iter_mut().filter_map(|slot| slot.process.take()));
-        processes.iter().for_each(Process::terminate);
-        let endings =
-            Vec::from_iter(processes.into_iter().map(|process| tokio::task::spawn_local(process.end())));
-        for ending in endings {
-            drop(ending.await);
-        }
-        (0..self.slots.len()).for_each(|process| self.router.close(process));
     }
 }

@@ -1,62 +1,19 @@
 //! Keeps the test's Redis in step with the database, and offers its pops and messages.
 
-use std::path::PathBuf;
-use std::rc::Rc;
 use std::time::Duration;
 
 use script::Failure;
-use tokio::sync::OnceCell;
 use tokio::time::Instant;
 
 use super::router::Mode;
-use super::slot::free_port;
 use super::{Phase, World};
-use crate::file::{Parts, failure_at};
+use crate::file::failure_at;
 use crate::transport::redis::Server;
-
-/// How long a worker gets to pop again after its pop has timed out.
-const POP_TIMEOUT: Duration = Duration::from_secs(3);
-
-/// The test's Redis, which starts when it is first needed.
-pub struct Redis {
-    pub password: String,
-    folder: PathBuf,
-    server: OnceCell<Rc<Server>>,
-}
-
-pub fn is_named(file: &Parts) -> bool {
-    ["redis_url", "redis_host", "redis_port"].into_iter().any(|placeholder| file.names(placeholder))
-}
-
-impl Redis {
-    /// Starts the server at once if the file names it.
-    pub async fn of(file: &Parts) -> Result<Self, Failure> {
-        let password = uuid::Uuid::new_v4().simple().to_string();
-        let redis = Self { password, folder: file.setup.folder.clone(), server: OnceCell::new() };
-        if is_named(file) {
-            let line = file.launches().next().map_or(1, |launch| launch.command.line);
-            redis.start().await.map_err(|cause| failure_at(line, cause))?;
-        }
-        Ok(redis)
-    }
-
-    pub fn get(&self) -> Option<&Rc<Server>> {
-        self.server.get()
-    }
-
-    /// The error is a sentence for the user.
-    pub async fn start(&self) -> Result<(), String> {
-        let start = async || {
-            let port = free_port().map_err(|error| format!("the test's Redis cannot listen: {error}."))?;
-            Server::start(port, self.password.clone(), &self.folder).await.map(Rc::new)
-        };
-        self.server.get_or_try_init(start).await.map(drop)
-    }
-}
+use crate::waits;
 
 impl World {
     pub fn redis(&self) -> Option<&Server> {
-        self.shared.redis.get().map(Rc::as_ref)
+        self.processes.redis()
     }
 
     /// Does something with the server if there is one, and fails if it has failed, now or before.
@@ -96,7 +53,7 @@ impl World {
         self.is_fresh = false;
         self.router.set_mode(Mode::Free);
         channels.into_iter().for_each(|id| self.router.route(id));
-        self.pump_until(Instant::now() + POP_TIMEOUT, all_pop).await?;
+        self.pump_until(Instant::now() + waits::NEXT_POP, all_pop).await?;
         self.run_free(Duration::ZERO).await
     }
 }

@@ -6,11 +6,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
-use postgres_protocol::escape::{escape_identifier, escape_literal};
-
-use crate::step::StepBody;
+use crate::step::edits::Edit;
 use crate::step::queues::heartbeat_of;
 use crate::step::rows::{Row, RowChange, TableInfo};
+use crate::step::{Statement, StepBody};
 
 /// Rows that are kept of one start.
 const ROWS_MAX: usize = 16;
@@ -28,6 +27,12 @@ pub struct Registrations {
     inserted: BTreeMap<usize, Vec<Inserted>>,
 }
 
+/// The parameters of a statement, and the words and numbers that are written into it.
+pub fn values_of(statement: &Statement) -> BTreeSet<String> {
+    let words = statement.source.split(|letter: char| !letter.is_alphanumeric() && !"-_.:@".contains(letter));
+    words.map(str::to_owned).chain(statement.parameters.iter().flatten().cloned()).collect()
+}
+
 impl Registrations {
     /// Takes in a step of a process that starts.
     pub fn note_start(&mut self, process: usize, step: &StepBody) {
@@ -41,7 +46,7 @@ impl Registrations {
         }
     }
 
-    /// `values` are the parameters of the process's poll, without those that the poll has always had.
+    /// `values` are those of the process's poll, without those that the poll has always had.
     pub fn note_poll(&mut self, process: usize, values: &BTreeSet<String>) {
         for inserted in self.inserted.get_mut(&process).into_iter().flatten() {
             let mut key = inserted.table.key.iter().flat_map(|column| &inserted.row[*column]);
@@ -53,34 +58,14 @@ impl Registrations {
         self.inserted.remove(&process);
     }
 
-    /// What must run after the saved state was restored.
-    pub fn statements(&self, tables: &[Rc<TableInfo>]) -> Vec<String> {
+    /// What must follow the restoring of the saved state.
+    pub fn edits(&self, tables: &[Rc<TableInfo>]) -> Vec<Edit> {
         let named = self.inserted.values().flatten().filter(|inserted| inserted.is_named);
+        let rows = named.map(|inserted| Edit::Insert(Rc::clone(&inserted.table), inserted.row.clone()));
         // A worker that starts removes those whose heartbeat is old.
-        let heartbeats = tables
-            .iter()
-            .filter_map(|table| Some(format!("update {} set {} = now()", table.sql, heartbeat_of(table)?)));
-        named.flat_map(Inserted::statements).chain(heartbeats).collect()
-    }
-}
-
-impl Inserted {
-    /// They insert the row, and keep its sequences from giving its values to another.
-    fn statements(&self) -> Vec<String> {
-        let table = &self.table.sql;
-        let literal = |cell: &Option<String>| cell.as_deref().map_or("null".into(), escape_literal);
-        let values = Vec::from_iter(self.row.iter().map(literal)).join(", ");
-        let mut statements = vec![format!(
-            "insert into {table} overriding system value values ({values}) on conflict do nothing"
-        )];
-        for column in self.table.columns.iter().filter(|column| column.is_sequence) {
-            statements.push(format!(
-                "select setval(pg_get_serial_sequence({}, {}), max({})) from {table}",
-                escape_literal(table),
-                escape_literal(&column.name),
-                escape_identifier(&column.name)
-            ));
-        }
-        statements
+        let refresh = |table: &Rc<TableInfo>| {
+            Some(Edit::Sql(format!("update {} set {} = now()", table.sql, heartbeat_of(table)?)))
+        };
+        rows.chain(tables.iter().filter_map(refresh)).collect()
     }
 }

@@ -9,18 +9,11 @@ use tokio::time::Instant;
 
 use super::router::{Line, Mode, Owner, Surprise};
 use super::{Phase, World};
+use crate::driver::Waits;
 use crate::file::failure_at;
+use crate::transport::Stage;
 use crate::transport::redis::Server;
-use crate::transport::{ChannelId, Stage};
-
-/// The longest that work which passes may keep a statement or a transaction open when a run ends.
-const QUIESCE_TIMEOUT: Duration = Duration::from_secs(3);
-
-/// Silence after which parked polls are answered, since they may hold the only connection.
-const DISMISS_PAUSE: Duration = Duration::from_millis(100);
-
-/// For each connection that waits for a lock, the connections that it waits for.
-pub type Waits = Vec<(ChannelId, Vec<ChannelId>)>;
+use crate::waits;
 
 impl World {
     /// Restores the saved state, with every process ready and every step held.
@@ -35,15 +28,18 @@ impl World {
             self.is_fresh = false;
         }
         self.renew_pops().await?;
+        self.await_first_heartbeats().await?;
         self.quiesce().await?;
         if !std::mem::take(&mut self.is_fresh) {
             self.restore().await?;
         }
         self.publish_messages();
-        self.slots.iter().for_each(|slot| slot.log.clear());
-        self.calls.borrow_mut().clear();
+        self.clear_output();
+        self.calls().borrow_mut().clear();
         self.router.unscheduled.clear();
         self.router.start_reads.clear();
+        self.router.heartbeats.resume_all();
+        self.refresh_heartbeats().await?;
         self.needs_restart = false;
         Ok(())
     }
@@ -61,9 +57,10 @@ impl World {
     }
 
     async fn restore_registrations(&mut self) -> Result<(), Failure> {
-        let statements = self.router.registrations.statements(self.database.tables().all());
-        if !statements.is_empty()
-            && let Err(refusal) = self.change_rows(&statements).await?
+        let mut edits = self.router.registrations.edits(self.database.tables().all());
+        edits.extend(self.router.heartbeats.restore());
+        if !edits.is_empty()
+            && let Err(refusal) = self.database.edit(&edits).await?
         {
             let cause = format!(
                 "the row that a worker inserted as it started could not be put back after a reset: {}",
@@ -76,11 +73,8 @@ impl World {
 
     /// Tells the database what the proxy has seen written.
     pub fn note_written(&mut self) {
-        for (table, rows) in self.shared.proxy.written.take() {
-            (0..rows).for_each(|_| self.database.note_written(table));
-            self.written.insert(table);
-        }
-        for (connection, source) in self.shared.proxy.preparations.take() {
+        self.written.extend(self.database.take_written());
+        for (connection, source) in self.database.take_preparations() {
             self.analysis.note_local(connection, &source);
         }
     }
@@ -95,21 +89,23 @@ impl World {
     /// that had written was left open.
     pub async fn quiesce(&mut self) -> Result<bool, Failure> {
         self.router.set_mode(Mode::Scheduled);
+        self.notice_standbys().await?;
         let is_passing = |line: &Line| {
             let may_lock =
                 line.backend().is_some_and(|backend| backend.is_in_transaction && backend.may_hold_locks);
-            matches!(line.stage(), Stage::Running | Stage::Busy)
+            matches!(line.stage(), Stage::Running | Stage::Busy) && line.owner != Some(Owner::Standby)
                 || line.owner == Some(Owner::Unscheduled) && may_lock
         };
         let is_quiet = |world: &Self| !world.router.lines().any(|(_, line)| is_passing(line));
-        self.pump_until(Instant::now() + QUIESCE_TIMEOUT, is_quiet).await?;
+        self.pump_until(Instant::now() + waits::QUIESCE, is_quiet).await?;
         let has_writes = |line: &Line| line.backend().is_some_and(|backend| backend.has_uncommitted_writes);
         let was_left_open = self.router.lines().any(|(_, line)| has_writes(line));
-        for id in Vec::from_iter(self.router.lines().map(|(id, _)| id)) {
+        let at_work = self.router.lines().filter(|(_, line)| line.owner != Some(Owner::Standby));
+        for id in Vec::from_iter(at_work.map(|(id, _)| id)) {
             self.router.channel(id).inspect(|channel| channel.borrow_mut().end_run());
             self.router.route(id);
         }
-        self.pump_until(Instant::now() + QUIESCE_TIMEOUT, is_quiet).await?;
+        self.pump_until(Instant::now() + waits::QUIESCE, is_quiet).await?;
         self.end_closed_backends().await?;
         Ok(was_left_open)
     }
@@ -118,11 +114,11 @@ impl World {
     pub async fn abandon_run(&mut self) -> Result<(), Failure> {
         self.router.set_mode(Mode::Free);
         let is_answered = |world: &Self| Rc::strong_count(&world.requests) == 1 && world.are_consumers_done();
-        let deadline = Instant::now() + QUIESCE_TIMEOUT;
-        while !self.pump_until(Instant::now() + DISMISS_PAUSE, is_answered).await?
+        let deadline = Instant::now() + waits::QUIESCE;
+        while !self.pump_until(Instant::now() + waits::FREE_DISMISS_PAUSE, is_answered).await?
             && Instant::now() < deadline
         {
-            self.cast.processes().for_each(|process| drop(self.router.dismiss_all(process)));
+            self.cast.processes().for_each(|process| self.router.dismiss_all(process));
         }
         let is_starting = self.cast.processes().any(|process| self.router.phase(process) != Phase::Ready);
         self.run_free(Duration::ZERO).await?;
@@ -147,13 +143,13 @@ impl World {
     /// Waits until the backends of closed connections are gone, and their locks with them.
     pub async fn end_closed_backends(&mut self) -> Result<(), Failure> {
         let closed = self.router.take_closed();
-        if closed.is_empty() { Ok(()) } else { self.database.external().end_backends(&closed).await }
+        if closed.is_empty() { Ok(()) } else { self.database.end_backends(&closed).await }
     }
 
     pub async fn waits(&mut self) -> Result<Waits, Failure> {
         self.end_closed_backends().await?;
         let backends = self.router.lines().filter_map(|(id, line)| Some((id, line.backend()?.pid)));
-        let mut waits = self.database.external().waits(backends).await?;
+        let mut waits = self.database.waits(backends.collect()).await?;
         waits.iter_mut().for_each(|(_, blockers)| blockers.sort_unstable());
         Ok(waits)
     }
@@ -165,6 +161,6 @@ impl World {
         listeners.iter().for_each(|(_, channel)| channel.borrow_mut().fetch_notifications());
         let have_answered =
             |world: &Self| listeners.iter().all(|(id, _)| world.router.stage(*id) != Stage::Busy);
-        self.pump_until(Instant::now() + QUIESCE_TIMEOUT, have_answered).await.map(drop)
+        self.pump_until(Instant::now() + waits::QUIESCE, have_answered).await.map(drop)
     }
 }

@@ -3,7 +3,8 @@
 //! The first rule that applies decides. `RUST_LOG=service=debug` shows which.
 //!
 //! 1. An open transaction keeps its owner.
-//! 2. A known poll is parked, and the rest of a dismissed poll gets its idle answers.
+//! 2. A standby's try for its leader's lock is held. A known poll is parked, and the rest of a dismissed poll gets its idle
+//!    answers.
 //! 3. The maintenance of a job queue passes. So does everything during the setup, and while a process starts.
 //! 4. A notification belongs to the process's worker.
 //! 5. Only one actor is released at a time, so what its process sends then is that actor's.
@@ -12,12 +13,16 @@
 use std::collections::{BTreeMap, HashSet, VecDeque};
 use std::rc::Rc;
 
+use script::external::Role;
 use tokio::time::Instant;
 use tracing::debug;
 
+use super::Phase;
 use super::background::{Background, RoundId};
-use super::registrations::Registrations;
-use super::{Cast, Phase};
+use super::heartbeats::Heartbeats;
+use super::registrations::{Registrations, values_of};
+use super::standbys::{Standbys, has_lost_election};
+use crate::cast::Cast;
 use crate::limits::{CACHED_MAX, CALLS_MAX};
 use crate::step::{ActorId, StepBody};
 use crate::transport::{
@@ -29,6 +34,8 @@ pub enum Owner {
     Actor(ActorId),
     /// It is parked until its worker moves.
     Poll(RoundId),
+    /// It asks for a leader's lock, and waits until that leader crashes.
+    Standby,
     /// It passes.
     Unscheduled,
     /// It is held until we know what it is.
@@ -88,10 +95,15 @@ impl Line {
         self.backend().is_some_and(|backend| backend.is_in_transaction)
     }
 
+    fn is_parked(&self) -> bool {
+        matches!(self.owner, Some(Owner::Poll(_))) && self.is_waiting()
+    }
+
     /// Whose transaction is open. A poll that was only prepared or was dismissed has not made it anyone's.
     fn transaction_owner(&self) -> Option<Owner> {
         match self.owner.filter(|_| self.is_in_transaction())? {
             Owner::Poll(_) => None,
+            Owner::Standby => Some(Owner::Unscheduled),
             Owner::Unscheduled if self.has_only_prepared => None,
             owner => Some(owner),
         }
@@ -108,6 +120,10 @@ impl Line {
 pub struct Router {
     pub background: Background,
     pub registrations: Registrations,
+    pub heartbeats: Heartbeats,
+    pub standbys: Standbys,
+    /// Known polls go to the database.
+    frees_polls: bool,
     pub surprise: Option<Surprise>,
     /// The actor that was released last, with its process, while we wait for what it sends.
     pub awaited: Option<(ActorId, usize)>,
@@ -127,6 +143,8 @@ pub struct Router {
     dismissals: Vec<BTreeMap<RoundId, VecDeque<(u64, Recording)>>>,
     /// For each actor: how many operations have been held for it.
     arrivals: Vec<u64>,
+    /// For each actor: how many operations from its turns have got an idle answer of ours.
+    made_up_replies: Vec<u64>,
     /// For each actor: it has ended, so a transaction that it left open may have gone back to a pool.
     pub has_ended: Vec<bool>,
     turn: u64,
@@ -141,6 +159,9 @@ impl Router {
         Self {
             background: Background::default(),
             registrations: Registrations::default(),
+            heartbeats: Heartbeats::default(),
+            standbys: Standbys::default(),
+            frees_polls: false,
             surprise: None,
             awaited: None,
             followed: None,
@@ -152,6 +173,7 @@ impl Router {
             phases: vec![Phase::Stopped; processes],
             dismissals: vec![BTreeMap::new(); processes],
             arrivals: vec![0; cast.actors.len()],
+            made_up_replies: vec![0; cast.actors.len()],
             has_ended: vec![false; cast.actors.len()],
             turn: 0,
             unexpected: Vec::new(),
@@ -191,6 +213,10 @@ impl Router {
 
     pub fn arrivals(&self, actor: ActorId) -> u64 {
         self.arrivals[actor]
+    }
+
+    pub fn made_up_replies(&self, actor: ActorId) -> u64 {
+        self.made_up_replies[actor]
     }
 
     pub fn phase(&self, process: usize) -> Phase {
@@ -240,6 +266,7 @@ impl Router {
         self.mode = mode;
         self.awaited = None;
         self.followed = None;
+        self.frees_polls = false;
         let held = Vec::from_iter(self.held(Owner::Unexpected).map(|(id, _)| id));
         self.unexpected = if mode == Mode::Scheduled { held } else { Vec::new() };
         if mode != Mode::Scheduled {
@@ -248,9 +275,18 @@ impl Router {
         if mode != Mode::Free {
             return;
         }
-        let is_parked = |line: &Line| matches!(line.owner, Some(Owner::Poll(_))) && line.is_waiting();
-        let others = Vec::from_iter(self.lines().filter(|(_, line)| !is_parked(line)).map(|(id, _)| id));
+        let stays = |line: &Line| {
+            line.is_parked() || line.owner == Some(Owner::Standby) && line.stage() == Stage::Running
+        };
+        let others = Vec::from_iter(self.lines().filter(|(_, line)| !stays(line)).map(|(id, _)| id));
         others.into_iter().for_each(|id| self.assign(id, Owner::Unscheduled));
+    }
+
+    /// Lets known polls go to the database, until the mode is set again.
+    pub fn free_polls(&mut self) {
+        self.frees_polls = true;
+        let parked = Vec::from_iter(self.lines().filter(|(_, line)| line.is_parked()).map(|(id, _)| id));
+        parked.into_iter().for_each(|id| self.assign(id, Owner::Unscheduled));
     }
 
     pub fn open(&mut self, process: usize, id: ChannelId, channel: SharedChannel) {
@@ -278,6 +314,8 @@ impl Router {
         self.phases[process] = Phase::Stopped;
         self.dismissals[process].clear();
         self.registrations.forget(process);
+        self.heartbeats.forget(process);
+        self.standbys.forget(process);
         for id in Vec::from_iter(self.lines().filter(|(_, line)| line.process == process).map(|(id, _)| id)) {
             self.remove(id);
         }
@@ -336,9 +374,12 @@ impl Router {
 
     /// Answers a parked poll as if there were no work, so that it frees its connection and comes again.
     pub fn dismiss(&mut self, id: ChannelId) {
-        let Some(Line { process, owner: Some(Owner::Poll(round)), channel, .. }) = self.lines.get(&id) else {
+        let Some(Line { process, owner: Some(Owner::Poll(round)), channel, came_during, .. }) =
+            self.lines.get(&id)
+        else {
             return;
         };
+        came_during.inspect(|actor| self.made_up_replies[*actor] += 1);
         let mut replies = VecDeque::from(self.background.rounds[*round].replies.clone());
         debug!(channel = id, round, "poll dismissed");
         replies.pop_front().inspect(|(_, reply)| channel.borrow_mut().dismiss(reply));
@@ -346,15 +387,11 @@ impl Router {
         self.route(id);
     }
 
-    /// Dismisses the parked polls of a process, and returns the actors during whose turn they had come.
-    pub fn dismiss_all(&mut self, process: usize) -> Vec<Option<ActorId>> {
-        let is_parked = |line: &Line| {
-            matches!(line.owner, Some(Owner::Poll(_))) && line.is_waiting() && line.stage() == Stage::Held
-        };
-        let parked = self.lines().filter(|(_, line)| line.process == process && is_parked(line));
-        let (ids, actors): (Vec<_>, _) = parked.map(|(id, line)| (id, line.came_during)).unzip();
-        ids.into_iter().for_each(|id| self.dismiss(id));
-        actors
+    pub fn dismiss_all(&mut self, process: usize) {
+        let is_its_poll =
+            |line: &Line| line.process == process && line.is_parked() && line.stage() == Stage::Held;
+        let parked = Vec::from_iter(self.lines().filter(|(_, line)| is_its_poll(line)).map(|(id, _)| id));
+        parked.into_iter().for_each(|id| self.dismiss(id));
     }
 
     /// Lets a channel go on until it waits for its server, its process or the scheduler.
@@ -369,6 +406,9 @@ impl Router {
                     self.admit(id, operation)
                 }
                 (Stage::Held, _) if is_passing => channel.borrow_mut().start(),
+                (Stage::Done, Some(_)) if line.owner == Some(Owner::Standby) => {
+                    return self.assign(id, Owner::Unscheduled);
+                }
                 (Stage::Done, Some(operation)) if is_passing => {
                     let process = line.process;
                     let is_maintenance = line.is_maintenance;
@@ -382,12 +422,33 @@ impl Router {
         }
     }
 
+    /// Takes in a step outside a run, which may show that a worker is a standby, or is none any more.
+    pub fn note_election(&mut self, process: usize, operation: Operation, step: &StepBody) {
+        let is_heartbeat = self
+            .background
+            .round_with_entry(operation.key)
+            .is_some_and(|round| self.background.rounds[round].is_heartbeat);
+        let is_work = match step {
+            StepBody::Statement(statement) => {
+                statement.role == Role::Data && operation.kind != OperationKind::Preparation
+            }
+            _ => true,
+        };
+        if self.cast.is_declared(process) && has_lost_election(step) {
+            self.standbys.add(process, operation);
+        } else if is_work && !is_heartbeat {
+            self.standbys.remove(process);
+        }
+    }
+
     fn note_passed(&mut self, process: usize, operation: Operation, finished: Finished) {
+        self.note_election(process, operation, &finished.step);
         if let Some(answers) = self.setup_answers.as_mut().filter(|answers| answers.len() < CACHED_MAX) {
             answers.insert((operation.key, finished.answer));
         }
         if self.phases[process] == Phase::Starting {
             self.registrations.note_start(process, &finished.step);
+            self.heartbeats.note(process, &finished.step);
             if let StepBody::Statement(read) = &finished.step
                 && operation.effect == Effect::Reads
                 && !read.rows.is_empty()
@@ -417,6 +478,7 @@ impl Router {
             && let Some(reply) = self.take_idle_reply(process, operation)
         {
             debug!(channel = id, process, reason = "rest of a dismissed poll", "statement answered");
+            awaited.inspect(|actor| self.made_up_replies[*actor] += 1);
             self.channel(id).inspect(|channel| channel.borrow_mut().dismiss(&reply));
             return;
         }
@@ -439,7 +501,7 @@ impl Router {
             Owner::Poll(round) => self.park(id, process, round),
             Owner::Actor(actor) => self.arrivals[actor] += 1,
             Owner::Unexpected if self.mode == Mode::Scheduled => self.unexpected.push(id),
-            Owner::Unexpected | Owner::Unscheduled => {}
+            Owner::Unexpected | Owner::Unscheduled | Owner::Standby => {}
         }
         if let Some(line) = self.lines.get_mut(&id) {
             line.owner = Some(owner);
@@ -472,6 +534,15 @@ impl Router {
             (None, _) => {}
             (Some(owner), _) => return (owner, "open transaction"),
         }
+        if self.standbys.is_election(process, operation) {
+            return match self.mode {
+                Mode::Scheduled => (Owner::Standby, "it asks for the leader's lock"),
+                Mode::Free | Mode::Watching => (Owner::Unscheduled, "it asks for the leader's lock"),
+            };
+        }
+        if self.frees_polls && self.background.is_in_a_round(operation.key) {
+            return (Owner::Unscheduled, "polls run free");
+        }
         if operation.kind == OperationKind::Preparation && self.background.has_poll_of_shape(operation.shape)
         {
             return (Owner::Unscheduled, "it prepares a poll");
@@ -479,7 +550,11 @@ impl Router {
         if let Some(round) =
             self.background.round_with_entry(operation.key).filter(|_| process != self.cast.setup_process())
         {
-            return (Owner::Poll(round), "known poll");
+            return match self.background.rounds[round].is_heartbeat && self.phases[process] == Phase::Starting
+            {
+                true => (Owner::Unscheduled, "a first heartbeat"),
+                false => (Owner::Poll(round), "known poll"),
+            };
         }
         if self.background.is_maintenance(operation.key) {
             return (Owner::Unscheduled, "maintenance of a job queue");
@@ -516,11 +591,13 @@ impl Router {
         self.dismissals[process].remove(&round);
         let probe = self.channel(id).and_then(|channel| channel.borrow().probe());
         self.background.note_poll(round, process, probe);
+        if !self.background.rounds[round].is_periodic {
+            self.standbys.note_poll(process);
+        }
         if let Some(StepBody::Statement(poll)) = self.channel(id).and_then(|channel| channel.borrow().step())
         {
-            let known = &self.background.rounds[round].parameters;
-            let values = poll.parameters.into_iter().flatten().filter(|value| !known.contains(value));
-            self.registrations.note_poll(process, &values.collect());
+            self.registrations
+                .note_poll(process, &(&values_of(&poll) - &self.background.rounds[round].values));
         }
         let older =
             self.held(Owner::Poll(round)).find(|(other, line)| *other != id && line.process == process);

@@ -1,6 +1,7 @@
 //! Runs `[setup]`, starts the processes, and saves the state.
 
-use std::collections::HashSet;
+use std::collections::{BTreeMap, HashSet};
+use std::rc::Rc;
 use std::time::{Duration, SystemTime};
 
 use broker::Broker;
@@ -9,27 +10,27 @@ use script::{Failure, InvariantResult, InvariantValue};
 use tokio::time::Instant;
 
 use super::router::Mode;
-use super::slot::Connectors;
 use super::{Phase, World};
-use crate::analysis::access::{Analysis, Schema};
-use crate::database::{Database, Loaded, SetupKey, Traces};
+use crate::analysis::access::Analysis;
+use crate::database::{Loaded, SetupKey, Traces};
+use crate::doubt::Reason;
 use crate::file::template::Variables;
-use crate::file::{Launch, Located, Request, error_at, failure_at};
-use crate::limits::{LINGER, SETUP_TIMEOUT};
+use crate::file::{Launch, Located, Request, failure_at};
+use crate::limits::SETUP_TIMEOUT;
+use crate::step::commands::Key;
+use crate::step::queues::{is_library_table, reaper_of};
 use crate::transport::http::{Jar, Outgoing};
 use crate::transport::redis::Server;
+use crate::waits;
 
 /// Characters of a response, or of a line of output, in a message.
 const RESPONSE_CHARACTERS_MAX: usize = 300;
-/// Between two looks at where the setup's command connects.
-const LOOK_PAUSE: Duration = Duration::from_millis(10);
-/// When the user is first told that the command still runs. Each later notice comes after twice the time.
-const SLOW_SETUP: Duration = Duration::from_secs(5);
-/// How long a request of the setup may wait for a job before parked polls are answered.
-const DISMISS_PAUSE: Duration = Duration::from_millis(200);
 
 /// How often the setup is repeated because a client asked for a queue or a topic, and did not create it.
 const SETUPS_FOR_MISSING_MAX: u32 = 2;
+
+/// Rows of the setup that get older in a run. A table with more stays as it is.
+const TIMED_ROWS_MAX: usize = 100;
 
 /// What a client carries from one request to the next.
 #[derive(Clone, Default)]
@@ -58,8 +59,8 @@ impl World {
             if attempt == SETUPS_FOR_MISSING_MAX {
                 self.change_broker(Broker::assume_everything);
             }
-            self.unconsumed = None;
-            self.slots.iter().for_each(|slot| slot.log.clear());
+            self.dead_end = None;
+            self.clear_output();
             result = async {
                 self.set_up_again().await?;
                 self.study_processes().await
@@ -71,17 +72,34 @@ impl World {
     }
 
     async fn study_processes(&mut self) -> Result<(), Failure> {
-        let bypass = self.database.external().row_security_doubt().await?;
-        self.doubts.extend(bypass.map(|cause| error_at(self.line_of(0), cause)));
+        let bypass = self.database.row_security_doubt().await?;
+        let line = self.line_of(0);
+        self.doubts.extend(bypass.map(|cause| Reason::Unsupported(cause).at(line)));
         if !self.file.workers.is_empty() || self.has_brokers() {
-            self.study(None, LINGER).await?;
+            self.study(None, waits::TIMER).await?;
             // A worker that was still starting when the state was saved may have written what it needs.
-            match self.has_written_once {
-                true => self.set_up_again().await?,
-                false => self.keep_queued_work().await?,
+            self.hidden_queues = self.shortened_queues();
+            if self.has_written_once || !self.hidden_queues.is_empty() || self.router.standbys.has_had_one() {
+                self.set_up_again().await?;
+            } else {
+                self.keep_queued_work().await?;
             }
         }
+        let taken =
+            self.shortened_queues().pop().map(|queue| Reason::SetupWorkTaken { queue: queue.to_string() });
+        self.doubts.extend(taken.map(|reason| reason.at(line)));
         self.await_consumers().await
+    }
+
+    /// The queues in Redis from which something was taken since the setup's command filled them. The setup's requests
+    /// may do that on purpose.
+    fn shortened_queues(&self) -> Vec<Key> {
+        let Some(server) = self.redis().filter(|_| self.file.setup.requests.is_empty()) else {
+            return Vec::new();
+        };
+        let now = BTreeMap::from_iter(server.queues());
+        let is_shorter = |(key, length): &&(Key, u64)| now.get(key).is_none_or(|left| left < length);
+        self.setup_queues.iter().filter(is_shorter).map(|(key, _)| key.clone()).collect()
     }
 
     /// If a poller has taken work that the setup queued, sets up again with its polls parked from the start.
@@ -99,13 +117,8 @@ impl World {
 
     async fn set_up_again(&mut self) -> Result<(), Failure> {
         self.kill_processes().await?;
-        self.trials.clear();
-        let mut fresh = Database::create(&self.postgres).await?;
-        self.shared.connectors.replace(Connectors::of(fresh.external()));
-        let used = std::mem::replace(&mut self.database, fresh);
-        self.warnings.extend(used.into_external().remove_or_warn().await);
-        let before = self.shared.proxy.tables();
-        self.shared.proxy.forget_tables();
+        let before = self.database.tables();
+        self.warnings.extend(self.database.renew().await?);
         self.bring_to_saved_state().await?;
         self.router.background.renumber_tables(before.all(), self.database.tables().all());
         self.written.clear();
@@ -121,16 +134,19 @@ impl World {
         self.with_redis(Server::clear)?;
         self.change_broker(Broker::clear);
         self.fill_database().await?;
+        self.setup_queues = self.redis().map(Server::queues).unwrap_or_default();
+        let hidden = self.redis().map(|server| server.take_out(&self.hidden_queues)).unwrap_or_default();
         self.start_first_time().await?;
+        self.with_redis(|server| server.put_back(hidden))?;
         if self.has_brokers() && !file.setup.requests.is_empty() {
             // An exchange drops a message for which no queue is bound yet.
-            self.run_free(LINGER).await?;
+            self.run_free(waits::TIMER).await?;
         }
         for request in &file.setup.requests {
             self.send_setup_request(request).await?;
         }
         if !file.setup.requests.is_empty() {
-            self.run_free(file.settle.unwrap_or(LINGER)).await?;
+            self.run_free(file.settle.unwrap_or(waits::TIMER)).await?;
         }
         self.check_for_bypass().await?;
         self.check_exits("before the first run")?;
@@ -138,14 +154,11 @@ impl World {
         self.quiesce().await?;
         self.with_redis(Server::save)?;
         self.change_broker(Broker::save);
-        let analyzer = self.database.save().await?;
-        self.shared.proxy.set_schema(analyzer, self.database.tables());
+        let schema = self.database.save().await?;
         self.setup_answers = self.router.setup_answers.take().unwrap_or_default();
-        let rows = self.database.query(Schema::QUERY).await?;
-        let rows =
-            rows.map_err(|error| Failure::Engine(format!("The schema cannot be read: {}.", error.message)))?;
         let invariants = Vec::from_iter(file.invariants.iter().map(|invariant| invariant.sql.text.as_str()));
-        self.analysis = Analysis::new(Schema::from_rows(rows, self.database.tables().all()), &invariants);
+        self.analysis = Analysis::new(schema, &invariants);
+        self.read_timed_rows().await?;
         self.ready_since = Instant::now();
         self.is_fresh = true;
         self.needs_restart = false;
@@ -153,12 +166,29 @@ impl World {
         self.invariants().await.map(drop)
     }
 
+    async fn read_timed_rows(&mut self) -> Result<(), Failure> {
+        let mut rows = Vec::new();
+        for table in self
+            .database
+            .tables()
+            .all()
+            .iter()
+            .filter(|table| !is_library_table(table) || reaper_of(table).is_some())
+        {
+            let found =
+                self.database.timed_rows(table, self.file.reach(), TIMED_ROWS_MAX - rows.len()).await?;
+            rows.extend(found.into_iter().map(|row| (Rc::clone(table), row)));
+        }
+        self.timed_rows = (rows, SystemTime::now());
+        Ok(())
+    }
+
     /// Runs the command and the SQL, or loads what they left the last time.
     async fn fill_database(&mut self) -> Result<(), Failure> {
         let file = self.file.clone();
         let key = self.setup_key()?;
         let is_first = !std::mem::replace(&mut self.was_filled, true);
-        match self.cache.load(&key, &mut self.database).await? {
+        match self.database.load_setup(&key).await? {
             Loaded::Hit => {
                 let is_kept = is_first && !file.setup.cache.is_empty();
                 self.notes.extend(
@@ -199,8 +229,8 @@ impl World {
         // A command that does not touch the database, such as a build, has its effect elsewhere.
         let is_wanted = self.shares_setup || !file.setup.cache.is_empty();
         if is_wanted && !has_started && !has_other_state && (has_used_proxy || file.setup.command.is_none()) {
-            let ports = self.slots[self.cast.setup_process()].port_numbers();
-            let note = self.cache.store(&key, &mut self.database, &Traces { command_began, ports }).await;
+            let ports = self.processes.addresses(self.cast.setup_process()).all_ports;
+            let note = self.database.store_setup(&key, &Traces { command_began, ports }).await;
             self.notes.extend(note);
         }
         Ok(())
@@ -222,7 +252,7 @@ impl World {
                 Err(failure) if self.ask_broker(Broker::has_missing) => return Err(failure),
                 Err(_) if self.first_exit().is_some() && cast.processes().len() > 1 => {
                     self.kill_processes().await?;
-                    self.slots.iter().for_each(|slot| slot.log.clear());
+                    self.clear_output();
                 }
                 result => return result,
             }
@@ -248,14 +278,15 @@ impl World {
             start_timeout: SETUP_TIMEOUT,
         };
         self.spawn_as(process, &launch)?;
-        let mut next_notice = SLOW_SETUP;
+        let mut next_notice = waits::SLOW_SETUP;
         while self.exit_of(process).is_none() && self.slots[process].started.elapsed() < SETUP_TIMEOUT {
             if self.slots[process].started.elapsed() > next_notice {
                 self.show_slow_setup(next_notice);
                 next_notice *= 2;
             }
             self.check_connections()?;
-            self.pump_until(Instant::now() + LOOK_PAUSE, |world| world.exit_of(process).is_some()).await?;
+            self.pump_until(Instant::now() + waits::SETUP_LOOK, |world| world.exit_of(process).is_some())
+                .await?;
         }
         let cause = match self.exit_of(process) {
             Some(status) if status.success() => {
@@ -271,7 +302,7 @@ impl World {
 
     fn show_slow_setup(&self, time: Duration) {
         let Some(notify) = &self.on_notice else { return };
-        let mut output = self.slots[self.cast.setup_process()].log.text();
+        let mut output = self.processes.log(self.cast.setup_process()).text();
         self.secrets.mask(&mut output);
         let last = match output.rsplit(['\n', '\r']).find(|line| !line.trim().is_empty()) {
             Some(line) => format!("Its last line: {}", clip_to(&one_line(line), RESPONSE_CHARACTERS_MAX)),
@@ -327,7 +358,7 @@ impl World {
             if self.file.keeps_cookies() { outgoing.with_cookies(&client.cookies) } else { outgoing };
         let uri = outgoing.uri().clone();
         let (pending, deadline) = (self.send(0, outgoing), Instant::now() + 3 * self.file.timeout);
-        while !self.pump_until(Instant::now() + DISMISS_PAUSE, |_| pending.has_come()).await?
+        while !self.pump_until(Instant::now() + waits::FREE_DISMISS_PAUSE, |_| pending.has_come()).await?
             && Instant::now() < deadline
         {
             self.router.dismiss_all(0);
@@ -363,7 +394,9 @@ impl World {
         let mut client = self.client.clone();
         client.variables.insert("client_id".into(), client_id.to_string().into());
         // A URL in a request may be stored and called by any process, so it has the port that all share.
-        client.variables.insert("outside".into(), self.slots[self.cast.setup_process()].outside().into());
+        client
+            .variables
+            .insert("outside".into(), self.processes.addresses(self.cast.setup_process()).outside.into());
         client
     }
 

@@ -10,22 +10,18 @@ use tracing::info;
 
 use super::World;
 use super::background::Round;
+use super::heartbeats::is_beat;
+use super::registrations::values_of;
 use super::router::{Mode, Owner};
+use crate::analysis::access::{names_the_clock, words};
 use crate::file::failure_at;
 use crate::limits::STEPS_MAX;
 use crate::step::queues::reaper_of;
-use crate::step::rows::Row;
-use crate::step::{StepBody, hash};
+use crate::step::rows::{Row, RowChange};
+use crate::step::{StepBody, hash, times};
 use crate::transport::{ChannelId, Finished, Operation, OperationKind, Probe, Stage};
+use crate::waits;
 
-/// How long work that was queued may take to end, before a process counts as working for ever.
-const DRAIN_TIMEOUT: Duration = Duration::from_secs(20);
-/// How long a worker that listens for notifications is watched for a poll as well.
-const LISTENER_WINDOW: Duration = Duration::from_millis(2_500);
-/// The same if the database has the tables of a library that we know.
-const LIBRARY_WINDOW: Duration = Duration::from_secs(25);
-/// Between two looks at whether the study is over.
-const LOOK_PAUSE: Duration = Duration::from_millis(20);
 /// Rounds with the same statements, each of which writes, after which they count as periodic whatever they read.
 const PERIODIC_AFTER: u32 = 200;
 
@@ -35,6 +31,8 @@ struct Observed {
     steps: Vec<(Operation, Option<Probe>, Finished)>,
     /// How often a round with these statements has come in a row.
     count: u32,
+    /// When the first of those began.
+    first_began: Instant,
 }
 
 impl Observed {
@@ -66,15 +64,39 @@ impl Observed {
         hash(rows)
     }
 
-    /// If it both writes and looks for work: the keys of the statements that wrote, and their tables.
-    fn heartbeats_beside_a_poll(&self) -> Vec<(u64, u32)> {
+    /// If it both writes and looks for work: the keys of the statements that wrote.
+    fn heartbeats_beside_a_poll(&self) -> Vec<u64> {
         let (mut heartbeats, mut has_poll) = (Vec::new(), false);
         for (operation, probe, finished) in &self.steps {
             let StepBody::Statement(statement) = &finished.step else { return Vec::new() };
-            heartbeats.extend(statement.changes.iter().map(|change| (operation.key, change.table.oid)));
+            heartbeats.extend(statement.changes.iter().map(|_| operation.key));
             has_poll |= probe.is_some() && statement.changes.is_empty();
         }
         if has_poll && self.has_effect() { heartbeats } else { Vec::new() }
+    }
+
+    fn changes(&self) -> impl Iterator<Item = &RowChange> {
+        self.steps.iter().flat_map(|(.., finished)| match &finished.step {
+            StepBody::Statement(statement) => &statement.changes[..],
+            _ => &[],
+        })
+    }
+
+    fn may_read_clock(&self) -> bool {
+        self.steps.iter().any(|(.., finished)| {
+            let StepBody::Statement(statement) = &finished.step else { return false };
+            let words = BTreeSet::from_iter(words(&statement.source));
+            let has_time = times::find(&statement.sql).any(|time| time.is_within(times::NEAR));
+            statement.role == Role::Data
+                && (has_time || names_the_clock(&statement.source) || !words.contains("where"))
+        })
+    }
+
+    /// Whether it does nothing but renew the times in rows.
+    fn only_beats(&self) -> bool {
+        let is_statement =
+            |(.., finished): &(_, _, Finished)| matches!(finished.step, StepBody::Statement(_));
+        self.has_effect() && self.steps.iter().all(is_statement) && self.changes().all(is_beat)
     }
 
     fn repeats(&self, earlier: &Self) -> bool {
@@ -108,7 +130,7 @@ impl World {
             writes.extend(round.has_effect().then_some(key));
             let earlier = seen.remove(&(process, key));
             round.count += earlier.as_ref().map_or(0, |earlier| earlier.count);
-            if began.elapsed() > DRAIN_TIMEOUT + 3 * window && round.has_effect() {
+            if began.elapsed() > waits::DRAIN + 3 * window && round.has_effect() {
                 let cause = format!(
                     "{} works for ever: it still wrote after {:.0?} without a request.",
                     self.cast.title(process),
@@ -116,11 +138,15 @@ impl World {
                 );
                 return Err(self.failure_of(process, &cause));
             }
-            match earlier.filter(|earlier| round.repeats(earlier)) {
-                Some(earlier) => self.learn(process, round.began - earlier.began, round),
-                None => {
+            let repeated = earlier.filter(|earlier| round.repeats(earlier));
+            round.first_began = repeated.as_ref().map_or(round.began, |earlier| earlier.first_began);
+            match repeated {
+                Some(earlier) if round.began - round.first_began >= waits::POLL_SPAN => {
+                    self.learn(process, round.began - earlier.began, round)?;
+                }
+                _ => {
                     let until = Instant::now() + window;
-                    if round.has_effect() || round.count <= 2 {
+                    if round.has_effect() || round.count <= 2 || repeated.is_some() {
                         open.insert(key, until);
                     }
                     seen.insert((process, key), round);
@@ -140,17 +166,16 @@ impl World {
     /// Whether a declared worker has not shown yet how it gets work.
     fn lacks_a_poll(&self, began: Instant) -> Result<bool, Failure> {
         for process in self.cast.service_processes..self.cast.setup_process() {
-            let twins = self
-                .cast
-                .processes()
-                .filter(|other| self.cast.first_twin(*other) == self.cast.first_twin(process));
-            let mut rounds = twins.flat_map(|twin| self.router.background.rounds_of(twin));
+            let mut rounds = self.rounds_of_copies(process);
             // The libraries that we know all poll, also those that listen.
             let has_library = self.database.tables().all().iter().any(|table| reaper_of(table).is_some());
-            let window = if has_library { LIBRARY_WINDOW } else { LISTENER_WINDOW };
+            let window = if has_library { waits::LIBRARY_STUDY } else { waits::LISTENER_STUDY };
             let has_waited = self.ready_since.elapsed() > window;
             let is_fed = self.listens(process) || self.consumes(process);
-            if rounds.any(|(_, round)| !round.is_periodic) || is_fed && has_waited {
+            if rounds.any(|(_, round)| !round.is_periodic)
+                || is_fed && has_waited
+                || self.router.standbys.contains(process)
+            {
                 continue;
             }
             let launch = self.cast.launch(&self.file, process);
@@ -180,9 +205,9 @@ impl World {
         let oldest = |world: &Self| {
             world.router.held(Owner::Unexpected).min_by_key(|(_, line)| line.arrived).map(|(id, _)| id)
         };
-        if !self.pump_until(Instant::now() + LOOK_PAUSE, |world| oldest(world).is_some()).await? {
+        if !self.pump_until(Instant::now() + waits::STUDY_LOOK, |world| oldest(world).is_some()).await? {
             // A parked poll may keep the next one from its connection.
-            self.cast.processes().for_each(|process| drop(self.router.dismiss_all(process)));
+            self.cast.processes().for_each(|process| self.router.dismiss_all(process));
         }
         Ok(oldest(self))
     }
@@ -190,7 +215,7 @@ impl World {
     /// Lets one operation pass, and everything that it leads to.
     async fn follow(&mut self, first: ChannelId, process: usize) -> Result<Observed, Failure> {
         let began = self.router.line(first).map_or_else(Instant::now, |line| line.arrived);
-        let mut observed = Observed { began, steps: Vec::new(), count: 1 };
+        let mut observed = Observed { began, steps: Vec::new(), count: 1, first_began: began };
         let worker = self.cast.worker_in(process);
         // Whatever else the same tick sends begins a round of its own.
         self.await_idle(process).await?;
@@ -230,10 +255,10 @@ impl World {
                 );
                 return Err(self.failure_of(process, &cause));
             }
-            let finished = self.router.finish(id);
-            observed
-                .steps
-                .extend(operation.zip(finished).map(|(operation, finished)| (operation, probe, finished)));
+            if let Some((operation, finished)) = operation.zip(self.router.finish(id)) {
+                self.router.note_election(process, operation, &finished.step);
+                observed.steps.push((operation, probe, finished));
+            }
             self.await_idle(process).await?;
         }
         self.router.awaited = None;
@@ -248,19 +273,40 @@ impl World {
         Ok(observed)
     }
 
-    fn learn(&mut self, process: usize, interval: Duration, observed: Observed) {
+    /// Fails if the server refuses the only poll of a declared worker.
+    fn check_for_sql_error(&mut self, process: usize, observed: &Observed) -> Result<(), Failure> {
+        let has_other_work = !self.cast.is_declared(process)
+            || self.listens(process)
+            || self.consumes(process)
+            || self.rounds_of_copies(process).any(|(_, round)| !round.is_periodic);
+        for (.., finished) in &observed.steps {
+            if let StepBody::Statement(statement) = &finished.step
+                && let Some(doubt) = self.note_sql_error(process, statement).filter(|_| !has_other_work)
+            {
+                return Err(self.give_up(doubt));
+            }
+        }
+        Ok(())
+    }
+
+    fn learn(&mut self, process: usize, interval: Duration, observed: Observed) -> Result<(), Failure> {
+        self.check_for_sql_error(process, &observed)?;
         let heartbeats = observed.heartbeats_beside_a_poll();
         let is_periodic = observed.has_effect() && heartbeats.is_empty();
-        let Some((entry, first_probe, first)) = observed.steps.first() else { return };
+        let Some((entry, first_probe, first)) = observed.steps.first() else { return Ok(()) };
         if self.router.background.round_with_entry(entry.key).is_some() {
-            return;
+            return Ok(());
         }
-        let parameters = match &first.step {
-            StepBody::Statement(statement) => statement.parameters.iter().flatten().cloned().collect(),
-            _ => Vec::new(),
+        let is_heartbeat = is_periodic && observed.only_beats();
+        if is_heartbeat {
+            observed.changes().for_each(|beat| self.router.heartbeats.learn(beat));
+        }
+        let values = match &first.step {
+            StepBody::Statement(statement) => values_of(statement),
+            _ => BTreeSet::new(),
         };
         let mut round = Round {
-            parameters,
+            values,
             text: first.step.outline(),
             shape: entry.shape,
             replies: Vec::new(),
@@ -269,6 +315,9 @@ impl World {
             tables: Some(BTreeSet::new()),
             interval,
             is_periodic,
+            is_heartbeat,
+            may_read_clock: observed.may_read_clock(),
+            idle_writes: observed.changes().map(|change| change.table.oid).collect(),
             heartbeats,
             rolls_back: false,
             has_steady_rows: true,
@@ -276,6 +325,7 @@ impl World {
             has_cursor: false,
             overlaps: false,
             hands_over: false,
+            was_watched_in_a_job: false,
             has_worked: false,
             senders: [(process, first_probe.clone())].into(),
         };
@@ -307,6 +357,7 @@ impl World {
         self.router.background.add(round);
         // Its other instances, which are held as unexpected, are polls too.
         self.router.admit_again();
+        Ok(())
     }
 
     /// Gives the other copies one interval to send the new polls, which only a leader may do.
@@ -322,9 +373,11 @@ impl World {
                         .keys()
                         .any(|sender| world.cast.first_twin(*sender) == world.cast.first_twin(*process))
                 };
-                world.cast.processes().filter(is_twin).all(|process| round.senders.contains_key(&process))
+                let mut at_work =
+                    world.cast.processes().filter(|process| !world.router.standbys.contains(*process));
+                at_work.all(|process| !is_twin(&process) || round.senders.contains_key(&process))
             })
         };
-        self.pump_until(Instant::now() + longest + 10 * LOOK_PAUSE, has_all).await.map(drop)
+        self.pump_until(Instant::now() + longest + 10 * waits::STUDY_LOOK, has_all).await.map(drop)
     }
 }

@@ -14,7 +14,7 @@ from harness import BAD_FILE, HOLDS, Table, python, wait_until
 from kafka import KafkaAdminClient, KafkaProducer
 from python.walker import open_channel
 from real_brokers import throwaway
-from scripted import ADD, COUNTER, ScriptedCase, in_database, query, scripted, two
+from scripted import ADD, COUNTER, ScriptedCase, in_database, query, scripted, through, two
 
 WAITING = 5
 
@@ -52,6 +52,20 @@ class Guarded(DevelopmentCase):
         ports = [free_port(), free_port()]
         code = f"import redis\nfor port in {ports}: redis.Redis('localhost', port).ping()"
         self.assert_undecided(with_setup(code), *(f":{port}" for port in ports), "keys mix")
+
+    def test_redis_of_a_placeholder_and_another_are_undecided(self) -> None:
+        port = free_port()
+        file = with_setup(f"import redis; redis.Redis('localhost', {port}).ping()")
+        ping = "import os, redis; redis.from_url(os.environ['CACHE']).ping()"
+        file["service"]["command"] = f'python3 -c "{ping}"; {file["service"]["command"]}'
+        file["service"].setdefault("env", {})["CACHE"] = "{{redis_url}}"
+        self.assert_undecided(file, f":{port}", "redis_url", "keys mix")
+
+    def test_advisory_locks_through_a_second_setting_are_undecided(self) -> None:
+        (self.folder / ".env").write_text("LOCKS=host=127.0.0.1 port=1 dbname=locks\n")
+        lock = "select pg_advisory_xact_lock(1)"
+        self.expect(HOLDS, scripted(two(lock, ADD), preemptions=0))
+        self.assert_undecided(scripted(two(through("LOCKS", lock), lock, ADD), preemptions=0), "several databases")
 
     def test_advisory_locks_in_several_databases_are_undecided(self) -> None:
         lock = "select pg_advisory_xact_lock(1)"

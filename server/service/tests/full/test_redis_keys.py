@@ -34,6 +34,15 @@ class Keys(Case):
         self.assert_broken(reads(["EXISTS", "amount"], ["GET", "amount"]))
         self.assert_holds(reads(["GET", "amount"]))
 
+    def test_time_in_a_score_is_a_lease(self) -> None:
+        take = """
+            local now = tonumber(redis.call('time')[1])
+            redis.call('zremrangebyscore', KEYS[1], '-inf', now - 30)
+            if redis.call('zadd', KEYS[1], 'nx', now, 'slot') == 1 then redis.call('incr', KEYS[2]) end"""
+        takers = session(call("/commands", commands=[["EVAL", take, 2, "slots", "holders"], ["GET", "holders"]]))
+        rule = "select bool_and(body = '\"1\"') from interleave.responses"
+        self.assert_broken(with_redis(takers, invariant=rule, faults=["expire"]))
+
     def counter(self, how: str) -> Table:
         file = with_redis(session(call("/count", how=how)), invariant=last_answer_is('"12"'), resp="2")
         after = call("/commands", commands=[["GET", "count"]])

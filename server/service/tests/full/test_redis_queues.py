@@ -50,6 +50,13 @@ class BullMq(Case):
         report = self.assert_broken(with_fault(self.shop(copies=2), "expire"))
         self.assertEqual(report["summary"]["anomaly"], "lease lost")
 
+    def test_job_of_the_setups_command_is_in_every_run(self) -> None:
+        payer = self.shop(copies=2)["worker"]
+        migrate = f"import psycopg; psycopg.connect(autocommit=True).execute({SCHEMA!r})"
+        setup = {"command": f"{shlex.join(['python3', '-c', migrate])}; {node('with-bullmq')} seed"}
+        invariant = [{"name": "the rule", "sql": PAID_ONCE}]
+        self.assert_broken({"faults": ["expire"], "worker": payer, "setup": setup, "invariant": invariant})
+
     def test_idempotent_job_survives_a_stall(self) -> None:
         self.assert_holds(with_fault(self.shop(copies=2, handler="idempotent"), "expire"))
 

@@ -122,6 +122,10 @@ class Work:
         with psycopg.connect(os.environ["DATABASE_URL"], dbname=name, autocommit=True) as conn:
             conn.execute(sql.encode())
 
+    def through(self, variable: str, sql: str) -> None:
+        with psycopg.connect(os.environ[variable], autocommit=True) as conn:
+            conn.execute(sql.encode())
+
     def once(self, sql: str) -> None:
         if sql not in cached:
             cached.add(sql)
@@ -129,6 +133,18 @@ class Work:
 
     def later(self, steps: list[Step], seconds: float) -> None:
         threading.Timer(seconds, run, [steps, self.values]).start()
+
+    def every(self, steps: list[Step], seconds: float) -> None:
+        def repeat() -> None:
+            while True:
+                time.sleep(seconds)
+                run(steps, {})
+
+        threading.Thread(target=repeat, daemon=True).start()
+
+    def lead(self) -> None:
+        while self.execute("select pg_try_advisory_lock(1) as leads") and not self.values["leads"]:
+            time.sleep(RETRY_PAUSE_SECONDS)
 
     def run_file(self, path: str) -> None:
         self.run(json.loads(Path(path).read_text()))

@@ -167,7 +167,7 @@ impl<'a> Run<'a> {
     fn find_transactions(&mut self, statements: &mut Statements) {
         let mut indexes = HashMap::new();
         for (index, step) in self.steps.iter().enumerate() {
-            if let StepBody::Fault(Fault::Expire(_) | Fault::TimePasses(_)) = step.body {
+            if let StepBody::Fault(Fault::Expire(_) | Fault::TimePasses(..)) = step.body {
                 self.facts[index].transaction = Some(self.transactions.len());
                 let own = Transaction { steps: vec![index], commit: Some(index), ..Transaction::default() };
                 self.transactions.push(own);
@@ -243,7 +243,7 @@ impl<'a> Run<'a> {
         let Some(transaction) = self.facts[step].transaction else { return };
         let changes = match &self.steps[step].body {
             StepBody::Statement(statement) => &statement.changes,
-            StepBody::Fault(Fault::Expire(changes) | Fault::TimePasses(changes)) => changes,
+            StepBody::Fault(Fault::Expire(changes) | Fault::TimePasses(changes, _)) => changes,
             _ => return,
         };
         let mut events = BTreeSet::new();

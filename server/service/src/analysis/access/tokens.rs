@@ -34,6 +34,22 @@ pub fn words(sql: &str) -> impl Iterator<Item = String> {
     })
 }
 
+/// Whether a statement asks the server for the present time.
+pub fn names_the_clock(sql: &str) -> bool {
+    const CLOCKS: [&str; 9] = [
+        "now",
+        "'now'",
+        "age",
+        "current_timestamp",
+        "current_date",
+        "localtimestamp",
+        "clock_timestamp",
+        "statement_timestamp",
+        "transaction_timestamp",
+    ];
+    words(sql).any(|word| CLOCKS.contains(&word.to_lowercase().as_str()))
+}
+
 /// The text of a keyword or an unquoted name; empty for any other token.
 pub fn word(token: &Token) -> &str {
     match token {

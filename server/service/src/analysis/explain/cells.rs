@@ -25,7 +25,7 @@ pub fn changed_cells(steps: &[Step], mask: &dyn Fn(&mut String)) -> Vec<Vec<Chan
     let rows_of = |step: &Step| {
         let changes = match &step.body {
             StepBody::Statement(statement) => &statement.changes[..],
-            StepBody::Fault(Fault::Expire(changes) | Fault::TimePasses(changes)) => changes,
+            StepBody::Fault(Fault::Expire(changes) | Fault::TimePasses(changes, _)) => changes,
             _ => &[],
         };
         let rest = changes.get(STEP_ROWS_MAX).map(|next| RowChange {

@@ -16,7 +16,7 @@ const EFFECTS_MAX: usize = 500;
 
 pub fn cause(history: &History) -> Option<Candidate> {
     let (step, fault) = history.steps.iter().enumerate().find_map(|(index, step)| match &step.body {
-        StepBody::Fault(Fault::TimePasses(_)) => None,
+        StepBody::Fault(Fault::TimePasses(..)) => None,
         StepBody::Fault(fault) => Some((index, fault)),
         _ => None,
     })?;

@@ -19,6 +19,7 @@ const BOB: usize = 1;
 /// The first column is the key. A column is a time if its name ends with `_at`, a text if it is `status`, or else a number.
 fn table(name: &str, columns: &[&str]) -> Rc<TableInfo> {
     let column = |name: &&str| ColumnInfo {
+        is_generated: false,
         name: (*name).to_owned(),
         type_oid: match *name {
             "status" => 25,

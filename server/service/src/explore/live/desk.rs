@@ -12,11 +12,11 @@ use crate::analysis::flow::{CLIENTS, FlowMap, Role, WEBHOOKS};
 use crate::explore::triggers::{Recipe, Survey};
 use crate::explore::{Explorer, RESTARTS_MAX};
 use crate::file::FaultKind;
-use crate::limits::LINGER;
 use crate::report::Flow;
 use crate::run::record::Record;
 use crate::run::{Halt, Reading, Variation};
 use crate::step::{ActorKind, Statement};
+use crate::waits;
 use crate::world::World;
 
 /// Between two requests, the processes' traffic is handled in pieces of this length.
@@ -108,7 +108,7 @@ impl Explorer<'_> {
         if purpose == Purpose::Dashboard {
             self.search_live(&updates).await?;
         } else {
-            self.until_undisturbed(async |explorer| explorer.runner.await_timers(LINGER).await).await?;
+            self.until_undisturbed(async |explorer| explorer.runner.await_timers(waits::TIMER).await).await?;
             self.until_undisturbed(async |explorer| explorer.watch_for_auto_commits().await).await?;
             drop(updates.send(Update::Ready(Flow::default(), Vec::new())).await);
         }
@@ -129,7 +129,7 @@ impl Explorer<'_> {
         self.excuse_by_obstacle(result)?;
         let (tested, counterexample) = (self.report(), self.counterexample());
         drop(updates.send(Update::Searched(Box::new(tested), counterexample.map(Box::new))).await);
-        self.runner.world.obstacle().map_or(Ok(()), |obstacle| Err(obstacle.into()))
+        self.runner.world.obstacle().map_or(Ok(()), |obstacle| Err(obstacle.to_error().into()))
     }
 
     /// Repeats `work` with what each surprise teaches.

@@ -2,32 +2,31 @@
 
 use std::time::Duration;
 
-use script::{Database, Failure, Interleaving, Played, SERIAL_INVARIANT, ScriptError, Verdict};
+use script::{Database, Failure, Interleaving, Played, Verdict};
 use tokio::time::Instant;
 
 use super::{Desk, Plan, RunPlan, Trigger, Update, Watched};
 use crate::analysis::explain::transcript;
+use crate::explore::Explorer;
 use crate::explore::causes::candidates;
 use crate::explore::findings::Finding;
 use crate::explore::schedule::Schedule;
 use crate::explore::shown::{Shown, number_of, secrets_of};
 use crate::explore::triggers::Order;
-use crate::explore::{Explorer, HORIZON};
-use crate::file::{FaultKind, error_at};
-use crate::judge::activity::Activity;
+use crate::file::FaultKind;
+use crate::judge::Judged;
+use crate::judge::verdict::{Evidence, Violation, verdict};
 use crate::report::{Flow, Move, StepKind, Stepped};
-use crate::run::record::{Abort, Record};
+use crate::run::record::Record;
 use crate::run::{Action, Choice, Halt, Reading, Run};
-use crate::step::{ActorKind, Step, StepBody};
+use crate::step::{Step, StepBody};
+use crate::waits;
 
 /// The least time between two reports of a run's steps so far. Each costs as much as the run is long.
 const STEPS_GAP: Duration = Duration::from_millis(150);
 const NO_TRIGGER: &str = "The code takes other steps now, and has no place for that trigger any more.";
-const NO_EFFECT: &str = "no row was changed and nobody was called, so nothing was tested";
 const NO_FAULT: &str = "the code takes other steps now, so the fault of the earlier run did not strike";
 const LOST_SETUP: &str = "a serial run now ends differently, so a crash has probably erased what the setup left in memory. Search starts anew";
-const NO_JOB_ORDERS: &str = "the rows equal those of no serial order so far, but the search has yet to try every order of \
-                             the jobs; try again when it has ended";
 
 impl Watched {
     fn has_verdict(&self, verdict: Verdict) -> bool {
@@ -73,7 +72,8 @@ impl Explorer<'_> {
         run.check_trials().await?;
         let record = run.finish(Reading::Tables).await?;
         self.stop_search_if_spoilt(desk, &record);
-        let mut finding = Finding::new(self.judge(record).await?, 1);
+        let judged = self.judge(record).await?;
+        let mut finding = self.at_rest(judged).await?;
         self.explain_run(&mut finding).await?;
         let mut watched = self.checked(desk, &finding).await?;
         if has_fault && !finding.judged.record.has_fault && watched.has_verdict(Verdict::Holds) {
@@ -82,13 +82,21 @@ impl Explorer<'_> {
         Ok(Watched { trigger, plan: Some(plan.clone()), ..watched })
     }
 
-    /// Lets timers show themselves, and finds the cause if the run is broken.
+    /// Lets the processes run free if a run seems broken.
+    async fn at_rest(&mut self, judged: Judged) -> Result<Finding, Halt> {
+        let violation = match &judged.ending.broken()[..] {
+            [] => Violation::default(),
+            broken => self.bring_to_rest(&judged.record, broken).await?,
+        };
+        Ok(Finding::new(judged, violation, 1))
+    }
+
+    /// Finds the cause if the run is broken, and otherwise lets timers show themselves.
     async fn explain_run(&mut self, finding: &mut Finding) -> Result<(), Halt> {
         let broken = finding.judged.ending.broken();
         if broken.is_empty() {
-            return self.runner.await_timers(self.runner.world.file.settle.unwrap_or(HORIZON)).await;
+            return self.runner.await_timers(self.runner.world.file.settle.unwrap_or(waits::SETTLE)).await;
         }
-        self.await_repairs(&finding.judged, &broken).await?;
         let candidates = candidates(self.runner.world, self.baseline.as_ref(), finding);
         finding.cause = self.establish(candidates, &broken).await?;
         Ok(())
@@ -129,10 +137,11 @@ impl Explorer<'_> {
             next.dedup();
             watched.stepped.moves = moves;
             return Ok(watched);
-        } else if let Some(Abort::Stall { error, .. }) = &record.abort {
-            return Err(Failure::Choice(format!("{}.", error.message)).into());
+        } else if let Some(stall) = record.stall() {
+            return Err(Failure::Choice(format!("{}.", stall.reason)).into());
         }
-        let finding = Finding::new(self.judge(record).await?, 1);
+        let judged = self.judge(record).await?;
+        let finding = self.at_rest(judged).await?;
         self.checked(desk, &finding).await
     }
 
@@ -173,12 +182,13 @@ impl Explorer<'_> {
         };
         let mut played = Played::new(Database::Postgres, shown.sessions, interleaving);
         played.explanation = Some(shown.explanation);
-        let mut doubts =
-            Vec::from_iter(self.doubts_about(record, &broken).into_iter().map(|doubt| doubt.message));
+        let mut doubts = self.doubts_about_run(record, &broken);
+        let violation = Violation { is_repeatable: doubts.is_empty(), ..finding.violation.clone() };
+        doubts.extend(violation.doubts().cloned());
+        let violation = (!broken.is_empty()).then_some(&violation);
+        played.verdict = Some(verdict(&Evidence { violation, is_complete: true, doubts: &doubts }));
+        let mut doubts = Vec::from_iter(doubts.iter().map(|doubt| doubt.to_error().message));
         doubts.iter_mut().for_each(|doubt| record.secrets.mask(doubt));
-        if !doubts.is_empty() {
-            played.verdict = Some(Verdict::Undecided);
-        }
         let moves = Plan::Moves { schedule: Schedule::of(record), has_fault: record.has_fault };
         Watched {
             stepped: Stepped { played, details: shown.details, moves: Vec::new() },
@@ -188,51 +198,6 @@ impl Explorer<'_> {
             unlisted_fault: self.unlisted_fault(record).map(FaultKind::name),
             plan: (!record.is_burst).then_some(RunPlan(moves)),
         }
-    }
-
-    /// Why one run's rows may not be believed.
-    fn doubts_about(&self, record: &Record, broken: &[String]) -> Vec<ScriptError> {
-        let (world, is_broken) = (&*self.runner.world, !broken.is_empty());
-        if let Some(Abort::Stall { error, .. }) = &record.abort {
-            return vec![error.clone()];
-        }
-        let mut activity = Activity::default();
-        activity.add(world, record);
-        // Only a run without a fault shows which answers are usual.
-        let mut with_baseline = Activity::default();
-        self.baseline.iter().for_each(|baseline| with_baseline.add(world, &baseline.record));
-        with_baseline.add(world, record);
-        let mut doubts = Vec::from_iter(with_baseline.logout());
-        if !is_broken || activity.is_all_turned_away(&world.file) {
-            doubts.extend(activity.turned_away(&world.file));
-        }
-        if is_broken {
-            doubts.extend(record.unfinished_work.clone());
-            if !with_baseline.has_changed {
-                doubts.extend(with_baseline.idle_workers(world));
-            }
-            if broken == [SERIAL_INVARIANT] && !self.knows_job_orders(record) {
-                doubts.push(error_at(world.line_of(0), NO_JOB_ORDERS));
-            }
-            return doubts;
-        }
-        doubts.extend(
-            [&record.doubts, &world.doubts, &self.runner.timing.doubts].into_iter().flatten().cloned(),
-        );
-        doubts.extend(self.baseline.as_ref().and_then(|baseline| baseline.doubt.clone()));
-        doubts.extend(with_baseline.idle_workers(world));
-        doubts.extend((!with_baseline.has_changed).then(|| error_at(world.line_of(0), NO_EFFECT)));
-        doubts.extend(self.other_connections_doubt());
-        doubts.extend(self.merged_servers_doubt());
-        doubts
-            .extend(self.attempt.judge.as_ref().and_then(|judge| judge.serial.as_ref()?.doubt(&self.runner)));
-        doubts
-    }
-
-    /// The judge learns the serial orders of jobs from the search's runs without a preemption.
-    fn knows_job_orders(&self, record: &Record) -> bool {
-        let has_jobs = record.steps.iter().any(|step| record.actors[step.actor].kind == ActorKind::Worker);
-        !has_jobs || self.attempt.search.as_ref().and_then(search::Search::covered).is_some()
     }
 }
 

@@ -69,13 +69,6 @@ pub fn servers(value: &str) -> Option<Vec<Server>> {
     Some(urls.iter().flat_map(|url| servers_of(url.hosts, &url.parameters)).collect())
 }
 
-/// The database that a URL names.
-pub fn database_name(value: &str) -> Option<&str> {
-    let (_, rest) = value.split_once("://")?;
-    let (_, name) = rest.split('?').next()?.rsplit_once('/')?;
-    Some(name)
-}
-
 /// The value with each address replaced by that of the scratch database.
 pub fn redirect(value: &str, scratch: &Scratch) -> String {
     let urls = urls(value);

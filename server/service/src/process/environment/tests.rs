@@ -30,9 +30,11 @@ fn scratch() -> Scratch {
     Scratch { host: "127.0.0.1".into(), port: 7, name: "s".into(), user: "u".into(), password: "p".into() }
 }
 
+/// Without the mark in the password of the first address.
 fn redirected(others: &OtherDatabases) -> String {
     Vec::from_iter(others.redirect_for(&scratch(), &[]).iter().map(|(name, value)| format!("{name}={value}")))
         .join(" ")
+        .replace("p0", "p")
 }
 
 fn tcp(address: &str) -> Peer {
@@ -146,7 +148,7 @@ fn what_the_test_file_points_at_the_scratch_database_stays() {
         [("A", "{{database_url}}?pool=1"), ("PG_HOST", "localhost"), ("PG_PORT", "{{database_port}}")];
     let others = find(&[(".env", b"A=postgres://127.0.0.1:6000/dev")], &own_env, &[]);
     assert_eq!(others.redirect_for(&scratch(), &pairs(&own_env)), []);
-    assert_eq!(others.redirect_for(&scratch(), &[]), pairs(&[("A", "postgres://u:p@127.0.0.1:7/s")]));
+    assert_eq!(others.redirect_for(&scratch(), &[]), pairs(&[("A", "postgres://u:p0@127.0.0.1:7/s")]));
     assert_eq!(others.server_of(&tcp("127.0.0.1:6000")).unwrap(), "A in ../.env");
     assert_eq!(others.server_of(&tcp("127.0.0.1:5432")), None);
 }
@@ -187,13 +189,23 @@ proptest! {
 }
 
 #[test]
-fn urls_of_different_databases_are_known_to_be_merged() {
-    let merged = |second: &str| {
-        let env = [("SHOP_URL", "postgres://shop@localhost/shop"), ("OTHER_URL", second)];
-        let env = env.map(|(name, value)| (name.to_owned(), value.to_owned()));
-        OtherDatabases::among(&super::dotenv::settings(&[], &env, Vec::new())).merged_variables()
+fn each_address_gets_a_password_of_its_own() {
+    let others =
+        in_file("DATABASE_URL=pg://a/shop\nLOCKS=pg://b/shop\nOTHER=host=a dbname=audit\nSAME=pg://a/shop");
+    let redirected = others.redirect_for(&scratch(), &[]);
+    let [main, locks, other, same] = &redirected[..] else { panic!("{redirected:?}") };
+    assert_eq!(main.1, "pg://u:p@127.0.0.1:7/s");
+    assert_eq!(same.1, main.1);
+    assert_ne!(locks.1, main.1);
+    assert!(!other.1.ends_with("password=p"), "{other:?}");
+}
+
+#[test]
+fn split_settings_of_different_databases_are_known_to_be_merged() {
+    let merged = |name: &str| {
+        in_file(&format!("DB_PORT=5432\nDB_NAME=shop\nLOCK_DB_PORT=5432\nLOCK_DB_NAME={name}"))
+            .merged_variables()
     };
-    assert_eq!(merged("postgres://shop@localhost/audit").as_deref(), Some("OTHER_URL and SHOP_URL"));
-    assert_eq!(merged("postgres://admin@localhost/shop?sslmode=disable"), None);
-    assert_eq!(merged("{{database_url}}"), None);
+    assert_eq!(merged("audit").as_deref(), Some("LOCK_DB_NAME and DB_NAME"));
+    assert_eq!(merged("shop"), None);
 }

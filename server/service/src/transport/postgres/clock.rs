@@ -32,37 +32,6 @@ pub fn shift_text(text: &str, by: Duration) -> Option<String> {
     has_time.then(|| shifted.into_owned())
 }
 
-/// A cell that is a date and a time, moved into the past. It keeps its format.
-pub fn make_older(cell: &str, by: Duration) -> Option<String> {
-    let found = TIMES.as_ref()?.captures(cell).filter(|found| found.get(9).is_none())?;
-    let older = date_and_time(&found)? - by;
-    let (hour, minute, second) = older.as_hms();
-    Some(format!(
-        "{}{}{hour:02}:{minute:02}:{second:02}{}",
-        older.date(),
-        &found[4],
-        &cell[found.get(7)?.end()..]
-    ))
-}
-
-/// How far ahead of the present a cell is, if it is a time near it. A time without a zone is taken as UTC.
-pub fn seconds_ahead(cell: &str) -> Option<f64> {
-    seconds_from_now(cell).filter(|seconds| seconds.abs() < NEAR.as_seconds_f64())
-}
-
-/// The same for a time at any distance.
-pub fn seconds_from_now(cell: &str) -> Option<f64> {
-    let found = TIMES.as_ref()?.captures(cell).filter(|found| found.get_match().start() == 0)?;
-    let time = match found.get(9) {
-        Some(digits) => OffsetDateTime::from_unix_timestamp_nanos(
-            digits.as_str().parse::<i128>().ok()? * unit_of(digits.as_str()),
-        )
-        .ok()?,
-        None => date_and_time(&found)?.assume_utc(),
-    };
-    Some((time - OffsetDateTime::now_utc()).as_seconds_f64())
-}
-
 /// The nanoseconds that a count since 1970 is in: seconds or milliseconds.
 fn unit_of(digits: &str) -> i128 {
     if digits.len() == 10 { NANOSECONDS } else { 1_000_000 }

@@ -33,6 +33,7 @@ pub struct Link {
     pub pid: i32,
     /// Those that the client logged in with.
     pub parameters: Rc<[(String, String)]>,
+    pub asked_database: u64,
     pub to_client: SendQueue,
     pub to_server: SendQueue,
 }

@@ -28,8 +28,12 @@ pub type Parameters = Vec<(String, String)>;
 pub type Refusal = Option<String>;
 
 pub enum Startup {
-    Cancel { pid: i32, secret: u32 },
-    Login(Parameters),
+    Cancel {
+        pid: i32,
+        secret: u32,
+    },
+    /// With what follows the test's password, which tells the user's settings apart.
+    Login(Parameters, String),
 }
 
 /// Without a `password`, none is asked for.
@@ -53,7 +57,7 @@ pub async fn log_in(client: &mut TcpStream, password: Option<&str>) -> Result<St
                     let name = fields.string().filter(|name| !name.is_empty())?;
                     Some((name, fields.string()?))
                 });
-                return authenticate(client, version, pairs.collect(), password).await.map(Startup::Login);
+                return authenticate(client, version, pairs.collect(), password).await;
             }
         }
     }
@@ -65,7 +69,7 @@ async fn authenticate(
     version: u32,
     mut parameters: Parameters,
     password: Option<&str>,
-) -> Result<Parameters, Refusal> {
+) -> Result<Startup, Refusal> {
     let is_off = |value: &str| ["false", "off", "no", "0"].contains(&value);
     if parameters.iter().any(|(name, value)| name == "replication" && !is_off(value)) {
         return Err(refuse(client, "0A000", NEEDS_REPLICATION).await);
@@ -77,14 +81,14 @@ async fn authenticate(
             ServerMessage::NegotiateProtocolVersion.frame(&[VERSION_3.to_be_bytes(), [0; 4]].concat());
         client.write_all(offer.bytes()).await.map_err(|_| None)?;
     }
-    let Some(password) = password else { return Ok(parameters) };
+    let Some(password) = password else { return Ok(Startup::Login(parameters, String::new())) };
     let question = ServerMessage::Authentication.frame(&CLEARTEXT_PASSWORD.to_be_bytes());
     client.write_all(question.bytes()).await.map_err(|_| None)?;
     let given = async { client.read_u8().await.and(read_packet(client).await) }.await.unwrap_or_default();
-    if Fields(&given).string().as_deref() != Some(password) {
-        return Err(refuse(client, "28P01", WRONG_PASSWORD).await);
+    match Fields(&given).string().as_deref().and_then(|given| given.strip_prefix(password)) {
+        Some(setting) => Ok(Startup::Login(parameters, setting.to_owned())),
+        None => Err(refuse(client, "28P01", WRONG_PASSWORD).await),
     }
-    Ok(parameters)
 }
 
 async fn read_packet(client: &mut TcpStream) -> io::Result<Vec<u8>> {

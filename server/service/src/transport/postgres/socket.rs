@@ -16,8 +16,9 @@ use super::login::{Parameters, Refusal, Startup, log_in, refuse};
 use super::notifications::Notifications;
 use super::wire::{ClientMessage, Frame, ServerMessage};
 use crate::limits::CONNECTIONS_MAX;
+use crate::step::hash;
 use crate::transport::queue::{Backlog, Duplex, SendQueue};
-use crate::transport::{ChannelId, Event, Reporter};
+use crate::transport::{ChannelId, Event, Reporter, server_at};
 
 const LOGIN_TIMEOUT: Duration = Duration::from_secs(40);
 const LOGGED_IN: [u8; 4] = [0; 4];
@@ -34,10 +35,12 @@ pub async fn serve(
     reporter.send(Event::Connecting).await;
     let password = asked.is_none().then_some(proxy.password.as_str());
     match open(&mut client, &reporter, &connector, &proxy, password).await {
-        Ok((server, parameters)) => {
+        Ok((server, parameters, setting)) => {
             let pid = server.pid;
-            relay(client, server, parameters, Context { reporter, connector, proxy: Rc::clone(&proxy) })
-                .await;
+            let name = parameters.iter().find(|(name, _)| name == "database");
+            let asked_database = hash((name, setting, asked.map(server_at)));
+            let context = Context { reporter, connector, proxy: Rc::clone(&proxy), asked_database };
+            relay(client, server, parameters, context).await;
             proxy.secrets.borrow_mut().remove(&pid);
         }
         Err(refusal) => {
@@ -53,10 +56,10 @@ async fn open(
     connector: &Connector,
     proxy: &Proxy,
     password: Option<&str>,
-) -> Result<(Upstream, Parameters), Refusal> {
+) -> Result<(Upstream, Parameters, String), Refusal> {
     let startup = tokio::time::timeout(LOGIN_TIMEOUT, log_in(client, password)).await;
-    let parameters = match startup.unwrap_or(Err(None))? {
-        Startup::Login(parameters) => parameters,
+    let (parameters, setting) = match startup.unwrap_or(Err(None))? {
+        Startup::Login(parameters, setting) => (parameters, setting),
         Startup::Cancel { pid, secret } => {
             if proxy.secrets.borrow().get(&pid) == Some(&secret) {
                 reporter.send(Event::Cancel(pid)).await;
@@ -69,7 +72,7 @@ async fn open(
         return Err(refuse(client, "53300", &cause).await);
     }
     match connector.open(&parameters).await {
-        Ok(server) => Ok((server, parameters)),
+        Ok(server) => Ok((server, parameters, setting)),
         Err(failure) => Err(refuse(client, "08004", &failure.to_string()).await),
     }
 }
@@ -89,10 +92,11 @@ struct Context {
     reporter: Reporter,
     connector: Connector,
     proxy: Rc<Proxy>,
+    asked_database: u64,
 }
 
 async fn relay(client: TcpStream, server: Upstream, parameters: Parameters, context: Context) {
-    let Context { reporter, connector, proxy } = context;
+    let Context { reporter, connector, proxy, asked_database } = context;
     let (to_client, for_client) = SendQueue::new();
     let (to_server, for_server) = SendQueue::new();
     let secret = uuid::Uuid::new_v4().as_fields().0;
@@ -101,7 +105,8 @@ async fn relay(client: TcpStream, server: Upstream, parameters: Parameters, cont
 
     let (client_backlog, server_backlog) = (to_client.backlog(), to_server.backlog());
     let id = reporter.new_channel();
-    let link = Link { id, pid: server.pid, parameters: parameters.into(), to_client, to_server };
+    let link =
+        Link { id, pid: server.pid, parameters: parameters.into(), asked_database, to_client, to_server };
     let connection = Rc::new(RefCell::new(Connection::new(link, Rc::clone(&proxy))));
     // The scheduler owns the connection. When it drops it, the queues close, and so do the sockets.
     let reader = Reader { id, connection: Rc::downgrade(&connection), reporter, connector, proxy };

@@ -34,6 +34,12 @@ pub struct SqlProbe {
 }
 
 impl SqlProbe {
+    #[cfg(test)]
+    pub fn of_text(source: Rc<str>) -> Self {
+        let (parameter_types, settings) = Default::default();
+        Self { source, parameter_types, bind: None, settings, login: Rc::default(), sent: Instant::now() }
+    }
+
     /// Whether the process has put its clock into it.
     pub(super) fn has_clock(&self) -> bool {
         let has_time = |bind: Bind<'_>| {
@@ -148,14 +154,22 @@ impl TrialConnection {
         Ok(trial)
     }
 
-    /// Runs statements of ours in one transaction, and returns what they changed.
+    /// Runs statements of ours in one transaction, and returns what they changed. If that is more than `changes_max`
+    /// rows, they are rolled back.
     pub async fn commit(
         &mut self,
         statements: &[String],
+        changes_max: usize,
     ) -> Result<Result<Vec<RowChange>, Refusal>, Failure> {
         let sql = format!("begin; {TIMEOUTS};\n{}", statements.join(";\n"));
-        let replies = self.exchange(&[Frame::query(&sql), Frame::query("commit")], 2).await?.concat();
-        let changes = replies.iter().flat_map(|frame| self.changes(frame)).collect();
+        let mut replies = self.exchange(&[Frame::query(&sql)], 1).await?.concat();
+        let mut changes = Vec::from_iter(replies.iter().flat_map(|frame| self.changes(frame)));
+        if changes.len() > changes_max {
+            return self.exchange(&[Frame::query("rollback")], 1).await.map(|_| Ok(Vec::new()));
+        }
+        let end = self.exchange(&[Frame::query("commit")], 1).await?.concat();
+        changes.extend(end.iter().flat_map(|frame| self.changes(frame)));
+        replies.extend(end);
         let error = replies.iter().find(|frame| frame.reply() == ServerMessage::ErrorResponse);
         Ok(error.map_or(Ok(changes), |error| {
             Err(Refusal { message: error.message(), is_lock_timeout: error.code() == LOCK_TIMEOUT })

@@ -75,6 +75,16 @@ impl Keyspace {
         self.entries.get(key)?.time_to_live
     }
 
+    /// Takes some time off a key's time to live, and tells whether none is left.
+    pub fn shorten(&mut self, key: &Key, by: Duration) -> bool {
+        let Some(left) = self.entries.get_mut(key).and_then(|entry| entry.time_to_live.as_mut()) else {
+            return false;
+        };
+        self.is_written = true;
+        *left = left.saturating_sub(by);
+        left.is_zero()
+    }
+
     /// A key whose value is not the saved one.
     pub fn first_difference(&self) -> Option<&Key> {
         let differs = |key: &&Key| {

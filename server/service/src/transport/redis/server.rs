@@ -33,7 +33,7 @@ pub struct Server {
     pub password: String,
     port: u16,
     process: RefCell<Option<Process>>,
-    control: RefCell<Link>,
+    pub(super) control: RefCell<Link>,
     pub(super) keyspace: RefCell<Keyspace>,
     connections: RefCell<Vec<Weak<RefCell<Connection>>>>,
     /// By command; none if the server does not know it.

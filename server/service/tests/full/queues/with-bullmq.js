@@ -1,4 +1,5 @@
 // A service, and with the argument `worker` its BullMQ worker, which pays each order once it is committed.
+// With `seed`, it places one order.
 import { createServer } from "node:http";
 import { Queue, Worker } from "bullmq";
 import { Redis } from "ioredis";
@@ -30,6 +31,9 @@ async function order(queue, path) {
 
 if (process.argv[2] === "worker") {
   new Worker("payments", pay, { connection });
+} else if (process.argv[2] === "seed") {
+  await order(new Queue("payments", { connection }), "/late");
+  process.exit();
 } else {
   const queue = new Queue("payments", { connection });
   await queue.waitUntilReady();

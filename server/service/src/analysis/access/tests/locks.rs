@@ -188,7 +188,10 @@ fn passing_time_conflicts_by_its_changes() {
     run.sql(0, "select from account where id = 1").sql(0, "select from account where id = 2");
     run.push(
         1,
-        StepBody::Fault(Fault::TimePasses(vec![change("account", "1|||2021-01-01", "1|||2020-01-01")])),
+        StepBody::Fault(Fault::TimePasses(
+            vec![change("account", "1|||2021-01-01", "1|||2020-01-01")],
+            Default::default(),
+        )),
     );
     assert_eq!(run.conflicts(), [(0, 2)]);
 }

@@ -201,7 +201,7 @@ impl Channel for Connection {
             may_hold_locks: transaction.locks,
             has_uncommitted_writes: transaction.has_changes && !transaction.has_failed,
             has_lock_timeout: self.settings.has_lock_timeout,
-            asked_database: hash(self.link.parameters.iter().find(|(name, _)| name == "database")),
+            asked_database: self.link.asked_database,
         })
     }
 

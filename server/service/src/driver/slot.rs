@@ -1,23 +1,21 @@
 //! The place of one process: its ports, its environment and its output.
 
-use std::cell::{Cell, RefCell};
+use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::io;
 use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::ops::Range;
-use std::process::ExitStatus;
 use std::rc::Rc;
 use std::sync::Arc;
 
 use script::external::{Connector, ExternalDatabase};
 use tokio::net::TcpStream;
-use tokio::sync::mpsc::Sender;
-use tokio::time::Instant;
 
+use super::aws;
 use super::guard::{Guard, Redirector};
 use super::redis::{self, Redis};
 use super::servers::Servers;
-use super::{Cast, aws};
+use crate::cast::Cast;
 use crate::file::template::{Variables, fill};
 use crate::file::{Launch, Parts};
 use crate::process::environment::{Scratch, ServerKind};
@@ -26,7 +24,7 @@ use crate::transport::brokers::Brokers;
 use crate::transport::outside::{self, CallLog};
 use crate::transport::postgres::Proxy;
 use crate::transport::redis::Role;
-use crate::transport::{ChannelId, Event, Origin, Ports};
+use crate::transport::{Event, Ports};
 
 /// Below the ports that the kernel gives to outgoing connections, one of which could take ours before the service does.
 const PORTS: Range<u16> = 10_240..32_000;
@@ -35,23 +33,21 @@ const PORT_ATTEMPTS_MAX: usize = 100;
 const USER: &str = "interleave";
 const HOST: &str = "127.0.0.1";
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Phase {
-    Stopped,
-    /// It does not answer yet, or it is the setup's command.
-    Starting,
-    Ready,
-}
-
 /// The setup's command logs in with more privileges than the service.
 pub struct Connectors {
     pub service: Connector,
     setup: Connector,
+    /// The name of the scratch database.
+    database: String,
 }
 
 impl Connectors {
     pub fn of(database: &ExternalDatabase) -> Self {
-        Self { service: database.connector(), setup: database.setup_connector() }
+        Self {
+            service: database.connector(),
+            setup: database.setup_connector(),
+            database: database.name().to_owned(),
+        }
     }
 
     pub fn for_role(&self, role: Role) -> Connector {
@@ -63,8 +59,6 @@ impl Connectors {
 #[derive(Clone)]
 pub struct Shared {
     pub file: Arc<Parts>,
-    pub events: Sender<(Origin, Event)>,
-    pub channels: Rc<Cell<ChannelId>>,
     pub connectors: Rc<RefCell<Connectors>>,
     pub proxy: Rc<Proxy>,
     pub calls: CallLog,
@@ -86,7 +80,7 @@ impl Shared {
 }
 
 pub struct Slot {
-    pub ports: Ports,
+    ports: Ports,
     outside_port: u16,
     /// It has that of PostgreSQL in every test.
     server_ports: BTreeMap<ServerKind, u16>,
@@ -95,27 +89,12 @@ pub struct Slot {
     /// Where the process listens.
     pub address: SocketAddr,
     pub process: Option<Process>,
-    pub started: Instant,
     pub log: Log,
-    /// Its connections that have not logged in yet.
-    pub connecting: usize,
-    /// One of its starts has reached the scratch database.
-    pub has_connected: bool,
-    /// One of its starts has listened for work.
-    pub has_listened: bool,
-    /// The most queues and topics that one of its starts has consumed.
-    pub subscriptions: usize,
-    /// The messages that it has left waiting: the source of the one that it was handling, its own source, and its name.
-    pub left_waiting: Vec<(u64, u64, Option<String>)>,
-    /// False if another program serves its port, as with a container. Then `/proc` says nothing about it.
-    pub is_visible: Option<bool>,
-    /// How often in a row it did not become idle.
-    pub idle_timeouts: u32,
 }
 
 impl Slot {
-    pub async fn listen(process: usize, cast: &Cast, shared: &Shared) -> io::Result<Self> {
-        let ports = Ports::new(process, shared.events.clone(), Rc::clone(&shared.channels));
+    pub async fn listen(ports: Ports, cast: &Cast, shared: &Shared) -> io::Result<Self> {
+        let process = ports.origin().process;
         let Shared { file, calls, .. } = shared.clone();
         let outside = ports.listen(move |stream, reporter| {
             outside::serve(stream, reporter, Arc::clone(&file), Rc::clone(&calls))
@@ -143,15 +122,7 @@ impl Slot {
             ports,
             address: (Ipv4Addr::LOCALHOST, 0).into(),
             process: None,
-            started: Instant::now(),
             log: Log::default(),
-            connecting: 0,
-            has_connected: false,
-            has_listened: false,
-            subscriptions: 0,
-            left_waiting: Vec::new(),
-            is_visible: None,
-            idle_timeouts: 0,
         };
         shared.guard.note_start(process, slot.port_numbers(), Members::default());
         Ok(slot)
@@ -166,11 +137,6 @@ impl Slot {
         let redirected = self.redirector.iter().map(|redirector| redirector.port());
         let ports = self.server_ports.values().copied().chain(redirected);
         ports.chain([self.outside_port, self.address.port()]).collect()
-    }
-
-    /// Present if its process has ended without our doing.
-    pub fn exit(&self) -> Option<ExitStatus> {
-        self.process.as_ref()?.status()
     }
 
     /// The placeholders of Redis and the brokers, with their values.
@@ -193,7 +159,9 @@ impl Slot {
         variables
     }
 
-    pub fn start(&mut self, launch: &Launch, database: &str, shared: &Shared) -> io::Result<()> {
+    pub fn start(&mut self, launch: &Launch, shared: &Shared) -> io::Result<()> {
+        let connectors = shared.connectors.borrow();
+        let database = connectors.database.as_str();
         self.address = (Ipv4Addr::LOCALHOST, free_port()?).into();
         let (password, port) = (&shared.proxy.password, self.server_ports[&ServerKind::Postgres]);
         let given = [
@@ -240,16 +208,7 @@ impl Slot {
             Process::start(&command, &launch.folder, &env, &removed, policy, self.log.clone(), on_exit)?;
         shared.guard.note_start(self.ports.origin().process, self.port_numbers(), process.members());
         self.process = Some(process);
-        self.started = Instant::now();
         Ok(())
-    }
-
-    pub async fn kill(&mut self) {
-        if let Some(process) = self.process.take() {
-            process.kill().await;
-        }
-        self.ports.next_start();
-        self.connecting = 0;
     }
 
     /// Whether the process accepts connections. One that listens on `localhost` may do so only with IPv6.

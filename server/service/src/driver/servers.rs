@@ -43,6 +43,10 @@ impl Servers {
 
     async fn serve_redis(&self, stream: TcpStream, reporter: Reporter, asked: Option<SocketAddr>) {
         let Shared { redis, guard, .. } = &self.shared;
+        // The setup's command may have the placeholder where the others have an address of their own.
+        if asked.is_some() || self.role != Role::Setup {
+            guard.note_redis_address(asked);
+        }
         if redis.get().is_none() {
             // The process does not count as idle while the server starts.
             reporter.send(Event::Connecting).await;

@@ -62,6 +62,11 @@ impl Cast {
         self.actors.len() - 1
     }
 
+    /// Whether a process runs a `[[worker]]`.
+    pub fn is_declared(&self, process: usize) -> bool {
+        (self.service_processes..self.setup_process()).contains(&process)
+    }
+
     /// None for a process of the service.
     pub fn declared_worker<'a>(&self, file: &'a Parts, process: usize) -> Option<&'a Worker> {
         let index = self.workers.get(process.checked_sub(self.service_processes)?)?;

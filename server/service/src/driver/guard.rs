@@ -10,14 +10,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
 
 pub use redirect::Redirector;
-use script::Failure;
 
-use super::{Cast, World};
-use crate::file::{Assumption, Parts, failure_at};
+use crate::cast::Cast;
+use crate::file::{Assumption, Parts};
 use crate::limits::CACHED_MAX;
 use crate::process::environment::dotenv::{self, Origin, Setting};
 use crate::process::environment::{OtherDatabases, OtherServers, ServerKind};
 use crate::process::{Members, Peer, connects};
+use crate::transport::server_at;
 
 /// Other connections that a report names, and redirected ones.
 const PEERS_MAX: usize = 5;
@@ -66,6 +66,8 @@ struct Seen {
     /// Sentences' subjects, such as "the service connects to 127.0.0.1:4222".
     others: BTreeSet<String>,
     redirects: BTreeSet<(ServerKind, SocketAddr)>,
+    /// The addresses under which the processes have reached the test's Redis; none for one that we gave them.
+    redis_addresses: BTreeSet<Option<SocketAddr>>,
     /// The process that has ended the test, and what follows its name in the message.
     stop: Option<(usize, String)>,
 }
@@ -95,6 +97,19 @@ impl Guard {
             servers: OtherServers::among(&settings, file.names("sqs_url")),
             decides: obstacle(is_wanted).is_none(),
             allows_others: file.assume.contains(&Assumption::OtherConnections),
+            cast: cast.clone(),
+            seen: RefCell::default(),
+        }
+    }
+
+    #[cfg(test)]
+    pub fn without_servers(cast: &Cast) -> Self {
+        let (databases, servers) = (OtherDatabases::default(), OtherServers::among(&[], false));
+        Self {
+            databases,
+            servers,
+            decides: true,
+            allows_others: false,
             cast: cast.clone(),
             seen: RefCell::default(),
         }
@@ -165,8 +180,16 @@ impl Guard {
         }
     }
 
+    pub fn note_redis_address(&self, asked: Option<SocketAddr>) {
+        let asked = asked.filter(|address| !self.is_ours(&Peer::Tcp(*address)));
+        let addresses = &mut self.seen.borrow_mut().redis_addresses;
+        if addresses.len() < REDIRECTS_MAX {
+            addresses.insert(asked);
+        }
+    }
+
     /// Looks at a connection that a process has already made.
-    fn watch(&self, process: usize, peer: &Peer) {
+    pub fn watch(&self, process: usize, peer: &Peer) {
         let cause = match self.server_of(peer).filter(|(kind, _)| !self.allows(*kind, peer)) {
             _ if self.is_ours(peer) => return,
             None => return self.note_other(process, peer),
@@ -190,28 +213,16 @@ fn is_local(address: SocketAddr) -> bool {
     address.ip().is_loopback() || address.ip().is_unspecified()
 }
 
-impl World {
-    /// Fails if a process is connected to one of the user's servers, and notes its other connections.
-    pub fn check_connections(&mut self) -> Result<(), Failure> {
-        for (process, slot) in self.slots.iter().enumerate() {
-            for peer in slot.process.iter().flat_map(|process| process.connections()) {
-                self.shared.guard.watch(process, &peer);
-            }
-        }
-        self.check_guard()
-    }
-
-    /// Fails if the guard has ended the test.
-    pub(super) fn check_guard(&self) -> Result<(), Failure> {
-        let Some((process, cause)) = &self.shared.guard.seen.borrow().stop else { return Ok(()) };
-        let setup = self.file.setup.command.as_ref().filter(|_| *process == self.cast.setup_process());
-        let line = setup.map_or(self.line_of(*process), |command| command.line);
-        Err(failure_at(line, format!("{} {cause}", self.cast.title(*process))))
+/// What the guard has seen.
+impl Guard {
+    /// Present if it has ended the test: the process, and what follows its name in the message.
+    pub fn stopped(&self) -> Option<(usize, String)> {
+        self.seen.borrow().stop.clone()
     }
 
     /// What to add to the output of a process that has failed, if the guard may be the cause.
-    pub(super) fn privilege_advice(&self, output: &str) -> &'static str {
-        match self.shared.guard.decides && PRIVILEGE_ERRORS.iter().any(|error| output.contains(error)) {
+    pub fn privilege_advice(&self, output: &str) -> &'static str {
+        match self.decides && PRIVILEGE_ERRORS.iter().any(|error| output.contains(error)) {
             true => {
                 " A guarded command cannot gain privileges; do that work before the test, or add --no-guard."
             }
@@ -221,40 +232,32 @@ impl World {
 
     /// The connections that the test neither schedules nor resets, as a clause.
     pub fn other_connections(&self) -> Option<String> {
-        let seen = self.shared.guard.seen.borrow();
+        let seen = self.seen.borrow();
         let others = Vec::from_iter(seen.others.iter().map(String::as_str));
         (!others.is_empty()).then(|| others.join(", and "))
     }
 
-    /// The variables that name different databases, and were all led to the scratch database.
-    pub fn merged_database_variables(&self) -> Option<String> {
-        self.shared.guard.databases.merged_variables()
-    }
-
     /// The addresses of several Redis servers, if they were all led to the test's one.
     pub fn merged_redis_servers(&self) -> Option<String> {
-        let seen = self.shared.guard.seen.borrow();
+        let seen = self.seen.borrow();
         let mut servers = BTreeMap::new();
-        for (_, address) in seen.redirects.iter().filter(|(kind, _)| *kind == ServerKind::Redis) {
-            // `localhost` has two addresses.
-            let host =
-                Some(address.ip().to_canonical()).filter(|ip| !ip.is_loopback() && !ip.is_unspecified());
-            servers.entry((host, address.port())).or_insert_with(|| address.to_string());
+        for address in &seen.redis_addresses {
+            let name = address.map_or("{{redis_url}}".into(), |address| address.to_string());
+            servers.entry(address.map(server_at)).or_insert(name);
         }
         (servers.len() > 1).then(|| Vec::from_iter(servers.into_values()).join(" and "))
     }
 
     /// What the report says about the user's servers.
-    pub fn guard_notes(&self) -> Vec<String> {
-        let guard = &self.shared.guard;
+    pub fn notes(&self) -> Vec<String> {
         let name = |(kind, address): &(ServerKind, SocketAddr)| format!("{} at {address}", kind.name());
-        let redirects = Vec::from_iter(guard.seen.borrow().redirects.iter().map(name)).join(", ");
+        let redirects = Vec::from_iter(self.seen.borrow().redirects.iter().map(name)).join(", ");
         let notes = [
-            guard.databases.notice(),
-            guard.servers.notice().filter(|_| guard.changes_variables()),
+            self.databases.notice(),
+            self.servers.notice().filter(|_| self.changes_variables()),
             (!redirects.is_empty())
                 .then(|| format!("These connections led to the test's own servers instead: {redirects}.")),
-            (!guard.decides).then(|| "Connections were only watched, and not guarded.".to_owned()),
+            (!self.decides).then(|| "Connections were only watched, and not guarded.".to_owned()),
         ];
         notes.into_iter().flatten().collect()
     }

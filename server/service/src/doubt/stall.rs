@@ -1,0 +1,112 @@
+//! Why an actor made no progress, so that its run did not end.
+
+use std::fmt;
+use std::time::Duration;
+
+use crate::limits::{JOBS_MAX, STEPS_MAX};
+use crate::waits;
+
+/// Its text follows the name of the actor's work.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Stall {
+    TooManySteps,
+    TooManyJobs,
+    SlowStatement(Duration),
+    SilentRequest(Duration, Silence),
+    SilentJob(Duration),
+    NoPoll { poll: String, waited: Duration },
+    LockNeverReleased,
+    NoWorkerLeft,
+    EndlessLoop,
+    EndlessCommand(String),
+    EndlessBurst,
+    NoFetch(Duration),
+    NoAck(Duration),
+    NoRejoin(Duration),
+    SilentConsumer(Duration),
+}
+
+/// What else was going on while a request was silent.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Silence {
+    Alone,
+    PausedWorkInSameProcess,
+    PausedWorkElsewhere,
+}
+
+impl fmt::Display for Stall {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::TooManySteps => write!(
+                out,
+                "took part in a run of more than the limit of {STEPS_MAX} steps; it may repeat something for ever"
+            ),
+            Self::TooManyJobs => write!(
+                out,
+                "took more than the limit of {JOBS_MAX} jobs in one run. A job may fail and come back for ever"
+            ),
+            Self::SlowStatement(waited) => {
+                write!(out, "sent a statement that did not end within {waited:.1?}; raise timeout_ms")
+            }
+            Self::SilentRequest(waited, silence) => write!(out, "was silent for {waited:.1?}. {silence}"),
+            Self::SilentJob(waited) => {
+                write!(out, "was silent for {waited:.1?} in the middle of a job. {}", Silence::Alone)
+            }
+            Self::NoPoll { poll, waited } => {
+                write!(out, "has work waiting, and did not send `{poll}` within {waited:.1?}")
+            }
+            Self::LockNeverReleased => {
+                write!(
+                    out,
+                    "waits for a lock that nothing will release, such as one that was kept after a request"
+                )
+            }
+            Self::NoWorkerLeft => {
+                write!(
+                    out,
+                    "waits for something that no worker has left to do; if it is only slow, raise timeout_ms"
+                )
+            }
+            Self::EndlessLoop => write!(out, "repeats a statement for ever, and no other actor can move"),
+            Self::EndlessCommand(command) => write!(
+                out,
+                "still repeated `{command}` after {:.0?}. It may wait for a lock that has no time to live, or that was \
+                 never released",
+                waits::KEY_LOOP
+            ),
+            Self::EndlessBurst => write!(out, "did not end"),
+            Self::NoFetch(waited) => write!(out, "did not ask for its next message within {waited:.1?}"),
+            Self::NoAck(waited) => write!(
+                out,
+                "neither acknowledged nor rejected its message within {waited:.1?}. It must not wait for a batch, or for \
+                 a countdown as Celery's retry does; if it is only slow, raise timeout_ms"
+            ),
+            Self::NoRejoin(waited) => write!(
+                out,
+                "did not consume again within {waited:.1?} after its group or its channel had turned it away"
+            ),
+            Self::SilentConsumer(waited) => {
+                write!(out, "was silent for {waited:.1?} in the middle of a message. {}", Silence::Alone)
+            }
+        }
+    }
+}
+
+impl fmt::Display for Silence {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        out.write_str(match self {
+            Self::Alone => {
+                "It hangs, or waits for something that the test does not provide; if it is only slow, raise timeout_ms"
+            }
+            Self::PausedWorkInSameProcess => {
+                "It probably waits for paused work in the same process: for a mutex, a pool of one connection, or a \
+                 connection that all requests share. A mutex protects nothing once there is a second process, and on a \
+                 shared connection transactions mix. Give each request a connection from a pool, and lock in the database"
+            }
+            Self::PausedWorkElsewhere => {
+                "It probably waits for paused work through something that the test cannot see, such as a lock in a file; \
+                 if it only pauses, raise timeout_ms"
+            }
+        })
+    }
+}

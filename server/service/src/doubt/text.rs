@@ -1,0 +1,373 @@
+//! What a report says for each reason.
+
+use std::fmt;
+use std::time::Duration;
+
+use script::limits::SERIAL_ORDERS_MAX;
+
+use super::{Reason, SqlError, Status};
+use crate::limits::CALLS_MAX;
+use crate::waits;
+
+/// A time of a run in its largest fitting unit, rounded.
+pub fn span(time: Duration) -> String {
+    const UNITS: [(&str, f64); 3] = [("days", 86_400.0), ("hours", 3_600.0), ("minutes", 60.0)];
+    let seconds = time.as_secs_f64();
+    match UNITS.iter().find(|(_, length)| seconds >= 1.9 * length) {
+        Some((unit, length)) => format!("{:.0} {unit}", seconds / length),
+        None => format!("{seconds:.0} s"),
+    }
+}
+
+impl fmt::Display for Reason {
+    #[expect(clippy::too_many_lines, reason = "it is a table, with one text for each reason")]
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::SqlError(error) => write!(out, "{error}"),
+            Self::JobAlwaysFails { worker, error } => {
+                write!(
+                    out,
+                    "a job of {worker} fails each time that it is taken, and stays in the queue: {error}."
+                )
+            }
+            Self::TransactionLeftOpen => {
+                write!(out, "a transaction was left open after it had written; commit it or roll it back")
+            }
+            Self::ExitAfterFault { exit } => {
+                write!(out, "after a fault {exit}, so that run could not be judged")
+            }
+            Self::ExitInLastRun { exit } => write!(out, "in the last run {exit}"),
+            Self::Stall { actor, stall } => write!(out, "{actor} {stall}"),
+
+            Self::AlwaysRefused { request, status, is_signed } => write!(
+                out,
+                "{request} was always answered with {status}, so it tested nothing; {}. If that answer is the right one, \
+                 add status = [{}]",
+                status.advice(*is_signed),
+                status.code
+            ),
+            Self::SentToLogin { address } => write!(
+                out,
+                "every request was redirected to {address}, which looks like a login, so nothing was tested; log in \
+                 first, and set cookies = true. If that answer is the right one, add its code to status"
+            ),
+            Self::NeverSent { request } => {
+                write!(out, "{request} was never sent, because a capture before it found nothing")
+            }
+            Self::LoggedOutByFault { status } => write!(
+                out,
+                "after a fault this request was answered with {status}, so its retry was not tested; if a restart ends \
+                 logins, give the service a fixed secret in env"
+            ),
+            Self::WorkerWithoutWork { worker } => write!(
+                out,
+                "{worker} never got work, so it was not tested; queue a job in [setup] or by a request, and check that it \
+                 takes jobs of that kind and that they do not fail."
+            ),
+            Self::SetupWorkTaken { queue } => write!(
+                out,
+                "a process took what the setup had queued in {queue} before the first run, so no run had that job; queue \
+                 it with a request instead"
+            ),
+            Self::QueueNotTakenUp { table, invariant } => write!(
+                out,
+                "nothing took up the rows of {table}, and no run changed what the invariant {invariant:?} is about. If a \
+                 slow poller does, shorten its interval for the test; if another process does, add it as a [[worker]]; \
+                 if nothing should, set settle_ms"
+            ),
+            Self::NoStatement => write!(
+                out,
+                "no request sent a statement through the proxy, so nothing was tested; check that the requests use \
+                 DATABASE_URL"
+            ),
+            Self::NoEffect => write!(
+                out,
+                "no run changed a row or called {{{{outside}}}}, so nothing was tested; check the requests, and the rows \
+                 that [setup] creates"
+            ),
+            Self::SingleWorker => {
+                write!(out, "a single worker has nothing to race with; add copies = 2 or faults")
+            }
+            Self::SingleSession => {
+                write!(
+                    out,
+                    "a single session has nothing to race with; add faults, another session or copies = 2"
+                )
+            }
+
+            Self::JobNotTakenOver { table, fault } => write!(
+                out,
+                "a worker had claimed a job in the table {table} when the fault {} struck, and no run let another take \
+                 that job over, so a repeat of it was not tested. If a slow sweeper frees such jobs, give its SQL as \
+                 reaper in the [[worker]]; if nothing does, add assume = [\"no-redelivery\"]",
+                fault.name()
+            ),
+            Self::WorkLeftUnfinished { table } => write!(
+                out,
+                "a fault left unfinished work in the table {table}, and nothing that the test saw took it up. If a slow \
+                 sweeper does, shorten its interval for the test, or give its SQL as reaper in a [[worker]]; if nothing \
+                 does, add assume = [\"no-redelivery\"]"
+            ),
+            Self::JobLeftInRedis { key } => write!(
+                out,
+                "a job was left in the key {key} of Redis, and nothing that the test saw took it up. Delays, backoffs and \
+                 your own sweepers are not scheduled; if nothing takes it up, add assume = [\"no-redelivery\"]"
+            ),
+            Self::NoLeaseFound => write!(
+                out,
+                "the fault expire found no lease, although a job commits before it ends. A lease is a row with a time \
+                 near the present; give the SQL that frees a job as reaper in its [[worker]], or remove the fault"
+            ),
+            Self::LeaseBeyondHorizon { table, horizon } => write!(
+                out,
+                "a lease in the table {table} lasts more than {}, so expire could not end it; shorten it for the test, \
+                 raise horizon_seconds, or if no work takes that long, add assume = [\"no-timeouts\"]",
+                span(*horizon)
+            ),
+            Self::OptionalReaper => write!(
+                out,
+                "procrastinate retries a dead worker's job only if you have set that up. If you have, add reaper = \
+                 \"update procrastinate_jobs set status = 'todo' where status = 'doing'\" to its [[worker]]"
+            ),
+            Self::CeleryVisibilityTimeout => {
+                write!(
+                    out,
+                    "the fault expire does not end Celery's visibility timeout, so no task came twice"
+                )
+            }
+            Self::CeleryRedelivery => {
+                write!(out, "Celery's delivery of a task after a worker's crash is not scheduled")
+            }
+
+            Self::GroupWithoutCommits { group } => write!(
+                out,
+                "the group {group} committed no offset within {:.0?} of a record, so we cannot tell what comes again \
+                 after a fault; commit each record, or shorten auto.commit.interval.ms",
+                waits::AUTO_COMMIT
+            ),
+            Self::CommitIgnored => write!(
+                out,
+                "a record came again although its offset had been committed, because a commit that is late or left out \
+                 looks like a timer's; commit each record as soon as it is handled"
+            ),
+
+            Self::WorkBeyondHorizon { subject, horizon } => write!(
+                out,
+                "{subject} is still due after the {} that a run may last, so no run shows what it does; raise horizon_seconds, \
+                 or shorten the delay for the test. It may also be a job that reschedules itself for ever",
+                span(*horizon)
+            ),
+            Self::WrongUntilDeadline { invariant, subject, after } => write!(
+                out,
+                "a run broke {invariant:?} until {subject} came due after about {}, which may repair the data or only \
+                 hide the damage. To judge the runs before that, set horizon_seconds below it; to judge them after it, \
+                 set it above",
+                span(*after)
+            ),
+            Self::TimeInMessage { destination } => write!(
+                out,
+                "a message for {destination} carries a time, and time passed in this run. Rows get older, but messages \
+                 and clocks do not, so its consumer may have acted wrongly only here; compare with the time in the row, \
+                 or shorten the delay to seconds for the test"
+            ),
+            Self::RowCannotAge { table } => write!(
+                out,
+                "a worker polls the table {table} by the time, and a trigger, a constraint or a partition keeps its rows \
+                 from getting older, so no delay in it can end; drop that in [setup], or set the delay to 0 for the test"
+            ),
+            Self::WrongOnlyWhileOlder { invariant } => write!(
+                out,
+                "time passed in a run, and {invariant:?} was then false, but only as long as the stored times were older. \
+                 If the code may act after a deadline, that is a bug; if the invariant should not see the delay, take \
+                 the times out of it"
+            ),
+            Self::OlderTimeUsed { column } => write!(
+                out,
+                "time passed by making {column} older, and a process then used that time as a value, so the violation may \
+                 be the test's doing; keep the deadline in a column of its own"
+            ),
+            Self::KeyExpiredEarly => {
+                write!(
+                    out,
+                    "a key of Redis expired before its clock could be stopped; give it longer to live"
+                )
+            }
+
+            Self::SlowTimer { statement } => write!(
+                out,
+                "`{statement}` came from a timer that is too slow or too irregular to schedule. Shorten its interval for \
+                 the test, set settle_ms above it, or switch it off and trigger its work with [[after]]"
+            ),
+            Self::TimerInRedis { command } => write!(
+                out,
+                "`{command}` is sent to Redis on a timer, which is not scheduled; wait for work with a blocking pop, or \
+                 switch the timer off"
+            ),
+            Self::TimersKeptComing { restarts } => write!(
+                out,
+                "the search began again {restarts} times, because statements kept coming at other times. Switch timers \
+                 off for the test; RUST_LOG=service=info names them"
+            ),
+            Self::RunsDisturbed => write!(
+                out,
+                "a run was disturbed by a timer each time that it was made; switch timers off for the test"
+            ),
+            Self::PublishOnTimer => {
+                write!(
+                    out,
+                    "a process publishes on a timer, which is not scheduled; switch that off for the test"
+                )
+            }
+            Self::IdleGroupMember { process } => write!(
+                out,
+                "{process} has several consumers of one group, and only one of them got partitions; add copies = 2 to let \
+                 them race"
+            ),
+            Self::PollFoundMore { poll } => write!(
+                out,
+                "`{poll}` found work although its trial had found none, so this worker was not scheduled at the right \
+                 moments. Its poll may depend on the state of its connection, or on its own clock"
+            ),
+            Self::MadeUpReply => write!(
+                out,
+                "this request sends the same statement as a poller in its process, so the two cannot be told apart; run \
+                 the poller as a [[worker]], and switch it off in the service"
+            ),
+            Self::RecoveryNotInterleaved { process, read } => write!(
+                out,
+                "after a crash, {process} sends `{read}` as it starts and then acts on the result, and no other actor was \
+                 let run in between. Lock what it reads, or move that work into a poll; if it cannot race, add assume = \
+                 [\"atomic-routines\"]"
+            ),
+            Self::StepsInsideStatement { statement, clause } => write!(
+                out,
+                "no other actor was let run inside `{statement}`: {clause}. Check that SQL with `interleave check`, or if \
+                 it locks what it reads, add assume = [\"atomic-routines\"]"
+            ),
+            Self::LockTimeoutNotTried { statement } => write!(
+                out,
+                "`{statement}` waits for a lock with a lock_timeout, and no run let that wait time out; if the request \
+                 then only fails, add assume = [\"no-timeouts\"]"
+            ),
+            Self::LoopNotEnded { statement } => write!(
+                out,
+                "`{statement}` was still repeated after up to {:.0?} while another actor was paused, so no run shows what \
+                 happens when that loop gives up. Shorten its limit for the test; if it never gives up, or then only \
+                 fails, add assume = [\"no-timeouts\"]",
+                waits::LOOP
+            ),
+            Self::OtherConnections { connections } => write!(
+                out,
+                "{connections}, which the test neither schedules nor resets. Point it at {{{{outside}}}}, \
+                 {{{{redis_url}}}} or a broker's placeholder, or switch it off; if it cannot matter, add assume = \
+                 [\"other-connections\"]"
+            ),
+            Self::TooManyCalls => {
+                write!(out, "a run made more than the limit of {CALLS_MAX} calls to {{{{outside}}}}")
+            }
+            Self::Unsupported(text) | Self::RowsNotCompared(text) => out.write_str(text),
+
+            Self::MergedAdvisoryLocks => write!(
+                out,
+                "advisory locks were taken in several databases, where they would not exclude each other. The test has \
+                 one database, so they did, which can hide a race; take them all in one database, with one setting"
+            ),
+            Self::MergedDatabases { variables } => write!(
+                out,
+                "{variables} name different databases, which the test makes one, so advisory locks may exclude each other \
+                 only here; if all are taken in one database, set the other variables to {{{{database_name}}}} in env"
+            ),
+            Self::MergedRedisServers { addresses } => write!(
+                out,
+                "the Redis servers at {addresses} were all led to the test's one, where their keys mix. For the test, \
+                 give them one address and different database numbers"
+            ),
+
+            Self::HiddenState { difference } => write!(
+                out,
+                "the same requests in the same order ended differently: {difference}. They depend on something that no \
+                 reset reaches, such as a file, another server, the clock or chance; take that out of the test, or add \
+                 the table to ignore"
+            ),
+            Self::ChosenByChance { column } => write!(
+                out,
+                "{column} got other values after the same steps, so it is chosen by chance, and the other choices were \
+                 not tried. Leave only one choice in the test; if it cannot matter, add {column:?} to ignore"
+            ),
+            Self::ReplaysDiverged { actor, step } => write!(
+                out,
+                "replays diverged{}: after the same steps, {actor} did something else. Switch off caches that hold data, \
+                 timers, and choices by chance",
+                step.as_ref().map(|step| format!(" at `{step}`")).unwrap_or_default()
+            ),
+            Self::NotReproduced { invariants, has_invariants } => write!(
+                out,
+                "a run broke {:?}, but its replays did not. {}",
+                invariants.join("; "),
+                match has_invariants {
+                    true => "Look for random values and timers",
+                    false => "Random values may make the rows differ; write an [[invariant]]",
+                }
+            ),
+            Self::BurstNotReproduced { invariants } => write!(
+                out,
+                "a burst without the scheduler broke {:?} once, and no other run did. Look for a race inside a statement \
+                 or trigger, and for a connection that requests share",
+                invariants.join("; ")
+            ),
+            Self::TooManySerialOrders => write!(
+                out,
+                "a run equals none of the serial orders that could be tried, up to the limit of {SERIAL_ORDERS_MAX}; \
+                 write an [[invariant]]"
+            ),
+            Self::DependsOnMessageOrder => write!(
+                out,
+                "the final rows depend on the order of the messages; write an [[invariant]] that says which are right"
+            ),
+            Self::JobOrdersUnknown => write!(
+                out,
+                "the rows equal those of no serial order so far, but the search has yet to try every order of the jobs; \
+                 try again when it has ended"
+            ),
+            Self::KeysNotCompared { key } => write!(
+                out,
+                "keys of Redis, such as {key}, are not compared with those of a serial order; read them with an [[after]] \
+                 request, and write an invariant"
+            ),
+        }
+    }
+}
+
+impl fmt::Display for SqlError {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(
+            out,
+            "PostgreSQL refuses a statement of {}: {}. It sent `{}`.",
+            self.sender, self.message, self.statement
+        )
+    }
+}
+
+impl Status {
+    /// What to do about a request that always gets it.
+    fn advice(self, is_signed: bool) -> &'static str {
+        match self.code {
+            _ if self.has_errors => "see the errors in its response",
+            400 | 401 | 403 if is_signed => "check the scheme and the secret of sign",
+            302 | 401 | 403 | 419 => {
+                "log in first, and send the token in headers or set cookies = true. Replicas need a fixed secret in env; \
+                 if logins live in a process's memory, set processes = 1"
+            }
+            301 | 307 | 308 => "redirects are not followed, so write the final path",
+            404 | 405 => "check its method and path, and that [setup] creates the rows that it needs",
+            500.. => "see the service's output without allow_status",
+            _ => "check its body and headers",
+        }
+    }
+}
+
+impl fmt::Display for Status {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(out, "{}{}", self.code, if self.has_errors { " and errors" } else { "" })
+    }
+}

@@ -1,0 +1,103 @@
+//! The real processes.
+
+use std::io;
+use std::process::ExitStatus;
+
+use async_trait::async_trait;
+
+use super::slot::{Shared, Slot};
+use super::{Addresses, Processes, Sending};
+use crate::cast::Cast;
+use crate::file::Launch;
+use crate::process::{Activity, Log, Process};
+use crate::transport::Ports;
+use crate::transport::http::Outgoing;
+use crate::transport::redis::Server;
+use crate::waits;
+
+pub struct Launcher {
+    slots: Vec<Slot>,
+    shared: Shared,
+}
+
+impl Launcher {
+    pub async fn listen(shared: Shared, cast: &Cast, ports: &[Ports]) -> io::Result<Self> {
+        let mut slots = Vec::new();
+        for ports in ports {
+            slots.push(Slot::listen(ports.clone(), cast, &shared).await?);
+        }
+        Ok(Self { slots, shared })
+    }
+}
+
+#[async_trait(?Send)]
+impl Processes for Launcher {
+    fn spawn(&mut self, process: usize, launch: &Launch) -> io::Result<()> {
+        self.slots[process].start(launch, &self.shared)
+    }
+
+    async fn kill(&mut self, process: usize) {
+        if let Some(running) = self.slots[process].process.take() {
+            running.kill().await;
+        }
+    }
+
+    async fn close(&mut self) {
+        let running = Vec::from_iter(self.slots.iter_mut().filter_map(|slot| slot.process.take()));
+        running.iter().for_each(Process::terminate);
+        let endings =
+            Vec::from_iter(running.into_iter().map(|process| tokio::task::spawn_local(process.end())));
+        for ending in endings {
+            drop(ending.await);
+        }
+        if let Some(redis) = self.redis() {
+            redis.stop().await;
+        }
+    }
+
+    fn exit(&self, process: usize) -> Option<ExitStatus> {
+        self.slots[process].process.as_ref()?.status()
+    }
+
+    fn activity(&mut self, process: usize) -> Option<Activity> {
+        self.slots[process].process.as_mut()?.activity()
+    }
+
+    fn pause_briefly(&self) {
+        std::thread::sleep(waits::SHORT_IDLE_LOOK);
+    }
+
+    async fn accepts(&mut self, process: usize) -> bool {
+        self.slots[process].accepts().await
+    }
+
+    fn serves_its_port(&self, process: usize) -> bool {
+        let slot = &self.slots[process];
+        slot.process.as_ref().is_some_and(|running| running.listens_on(slot.address.port()))
+    }
+
+    fn send(&self, process: usize, request: Outgoing) -> Sending {
+        Box::pin(request.send(self.slots[process].address))
+    }
+
+    fn log(&self, process: usize) -> &Log {
+        &self.slots[process].log
+    }
+
+    fn addresses(&self, process: usize) -> Addresses {
+        let slot = &self.slots[process];
+        Addresses { port: slot.address.port(), outside: slot.outside(), all_ports: slot.port_numbers() }
+    }
+
+    fn watch_connections(&self) {
+        for (process, slot) in self.slots.iter().enumerate() {
+            for peer in slot.process.iter().flat_map(Process::connections) {
+                self.shared.guard.watch(process, &peer);
+            }
+        }
+    }
+
+    fn redis(&self) -> Option<&Server> {
+        self.shared.redis.get().map(AsRef::as_ref)
+    }
+}

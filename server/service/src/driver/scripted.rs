@@ -1,0 +1,99 @@
+//! A system for the scheduler's tests: its processes are async functions, and its database is in memory.
+//!
+//! Under tokio's paused clock, every wait takes no real time. A seed adds the delays of a busy machine. Each statement is a
+//! transaction of its own, so there are no lock waits; those, Redis and the brokers have tests with the real servers.
+
+mod channel;
+mod database;
+mod process;
+
+use std::cell::Cell;
+use std::collections::BTreeMap;
+use std::pin::Pin;
+use std::rc::Rc;
+use std::time::Duration;
+
+pub use process::Process;
+
+use super::{Driver, Guard, Links};
+use crate::cast::Cast;
+use crate::step::hash;
+
+type Program = Rc<dyn Fn(Process) -> Pin<Box<dyn Future<Output = u16>>>>;
+
+#[derive(Default)]
+pub struct System {
+    /// By a command, or by the path of a request.
+    programs: BTreeMap<String, Program>,
+    load: Rc<Load>,
+}
+
+/// The time that a process or the database must wait for a core.
+#[derive(Default)]
+struct Load {
+    /// None on an idle machine.
+    seed: Cell<Option<u64>>,
+}
+
+impl Load {
+    /// Mostly short, and sometimes longer than a poll's interval or the scheduler's pauses.
+    fn delay(&self) -> Duration {
+        self.seed.set(self.seed.get().map(hash));
+        let Some(drawn) = self.seed.get() else { return Duration::ZERO };
+        let longest = match drawn % 100 {
+            0 => 700,
+            1..10 => 80,
+            10..40 => 4,
+            _ => 1,
+        };
+        Duration::from_millis(drawn / 100 % longest)
+    }
+
+    async fn wait(&self) {
+        let delay = self.delay();
+        if !delay.is_zero() {
+            tokio::time::sleep(delay).await;
+        }
+    }
+}
+
+impl System {
+    /// `handle` returns the status.
+    pub fn route(mut self, path: &str, handle: impl AsyncFn(Process) -> u16 + Clone + 'static) -> Self {
+        let program = move |process| {
+            let handle = handle.clone();
+            Box::pin(async move { handle(process).await }) as Pin<Box<dyn Future<Output = u16>>>
+        };
+        self.programs.insert(path.into(), Rc::new(program));
+        self
+    }
+
+    /// What a command does besides serving the routes.
+    pub fn command(self, name: &str, main: impl AsyncFn(Process) + Clone + 'static) -> Self {
+        self.route(name, async move |process| {
+            main(process).await;
+            0
+        })
+    }
+
+    /// A command that sleeps between two rounds.
+    pub fn poller(self, name: &str, round: impl AsyncFn(Process) + Clone + 'static) -> Self {
+        self.command(name, async move |process: Process| process.every(50, &round).await)
+    }
+
+    pub fn under_load(self, seed: u64) -> Self {
+        self.load.seed.set(Some(seed));
+        self
+    }
+
+    pub fn driver(self, cast: &Cast, links: &Links) -> Driver {
+        let memory = Rc::new(database::Memory::new());
+        Driver {
+            store: Box::new(database::Database { memory: Rc::clone(&memory), load: Rc::clone(&self.load) }),
+            processes: Box::new(process::Scripted::new(self, memory, links)),
+            guard: Rc::new(Guard::without_servers(cast)),
+            server: "a database in memory".into(),
+            passwords: Vec::new(),
+        }
+    }
+}

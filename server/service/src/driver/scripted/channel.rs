@@ -1,0 +1,132 @@
+//! A statement or a call of a scripted process, as the scheduler sees it.
+
+use std::rc::Rc;
+
+use script::external::Role;
+use serde_json::json;
+use tokio::sync::oneshot;
+
+use super::database::{Memory, Outcome};
+use crate::step::rows::Row;
+use crate::step::{Http, Statement, StepBody, TransactionEnd, hash};
+use crate::transport::outside::CallLog;
+use crate::transport::postgres::SqlProbe;
+use crate::transport::{
+    Backend, Channel, ChannelId, Effect, Finished, Operation, OperationKind, Probe, Recording, Stage,
+};
+
+pub struct Exchange {
+    pub id: ChannelId,
+    pub process: usize,
+    /// SQL, or the path of a call.
+    pub text: Rc<str>,
+    pub stage: Stage,
+    pub outcome: Outcome,
+    /// It is dropped if the operation fails.
+    pub answer: Option<oneshot::Sender<Vec<Row>>>,
+    pub memory: Rc<Memory>,
+    pub calls: CallLog,
+}
+
+impl Exchange {
+    fn is_call(&self) -> bool {
+        self.text.starts_with('/')
+    }
+
+    fn close(&mut self, rows: Option<Vec<Row>>) {
+        self.answer.take().zip(rows).map(|(answer, rows)| answer.send(rows));
+        self.stage = Stage::Closed;
+    }
+}
+
+impl Channel for Exchange {
+    fn stage(&self) -> Stage {
+        self.stage
+    }
+
+    fn operation(&self) -> Option<Operation> {
+        let shape = hash(self.text.replace(|letter: char| letter.is_ascii_digit(), ""));
+        let kind = if self.is_call() { OperationKind::Call } else { OperationKind::Statement };
+        let effect = if self.text.starts_with("select") { Effect::Reads } else { Effect::Durable };
+        (self.stage != Stage::Idle).then_some(Operation { number: 1, kind, shape, key: shape, effect })
+    }
+
+    fn step(&self) -> Option<StepBody> {
+        if self.is_call() {
+            return Some(StepBody::Call(Http {
+                method: "POST".into(),
+                target: self.text.to_string(),
+                body: String::new(),
+                idempotency_key: None,
+            }));
+        }
+        let (Outcome { rows, changes, error, .. }, is_finished) = (&self.outcome, self.stage == Stage::Done);
+        Some(StepBody::Statement(Box::new(Statement {
+            source: Rc::clone(&self.text),
+            parameters: Vec::new(),
+            sql: self.text.to_string(),
+            role: Role::Data,
+            is_implicit: false,
+            connection: self.id,
+            transaction: self.id,
+            has_snapshot: false,
+            end: is_finished.then_some(if error.is_some() {
+                TransactionEnd::RolledBack
+            } else {
+                TransactionEnd::Committed
+            }),
+            waits_for: None,
+            resumed_after: None,
+            is_finished,
+            columns: rows.first().map(|row| vec![String::new(); row.len()]).unwrap_or_default(),
+            rows: rows.clone(),
+            row_count: Some(rows.len().max(changes.len()) as u64),
+            error: error.clone(),
+            changes: changes.clone(),
+        })))
+    }
+
+    fn start(&mut self) {
+        self.stage = Stage::Done;
+        if self.is_call() {
+            self.calls.borrow_mut().push(json!({ "path": *self.text }));
+            self.outcome.has_written = true;
+        } else {
+            self.outcome = self.memory.run(&self.text, self.process);
+        }
+    }
+
+    fn finish(&mut self) -> Option<Finished> {
+        let (step, rows) = (self.step()?, self.outcome.rows.clone());
+        let reply = Recording(vec![json!(rows).to_string().into()]);
+        let finished = Finished { step, answer: hash(&rows), reply, has_effect: self.outcome.has_written };
+        self.close(self.outcome.error.is_none().then_some(rows));
+        Some(finished)
+    }
+
+    fn dismiss(&mut self, reply: &Recording) {
+        self.close(serde_json::from_slice(&reply.0[0]).ok());
+    }
+
+    fn lose_answer(&mut self) {
+        self.close(None);
+    }
+
+    fn probe(&self) -> Option<Probe> {
+        (!self.is_call()).then(|| Probe::Sql(Rc::new(SqlProbe::of_text(Rc::clone(&self.text)))))
+    }
+
+    fn backend(&self) -> Option<Backend> {
+        let (is_in_transaction, may_hold_locks, has_uncommitted_writes, has_lock_timeout) =
+            Default::default();
+        let pid = self.id as i32;
+        Some(Backend {
+            pid,
+            is_in_transaction,
+            may_hold_locks,
+            has_uncommitted_writes,
+            has_lock_timeout,
+            asked_database: 0,
+        })
+    }
+}

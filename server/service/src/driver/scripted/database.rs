@@ -1,0 +1,320 @@
+//! The database of a scripted system: SQLite, in which `now()` counts seconds and every column is `bigint` or `text`.
+
+use std::cell::{Cell, RefCell};
+use std::collections::BTreeSet;
+use std::rc::Rc;
+use std::time::{Duration, SystemTime};
+
+use async_trait::async_trait;
+use rusqlite::Connection;
+use rusqlite::types::ValueRef;
+use script::external::SetupError;
+use script::{Failure, InvariantResult, StepError, Table};
+use serde_json::{Value as Json, json};
+
+use super::Load;
+use crate::analysis::access::Schema;
+use crate::database::{Loaded, SetupKey, Tables, Traces};
+use crate::driver::{Checked, Store, Waits};
+use crate::step::edits::Edit;
+use crate::step::hash;
+use crate::step::rows::{ColumnInfo, Row, RowChange, TableDifference, TableInfo};
+use crate::transport::postgres::{Refusal, Trial};
+use crate::transport::{ChannelId, Probe};
+
+const BIGINT: u32 = 20;
+const TEXT: u32 = 25;
+
+pub struct Memory {
+    connection: RefCell<Connection>,
+    /// Empty until the state is saved. The first column of each is its key.
+    tables: RefCell<Tables>,
+    saved: RefCell<Vec<Vec<Row>>>,
+    written: RefCell<BTreeSet<u32>>,
+    /// The process that holds the one advisory lock.
+    pub leader: Cell<Option<usize>>,
+}
+
+#[derive(Default)]
+pub struct Outcome {
+    pub rows: Vec<Row>,
+    pub changes: Vec<RowChange>,
+    pub has_written: bool,
+    pub error: Option<StepError>,
+}
+
+fn connect() -> Connection {
+    let connection = Connection::open_in_memory().unwrap();
+    let lists = "attach ':memory:' as interleave; create table interleave.calls (path); create table interleave.responses (status)";
+    connection.execute_batch(lists).unwrap();
+    connection.set_prepared_statement_cache_capacity(64);
+    connection
+}
+
+fn with_clock(sql: &str) -> String {
+    sql.replace("now()", &SystemTime::UNIX_EPOCH.elapsed().unwrap().as_secs().to_string())
+}
+
+fn text(value: ValueRef<'_>) -> Option<String> {
+    value.as_i64().map(|number| number.to_string()).or_else(|_| value.as_str().map(str::to_owned)).ok()
+}
+
+impl Memory {
+    pub fn new() -> Self {
+        let (tables, saved, written, leader) = Default::default();
+        Self { connection: RefCell::new(connect()), tables, saved, written, leader }
+    }
+
+    fn query(&self, sql: &str) -> rusqlite::Result<Vec<Row>> {
+        let connection = self.connection.borrow();
+        let mut statement = connection.prepare_cached(&with_clock(sql))?;
+        let columns = statement.column_count();
+        statement
+            .query_map([], |row| (0..columns).map(|column| row.get_ref(column).map(text)).collect())?
+            .collect()
+    }
+
+    fn batch(&self, sql: &str) {
+        self.connection.borrow().execute_batch(&with_clock(sql)).unwrap();
+    }
+
+    fn contents(&self) -> Vec<Vec<Row>> {
+        self.tables
+            .borrow()
+            .all()
+            .iter()
+            .map(|table| self.query(&format!("select * from {}", table.sql)).unwrap())
+            .collect()
+    }
+
+    fn changes_since(&self, earlier: &[Vec<Row>]) -> Vec<RowChange> {
+        let mut changes = Vec::new();
+        for ((table, before), after) in self.tables.borrow().all().iter().zip(earlier).zip(self.contents()) {
+            for key in BTreeSet::from_iter(before.iter().chain(&after).map(|row| &row[0])) {
+                let [old, new] = [before, &after].map(|rows| rows.iter().find(|row| row[0] == *key).cloned());
+                changes.extend((old != new).then(|| RowChange { table: Rc::clone(table), old, new }));
+            }
+        }
+        changes
+    }
+
+    pub fn run(&self, sql: &str, process: usize) -> Outcome {
+        if sql.contains("pg_try_advisory_lock") {
+            self.leader.update(|leader| leader.or(Some(process)));
+            return Outcome {
+                rows: vec![vec![Some((self.leader.get() == Some(process)).to_string())]],
+                ..Outcome::default()
+            };
+        }
+        let is_read = sql.starts_with("select");
+        let (before, count) =
+            (if is_read { Vec::new() } else { self.contents() }, self.connection.borrow().total_changes());
+        match self.query(sql) {
+            Ok(rows) => {
+                let changes = if is_read { Vec::new() } else { self.changes_since(&before) };
+                self.written.borrow_mut().extend(changes.iter().map(|change| change.table.oid));
+                Outcome {
+                    rows,
+                    changes,
+                    has_written: self.connection.borrow().total_changes() > count,
+                    error: None,
+                }
+            }
+            Err(error) => Outcome {
+                error: Some(StepError { code: "42P01".into(), message: error.to_string() }),
+                ..Outcome::default()
+            },
+        }
+    }
+
+    fn apply(&self, edit: &Edit) -> Vec<RowChange> {
+        let outcome = self.run(&edit.sql().replace("overriding system value ", ""), usize::MAX);
+        assert_eq!(outcome.error, None);
+        outcome.changes
+    }
+
+    fn read_tables(&self) -> Vec<Rc<TableInfo>> {
+        let names = self.query("select name from sqlite_schema where type = 'table' order by name").unwrap();
+        let table = |(name, oid): (String, u32)| {
+            let column = |cells: Row| {
+                let type_oid = if cells[1].as_deref() == Some("bigint") { BIGINT } else { TEXT };
+                ColumnInfo { name: cells[0].clone().unwrap(), type_oid, ..ColumnInfo::default() }
+            };
+            let columns = self.query(&format!("select name, type from pragma_table_info('{name}')")).unwrap();
+            Rc::new(TableInfo {
+                oid,
+                sql: name.clone(),
+                name,
+                columns: columns.into_iter().map(column).collect(),
+                key: vec![0],
+            })
+        };
+        names.into_iter().flatten().flatten().zip(1..).map(table).collect()
+    }
+}
+
+/// The rows that PostgreSQL's catalog would give.
+fn catalog_entries(table: &TableInfo) -> [Json; 2] {
+    let column = |column: &ColumnInfo| json!({ "name": column.name, "kind": if column.type_oid == BIGINT { "integer" } else { "text" }, "is_required": false });
+    let columns = Vec::from_iter(table.columns.iter().map(column));
+    [
+        json!({ "entry": "table", "oid": table.oid, "schema": "public", "name": table.name, "columns": columns }),
+        json!({
+            "entry": "key", "table": table.oid, "parts": [table.columns[0].name],
+            "is_exact": true, "is_deferrable": false, "has_equal_nulls": false,
+        }),
+    ]
+}
+
+pub struct Database {
+    pub memory: Rc<Memory>,
+    pub load: Rc<Load>,
+}
+
+#[async_trait(?Send)]
+impl Store for Database {
+    async fn renew(&mut self) -> Result<Option<String>, Failure> {
+        self.memory.connection.replace(connect());
+        self.memory.tables.take();
+        Ok(None)
+    }
+
+    async fn close(self: Box<Self>) -> Option<String> {
+        None
+    }
+
+    async fn load_setup(&mut self, _: &SetupKey) -> Result<Loaded, Failure> {
+        Ok(Loaded::Miss)
+    }
+
+    async fn store_setup(&mut self, _: &SetupKey, _: &Traces) -> Option<String> {
+        None
+    }
+
+    async fn set_up(&mut self, sql: &str) -> Result<Option<SetupError>, Failure> {
+        self.memory.batch(sql);
+        Ok(None)
+    }
+
+    async fn save(&mut self) -> Result<Schema, Failure> {
+        let tables = self.memory.read_tables();
+        self.memory.tables.replace(Tables::new(tables.clone()));
+        self.memory.saved.replace(self.memory.contents());
+        let entries = tables.iter().flat_map(|table| catalog_entries(table));
+        Ok(Schema::from_rows(entries.map(|entry| vec![Some(entry.to_string())]).collect(), &tables))
+    }
+
+    async fn row_security_doubt(&mut self) -> Result<Option<String>, Failure> {
+        Ok(None)
+    }
+
+    async fn restore(&mut self) -> Result<bool, Failure> {
+        self.load.wait().await;
+        for (table, rows) in self.tables().all().iter().zip(self.memory.saved.borrow().iter()) {
+            self.memory.query(&format!("delete from {}", table.sql)).unwrap();
+            rows.iter().for_each(|row| drop(self.memory.apply(&Edit::Insert(Rc::clone(table), row.clone()))));
+        }
+        self.memory.written.take();
+        Ok(true)
+    }
+
+    async fn advance_sequences(&mut self) -> Result<(), Failure> {
+        Ok(())
+    }
+
+    fn tables(&self) -> Tables {
+        self.memory.tables.borrow().clone()
+    }
+
+    fn take_written(&mut self) -> BTreeSet<u32> {
+        self.memory.written.take()
+    }
+
+    fn take_preparations(&mut self) -> Vec<(ChannelId, Rc<str>)> {
+        Vec::new()
+    }
+
+    fn suspect_all(&mut self) {}
+
+    async fn try_out(&mut self, _: usize, edits: &[Edit], probes: &[Probe]) -> Result<Trial, Failure> {
+        self.load.wait().await;
+        self.memory.batch("begin");
+        edits.iter().for_each(|edit| drop(self.memory.apply(edit)));
+        let outcomes =
+            Vec::from_iter(probes.iter().map(|Probe::Sql(probe)| self.memory.run(&probe.source, usize::MAX)));
+        self.memory.batch("rollback");
+        let counts =
+            hash(Vec::from_iter(outcomes.iter().map(|outcome| (outcome.rows.len(), outcome.changes.len()))));
+        Ok(Trial {
+            counts,
+            rows: hash((counts, Vec::from_iter(outcomes.iter().map(|outcome| &outcome.rows)))),
+        })
+    }
+
+    async fn edit(&mut self, edits: &[Edit]) -> Result<Result<Vec<RowChange>, Refusal>, Failure> {
+        self.load.wait().await;
+        Ok(Ok(edits.iter().flat_map(|edit| self.memory.apply(edit)).collect()))
+    }
+
+    async fn accepts(&mut self, _: &Edit) -> Result<bool, Failure> {
+        Ok(true)
+    }
+
+    async fn timed_rows(&mut self, table: &TableInfo, _: Duration, _: usize) -> Result<Vec<Row>, Failure> {
+        Ok(self.memory.query(&format!("select * from {}", table.sql)).unwrap())
+    }
+
+    async fn waits(&mut self, _: Vec<(ChannelId, i32)>) -> Result<Waits, Failure> {
+        Ok(Vec::new())
+    }
+
+    async fn end_backends(&mut self, _: &[i32]) -> Result<(), Failure> {
+        Ok(())
+    }
+
+    async fn cancel(&mut self, _: i32) -> Result<(), Failure> {
+        Ok(())
+    }
+
+    async fn query(&mut self, sql: &str) -> Result<Result<Vec<Row>, SetupError>, Failure> {
+        let sql = sql.replace("pg_catalog.pg_stat_user_tables", "sqlite_schema");
+        Ok(Ok(self.memory.query(&sql).unwrap()))
+    }
+
+    async fn set_lists(&mut self, responses: &[Json], calls: &[Json], _: &[Json]) -> Result<(), Failure> {
+        self.memory.batch("delete from interleave.calls; delete from interleave.responses");
+        for call in calls {
+            self.memory.batch(&format!(
+                "insert into interleave.calls values ('{}')",
+                call["path"].as_str().unwrap()
+            ));
+        }
+        for response in responses {
+            self.memory.batch(&format!("insert into interleave.responses values ({})", response["status"]));
+        }
+        Ok(())
+    }
+
+    async fn invariant(&mut self, name: &str, sql: &str) -> Result<Result<Checked, SetupError>, Failure> {
+        self.load.wait().await;
+        let holds = self.memory.query(sql).unwrap() == [[Some("1".to_owned())]];
+        Ok(Ok((InvariantResult { name: name.into(), returned: holds.to_string() }, None)))
+    }
+
+    async fn differences(&mut self) -> Result<Vec<TableDifference>, Failure> {
+        let changes = self.memory.changes_since(&self.memory.saved.borrow());
+        let difference = |changes: &[RowChange]| TableDifference {
+            table: Rc::clone(&changes[0].table),
+            removed: changes.iter().filter_map(|change| change.old.clone()).collect(),
+            added: changes.iter().filter_map(|change| change.new.clone()).collect(),
+            is_truncated: false,
+        };
+        Ok(changes.chunk_by(|one, other| one.table.oid == other.table.oid).map(difference).collect())
+    }
+
+    async fn rows_of(&mut self, table: &TableInfo) -> Result<Table, Failure> {
+        let columns = table.columns.iter().map(|column| column.name.clone()).collect();
+        let rows = self.memory.query(&format!("select * from {}", table.sql)).unwrap();
+        Ok(Table { name: table.name.clone(), columns, rows, truncated: false })
+    }
+}

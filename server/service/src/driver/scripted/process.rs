@@ -1,0 +1,220 @@
+//! The processes of a scripted system. Their threads are tasks.
+
+use std::cell::{Cell, RefCell};
+use std::io;
+use std::process::ExitStatus;
+use std::rc::Rc;
+use std::time::Duration;
+
+use async_trait::async_trait;
+use hyper::HeaderMap;
+use hyper::header::{HeaderValue, LOCATION};
+use tokio::sync::oneshot;
+use tokio_util::sync::CancellationToken;
+
+use super::channel::Exchange;
+use super::database::{Memory, Outcome};
+use super::{Load, System};
+use crate::driver::{Addresses, Links, Processes, Sending};
+use crate::file::Launch;
+use crate::process::{Activity, Log};
+use crate::step::rows::Row;
+use crate::transport::http::{Outgoing, Response, SendError};
+use crate::transport::outside::CallLog;
+use crate::transport::{Event, Ports, Reporter, Stage};
+
+/// One start of a process, as its program sees it.
+#[derive(Clone)]
+pub struct Process(Rc<Start>);
+
+struct Start {
+    process: usize,
+    /// No other start has the same.
+    id: usize,
+    reporter: Reporter,
+    killed: CancellationToken,
+    /// Its threads that wait for a core, and how often one has run.
+    runnable: Cell<usize>,
+    progress: Cell<u64>,
+    memory: Rc<Memory>,
+    calls: CallLog,
+    load: Rc<Load>,
+}
+
+impl Process {
+    pub fn id(&self) -> usize {
+        self.0.id
+    }
+
+    /// The first cell of the result, if it is a number.
+    pub async fn sql(&self, sql: &str) -> Option<i64> {
+        self.send(sql).await?.first()?.first()?.as_ref()?.parse().ok()
+    }
+
+    /// Calls `{{outside}}`, and tells whether an answer came.
+    pub async fn call(&self, path: &str) -> bool {
+        self.send(path).await.is_some()
+    }
+
+    pub async fn try_advisory_lock(&self) -> bool {
+        self.send("select pg_try_advisory_lock(1)").await == Some(vec![vec![Some("true".into())]])
+    }
+
+    pub async fn sleep(&self, milliseconds: u64) {
+        tokio::time::sleep(Duration::from_millis(milliseconds)).await;
+        self.run().await;
+    }
+
+    pub async fn every(&self, milliseconds: u64, round: impl AsyncFn(Self)) {
+        loop {
+            round(self.clone()).await;
+            self.sleep(milliseconds).await;
+        }
+    }
+
+    /// Starts a thread that does some work after a pause.
+    pub fn later(&self, milliseconds: u64, work: impl AsyncFnOnce(Self) + 'static) {
+        let process = self.clone();
+        self.spawn(async move {
+            process.sleep(milliseconds).await;
+            work(process).await;
+        });
+    }
+
+    /// The thread is runnable from this call on.
+    fn spawn<T: 'static>(
+        &self,
+        work: impl Future<Output = T> + 'static,
+    ) -> tokio::task::JoinHandle<Option<T>> {
+        self.0.runnable.update(|count| count + 1);
+        let process = self.clone();
+        tokio::task::spawn_local(self.0.killed.clone().run_until_cancelled_owned(async move {
+            process.run().await;
+            process.0.runnable.update(|count| count - 1);
+            work.await
+        }))
+    }
+
+    /// Waits for a core.
+    async fn run(&self) {
+        self.0.runnable.update(|count| count + 1);
+        self.0.load.wait().await;
+        self.0.runnable.update(|count| count - 1);
+        self.0.progress.update(|count| count + 1);
+    }
+
+    async fn send(&self, text: &str) -> Option<Vec<Row>> {
+        let rows = self.open(text, Stage::Held).await.await.ok();
+        self.run().await;
+        rows
+    }
+
+    async fn open(&self, text: &str, stage: Stage) -> oneshot::Receiver<Vec<Row>> {
+        let Start { process, reporter, memory, calls, .. } = &*self.0;
+        let (id, (answer, answered)) = (reporter.new_channel(), oneshot::channel());
+        let exchange = Exchange {
+            id,
+            process: *process,
+            text: text.into(),
+            stage,
+            outcome: Outcome::default(),
+            answer: Some(answer),
+            memory: Rc::clone(memory),
+            calls: Rc::clone(calls),
+        };
+        reporter.send(Event::Opened(id, Rc::new(RefCell::new(exchange)))).await;
+        answered
+    }
+}
+
+pub struct Scripted {
+    system: System,
+    memory: Rc<Memory>,
+    ports: Vec<Ports>,
+    calls: CallLog,
+    running: Vec<Option<Process>>,
+    starts: usize,
+    log: Log,
+}
+
+impl Scripted {
+    pub fn new(system: System, memory: Rc<Memory>, links: &Links) -> Self {
+        let (ports, calls, running) =
+            (links.ports.clone(), Rc::clone(&links.calls), vec![None; links.ports.len()]);
+        Self { system, memory, ports, calls, running, starts: 0, log: Log::default() }
+    }
+}
+
+#[async_trait(?Send)]
+impl Processes for Scripted {
+    fn spawn(&mut self, process: usize, launch: &Launch) -> io::Result<()> {
+        self.starts += 1;
+        let started = Process(Rc::new(Start {
+            process,
+            id: 1_000_000 + self.starts,
+            reporter: self.ports[process].reporter(),
+            killed: CancellationToken::new(),
+            runnable: Cell::new(0),
+            progress: Cell::new(0),
+            memory: Rc::clone(&self.memory),
+            calls: Rc::clone(&self.calls),
+            load: Rc::clone(&self.system.load),
+        }));
+        let (main, own) = (self.system.programs.get(&launch.command.text).cloned(), started.clone());
+        started.spawn(async move {
+            drop(own.open("", Stage::Idle).await);
+            if let Some(main) = main {
+                main(own).await;
+            }
+        });
+        self.running[process] = Some(started);
+        Ok(())
+    }
+
+    async fn kill(&mut self, process: usize) {
+        self.running[process].take().inspect(|running| running.0.killed.cancel());
+        self.memory.leader.update(|leader| leader.filter(|leader| *leader != process));
+    }
+
+    async fn close(&mut self) {
+        self.running.drain(..).flatten().for_each(|running| running.0.killed.cancel());
+    }
+
+    fn exit(&self, _: usize) -> Option<ExitStatus> {
+        None
+    }
+
+    fn activity(&mut self, process: usize) -> Option<Activity> {
+        let start = &self.running[process].as_ref()?.0;
+        Some(Activity { is_asleep: start.runnable.get() == 0, progress: start.progress.get() })
+    }
+
+    async fn accepts(&mut self, process: usize) -> bool {
+        self.activity(process).is_some_and(|activity| activity.progress > 0)
+    }
+
+    fn serves_its_port(&self, _: usize) -> bool {
+        true
+    }
+
+    /// A redirect leads to the login.
+    fn send(&self, process: usize, request: Outgoing) -> Sending {
+        let running = self.running[process].clone().unwrap();
+        let handled = running.spawn(self.system.programs[request.uri().path()](running.clone()));
+        Box::pin(async move {
+            let status =
+                handled.await.unwrap().ok_or_else(|| SendError::Other("the connection closed".into()))?;
+            let headers =
+                HeaderMap::from_iter([(LOCATION, HeaderValue::from_static("/accounts/login/?next=/"))]);
+            Ok(Response { status, headers, body: Default::default() })
+        })
+    }
+
+    fn log(&self, _: usize) -> &Log {
+        &self.log
+    }
+
+    fn addresses(&self, _: usize) -> Addresses {
+        Addresses::default()
+    }
+}

@@ -1,0 +1,179 @@
+//! Finds out whether a violation comes from the way in which time passes here.
+//!
+//! Time may matter only where a stored time is compared with a clock. But a process may also use one as a value: in a key,
+//! in a payload, or beside another stored time. So the run is made again without making a column older. If it then takes
+//! the same steps, or first differs in a statement without a clock, that column is no deadline.
+
+use std::collections::BTreeMap;
+use std::mem::discriminant;
+use std::rc::Rc;
+
+use super::Explorer;
+use super::schedule::Schedule;
+use crate::analysis::access::{names_the_clock, words};
+use crate::doubt::{Doubt, Reason};
+use crate::run::Halt;
+use crate::run::record::Record;
+use crate::step::rows::{ColumnId, TableInfo};
+use crate::step::times::{self, Found};
+use crate::step::{Fault, Statement, Step, StepBody, outline_of};
+
+/// Columns that are tried for one violation.
+const COLUMNS_MAX: usize = 8;
+/// A longer cell may be an id that differs in each run.
+const STEADY_CHARACTERS_MAX: usize = 9;
+
+/// A statement without any of these leaves its work to a function, which may read the clock.
+const CLAUSES: [&str; 4] = ["where", "order", "insert", "update"];
+
+/// What the aging of a column has done to a run.
+#[derive(PartialEq, Eq)]
+enum Use {
+    AsValue,
+    AsDeadline,
+    /// A consumer has compared it with a time that may be its clock's or its message's.
+    Unknown,
+}
+
+/// The columns that got older, each with its table and its new times.
+fn aged_columns(record: &Record) -> BTreeMap<ColumnId, (Rc<TableInfo>, Vec<Found>)> {
+    let mut columns = BTreeMap::<_, (_, Vec<_>)>::new();
+    for step in &record.steps {
+        let StepBody::Fault(Fault::Expire(changes) | Fault::TimePasses(changes, _)) = &step.body else {
+            continue;
+        };
+        for (change, row) in changes.iter().filter_map(|change| Some((change, change.new.as_ref()?))) {
+            for column in change.changed_columns() {
+                let (table, times) = (&change.table, change.table.times_in(row, column));
+                if !times.is_empty() {
+                    columns
+                        .entry((table.sql.clone(), column))
+                        .or_insert_with(|| (Rc::clone(table), Vec::new()))
+                        .1
+                        .extend(times);
+                }
+            }
+        }
+    }
+    columns
+}
+
+fn is_work(step: &&Step) -> bool {
+    !matches!(step.body, StepBody::Fault(_))
+}
+
+/// What a statement has found, without times and ids.
+fn result_of(statement: &Statement) -> (Option<u64>, bool, Vec<&String>) {
+    let cells = statement.rows.iter().flatten().flatten().filter(|cell| cell.len() <= STEADY_CHARACTERS_MAX);
+    (statement.row_count, statement.error.is_some(), cells.collect())
+}
+
+/// The texts of a step in which a process may have put a time.
+fn texts_of(step: &Step) -> Vec<&str> {
+    match &step.body {
+        StepBody::Statement(statement) => vec![&statement.sql],
+        StepBody::Request(http) | StepBody::Call(http) | StepBody::Fault(Fault::LostCall(http)) => {
+            vec![&http.target, &http.body, http.idempotency_key.as_deref().unwrap_or_default()]
+        }
+        StepBody::Broker(step) => vec![&step.title],
+        _ => Vec::new(),
+    }
+}
+
+fn is_among(found: &Found, all: &[Found], precision: time::Duration) -> bool {
+    all.iter().any(|other| (other.time - found.time).abs() < precision)
+}
+
+/// `control` is `record` without that aging.
+fn use_of_column(record: &Record, control: &Record) -> Use {
+    let mut others = control.steps.iter().filter(is_work);
+    for step in record.steps.iter().filter(is_work) {
+        let is_same = |other: &&Step| {
+            other.actor == step.actor && discriminant(&other.body) == discriminant(&step.body)
+        };
+        let Some(other) = others.next().filter(is_same) else { return Use::AsDeadline };
+        match step.statement().zip(other.statement()) {
+            Some((one, other)) if shape_of(one) != shape_of(other) => return Use::AsDeadline,
+            Some((one, other)) if result_of(one) != result_of(other) => {
+                return use_in_statement(record, step, one);
+            }
+            _ => {}
+        }
+    }
+    if others.next().is_none() { Use::AsValue } else { Use::AsDeadline }
+}
+
+fn shape_of(statement: &Statement) -> String {
+    outline_of(&statement.source).replace(|letter: char| letter.is_ascii_digit(), "")
+}
+
+/// A time in the statement is a reading of the process's clock, unless the run has had it before anything got older.
+fn use_in_statement(record: &Record, step: &Step, statement: &Statement) -> Use {
+    let before = &record.steps[..record.first_aging.unwrap_or_default()];
+    let known = Vec::from_iter(before.iter().flat_map(texts_of).flat_map(times::find));
+    let mut given = times::find(&statement.sql).filter(|time| time.is_within(times::NEAR));
+    let is_consumer = record.steps.iter().any(|other| other.actor == step.actor && other.broker().is_some());
+    if names_the_clock(&statement.source)
+        || !words(&statement.source).any(|word| CLAUSES.contains(&word.as_str()))
+    {
+        Use::AsDeadline
+    } else if given.all(|time| is_among(&time, &known, time::Duration::MILLISECOND)) {
+        Use::AsValue
+    } else if is_consumer {
+        Use::Unknown
+    } else {
+        Use::AsDeadline
+    }
+}
+
+impl Explorer<'_> {
+    /// Halts the search if the run is right once some columns stay as they are, which they then always do. Returns a doubt
+    /// if a deadline is also used as a value.
+    pub(super) async fn check_aged_values(
+        &mut self,
+        record: &Record,
+        broken: &[String],
+    ) -> Result<Option<Doubt>, Halt> {
+        let known = self.runner.fixed_columns.clone();
+        let result = self.try_fixed_columns(record, broken).await;
+        match result {
+            Ok(Trial::Repaired) => {
+                self.baseline = None;
+                Err(Halt::Learned)
+            }
+            _ => {
+                self.runner.fixed_columns = known;
+                let Trial::StillBroken { suspect } = result? else { return Ok(None) };
+                Ok(suspect.map(|column| Reason::OlderTimeUsed { column }.at(self.runner.world.line_of(0))))
+            }
+        }
+    }
+
+    async fn try_fixed_columns(&mut self, record: &Record, broken: &[String]) -> Result<Trial, Halt> {
+        let (schedule, mut suspect) = (Schedule::of(record), None);
+        let outgoing = record.steps.iter().filter(|step| step.body.is_outgoing());
+        let sent = Vec::from_iter(outgoing.flat_map(texts_of).flat_map(times::find));
+        for (column, (table, times)) in aged_columns(record).into_iter().take(COLUMNS_MAX) {
+            self.runner.fixed_columns.insert(column.clone());
+            let control = self.play(&schedule, self.reading()).await?;
+            let is_repaired = control.record.abort.is_none() && !control.breaks_any(broken);
+            match use_of_column(record, &control.record) {
+                Use::AsValue if is_repaired => return Ok(Trial::Repaired),
+                Use::AsValue => {}
+                usage => {
+                    self.runner.fixed_columns.remove(&column);
+                    let was_sent = times.iter().any(|time| is_among(time, &sent, time::Duration::SECOND));
+                    if was_sent || usage == Use::Unknown && is_repaired {
+                        suspect = Some(format!("{}.{}", table.name, table.columns[column.1].name));
+                    }
+                }
+            }
+        }
+        Ok(Trial::StillBroken { suspect })
+    }
+}
+
+enum Trial {
+    Repaired,
+    StillBroken { suspect: Option<String> },
+}

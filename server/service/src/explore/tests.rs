@@ -1,0 +1,117 @@
+//! Whole searches against scripted systems, in virtual time.
+
+mod load;
+mod rest;
+mod systems;
+mod time;
+mod workers;
+
+use std::path::Path;
+use std::sync::Arc;
+
+use script::Verdict;
+use tokio::time::Instant;
+use tokio_util::sync::CancellationToken;
+
+use super::Explorer;
+use crate::cast::Cast;
+use crate::doubt::Reason;
+use crate::driver::Links;
+use crate::driver::scripted::System;
+use crate::world::{World, start_brokers};
+use crate::{Options, TestFile};
+
+/// A test file in parts, and the system that it runs.
+#[derive(Default)]
+struct Case {
+    /// The keys before the first table.
+    keys: String,
+    tables: String,
+    system: System,
+}
+
+#[derive(Debug)]
+struct Outcome {
+    verdict: Verdict,
+    reasons: Vec<Reason>,
+    notes: String,
+    runs: u64,
+    #[expect(dead_code, reason = "a failed assertion prints it")]
+    counterexample: Vec<String>,
+}
+
+impl Case {
+    fn new(sql: &str, invariant: &str, system: System) -> Self {
+        let tables =
+            format!("[setup]\nsql = {sql:?}\n[[invariant]]\nname = 'the rule'\nsql = {invariant:?}\n");
+        Self { keys: String::new(), tables, system }
+    }
+
+    fn key(mut self, line: &str) -> Self {
+        self.keys += &format!("{line}\n");
+        self
+    }
+
+    fn fault(self, name: &str) -> Self {
+        self.key(&format!("faults = [{name:?}]"))
+    }
+
+    /// Each sends one request to `/`.
+    fn clients(mut self, copies: usize) -> Self {
+        self.tables += &format!(
+            "[service]\ncommand = 'service'\n[[session]]\ncopies = {copies}\n[[session.request]]\npath = '/'\n"
+        );
+        self
+    }
+
+    fn workers(mut self, copies: usize) -> Self {
+        self.tables += &format!("[[worker]]\nname = 'payer'\ncommand = 'worker'\ncopies = {copies}\n");
+        self
+    }
+
+    /// Call it after [`Self::workers`].
+    fn reaper(mut self, sql: &str) -> Self {
+        self.tables += &format!("reaper = {sql:?}\n");
+        self
+    }
+
+    fn under_load(self, seed: u64) -> Self {
+        Self { system: self.system.under_load(seed), ..self }
+    }
+
+    fn run(self) -> Outcome {
+        let file =
+            TestFile::parse(&(self.keys + &self.tables), Path::new("."), |_| Err(String::new())).unwrap().0;
+        let test = async {
+            let (cast, options) = (Cast::of(&file), Options::new(String::new(), CancellationToken::new()));
+            let links = Links::new(&cast, start_brokers(&file));
+            let driver = self.system.driver(&cast, &links);
+            let mut world = World::new(Arc::clone(&file), &options, links, driver);
+            let set_up = world.set_up().await;
+            assert!(set_up.is_ok() || world.obstacle().is_some(), "{set_up:?}");
+            let mut explorer = Explorer::new(&mut world, &options, Instant::now());
+            let result = explorer.run(&mut |_| ()).await;
+            explorer.excuse_by_obstacle(result).unwrap();
+            let ((verdict, doubts), report) = (explorer.decide(), explorer.report().checked.report);
+            let reasons = doubts.iter().map(|doubt| doubt.reason.clone()).collect();
+            let counterexample =
+                report.counterexample.iter().map(|step| format!("{}: {}", step.session, step.sql)).collect();
+            Outcome { verdict, reasons, notes: report.notes.join("\n"), runs: report.runs, counterexample }
+        };
+        let runtime = tokio::runtime::Builder::new_current_thread().enable_time().start_paused(true).build();
+        tokio::task::LocalSet::new().block_on(&runtime.unwrap(), test)
+    }
+
+    #[track_caller]
+    fn assert(self, verdict: Verdict) -> Outcome {
+        let outcome = self.run();
+        assert_eq!(outcome.verdict, verdict, "{outcome:#?}");
+        outcome
+    }
+
+    /// Returns the first reason.
+    #[track_caller]
+    fn undecided(self) -> Reason {
+        self.assert(Verdict::Undecided).reasons.remove(0)
+    }
+}

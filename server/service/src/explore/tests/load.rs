@@ -1,0 +1,46 @@
+//! Generated systems under the random delays of a busy machine, which may slow a verdict and must never flip it.
+
+use script::Verdict;
+
+use super::Case;
+use super::systems::{backoff, counter, heartbeats, leader, leased, undo_window};
+use crate::step::hash;
+
+/// The full tier tries more.
+fn seeds() -> u64 {
+    if std::env::var("INTERLEAVE_TEST_TIER").is_ok_and(|tier| tier == "full") { 4_000 } else { 32 }
+}
+
+fn generate(seed: u64, is_fixed: bool) -> Case {
+    let drawn = hash(seed);
+    let seconds = 20 + drawn % 10_000;
+    let case = match seed / 2 % 8 {
+        0 => counter(None, is_fixed),
+        1 => counter(Some(drawn % 100), is_fixed),
+        2 => counter(Some(drawn % 2_000), is_fixed),
+        3 => leased(seconds, is_fixed).fault("expire"),
+        4 => backoff(seconds, is_fixed),
+        5 => undo_window(seconds, is_fixed),
+        6 => heartbeats(is_fixed).fault("expire"),
+        _ => leader(is_fixed),
+    };
+    case.under_load(seed)
+}
+
+#[test]
+fn load_never_flips_a_verdict() {
+    let (mut undecided, mut runs) = (Vec::new(), 0);
+    for seed in 0..seeds() {
+        let is_fixed = seed % 2 == 0;
+        let outcome = generate(seed, is_fixed).run();
+        assert_ne!(
+            outcome.verdict,
+            if is_fixed { Verdict::Broken } else { Verdict::Holds },
+            "seed {seed}: {outcome:#?}"
+        );
+        runs += outcome.runs;
+        undecided.extend((outcome.verdict == Verdict::Undecided).then_some((seed, outcome.reasons)));
+    }
+    println!("{} searches with {runs} runs, and {} undecided: {undecided:#?}", seeds(), undecided.len());
+    assert!(undecided.len() as u64 <= seeds() / 10);
+}

@@ -1,0 +1,44 @@
+//! Notices jobs that a fault struck after they were claimed, and that no run let another worker take over.
+//!
+//! Such runs show nothing about a job that is done twice. In production a slow sweeper may free it.
+
+use std::collections::BTreeMap;
+
+use crate::doubt::{Doubt, Reason};
+use crate::file::Assumption;
+use crate::run::record::Record;
+use crate::run::{Claim, Runner};
+
+/// By the name of the fault, the table and the shape of the statement that wrote it.
+#[derive(Default)]
+pub struct Takeovers(BTreeMap<(&'static str, u32, u64), Claim>);
+
+impl Takeovers {
+    pub fn add(&mut self, record: &Record) {
+        for claim in record.claims.iter().filter(|_| record.abort.is_none()) {
+            let known = self
+                .0
+                .entry((claim.fault.name(), claim.table.oid, claim.shape))
+                .or_insert_with(|| claim.clone());
+            known.is_taken_over |= claim.is_taken_over;
+        }
+    }
+
+    /// A claim is a row in a polled table, in a state that runs without a fault only pass through.
+    pub fn doubt(&self, runner: &Runner<'_>) -> Option<Doubt> {
+        let world = &*runner.world;
+        let is_missed = |claim: &&Claim| {
+            !claim.is_taken_over
+                && world.router.background.is_polled(claim.table.oid)
+                && !world.router.background.is_heartbeat_table(claim.table.oid)
+                && runner.timing.is_passing_state(claim.table.oid, claim.shape)
+        };
+        let claim = self
+            .0
+            .values()
+            .find(is_missed)
+            .filter(|_| !world.file.assume.contains(&Assumption::NoRedelivery))?;
+        let line = world.file.workers.first().map_or(world.line_of(0), |worker| worker.launch.command.line);
+        Some(Reason::JobNotTakenOver { table: claim.table.name.clone(), fault: claim.fault }.at(line))
+    }
+}

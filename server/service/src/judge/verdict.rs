@@ -1,0 +1,92 @@
+//! The one function that makes a verdict, and the evidence that it needs.
+//!
+//! | verdict | needs |
+//! |---|---|
+//! | `broken` | a violation that happened again, that was still there at rest, and that nothing excuses |
+//! | `holds` | every run that was asked for, no violation, and no doubt |
+//!
+//! Anything else is `undecided`.
+
+use script::Verdict;
+
+use crate::doubt::{Doubt, Doubts};
+
+pub struct Evidence<'a> {
+    pub violation: Option<&'a Violation>,
+    /// Every run was made, and so were the checks that follow them.
+    pub is_complete: bool,
+    pub doubts: &'a [Doubt],
+}
+
+/// What is known of a run that broke the test.
+#[derive(Debug, Clone, Default)]
+pub struct Violation {
+    /// It has happened again, or the user has chosen this very run.
+    pub is_repeatable: bool,
+    pub ending: Ending,
+    /// Why it may be our doing, or may yet be repaired.
+    pub excuses: Doubts,
+}
+
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub enum Ending {
+    /// Work may still be on its way.
+    #[default]
+    InMotion,
+    /// Time has passed, and every process has then run free for the settle time.
+    AtRest,
+    /// A request failed or a process ended, which nothing later can repair.
+    Final,
+}
+
+impl Violation {
+    /// The excuses that apply to it.
+    pub fn doubts(&self) -> impl Iterator<Item = &Doubt> {
+        self.excuses.iter().filter(|doubt| self.ending != Ending::Final || doubt.reason.may_cause_failures())
+    }
+
+    pub fn is_proven(&self) -> bool {
+        self.is_repeatable && self.ending != Ending::InMotion && self.doubts().next().is_none()
+    }
+}
+
+pub fn verdict(evidence: &Evidence<'_>) -> Verdict {
+    match evidence.violation {
+        Some(violation) if violation.is_proven() => Verdict::Broken,
+        None if evidence.is_complete && evidence.doubts.is_empty() => Verdict::Holds,
+        _ => Verdict::Undecided,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::doubt::Reason;
+
+    fn verdict_on(is_repeatable: bool, ending: Ending, excuse: Option<Reason>) -> Verdict {
+        let mut violation = Violation { is_repeatable, ending, excuses: Doubts::default() };
+        violation.excuses.extend(excuse.map(|reason| reason.at(1)));
+        verdict(&Evidence { violation: Some(&violation), is_complete: true, doubts: &[] })
+    }
+
+    #[test]
+    fn broken_needs_a_repeat_rest_and_no_excuse() {
+        let unfinished = Reason::WorkLeftUnfinished { table: "job".into() };
+        assert_eq!(verdict_on(true, Ending::AtRest, None), Verdict::Broken);
+        assert_eq!(verdict_on(false, Ending::AtRest, None), Verdict::Undecided);
+        assert_eq!(verdict_on(true, Ending::InMotion, None), Verdict::Undecided);
+        assert_eq!(verdict_on(true, Ending::AtRest, Some(unfinished.clone())), Verdict::Undecided);
+        assert_eq!(verdict_on(true, Ending::Final, Some(unfinished)), Verdict::Broken);
+        assert_eq!(verdict_on(true, Ending::Final, Some(Reason::MadeUpReply)), Verdict::Undecided);
+    }
+
+    #[test]
+    fn holds_needs_every_run_and_no_doubt() {
+        let without_violation =
+            |is_complete, doubts| verdict(&Evidence { violation: None, is_complete, doubts });
+        let doubts = [Reason::NoEffect.at(1)];
+        assert_eq!(without_violation(true, &[]), Verdict::Holds);
+        assert_eq!(without_violation(false, &[]), Verdict::Undecided);
+        assert_eq!(without_violation(true, &doubts), Verdict::Undecided);
+    }
+}

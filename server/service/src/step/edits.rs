@@ -1,0 +1,109 @@
+//! The changes that the test itself makes to rows, on behalf of time, a reaper or a heartbeat.
+
+use std::rc::Rc;
+
+use postgres_protocol::escape::{escape_identifier, escape_literal};
+
+use super::queues::Reaper;
+use super::rows::{ColumnKind, Row, TableInfo};
+
+#[derive(Clone)]
+pub enum Edit {
+    /// Gives cells of a row new values, unless they were written since the row was read.
+    Replace(Cells),
+    /// Gives them new values in any case.
+    Overwrite(Cells),
+    /// Inserts a row unless it is there, and keeps its sequences from giving its values to another.
+    Insert(Rc<TableInfo>, Row),
+    /// Frees a job in the table of a library.
+    Free(Rc<TableInfo>, Row, &'static Reaper),
+    Sql(String),
+}
+
+#[derive(Clone)]
+pub struct Cells {
+    pub table: Rc<TableInfo>,
+    pub row: Row,
+    /// By column.
+    pub values: Vec<(usize, String)>,
+    /// The edit is undone if a trigger writes other rows because of it.
+    pub is_optional: bool,
+}
+
+impl Edit {
+    /// None if it may change any.
+    pub fn table(&self) -> Option<&TableInfo> {
+        match self {
+            Self::Replace(Cells { table, .. })
+            | Self::Overwrite(Cells { table, .. })
+            | Self::Insert(table, _)
+            | Self::Free(table, ..) => Some(table),
+            Self::Sql(_) => None,
+        }
+    }
+
+    pub fn is_optional(&self) -> bool {
+        matches!(self, Self::Replace(cells) if cells.is_optional)
+    }
+
+    pub fn sql(&self) -> String {
+        match self {
+            Self::Replace(cells) => {
+                let unchanged =
+                    cells.values.iter().map(|(column, _)| equality(&cells.table, &cells.row, *column));
+                format!("{} and {}", cells.update(), Vec::from_iter(unchanged).join(" and "))
+            }
+            Self::Overwrite(cells) => cells.update(),
+            Self::Insert(table, row) => insert(table, row),
+            Self::Free(table, row, reaper) => {
+                let (table, this_row) = (&table.sql, condition(table, row));
+                format!("update {table} set {} where {} and {this_row}", reaper.frees, reaper.is_held)
+            }
+            Self::Sql(sql) => sql.clone(),
+        }
+    }
+}
+
+impl Cells {
+    fn update(&self) -> String {
+        let assignment = |(column, value): &(usize, String)| {
+            format!("{} = {}", escape_identifier(&self.table.columns[*column].name), escape_literal(value))
+        };
+        let assignments = Vec::from_iter(self.values.iter().map(assignment)).join(", ");
+        format!("update {} set {assignments} where {}", self.table.sql, condition(&self.table, &self.row))
+    }
+}
+
+fn insert(table: &TableInfo, row: &Row) -> String {
+    let literal = |cell: &Option<String>| cell.as_deref().map_or("null".into(), escape_literal);
+    let values = Vec::from_iter(row.iter().map(literal)).join(", ");
+    let mut sql =
+        format!("insert into {} overriding system value values ({values}) on conflict do nothing", table.sql);
+    for column in table.columns.iter().filter(|column| column.is_sequence) {
+        sql += &format!(
+            "; select setval(pg_get_serial_sequence({}, {}), max({})) from {}",
+            escape_literal(&table.sql),
+            escape_literal(&column.name),
+            escape_identifier(&column.name),
+            table.sql
+        );
+    }
+    sql
+}
+
+fn condition(table: &TableInfo, row: &Row) -> String {
+    let equalities = table.identifying_columns(row).into_iter().map(|column| equality(table, row, column));
+    let equalities = Vec::from_iter(equalities);
+    if equalities.is_empty() { "true".into() } else { equalities.join(" and ") }
+}
+
+/// Not every type has an equality, and the text of a timestamp depends on the session.
+fn equality(table: &TableInfo, row: &Row, column: usize) -> String {
+    let name = escape_identifier(&table.columns[column].name);
+    let is_typed = table.key.contains(&column) || table.columns[column].kind() == ColumnKind::Timestamp;
+    match &row[column] {
+        None => format!("{name} is null"),
+        Some(cell) if is_typed => format!("{name} = {}", escape_literal(cell)),
+        Some(cell) => format!("format('%s', {name}) = {}", escape_literal(cell)),
+    }
+}

@@ -1,0 +1,47 @@
+//! Hides what the setup has queued from the workers while they start, so that every run has it.
+
+use bytes::Bytes;
+
+use super::Server;
+use super::wire::number;
+use crate::step::commands::Key;
+
+/// Keys with what DUMP gave.
+pub type Hidden = Vec<(Key, Bytes)>;
+
+impl Server {
+    /// The lists and sorted sets, with their lengths.
+    pub fn queues(&self) -> Vec<(Key, u64)> {
+        let length = |key: &Key| {
+            let ask = |name: &'static str| {
+                self.attempt(|| self.ask(key.database, vec![name.into(), key.name.clone()]))
+            };
+            let counted = match &ask("TYPE")?.bytes()[..] {
+                b"list" => ask("LLEN")?,
+                b"zset" => ask("ZCARD")?,
+                _ => return None,
+            };
+            number(&counted.bytes())
+        };
+        let keys = Vec::from_iter(self.keyspace.borrow().keys().cloned());
+        keys.into_iter().filter_map(|key| length(&key).map(|length| (key, length))).collect()
+    }
+
+    pub fn take_out(&self, keys: &[Key]) -> Hidden {
+        let take = |key: &Key| {
+            self.attempt(|| {
+                let dump = self.ask(key.database, vec!["DUMP".into(), key.name.clone()])?.bytes();
+                self.ask(key.database, vec!["DEL".into(), key.name.clone()])?;
+                self.survey(key).map(|_| (key.clone(), dump))
+            })
+        };
+        keys.iter().filter_map(take).filter(|(_, dump)| !dump.is_empty()).collect()
+    }
+
+    pub fn put_back(&self, hidden: Hidden) {
+        for (key, dump) in hidden {
+            let restore = vec!["RESTORE".into(), key.name.clone(), "0".into(), dump, "REPLACE".into()];
+            self.attempt(|| self.ask(key.database, restore).and_then(|_| self.survey(&key)));
+        }
+    }
+}

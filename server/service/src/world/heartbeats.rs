@@ -1,0 +1,217 @@
+//! Stands in for the heartbeats by which workers show that they are alive.
+//!
+//! A heartbeat is a round that changes nothing but the times in a row. It stays parked, and we keep that row as fresh as it
+//! was when its process last wrote it. A crash or the fault `expire` stops that, and the row then gets older like a lease.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::rc::Rc;
+use std::time::{Duration, SystemTime};
+
+use script::Failure;
+use tokio::time::Instant;
+
+use super::router::{Mode, Owner};
+use super::{Phase, World};
+use crate::step::edits::{Cells, Edit};
+use crate::step::rows::{Row, RowChange, TableInfo};
+use crate::step::{StepBody, times};
+use crate::waits;
+
+/// Rows that are kept of one process.
+const ROWS_MAX: usize = 16;
+
+/// A row that a process wrote outside a run.
+struct Written {
+    table: Rc<TableInfo>,
+    row: Row,
+    /// When the times in `row` were right.
+    at: SystemTime,
+}
+
+#[derive(Default)]
+pub struct Heartbeats {
+    /// By the name of their table: the columns that heartbeats write.
+    columns: BTreeMap<String, BTreeSet<usize>>,
+    rows: BTreeMap<usize, Vec<Written>>,
+    /// The processes that the fault `expire` has paused.
+    paused: BTreeSet<usize>,
+    /// None if the rows may be stale.
+    refreshed: Option<Instant>,
+}
+
+/// Whether it updates a row, and changes only cells with a time near the present.
+pub fn is_beat(change: &RowChange) -> bool {
+    let (Some(_), Some(row)) = (&change.old, &change.new) else { return false };
+    let is_time =
+        |column: usize| change.table.times_in(row, column).iter().any(|time| time.is_within(times::NEAR));
+    !change.table.key.is_empty() && change.changed_columns().all(is_time)
+}
+
+impl Written {
+    /// Moves its times to the present.
+    fn refresh(&mut self, columns: &BTreeSet<usize>) -> Edit {
+        let seconds = self.at.elapsed().unwrap_or_default().as_secs();
+        self.at += Duration::from_secs(seconds);
+        let mut values = Vec::new();
+        for column in columns {
+            if let Some(cell) = &mut self.row[*column] {
+                *cell = times::shift(cell, seconds.cast_signed(), |_| true).unwrap_or_else(|| cell.clone());
+                values.push((*column, cell.clone()));
+            }
+        }
+        Edit::Overwrite(Cells {
+            table: Rc::clone(&self.table),
+            row: self.row.clone(),
+            values,
+            is_optional: false,
+        })
+    }
+}
+
+impl Heartbeats {
+    pub fn learn(&mut self, beat: &RowChange) {
+        self.columns.entry(beat.table.sql.clone()).or_default().extend(beat.changed_columns());
+    }
+
+    pub fn has_table(&self, table: &TableInfo) -> bool {
+        self.columns.contains_key(&table.sql)
+    }
+
+    /// Takes in a step that a process made as it started, or as a heartbeat.
+    pub fn note(&mut self, process: usize, step: &StepBody) {
+        let StepBody::Statement(statement) = step else { return };
+        let rows = self.rows.entry(process).or_default();
+        for RowChange { table, new, .. } in &statement.changes {
+            let Some(row) = new else { continue };
+            rows.retain(|known| {
+                known.table.oid != table.oid || table.identity(&known.row) != table.identity(row)
+            });
+            if rows.len() < ROWS_MAX {
+                rows.push(Written { table: Rc::clone(table), row: row.clone(), at: SystemTime::now() });
+            }
+        }
+    }
+
+    pub fn forget(&mut self, process: usize) {
+        self.rows.remove(&process);
+        self.paused.remove(&process);
+    }
+
+    fn rows_of(&self, process: usize) -> impl Iterator<Item = &Written> {
+        let has_times = |written: &&Written| {
+            self.columns
+                .get(&written.table.sql)
+                .is_some_and(|all| all.iter().any(|column| written.row[*column].is_some()))
+        };
+        self.rows.get(&process).into_iter().flatten().filter(has_times)
+    }
+
+    /// Whether we stand in for the heartbeat of a process.
+    pub fn stands_in_for(&self, process: usize) -> bool {
+        self.rows_of(process).next().is_some()
+    }
+
+    fn pause(&mut self, process: usize) -> Vec<RowChange> {
+        self.paused.insert(process);
+        let inserted = |written: &Written| RowChange {
+            table: Rc::clone(&written.table),
+            old: None,
+            new: Some(written.row.clone()),
+        };
+        self.rows_of(process).map(inserted).collect()
+    }
+
+    pub fn resume(&mut self, process: usize) {
+        if self.paused.remove(&process) {
+            self.refreshed = None;
+        }
+    }
+
+    pub fn resume_all(&mut self) {
+        self.paused.clear();
+        self.refreshed = None;
+    }
+
+    /// The edits that put back the rows which the saved state lacks.
+    pub fn restore(&mut self) -> Vec<Edit> {
+        self.refreshed = None;
+        let rows = self.rows.keys().flat_map(|process| self.rows_of(*process));
+        rows.map(|written| Edit::Insert(Rc::clone(&written.table), written.row.clone())).collect()
+    }
+
+    /// The edits that make the rows of all running processes fresh.
+    pub fn refresh(&mut self) -> Vec<Edit> {
+        let mut edits = Vec::new();
+        for (_, rows) in self.rows.iter_mut().filter(|(process, _)| !self.paused.contains(process)) {
+            for written in rows {
+                edits.extend(self.columns.get(&written.table.sql).map(|columns| written.refresh(columns)));
+            }
+        }
+        edits.retain(|edit| !matches!(edit, Edit::Overwrite(cells) if cells.values.is_empty()));
+        edits
+    }
+}
+
+impl World {
+    fn heartbeat_interval(&self, process: usize) -> Option<Duration> {
+        self.rounds_of_copies(process)
+            .filter(|(_, round)| round.is_heartbeat)
+            .map(|(_, round)| round.interval)
+            .min()
+    }
+
+    /// Makes the rows fresh if a heartbeat is due. One that a paused actor has locked stays as it is.
+    pub async fn refresh_heartbeats(&mut self) -> Result<(), Failure> {
+        let Some(interval) =
+            self.cast.processes().filter_map(|process| self.heartbeat_interval(process)).min()
+        else {
+            return Ok(());
+        };
+        if self.router.heartbeats.refreshed.is_none_or(|last| last.elapsed() >= interval) {
+            self.router.heartbeats.refreshed = Some(Instant::now());
+            for edit in self.router.heartbeats.refresh() {
+                drop(self.database.edit(&[edit]).await?);
+            }
+        }
+        Ok(())
+    }
+
+    /// Stops the heartbeat of a process after a last beat, and returns its rows as if they had just been inserted.
+    pub async fn pause_heartbeat(&mut self, process: usize) -> Result<Vec<RowChange>, Failure> {
+        self.router.heartbeats.refreshed = None;
+        self.refresh_heartbeats().await?;
+        Ok(self.router.heartbeats.pause(process))
+    }
+
+    /// Whether a process that starts should have more time to show which row is its own. Rows are reported only once the
+    /// state is saved.
+    pub(super) fn owes_first_heartbeat(&self, process: usize) -> bool {
+        let has_time = |interval| self.slots[process].started.elapsed() < waits::for_next_round(interval);
+        self.router.setup_answers.is_none()
+            && !self.router.heartbeats.stands_in_for(process)
+            && self.heartbeat_interval(process).is_some_and(has_time)
+    }
+
+    /// Lets a heartbeat of each process pass whose row is not known.
+    pub(super) async fn await_first_heartbeats(&mut self) -> Result<(), Failure> {
+        for process in self.cast.processes() {
+            let Some(interval) = self.heartbeat_interval(process) else { continue };
+            let is_known = |world: &Self| world.router.heartbeats.stands_in_for(process);
+            if is_known(self) || std::mem::replace(&mut self.slots[process].was_awaited_for_heartbeat, true) {
+                continue;
+            }
+            self.is_fresh = false;
+            self.router.set_mode(Mode::Free);
+            // The heartbeats of a process that starts pass.
+            self.router.set_phase(process, Phase::Starting);
+            let beats = self.router.background.rounds_of(process).filter(|(_, round)| round.is_heartbeat);
+            for id in Vec::from_iter(beats.filter_map(|(round, _)| self.router.parked(process, round))) {
+                self.router.assign(id, Owner::Unscheduled);
+            }
+            self.pump_until(Instant::now() + waits::for_next_round(interval), is_known).await?;
+            self.await_idle(process).await?;
+            self.router.set_phase(process, Phase::Ready);
+        }
+        Ok(())
+    }
+}
