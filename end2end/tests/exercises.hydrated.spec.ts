@@ -115,6 +115,30 @@ test('a crash ends the run, with the rows that it leaves', async ({ lab }) => {
 test.describe('on a phone', () => {
   test.use({ viewport: { width: 390, height: 844 }, hasTouch: true, isMobile: true });
 
+  test('a waiting attempt shows its place, and a bounded search its bound', async ({ lab }) => {
+    lab.watch.allow(/status of 422/);
+    await open(lab, '/exercises/lost-update#fix');
+    const starter: string = await lab.at('exercise-sql').inputValue();
+    await lab.at('exercise-sql').fill(`begin isolation level serializable;\n${starter}commit;`);
+    // Other learners' endless queries hold all turns for some seconds.
+    const endless: string = 'with recursive c(n) as (select 1 union all select n + 1 from c) select count(*) from c;';
+    const address: string = new URL('/api/v1/exercises/lost-update/attempts', lab.page.url()).href;
+    const others: Promise<Response>[] = Array.from({ length: 9 }, (_, index) =>
+      fetch(address, {
+        method: 'POST',
+        headers: { 'content-type': 'application/json' },
+        body: JSON.stringify({ sql: `select ${index}; ${endless}` }),
+      }),
+    );
+    await Promise.race(others);
+    await lab.at('exercise-check').click();
+    await expect(lab.at('exercise-queue')).toContainText('in the queue');
+    await isReady(lab);
+    await expect(lab.at('exercise-queue')).toHaveCount(0);
+    await expect(lab.at('exercise-verdict')).toContainText(/Solved.*with up to \d preemptions: \d+ runs/);
+    await Promise.all(others);
+  });
+
   test('a deadlock fits the screen, and the result comes into view', async ({ lab }) => {
     await open(lab, '/exercises/deadlock');
     await step(lab, 'alice', 'alice', 'bob', 'bob', 'alice');

@@ -53,7 +53,7 @@ test('the page opens with a race, the wrong fix still breaks, and the right fix 
   await lab.open('/');
   await lab.at('to-sql').click();
   await shows(lab, 'broken');
-  await expect(lab.at('sql-verdict').getByRole('heading')).toContainText(/is \d+, expected/);
+  await expect(lab.at('sql-verdict').getByRole('heading')).toContainText('in_stock is 1, expected 0');
   await expect(lab.at('sql-verdict')).toContainText('stock and sales add up');
   await expect(lab.at('sql-lanes').locator('th')).toHaveText(['Step', 'buyer-1', 'buyer-2']);
   await expect(lab.at('sql-lanes').getByText('amount = 2', { exact: true })).toHaveCount(2);
@@ -73,9 +73,9 @@ test('the page opens with a race, the wrong fix still breaks, and the right fix 
   await lab.at('sql-example-lost-update-late-transaction').click();
   await shows(lab, 'none');
   await find(lab, 'broken');
-  await lab.at('sql-example-lost-update-begin-immediate').click();
+  await lab.at('sql-example-lost-update-atomic').click();
   await find(lab, 'holds');
-  await expect(lab.page).toHaveURL(/\/sql\?example=lost-update-begin-immediate$/);
+  await expect(lab.page).toHaveURL(/\/sql\?example=lost-update-atomic$/);
 });
 
 test('an error is marked at its line, and Tab leaves the editor', async ({ lab }) => {

@@ -10,13 +10,16 @@ const source = (path: string): string => readFileSync(new URL(`../../server/${pa
 const STOPS: Stop[] = JSON.parse(source('talks/workshop.json')).stops;
 const PHONE = { width: 360, height: 640 };
 const LAPTOP = { width: 1440, height: 900 };
+/** A busy machine slows a grade. */
+const GRADED_MS_MAX = 120_000;
 /** The right answers to the workshop's questions, in order. */
 const ANSWERS = ['Two', 'It matches no row', '2000 cents', 'Nothing', 'Nothing', 'Twice'];
 
-/** The first right or wrong fix in an exercise's file. */
-function fix(link: string, kind: 'answer' | 'wrong'): string {
+/** A right or wrong fix in an exercise's file. Guests take them in turn. */
+function fix(link: string, kind: 'answer' | 'wrong', guest = 0): string {
   const file = source(`src/exercises/built-in/${link.split('/').at(-1)}.sql`);
-  return new RegExp(`^-- @${kind} .*\\n([^]*?)^-- @`, 'm').exec(file)?.[1] ?? '';
+  const fixes = [...file.matchAll(new RegExp(`^-- @${kind} .*\\n([^]*?)(?=^-- @)`, 'gm'))];
+  return fixes[guest % fixes.length]?.[1] ?? '';
 }
 
 async function expectAccessible(page: Page): Promise<void> {
@@ -165,7 +168,7 @@ async function write(phone: Page, link: string, sql: string): Promise<void> {
 async function check(phone: Page, verdict: string): Promise<void> {
   const button = phone.getByTestId('exercise-check');
   await expect(button).toBeEnabled();
-  const graded = phone.waitForResponse(/\/attempts$/);
+  const graded = phone.waitForResponse(/\/attempts$/, { timeout: GRADED_MS_MAX });
   // A phone scrolls to the last result a moment after it has come, which can move the button from under a pointer.
   await button.dispatchEvent('click');
   // A real press also takes the focus from the editor. A guest who is still typing would not move on with the class.
@@ -176,9 +179,8 @@ async function check(phone: Page, verdict: string): Promise<void> {
 }
 
 async function solve(room: Room, link: string): Promise<void> {
-  await room.everyone((phone) => write(phone, link, fix(link, 'answer')));
-  // A check has a time limit, which five at once could reach on a busy machine.
-  for (const phone of room.guests) await check(phone, 'solved');
+  await room.everyone((phone, index) => write(phone, link, fix(link, 'answer', index)));
+  await room.everyone((phone) => check(phone, 'solved'));
   await expect(room.projector.getByTestId('room-headline')).toHaveText(`${room.guests.length} of ${room.guests.length} solved`);
 }
 

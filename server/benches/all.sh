@@ -72,7 +72,7 @@ measure_test() {
 }
 
 measure_exercises() {
-    local status=0 attempts=(node server/benches/exercises.mjs "$INTERLEAVE_BIN" --rounds 1)
+    local status=0 attempts=(node server/benches/exercises.mjs "$INTERLEAVE_BIN")
     repeat "${attempts[@]}" || status=1
     repeat "${attempts[@]}" --postgres temporary || status=1
     return "$status"

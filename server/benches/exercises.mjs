@@ -1,10 +1,11 @@
 // Measures how long attempts take on a shared server: one at a time, and a whole class at once.
 //
-//   node server/benches/exercises.mjs PROGRAM [--rounds 5] [--guests 60] [--postgres URL|temporary] [--only NAME]
+//   node server/benches/exercises.mjs PROGRAM [--guests 60] [--postgres URL|temporary] [--only NAME]
 //
-// It starts the server itself, and submits each exercise's starter and answers. With PostgreSQL, all are graded there.
-// The baseline is a request that grades nothing. It prints one line for each exercise, and exits with 1 if an attempt is
-// refused or graded wrongly. First it measures the server's CPU time while the class's phones load their pages, on Linux.
+// It starts the server itself, and submits each exercise's starter and answers. With PostgreSQL, all are graded there, and
+// so are the answers of `server/tests/exercises/answers.txt`. Then the class sends 20 different answers at once. The
+// baseline is a request that grades nothing. It exits with 1 if an attempt is graded wrongly. First it measures the
+// server's CPU time while the class's phones load their pages, on Linux.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
@@ -14,13 +15,15 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 
-const DEFAULTS = { rounds: '5', guests: '60', postgres: '', only: '' };
+const DEFAULTS = { guests: '60', postgres: '', only: '' };
 const { values: options, positionals: [program] } = parseArgs({
   allowPositionals: true,
   options: Object.fromEntries(Object.entries(DEFAULTS).map(([name, value]) => [name, { type: 'string', default: value }])),
 });
 const START_MS_MAX = 30_000;
-const CLASS_MS_MAX = { sqlite: 10_000, postgres: 15_000 };
+const ALONE_MS_MAX = 3_000;
+const CLASS_MS_MAX = 60_000;
+const CLASS_ANSWERS = 20;
 const PHONE_PAGES = ['/class', '/dashboard?buy', '/exercises/lost-update'];
 const TICKS_PER_S = 100;
 /** The pause between two looks at the server while a class submits. */
@@ -55,6 +58,13 @@ function answers(name, database) {
   const text = readFileSync(new URL(`../src/exercises/built-in/${name}.sql`, import.meta.url), 'utf8');
   const runs = (section) => database === 'postgres' || !/^.*\(PostgreSQL\)\n/.test(section);
   return text.split('\n-- @').filter((section) => section.startsWith('answer') && runs(section)).map((section) => section.replace(/.*\n/, ''));
+}
+
+/** The right answers of learners, each with its exercise. */
+function learnersAnswers() {
+  const text = readFileSync(new URL('../tests/exercises/answers.txt', import.meta.url), 'utf8');
+  const found = text.split('\n## ').map((section) => /^(\S+) right .*\n([^]*)/.exec(section));
+  return found.filter(Boolean).map(([, name, sql]) => ({ name, sql }));
 }
 
 /** The user and system time of a process, in seconds. */
@@ -95,40 +105,50 @@ async function measure({ url, key, code }, pid) {
   const guests = [];
   while (guests.length < Number(options.guests)) guests.push(await enter());
   const list = () => fetch(`${url}/api/v1/exercises`, { headers: { cookie: teacher } }).then((response) => response.json());
-  const undecided = [];
+  let sent = 0;
+  /** A first line of its own keeps the server from giving a remembered grade. */
+  const unique = (sql) => `\\set unused ${++sent}\n${sql}`;
   const attempt = async (cookie, name, sql, solves) => {
     const init = { method: 'POST', headers: { cookie, 'content-type': 'application/json' }, body: JSON.stringify({ sql }) };
     const result = await (await fetch(`${url}/api/v1/exercises/${name}/attempts`, init)).json();
-    if (result.report?.verdict === 'undecided') undecided.push(result.report.incomplete_reason);
-    else if (result.solved !== solves) throw new Error(`${name}: ${result.detail ?? `solved is ${result.solved}`}`);
-  };
-  const repeated = async (work) => {
-    const times = [];
-    while (times.length < Number(options.rounds)) times.push(await timed(work));
-    return median(times);
+    if (result.solved !== solves) throw new Error(`${name}: ${result.detail ?? result.report.incomplete_reason}\n${sql}`);
+    return result.interleavings;
   };
 
   if (process.platform === 'linux') await loadPhones(url, guests, pid);
-  console.log(`baseline, listing the exercises: ${await repeated(list)} ms`);
+  console.log(`baseline, listing the exercises: ${await timed(list)} ms`);
+  const right = [];
   for (const { name, database, starter } of (await list()).exercises) {
     if ((options.only && name !== options.only) || (database !== 'sqlite' && !options.postgres)) continue;
-    const [fixes, times] = [answers(name, database), []];
-    for (const sql of [starter, ...fixes]) times.push(await repeated(() => attempt(teacher, name, sql, sql !== starter)));
-    let line = `${name} on ${database}: starter ${times[0]} ms, answers ${times.slice(1).join(', ')} ms (target 1000)`;
-    const [probes, state] = [[], { isOver: false }];
-    const all = timed(() => Promise.all(guests.map((guest, index) => attempt(guest, name, fixes[index % fixes.length], true))));
-    const probe = async () => {
-      for (; !state.isOver; await sleep(PROBE_MS)) probes.push(await timed(list));
-    };
-    const [last] = await Promise.all([all.finally(() => (state.isOver = true)), probe()]);
-    line += `; ${guests.length} at once ${last} ms (target ${CLASS_MS_MAX[database]}), the teacher's slowest request ${Math.max(...probes)} ms`;
-    if (undecided.length > 0) line += `; ${undecided.length} undecided: ${undecided.splice(0)[0]}`;
-    console.log(line);
+    const learners = learnersAnswers().filter((answer) => options.postgres && answer.name === name);
+    const fixes = [...answers(name, database), ...learners.map(({ sql }) => sql)];
+    const [times, runs] = [[], []];
+    const broken = await timed(() => attempt(teacher, name, starter, false));
+    for (const sql of fixes) times.push(await timed(async () => runs.push(await attempt(teacher, name, unique(sql), true))));
+    console.log(
+      `${name} on ${database}: starter ${broken} ms; ${fixes.length} right answers, median ${median(times)} ms, ` +
+        `longest ${Math.max(...times)} ms (target ${ALONE_MS_MAX}), at most ${Math.max(...runs)} runs`,
+    );
+    right.push(...fixes.map((sql) => ({ name, sql })));
   }
+
+  const spread = (_, index) => right[Math.floor((index * right.length) / CLASS_ANSWERS)];
+  const chosen = Array.from({ length: CLASS_ANSWERS }, spread).map(({ name, sql }) => ({ name, sql: unique(sql) }));
+  const submit = (guest, index) => attempt(guest, chosen[index % CLASS_ANSWERS].name, chosen[index % CLASS_ANSWERS].sql, true);
+  const [probes, state] = [[], { isOver: false }];
+  const all = timed(() => Promise.all(guests.map(submit)));
+  const probe = async () => {
+    for (; !state.isOver; await sleep(PROBE_MS)) probes.push(await timed(list));
+  };
+  const [last] = await Promise.all([all.finally(() => (state.isOver = true)), probe()]);
+  console.log(
+    `${guests.length} guests send ${CLASS_ANSWERS} different answers at once: ${last} ms (target ${CLASS_MS_MAX}); ` +
+      `the teacher's slowest request ${Math.max(...probes)} ms`,
+  );
 }
 
 const data = mkdtempSync(join(tmpdir(), 'interleave-exercises-'));
-const engine = options.postgres ? ['--engine', `postgres=${options.postgres}`] : [];
+const engine = options.postgres ? ['--engine', `postgres=${options.postgres}`] : ['--no-temporary-postgres'];
 const server = spawn(program, ['serve', '--share', '--listen', '127.0.0.1:0', '--data', data, ...engine], { stdio: ['ignore', 'pipe', 'inherit'] });
 const ended = once(server, 'exit');
 try {

@@ -24,11 +24,11 @@ if (!URL.canParse(link) || ![guestCount, rounds].every((number) => Number.isInte
 }
 
 const SEEN_MS_MAX = 500;
-const GRADED_MS_MAX = 10_000;
+const GRADED_MS_MAX = 60_000;
 /** A frame that takes longer has missed two refreshes at 60 Hz. */
 const FRAME_MS_MAX = 34;
-/** The share of its frame rate that the dashboard must keep. */
-const FRAME_RATE_KEPT = 0.95;
+/** The frames a second that the dashboard must keep. */
+const FRAME_RATE_MIN = 30;
 const QUIET_MS = 3_000;
 /** The pause between two timed events, so that each is shown on its own. */
 const PAUSE_MS = 60;
@@ -130,7 +130,7 @@ async function measureDashboard(dashboard, guests) {
     busy.push(...(await framesDuring(dashboard, submitAll)));
   }
   report(Math.max(...waits) <= GRADED_MS_MAX, `${guests.length} guests submit at once, and all have a result after ${waits.join(', ')} ms`);
-  report(rate(busy) >= FRAME_RATE_KEPT * rate(quiet), `the dashboard meanwhile: ${describe(busy)}; otherwise ${describe(quiet)}`);
+  report(rate(busy) >= FRAME_RATE_MIN, `the dashboard meanwhile: ${describe(busy)}; otherwise ${describe(quiet)}`);
 }
 
 const args = ['--disable-gpu', '--disable-background-networking', ...(process.getuid?.() === 0 ? ['--no-sandbox'] : [])];

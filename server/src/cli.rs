@@ -69,9 +69,10 @@ pub async fn invoke(Invocation(parsed): Invocation) -> ExitCode {
 /// Runs a command beside the temporary PostgreSQL that it asks for, if any.
 async fn run_with_engines(cli: Cli, workshop: WorkshopArguments) -> Result<Exit, Failure> {
     let mut command = cli.command.unwrap_or(Command::Serve(cli.serve));
-    let is_workshop = matches!(&command, Command::Serve(arguments) if serve::is_workshop(arguments));
+    let needs_postgres =
+        matches!(&command, Command::Serve(arguments) if serve::needs_postgres_at_once(arguments, &workshop));
     let server = match engine_flags(&mut command) {
-        Some(flags) if is_workshop => temporary::provide_by_default(flags).await?,
+        Some(flags) if needs_postgres => temporary::provide_by_default(flags).await?,
         Some(flags) => temporary::provide(flags).await?,
         None => None,
     };

@@ -16,6 +16,7 @@ use engine::script::{Database, Failure, Options};
 use script_report::exercise::About;
 
 use self::file::{Block, StartingState};
+pub(crate) use self::grade::BOUNDED_RUNS_MAX;
 pub use self::guard::{Handler, SQL_BYTES_MAX};
 use crate::support::text_file;
 
@@ -76,6 +77,8 @@ pub struct Exercise {
     answers: Vec<Block>,
     wrong: Vec<Block>,
     caveat: Option<String>,
+    /// A large search covers only the interleavings with up to this many preemptions.
+    preemptions: Option<usize>,
 }
 
 /// The exercises of a server. The default has the built-in ones.

@@ -1,7 +1,7 @@
 //! Calls the routes under `/api/v1/exercises`.
 
 use script_report::Played;
-use script_report::exercise::{About, Grade};
+use script_report::exercise::{About, Grade, QueuePlace};
 use serde::Serialize;
 
 use super::transport::{Failure, Method, call, json};
@@ -18,6 +18,10 @@ pub async fn play(name: &str, choices: &[usize]) -> Result<Played, Failure> {
         choices: &'a [usize],
     }
     call(Method::Post, &format!("{EXERCISES}/{name}/play"), json(&Body { choices })).await?.parse()
+}
+
+pub(crate) async fn queue_place(name: &str) -> Result<QueuePlace, Failure> {
+    call(Method::Get, &format!("{EXERCISES}/{name}/queue"), None).await?.parse()
 }
 
 pub async fn attempt(name: &str, sql: &str) -> Result<Grade, Failure> {

@@ -4,7 +4,7 @@ use super::playground::interleavings;
 use super::units::count;
 
 pub const TITLE: &str = "Exercises";
-pub const INTRODUCTION: &str = "Break a real SQL handler by ordering its statements. Then write the fix, which is checked in every interleaving.";
+pub const INTRODUCTION: &str = "Break a real SQL handler by ordering its statements. Then write the fix, which is checked against the races.";
 pub const SOLVED: &str = "Solved";
 pub const UNKNOWN: &str = "No such exercise";
 pub const NO_SCRIPT: &str = "Exercises need JavaScript.";
@@ -47,6 +47,7 @@ pub(crate) const NOT_GRADED_NOTE: &str = "This attempt counts as neither right n
     does its own check, which SQLite can grade.";
 pub(crate) const LATE_BEGIN: &str = "On PostgreSQL, reading in a transaction keeps no writer out. SQLite's single writer \
     would hide that, so your transaction begins after its first reads here.";
+pub(crate) const PREEMPTION: &str = "A preemption is a switch away from a session that could have gone on.";
 pub const DOES_NOT_RUN: &str = "This SQL does not run";
 pub const MAY_NEED_SQLITE: &str = "Your fix may work only on SQLite. ";
 pub const SINGLE_WRITER: &str =
@@ -102,7 +103,7 @@ pub fn next(title: &str) -> String {
 /// Before the first attempt.
 pub fn how_it_is_checked(states: usize, database: &str) -> String {
     let states = count(states as u64, "starting state", "starting states");
-    format!("Edit the handler, then check it. It runs on {database} in every interleaving, from {states}.")
+    format!("Edit the handler, then check it. It runs on {database} in many interleavings, from {states}.")
 }
 
 pub fn retries(retries: u32) -> String {
@@ -120,14 +121,29 @@ pub fn holds(runs: u64, states: usize, server: &str) -> String {
     format!("Your fix holds in all {}, from {states} on {server}.", interleavings(runs))
 }
 
+/// A fix whose search left out the interleavings with more preemptions.
+pub(crate) fn holds_within(preemptions: usize, runs: u64, states: usize, server: &str) -> String {
+    let preemptions = count(preemptions as u64, "preemption", "preemptions");
+    let states = count(states as u64, "starting state", "starting states");
+    format!(
+        "Your fix holds in every interleaving with up to {preemptions}: {runs} runs, from {states} on {server}."
+    )
+}
+
+/// While an attempt waits.
+pub(crate) fn queue_place(place: usize) -> String {
+    match place {
+        1 => "Your fix is next in the queue.".to_owned(),
+        _ => format!("Your fix is number {place} in the queue."),
+    }
+}
+
 pub fn in_state(name: &str) -> String {
     format!("Starting state: {name}.")
 }
 
 pub fn incomplete(reason: &str) -> String {
-    format!(
-        "The search is incomplete, because {reason}. Try again if the server was busy, or use fewer statements."
-    )
+    format!("The search is incomplete, because {reason}. Use fewer or simpler statements.")
 }
 
 /// A doubt of the check. Line 0 is the exercise's own SQL.

@@ -285,3 +285,13 @@ pub fn session_button(name: &str, can_move: bool, is_waiting: bool) -> String {
         (false, false) => format!("{name} has ended"),
     }
 }
+
+/// An invariant's values without the subqueries that they come from, which are too long for a headline.
+pub(crate) fn without_queries(found: &str) -> String {
+    let is_query = |code: &str| code.to_lowercase().replace(' ', "").contains("(select");
+    let mut plain = found.to_owned();
+    for code in found.split('`').skip(1).step_by(2).filter(|code| is_query(code)) {
+        plain = plain.replace(&format!(" (`{code}`)"), "").replace(&format!("`{code}`"), "the result");
+    }
+    plain
+}

@@ -99,7 +99,7 @@ impl Request {
 #[serde(bound = "")]
 #[non_exhaustive]
 pub struct Grade<J = ()> {
-    /// Whether the check holds on every starting state.
+    /// Whether the check holds on every starting state, within the exercise's bound.
     pub solved: bool,
     /// The check of a state that is broken, or else of one that is undecided, or else of the first. Its lines are those
     /// of the attempt, and 0 for fixed SQL.
@@ -120,6 +120,22 @@ pub struct Grade<J = ()> {
     /// It ran on SQLite, with a BEGIN moved behind the reads that follow it. On PostgreSQL those reads lock nothing.
     #[serde(default)]
     pub has_late_begin: bool,
+    /// The most interleavings that may run on one starting state.
+    #[serde(default)]
+    pub runs_max: u64,
+    /// Present if it is solved although interleavings were left out: all with up to this many preemptions ran.
+    #[serde(default)]
+    pub preemptions_covered: Option<usize>,
+}
+
+/// Where a learner's attempt is in the server's queue. The default is that of a learner who has none there.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct QueuePlace {
+    /// The attempt, or an equal one, is being graded.
+    pub running: bool,
+    /// While it waits: its place, where 1 is next.
+    pub place: Option<usize>,
 }
 
 impl<J> Grade<J> {
@@ -136,6 +152,8 @@ impl<J> Grade<J> {
             may_need_sqlite: false,
             needs_postgres: false,
             has_late_begin: false,
+            runs_max: 0,
+            preemptions_covered: None,
         }
     }
 }

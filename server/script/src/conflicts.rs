@@ -3,9 +3,12 @@
 //! A statement touches every table whose name occurs in it, and all tables linked to those by foreign keys. If any
 //! statement of the script may do more than that (a view, a trigger, an unknown function, DDL), nothing commutes.
 
+mod logs;
+
 use std::collections::HashMap;
 use std::ops::BitOr;
 
+pub use self::logs::ORDER_WORDS;
 use super::Database;
 use super::database::catalog::{Catalog, Relation};
 use super::failure::{Place, clip};
@@ -42,6 +45,9 @@ const NAME_BYTES_MAX: usize = 63;
 const CHANGING_BIT: u128 = 1;
 /// All tables, as one resource.
 const DATABASE_BIT: u128 = 2;
+/// All advisory locks of transactions, as one resource.
+const ADVISORY_BIT: u128 = 1 << 127;
+const ADVISORY_LOCKS: [&str; 2] = ["pg_advisory_xact_lock", "pg_try_advisory_xact_lock"];
 
 /// The resources that a step may touch, one bit each.
 ///
@@ -113,6 +119,11 @@ pub struct Conflicts {
 }
 
 impl Conflicts {
+    /// Whether a query may do more than read and lock rows.
+    pub fn queries_have_effects(&self) -> bool {
+        self.opaque.is_some() || self.programs.iter().any(|program| program.locks & ADVISORY_BIT != 0)
+    }
+
     pub fn analyze(script: &Parts, catalog: &Catalog) -> Self {
         let has_identity = script.mentions(&IDENTITY);
         let is_symmetric =
@@ -157,6 +168,12 @@ struct Analysis<'a> {
     always_changes: bool,
     /// On PostgreSQL, now() is the time of BEGIN. That matters only if a session or a default reads a clock.
     begin_reads_clock: bool,
+    /// The caller follows what a transaction holds until it ends, so an advisory lock is one more resource.
+    knows_advisory_locks: bool,
+    /// The tables that are no resource, because the sessions only append to them.
+    logs: Vec<String>,
+    /// The plain reads of the program that is analysed may lock, or abort another transaction.
+    reads_are_tracked: bool,
 }
 
 impl<'a> Analysis<'a> {
@@ -179,12 +196,17 @@ impl<'a> Analysis<'a> {
             is_one_resource: false,
             always_changes: false,
             begin_reads_clock: false,
+            knows_advisory_locks: false,
+            logs: Vec::new(),
+            reads_are_tracked: true,
         }
     }
 
     fn new(script: &Parts, catalog: &'a Catalog) -> Self {
         let is_sqlite = script.database == Database::Sqlite;
         Self {
+            knows_advisory_locks: script.database == Database::Postgres,
+            logs: logs::of(script, catalog),
             is_one_resource: is_sqlite
                 || catalog.has_unusual_isolation
                 || script.mentions(&["serializable", "uncommitted"]),
@@ -208,6 +230,10 @@ impl<'a> Analysis<'a> {
         if self.catalog.hides_code {
             return Err("the schema can run code that a statement does not name".into());
         }
+        let may_be_serializable = |operation: &Operation| matches!(operation, Operation::Statement(one) if one.has("serializable") || one.kind == Kind::Setting || one.has("set_config"));
+        self.reads_are_tracked = self.database != Database::Postgres
+            || self.catalog.has_unusual_isolation
+            || operations.iter().any(may_be_serializable);
         let mut steps = Vec::new();
         for operation in operations {
             steps.push(match operation {
@@ -249,8 +275,15 @@ impl<'a> Analysis<'a> {
     }
 
     fn access(&mut self, statement: &Statement) -> Result<Footprint, String> {
-        let writes = statement.kind == Kind::Write || statement.has("for") || statement.has("lock");
-        let mut changes = self.scan(&statement.tokens)?;
+        let log = logs::target(statement).filter(|table| self.logs.contains(table));
+        let writes =
+            statement.kind == Kind::Write && log.is_none() || statement.has("for") || statement.has("lock");
+        let is_advisory = |token: &Token| self.knows_advisory_locks && token.is_any(&ADVISORY_LOCKS);
+        let advisory = if statement.tokens.iter().any(is_advisory) { ADVISORY_BIT } else { 0 };
+        let mut changes = false;
+        for piece in statement.tokens.split(is_advisory) {
+            changes |= self.scan(piece)?;
+        }
         let (relations, mut tables) = (&self.catalog.relations, 0);
         let is_named = |relation: &Relation| {
             statement.tokens.iter().any(|token| token.is_name() && token.text == relation.word)
@@ -258,7 +291,9 @@ impl<'a> Analysis<'a> {
         for (named, relation) in relations.iter().enumerate().filter(|(_, relation)| is_named(relation)) {
             let group = self.groups[named];
             // Groups share a bit if there are too many, which only adds conflicts.
-            tables |= 4 << (group % 126);
+            let is_log = log == Some(&relation.word);
+            tables |= if is_log { 0 } else { 4 << (group % 125) };
+            let writes = writes || is_log;
             self.written[group] |= writes;
             let reached = relations
                 .iter()
@@ -281,8 +316,10 @@ impl<'a> Analysis<'a> {
                 }
             }
         }
-        let changing = if changes { CHANGING_BIT } else { 0 };
+        let changing = advisory | if changes { CHANGING_BIT } else { 0 };
         Ok(match (self.is_one_resource, writes) {
+            (_, false) if tables == 0 && log.is_some() => Footprint::new(0, changing),
+            (true, false) if !self.reads_are_tracked => Footprint::new(DATABASE_BIT, changing),
             (true, _) => Footprint::new(DATABASE_BIT, DATABASE_BIT | changing),
             (false, true) => Footprint::new(tables, tables | changing),
             (false, false) => Footprint::new(tables, changing),

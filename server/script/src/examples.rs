@@ -99,7 +99,12 @@ fn on_sqlite() -> Vec<Problem> {
             "lost-update",
             "Lost update",
             "Two buyers read the stock, subtract one and write it back.",
-            files!["lost-update", "lost-update-late-transaction", "lost-update-begin-immediate"],
+            files![
+                "lost-update",
+                "lost-update-late-transaction",
+                "lost-update-atomic",
+                "lost-update-begin-immediate"
+            ],
         ),
         problem(
             "get-or-create",

@@ -4,6 +4,7 @@ mod activity;
 mod cause;
 mod errors;
 mod judge;
+mod lock_order;
 mod observed;
 mod report;
 pub mod values;
@@ -11,6 +12,7 @@ pub mod values;
 use std::collections::BTreeSet;
 
 use self::activity::Activity;
+pub use self::errors::{DEADLOCKS, run_sessions};
 use self::judge::{Judge, Judged};
 pub use self::observed::{Finished, Observed, Wanted};
 use super::failure::clip;
@@ -25,6 +27,16 @@ const SHORTENING_RUNS: u64 = 20;
 const NEVER_TRUE_RUNS: u64 = 500;
 /// Distinct error codes in a report.
 const ERROR_CODES_MAX: usize = 100;
+
+/// Why a run was made.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Origin {
+    Search,
+    /// It took an unusual course, and its branch runs again. It counts only as a counterexample, so that the number of
+    /// runs does not depend on chance.
+    Repeated,
+    Stress,
+}
 
 pub struct Findings {
     pub runs: u64,
@@ -117,14 +129,24 @@ impl Findings {
         &mut self,
         mut observed: Observed,
         harness: &mut Harness<'_>,
-        is_stress: bool,
+        origin: Origin,
     ) -> Result<(), Failure> {
+        if observed.run.is_unreal {
+            self.runs += u64::from(origin == Origin::Search);
+            return Ok(());
+        }
         if harness.options.exhaustive {
             self.states.insert(Judge::state(&observed.tables));
         }
         self.add_doubts(std::mem::take(&mut observed.doubts));
         let judged = self.judge.judge(harness, observed).await?;
-        *(if is_stress { &mut self.stress_runs } else { &mut self.runs }) += 1;
+        match origin {
+            Origin::Repeated if judged.ending.verdict() == Verdict::Holds && judged.race_error.is_none() => {
+                return Ok(());
+            }
+            Origin::Search | Origin::Repeated => self.runs += 1,
+            Origin::Stress => self.stress_runs += 1,
+        }
         self.had_several_waiters |= judged.run.had_several_waiters;
         self.activity.add(harness, &judged.run);
         self.count_errors(&judged.run);

@@ -1,5 +1,7 @@
 //! A script in its scratch database: the setup before each run, and the invariants and tables after it.
 
+mod counted;
+mod prepared;
 mod privileges;
 mod reset;
 mod setup;
@@ -39,6 +41,8 @@ pub struct Harness<'a> {
     pub deadlock_timeout: Option<Duration>,
     /// A deadlock could not be repeated with another victim.
     pub missed_victim: bool,
+    /// The statements with a late lock wait for it; see [`crate::model::late_locks`].
+    pub delays_locks: bool,
     /// A session may leave locks or other state on its connection.
     pub keeps_state: bool,
     /// The databases of other jobs that could not be dropped, a sentence each.
@@ -52,6 +56,8 @@ pub struct Harness<'a> {
     /// The setup's last statements, if they run again after each restore.
     repeated: &'a [Statement],
     tables: tables::Cache,
+    /// By invariant: whether the keeper has prepared it.
+    prepared: Vec<bool>,
     /// Whether the database is as the setup left it.
     is_fresh: bool,
 }
@@ -123,6 +129,7 @@ impl<'a> Harness<'a> {
             next_deadlock_timeout: None,
             deadlock_timeout: None,
             missed_victim: false,
+            delays_locks: false,
             keeps_state: reset::keeps_state(script),
             warnings: Vec::new(),
             row_security_doubt: None,
@@ -131,6 +138,7 @@ impl<'a> Harness<'a> {
             snapshot: None,
             repeated: &[],
             tables: tables::Cache::default(),
+            prepared: Vec::new(),
             is_fresh: true,
         };
         let result = match harness.prepare().await {
@@ -174,6 +182,7 @@ impl<'a> Harness<'a> {
         self.choose_role().await?;
         self.conflicts = Conflicts::analyze(self.script, &self.catalog);
         self.model = Model::new(self.script, &self.catalog, connected(&mut self.keeper)?).await?;
+        self.count_writes_if_possible().await?;
         for _ in &self.script.sessions {
             self.scheduler.add_session().await?;
         }
@@ -206,8 +215,11 @@ impl<'a> Harness<'a> {
 
     pub async fn invariants(&mut self) -> Result<Vec<InvariantResult>, Failure> {
         let mut results = Vec::new();
-        for Invariant { name, query } in &self.script.invariants {
-            let answer = self.read_all_rows(&query.sql, Hints::of(query, Keep::Result)).await?;
+        self.prepare_invariants().await?;
+        for (index, Invariant { name, query }) in self.script.invariants.iter().enumerate() {
+            let prepared = self.prepared_invariant(index);
+            let sql = prepared.as_ref().unwrap_or(&query.sql);
+            let answer = self.read_all_rows(sql, Hints::of(query, Keep::Result)).await?;
             let returned = match &answer.error {
                 // A race can cause this, for example a duplicate row in a scalar subquery.
                 Some(error) if matches!(error.cause, Cause::Data | Cause::Conflict) => {

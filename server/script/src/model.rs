@@ -4,6 +4,7 @@
 //! with a doubt ends as "broken" or "undecided".
 
 pub mod chance;
+pub mod late_locks;
 
 mod code;
 mod comparison;
@@ -44,6 +45,8 @@ pub struct Model {
     divided: HashSet<Place>,
     /// The statements that are no plain writes, but may change rows.
     hidden_writes: HashSet<Place>,
+    /// The statements that read from a snapshot which is older than their try for a lock.
+    late_locks: HashSet<Place>,
     /// The names in the sessions' DDL.
     altered: HashSet<String>,
     /// By program and operation: whether serial orders keep it with the one before, although no variable ties them.
@@ -99,6 +102,9 @@ impl Model {
         let forgotten = comparison::forgotten_at_sign(script).filter(|_| script.invariants.is_empty());
         forgotten.into_iter().for_each(|doubt| model.doubt(doubt));
         model.follow_values(script, catalog, &routines);
+        if script.database == Database::Postgres {
+            model.find_late_locks(script, &routines);
+        }
         Ok(model)
     }
 
@@ -117,8 +123,37 @@ impl Model {
         }
     }
 
+    /// Only the session's own text can be made to wait, so a try that stands elsewhere is a doubt.
+    fn find_late_locks(&mut self, script: &Parts, routines: &Routines) {
+        let keeps_snapshot = script.mentions(&["repeatable"]);
+        for code in script.programs.iter().flat_map(|program| code_of(program, routines, script.database)) {
+            let place = code.statement.place;
+            match late_locks::find(&code, routines, keeps_snapshot) {
+                Some(late_locks::Found::InStatement) => drop(self.late_locks.insert(place)),
+                Some(late_locks::Found::InCode) => {
+                    self.hides_steps = true;
+                    let doubt = place.error(
+                        "this reads from a snapshot that is older than its try for a lock, so it can miss what the \
+                         last holder committed; try the lock in an earlier statement",
+                    );
+                    self.doubt_unless(script, Assumption::AtomicStatements, doubt);
+                }
+                None => {}
+            }
+        }
+    }
+
+    pub fn has_late_locks(&self) -> bool {
+        !self.late_locks.is_empty()
+    }
+
+    /// Whether another session can commit between this statement's snapshot and its try for a lock.
+    pub fn has_late_lock(&self, statement: &Statement) -> bool {
+        self.late_locks.contains(&statement.place)
+    }
+
     /// Records a doubt that the script may take on itself, and says how.
-    fn doubt_unless(&mut self, script: &Parts, assumption: Assumption, mut doubt: ScriptError) {
+    pub fn doubt_unless(&mut self, script: &Parts, assumption: Assumption, mut doubt: ScriptError) {
         if !script.assumptions.contains(&assumption) {
             doubt.message += &assumption.offer();
             self.doubt(doubt);

@@ -1,16 +1,18 @@
 //! One run of a script's sessions, a step at a time.
 
 mod answers;
+mod overtaking;
 mod row_count;
 mod victims;
 
 use std::hash::{DefaultHasher, Hash, Hasher};
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use super::conflicts::Footprint;
 use super::database::{Hints, Keep, SqlError, Waits};
 use super::failure::Place;
 use super::harness::Harness;
+use super::model::late_locks;
 
 use super::scheduler::{Job, PAUSE_MAX};
 use super::session::{Next, Session, Unit};
@@ -46,6 +48,8 @@ pub struct Run<'h, 'a> {
     pub waits: Waits,
     /// Whether two sessions ever waited at once.
     pub had_several_waiters: bool,
+    /// In the last step, a waiter was served before one that had come earlier.
+    pub was_overtaken: bool,
     mode: Mode,
     waits_changed: Instant,
     deadlock: victims::Deadlock,
@@ -69,6 +73,7 @@ impl<'h, 'a> Run<'h, 'a> {
             caught: Vec::new(),
             waits: Waits::new(),
             had_several_waiters: false,
+            was_overtaken: false,
             mode,
             waits_changed: Instant::now(),
             deadlock: victims::Deadlock::default(),
@@ -85,6 +90,7 @@ impl<'h, 'a> Run<'h, 'a> {
         let Run {
             harness: _,
             mode: _,
+            was_overtaken: _,
             sessions,
             steps,
             choices,
@@ -265,6 +271,12 @@ impl<'h, 'a> Run<'h, 'a> {
         {
             job.sql = row_count::fill_in(&job.sql, session.affected_rows);
         }
+        if let Next::Statement(statement) = session.next {
+            if self.harness.delays_locks && self.harness.model.has_late_lock(statement) {
+                job.sql = late_locks::waiting(&job.sql);
+            }
+            self.harness.count_start(statement);
+        }
         self.harness.scheduler.start(index, job)
     }
 
@@ -295,9 +307,10 @@ impl<'h, 'a> Run<'h, 'a> {
 
     /// Waits for any statement to end, within the statement timeout.
     async fn await_answer(&mut self) -> Result<(), Failure> {
-        let (started, timeout) = (Instant::now(), self.harness.options.statement_timeout);
+        let (mut paused, timeout) = (Duration::ZERO, self.harness.options.statement_timeout);
         while !self.harness.scheduler.wait(PAUSE_MAX).await? {
-            if started.elapsed() > timeout {
+            paused += PAUSE_MAX;
+            if paused > timeout {
                 let session = self.harness.scheduler.running().next().unwrap_or_default();
                 let cause = if self.waits.is_empty() {
                     ""

@@ -18,6 +18,8 @@ use super::{Failure, Options};
 pub const FIRST_PAUSE: Duration = Duration::from_millis(1);
 /// The pause between two looks doubles up to this.
 pub const PAUSE_MAX: Duration = Duration::from_millis(10);
+/// A statement is slow from here on.
+const SLOW_AFTER: Duration = Duration::from_millis(100);
 
 /// A query string for one session.
 pub struct Job {
@@ -62,6 +64,8 @@ pub struct Scheduler {
     /// Whether a job has started since the last look.
     is_fresh: bool,
     pub timeout: Duration,
+    /// What all statements so far have taken beyond [`SLOW_AFTER`].
+    pub slow_time: Duration,
     pub cancel: CancellationToken,
     pub scratch: Scratch,
 }
@@ -75,6 +79,7 @@ impl Scheduler {
             answers: VecDeque::new(),
             is_fresh: false,
             timeout: options.statement_timeout,
+            slow_time: Duration::ZERO,
             cancel: options.cancel.clone(),
             scratch,
         }
@@ -136,6 +141,14 @@ impl Scheduler {
         }
     }
 
+    /// Rolls back the open transactions of the idle sessions.
+    pub async fn roll_back_all(&mut self) -> Result<(), Failure> {
+        for connection in self.idle.iter_mut().flatten().filter(|connection| connection.in_transaction()) {
+            Job::ending(Kind::Rollback).run(connection).await?;
+        }
+        Ok(())
+    }
+
     /// Starts a job on an idle session. It makes progress in [`Self::wait`].
     pub fn start(&mut self, session: usize, job: Job) -> Result<(), Failure> {
         let busy = || Failure::Choice(format!("Session {session} is still running a statement."));
@@ -172,8 +185,23 @@ impl Scheduler {
 
     /// Waits until every job has ended or waits for a lock, and the database has resolved any deadlock.
     /// After the statement timeout it gives up, and returns a session that is still running.
+    ///
+    /// Time counts only as the pauses between two looks. A busy machine answers the looks late too, so it gives a
+    /// statement longer, and a machine that stalls uses up one pause.
     pub async fn settle(&mut self) -> Result<Result<Waits, usize>, Failure> {
-        let (started, mut earlier) = (Instant::now(), None);
+        let (started, mut worked) = (Instant::now(), Duration::ZERO);
+        let settled = self.watch(&mut worked).await;
+        // SQLite works on this thread, without pauses.
+        if matches!(self.scratch, Scratch::Sqlite(_)) {
+            worked = started.elapsed();
+        }
+        self.slow_time += worked.saturating_sub(SLOW_AFTER);
+        settled
+    }
+
+    /// Adds to `worked` the pauses after which a job was neither done nor waiting for a lock.
+    async fn watch(&mut self, worked: &mut Duration) -> Result<Result<Waits, usize>, Failure> {
+        let (mut paused, mut earlier) = (Duration::ZERO, None);
         let is_fresh = std::mem::take(&mut self.is_fresh) && !matches!(self.scratch, Scratch::Sqlite(_));
         let mut pause = if is_fresh { FIRST_PAUSE } else { Duration::ZERO };
         while !self.flights.is_empty() {
@@ -188,6 +216,10 @@ impl Scheduler {
                 continue;
             }
             let waits = self.look().await?;
+            paused += pause;
+            if waits.len() < self.flights.len() {
+                *worked += pause;
+            }
             if waits.len() == self.flights.len() && !has_cycle(&waits) {
                 // A look is not atomic: one waiter may have moved and released another meanwhile. MySQL also shows a
                 // wait before it has checked for a deadlock, and for a moment after the lock was granted.
@@ -197,7 +229,7 @@ impl Scheduler {
                     Scratch::Postgres(_) if waits.len() > 1 => (Duration::ZERO, Some(waits)),
                     _ => return Ok(Ok(waits)),
                 };
-            } else if started.elapsed() > self.timeout {
+            } else if paused > self.timeout {
                 let is_waiting = |session: &usize| waits.iter().any(|(waiter, _)| waiter == session);
                 return Ok(Err(self.running().min_by_key(is_waiting).unwrap_or_default()));
             } else {

@@ -9,6 +9,9 @@
 //! - **Pure waits.** A step that would only wait, and then do what it would do if it started later, is no move.
 //! - **Visited states.** A move is not repeated from an equal state, unless more sessions were asleep the first time.
 //!
+//! PostgreSQL mostly wakes waiters in the order of their arrival, and aborts the session that closes a deadlock. The tree
+//! has only such runs: one that goes otherwise is judged, is not counted, and runs again.
+//!
 //! A run depends only on its branch, and [`frontier`] takes the results in a fixed order. That is why [`jobs`] can run
 //! branches ahead on other databases without changing the report.
 
@@ -28,7 +31,7 @@ use self::descent::{Descent, Divergence};
 use self::frontier::{Branch, Frontier};
 use self::jobs::Jobs;
 use self::state::States;
-use super::findings::{Findings, Finished, Observed};
+use super::findings::{Findings, Finished, Observed, Origin};
 use super::harness::Harness;
 use super::limits::{STRESS_RUNS_DEFAULT, STRESS_TIME_DEFAULT};
 use super::run::{Mode, Run};
@@ -36,8 +39,8 @@ use super::{Checked, Failure, Progress, Script, SearchOptions};
 
 /// How often a prefix is replayed before its branch is given up.
 const REPLAYS_MAX: u8 = 3;
-/// The same if it diverged where several sessions waited, since the database may wake them in another order.
-const WAKE_REPLAYS_MAX: u8 = 30;
+/// The same if it diverged where the database's timing decides: which waiter wakes first, or which one finds a deadlock.
+const TIMING_REPLAYS_MAX: u8 = 200;
 
 pub async fn search(
     script: &Script,
@@ -45,68 +48,127 @@ pub async fn search(
     search_options: SearchOptions,
     progress: &mut dyn FnMut(Progress),
 ) -> Result<Checked, Failure> {
-    let mut findings = Findings::new(harness, search_options.fail_on_error).await?;
-    let states = States::new(harness).await?;
-    let mut frontier = Frontier::default();
-    let mut jobs =
-        Jobs::new(script, search_options.jobs, states, findings.wanted(), Arc::clone(&frontier.visited));
-    let explored = explore(harness, &mut findings, &mut frontier, &mut jobs, progress).await;
-    let stopped = jobs.stop().await;
-    let searched = match explored {
-        Ok(()) => stress(harness, &mut findings, search_options, progress).await,
-        failed => failed,
-    };
-    match searched {
-        Ok(()) => findings.check_invariants(harness)?,
-        Err(Failure::Cancelled) => findings.interrupt(),
+    let findings = Findings::new(harness, search_options.fail_on_error).await?;
+    let mut search = Search { script, options: search_options, findings, progress, fewest_open: None };
+    match search.run(harness).await {
+        Ok(()) => search.findings.check_invariants(harness)?,
+        Err(Failure::Cancelled) => search.findings.interrupt(),
         Err(failure) => return Err(failure),
     }
-    harness.warnings.extend(stopped?);
-    Ok(findings.report(harness, frontier.preemptions_covered()).await)
+    let preemptions_covered = search.fewest_open.and_then(|fewest| fewest.checked_sub(1));
+    Ok(search.findings.report(harness, preemptions_covered).await)
 }
 
-async fn explore(
-    harness: &mut Harness<'_>,
-    findings: &mut Findings,
-    frontier: &mut Frontier,
-    jobs: &mut Jobs,
-    progress: &mut dyn FnMut(Progress),
-) -> Result<(), Failure> {
-    let mut branch = frontier.root();
-    loop {
-        let Descent { observed, trail } = jobs.run(harness, &branch, frontier).await?;
-        findings.add(observed, harness, false).await?;
-        match trail {
-            Ok(trail) => frontier.extend(&branch, trail),
-            Err(divergence) => replay_later(branch, divergence, frontier, findings),
-        }
-        if let Some(reason) = frontier.overflow() {
-            findings.give_up(reason);
-        }
-        progress(Progress { runs: findings.runs, pending: frontier.pending(), stress_runs: 0 });
-        let Some(next) = frontier.next(findings.runs, harness.options.max_runs) else { return Ok(()) };
-        if let Some(reason) = findings.reason_to_stop(harness.options) {
-            findings.give_up(reason);
-            return Ok(());
-        }
-        branch = next;
-    }
+struct Search<'a> {
+    script: &'a Script,
+    options: SearchOptions,
+    findings: Findings,
+    progress: &'a mut dyn FnMut(Progress),
+    /// The fewest preemptions of an interleaving that was left out.
+    fewest_open: Option<usize>,
 }
 
-fn replay_later(branch: Branch, divergence: Divergence, frontier: &mut Frontier, findings: &mut Findings) {
-    const DIVERGED: &str = "a replay diverged: the same choices led to other waits or branches";
-    let (replays_max, reason) = match divergence {
-        Divergence::AfterSeveralWaiters => (WAKE_REPLAYS_MAX, DIVERGED),
-        Divergence::Victim => (1, "a deadlock could not be repeated with another victim"),
-        Divergence::Elsewhere => (REPLAYS_MAX, DIVERGED),
-    };
-    let is_last = branch.replays >= replays_max;
-    if is_last || divergence == Divergence::Elsewhere {
-        frontier.abandon(&branch);
-        findings.give_up(reason.into());
+impl Search<'_> {
+    async fn run(&mut self, harness: &mut Harness<'_>) -> Result<(), Failure> {
+        let states = States::new(harness).await?;
+        let mut explored = self.explore(harness, states, self.options.jobs).await;
+        if harness.model.has_late_locks() && !self.findings.is_proved() {
+            match self.reason_to_stop(harness) {
+                None if explored.is_ok() => explored = self.explore_late_locks(harness).await,
+                reason => {
+                    reason.into_iter().for_each(|reason| self.findings.give_up(reason));
+                    self.fewest_open = Some(0);
+                }
+            }
+        }
+        explored?;
+        stress(harness, &mut self.findings, self.options, self.progress).await
     }
-    if !is_last {
-        frontier.repeat(branch);
+
+    /// Searches again, with statements that try their lock only once it is free.
+    async fn explore_late_locks(&mut self, harness: &mut Harness<'_>) -> Result<(), Failure> {
+        harness.delays_locks = true;
+        let explored = self.explore(harness, States::default(), 1).await;
+        harness.delays_locks = false;
+        explored
+    }
+
+    async fn explore(
+        &mut self,
+        harness: &mut Harness<'_>,
+        states: States,
+        jobs: usize,
+    ) -> Result<(), Failure> {
+        let mut frontier = Frontier::default();
+        let mut jobs =
+            Jobs::new(self.script, jobs, states, self.findings.wanted(), Arc::clone(&frontier.visited));
+        let explored = self.run_branches(harness, &mut frontier, &mut jobs).await;
+        self.fewest_open = self.fewest_open.into_iter().chain(frontier.fewest_open()).min();
+        harness.warnings.extend(jobs.stop().await?);
+        explored
+    }
+
+    async fn run_branches(
+        &mut self,
+        harness: &mut Harness<'_>,
+        frontier: &mut Frontier,
+        jobs: &mut Jobs,
+    ) -> Result<(), Failure> {
+        let (mut branch, earlier_runs) = (frontier.root(), self.findings.runs);
+        loop {
+            let Descent { observed, trail } = jobs.run(harness, &branch, frontier).await?;
+            let repeats =
+                trail.as_ref().is_err_and(|divergence| self.repeats(&branch, *divergence, frontier));
+            let origin = if repeats { Origin::Repeated } else { Origin::Search };
+            self.findings.add(observed, harness, origin).await?;
+            let runs = self.findings.runs;
+            let bound =
+                self.options.preemptions.filter(|_| runs - earlier_runs >= SearchOptions::RUNS_UNBOUNDED);
+            let next = match trail {
+                Err(divergence) if repeats => Some(branch.again(divergence == Divergence::Overtaken)),
+                trail => {
+                    frontier.extend(&branch, trail.ok());
+                    frontier.next(runs, harness.options.max_runs, bound)
+                }
+            };
+            if let Some(reason) = frontier.overflow() {
+                self.findings.give_up(reason);
+            }
+            (self.progress)(Progress { runs, pending: frontier.pending(), stress_runs: 0 });
+            let Some(next) = next else { return Ok(()) };
+            let beyond_bound = bound
+                .filter(|bound| next.preemptions() > *bound)
+                .map(|bound| format!("the search reached its bound of {bound} preemptions"));
+            if let Some(reason) = self.reason_to_stop(harness).or(beyond_bound) {
+                self.findings.give_up(reason);
+                return Ok(());
+            }
+            branch = next;
+        }
+    }
+
+    fn reason_to_stop(&self, harness: &Harness<'_>) -> Option<String> {
+        let spent = self.options.slow_time.filter(|limit| harness.scheduler.slow_time > *limit);
+        let too_slow = spent.map(|limit| format!("slow statements have used up their {} s", limit.as_secs()));
+        self.findings.reason_to_stop(harness.options).or(too_slow)
+    }
+
+    /// Whether a branch runs again after a divergence. It notes if a part of the branch may be lost.
+    fn repeats(&mut self, branch: &Branch, divergence: Divergence, frontier: &mut Frontier) -> bool {
+        const DIVERGED: &str = "a replay diverged: the same choices led to other waits or branches";
+        let (replays_max, reason) = match divergence {
+            Divergence::Overtaken => return true,
+            // Once a branch is lost the search cannot be complete, so the others are not worth many replays.
+            Divergence::Timing if !frontier.has_lost() => (TIMING_REPLAYS_MAX, DIVERGED),
+            Divergence::Timing | Divergence::Elsewhere => (REPLAYS_MAX, DIVERGED),
+            Divergence::Victim => (REPLAYS_MAX, "a deadlock could not be repeated with another victim"),
+        };
+        let is_last = branch.replays >= replays_max;
+        if is_last || divergence == Divergence::Elsewhere {
+            frontier.abandon(branch);
+            self.findings.give_up(reason.into());
+        }
+        !is_last
     }
 }
 
@@ -128,7 +190,7 @@ async fn stress(
         run.race(round).await?;
         let run = Finished::of(run);
         let observed = Observed::read(harness, run, findings.wanted()).await?;
-        findings.add(observed, harness, true).await?;
+        findings.add(observed, harness, Origin::Stress).await?;
         progress(Progress { runs: findings.runs, pending: 0, stress_runs: findings.stress_runs });
     }
     Ok(())

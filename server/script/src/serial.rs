@@ -3,6 +3,7 @@
 mod columns;
 mod merged;
 pub mod rows;
+mod whole_sessions;
 
 use std::collections::{BTreeSet, HashMap};
 use std::time::Duration;
@@ -37,6 +38,7 @@ pub struct Serial {
     states: HashMap<Vec<Unit>, Option<String>>,
     /// The final states of sets of units that have too many orders to run each.
     merged: HashMap<Vec<Unit>, Option<Vec<String>>>,
+    whole_sessions: whole_sessions::Orders,
     has_probed: bool,
 }
 
@@ -173,6 +175,7 @@ impl Serial {
         if !self.has_probed {
             self.states.clear();
             self.merged.clear();
+            self.whole_sessions.forget();
             self.doubt_ignored(harness);
         }
         Ok(!self.has_probed)

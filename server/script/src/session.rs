@@ -77,6 +77,8 @@ pub struct Session<'a> {
     pub affected_rows: i64,
     /// One of its transactions has committed a change.
     pub has_committed_change: bool,
+    /// The first operation of each unit that has run to its end.
+    unit_starts: Vec<usize>,
     variables: HashMap<String, Value>,
     budget: Budget,
     row_count: u64,
@@ -106,6 +108,7 @@ impl<'a> Session<'a> {
             has_table_locks: false,
             affected_rows: 0,
             has_committed_change: false,
+            unit_starts: Vec::new(),
             row_count: 0,
             error: None,
         }
@@ -182,9 +185,20 @@ impl<'a> Session<'a> {
     /// Ends the running unit, and returns it if serial orders must include it. With `reads_may_write` a query counts too.
     pub fn end_unit(&mut self, is_cut_short: bool, reads_may_write: bool) -> Option<Unit> {
         let tally = std::mem::replace(&mut self.tally, Tally { start: self.counter, ..Tally::default() });
+        if tally.ended > 0 && !is_cut_short {
+            self.unit_starts.push(tally.start);
+        }
         let transactions = (is_cut_short || tally.has_aborted).then_some(tally.last_change);
         let counts = tally.ended > 0 && transactions != Some(0) && (tally.may_write || reads_may_write);
         counts.then_some(Unit { session: self.index, start: tally.start, transactions })
+    }
+
+    /// The line at which its second unit starts, if it has run several.
+    pub fn second_unit_line(&self) -> Option<usize> {
+        self.program.operations[*self.unit_starts.get(1)?..].iter().find_map(|operation| match operation {
+            Operation::Statement(statement) => Some(statement.place.line),
+            _ => None,
+        })
     }
 
     /// Whether the session is between two units.

@@ -1,27 +1,30 @@
 //! Handlers that list the exercises, play their starters and grade attempts.
 
 mod calls;
+pub(super) mod grades;
 pub(super) mod queue;
 
 use std::sync::Arc;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use axum::Json;
 use axum::extract::{FromRequestParts, Path, Request, State};
 use axum::http::HeaderMap;
 use axum::http::request::Parts;
-use engine::script::{Database, Failure, Journal, Options, Played};
-use script_report::exercise::{About, Grade};
+use engine::script::{Database, Failure, Journal, Options, Played, Verdict};
+use script_report::exercise::{About, Grade, QueuePlace};
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-pub(super) use self::calls::schemas;
 pub use self::calls::{ATTEMPT, LIST, PLAY, SHOW};
+pub(super) use self::calls::{QUEUE, schemas};
+use self::grades::Answer;
+use self::queue::{Lane, WAIT_MAX};
 use super::many_runs::{WithSession, with_session};
 use super::scripts::body::Fields;
 use super::scripts::runner::Caller;
 use super::scripts::{finish, trim};
-use super::token::Session;
+use super::token::{Session, known_session};
 use crate::class::roster::{Graded, guest_id};
 use crate::exercises::{Exercise, Library};
 use crate::http::problem::{ApiError, ScriptProblem};
@@ -29,6 +32,8 @@ use crate::state::AppState;
 
 /// The path of all calls on exercises.
 pub(super) const EXERCISES: &str = "/api/v1/exercises";
+/// Runs and preemptions bound an attempt. This only ends one that would hold its turn for too long, and gives it no grade.
+const TIME_MAX: Duration = Duration::from_secs(120);
 
 /// The exercise that the path names. It owns its library, so that a task can take it along.
 #[derive(Clone)]
@@ -40,6 +45,13 @@ struct Named {
 impl Named {
     fn exercise(&self) -> &Exercise {
         &self.library.all()[self.index]
+    }
+
+    /// Starts the temporary PostgreSQL if the exercise needs it. If that fails, the built-in one on SQLite takes its place.
+    async fn ready(self, state: &AppState) -> Self {
+        let is_lost =
+            self.exercise().about.database == Database::Postgres && state.scripts.has_lost_postgres().await;
+        if is_lost { Self { library: Arc::default(), ..self } } else { self }
     }
 }
 
@@ -91,10 +103,10 @@ async fn play(
     request: Request,
 ) -> Result<WithSession<Played>, ApiError> {
     let choices = Fields::read(request, &["choices"]).await?.choices()?;
-    let database = named.exercise().about.database;
-    let pool = state.scripts.pool.clone();
+    let named = named.ready(&state).await;
+    let (database, pool) = (named.exercise().about.database, state.scripts.pool.clone());
     let work = |options: Options| async move { named.exercise().play_in(&pool, &choices, &options).await };
-    let (mut played, _) = run(&state, &learner, database, work).await?;
+    let mut played = run(&state, &learner, database, None, || None, work).await?;
     trim(&mut played.interleaving.steps, played.interleaving.ending.as_mut());
     Ok(with_session(&learner.session, played))
 }
@@ -110,8 +122,8 @@ async fn attempt(
     let sql = Fields::read(request, &["sql"]).await?.text("sql", "the handler's SQL")?;
     let result = grade(&state, &learner, named.clone(), &sql).await;
     let graded = match &result {
-        Ok(grade) => Some(Graded::checked(grade.solved, &grade.report)),
-        Err(ApiError::Script(problem @ (ScriptProblem::BadScript(_) | ScriptProblem::TimedOut(_)))) => {
+        Ok(grade) => Some(Graded::checked(grade)),
+        Err(ApiError::Script(problem @ ScriptProblem::BadScript(_))) => {
             Some(Graded::refused(problem.to_string()))
         }
         Err(_) => None,
@@ -122,55 +134,86 @@ async fn attempt(
     Ok(with_session(&learner.session, result?))
 }
 
+/// `GET /exercises/{name}/queue`. A page asks often, so it does not count against the session's rate limit.
+async fn queue_place(State(state): State<AppState>, _: Named, headers: HeaderMap) -> Json<QueuePlace> {
+    let learner = guest_id(&headers).or_else(|| known_session(&headers));
+    Json(state.scripts.exercises.place(learner.unwrap_or_default()))
+}
+
 async fn grade(
     state: &AppState,
     learner: &Learner,
     named: Named,
     sql: &str,
 ) -> Result<Grade<Journal>, ApiError> {
+    let named = named.ready(state).await;
     let handler = named.exercise().handler(sql).map_err(ScriptProblem::BadScript)?;
     if learner.caller == Caller::Guest {
         handler.admit_guest().map_err(ScriptProblem::BadScript)?;
     }
-    let database = named.exercise().about.database;
-    let pool = state.scripts.pool.clone();
-    let work = |options: Options| async move { named.exercise().grade_in(&pool, &handler, &options).await };
-    let (mut grade, is_timed_out) = run(state, learner, database, work).await?;
-    finish(&mut grade.report, learner.caller, is_timed_out);
-    Ok(grade)
+    let (database, answer) = (named.exercise().about.database, Answer::new(named.exercise(), &handler));
+    let (runner, remembered, caller) = (Arc::clone(&state.scripts), answer.clone(), learner.caller);
+    let work = |options: Options| async move {
+        let started = Instant::now();
+        let mut grade = named.exercise().grade_in(&runner.pool, &handler, &options).await?;
+        let is_interrupted = started.elapsed() >= TIME_MAX || options.cancel.is_cancelled();
+        if is_interrupted && grade.report.report.verdict == Verdict::Undecided {
+            return Err(Failure::Cancelled);
+        }
+        finish(&mut grade.report, caller, false);
+        if !is_interrupted {
+            runner.grades.remember(remembered, &grade);
+        }
+        Ok(grade)
+    };
+    let known = || state.scripts.grades.get(&answer);
+    run(state, learner, database, Some(&answer), known, work).await
 }
 
-/// Waits for the learner's turn and runs `work`. Returns its result, and whether it reached the time limit. Dropping
-/// the future, as when the caller disconnects, cancels the work.
+/// Waits for the learner's turn and runs `work`, unless its result is `known` before. Dropping the future, as when the
+/// caller disconnects, cancels the work.
 async fn run<T, F>(
     state: &AppState,
     learner: &Learner,
     database: Database,
+    answer: Option<&Answer>,
+    known: impl Fn() -> Option<T>,
     work: impl FnOnce(Options) -> F,
-) -> Result<(T, bool), ApiError>
+) -> Result<T, ApiError>
 where
     T: Send + 'static,
     F: Future<Output = Result<T, Failure>> + Send + 'static,
 {
     let (runner, caller) = (&state.scripts, learner.caller);
     // Guests may use PostgreSQL here, because a handler is confined as no other script is.
-    if !runner.has(database) {
+    if !runner.grades_on(database) {
         runner.permit(database, caller)?;
     }
-    let options = Options { time_limit: Some(caller.time_limit()), ..runner.options() };
+    let options = Options { time_limit: Some(TIME_MAX), ..runner.exercise_options() };
     let cancel = options.cancel.clone();
     let _cancel_on_drop = cancel.clone().drop_guard();
-    let turn = tokio::select! {
-        turn = runner.exercises.turn(caller, learner.id) => turn?,
-        () = cancel.cancelled() => return Err(ApiError::Stopping),
+    let lane = match (caller, answer) {
+        (Caller::Owner, _) => Lane::Owner,
+        (Caller::Guest, Some(_)) => Lane::GuestAttempts,
+        (Caller::Guest, None) => Lane::GuestSteps,
     };
-    let (started, working) = (Instant::now(), work(options));
+    let ticket =
+        runner.exercises.join(lane, learner.id, answer.map(|answer| Arc::clone(&answer.canonical)))?;
+    let waited = cancel.run_until_cancelled(tokio::time::timeout(WAIT_MAX, ticket.wait(known))).await;
+    let no_turn =
+        |_| ApiError::QueueFull(format!("No place became free in {} s; try again.", WAIT_MAX.as_secs()));
+    if let Some(result) = waited.ok_or(ApiError::Stopping)?.map_err(no_turn)? {
+        return Ok(result);
+    }
+    let working = work(options);
     // In a task, so that the turn lasts until the scratch database is emptied or dropped.
     let task = runner.tasks.spawn(async move {
-        let _turn = turn;
+        let _turn = ticket;
         working.await
     });
     let result = task.await.map_err(|error| ApiError::Broken(format!("an exercise failed: {error}")))?;
-    let value = result.map_err(|failure| runner.error(failure, caller, &cancel))?;
-    Ok((value, started.elapsed() >= caller.time_limit()))
+    result.map_err(|failure| match failure {
+        Failure::Cancelled if !cancel.is_cancelled() => ScriptProblem::TimedOut(TIME_MAX.as_secs()).into(),
+        failure => runner.error(failure, caller, &cancel),
+    })
 }

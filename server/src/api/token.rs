@@ -44,11 +44,16 @@ pub struct Session {
     new: Option<Uuid>,
 }
 
+/// The session that a request's cookie names.
+pub(super) fn known_session(headers: &axum::http::HeaderMap) -> Option<Uuid> {
+    cookies::cookie(headers, SESSION_COOKIE).and_then(|id| id.parse().ok())
+}
+
 impl FromRequestParts<AppState> for Session {
     type Rejection = ApiError;
 
     async fn from_request_parts(parts: &mut Parts, state: &AppState) -> Result<Self, ApiError> {
-        let known = cookies::cookie(&parts.headers, SESSION_COOKIE).and_then(|id| id.parse().ok());
+        let known = known_session(&parts.headers);
         // On a shared server, all programs without cookies share one session. Otherwise one of them could fill the
         // queue.
         let is_program = state.share.is_some() && parts.headers.contains_key(JOIN);

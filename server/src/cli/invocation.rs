@@ -32,6 +32,9 @@ pub(super) struct WorkshopArguments {
     /// With --share: start with a new join code and no guests. Otherwise a class of the last 24 hours continues.
     #[arg(long)]
     pub new_class: bool,
+    /// Start no temporary PostgreSQL for the exercises. Without --engine postgres=URL they are then graded on SQLite.
+    #[arg(long)]
+    pub no_temporary_postgres: bool,
 }
 
 impl Invocation {

@@ -11,7 +11,7 @@ use super::arguments::ServeArguments;
 use super::exit::{Exit, Failure};
 use super::headless::mask_passwords;
 use super::invocation::WorkshopArguments;
-use super::{folders, listen, say, signals, warn};
+use super::{folders, listen, say, signals, temporary, warn};
 use crate::class::Class;
 use crate::class::file::ClassFile;
 use crate::class::talk::Talk;
@@ -36,7 +36,7 @@ pub(super) async fn serve(arguments: ServeArguments, workshop: WorkshopArguments
     let mut exercises = exercises.map_err(Failure::usage)?.unwrap_or_default();
     exercises.verify(&engines.script_options()).await.map_err(Failure::usage)?;
     let site = site(arguments.site.as_deref())?;
-    let data = folders::data(arguments.data)?;
+    let data = folders::data(arguments.data.clone())?;
     folders::check_writable(&data)?;
     // Bind first: a second server on the same folder would mark the first one's runs as interrupted.
     let listener = listen::bind(address).await?;
@@ -52,7 +52,17 @@ pub(super) async fn serve(arguments: ServeArguments, workshop: WorkshopArguments
     let lab = Lab::open(config).await.map_err(|error| mask_passwords(error.into(), &engines))?;
     let open_class = || if workshop.new_class { Ok(ClassFile::new(&data)) } else { ClassFile::open(&data) };
     let class_file = arguments.share.then(open_class).transpose().map_err(Failure::usage)?;
-    let grading = grading(&mut exercises, &engines).await;
+    let may_start = engines.postgres.is_none()
+        && !workshop.no_temporary_postgres
+        && !needs_postgres_at_once(&arguments, &workshop)
+        && temporary::is_installed();
+    let (on_demand, started) = may_start.then(temporary::on_demand).unzip();
+    let grading = if may_start {
+        exercises = Library::built_in_on_postgres();
+        "Exercises are graded on a temporary PostgreSQL, which starts when the first one runs.".to_owned()
+    } else {
+        grading(&mut exercises, &engines).await
+    };
     let stop = CancellationToken::new();
     let signalled = signals::cancel(stop.clone())?;
     say(&format!(
@@ -76,17 +86,21 @@ pub(super) async fn serve(arguments: ServeArguments, workshop: WorkshopArguments
         open_browser(bound, share.as_ref());
     }
     let class = Class { share, talk };
-    let extras = Extras { engines, exercises, class_file };
+    let extras = Extras { engines, exercises, on_demand, class_file };
     let served = crate::serve::serve_with(listener, lab, site, class, extras, stop).await;
     signalled.abort();
+    temporary::remove(started.and_then(|mut started| started.try_recv().ok())).await;
     served.map_err(|error| Failure::machine(format!("The listening socket failed: {error}.")))?;
     say("Interleave has stopped.\n");
     Ok(Exit::Fine)
 }
 
-/// Whether the flags select the built-in workshop.
-pub(super) fn is_workshop(arguments: &ServeArguments) -> bool {
-    arguments.playlist.as_deref().is_some_and(Talk::is_workshop)
+/// Whether a temporary PostgreSQL cannot wait for the first attempt: the workshop's labs use it too, and a folder of
+/// exercises is tested on it before the server listens.
+pub(super) fn needs_postgres_at_once(arguments: &ServeArguments, workshop: &WorkshopArguments) -> bool {
+    let is_workshop = arguments.playlist.as_deref().is_some_and(Talk::is_workshop);
+    !workshop.no_temporary_postgres
+        && (is_workshop || workshop.exercises.is_some() && temporary::is_installed())
 }
 
 /// Moves the exercises to PostgreSQL if there is one. Returns a sentence that says which database grades.

@@ -11,15 +11,17 @@ use std::path::Path;
 use std::process::Stdio;
 use std::time::Duration;
 
+use futures::FutureExt;
 use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
 use tokio::process::{Child, Command};
+use tokio::sync::oneshot;
 use tokio::time::timeout;
 
 use super::arguments::EngineArguments;
 use super::engines::split;
 use super::exit::{Exit, Failure};
 use super::warn;
-use crate::support::engines::Engines;
+use crate::support::engines::{Engines, OnDemand};
 
 const FLAG: &str = "postgres=temporary";
 const SCRIPT: &str = include_str!("temporary/server.sh");
@@ -40,8 +42,7 @@ pub(super) async fn provide(flags: &mut EngineArguments) -> Result<Option<Server
     }
     let password = uuid::Uuid::new_v4().simple().to_string();
     let with_port = |port: u16| -> Vec<String> {
-        let flag =
-            format!("postgres=postgres://interleave:{password}@127.0.0.1:{port}/postgres?sslmode=disable");
+        let flag = format!("postgres={}", url(&password, port));
         parts.iter().map(|part| if part == FLAG { &flag } else { part }).cloned().collect()
     };
     // A mistake in another flag should not wait for the server.
@@ -68,6 +69,31 @@ pub(super) async fn provide_by_default(flags: &mut EngineArguments) -> Result<Op
         warn(&failure.sentence);
         Ok(None)
     })
+}
+
+/// Whether PostgreSQL's server programs are there.
+pub(super) fn is_installed() -> bool {
+    programs::find().is_ok()
+}
+
+/// A server that starts when it is first needed. The receiver then gets it, for [`remove`].
+pub(super) fn on_demand() -> (OnDemand, oneshot::Receiver<Server>) {
+    let (sender, receiver) = oneshot::channel();
+    let starting = async move {
+        let password = uuid::Uuid::new_v4().simple().to_string();
+        let failed = |cause: &String| {
+            warn(&format!(
+                "The temporary PostgreSQL did not start, so exercises are graded on SQLite. {cause}"
+            ));
+        };
+        let (server, port) = start(&password).await.inspect_err(failed).ok()?;
+        sender.send(server).ok().map(|()| url(&password, port))
+    };
+    (starting.boxed().shared(), receiver)
+}
+
+fn url(password: &str, port: u16) -> String {
+    format!("postgres://interleave:{password}@127.0.0.1:{port}/postgres?sslmode=disable")
 }
 
 /// Stops the server, and waits until its files are gone.

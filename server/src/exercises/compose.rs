@@ -1,9 +1,10 @@
 //! Builds the script that runs a handler on one starting state, and maps its lines back.
 
+use std::hash::{DefaultHasher, Hash, Hasher};
+
 use engine::script::text::one_line;
 use engine::script::{Database, Failure, Format, Script, ScriptError, Step, Table};
 use script_report::exercise::{self, CRASH, State, TitledSql};
-use uuid::Uuid;
 
 use super::file::{Block, Request, StartingState};
 use super::{Exercise, Handler, Rules};
@@ -84,14 +85,20 @@ impl StartingState {
 
 impl Exercise {
     /// Draws a different number from 100 to 999 for each name of `@random`.
-    pub(super) fn draw(&self) -> Draws {
-        let mut pool: Vec<usize> = (100..1_000).collect();
+    ///
+    /// The numbers follow from the handler, so that it always gets the same grade, and writing them into it changes them.
+    /// They rise in the order of their names, so that no grade depends on which of two is the larger.
+    pub(super) fn draw(&self, handler: &str) -> Draws {
+        let (mut pool, mut hasher) = (Vec::from_iter(100..1_000_usize), DefaultHasher::new());
+        handler.hash(&mut hasher);
         let draw = |name: &String| {
-            let bytes = Uuid::new_v4().into_bytes();
-            let index = usize::from(u16::from_le_bytes([bytes[0], bytes[1]])) % pool.len();
-            (format!("{{{name}}}"), pool.swap_remove(index).to_string())
+            name.hash(&mut hasher);
+            pool.swap_remove((hasher.finish() % pool.len() as u64) as usize)
         };
-        Draws(self.random.iter().map(draw).collect())
+        let mut numbers: Vec<usize> = self.random.iter().map(draw).collect();
+        numbers.sort_unstable();
+        let named = self.random.iter().zip(numbers);
+        Draws(named.map(|(name, number)| (format!("{{{name}}}"), number.to_string())).collect())
     }
 
     /// Removes the tables that only the invariants read.

@@ -13,8 +13,8 @@ const STATES_MAX: usize = 12;
 /// The names of `@random`.
 const RANDOM_MAX: usize = 50;
 /// The directives that a file may have only once.
-const SINGLE: [&str; 9] =
-    ["title", "summary", "task", "database", "recipe", "caveat", "setup", "handler", "after"];
+const SINGLE: [&str; 10] =
+    ["title", "summary", "task", "database", "recipe", "caveat", "setup", "handler", "after", "preemptions"];
 /// The other directives.
 const REPEATED: [&str; 9] =
     ["private", "random", "invariant", "state", "request", "session", "hint", "answer", "wrong"];
@@ -122,7 +122,7 @@ pub fn check_scripts(exercise: Exercise) -> Result<Exercise, ScriptError> {
     for block in [&exercise.starter].into_iter().chain(&exercise.answers).chain(&exercise.wrong) {
         let handler = exercise.own_handler(block)?;
         for state in exercise.states.iter().filter(|_| handler.needs_postgres.is_none()) {
-            exercise.compose(state, &handler, exercise.rules, &exercise.draw()).parse()?;
+            exercise.compose(state, &handler, exercise.rules, &exercise.draw(&handler.canonical)).parse()?;
         }
     }
     Ok(exercise)
@@ -173,6 +173,11 @@ impl Exercise {
                     self.rules = Rules::Sqlite;
                 }
             }
+            "preemptions" => {
+                let count = block.argument()?.parse().ok().filter(|count| *count > 0);
+                self.preemptions =
+                    Some(count.ok_or_else(|| block.error("write -- @preemptions N, with N from 1"))?);
+            }
             "private" => self.private.extend(names(&block)?),
             "random" => {
                 self.random.extend(names(&block)?);
@@ -210,7 +215,7 @@ impl Exercise {
                 }
             }
             _ => {
-                let known = [SINGLE, REPEATED].concat().join(", @");
+                let known = [&SINGLE[..], &REPEATED].concat().join(", @");
                 return Err(
                     block.error(format!("unknown directive @{}; there are @{known}", clip(directive)))
                 );
@@ -238,7 +243,10 @@ impl Exercise {
                 return Err(ScriptError { line: request.line, column: 1, message });
             }
         }
-        match self.states.first().filter(|first| first.shown(&self.draw()) != first.shown(&Draws::default()))
+        match self
+            .states
+            .first()
+            .filter(|first| first.shown(&self.draw("")) != first.shown(&Draws::default()))
         {
             Some(first) => {
                 Err(first.rows.error("the first state is played step by step, so it cannot use @random"))

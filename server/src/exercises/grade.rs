@@ -14,6 +14,10 @@ use super::{Exercise, Handler, Rules};
 
 /// The longest that one statement may run.
 const STATEMENT_TIME_MAX: Duration = Duration::from_secs(2);
+/// The time that slow statements may take together on one starting state. An ordinary handler has none.
+const SLOW_TIME_MAX: Duration = Duration::from_secs(4);
+/// The runs on one starting state of an exercise that bounds its preemptions.
+pub(crate) const BOUNDED_RUNS_MAX: u64 = 1_000;
 
 impl Exercise {
     /// Checks a handler on each starting state, up to the first that breaks. The time limit is for all of them.
@@ -60,19 +64,20 @@ impl Exercise {
         rules: Rules,
         options: &Options,
     ) -> Result<Grade<Journal>, Failure> {
-        let (started, draws) = (Instant::now(), self.draw());
+        let (started, draws) = (Instant::now(), self.draw(&handler.canonical));
         let (mut worst, mut interleavings) = (None::<Grade<Journal>>, 0);
-        let mut checked_states = 0;
+        let (mut checked_states, mut preemptions_covered) = (0, None);
+        let max_runs = self.preemptions.map_or(options.max_runs, |_| options.max_runs.min(BOUNDED_RUNS_MAX));
         for state in &self.states {
             let time_limit = options.time_limit.map(|limit| limit.saturating_sub(started.elapsed()));
             let is_undecided =
                 worst.as_ref().is_some_and(|grade| grade.report.report.verdict != Verdict::Holds);
-            if is_undecided && (time_limit == Some(Duration::ZERO) || options.cancel.is_cancelled()) {
-                break;
-            }
-            let options = Options { time_limit, statement_timeout: STATEMENT_TIME_MAX, ..options.clone() };
+            let options =
+                Options { time_limit, max_runs, statement_timeout: STATEMENT_TIME_MAX, ..options.clone() };
             let composed = self.compose(state, handler, rules, &draws);
-            let mut checked = check(&composed, &options, pool).await?;
+            let mut checked = check(&composed, &options, self.preemptions, pool).await?;
+            let covered = self.accept_within_bound(&mut checked);
+            preemptions_covered = preemptions_covered.into_iter().chain(covered).min();
             if checked.report.counterexample.iter().any(is_crash) {
                 self.cut_counterexample(&mut checked, &composed.parse()?, pool, &options).await?;
             }
@@ -80,20 +85,34 @@ impl Exercise {
                 self.hide_grading_tables(&mut ending.tables);
             }
             let verdict = checked.report.verdict;
+            // After a doubt, a later state may still show a counterexample. A budget that is used up ends the attempt.
+            let is_spent =
+                verdict == Verdict::Undecided && checked.unfinished.is_some() && checked.doubts.is_empty();
             interleavings += checked.report.runs;
             checked_states += 1;
             if worst.is_none() || verdict == Verdict::Broken || verdict == Verdict::Undecided && !is_undecided
             {
                 worst = Some(Grade::unsolved(checked, state.shown(&draws)));
             }
-            if verdict == Verdict::Broken {
+            if verdict == Verdict::Broken || is_spent {
                 break;
             }
         }
         let mut grade = worst.ok_or(Failure::Cancelled)?;
         grade.interleavings = interleavings;
         grade.solved = checked_states == self.states.len() && grade.report.report.verdict == Verdict::Holds;
+        (grade.runs_max, grade.preemptions_covered) =
+            (max_runs, preemptions_covered.filter(|_| grade.solved));
         Ok(grade)
+    }
+
+    /// Lets a search hold that has found nothing within the exercise's bound, and returns the preemptions that it covers.
+    fn accept_within_bound(&self, checked: &mut Checked) -> Option<usize> {
+        let covered = checked.unfinished.as_ref()?.preemptions_covered?;
+        (covered >= self.preemptions? && checked.report.verdict == Verdict::Undecided).then(|| {
+            checked.report.verdict = Verdict::Holds;
+            covered
+        })
     }
 
     /// Runs these steps of the starter on the first starting state.
@@ -238,9 +257,14 @@ fn is_busy(step: &Step) -> bool {
 }
 
 /// Checks one state. The report and an error have the handler's lines.
-async fn check(composed: &Composed, options: &Options, pool: &Pool) -> Result<Checked, Failure> {
+async fn check(
+    composed: &Composed,
+    options: &Options,
+    preemptions: Option<usize>,
+    pool: &Pool,
+) -> Result<Checked, Failure> {
     let script = composed.parse()?;
-    let checked = match search(&script, options, pool).await {
+    let checked = match search(&script, options, preemptions, pool).await {
         Err(Failure::Script(error)) if composed.is_in_invariant(&error) => {
             let without_invariants = composed.parse_without_invariants()?;
             first_interleaving(&script, &without_invariants, options, pool, error).await
@@ -285,9 +309,15 @@ fn busy_cause(report: &script::Report) -> Option<Cause> {
     Some(Cause::new(sentence, vec![index]))
 }
 
-async fn search(script: &Script, options: &Options, pool: &Pool) -> Result<Checked, Failure> {
+async fn search(
+    script: &Script,
+    options: &Options,
+    preemptions: Option<usize>,
+    pool: &Pool,
+) -> Result<Checked, Failure> {
     let mut search_options = SearchOptions::default();
     search_options.fail_on_error = true;
+    (search_options.preemptions, search_options.slow_time) = (preemptions, Some(SLOW_TIME_MAX));
     // A grade must not depend on chance.
     search_options.stress_hidden_steps = false;
     pool.check(script, options, search_options).await
@@ -302,7 +332,7 @@ async fn first_interleaving(
     pool: &Pool,
     error: ScriptError,
 ) -> Result<Checked, Failure> {
-    let found = search(without_invariants, &Options { max_runs: 1, ..options.clone() }, pool).await?;
+    let found = search(without_invariants, &Options { max_runs: 1, ..options.clone() }, None, pool).await?;
     let choices = found.report.journal.as_ref().ok_or(Failure::Cancelled)?.choices.clone();
     let played = pool.play(script, options, &choices).await?;
     if played.verdict != Some(Verdict::Broken) {

@@ -58,6 +58,8 @@ const SYSTEM_NAMES: [&str; 6] =
 pub struct Handler {
     /// With spaces in place of its comments.
     sql: String,
+    /// What it shares with the handlers that are equal but for their layout.
+    pub(super) canonical: String,
     /// The line of the file at which it starts, if it is the exercise's own.
     pub(super) file_line: Option<usize>,
     /// What it uses that the exercise's SQLite lacks.
@@ -75,6 +77,16 @@ impl Handler {
     /// The first function or type that could reach beyond the exercise's tables.
     pub(crate) fn admit_guest(&self) -> Result<(), ScriptError> {
         self.barred_for_guests.clone().map_or(Ok(()), Err)
+    }
+
+    /// Handlers with the same text have the same verdict.
+    pub(crate) fn canonical(&self) -> &str {
+        &self.canonical
+    }
+
+    /// Handlers with the same text have the same report, with its lines.
+    pub(crate) fn text(&self) -> &str {
+        self.sql.trim_end()
     }
 
     pub(super) fn may_need_sqlite(&self) -> bool {
@@ -115,6 +127,7 @@ impl Exercise {
             return Err(ScriptError { line: 1, column: 1, message: "write at least one statement".into() });
         }
         let mut handler = Handler {
+            canonical: tokens::canonical(&tokens, &sql),
             sql,
             file_line: None,
             needs_postgres: None,

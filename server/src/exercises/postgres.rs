@@ -9,6 +9,15 @@ const ROWID: &str = "integer primary key";
 const SERIAL: &str = "serial primary key";
 
 impl Library {
+    /// The built-in exercises, for a PostgreSQL that is not running yet.
+    pub(crate) fn built_in_on_postgres() -> Self {
+        let moved = |exercise: Exercise| match exercise.about.database {
+            Database::Sqlite => exercise.on_postgres(),
+            _ => exercise,
+        };
+        Self(Self::default().0.into_iter().map(moved).collect())
+    }
+
     /// Grades on the PostgreSQL of `options` from now on, and returns its name and version. An exercise from a file stays
     /// on SQLite if it asks for that, or if its own fixes are not graded as it says.
     ///

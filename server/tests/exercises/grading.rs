@@ -180,15 +180,53 @@ async fn sqlite_passes_transactions_that_are_right_on_postgres() {
 }
 
 #[tokio::test]
-async fn serializable_is_not_counted_as_wrong() {
+async fn serializable_is_solved_within_the_bound() {
     let library = on_postgres().await;
     let starter = &library.get("lost-update").unwrap().about.starter;
     let sql = format!("begin isolation level serializable;\n{starter}commit;");
-    // The search cannot prune serializable transactions, and three that retry have too many interleavings.
-    let (exercise, few_runs) = (library.get("lost-update").unwrap(), Options { max_runs: 10, ..options() });
-    let graded = exercise.grade(&exercise.handler(&sql).unwrap(), &few_runs).await.unwrap();
-    assert_eq!(graded.report.report.verdict, Verdict::Undecided, "{graded:#?}");
+    let graded = grade(library, "lost-update", &sql).await.unwrap();
+    assert!(graded.solved && graded.preemptions_covered >= Some(2), "{graded:#?}");
+    assert!(graded.interleavings < 400 && graded.runs_max == 1_000, "{graded:#?}");
     assert!(grade(&Library::default(), "lost-update", &sql).await.unwrap().needs_postgres);
+}
+
+/// The fast tier grades a sample.
+#[tokio::test]
+async fn answers_of_learners_are_graded_rightly() {
+    const FAST_STRIDE: usize = 15;
+    let answers = include_str!("answers.txt").split("\n## ").skip(1);
+    for answer in answers.step_by(if is_full_tier() { 1 } else { FAST_STRIDE }) {
+        let (heading, sql) = answer.split_once('\n').unwrap();
+        let [name, label, _] = heading.split(' ').collect::<Vec<_>>()[..] else { panic!("{heading}") };
+        let graded = grade(on_postgres().await, name, sql).await;
+        assert_eq!(
+            graded.as_ref().is_ok_and(|grade| grade.solved),
+            label == "right",
+            "{heading}: {graded:#?}"
+        );
+    }
+}
+
+#[tokio::test]
+async fn an_answer_gets_the_same_numbers_in_any_layout() {
+    let library = Library::default();
+    let state = async |sql: &str| grade(&library, "lost-update", sql).await.unwrap().state;
+    let first = state("update account set balance = balance + :amount;").await;
+    assert_ne!(first, library.get("lost-update").unwrap().about.state);
+    assert_eq!(first, state("UPDATE account -- all of them\n  SET balance = balance + :amount;").await);
+    assert_ne!(first, state("update account set balance = :amount + balance;").await);
+}
+
+#[tokio::test]
+async fn slow_statements_use_up_their_budget() {
+    let slow = "with recursive c(n) as (select 1 union all select n + 1 from c where n < 1000000) select count(*) from c;";
+    let sql =
+        format!("{}update account set balance = balance + :amount where id = :account;", slow.repeat(3));
+    match grade(&Library::default(), "lost-update", &sql).await {
+        Ok(grade) => assert!(grade.report.unfinished.unwrap().reason.contains("slow statements")),
+        // A busy machine reaches the limit of one statement first.
+        Err(failure) => assert!(failure.to_string().contains("2 s"), "{failure}"),
+    }
 }
 
 #[tokio::test]

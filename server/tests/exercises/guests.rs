@@ -21,6 +21,33 @@ async fn workshop_runs_without_postgres() {
     workshop.stop().await;
 }
 
+/// A shared server without the workshop.
+async fn plain_server(data: &Folder, flags: &[&str], programs: Option<&Folder>) -> Workshop {
+    let mut command = Workshop::command_for(data, "sample");
+    command.args(flags).envs(programs.map(|folder| ("PG_BIN", &folder.0)));
+    Workshop::start(command).await
+}
+
+async fn graded_on(server: Workshop) -> Value {
+    let grade: Value = server.attempt(1, "outbox", &sections("outbox", "answer")[0].1).await.json();
+    assert_eq!(grade["solved"], true, "{grade}");
+    server.stop().await;
+    grade["report"]["database"].clone()
+}
+
+#[tokio::test]
+async fn first_attempt_starts_a_postgres_unless_that_is_switched_off_or_fails() {
+    let (data, broken) = (Folder::new(), Folder::new());
+    let server = plain_server(&data, &[], None).await;
+    assert!(server.printed.contains("starts when the first one runs"), "{}", server.printed);
+    assert_eq!(graded_on(server).await, "postgres");
+    assert_eq!(graded_on(plain_server(&data, &["--no-temporary-postgres"], None).await).await, "sqlite");
+    for program in ["initdb", "pg_ctl", "postgres"] {
+        broken.file(program, "");
+    }
+    assert_eq!(graded_on(plain_server(&data, &[], Some(&broken)).await).await, "sqlite");
+}
+
 #[tokio::test]
 async fn workshop_starts_a_postgres_on_which_guests_reach_only_their_tables() {
     let data = Folder::new();

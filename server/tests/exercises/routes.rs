@@ -110,6 +110,31 @@ async fn sixty_guests_are_all_graded() {
 }
 
 #[tokio::test]
+async fn waiting_guest_sees_a_place_and_a_known_answer_does_not_wait() {
+    const GUESTS: usize = 12;
+    let (server, code) = shared().await;
+    let solved: Value = as_guest(&server, &code, 100, "lost-update", FIX).await.json();
+    let endless: Vec<String> = (1..=GUESTS).map(|guest| format!("select {guest};{ENDLESS}")).collect();
+    let attempts =
+        (1..).zip(&endless).map(|(guest, sql)| as_guest(&server, &code, guest, "lost-update", sql));
+    let place = async |guest: usize| {
+        let headers = [(JOIN, code.as_str()), ("Cookie", &format!("interleave-session={guest:032x}"))];
+        server.send("GET /api/v1/exercises/lost-update/queue", &headers, b"").await.json::<Value>()
+    };
+    let watch = async {
+        while !join_all((1..=GUESTS).map(&place)).await.iter().any(|found| found["place"] == 4) {}
+        assert_eq!(place(100).await, json!({ "running": false, "place": null }));
+        let again =
+            as_guest(&server, &code, 101, "lost-update", &format!("-- mine\n{}", FIX.to_uppercase())).await;
+        assert_eq!(again.json::<Value>(), solved);
+    };
+    tokio::select! {
+        () = watch => {}
+        _ = join_all(attempts) => panic!("no guest had a place, or the known answer waited"),
+    }
+}
+
+#[tokio::test]
 async fn waiting_attempts_do_not_lock_out_the_teacher() {
     const ATTEMPTS: usize = 300;
     /// The queue takes 200.

@@ -20,8 +20,12 @@ pub struct Workshop {
 
 impl Workshop {
     pub fn command(data: &Folder) -> Command {
+        Self::command_for(data, "workshop")
+    }
+
+    pub fn command_for(data: &Folder, playlist: &str) -> Command {
         let mut command = Command::new(env!("CARGO_BIN_EXE_interleave"));
-        command.args(["serve", "--share", "--playlist", "workshop", "--listen", "127.0.0.1:0", "--data"]);
+        command.args(["serve", "--share", "--playlist", playlist, "--listen", "127.0.0.1:0", "--data"]);
         command.arg(&data.0).env_remove("INTERLEAVE_ENGINE").stdout(Stdio::piped()).kill_on_drop(true);
         command
     }

@@ -52,6 +52,11 @@ pub fn Fixing(page: Exercise, about: StoredValue<About>) -> impl IntoView {
             </button>
         }
     };
+    let place = Memo::new(move |_| page.place.get());
+    let place = move || {
+        let sentence = words::queue_place(place.get()?);
+        Some(view! { <p class="sql-note" data-testid="exercise-queue">{sentence}</p> })
+    };
     let hints = Memo::new(move |_| page.saved.with(|saved| saved.hints));
     let shown_hints = move || {
         let hint = |hint: &String| view! { <li class="sql-note">{notes::with_code(hint)}</li> };
@@ -73,6 +78,7 @@ pub fn Fixing(page: Exercise, about: StoredValue<About>) -> impl IntoView {
                 </div>
                 <div id=editor::ERROR>{error}</div>
                 <div class="sql-row exercise-actions">{check}{hint}<Reset page about /></div>
+                <div role="status">{place}</div>
                 <ol class="exercise-hints" data-testid="exercise-hints" aria-live="polite">{shown_hints}</ol>
                 {about.with_value(|about| after(&about.after))}
             </section>

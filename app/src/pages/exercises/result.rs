@@ -63,11 +63,14 @@ fn of_failure(failure: &Failure) -> AnyView {
 fn of_grade(grade: &Grade, states: usize) -> AnyView {
     let (checked, report) = (&grade.report, &grade.report.report);
     if grade.solved {
-        return banner(
-            "solved",
-            words::SOLVED,
-            vec![words::holds(grade.interleavings, states, &report.server)],
-        );
+        let sentences = match grade.preemptions_covered {
+            None => vec![words::holds(grade.interleavings, states, &report.server)],
+            Some(most) => vec![
+                words::holds_within(most, grade.interleavings, states, &report.server),
+                words::PREEMPTION.to_owned(),
+            ],
+        };
+        return banner("solved", words::SOLVED, sentences);
     }
     if grade.needs_postgres {
         let doubts = checked.doubts.iter().map(|doubt| words::doubt(doubt.line, &doubt.message));

@@ -16,6 +16,8 @@ use crate::platform::browser::{self, StoredList};
 
 /// The end of an address that opens the editor.
 const FIX_FRAGMENT: &str = "#fix";
+/// The time between two requests for an attempt's place in the queue.
+const POLL_MS: u32 = 700;
 
 /// What survives a reload.
 #[derive(Clone, Default, Serialize, Deserialize)]
@@ -54,6 +56,10 @@ pub struct Exercise {
     pub text: RwSignal<String>,
     pub attempt: RwSignal<Option<Arc<Attempt>>>,
     pub is_checking: RwSignal<bool>,
+    /// The attempt's place in the queue, while it waits.
+    pub place: RwSignal<Option<usize>>,
+    /// Counts the attempts, so that a late answer about an earlier one is dropped.
+    submitted: StoredValue<u64>,
 }
 
 fn storage() -> Option<web_sys::Storage> {
@@ -76,6 +82,8 @@ impl Exercise {
             text: RwSignal::default(),
             attempt: RwSignal::new(None),
             is_checking: RwSignal::new(false),
+            place: RwSignal::new(None),
+            submitted: StoredValue::new(0),
         }
     }
 
@@ -161,6 +169,7 @@ impl Exercise {
             return;
         }
         self.is_checking.set(true);
+        self.watch_queue();
         let sql = self.text.get_untracked();
         spawn_local(async move {
             let result = exercises::attempt(&self.name.get_value(), &sql).await;
@@ -170,7 +179,27 @@ impl Exercise {
             }
             self.attempt.set(Some(Arc::new(Attempt { sql, result })));
             self.is_checking.set(false);
+            self.place.set(None);
             then(self);
+        });
+    }
+
+    /// Polls the attempt's place until it has its result, or the page is left.
+    fn watch_queue(self) {
+        self.submitted.update_value(|submitted| *submitted += 1);
+        let (name, number) = (self.name.get_value(), self.submitted.get_value());
+        let is_pending = move || {
+            self.is_checking.try_get_untracked() == Some(true)
+                && self.submitted.try_get_value() == Some(number)
+        };
+        spawn_local(async move {
+            browser::sleep(POLL_MS).await;
+            while is_pending() {
+                if let Some(found) = exercises::queue_place(&name).await.ok().filter(|_| is_pending()) {
+                    self.place.set(found.place);
+                }
+                browser::sleep(POLL_MS).await;
+            }
         });
     }
 

@@ -3,6 +3,7 @@
 use script_report::{Cause, Checked, Explanation, Interleaving, Played, Table, Verdict};
 
 use crate::parts::step_view::{self, Rows};
+use crate::words::playground as words;
 
 pub struct Shown {
     pub database: String,
@@ -35,9 +36,10 @@ impl Shown {
         Self { earlier_tables: previous.map(|previous| previous.tables.clone()), ..played.into() }
     }
 
-    /// What a broken invariant found.
+    /// What a broken invariant found, as a headline.
     pub fn wrong_value(&self) -> Option<String> {
         step_view::wrong_value(&self.broken_invariants, &self.explanation)
+            .map(|found| words::without_queries(&found))
     }
 
     /// The rows after the last step, if they are known.

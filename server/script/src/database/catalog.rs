@@ -26,6 +26,8 @@ pub struct Relation {
     pub generated: Vec<String>,
     /// The columns of its foreign keys, in lower case, each with the [`Relation::word`] of the table that it refers to.
     pub parents: Vec<(String, String)>,
+    /// On PostgreSQL: it has a unique index or an exclusion constraint.
+    pub has_key: bool,
     /// Row security applies to its owner too.
     pub hides_rows: bool,
     /// On SQLite: the column that gets the next rowid if an insert leaves it out.
@@ -77,6 +79,8 @@ select * from (
     from pg_catalog.pg_constraint join r a on a.oid = conrelid join r b on b.oid = confrelid
         join pg_catalog.pg_attribute on attrelid = conrelid and attnum = any (conkey)
     union all select 2, 'policy', sql, '', '', '' from r where relforcerowsecurity and row_security_active(oid)
+    union all select 2, 'key', sql, '', '', '' from r
+    where oid in (select indrelid from pg_catalog.pg_index where indisunique or indisexclusion)
     union all select 2, 'function', proname::text, '', '', '' from pg_catalog.pg_proc where oid >= 16384
     union all select 2, 'system', relname::text, '', '', '' from pg_catalog.pg_class
     where relnamespace = 'pg_catalog'::regnamespace and relkind in ('r', 'v')
@@ -168,6 +172,7 @@ impl Catalog {
                 relation.parents.push((first.to_lowercase(), second.to_lowercase()))
             }
             ("rowid", Some(relation)) => relation.rowid = Some(first),
+            ("key", Some(relation)) => relation.has_key = true,
             ("policy", Some(relation)) => relation.hides_rows = true,
             ("link", _) => self.links.push((key, first)),
             ("function", _) => self.functions.push(key.to_lowercase()),

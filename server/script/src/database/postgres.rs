@@ -20,7 +20,7 @@ use std::time::Duration;
 pub use access::{Access, Client};
 pub use connect::{Target, Upstream};
 pub use guard::{Login, Refusal, refusal};
-pub use snapshot::Snapshot;
+pub use snapshot::{Snapshot, Written};
 pub use wire::{Connection, Event, Events};
 
 use super::{Keep, Waits, name, patiently};

@@ -1,5 +1,5 @@
--- BEGIN IMMEDIATE before the read
--- The second buyer waits for the write lock, and then reads the new amount.
+-- Only on SQLite: take the write lock first
+-- The second buyer waits for the lock, and then reads the new amount.
 -- @database sqlite
 
 -- @setup
@@ -17,4 +17,5 @@ select amount from stock where id = 1 \gset
 commit;
 
 -- @invariant stock and sales add up
-select (select amount from stock) + (select count(*) from sale) = 2;
+select in_stock = unsold
+from (select amount as in_stock, 2 - (select count(*) from sale) as unsold from stock) as totals;

@@ -10,11 +10,12 @@ insert into stock values (1, 2);
 -- @session buyer x2
 select amount from stock where id = 1 \gset
 \if :amount > 0
-  begin immediate;
+  begin;
   update stock set amount = :amount - 1 where id = 1;
   insert into sale values (:client_id);
   commit;
 \endif
 
 -- @invariant stock and sales add up
-select (select amount from stock) + (select count(*) from sale) = 2;
+select in_stock = unsold
+from (select amount as in_stock, 2 - (select count(*) from sale) as unsold from stock) as totals;

@@ -15,4 +15,5 @@ select amount from stock where id = 1 \gset
 \endif
 
 -- @invariant stock and sales add up
-select (select amount from stock) + (select count(*) from sale) = 2;
+select in_stock = unsold
+from (select amount as in_stock, 2 - (select count(*) from sale) as unsold from stock) as totals;

@@ -26,7 +26,7 @@ pub struct Activity {
 
 impl Activity {
     pub fn add(&mut self, harness: &Harness<'_>, run: &Finished) {
-        self.has_committed_change |= run.has_committed_change;
+        self.has_committed_change |= !run.writers.is_empty();
         for (index, session) in harness.script.sessions.iter().enumerate() {
             if let Some(uncaught) = run.uncaught.iter().find(|uncaught| uncaught.session == index) {
                 self.failed.entry(session.program).or_insert_with(|| uncaught.clone());

@@ -86,6 +86,11 @@ fn signature(script: &Parts, uncaught: &Uncaught) -> Signature {
 async fn run_in_order(harness: &mut Harness<'_>, order: &[usize]) -> Result<Finished, Failure> {
     let copies_before = |place: usize| order[..place].iter().filter(|other| **other == order[place]).count();
     let sessions: Vec<usize> = (0..order.len()).map(|place| order[place] + copies_before(place)).collect();
+    run_sessions(harness, &sessions).await
+}
+
+/// Runs these sessions one after another, each to its end. The others do not start.
+pub async fn run_sessions(harness: &mut Harness<'_>, sessions: &[usize]) -> Result<Finished, Failure> {
     let mut run = Run::begin(harness, Mode::Scheduled).await?;
     while let Some(&session) = sessions.iter().find(|session| run.sessions[**session].can_move()) {
         run.step(session).await?;

@@ -9,7 +9,8 @@ use crate::serial::Serial;
 use crate::syntax::statement::Kind;
 use crate::text::one_line;
 use crate::{
-    Cause, ERROR_INVARIANT, Ending, Explanation, Failure, InvariantResult, InvariantValue, Table, Verdict,
+    Cause, ERROR_INVARIANT, Ending, Explanation, Failure, InvariantResult, InvariantValue, SerialOrders,
+    Table, Verdict,
 };
 
 /// A run with its verdict.
@@ -69,6 +70,11 @@ impl Judge {
             Some(serial) => Some(serial.compare(harness, &run.units, &tables).await?),
             None => None,
         };
+        if let Some(comparison) =
+            self.serial.as_mut().filter(|_| serial.as_ref().is_some_and(SerialOrders::matches))
+        {
+            comparison.compare_with_whole_sessions(harness, &run, &tables).await?;
+        }
         let race_error = self.serial_errors.race_error(harness, &run).await?;
         if let Some(Uncaught { error, .. }) = race_error.as_ref().filter(|_| self.fails_on_error) {
             let returned = format!("an error: {} ({})", one_line(&error.message), error.code);
@@ -97,6 +103,14 @@ impl Judge {
         judged: &Judged,
         is_cured: fn(&Judged) -> bool,
     ) -> Option<Cause> {
+        if let Some(step) = judged.run.late_lock {
+            let session = &judged.run.steps[step].session;
+            let sentence = format!(
+                "{session} took its snapshot before it tried the lock. The holder finished in between, so {session} got \
+                 the lock and still read the old rows."
+            );
+            return Some(Cause::new(sentence, vec![step]));
+        }
         if judged.run.choices.is_empty() || self.has_failed {
             return None;
         }

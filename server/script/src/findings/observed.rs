@@ -1,13 +1,16 @@
 //! A finished run, and what the database holds after it.
 
-use super::values;
+use super::{DEADLOCKS, lock_order, values};
 use crate::harness::Harness;
 use crate::run::{Run, session_of};
 use crate::session::{Session, Unit};
 use crate::syntax::Parts;
+use crate::syntax::assumptions::Assumption;
 use crate::syntax::program::Operation;
 use crate::syntax::statement::Statement;
 use crate::{Failure, InvariantResult, InvariantValue, ScriptError, Step, StepError, Table};
+
+const LOCK_TIMEOUT: &str = "55P03";
 
 /// An error that ended a session.
 #[derive(Debug, Clone)]
@@ -45,15 +48,47 @@ pub struct Finished {
     pub errors: Vec<StepError>,
     pub uncaught: Vec<Uncaught>,
     pub had_several_waiters: bool,
-    pub has_committed_change: bool,
+    /// The sessions that have committed a change.
+    pub writers: Vec<usize>,
+    /// A line of the second unit of a session, if one ran several.
+    pub second_unit: Option<usize>,
+    /// The first step that tried its lock late. Such a run has no choices, because they would not repeat it.
+    pub late_lock: Option<usize>,
+    /// A late lock has led to an error that a statement which does not wait cannot have.
+    pub is_unreal: bool,
 }
 
 impl Finished {
     pub fn of(run: Run<'_, '_>) -> Self {
         let uncaught = run.sessions.iter().filter_map(|session| Uncaught::of(&run, session)).collect();
-        let has_committed_change = run.sessions.iter().any(|session| session.has_committed_change);
-        let Run { steps, choices, units, errors, had_several_waiters, .. } = run;
-        Self { steps, choices, units, errors, uncaught, had_several_waiters, has_committed_change }
+        let writers = run.sessions.iter().filter(|session| session.has_committed_change);
+        let writers = writers.map(|session| session.index).collect();
+        let second_unit = run.sessions.iter().find_map(Session::second_unit_line);
+        let Run { harness, steps, mut choices, units, errors, had_several_waiters, .. } = run;
+        let is_late = |step: &Step| {
+            harness.delays_locks
+                && step.waits_for.is_some()
+                && statement_of(harness.script, step).is_some_and(|one| harness.model.has_late_lock(one))
+        };
+        let late_lock = steps.iter().position(is_late);
+        let mut codes = steps.iter().filter_map(|step| Some(step.error.as_ref()?.code.as_str()));
+        let is_unreal =
+            late_lock.is_some() && codes.any(|code| DEADLOCKS.contains(&code) || code == LOCK_TIMEOUT);
+        if late_lock.is_some() {
+            choices.clear();
+        }
+        Self {
+            steps,
+            choices,
+            units,
+            errors,
+            uncaught,
+            had_several_waiters,
+            writers,
+            second_unit,
+            late_lock,
+            is_unreal,
+        }
     }
 
     /// The session of a step, in a run with the scheduler.
@@ -114,6 +149,9 @@ impl Observed {
             Vec::new()
         };
         let values = values::read(harness, &invariants).await?;
+        if let Some(doubt) = lock_order::doubt(harness, &run) {
+            harness.model.doubt_unless(harness.script, Assumption::AtomicStatements, doubt);
+        }
         Ok(Self { run, invariants, tables, values, doubts: harness.doubts() })
     }
 }

@@ -93,7 +93,9 @@ impl Findings {
 
     fn notes(&self, harness: &Harness<'_>, doubts: &[ScriptError]) -> Vec<String> {
         let mut notes = harness.notes();
-        if self.shortest.as_ref().is_some_and(|shortest| shortest.run.choices.is_empty()) {
+        if self.shortest.as_ref().is_some_and(|shortest| shortest.run.late_lock.is_some()) {
+            notes.push("The counterexample has a pause between a statement's snapshot and its try for a lock. The pause was simulated by waiting for that lock, so the run cannot be replayed.".into());
+        } else if self.shortest.as_ref().is_some_and(|shortest| shortest.run.choices.is_empty()) {
             notes.push("The counterexample came from a run without the scheduler. Its statements overlapped, so it cannot be replayed.".into());
         }
         if self.shortest.is_some() && self.broken_runs == self.runs + self.stress_runs {

@@ -57,7 +57,9 @@ impl Harness<'_> {
 
     /// Resets the connections that a run has used, unless that can make no difference. PostgreSQL's also report their writes.
     pub(super) async fn end_sessions(&mut self) -> Result<(), Failure> {
-        if self.keeps_state || self.script.database == Database::Postgres {
+        if self.counts_writes() {
+            self.scheduler.roll_back_all().await?;
+        } else if self.keeps_state || self.script.database == Database::Postgres {
             self.scheduler.reset_all().await?;
         }
         Ok(())
@@ -65,6 +67,7 @@ impl Harness<'_> {
 
     /// Replaces a keeper that may be in a transaction, or in the middle of a query.
     pub(super) async fn renew_keeper(&mut self) -> Result<(), Failure> {
+        self.prepared.fill(false);
         if let Some(old) = self.keeper.take() {
             old.close().await;
         }

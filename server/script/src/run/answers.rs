@@ -15,6 +15,9 @@ impl<'a> Run<'_, 'a> {
         let last = self.steps.len() - 1;
         let Some(number) = self.sessions[index].running.take() else { return Ok(()) };
         self.check(index, number, answer)?;
+        if let Next::Statement(statement) = self.sessions[index].next {
+            self.harness.count_answer(statement, answer);
+        }
         let (session, step) = (&mut self.sessions[index], &mut self.steps[number]);
         (step.finished, step.resumed_after) = (true, step.waits_for.as_ref().map(|_| last));
         (step.columns, step.rows) = (answer.columns.clone(), answer.text_rows());
@@ -165,7 +168,7 @@ impl<'a> Run<'_, 'a> {
         loop {
             let is_tied = self.harness.model.is_tied(program, session.counter);
             if session.is_at_boundary() && !is_tied && session.counter != session.tally.start {
-                self.units.extend(session.end_unit(false, self.harness.conflicts.opaque.is_some()));
+                self.units.extend(session.end_unit(false, self.harness.conflicts.queries_have_effects()));
                 if self.mode == Mode::Serial {
                     session.next = Next::Nothing;
                     return Ok(());

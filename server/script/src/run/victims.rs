@@ -40,7 +40,11 @@ impl Run<'_, '_> {
     /// The choices that would have taken the last step with another victim.
     pub fn other_victims(&self) -> Vec<usize> {
         let Deadlock { victim, cycle } = &self.deadlock;
-        let Some(last) = self.choices.last().filter(|last| cycle.contains(last)) else { return Vec::new() };
+        let Some(last) =
+            self.choices.last().filter(|last| cycle.contains(last) && !self.harness.delays_locks)
+        else {
+            return Vec::new();
+        };
         cycle
             .iter()
             .filter(|other| Some(**other) != *victim)
@@ -118,7 +122,13 @@ impl Run<'_, '_> {
         }
         self.deadlock = Deadlock::default();
         self.choices.push(choice);
-        self.take_step(session).await
+        let waiters = self.waiters();
+        self.take_step(session).await?;
+        // On a busy machine an earlier waiter may have its look late, and so find the deadlock first.
+        let Deadlock { victim, cycle } = &self.deadlock;
+        let was_look_late = choice == session && cycle.contains(&session) && *victim != Some(session);
+        self.was_overtaken = was_look_late || self.is_any_overtaken(&waiters);
+        Ok(())
     }
 
     /// Notes the cycle if this session's statement was the victim of a deadlock.

@@ -7,10 +7,16 @@ use crate::findings::{Finished, Observed, Wanted};
 use crate::harness::Harness;
 use crate::run::{Mode, Run, session_of};
 
-/// Where a replay left the path of the run that had found its branch.
+/// After this many runs of a branch in which a waiter was overtaken, that is taken for its usual course.
+const OVERTAKEN_MAX: u8 = 8;
+
+/// Why a run adds nothing to the tree. Most left the path of the run that had found their branch.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Divergence {
-    AfterSeveralWaiters,
+    /// Beyond the path a waiter was overtaken, which a replay would hardly repeat.
+    Overtaken,
+    /// After several waiters or a deadlock.
+    Timing,
     /// A deadlock had another victim than the chosen one.
     Victim,
     Elsewhere,
@@ -29,9 +35,17 @@ pub async fn run(
     wanted: Wanted,
 ) -> Result<Descent, Failure> {
     let mut run = Run::begin(harness, Mode::Scheduled).await?;
-    let mut walk = Walk { tracker: Tracker::new(states, &run), path: Path::new(), current: None };
+    let mut walk =
+        Walk { tracker: Tracker::new(states, &run), path: Path::new(), current: None, was_overtaken: false };
     let trail = match walk.follow(&mut run, branch).await? {
-        None => Ok(walk.descend(&mut run, branch, visited).await?),
+        None => {
+            let trail = walk.descend(&mut run, branch, visited).await?;
+            if walk.was_overtaken && branch.overtaken < OVERTAKEN_MAX {
+                Err(Divergence::Overtaken)
+            } else {
+                Ok(trail)
+            }
+        }
         Some(divergence) => Err(divergence),
     };
     // Every way on from here is equivalent to another run's. This one only has to end.
@@ -48,13 +62,17 @@ struct Walk<'s> {
     path: Path,
     /// The session that can go on without a preemption.
     current: Option<usize>,
+    /// A waiter was overtaken in the branch's own step, or later.
+    was_overtaken: bool,
 }
 
 impl Walk<'_> {
     async fn step(&mut self, run: &mut Run<'_, '_>, choice: usize) -> Result<(), Failure> {
         self.path.push((choice, run.fingerprint()));
         self.current = Some(session_of(choice));
-        self.tracker.step(run, choice).await
+        self.tracker.step(run, choice).await?;
+        self.was_overtaken |= run.was_overtaken;
+        Ok(())
     }
 
     /// The sessions whose step would do more than wait, the current one first.
@@ -76,16 +94,15 @@ impl Walk<'_> {
         branch: &Branch,
     ) -> Result<Option<Divergence>, Failure> {
         let Some(first) = branch.first else { return Ok(None) };
-        let mut had_several_waiters = false;
         for (depth, (session, fingerprint)) in branch.path[..=branch.depth].iter().enumerate() {
             if run.fingerprint() != *fingerprint {
-                return Ok(Some(if had_several_waiters {
-                    Divergence::AfterSeveralWaiters
+                return Ok(Some(if run.depends_on_timing() {
+                    Divergence::Timing
                 } else {
                     Divergence::Elsewhere
                 }));
             }
-            had_several_waiters = run.had_several_waiters;
+            self.was_overtaken = false;
             self.step(run, if depth == branch.depth { first.session } else { *session }).await?;
             if std::mem::take(&mut run.harness.missed_victim) {
                 return Ok(Some(Divergence::Victim));

@@ -75,11 +75,20 @@ pub struct Branch {
     pub path: Arc<Path>,
     pub depth: usize,
     pub first: Option<Move>,
+    /// Its runs so far that diverged from the path.
     pub replays: u8,
+    /// Its runs so far in which a waiter was overtaken.
+    pub overtaken: u8,
 }
 
 impl Branch {
-    fn preemptions(&self) -> usize {
+    /// The branch for one more run.
+    pub fn again(&self, was_overtaken: bool) -> Self {
+        let (replays, overtaken) = (u8::from(!was_overtaken), u8::from(was_overtaken));
+        Self { replays: self.replays + replays, overtaken: self.overtaken + overtaken, ..self.clone() }
+    }
+
+    pub fn preemptions(&self) -> usize {
         self.first.map_or(0, |first| first.preemptions)
     }
 
@@ -146,7 +155,7 @@ pub struct Frontier {
 impl Frontier {
     pub fn root(&mut self) -> Branch {
         self.running = Some(0);
-        Branch { id: 0, path: Arc::default(), depth: 0, first: None, replays: 0 }
+        Branch { id: 0, path: Arc::default(), depth: 0, first: None, replays: 0, overtaken: 0 }
     }
 
     pub fn pending(&self) -> u64 {
@@ -157,9 +166,10 @@ impl Frontier {
         self.has_overflowed.then(|| format!("more than the limit of {BRANCHES_MAX} branches were pending"))
     }
 
-    /// Takes in the result of `branch`, up to the point at which the run joined an earlier one.
-    pub fn extend(&mut self, branch: &Branch, Trail { path, forks }: Trail) {
+    /// Takes in the result of `branch`, up to the point at which the run joined an earlier one. A lost branch has none.
+    pub fn extend(&mut self, branch: &Branch, trail: Option<Trail>) {
         self.running = None;
+        let Some(Trail { path, forks }) = trail else { return };
         branch.first.into_iter().for_each(|first| self.visited.add(first));
         let (path, mut is_required) = (Arc::new(path), branch.is_required());
         for Fork { depth, taken, others } in forks {
@@ -174,6 +184,7 @@ impl Frontier {
                         depth,
                         first: Some(first),
                         replays: 0,
+                        overtaken: 0,
                     });
                 }
             }
@@ -183,10 +194,8 @@ impl Frontier {
         }
     }
 
-    /// Queues a branch again whose replay diverged.
-    pub fn repeat(&mut self, branch: Branch) {
-        self.running = None;
-        self.add(Branch { replays: branch.replays + 1, ..branch });
+    pub fn has_lost(&self) -> bool {
+        self.lost.is_some()
     }
 
     /// Notes that a part of this branch may never run.
@@ -206,13 +215,14 @@ impl Frontier {
         }
     }
 
-    /// The next branch to run; none if the search is complete.
-    pub fn next(&mut self, runs: u64, max_runs: u64) -> Option<Branch> {
+    /// The next branch to run; none if the search is complete. One beyond `bound` comes only after all within it.
+    pub fn next(&mut self, runs: u64, max_runs: u64, bound: Option<usize>) -> Option<Branch> {
         // Where states are known, many pending branches turn out to be visited.
         let is_certain = runs * 2 >= max_runs || self.visited.taken().is_empty();
         self.is_bounded |= is_certain && self.pending() > max_runs.saturating_sub(runs);
         loop {
             let first_required = *self.required.first_key_value()?.0;
+            self.is_bounded |= bound.is_some_and(|bound| first_required.0 > bound);
             let is_optional = self.is_bounded
                 && self.optional.first_key_value().is_some_and(|(first, _)| *first < first_required);
             let (place, branch) =
@@ -241,13 +251,15 @@ impl Frontier {
         branches.into_iter().take(count).map(|(_, branch)| branch).filter(is_unchanged).cloned().collect()
     }
 
-    /// The number of preemptions up to which all interleavings are covered; none if nothing is left, or nothing is covered.
-    pub fn preemptions_covered(&self) -> Option<usize> {
+    /// The fewest preemptions of an interleaving that is not covered; none if the search is complete.
+    pub fn fewest_open(&self) -> Option<usize> {
         let is_open =
             |branch: &&Branch| branch.first.and_then(|first| self.visited.remainder(first)).is_some();
+        if self.running.or(self.lost).is_none() && !self.required.values().any(|branch| is_open(&branch)) {
+            return None;
+        }
         let firsts = [&self.required, &self.optional]
             .map(|queue| queue.values().find(is_open).map(Branch::preemptions));
-        let fewest = firsts.into_iter().chain([self.running, self.lost]).flatten().min()?;
-        fewest.checked_sub(1)
+        firsts.into_iter().chain([self.running, self.lost]).flatten().min()
     }
 }

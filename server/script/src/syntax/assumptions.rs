@@ -9,15 +9,22 @@ pub enum Assumption {
     NoTimeouts,
     /// No other session comes between the statements of a routine, a trigger or a DO block.
     AtomicRoutines,
+    /// No other session comes between the locks of one statement.
+    AtomicStatements,
+    /// The transactions of a session are not parts of one handler, so any serial order of transactions is right.
+    IndependentTransactions,
 }
 
 impl Assumption {
-    const ALL: [Self; 2] = [Self::NoTimeouts, Self::AtomicRoutines];
+    const ALL: [Self; 4] =
+        [Self::NoTimeouts, Self::AtomicRoutines, Self::AtomicStatements, Self::IndependentTransactions];
 
     pub fn name(self) -> &'static str {
         match self {
             Self::NoTimeouts => "no-timeouts",
             Self::AtomicRoutines => "atomic-routines",
+            Self::AtomicStatements => "atomic-statements",
+            Self::IndependentTransactions => "independent-transactions",
         }
     }
 
@@ -26,6 +33,8 @@ impl Assumption {
         let condition = match self {
             Self::NoTimeouts => "if no session is ever that slow",
             Self::AtomicRoutines => "if a lock keeps other sessions out meanwhile",
+            Self::AtomicStatements => "if that does no harm",
+            Self::IndependentTransactions => "if each transaction stands alone",
         };
         format!("; or, {condition}, write -- @assume {}", self.name())
     }
@@ -46,7 +55,7 @@ pub fn is_list(argument: &str) -> bool {
 }
 
 pub fn parse(place: Place, argument: &str) -> Result<Vec<Assumption>, ScriptError> {
-    let known = Assumption::ALL.map(Assumption::name).join(" and ");
+    let known = Assumption::ALL.map(Assumption::name).join(", ");
     if words(argument).next().is_none() {
         return Err(place.error(format!("@assume needs the name of an assumption; there are {known}")));
     }

@@ -111,6 +111,12 @@ impl Program {
             let (sql, rest) = tokens.split_at(statement::length(tokens));
             let mut pending = Statement::new(text, sql);
             pending.iter().try_for_each(|statement| mistakes::check(statement, database))?;
+            let rest = match rest {
+                [end, backslash, name, ..] if end.is(";") && backslash.is("\\") && name.is("gset") => {
+                    &rest[1..]
+                }
+                _ => rest,
+            };
             tokens = rest;
             if let Some(backslash) = rest.first().filter(|token| token.is("\\")) {
                 let command = command(rest);
@@ -333,9 +339,7 @@ impl Compiler {
     ) -> Result<(), ScriptError> {
         let (name, arguments) = tokens.split_first().map_or(("", tokens), |(name, rest)| (&name.text, rest));
         if name == "gset" {
-            let statement = pending
-                .as_mut()
-                .ok_or_else(|| place.error("\\gset must end a query, in place of its semicolon"))?;
+            let statement = pending.as_mut().ok_or_else(|| place.error("\\gset must follow a query"))?;
             if arguments.len() > 1 || arguments.iter().any(|prefix| !prefix.is_name()) {
                 return Err(place.error("only a prefix may follow \\gset on its line"));
             }

@@ -5,11 +5,10 @@ use axum::routing::{get, post};
 use serde_json::{Value, json};
 
 use super::queue::{ADMITTED_MAX, GUEST_ADMITTED_MAX, RUNNING_MAX, WAIT_MAX};
-use super::{EXERCISES, attempt, list, play, show};
+use super::{EXERCISES, TIME_MAX, attempt, list, play, queue_place, show};
 use crate::api::calls::{Call, Limit};
 use crate::api::scripts::calls::{json as json_body, limit, ok};
-use crate::api::scripts::runner::{GUEST_TIME_MAX, TIME_MAX};
-use crate::exercises::SQL_BYTES_MAX;
+use crate::exercises::{BOUNDED_RUNS_MAX, SQL_BYTES_MAX};
 
 const ATTEMPT_BODY: &str = r#"{"sql":"update account set balance = balance + :amount where id = :account;"}"#;
 
@@ -31,13 +30,18 @@ const REFUSALS: [&str; 14] = [
     "bad-choice",
 ];
 
-/// The first one applies only to an attempt.
+/// The first two apply only to an attempt.
 const LIMITS: [Limit; 7] = [
     limit("bytes of SQL", SQL_BYTES_MAX as u64, "More is refused: bad-script."),
     limit(
-        "requests of guests that run at once",
+        "runs on one starting state of a built-in exercise",
+        BOUNDED_RUNS_MAX,
+        "Then an attempt is undecided.",
+    ),
+    limit(
+        "attempts of guests that run at once",
         RUNNING_MAX as u64,
-        "Each guest runs one at a time. The teacher has as many places again.",
+        "Each guest runs one at a time. Their steps, and the teacher, have as many places again.",
     ),
     limit("requests that run or wait", ADMITTED_MAX as u64, "More are refused: queue-full."),
     limit(
@@ -46,12 +50,7 @@ const LIMITS: [Limit; 7] = [
         "More are refused: queue-full.",
     ),
     limit("seconds of waiting", WAIT_MAX.as_secs(), "Then the request is refused: queue-full."),
-    limit(
-        "seconds of running",
-        TIME_MAX.as_secs(),
-        "Then an attempt is undecided. Without a result: script-timed-out.",
-    ),
-    limit("seconds of running for a guest", GUEST_TIME_MAX.as_secs(), "Then the same happens."),
+    limit("seconds of running", TIME_MAX.as_secs(), "Then there is no result: script-timed-out."),
 ];
 
 /// `GET /exercises`.
@@ -101,7 +100,7 @@ pub const PLAY: Call = Call {
         None,
     )],
     refusals: &REFUSALS,
-    limits: LIMITS.split_at(1).1,
+    limits: LIMITS.split_at(2).1,
     handler: || post(play),
 };
 
@@ -111,7 +110,8 @@ pub const ATTEMPT: Call = Call {
     method: Method::POST,
     path: "/api/v1/exercises/{name}/attempts",
     summary: "Grade a fix",
-    text: "Checks the handler in every interleaving, on each starting state. SQL that does not run, contains a directive \
+    text: "Checks the handler on each starting state, within a bound of runs and preemptions. An answer that equals a \
+           recent one gets that grade. SQL that does not run, contains a directive \
            or reaches beyond the exercise's tables is a bad-script problem with `line` and `column`. On a shared server \
            the teacher can see a guest's latest attempt.",
     query: &[],
@@ -119,7 +119,8 @@ pub const ATTEMPT: Call = Call {
     answers: &[ok(
         "`solved` is true only if the check holds on every state. `report` is that of POST /api/v1/scripts/check for one \
          `state`: a broken one, or else an undecided one, or else the first. Its lines are the handler's, and 0 for fixed \
-         SQL. `interleavings` counts those of all states. Once solved, there are `answers` and a `caveat`. On SQLite, \
+         SQL. `interleavings` counts those of all states, and `runs_max` is the limit for one. Once solved, there are \
+         `answers` and a `caveat`, and `preemptions_covered` if interleavings with more were left out. On SQLite, \
          `needs_postgres` marks an attempt that only PostgreSQL could grade, `may_need_sqlite` one that may rely on the \
          single writer, and `has_late_begin` one whose BEGIN ran after its first reads.",
         None,
@@ -127,6 +128,24 @@ pub const ATTEMPT: Call = Call {
     refusals: REFUSALS.split_at(REFUSALS.len() - 1).0,
     limits: &LIMITS,
     handler: || post(attempt),
+};
+
+/// `GET /exercises/{name}/queue`.
+pub(in crate::api) const QUEUE: Call = Call {
+    id: "getExerciseQueue",
+    method: Method::GET,
+    path: "/api/v1/exercises/{name}/queue",
+    summary: "Your attempt's place in the queue",
+    text: "Ask while an attempt waits for its response, with the same cookies. All exercises share one queue.",
+    query: &[],
+    body: None,
+    answers: &[ok(
+        "`place` is 1 for the next attempt, and null for one that does not wait. `running` is true while it is graded.",
+        Some(r#"{"running":false,"place":3}"#),
+    )],
+    refusals: &["no-such-path"],
+    limits: &[],
+    handler: || get(queue_place),
 };
 
 /// The JSON Schemas of the two bodies, by name.

@@ -1,21 +1,19 @@
 //! Lets a whole class wait for its attempts, and gives each guest one turn at a time.
 //!
-//! Only a guest's first request waits for a place; the others wait behind it. So a guest who sends many delays another
-//! guest by one attempt at most.
+//! Only a guest's first request has a place; the others wait behind it, and go to the end of the queue in their turn. So a
+//! guest who sends many delays another guest by one attempt at most. Equal attempts share a place, and never run at once.
 
-use std::collections::HashMap;
-use std::sync::{Arc, Mutex, PoisonError, Weak};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use tokio::sync::{OwnedSemaphorePermit, Semaphore};
-use tokio::time::timeout;
+use script_report::exercise::QueuePlace;
+use tokio::sync::Notify;
 use uuid::Uuid;
 
-use crate::api::scripts::runner::Caller;
 use crate::http::guest_quota::GUEST_REQUESTS_MAX;
 use crate::http::problem::ApiError;
 
-/// Requests of guests that run at once. The server's owner has as many places of their own.
+/// The requests that run at once in each lane.
 pub(super) const RUNNING_MAX: usize = 3;
 /// Requests that run or wait, of all guests together or of the owner. Each holds a connection, and guests still need
 /// some for pages and votes.
@@ -23,109 +21,221 @@ pub(super) const ADMITTED_MAX: usize = GUEST_REQUESTS_MAX - 24;
 /// Requests of one guest that run or wait. Programs without cookies count as one guest.
 pub(super) const GUEST_ADMITTED_MAX: usize = 64;
 /// The longest wait for a turn.
-pub(super) const WAIT_MAX: Duration = Duration::from_secs(60);
+pub(super) const WAIT_MAX: Duration = Duration::from_secs(300);
 
-/// A first-in, first-out queue.
+/// Requests that take turns with each other.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Lane {
+    Owner,
+    GuestAttempts,
+    /// A step takes a moment, and must not wait for a class's attempts.
+    GuestSteps,
+}
+
+struct Entry {
+    number: u64,
+    lane: Lane,
+    learner: Uuid,
+    /// What equal attempts have in common. A step has none.
+    answer: Option<Arc<str>>,
+    is_running: bool,
+}
+
+impl Entry {
+    fn is_equal_to(&self, other: &Self) -> bool {
+        self.lane == other.lane && self.answer.is_some() && self.answer == other.answer
+    }
+
+    fn is_of_same_guest(&self, other: &Self) -> bool {
+        self.lane != Lane::Owner && self.lane == other.lane && self.learner == other.learner
+    }
+}
+
+#[derive(Default)]
 struct Line {
-    admitted: Arc<Semaphore>,
-    running: Arc<Semaphore>,
+    /// In the order of their turns.
+    entries: Vec<Entry>,
+    admitted: u64,
 }
 
 impl Line {
-    fn new(admitted: usize, running: usize) -> Self {
-        Self { admitted: Arc::new(Semaphore::new(admitted)), running: Arc::new(Semaphore::new(running)) }
+    fn running(&self, lane: Lane) -> impl Iterator<Item = &Entry> {
+        self.entries.iter().filter(move |entry| entry.lane == lane && entry.is_running)
     }
 
-    fn admit(&self, whose: &str) -> Result<OwnedSemaphorePermit, ApiError> {
-        let full =
-            |_| ApiError::QueueFull(format!("Too many {whose} are waiting; try again in a few seconds."));
-        Arc::clone(&self.admitted).try_acquire_owned().map_err(full)
+    /// The entries that have a place of their own, in order.
+    fn placed(&self, lane: Lane) -> Vec<&Entry> {
+        let mut placed: Vec<&Entry> = Vec::new();
+        for (index, entry) in self.entries.iter().enumerate() {
+            if entry.lane == lane
+                && !entry.is_running
+                && !self.entries[..index].iter().any(|earlier| earlier.is_of_same_guest(entry))
+                && !self.running(lane).chain(placed.iter().copied()).any(|other| other.is_equal_to(entry))
+            {
+                placed.push(entry);
+            }
+        }
+        placed
+    }
+
+    /// Gives the free turns of a lane away.
+    fn advance(&mut self, lane: Lane) {
+        let free = RUNNING_MAX - self.running(lane).count();
+        if free > 0 {
+            let next: Vec<u64> = self.placed(lane).iter().take(free).map(|entry| entry.number).collect();
+            self.entries.iter_mut().for_each(|entry| entry.is_running |= next.contains(&entry.number));
+        }
     }
 }
 
+/// Cheap to clone.
+#[derive(Clone, Default)]
 pub(in crate::api) struct FairQueue {
-    owner: Line,
-    guests: Line,
-    /// The line of each guest who has a request in the queue.
-    by_guest: Mutex<HashMap<Uuid, Weak<Line>>>,
+    line: Arc<Mutex<Line>>,
+    /// An entry has left.
+    changed: Arc<Notify>,
 }
 
-/// The right to run. Dropping it lets the next request in.
-pub(super) struct Turn {
-    _permits: Vec<OwnedSemaphorePermit>,
-    _own_line: Option<Arc<Line>>,
-}
-
-impl Default for FairQueue {
-    fn default() -> Self {
-        let line = || Line::new(ADMITTED_MAX, RUNNING_MAX);
-        Self { owner: line(), guests: line(), by_guest: Mutex::default() }
-    }
+/// A request in the queue. Dropping it lets the next one in.
+pub(super) struct Ticket {
+    queue: FairQueue,
+    number: u64,
 }
 
 impl FairQueue {
-    pub(super) async fn turn(&self, caller: Caller, id: Uuid) -> Result<Turn, ApiError> {
-        let (own, shared) = match caller {
-            Caller::Guest => (Some(self.line_of(id)), &self.guests),
-            Caller::Owner => (None, &self.owner),
-        };
-        let mut permits = Vec::from_iter(own.as_ref().map(|own| own.admit("of your attempts")).transpose()?);
-        permits.push(shared.admit("attempts")?);
-        let wait = async {
-            for line in [own.as_deref(), Some(shared)].into_iter().flatten() {
-                permits.push(Arc::clone(&line.running).acquire_owned().await.ok()?);
-            }
-            Some(())
-        };
-        timeout(WAIT_MAX, wait).await.ok().flatten().ok_or_else(|| {
-            ApiError::QueueFull(format!("No place became free in {} s; try again.", WAIT_MAX.as_secs()))
-        })?;
-        Ok(Turn { _permits: permits, _own_line: own })
+    pub(super) fn join(
+        &self,
+        lane: Lane,
+        learner: Uuid,
+        answer: Option<Arc<str>>,
+    ) -> Result<Ticket, ApiError> {
+        let mut line = self.line();
+        let peers =
+            || line.entries.iter().filter(|entry| (entry.lane == Lane::Owner) == (lane == Lane::Owner));
+        let full =
+            |whose| ApiError::QueueFull(format!("Too many {whose} are waiting; try again in a few seconds."));
+        if lane != Lane::Owner
+            && peers().filter(|entry| entry.learner == learner).count() >= GUEST_ADMITTED_MAX
+        {
+            return Err(full("of your attempts"));
+        }
+        if peers().count() >= ADMITTED_MAX {
+            return Err(full("attempts"));
+        }
+        line.admitted += 1;
+        let number = line.admitted;
+        line.entries.push(Entry { number, lane, learner, answer, is_running: false });
+        line.advance(lane);
+        Ok(Ticket { queue: self.clone(), number })
     }
 
-    fn line_of(&self, guest: Uuid) -> Arc<Line> {
-        let mut lines = self.by_guest.lock().unwrap_or_else(PoisonError::into_inner);
-        lines.retain(|_, line| line.strong_count() > 0);
-        lines.get(&guest).and_then(Weak::upgrade).unwrap_or_else(|| {
-            let line = Arc::new(Line::new(GUEST_ADMITTED_MAX, 1));
-            lines.insert(guest, Arc::downgrade(&line));
-            line
-        })
+    /// Where a learner's first attempt is.
+    pub(super) fn place(&self, learner: Uuid) -> QueuePlace {
+        let (line, mut found) = (self.line(), QueuePlace::default());
+        if let Some(own) =
+            line.entries.iter().find(|entry| entry.learner == learner && entry.answer.is_some())
+        {
+            found.running = line.running(own.lane).any(|entry| entry.is_equal_to(own));
+            found.place =
+                line.placed(own.lane).iter().position(|entry| entry.is_equal_to(own)).map(|index| index + 1);
+        }
+        found
+    }
+
+    fn line(&self) -> MutexGuard<'_, Line> {
+        self.line.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+impl Ticket {
+    /// Waits for its turn, unless `known` has a result before. That is asked again whenever a request leaves the queue.
+    pub(super) async fn wait<T>(&self, known: impl Fn() -> Option<T>) -> Option<T> {
+        loop {
+            let changed = self.queue.changed.notified();
+            let has_turn =
+                self.queue.line().entries.iter().any(|entry| entry.number == self.number && entry.is_running);
+            let result = known();
+            if has_turn || result.is_some() {
+                return result;
+            }
+            changed.await;
+        }
+    }
+}
+
+impl Drop for Ticket {
+    fn drop(&mut self) {
+        let mut line = self.queue.line();
+        if let Some(index) = line.entries.iter().position(|entry| entry.number == self.number) {
+            let left = line.entries.remove(index);
+            line.entries.sort_by_key(|entry| entry.is_of_same_guest(&left));
+            line.advance(left.lane);
+        }
+        self.queue.changed.notify_waiters();
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use futures::{FutureExt, poll};
+    use futures::FutureExt;
 
     use super::*;
 
-    #[tokio::test]
-    async fn flooding_guest_holds_one_place() {
-        let (queue, flooder) = (FairQueue::default(), Uuid::from_u128(1));
-        let first = queue.turn(Caller::Guest, flooder).await.unwrap();
-        let mut waiting = Vec::new();
-        for _ in 1..GUEST_ADMITTED_MAX {
-            let mut turn = Box::pin(queue.turn(Caller::Guest, flooder));
-            assert!(poll!(&mut turn).is_pending());
-            waiting.push(turn);
-        }
-        assert!(matches!(queue.turn(Caller::Guest, flooder).await, Err(ApiError::QueueFull(_))));
-        tokio::task::yield_now().await;
-        assert!(
-            queue.turn(Caller::Guest, Uuid::from_u128(2)).now_or_never().is_some_and(|turn| turn.is_ok())
-        );
-        drop(first);
-        assert!(waiting.remove(0).await.is_ok());
+    fn attempt(queue: &FairQueue, guest: u128, answer: &str) -> Ticket {
+        queue.join(Lane::GuestAttempts, Uuid::from_u128(guest), Some(answer.into())).unwrap()
     }
 
-    #[tokio::test]
-    async fn owner_does_not_wait_for_guests() {
-        let (queue, mut turns) = (FairQueue::default(), Vec::new());
-        for _ in 0..RUNNING_MAX {
-            turns.push(queue.turn(Caller::Guest, Uuid::new_v4()).await.unwrap());
+    fn has_turn(ticket: &Ticket) -> bool {
+        ticket.wait(|| None::<()>).now_or_never().is_some()
+    }
+
+    fn place(queue: &FairQueue, guest: u128) -> (bool, Option<usize>) {
+        let found = queue.place(Uuid::from_u128(guest));
+        (found.running, found.place)
+    }
+
+    fn busy() -> (FairQueue, Vec<Ticket>) {
+        let queue = FairQueue::default();
+        let running =
+            (0..RUNNING_MAX).map(|guest| attempt(&queue, guest as u128, &guest.to_string())).collect();
+        (queue, running)
+    }
+
+    #[test]
+    fn flooding_guest_holds_one_place() {
+        let (queue, mut running) = busy();
+        let flood: Vec<Ticket> =
+            (1..GUEST_ADMITTED_MAX).map(|n| attempt(&queue, 0, &format!("flood {n}"))).collect();
+        assert!(matches!(queue.join(Lane::GuestAttempts, Uuid::nil(), None), Err(ApiError::QueueFull(_))));
+        let other = attempt(&queue, 10, "other");
+        assert_eq!(place(&queue, 10), (false, Some(1)));
+        running.remove(0);
+        assert!(has_turn(&other) && !flood.iter().any(has_turn));
+        running.clear();
+        assert_eq!(flood.iter().filter(|ticket| has_turn(ticket)).count(), 1);
+    }
+
+    #[test]
+    fn equal_attempts_share_a_place_and_one_runs() {
+        let (queue, mut running) = busy();
+        let waiting =
+            [(10, "a"), (11, "b"), (12, "a"), (13, "1")].map(|(guest, sql)| attempt(&queue, guest, sql));
+        let places = [10, 11, 12, 13, 14].map(|guest| place(&queue, guest));
+        assert_eq!(
+            places,
+            [(false, Some(1)), (false, Some(2)), (false, Some(1)), (true, None), (false, None)]
+        );
+        running.clear();
+        assert_eq!(waiting.each_ref().map(has_turn), [true, true, false, true]);
+        assert_eq!(waiting[2].wait(|| Some("graded")).now_or_never(), Some(Some("graded")));
+    }
+
+    #[test]
+    fn steps_and_the_owner_do_not_wait_for_attempts() {
+        let (queue, _running) = busy();
+        assert!(!has_turn(&attempt(&queue, 10, "a")));
+        for lane in [Lane::Owner, Lane::GuestSteps] {
+            assert!(has_turn(&queue.join(lane, Uuid::nil(), None).unwrap()));
         }
-        assert!(queue.turn(Caller::Guest, Uuid::new_v4()).now_or_never().is_none());
-        assert!(queue.turn(Caller::Owner, Uuid::nil()).now_or_never().is_some_and(|turn| turn.is_ok()));
     }
 }

@@ -14,9 +14,10 @@ use uuid::Uuid;
 
 use super::body::wrong;
 use super::databases::Probes;
+use crate::api::exercises::grades::Grades;
 use crate::api::exercises::queue::FairQueue;
 use crate::http::problem::{ApiError, ScriptProblem};
-use crate::support::engines::Engines;
+use crate::support::engines::{Engines, OnDemand};
 
 /// Scripts that run at once. Each has a thread, a scratch database and its connections.
 pub const RUNNING_MAX: usize = 4;
@@ -60,6 +61,9 @@ pub struct Runner {
     pub(super) probes: Probes,
     /// Exercises have their own places, so that the playground cannot hold them up.
     pub(in crate::api) exercises: FairQueue,
+    pub(in crate::api) grades: Grades,
+    /// The PostgreSQL of the exercises, if the engines have none.
+    on_demand: Option<OnDemand>,
     /// The scratch databases of exercises.
     pub(in crate::api) pool: Pool,
 }
@@ -81,8 +85,39 @@ impl Runner {
             tasks: TaskTracker::new(),
             probes: Probes::default(),
             exercises: FairQueue::default(),
+            grades: Grades::default(),
+            on_demand: None,
             pool: Pool::default(),
         }
+    }
+
+    /// Gives the exercises a PostgreSQL that starts when the first of them needs it.
+    pub(crate) fn with_postgres_on_demand(self, on_demand: Option<OnDemand>) -> Self {
+        Self { on_demand, ..self }
+    }
+
+    /// Starts the PostgreSQL on demand, if there is one, and tells whether that has failed.
+    pub(in crate::api) async fn has_lost_postgres(&self) -> bool {
+        match &self.on_demand {
+            Some(on_demand) => on_demand.clone().await.is_none(),
+            None => false,
+        }
+    }
+
+    /// Whether exercises can run on this database, or will once it has started.
+    pub(crate) fn grades_on(&self, database: Database) -> bool {
+        let may_start = self.on_demand.as_ref().is_some_and(|on_demand| on_demand.peek() != Some(&None));
+        self.has(database) || database == Database::Postgres && may_start
+    }
+
+    /// As [`Self::options`], with the PostgreSQL on demand if that has started.
+    pub(in crate::api) fn exercise_options(&self) -> Options {
+        let options = self.options();
+        Options { postgres: self.started_postgres().or(options.postgres), ..options }
+    }
+
+    fn started_postgres(&self) -> Option<String> {
+        self.on_demand.as_ref()?.peek()?.clone()
     }
 
     /// Waits until all scripts have ended and dropped their scratch databases.
@@ -126,7 +161,8 @@ impl Runner {
 
     /// A database's error as a sentence without passwords.
     pub(super) fn masked(&self, sentence: &str) -> String {
-        format!("{}.", self.engines.mask(sentence).trim_end_matches('.'))
+        let started = Engines { postgres: self.started_postgres(), ..Engines::default() };
+        format!("{}.", started.mask(&self.engines.mask(sentence)).trim_end_matches('.'))
     }
 
     /// The response to a script's failure. `cancel` is the token of its options.

@@ -2,7 +2,8 @@
 
 use app::parts::step_view::wrong_value;
 use app::words::step_view::expected;
-use engine::script::{Cause, Checked, Step, StepError, Table, Verdict};
+use engine::script::{Cause, Checked, Journal, Step, StepError, Table, Verdict};
+use script_report::exercise::Grade;
 use serde::{Deserialize, Serialize};
 
 /// The most characters of an attempt's SQL, and of any other text of it.
@@ -68,10 +69,16 @@ pub(crate) struct Counterexample {
 
 impl Graded {
     /// The result of an attempt that was checked.
-    pub fn checked(is_solved: bool, checked: &Checked) -> Self {
-        let report = &checked.report;
+    pub fn checked(grade: &Grade<Journal>) -> Self {
+        let (checked, report) = (&grade.report, &grade.report.report);
         let (mark, summary) = match report.verdict {
-            _ if is_solved => (Mark::Right, "The invariants hold in every interleaving.".to_owned()),
+            _ if grade.solved => {
+                let bound = grade.preemptions_covered.map(|most| format!(" with up to {most} preemptions"));
+                (
+                    Mark::Right,
+                    format!("The invariants hold in every interleaving{}.", bound.unwrap_or_default()),
+                )
+            }
             Verdict::Broken => (Mark::Wrong, expected(&report.broken_invariants)),
             Verdict::Holds | Verdict::Undecided => {
                 let reason =

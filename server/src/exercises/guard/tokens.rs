@@ -60,6 +60,12 @@ pub fn read(text: &str, database: Database) -> Result<(Vec<Token>, String), Scri
         let (written, after) = rest.split_at(length);
         match kind {
             Some(kind) => {
+                // The rules that follow take `; \gset` for one end of a statement.
+                if written.eq_ignore_ascii_case("\\gset")
+                    && let Some(Token { offset, .. }) = tokens.pop_if(|last: &mut Token| last.is(&[";"]))
+                {
+                    plain.replace_range(offset..=offset, " ");
+                }
                 let bare =
                     if kind == Kind::Symbol { written } else { written.trim_matches([':', '\\', '\'', '"']) };
                 tokens.push(Token { kind, text: bare.to_lowercase(), line, column, offset: plain.len() });
@@ -73,6 +79,30 @@ pub fn read(text: &str, database: Database) -> Result<(Vec<Token>, String), Scri
         rest = after;
     }
     Ok((tokens, plain))
+}
+
+/// The same text for handlers that differ only in comments, in the amount of white space, and in the case of their words.
+pub fn canonical(tokens: &[Token], plain: &str) -> String {
+    let (mut text, mut is_in_command) = (String::new(), false);
+    for (index, token) in tokens.iter().enumerate() {
+        let next = tokens.get(index + 1);
+        let spaced = &plain[token.offset..next.map_or(plain.len(), |next| next.offset)];
+        let (written, is_quoted) = (spaced.trim_end(), matches!(token.kind, Kind::Text | Kind::Quoted));
+        text.push_str(&if is_quoted { written.to_owned() } else { written.to_ascii_lowercase() });
+        is_in_command |= token.kind == Kind::Command;
+        match next {
+            // A line break ends a command, and joins two strings.
+            Some(next)
+                if next.line > token.line && (is_in_command || is_quoted && next.kind == Kind::Text) =>
+            {
+                text.push('\n');
+                is_in_command = false;
+            }
+            Some(_) if written.len() < spaced.len() => text.push(' '),
+            _ => {}
+        }
+    }
+    text
 }
 
 fn is_word(letter: char) -> bool {

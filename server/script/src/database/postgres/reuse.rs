@@ -6,8 +6,8 @@ use super::{Connection, Scratch};
 use crate::limits::POOLED_BYTES_MAX;
 use crate::{Failure, ScriptError};
 
-/// The time between two looks at the size. A look costs about a millisecond.
-const SIZE_INTERVAL: Duration = Duration::from_millis(100);
+/// The time between two looks at the size. A look costs about two milliseconds.
+const SIZE_INTERVAL: Duration = Duration::from_millis(250);
 
 #[derive(Default)]
 pub struct Reuse {

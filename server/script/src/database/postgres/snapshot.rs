@@ -2,6 +2,7 @@
 //!
 //! The statistics count every row, also those of triggers, cascades and aborted transactions, and those of the catalog.
 //! A caller that keeps a log of row changes names the written tables itself, and undoes the changes of the large ones.
+//! A caller that can count the written rows does that instead.
 
 use std::collections::{BTreeSet, HashMap};
 
@@ -15,6 +16,10 @@ const PAGE_BYTES_MAX: usize = 6_000;
 const ROW_BYTES_MIN: usize = 48;
 /// A row's slot and padding.
 const ROW_OVERHEAD: usize = 12;
+/// A page has room to spare for what an update that failed has written in a table of this size.
+const FAILED_ROWS_MAX: usize = 16;
+/// Without statistics every sequence is restored after each run. With more than these, the statistics are cheaper.
+const COUNTED_SEQUENCES_MAX: usize = 16;
 
 /// The value of `tgenabled` and its like that fires on this connection, besides `A`.
 const FIRES: &str =
@@ -66,6 +71,8 @@ struct Table {
     written: usize,
     written_max: usize,
     versions: usize,
+    /// It may have any number of dead rows.
+    must_compact: bool,
 }
 
 /// Totals of writes to each table, of uses of each sequence, and of writes to everything else.
@@ -74,6 +81,14 @@ struct Counters {
     tables: Vec<usize>,
     sequences: Vec<usize>,
     rest: Vec<usize>,
+}
+
+/// The most row versions that a statement has written.
+pub enum Written {
+    Rows(usize),
+    /// One for each row that the table has.
+    EachRow,
+    Unknown,
 }
 
 #[derive(Default)]
@@ -92,6 +107,8 @@ pub struct Snapshot {
     layout: Option<Vec<Vec<String>>>,
     /// Present if the caller keeps a log: the statement that turns it off for one transaction.
     pause_log: Option<String>,
+    /// The caller counts all writes, and the statistics are not read.
+    is_counted: bool,
 }
 
 impl Snapshot {
@@ -104,6 +121,30 @@ impl Snapshot {
     pub async fn take_for_strangers(keeper: &mut Connection) -> Result<Option<Self>, Failure> {
         let layout = Some(keeper.query(LAYOUT).await?);
         Ok(Self::take_with(keeper, false).await?.map(|snapshot| Self { layout, ..snapshot }))
+    }
+
+    /// From now on the caller tells [`Self::count`] of each write, unless the sequences make that unsafe or slow: a
+    /// connection that is not reset keeps the numbers that it has cached.
+    pub async fn rely_on_counts(&mut self, keeper: &mut Connection) -> Result<(), Failure> {
+        self.is_counted = self.sequences.is_empty()
+            || self.sequences.len() <= COUNTED_SEQUENCES_MAX
+                && keeper.query("select 1 from pg_sequence where seqcache > 1").await?.is_empty();
+        Ok(())
+    }
+
+    pub fn is_counted(&self) -> bool {
+        self.is_counted
+    }
+
+    pub fn count(&mut self, table: &str, written: Written) {
+        let Some(table) = self.tables.iter_mut().find(|known| known.sql == table) else { return };
+        match written {
+            Written::Rows(rows) => table.written += rows,
+            Written::EachRow if table.rows + table.written <= FAILED_ROWS_MAX => {
+                table.versions += table.rows + table.written
+            }
+            Written::EachRow | Written::Unknown => table.must_compact = true,
+        }
     }
 
     /// Takes every table and sequence for written.
@@ -290,7 +331,9 @@ impl Snapshot {
     }
 
     pub async fn written(&mut self, keeper: &mut Connection) -> Result<Option<BTreeSet<String>>, Failure> {
-        self.has_schema_changed |= self.look(keeper).await?;
+        if !self.is_counted {
+            self.has_schema_changed |= self.look(keeper).await?;
+        }
         if self.has_schema_changed && self.layout.is_some() {
             // TRUNCATE writes the catalog too, and counts no rows.
             self.suspect_all();
@@ -307,6 +350,11 @@ impl Snapshot {
     pub async fn restore(&mut self, scratch: &mut Scratch, keeper: &mut Connection) -> Result<bool, Failure> {
         if self.written(keeper).await?.is_none() {
             return Ok(false);
+        }
+        if self.is_counted {
+            let calls = self.sequences.join(", ");
+            let sequences = if calls.is_empty() { calls } else { format!("select {calls};") };
+            return Ok(self.refill(scratch, keeper, &sequences).await?.is_some());
         }
         let sequences = std::mem::take(&mut self.used_sequences);
         let mut sql =
@@ -408,7 +456,8 @@ impl Snapshot {
             table.written_max = table.written_max.max(table.written);
             table.versions += table.written;
             let needed = table.versions + table.rows + 2 * table.written_max;
-            if self.always_compacts || needed * (table.row_bytes + ROW_OVERHEAD) > PAGE_BYTES_MAX {
+            let is_full = needed * (table.row_bytes + ROW_OVERHEAD) > PAGE_BYTES_MAX;
+            if std::mem::take(&mut table.must_compact) || self.always_compacts || is_full {
                 crowded.insert(*index);
             }
         }

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use crate::conflicts::ORDER_WORDS;
 use crate::database::catalog::Relation;
 use crate::database::{Hints, Keep};
 use crate::failure::Place;
@@ -21,9 +22,6 @@ const HIDDEN_FUNCTIONS: &str = "age last_insert_rowid last_insert_id changes tot
     lastval currval setval get_lock release_lock current_setting sleep";
 /// Keywords that give a transaction or a table more state than its statements show.
 const HIDDEN_KEYWORDS: &str = "savepoint chain snapshot virtual temporary temp";
-/// With one of these a query's result may depend on the physical order of rows.
-const ORDER_WORDS: &str = "limit fetch offset over array array_agg string_agg json_agg jsonb_agg json_object_agg \
-    jsonb_object_agg xmlagg group_concat json_arrayagg json_objectagg any_value";
 /// With one of these a statement may end otherwise than by getting its lock, or a commit may wait.
 const IMPATIENT_WORDS: &str = "nowait skip wait deferred deferrable lock_timeout statement_timeout \
     innodb_lock_wait_timeout max_statement_time";
