@@ -79,6 +79,8 @@ pub struct Exercise {
     caveat: Option<String>,
     /// A large search covers only the interleavings with up to this many preemptions.
     preemptions: Option<usize>,
+    /// A deadlock is wrong, also if a retry gets the work done.
+    forbids_deadlocks: bool,
 }
 
 /// The exercises of a server. The default has the built-in ones.

@@ -26,7 +26,7 @@ const PURE: &str = "select from where and or not in exists any all some values v
     count sum min max avg total bool_and bool_or every array_agg string_agg group_concat json_agg jsonb_agg row_number \
     rank dense_rank lag lead coalesce nullif ifnull iif if greatest least abs ceil ceiling floor round trunc mod power \
     sqrt sign lower upper length char_length concat concat_ws substr substring trim ltrim rtrim replace left right \
-    position repeat format md5 extract date_trunc date_part date_add date_sub generate_series unnest cardinality \
+    position repeat format md5 hashtext hashtextextended extract date_trunc date_part date_add date_sub generate_series unnest cardinality \
     array_length array_append array_remove int4range int8range numrange daterange tsrange tstzrange isempty to_jsonb \
     jsonb_set jsonb_build_object json_build_object json_object json_extract json_set";
 /// Built-in functions and keywords that read a clock, a sequence or a random source, and touch no table.
@@ -168,8 +168,8 @@ struct Analysis<'a> {
     always_changes: bool,
     /// On PostgreSQL, now() is the time of BEGIN. That matters only if a session or a default reads a clock.
     begin_reads_clock: bool,
-    /// The caller follows what a transaction holds until it ends, so an advisory lock is one more resource.
-    knows_advisory_locks: bool,
+    /// The caller follows what a transaction holds until it ends, so it can follow advisory and table locks too.
+    knows_locks: bool,
     /// The tables that are no resource, because the sessions only append to them.
     logs: Vec<String>,
     /// The plain reads of the program that is analysed may lock, or abort another transaction.
@@ -196,7 +196,7 @@ impl<'a> Analysis<'a> {
             is_one_resource: false,
             always_changes: false,
             begin_reads_clock: false,
-            knows_advisory_locks: false,
+            knows_locks: false,
             logs: Vec::new(),
             reads_are_tracked: true,
         }
@@ -205,7 +205,7 @@ impl<'a> Analysis<'a> {
     fn new(script: &Parts, catalog: &'a Catalog) -> Self {
         let is_sqlite = script.database == Database::Sqlite;
         Self {
-            knows_advisory_locks: script.database == Database::Postgres,
+            knows_locks: script.database == Database::Postgres,
             logs: logs::of(script, catalog),
             is_one_resource: is_sqlite
                 || catalog.has_unusual_isolation
@@ -259,6 +259,10 @@ impl<'a> Analysis<'a> {
         let takes_locks =
             ["immediate", "exclusive", "snapshot", "chain"].iter().any(|word| statement.has(word));
         match statement.kind {
+            // It may keep even a plain read waiting.
+            Kind::Other if self.knows_locks && statement.starts_with(&["lock"]) && !statement.has(";") => {
+                Ok(Footprint::ALL.committed())
+            }
             Kind::Other => Err("is neither a query nor a write".into()),
             _ if statement.tokens.iter().any(|token| token.class == Class::Executable) => {
                 Err("has an executable comment".into())
@@ -278,7 +282,7 @@ impl<'a> Analysis<'a> {
         let log = logs::target(statement).filter(|table| self.logs.contains(table));
         let writes =
             statement.kind == Kind::Write && log.is_none() || statement.has("for") || statement.has("lock");
-        let is_advisory = |token: &Token| self.knows_advisory_locks && token.is_any(&ADVISORY_LOCKS);
+        let is_advisory = |token: &Token| self.knows_locks && token.is_any(&ADVISORY_LOCKS);
         let advisory = if statement.tokens.iter().any(is_advisory) { ADVISORY_BIT } else { 0 };
         let mut changes = false;
         for piece in statement.tokens.split(is_advisory) {
@@ -290,8 +294,8 @@ impl<'a> Analysis<'a> {
         };
         for (named, relation) in relations.iter().enumerate().filter(|(_, relation)| is_named(relation)) {
             let group = self.groups[named];
-            // Groups share a bit if there are too many, which only adds conflicts.
             let is_log = log == Some(&relation.word);
+            // Groups share a bit if there are too many, which only adds conflicts.
             tables |= if is_log { 0 } else { 4 << (group % 125) };
             let writes = writes || is_log;
             self.written[group] |= writes;

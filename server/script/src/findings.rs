@@ -13,8 +13,8 @@ use std::collections::BTreeSet;
 
 use self::activity::Activity;
 pub use self::errors::{DEADLOCKS, run_sessions};
-use self::judge::{Judge, Judged};
-pub use self::observed::{Finished, Observed, Wanted};
+use self::judge::{DEADLOCK_INVARIANT, Judge, Judged};
+pub use self::observed::{Finished, Observed, Wanted, statement_of};
 use super::failure::clip;
 use super::harness::Harness;
 use super::{
@@ -85,6 +85,10 @@ impl Findings {
         })
     }
 
+    pub fn fail_on_deadlock(&mut self, fails: bool) {
+        self.judge.fails_on_deadlock = fails;
+    }
+
     pub fn wanted(&self) -> Wanted {
         self.judge.wanted()
     }
@@ -109,7 +113,10 @@ impl Findings {
     fn proves(&self, ending: &Ending) -> bool {
         let mut invariants = ending.invariants.iter().zip(&self.has_been_true);
         ending.serial.is_some()
-            || ending.invariants.iter().any(|invariant| invariant.name == ERROR_INVARIANT)
+            || ending
+                .invariants
+                .iter()
+                .any(|invariant| [ERROR_INVARIANT, DEADLOCK_INVARIANT].contains(&&*invariant.name))
             || invariants.any(|(invariant, has_been_true)| *has_been_true && !invariant.holds())
     }
 

@@ -54,6 +54,8 @@ pub struct Model {
     doubts: Vec<ScriptError>,
     /// Another session could come between the parts of one step.
     pub hides_steps: bool,
+    /// A statement that only takes a lock fixes no snapshot and waits without a limit, and the lock is not released early.
+    pub guards_are_pure: bool,
     /// A routine or a trigger draws random numbers.
     pub has_random_code: bool,
 }
@@ -103,7 +105,22 @@ impl Model {
         forgotten.into_iter().for_each(|doubt| model.doubt(doubt));
         model.follow_values(script, catalog, &routines);
         if script.database == Database::Postgres {
-            model.find_late_locks(script, &routines);
+            model.find_late_locks(script, catalog, &routines);
+            let is_plain = |one: &Statement| {
+                one.kind != Kind::Setting && (one.kind != Kind::Other || one.starts_with(&["lock"]))
+            };
+            model.guards_are_pure = catalog.reads_committed
+                && catalog.functions.is_empty()
+                && script.statements().all(is_plain)
+                && !script.mentions(&[
+                    "repeatable",
+                    "serializable",
+                    "timeout",
+                    "set_config",
+                    "pg_locks",
+                    "pg_stat",
+                    "pg_blocking",
+                ]);
         }
         Ok(model)
     }
@@ -124,8 +141,8 @@ impl Model {
     }
 
     /// Only the session's own text can be made to wait, so a try that stands elsewhere is a doubt.
-    fn find_late_locks(&mut self, script: &Parts, routines: &Routines) {
-        let keeps_snapshot = script.mentions(&["repeatable"]);
+    fn find_late_locks(&mut self, script: &Parts, catalog: &Catalog, routines: &Routines) {
+        let keeps_snapshot = !catalog.reads_committed || script.mentions(&["repeatable"]);
         for code in script.programs.iter().flat_map(|program| code_of(program, routines, script.database)) {
             let place = code.statement.place;
             match late_locks::find(&code, routines, keeps_snapshot) {

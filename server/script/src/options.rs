@@ -64,6 +64,10 @@ pub struct SearchOptions {
     pub preemptions: Option<usize>,
     /// The search ends once slow statements have taken this long together. Waits for locks do not count.
     pub slow_time: Option<Duration>,
+    /// A deadlock breaks the check, also if its victim catches it or retries.
+    pub fail_on_deadlock: bool,
+    /// On PostgreSQL each session of a deadlock is tried as its victim, which takes timed runs. It is on by default.
+    pub try_each_victim: bool,
 }
 
 impl SearchOptions {
@@ -75,7 +79,15 @@ impl SearchOptions {
 
 impl Default for SearchOptions {
     fn default() -> Self {
-        Self { jobs: 1, fail_on_error: false, stress_hidden_steps: true, preemptions: None, slow_time: None }
+        Self {
+            jobs: 1,
+            fail_on_error: false,
+            stress_hidden_steps: true,
+            preemptions: None,
+            slow_time: None,
+            fail_on_deadlock: false,
+            try_each_victim: true,
+        }
     }
 }
 

@@ -1,6 +1,7 @@
 //! One run of a script's sessions, a step at a time.
 
 mod answers;
+mod guards;
 mod overtaking;
 mod row_count;
 mod victims;
@@ -155,10 +156,13 @@ impl<'h, 'a> Run<'h, 'a> {
         matches!(self.sessions[index].next, Next::Statement(statement) if is_local_set(&statement.tokens))
     }
 
-    /// Whether a session's next step is certain to wait for SQLite's write lock. It would do nothing until the lock is
-    /// free, which is the same as starting then.
+    /// Whether a session's next step is certain to wait for SQLite's write lock, or at a guard. It would do nothing until
+    /// the lock is free, which is the same as starting then.
     pub fn would_only_wait(&self, index: usize) -> bool {
         let Next::Statement(statement) = self.sessions[index].next else { return false };
+        if self.would_wait_at_guard(index) {
+            return true;
+        }
         let is_immediate =
             statement.kind == Kind::Begin && (statement.has("immediate") || statement.has("exclusive"));
         self.harness.conflicts.opaque.is_none()

@@ -31,7 +31,7 @@ use self::descent::{Descent, Divergence};
 use self::frontier::{Branch, Frontier};
 use self::jobs::Jobs;
 use self::state::States;
-use super::findings::{Findings, Finished, Observed, Origin};
+use super::findings::{Findings, Finished, Observed, Origin, Wanted};
 use super::harness::Harness;
 use super::limits::{STRESS_RUNS_DEFAULT, STRESS_TIME_DEFAULT};
 use super::run::{Mode, Run};
@@ -48,7 +48,8 @@ pub async fn search(
     search_options: SearchOptions,
     progress: &mut dyn FnMut(Progress),
 ) -> Result<Checked, Failure> {
-    let findings = Findings::new(harness, search_options.fail_on_error).await?;
+    let mut findings = Findings::new(harness, search_options.fail_on_error).await?;
+    findings.fail_on_deadlock(search_options.fail_on_deadlock);
     let mut search = Search { script, options: search_options, findings, progress, fewest_open: None };
     match search.run(harness).await {
         Ok(()) => search.findings.check_invariants(harness)?,
@@ -100,8 +101,10 @@ impl Search<'_> {
         jobs: usize,
     ) -> Result<(), Failure> {
         let mut frontier = Frontier::default();
-        let mut jobs =
-            Jobs::new(self.script, jobs, states, self.findings.wanted(), Arc::clone(&frontier.visited));
+        // A deadlock of a late lock is no real one.
+        let tries_victims = self.options.try_each_victim && !harness.delays_locks;
+        let wanted = Wanted { other_victims: tries_victims, ..self.findings.wanted() };
+        let mut jobs = Jobs::new(self.script, jobs, states, wanted, Arc::clone(&frontier.visited));
         let explored = self.run_branches(harness, &mut frontier, &mut jobs).await;
         self.fewest_open = self.fewest_open.into_iter().chain(frontier.fewest_open()).min();
         harness.warnings.extend(jobs.stop().await?);

@@ -13,8 +13,19 @@ const STATES_MAX: usize = 12;
 /// The names of `@random`.
 const RANDOM_MAX: usize = 50;
 /// The directives that a file may have only once.
-const SINGLE: [&str; 10] =
-    ["title", "summary", "task", "database", "recipe", "caveat", "setup", "handler", "after", "preemptions"];
+const SINGLE: [&str; 11] = [
+    "title",
+    "summary",
+    "task",
+    "database",
+    "recipe",
+    "caveat",
+    "setup",
+    "handler",
+    "after",
+    "preemptions",
+    "forbid",
+];
 /// The other directives.
 const REPEATED: [&str; 9] =
     ["private", "random", "invariant", "state", "request", "session", "hint", "answer", "wrong"];
@@ -178,6 +189,8 @@ impl Exercise {
                 self.preemptions =
                     Some(count.ok_or_else(|| block.error("write -- @preemptions N, with N from 1"))?);
             }
+            "forbid" if block.argument()?.eq_ignore_ascii_case("deadlocks") => self.forbids_deadlocks = true,
+            "forbid" => return Err(block.error("write -- @forbid deadlocks")),
             "private" => self.private.extend(names(&block)?),
             "random" => {
                 self.random.extend(names(&block)?);

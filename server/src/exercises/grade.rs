@@ -75,7 +75,7 @@ impl Exercise {
             let options =
                 Options { time_limit, max_runs, statement_timeout: STATEMENT_TIME_MAX, ..options.clone() };
             let composed = self.compose(state, handler, rules, &draws);
-            let mut checked = check(&composed, &options, self.preemptions, pool).await?;
+            let mut checked = check(&composed, &options, self.search_options(), pool).await?;
             let covered = self.accept_within_bound(&mut checked);
             preemptions_covered = preemptions_covered.into_iter().chain(covered).min();
             if checked.report.counterexample.iter().any(is_crash) {
@@ -104,6 +104,16 @@ impl Exercise {
         (grade.runs_max, grade.preemptions_covered) =
             (max_runs, preemptions_covered.filter(|_| grade.solved));
         Ok(grade)
+    }
+
+    fn search_options(&self) -> SearchOptions {
+        let mut options = SearchOptions::default();
+        (options.fail_on_error, options.fail_on_deadlock) = (true, self.forbids_deadlocks);
+        (options.preemptions, options.slow_time) = (self.preemptions, Some(SLOW_TIME_MAX));
+        // A grade must not depend on chance or on timing. The requests run one handler, so each of them closes a deadlock
+        // in some interleaving, and is its victim there.
+        (options.stress_hidden_steps, options.try_each_victim) = (false, self.preemptions.is_none());
+        options
     }
 
     /// Lets a search hold that has found nothing within the exercise's bound, and returns the preemptions that it covers.
@@ -260,11 +270,11 @@ fn is_busy(step: &Step) -> bool {
 async fn check(
     composed: &Composed,
     options: &Options,
-    preemptions: Option<usize>,
+    search_options: SearchOptions,
     pool: &Pool,
 ) -> Result<Checked, Failure> {
     let script = composed.parse()?;
-    let checked = match search(&script, options, preemptions, pool).await {
+    let checked = match pool.check(&script, options, search_options).await {
         Err(Failure::Script(error)) if composed.is_in_invariant(&error) => {
             let without_invariants = composed.parse_without_invariants()?;
             first_interleaving(&script, &without_invariants, options, pool, error).await
@@ -309,20 +319,6 @@ fn busy_cause(report: &script::Report) -> Option<Cause> {
     Some(Cause::new(sentence, vec![index]))
 }
 
-async fn search(
-    script: &Script,
-    options: &Options,
-    preemptions: Option<usize>,
-    pool: &Pool,
-) -> Result<Checked, Failure> {
-    let mut search_options = SearchOptions::default();
-    search_options.fail_on_error = true;
-    (search_options.preemptions, search_options.slow_time) = (preemptions, Some(SLOW_TIME_MAX));
-    // A grade must not depend on chance.
-    search_options.stress_hidden_steps = false;
-    pool.check(script, options, search_options).await
-}
-
 /// A check takes an invariant that is never true for a mistake in the script. In an exercise it means that the handler
 /// does not do its work, so the first interleaving is the counterexample. If that one holds, `error` stands.
 async fn first_interleaving(
@@ -332,7 +328,10 @@ async fn first_interleaving(
     pool: &Pool,
     error: ScriptError,
 ) -> Result<Checked, Failure> {
-    let found = search(without_invariants, &Options { max_runs: 1, ..options.clone() }, None, pool).await?;
+    let mut first_only = SearchOptions::default();
+    (first_only.fail_on_error, first_only.stress_hidden_steps) = (true, false);
+    let found =
+        pool.check(without_invariants, &Options { max_runs: 1, ..options.clone() }, first_only).await?;
     let choices = found.report.journal.as_ref().ok_or(Failure::Cancelled)?.choices.clone();
     let played = pool.play(script, options, &choices).await?;
     if played.verdict != Some(Verdict::Broken) {

@@ -219,9 +219,9 @@ async fn an_answer_gets_the_same_numbers_in_any_layout() {
 
 #[tokio::test]
 async fn slow_statements_use_up_their_budget() {
-    let slow = "with recursive c(n) as (select 1 union all select n + 1 from c where n < 1000000) select count(*) from c;";
+    let slow = "with recursive c(n) as (select 1 union all select n + 1 from c where n < 3000000) select count(*) from c;";
     let sql =
-        format!("{}update account set balance = balance + :amount where id = :account;", slow.repeat(3));
+        format!("{}update account set balance = balance + :amount where id = :account;", slow.repeat(2));
     match grade(&Library::default(), "lost-update", &sql).await {
         Ok(grade) => assert!(grade.report.unfinished.unwrap().reason.contains("slow statements")),
         // A busy machine reaches the limit of one statement first.

@@ -35,6 +35,12 @@ async fn as_guest(server: &Server, code: &str, guest: usize, name: &str, sql: &s
         .await
 }
 
+async fn queue_place(server: &Server, code: &str, guest: usize) -> Value {
+    let cookie = format!("interleave-session={guest:032x}");
+    let headers = [(JOIN, code), ("Cookie", &cookie)];
+    server.send("GET /api/v1/exercises/lost-update/queue", &headers, b"").await.json()
+}
+
 #[tokio::test]
 async fn list_has_starters_and_no_answers() {
     let server = Server::start().await;
@@ -117,12 +123,9 @@ async fn waiting_guest_sees_a_place_and_a_known_answer_does_not_wait() {
     let endless: Vec<String> = (1..=GUESTS).map(|guest| format!("select {guest};{ENDLESS}")).collect();
     let attempts =
         (1..).zip(&endless).map(|(guest, sql)| as_guest(&server, &code, guest, "lost-update", sql));
-    let place = async |guest: usize| {
-        let headers = [(JOIN, code.as_str()), ("Cookie", &format!("interleave-session={guest:032x}"))];
-        server.send("GET /api/v1/exercises/lost-update/queue", &headers, b"").await.json::<Value>()
-    };
+    let place = |guest: usize| queue_place(&server, &code, guest);
     let watch = async {
-        while !join_all((1..=GUESTS).map(&place)).await.iter().any(|found| found["place"] == 4) {}
+        while !join_all((1..=GUESTS).map(place)).await.iter().any(|found| found["place"] == 4) {}
         assert_eq!(place(100).await, json!({ "running": false, "place": null }));
         let again =
             as_guest(&server, &code, 101, "lost-update", &format!("-- mine\n{}", FIX.to_uppercase())).await;

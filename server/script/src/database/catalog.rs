@@ -47,6 +47,8 @@ pub struct Catalog {
     pub hides_code: bool,
     /// The default isolation level is SERIALIZABLE or READ UNCOMMITTED.
     pub has_unusual_isolation: bool,
+    /// On PostgreSQL: it is READ COMMITTED.
+    pub reads_committed: bool,
 }
 
 /// Each query returns rows of a tag and four texts. A `relation` comes before the rows that refer to it.
@@ -89,6 +91,8 @@ select * from (
         where d.refclassid = 'pg_proc'::regclass and p.oid >= 16384 and p.prolang not in (12, 13)
             and d.classid not in ('pg_trigger'::regclass, 'pg_rewrite'::regclass)
     ) or exists (select from pg_catalog.pg_type where oid >= 16384 and typdefault is not null)
+    union all select 2, 'read committed', '', '', '', ''
+    where current_setting('default_transaction_isolation') = 'read committed'
     union all select 2, 'serializable', '', '', '', ''
     where current_setting('default_transaction_isolation') = 'serializable'
 ) rows order by 1, 3, 4";
@@ -178,6 +182,7 @@ impl Catalog {
             ("function", _) => self.functions.push(key.to_lowercase()),
             ("system", _) => self.system_relations.extend([key]),
             ("hidden", _) => self.hides_code = true,
+            ("read committed", _) => self.reads_committed = true,
             ("serializable", _) => self.has_unusual_isolation = true,
             _ => {}
         }

@@ -34,13 +34,17 @@ pub struct Suspect {
 pub fn deadlock(harness: &Harness<'_>, run: &Finished) -> Option<Cause> {
     let is_deadlock = |uncaught: &&Uncaught| DEADLOCKS.contains(&uncaught.error.code.as_str());
     let uncaught = run.uncaught.iter().find(is_deadlock).filter(|_| !run.choices.is_empty())?;
-    let index = uncaught.step?;
+    deadlock_at(harness, run, uncaught.step?)
+}
+
+/// The deadlock whose victim was this step.
+pub fn deadlock_at(harness: &Harness<'_>, run: &Finished, index: usize) -> Option<Cause> {
     let (victim, moment) = (&run.steps[index], run.steps[index].resumed_after.unwrap_or(index));
     let was_waiting = |other: &usize| {
         *other != index && (*other == moment || run.steps[*other].resumed_after >= Some(moment))
     };
     let waiters: Vec<usize> = (0..=moment).filter(was_waiting).collect();
-    let code = &uncaught.error.code;
+    let code = &victim.error.as_ref()?.code;
     let server = harness.scheduler.scratch.version();
     let server = server.split(' ').next().unwrap_or_default();
     // Of several waiters, some may only stand behind the cycle.

@@ -13,6 +13,8 @@ use crate::{
     Table, Verdict,
 };
 
+pub const DEADLOCK_INVARIANT: &str = "no transaction deadlocks";
+
 /// A run with its verdict.
 #[derive(Clone)]
 pub struct Judged {
@@ -28,6 +30,7 @@ pub struct Judge {
     pub serial: Option<Serial>,
     serial_errors: SerialErrors,
     fails_on_error: bool,
+    pub fails_on_deadlock: bool,
     counts_states: bool,
     /// The rows after the setup, as many as a report shows.
     initial: Vec<Table>,
@@ -42,7 +45,15 @@ impl Judge {
         let serial =
             if harness.script.invariants.is_empty() { Some(Serial::new(harness).await?) } else { None };
         let (serial_errors, counts_states) = (SerialErrors::new(harness), harness.options.exhaustive);
-        Ok(Self { serial, serial_errors, fails_on_error, counts_states, initial, has_failed: false })
+        Ok(Self {
+            serial,
+            serial_errors,
+            fails_on_error,
+            fails_on_deadlock: false,
+            counts_states,
+            initial,
+            has_failed: false,
+        })
     }
 
     pub fn wanted(&self) -> Wanted {
@@ -50,6 +61,8 @@ impl Judge {
             whole_tables: self.serial.is_some() || self.counts_states,
             shown_tables: false,
             tables_after_error: self.fails_on_error,
+            tables_after_deadlock: self.fails_on_deadlock,
+            other_victims: false,
         }
     }
 
@@ -79,6 +92,10 @@ impl Judge {
         if let Some(Uncaught { error, .. }) = race_error.as_ref().filter(|_| self.fails_on_error) {
             let returned = format!("an error: {} ({})", one_line(&error.message), error.code);
             invariants.push(InvariantResult { name: ERROR_INVARIANT.into(), returned });
+        }
+        if let Some((_, error)) = run.deadlock().filter(|_| self.fails_on_deadlock) {
+            let returned = format!("an error: {} ({})", one_line(&error.message), error.code);
+            invariants.push(InvariantResult { name: DEADLOCK_INVARIANT.into(), returned });
         }
         Ok(Judged { run, ending: Ending { invariants, tables: shorten(tables), serial }, race_error, values })
     }
@@ -126,6 +143,9 @@ impl Judge {
         run: &Finished,
         is_cured: fn(&Judged) -> bool,
     ) -> Result<Option<Cause>, Failure> {
+        if let Some((index, _)) = run.deadlock().filter(|_| self.fails_on_deadlock) {
+            return Ok(cause::deadlock_at(harness, run, index));
+        }
         if let Some(deadlock) = cause::deadlock(harness, run) {
             let again = cause::without_deadlock(harness, run).await?;
             if is_cured(&self.judge_last(harness, again).await?) {

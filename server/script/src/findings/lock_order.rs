@@ -4,9 +4,12 @@
 //! sees one of the statements wait for the other, which shows that they want the same locks and that nothing else keeps
 //! them apart.
 
+use std::collections::BTreeSet;
+
 use super::observed::{Finished, statement_of};
 use crate::failure::Place;
 use crate::harness::Harness;
+use crate::search::point::equality;
 use crate::syntax::statement::Kind;
 use crate::syntax::tokens::{Token, tokenize};
 use crate::syntax::volatility::is_call;
@@ -207,9 +210,13 @@ fn parts(tokens: &[Token], is_table: impl Fn(&Token) -> bool) -> [Vec<String>; 2
         let condition =
             part.iter().position(|token| token.is_any(&["where", "values"])).unwrap_or(part.len());
         let named = part[..condition].iter().filter(|token| is_table(token));
+        let picked = clause(part.get(condition + 1..).unwrap_or_default(), &["returning", "for"]);
+        // A key says which row it is, whatever the other conditions are.
+        let keys = BTreeSet::from_iter(picked.split(|token| token.is("and")).filter_map(equality));
+        let picked = if keys.is_empty() { text(picked) } else { format!("{keys:?}") };
         for table in named.take(if is_write { 1 } else { usize::MAX }) {
             tables.push(table.text.clone());
-            rows.push(format!("{} {}", table.text, text(clause(&part[condition..], &["returning", "for"]))));
+            rows.push(format!("{} {picked}", table.text));
         }
     }
     [tables, rows]

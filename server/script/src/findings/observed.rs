@@ -91,6 +91,13 @@ impl Finished {
         }
     }
 
+    /// The first step that was the victim of a deadlock, with its error.
+    pub fn deadlock(&self) -> Option<(usize, &StepError)> {
+        let steps = self.steps.iter().enumerate();
+        let mut errors = steps.filter_map(|(index, step)| Some((index, step.error.as_ref()?)));
+        errors.find(|(_, error)| DEADLOCKS.contains(&error.code.as_str()))
+    }
+
     /// The session of a step, in a run with the scheduler.
     pub fn mover(&self, step: usize) -> usize {
         session_of(self.choices[step])
@@ -118,7 +125,7 @@ pub fn statement_of<'a>(script: &'a Parts, step: &Step) -> Option<&'a Statement>
     })
 }
 
-/// When the tables are read, besides after a broken invariant.
+/// When the tables are read, besides after a broken invariant, and what else a run is to yield.
 #[derive(Debug, Clone, Copy)]
 pub struct Wanted {
     /// Always and with all their rows, to compare or to count states.
@@ -126,6 +133,9 @@ pub struct Wanted {
     /// For a report.
     pub shown_tables: bool,
     pub tables_after_error: bool,
+    pub tables_after_deadlock: bool,
+    /// Branches in which a deadlock has another victim.
+    pub other_victims: bool,
 }
 
 /// All that judging a run needs from its database.
@@ -142,6 +152,7 @@ impl Observed {
         let invariants = harness.invariants().await?;
         let is_shown = wanted.shown_tables
             || wanted.tables_after_error && !run.uncaught.is_empty()
+            || wanted.tables_after_deadlock && run.deadlock().is_some()
             || !invariants.iter().all(InvariantResult::holds);
         let tables = if wanted.whole_tables || is_shown {
             harness.tables(wanted.whole_tables).await?

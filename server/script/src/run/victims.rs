@@ -40,11 +40,7 @@ impl Run<'_, '_> {
     /// The choices that would have taken the last step with another victim.
     pub fn other_victims(&self) -> Vec<usize> {
         let Deadlock { victim, cycle } = &self.deadlock;
-        let Some(last) =
-            self.choices.last().filter(|last| cycle.contains(last) && !self.harness.delays_locks)
-        else {
-            return Vec::new();
-        };
+        let Some(last) = self.choices.last().filter(|last| cycle.contains(last)) else { return Vec::new() };
         cycle
             .iter()
             .filter(|other| Some(**other) != *victim)

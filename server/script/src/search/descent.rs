@@ -39,7 +39,7 @@ pub async fn run(
         Walk { tracker: Tracker::new(states, &run), path: Path::new(), current: None, was_overtaken: false };
     let trail = match walk.follow(&mut run, branch).await? {
         None => {
-            let trail = walk.descend(&mut run, branch, visited).await?;
+            let trail = walk.descend(&mut run, branch, visited, wanted).await?;
             if walk.was_overtaken && branch.overtaken < OVERTAKEN_MAX {
                 Err(Divergence::Overtaken)
             } else {
@@ -118,6 +118,7 @@ impl Walk<'_> {
         run: &mut Run<'_, '_>,
         branch: &Branch,
         visited: &Visited,
+        wanted: Wanted,
     ) -> Result<Trail, Failure> {
         let awake = Sleep { all: Some(0), within_bound: 0 };
         let (mut sleep, mut preemptions) =
@@ -132,7 +133,7 @@ impl Walk<'_> {
                 edge: None,
             };
             let victims: Vec<Move> = run.other_victims().into_iter().map(victim).collect();
-            if !has_joined && !victims.is_empty() {
+            if wanted.other_victims && !has_joined && !victims.is_empty() {
                 let taken = Move { sleep, ..victim(run.choices[self.path.len() - 1]) };
                 forks.push(Fork { depth: self.path.len() - 1, taken, others: victims });
             }

@@ -34,7 +34,7 @@ fn faults_have_a_place_and_a_cause() {
         ("-- @session a\n\\if 1\n\\else\n\\else", 4, 1, "cannot follow"),
         ("-- @session a\n\\if 1 +\n\\endif", 2, 5, "condition"),
         ("-- @session a\n\\if amount > 1\n\\endif", 2, 5, "not supported"),
-        ("-- @session a\nselect 1; \\gset", 2, 11, "must end a query"),
+        ("-- @session a\n\\gset", 2, 1, "must follow a query"),
         ("-- @session a\n\\copy n 1", 2, 1, "unknown command \\copy"),
         ("-- @session a\nselect 'open;\nselect 2;", 2, 8, "quote is not closed"),
         ("-- @database postgres\n-- @setup\ndo $$ begin\n-- @session a", 3, 4, "quote is not closed"),

@@ -275,6 +275,30 @@ async fn hidden_dependencies_are_conflicts() {
 }
 
 #[tokio::test]
+async fn pruning_of_locks_and_logs_loses_no_state() {
+    const DOUBLE: &str =
+        "select n from a where id = 1 \\gset\nupdate a set n = :n * 2 + :client_id where id = 1;";
+    const LOG_SETUP: &str = "-- @setup\ncreate table a (id int primary key, n int); insert into a values (1, 1); create table log (n int);\n";
+    const WATCH: &str = "insert into log select n from a where id = 1;";
+    let within = |begin: &str| format!("{begin}\n{DOUBLE}\ncommit;");
+    let locked = within("begin; select pg_advisory_xact_lock(1);");
+    for (first, second) in [
+        (locked.clone(), locked.clone()),
+        (locked.clone(), within("begin; select pg_advisory_xact_lock(2);")),
+        (within("begin; lock table a;"), format!("begin; {WATCH} {WATCH} commit;")),
+        (within("begin isolation level serializable;"), format!("{WATCH} {WATCH}")),
+        (
+            format!("{WATCH} update a set n = 7 where id = 1;"),
+            format!("{WATCH} update a set n = 8 where id = 1;"),
+        ),
+    ] {
+        let text = format!("{LOG_SETUP}-- @session p\n{first}\n-- @session q\n{second}");
+        let (all, pruned) = compare(&text, Database::Postgres, 300).await.expect(&text);
+        assert!(pruned < all, "{text}");
+    }
+}
+
+#[tokio::test]
 async fn four_identical_buyers_need_few_runs() {
     let text = "-- @setup\ncreate table stock (amount int);\ninsert into stock values (4);\n-- @session buyer x4\n\
         select amount from stock \\gset\nupdate stock set amount = :amount - 1;\n\
