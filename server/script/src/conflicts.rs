@@ -21,14 +21,15 @@ use super::syntax::volatility::{is_volatile, reads_clock};
 
 /// Keywords and types that may stand before a parenthesis, and built-in functions that read only their arguments.
 const PURE: &str = "select from where and or not in exists any all some values value as on using join lateral set by \
-    having when then else case between like ilike is distinct union intersect except over filter group partition limit \
-    offset returning conflict key index row array materialized interval cast convert varchar char numeric decimal \
-    count sum min max avg total bool_and bool_or every array_agg string_agg group_concat json_agg jsonb_agg row_number \
-    rank dense_rank lag lead coalesce nullif ifnull iif if greatest least abs ceil ceiling floor round trunc mod power \
-    sqrt sign lower upper length char_length concat concat_ws substr substring trim ltrim rtrim replace left right \
-    position repeat format md5 hashtext hashtextextended extract date_trunc date_part date_add date_sub generate_series unnest cardinality \
-    array_length array_append array_remove int4range int8range numrange daterange tsrange tstzrange isempty to_jsonb \
-    jsonb_set jsonb_build_object json_build_object json_object json_extract json_set";
+    having when then else case between like ilike is distinct union intersect except over filter group partition \
+    limit offset returning conflict key index row array materialized interval cast convert varchar char numeric \
+    decimal count sum min max avg total bool_and bool_or every array_agg string_agg group_concat json_agg jsonb_agg \
+    row_number rank dense_rank lag lead coalesce nullif ifnull iif if greatest least abs ceil ceiling floor round \
+    trunc mod power sqrt sign lower upper length char_length concat concat_ws substr substring trim ltrim rtrim \
+    replace left right position repeat format md5 hashtext hashtextextended extract date_trunc date_part date_add \
+    date_sub generate_series unnest cardinality array_length array_append array_remove int4range int8range numrange \
+    daterange tsrange tstzrange isempty to_jsonb jsonb_set jsonb_build_object json_build_object json_object \
+    json_extract json_set";
 /// Built-in functions and keywords that read a clock, a sequence or a random source, and touch no table.
 const CHANGING: &str = "now current_timestamp current_time current_date localtime localtimestamp clock_timestamp \
     statement_timestamp transaction_timestamp sysdate curtime curdate utc_timestamp unix_timestamp random rand uuid \
