@@ -26,6 +26,8 @@ pub struct Relation {
     pub generated: Vec<String>,
     /// The columns of its foreign keys, in lower case, each with the [`Relation::word`] of the table that it refers to.
     pub parents: Vec<(String, String)>,
+    /// On PostgreSQL: it has a unique index or an exclusion constraint.
+    pub has_key: bool,
     /// Row security applies to its owner too.
     pub hides_rows: bool,
     /// On SQLite: the column that gets the next rowid if an insert leaves it out.
@@ -45,6 +47,8 @@ pub struct Catalog {
     pub hides_code: bool,
     /// The default isolation level is SERIALIZABLE or READ UNCOMMITTED.
     pub has_unusual_isolation: bool,
+    /// On PostgreSQL: it is READ COMMITTED.
+    pub reads_committed: bool,
 }
 
 /// Each query returns rows of a tag and four texts. A `relation` comes before the rows that refer to it.
@@ -77,6 +81,8 @@ select * from (
     from pg_catalog.pg_constraint join r a on a.oid = conrelid join r b on b.oid = confrelid
         join pg_catalog.pg_attribute on attrelid = conrelid and attnum = any (conkey)
     union all select 2, 'policy', sql, '', '', '' from r where relforcerowsecurity and row_security_active(oid)
+    union all select 2, 'key', sql, '', '', '' from r
+    where oid in (select indrelid from pg_catalog.pg_index where indisunique or indisexclusion)
     union all select 2, 'function', proname::text, '', '', '' from pg_catalog.pg_proc where oid >= 16384
     union all select 2, 'system', relname::text, '', '', '' from pg_catalog.pg_class
     where relnamespace = 'pg_catalog'::regnamespace and relkind in ('r', 'v')
@@ -85,6 +91,8 @@ select * from (
         where d.refclassid = 'pg_proc'::regclass and p.oid >= 16384 and p.prolang not in (12, 13)
             and d.classid not in ('pg_trigger'::regclass, 'pg_rewrite'::regclass)
     ) or exists (select from pg_catalog.pg_type where oid >= 16384 and typdefault is not null)
+    union all select 2, 'read committed', '', '', '', ''
+    where current_setting('default_transaction_isolation') = 'read committed'
     union all select 2, 'serializable', '', '', '', ''
     where current_setting('default_transaction_isolation') = 'serializable'
 ) rows order by 1, 3, 4";
@@ -168,11 +176,13 @@ impl Catalog {
                 relation.parents.push((first.to_lowercase(), second.to_lowercase()))
             }
             ("rowid", Some(relation)) => relation.rowid = Some(first),
+            ("key", Some(relation)) => relation.has_key = true,
             ("policy", Some(relation)) => relation.hides_rows = true,
             ("link", _) => self.links.push((key, first)),
             ("function", _) => self.functions.push(key.to_lowercase()),
             ("system", _) => self.system_relations.extend([key]),
             ("hidden", _) => self.hides_code = true,
+            ("read committed", _) => self.reads_committed = true,
             ("serializable", _) => self.has_unusual_isolation = true,
             _ => {}
         }
