@@ -15,12 +15,14 @@ package() {
     need_cargo
     need_wasm
     have curl || install_packages "the archive's test" curl
+    need_kafka_compilers
     site=$target/package/site
     start_wasm wasm-release
     step "builder" cargo build --profile "$PROFILE" "${HOST_PACKAGES[@]}" --locked --bin builder
     step "page (wasm)" finish_wasm
     step "site" fill_site
-    step "release program" env INTERLEAVE_EMBED_SITE="$site" cargo build --release --locked -p server
+    step "release program" env INTERLEAVE_EMBED_SITE="$site" \
+        env -u OPENSSL_NO_VENDOR cargo build --release --locked -p server --features kafka
     step "archive" write_archive
     step "start the archive" smoke_test_archive
     note "$archive"
@@ -77,7 +79,7 @@ sha256() { if have sha256sum; then sha256sum "$@"; else shasum -a 256 "$@"; fi; 
 collect_crate_licenses() {
     local tree=(cargo tree --locked --edges "normal,no-proc-macro" --prefix none --format '{p} {l}') name version file
     {
-        "${tree[@]}" -p server
+        "${tree[@]}" -p server --features kafka
         "${tree[@]}" -p app --features hydrate --target wasm32-unknown-unknown
     } | sed 's/ (\*)$//' | grep -vF ' (/' | sort -u >"$1/crates.txt"
     while read -r name version _; do
@@ -87,6 +89,10 @@ collect_crate_licenses() {
             cp "$file" "$1/$name-${version#v}"
         done
     done <"$1/crates.txt"
+    # The C libraries in the client for Kafka.
+    for file in "${CARGO_HOME:-$HOME/.cargo}"/registry/src/*/{rdkafka-sys-*/librdkafka/LICENSES.txt,openssl-src-*/openssl/LICENSE.txt}; do
+        [ ! -f "$file" ] || cp "$file" "$1/$(basename "$(dirname "$file")").LICENSE.txt"
+    done
 }
 
 test_install() {

@@ -65,13 +65,9 @@ need_broker_clients() {
 }
 
 need_real_brokers() {
-    if ! server/engine/throwaway-rabbitmq.sh --find; then
-        install_packages "the tests with RabbitMQ" "${ERLANG[@]}"
-        update_package_lists
-        server/engine/throwaway-rabbitmq.sh --fetch
-    fi
+    need_rabbitmq
     need_java
-    server/engine/throwaway-kafka.sh --fetch
+    need_kafka
 }
 
 check_service_types() {

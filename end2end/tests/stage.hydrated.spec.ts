@@ -15,6 +15,7 @@ const SCENES: Scene[] = [
   { trigger: 'slow-consumer', off: 'routing=shared-queue&ordering=last-write-wins', protectedEnd: 'applied', openEnd: 'applied' },
   { trigger: 'crash-relay', off: 'dedup=none', protectedEnd: 'dropped', openEnd: 'applied', isInMenu: true },
   { trigger: 'crash-consumer', off: 'dedup=none', protectedEnd: 'dropped', openEnd: 'applied', isInMenu: true },
+  { trigger: 'rebalance', off: 'dedup=none', protectedEnd: 'dropped', openEnd: 'applied', isInMenu: true },
 ];
 const TOUR_MS_MAX = 150_000;
 

@@ -1,6 +1,6 @@
 // Measures the dashboard's server-side targets against a running server that is not shared.
 //
-//   node server/benches/dashboard.mjs URL [press] [card] [throughput] [overload] [watchers] [feed] [tracing] [soak] [options]
+//   node server/benches/dashboard.mjs URL [press] [card] [throughput] [overload] [watchers] [feed] [tracing] [soak] [nats] [options]
 //
 //   --store sqlite --broker embedded   the engines of the systems and of the lab run
 //   --seconds 10 --rounds 3            length and number of measurements; the median counts
@@ -8,7 +8,8 @@
 //   --clients 8                        closed-loop order clients; the lab run has at most 8 customers
 //   --minutes 30 --pid PID             length of the soak, and the server process whose memory it reads with `ps`
 //
-// Without a name it runs all but the soak. It prints one line for each target and exits with 1 if one is missed.
+// Without a name it runs all but the soak and `nats`, which compares --broker with NATS.
+// It prints one line for each target and exits with 1 if one is missed.
 import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
@@ -75,8 +76,8 @@ async function call(method, path, body, { tolerated = [], headers = {} } = {}) {
 }
 
 /** Runs `use` on a new, fully protected system, and stops the system afterwards. */
-async function withSystem(traffic, use) {
-  const system = `/systems/${(await call('POST', '/systems', { traffic, engine })).id}`;
+async function withSystem(traffic, use, broker = engine.broker) {
+  const system = `/systems/${(await call('POST', '/systems', { traffic, engine: { ...engine, broker } })).id}`;
   try {
     return await use(system);
   } finally {
@@ -189,7 +190,7 @@ async function card() {
 }
 
 /** Events handled a second under closed-loop clients, from the first order until the backlog has drained. */
-function eventsPerSecond(watcherCount, query = '') {
+function eventsPerSecond(watcherCount, query = '', broker = engine.broker) {
   return withSystem(UNLIMITED, async (system) => {
     const watchers = await Promise.all(Array.from({ length: watcherCount }, () => watch(system, query)));
     const start = performance.now();
@@ -206,7 +207,7 @@ function eventsPerSecond(watcherCount, query = '') {
     if (!watchers.every((watcher) => watcher.isOpen)) throw new Error('A watcher was disconnected.');
     watchers.forEach((watcher) => watcher.close());
     return counters.handled / seconds;
-  });
+  }, broker);
 }
 
 /** The same for a live run of the lab's shop with three events an order, from its first to its last journal entry. */
@@ -347,7 +348,12 @@ async function soak() {
   });
 }
 
-const BENCHMARKS = { press, card, throughput, overload, watchers, feed, tracing, soak };
+async function nats() {
+  const { ratio, text } = await compare(() => eventsPerSecond(0), () => eventsPerSecond(0, '', 'nats'));
+  report(ratio >= 0.8, `throughput against NATS: ${text} (target: at least 0.8)`);
+}
+
+const BENCHMARKS = { press, card, throughput, overload, watchers, feed, tracing, soak, nats };
 if (!URL.canParse(url ?? '') || !chosen.every((name) => Object.hasOwn(BENCHMARKS, name))) {
   fail(`Usage: node server/benches/dashboard.mjs URL [${Object.keys(BENCHMARKS).join('] [')}]`);
 }

@@ -3,7 +3,7 @@
 #
 #   throwaway-certificates.sh FOLDER   writes ca.pem, server.pem and server.key into that existing folder
 #
-# Give the folder to throwaway-postgres.sh as PG_TLS, or to throwaway-nats.sh as NATS_TLS.
+# Give the folder to throwaway-postgres.sh as PG_TLS, or to the other scripts as NATS_TLS, KAFKA_TLS or RABBITMQ_TLS.
 set -euo pipefail
 
 fail() {

@@ -7,6 +7,14 @@
 #
 # The server is stopped and its folder removed when the command ends, however it ends. The exit status is
 # the command's. KAFKA_JARS names another folder with Kafka's jars, such as `libs` of a release. It needs Java 17.
+#
+# For a restart, kill the process in $INTERLEAVE_TEST_KAFKA_FOLDER/pid, and start $INTERLEAVE_TEST_KAFKA_FOLDER/run.
+#
+# KAFKA_TLS names a folder of throwaway-certificates.sh. The server then keeps Kafka's default timeouts, and also listens on
+# INTERLEAVE_TEST_KAFKA_TLS, for PLAIN and SCRAM-SHA-512 over TLS. The user `shop` may do everything and `reader` nothing;
+# the password of each is its name and `-secret`.
+#
+# The program embeds this script for `--engine kafka=temporary`.
 set -euo pipefail
 
 readonly VERSION=4.4.0
@@ -66,9 +74,37 @@ offsets.topic.replication.factor=1
 transaction.state.log.num.partitions=1
 transaction.state.log.replication.factor=1
 transaction.state.log.min.isr=1
-group.initial.rebalance.delay.ms=$REBALANCE_DELAY_MS
-group.min.session.timeout.ms=$SESSION_MS_MIN
 PROPERTIES
+    if [ -n "${KAFKA_TLS:-}" ]; then
+        configure_tls "$1"
+    else
+        printf '%s\n' "group.initial.rebalance.delay.ms=$REBALANCE_DELAY_MS" "group.min.session.timeout.ms=$SESSION_MS_MIN"
+    fi >>"$folder/server.properties"
+}
+
+# configure_tls PORT: prints settings that replace earlier ones. The listener's port is the one after the controller's.
+configure_tls() {
+    { openssl pkcs8 -topk8 -nocrypt -in "$KAFKA_TLS/server.key" && cat "$KAFKA_TLS/server.pem"; } >"$folder/keystore.pem"
+    cat <<PROPERTIES
+listeners=PLAINTEXT://127.0.0.1:$1,CONTROLLER://127.0.0.1:$(($1 + 1)),SASL_SSL://127.0.0.1:$(($1 + 2))
+advertised.listeners=PLAINTEXT://127.0.0.1:$1,SASL_SSL://localhost:$(($1 + 2))
+listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,SASL_SSL:SASL_SSL
+ssl.keystore.type=PEM
+ssl.keystore.location=$folder/keystore.pem
+sasl.enabled.mechanisms=PLAIN,SCRAM-SHA-512
+listener.name.sasl_ssl.plain.sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required \\
+    user_shop="shop-secret" user_reader="reader-secret";
+listener.name.sasl_ssl.scram-sha-512.sasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule required;
+authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer
+super.users=User:ANONYMOUS;User:shop
+PROPERTIES
+}
+
+# write_run COMMAND...: writes the script that becomes the server.
+write_run() {
+    # shellcheck disable=SC2016 # The new script expands it.
+    printf '#!/usr/bin/env bash\necho $$ >%q\nexec %s>%q 2>&1\n' "$folder/pid" "$(printf '%q ' "$@")" "$folder/log" >"$folder/run"
+    chmod +x "$folder/run"
 }
 
 is_ready() { grep -q 'Kafka Server started' "$folder/log"; }
@@ -80,8 +116,10 @@ start_on() {
     configure "$1"
     rm -rf "$folder/data"
     "${java[@]}" kafka.tools.StorageTool format --cluster-id "$CLUSTER_ID" --config "$folder/server.properties" \
+        ${KAFKA_TLS:+--add-scram 'SCRAM-SHA-512=[name=shop,password=shop-secret]'} \
         >"$folder/log" 2>&1 || fail "Kafka's folder could not be formatted: $(tail -n 20 "$folder/log")"
-    "${java[@]}" kafka.Kafka "$folder/server.properties" >"$folder/log" 2>&1 &
+    write_run "${java[@]}" kafka.Kafka "$folder/server.properties"
+    "$folder/run" &
     server=$!
     for ((waited = 0; waited < START_SECONDS_MAX * 10; waited++)); do
         if is_ready; then return; fi
@@ -97,7 +135,8 @@ start_server() {
     for ((attempt = 0; attempt < PORT_ATTEMPTS_MAX; attempt++)); do
         port=$((PORT_MIN + RANDOM % (PORT_MAX - PORT_MIN)))
         if start_on "$port"; then
-            export INTERLEAVE_TEST_KAFKA=127.0.0.1:$port
+            export INTERLEAVE_TEST_KAFKA=127.0.0.1:$port INTERLEAVE_TEST_KAFKA_FOLDER=$folder
+            [ -z "${KAFKA_TLS:-}" ] || export INTERLEAVE_TEST_KAFKA_TLS=localhost:$((port + 2))
             return
         fi
     done
@@ -107,7 +146,9 @@ start_server() {
 # Its data is thrown away, so it needs no orderly shutdown.
 stop_server() {
     [ -n "$server" ] || return 0
-    kill -KILL "$server" 2>/dev/null || true
+    # After a restart, the file names the new process.
+    kill -KILL "$(cat "$folder/pid" 2>/dev/null || echo "$server")" 2>/dev/null || true
+    rm -f "$folder/pid"
     wait "$server" 2>/dev/null || true
     server=
 }
@@ -128,7 +169,8 @@ case $1 in
     exit
     ;;
 esac
-find_programs || fail "Java or Kafka is missing; install Java and Maven, and run throwaway-kafka.sh --fetch"
+find_programs ||
+    fail "Java or Kafka is missing. Install Java 17, and set KAFKA_JARS to the folder libs of a Kafka release; in a clone, ./dev full gets them"
 server=
 folder=$(mktemp -d "${TMPDIR:-/tmp}/interleave-kafka.XXXXXX")
 trap remove_server EXIT

@@ -7,6 +7,14 @@
 #
 # The server is stopped and its folder removed when the command ends, however it ends. The exit status is
 # the command's. RABBITMQ_BIN names the folder with another rabbitmq-server.
+#
+# For a restart, kill the process in $INTERLEAVE_TEST_RABBITMQ_FOLDER/pid, and start $INTERLEAVE_TEST_RABBITMQ_FOLDER/run.
+#
+# RABBITMQ_TLS names a folder of throwaway-certificates.sh. The server then also listens with TLS on
+# INTERLEAVE_TEST_RABBITMQ_TLS. The user `shop` may use names with our prefix and `reader` may declare nothing; the password of
+# each is its name and `-secret`.
+#
+# The program embeds this script for `--engine rabbitmq=temporary`.
 set -euo pipefail
 
 # Below the range from which the kernel hands out ports for outgoing connections.
@@ -46,6 +54,35 @@ distribution.listener.interface = 127.0.0.1
 log.console = true
 log.file = false
 CONF
+    [ -z "${RABBITMQ_TLS:-}" ] || configure_tls "$1"
+}
+
+# configure_tls PORT: the listener's port is the one after the name server's.
+configure_tls() {
+    local ours='^interleave-shop-'
+    cat >>"$folder/rabbitmq.conf" <<CONF
+listeners.ssl.1 = 127.0.0.1:$(($1 + 3))
+ssl_options.cacertfile = $RABBITMQ_TLS/ca.pem
+ssl_options.certfile = $RABBITMQ_TLS/server.pem
+ssl_options.keyfile = $RABBITMQ_TLS/server.key
+ssl_options.verify = verify_none
+load_definitions = $folder/definitions.json
+CONF
+    cat >"$folder/definitions.json" <<JSON
+{"vhosts": [{"name": "/"}],
+ "users": [{"name": "guest", "password": "guest", "tags": ""}, {"name": "shop", "password": "shop-secret", "tags": ""},
+    {"name": "reader", "password": "reader-secret", "tags": ""}],
+ "permissions": [{"user": "guest", "vhost": "/", "configure": ".*", "write": ".*", "read": ".*"},
+    {"user": "shop", "vhost": "/", "configure": "$ours", "write": "$ours", "read": "$ours"},
+    {"user": "reader", "vhost": "/", "configure": "", "write": "", "read": ".*"}]}
+JSON
+}
+
+# write_run COMMAND...: writes the script that becomes the server.
+write_run() {
+    # shellcheck disable=SC2016 # The new script expands it.
+    printf '#!/usr/bin/env bash\necho $$ >%q\nexec %s>%q 2>&1\n' "$folder/pid" "$(printf '%q ' "$@")" "$folder/log" >"$folder/run"
+    chmod +x "$folder/run"
 }
 
 is_ready() { grep -q 'Server startup complete' "$folder/log"; }
@@ -58,13 +95,14 @@ start_on() {
     name_server=$!
     : >"$folder/log"
     # With RUNNING_UNDER_SYSTEMD the start script becomes the server, so that a signal reaches it.
-    env HOME="$folder" RUNNING_UNDER_SYSTEMD=true ERL_EPMD_ADDRESS=127.0.0.1 ERL_EPMD_PORT=$(($1 + 2)) \
+    write_run env HOME="$folder" RUNNING_UNDER_SYSTEMD=true ERL_EPMD_ADDRESS=127.0.0.1 ERL_EPMD_PORT=$(($1 + 2)) \
         ERL_CRASH_DUMP_SECONDS=0 RABBITMQ_NODENAME=rabbit@localhost RABBITMQ_DIST_PORT=$(($1 + 1)) \
         RABBITMQ_CONF_ENV_FILE="$folder/environment" RABBITMQ_CONFIG_FILE="$folder/rabbitmq.conf" \
         RABBITMQ_ADVANCED_CONFIG_FILE="$folder/advanced.config" RABBITMQ_ENABLED_PLUGINS_FILE="$folder/plugins" \
         RABBITMQ_MNESIA_BASE="$folder/data" RABBITMQ_LOG_BASE="$folder/logs" \
         RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS='+S 1 +sbwt none +sbwtdcpu none +sbwtdio none -kernel inet_dist_use_interface {127,0,0,1}' \
-        "$program" >"$folder/log" 2>&1 &
+        "$program"
+    "$folder/run" &
     server=$!
     for ((waited = 0; waited < START_SECONDS_MAX * 10; waited++)); do
         if ! kill -0 "$server" 2>/dev/null || ! kill -0 "$name_server" 2>/dev/null; then break; fi
@@ -80,7 +118,8 @@ start_server() {
     for ((attempt = 0; attempt < PORT_ATTEMPTS_MAX; attempt++)); do
         port=$((PORT_MIN + RANDOM % (PORT_MAX - PORT_MIN)))
         if start_on "$port"; then
-            export INTERLEAVE_TEST_RABBITMQ=amqp://guest:guest@127.0.0.1:$port
+            export INTERLEAVE_TEST_RABBITMQ=amqp://guest:guest@127.0.0.1:$port INTERLEAVE_TEST_RABBITMQ_FOLDER=$folder
+            [ -z "${RABBITMQ_TLS:-}" ] || export INTERLEAVE_TEST_RABBITMQ_TLS=localhost:$((port + 3))
             return
         fi
     done
@@ -90,6 +129,9 @@ start_server() {
 # Its data is thrown away, so it needs no orderly shutdown.
 stop_server() {
     local process
+    # After a restart, the file names the new process.
+    [ ! -s "$folder/pid" ] || server=$(cat "$folder/pid")
+    rm -f "$folder/pid"
     for process in $server $name_server; do
         kill -KILL "$process" 2>/dev/null || true
         wait "$process" 2>/dev/null || true
@@ -114,7 +156,8 @@ case $1 in
     exit
     ;;
 esac
-program=$(find_program) || fail "Erlang or RabbitMQ is missing; ./dev test full services installs them"
+program=$(find_program) ||
+    fail "Erlang or RabbitMQ is missing. Install them, and set RABBITMQ_BIN to the folder with rabbitmq-server; in a clone, ./dev full gets them"
 server=
 name_server=
 folder=$(mktemp -d "${TMPDIR:-/tmp}/interleave-rabbitmq.XXXXXX")

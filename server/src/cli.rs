@@ -22,6 +22,7 @@ mod prove;
 mod replay;
 mod run;
 mod serve;
+mod shop_brokers;
 mod signals;
 mod single_line;
 mod soundness;

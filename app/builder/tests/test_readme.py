@@ -38,6 +38,7 @@ ADDRESS = re.compile(r"http://127\.0\.0\.1:\d+\S*(?=\s)")
 DISPATCH = "\ncommand=${1:-serve}\n"
 WITHOUT_COMPILING = """
 need_wasm() { :; }
+get_kafka() { return 1; }
 start_wasm() { :; }
 finish_wasm() { :; }
 compile_with_progress() {

@@ -1,6 +1,7 @@
 //! Defines the requests and reports of the dashboard's shop, which the server and the browser share.
 
 mod action;
+mod broker;
 mod manual;
 mod report;
 mod result;
@@ -12,6 +13,7 @@ pub use action::{
     Action, BURST_CLIENTS, BURST_CLIENTS_DEFAULT, COUNTDOWN_S, CUSTOMER_CHARS_MAX, IDEMPOTENCY_KEY_BYTES_MAX,
     Link, OrderPlaced, OrderRequest, Process, RESTOCK_AMOUNT, SALE_PAYMENT_CHECK_MS_DEFAULT, TICKETS,
 };
+pub use broker::{BrokerState, GroupAction, KAFKA, Lane, RABBITMQ, SHOP_BROKER_PORT};
 pub use manual::{AnyAction, HELD_ORDERS_MAX, Held, HeldEvent, ManualAction};
 pub use report::{
     Anomalies, AnomalyKind, Counters, Down, EngineNames, Evidence, Frame, Gauges, Latency, Notice,

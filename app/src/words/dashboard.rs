@@ -1,5 +1,6 @@
 //! Holds the texts of the dashboard's frame, banners and settings.
 
+pub(crate) mod brokers;
 pub mod flow;
 pub mod integrity;
 pub mod metrics;

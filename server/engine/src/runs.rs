@@ -26,6 +26,7 @@ use tokio_util::sync::{CancellationToken, DropGuard};
 use tokio_util::task::TaskTracker;
 use uuid::Uuid;
 
+use crate::backends::broker::shop_brokers::ShopBrokers;
 use crate::content::catalog;
 use crate::journal::recorder::{self, Recorder};
 use crate::journal::{self, Durability, Feed, Journal};
@@ -57,6 +58,7 @@ pub struct Lab {
 struct Inner {
     catalog: Arc<Catalog>,
     provisioner: Provisioner,
+    shop_brokers: ShopBrokers,
     journal: Journal,
     /// The number of headless runs that have ended.
     headless_runs: std::sync::atomic::AtomicU64,
@@ -96,14 +98,34 @@ impl Lab {
     /// # Errors
     /// As [`Lab::open`].
     pub async fn open_with(config: Config, patience: UserWaitLimits) -> Result<Self, OpenError> {
+        Self::open_all(config, patience, ShopBrokers::default()).await
+    }
+
+    /// Like [`Lab::open`], with further brokers for the dashboard's shop.
+    ///
+    /// # Errors
+    /// As [`Lab::open`].
+    pub async fn open_with_brokers(config: Config, brokers: ShopBrokers) -> Result<Self, OpenError> {
+        Self::open_all(config, UserWaitLimits::default(), brokers).await
+    }
+
+    async fn open_all(
+        config: Config,
+        patience: UserWaitLimits,
+        shop_brokers: ShopBrokers,
+    ) -> Result<Self, OpenError> {
         let folder_lock = provisioning::lock_folder(&config.data)?;
         let provisioner = Provisioner::open(&config).await?;
         let journal = Journal::open(&config.data, Durability::default()).await?;
         let (tasks, closing) = (TaskTracker::new(), CancellationToken::new());
         tasks.spawn(provisioner.sweeper().run(closing.clone()));
+        tasks.spawn(closing.clone().run_until_cancelled_owned(shop_brokers.clone().remove_leftovers()));
+        let mut catalog = catalog::catalog(provisioner.missing());
+        catalog.engines.extend(shop_brokers.cards());
         let inner = Inner {
-            catalog: Arc::new(catalog::catalog(provisioner.missing())),
+            catalog: Arc::new(catalog),
             provisioner,
+            shop_brokers,
             journal,
             headless_runs: Default::default(),
             turns: RunSlots::new(),

@@ -1,5 +1,8 @@
 //! Tests the dashboard's standing shop on real engines, and compares what it reports with its tables.
 
+#[cfg(feature = "kafka")]
+#[path = "system/brokers.rs"]
+mod brokers;
 #[path = "system/database_errors.rs"]
 mod database_errors;
 #[path = "system/harness.rs"]

@@ -64,7 +64,7 @@ pub const ALL: [&Call; 47] = [
     &metrics::METRICS,
 ];
 
-const FURTHER: [&Call; 2] = [&systems::TRACE, &systems::HELD];
+const FURTHER: [&Call; 3] = [&systems::TRACE, &systems::HELD, &systems::BROKER];
 
 /// All calls, in the order in which the documentation shows them.
 pub(crate) fn all() -> impl Iterator<Item = &'static Call> {

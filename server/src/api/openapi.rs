@@ -290,6 +290,8 @@ fn schemas() -> Map<String, Value> {
     generator.subschema_for::<system::Evidence>();
     generator.subschema_for::<system::Frame>();
     generator.subschema_for::<system::FrameDetails>();
+    generator.subschema_for::<system::BrokerState>();
+    generator.subschema_for::<system::GroupAction>();
     generator.subschema_for::<system::Held>();
     generator.subschema_for::<system::ManualAction>();
     generator.subschema_for::<system::MarkedRows>();
@@ -302,9 +304,10 @@ fn schemas() -> Map<String, Value> {
     generator.subschema_for::<system::Trace>();
     generator.subschema_for::<system::TraceFrame>();
     let mut schemas = generator.take_definitions(true);
-    if let Some((manual, actions)) = schemas.remove("SystemManualAction").zip(schemas.get_mut("SystemAction"))
-    {
-        super::systems::add_variants(actions, &manual);
+    for name in ["SystemManualAction", "SystemGroupAction"] {
+        if let Some((more, actions)) = schemas.remove(name).zip(schemas.get_mut("SystemAction")) {
+            super::systems::add_variants(actions, &more);
+        }
     }
     let draft = spec_schema::spec(&schemas);
     schemas.extend(draft.map(|draft| ("SpecDraft".to_owned(), draft)));

@@ -14,8 +14,8 @@ use axum::response::{IntoResponse, Response};
 use engine::Priority;
 use engine::system::System;
 use lab::system::{
-    Accepted, Action, ActionResult, AnyAction, Evidence, Held, MarkedRows, OrderRequest, Patch, RESULTS_KEPT,
-    RowFilter, Settings, Status, TABLE_ROWS_MAX, TRACED_TRIGGERS, Trace, Traffic,
+    Accepted, Action, ActionResult, AnyAction, BrokerState, Evidence, Held, MarkedRows, OrderRequest, Patch,
+    RESULTS_KEPT, RowFilter, Settings, Status, TABLE_ROWS_MAX, TRACED_TRIGGERS, Trace, Traffic,
 };
 
 use self::owners::Owner;
@@ -28,7 +28,7 @@ use crate::state::AppState;
 
 pub(super) use self::body::add_variants;
 pub use self::calls::{ACT, CHANGE, CREATE, EVIDENCE, FEED, ORDER, RESULT, SHOW, STOP, TABLE};
-pub(super) use self::calls::{HELD, TRACE};
+pub(super) use self::calls::{BROKER, HELD, TRACE};
 
 /// The path of all calls on systems.
 pub const SYSTEMS: &str = "/api/v1/systems";
@@ -169,6 +169,7 @@ async fn act(
     let accepted = match action {
         AnyAction::Trigger(trigger) => system.start_action(trigger).await?,
         AnyAction::Manual(manual) => system.act_manually(manual).await?,
+        AnyAction::Group(action) => system.act_on_group(action).await?,
         other => return Err(ApiError::Broken(format!("the action {} has no handler", other.kind()))),
     };
     if is_sale && state.is_teacher(&shown) {
@@ -208,6 +209,11 @@ async fn trace(
 /// `GET /systems/{id}/held`.
 async fn held(Found(system): Found) -> Json<Held> {
     Json(system.held())
+}
+
+/// `GET /systems/{id}/broker`.
+async fn broker(Found(system): Found) -> Json<BrokerState> {
+    Json(system.broker())
 }
 
 /// `POST /systems/{id}/orders`.

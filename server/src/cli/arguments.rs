@@ -104,8 +104,9 @@ pub struct ServeArguments {
 #[derive(Debug, Args)]
 pub struct EngineArguments {
     /// An external engine, such as postgres=postgres://user:password@host/database. The names are postgres, nats,
-    /// zookeeper and, for SQL scripts, mysql. postgres=temporary starts a throw-away server. May be repeated; the
-    /// environment variable takes a comma-separated list.
+    /// zookeeper, mysql for SQL scripts, and kafka and rabbitmq for the dashboard. postgres=temporary starts a throw-away
+    /// server, as do kafka=temporary and rabbitmq=temporary. May be repeated; the environment variable takes a
+    /// comma-separated list.
     #[arg(long = "engine", value_name = "NAME=URL", env = "INTERLEAVE_ENGINE", hide_env_values = true)]
     pub engine: Vec<String>,
 }

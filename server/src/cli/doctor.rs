@@ -15,7 +15,7 @@ use super::arguments::ServeArguments;
 use super::exit::{Exit, Failure};
 use super::folders::{self, Scratch};
 use super::invocation::WorkshopArguments;
-use super::{listen, say};
+use super::{listen, say, shop_brokers};
 use crate::class::talk::Talk;
 use crate::exercises::Library;
 use crate::pages::site::Site;
@@ -46,6 +46,7 @@ pub(super) async fn doctor(arguments: ServeArguments, workshop: WorkshopArgument
     ];
     findings.extend(embedded().await);
     findings.extend(check_servers(&engines).await);
+    findings.extend(shop_brokers::check(&arguments.engines.engine).await);
     findings.extend(scripts(&engines).await);
     let mut library = None;
     if let Some(folder) = &workshop.exercises {

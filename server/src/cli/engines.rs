@@ -1,5 +1,7 @@
 //! Parses `--engine NAME=URL`.
 
+use lab::system::{KAFKA, RABBITMQ};
+
 use super::exit::Failure;
 #[doc(hidden)]
 pub use crate::support::engines::{Engines, masked};
@@ -7,7 +9,7 @@ use crate::support::engines::{MYSQL_SCHEMES, NATS_SCHEMES, PASSWORD, POSTGRES_SC
 use crate::support::text::clip;
 
 /// The engines that a flag may name.
-const KNOWN: [&str; 4] = ["postgres", "nats", "zookeeper", "mysql"];
+const KNOWN: [&str; 6] = ["postgres", "nats", "zookeeper", "mysql", KAFKA, RABBITMQ];
 /// The example in errors about MySQL.
 const MYSQL_EXAMPLE: &str = "--engine mysql=mysql://user:password@127.0.0.1:3306";
 /// The example in errors about NATS.
@@ -48,6 +50,10 @@ impl Engines {
             // A driver would misparse part of the password, and might print it.
             if let Some(remedy) = servers(url).into_iter().find_map(escaping_hint) {
                 return Err(Failure::usage(format!("--engine {name} is {:?}; {remedy}.", masked(url))));
+            }
+            // Only the commands that run the shop read these; see `shop_brokers`.
+            if [KAFKA, RABBITMQ].contains(&name) {
+                continue;
             }
             if name == "nats" {
                 engines.set_nats(url)?;
@@ -184,7 +190,7 @@ mod tests {
         for flag in [
             "postgres://u:secret@host/db",
             "postgres://u:secret@host/db?sslmode=disable",
-            "kafka=kafka://u:secret@host",
+            "pulsar=pulsar://u:secret@host",
             "postgres=u:secret@host",
             "postgres",
         ] {

@@ -11,6 +11,7 @@ use super::arguments::ServeArguments;
 use super::exit::{Exit, Failure};
 use super::headless::mask_passwords;
 use super::invocation::WorkshopArguments;
+use super::shop_brokers::Brokers;
 use super::{folders, listen, say, signals, warn};
 use crate::class::Class;
 use crate::class::file::ClassFile;
@@ -49,14 +50,17 @@ pub(super) async fn serve(arguments: ServeArguments, workshop: WorkshopArguments
         nats: engines.nats.clone(),
         zookeeper: engines.zookeeper.clone(),
     };
-    let lab = Lab::open(config).await.map_err(|error| mask_passwords(error.into(), &engines))?;
+    let brokers = Brokers::connect(&arguments.engines.engine).await?;
+    let lab = Lab::open_with_brokers(config, brokers.connected.clone()).await;
+    let lab = lab.map_err(|error| mask_passwords(error.into(), &engines))?;
     let open_class = || if workshop.new_class { Ok(ClassFile::new(&data)) } else { ClassFile::open(&data) };
     let class_file = arguments.share.then(open_class).transpose().map_err(Failure::usage)?;
     let grading = grading(&mut exercises, &engines).await;
     let stop = CancellationToken::new();
     let signalled = signals::cancel(stop.clone())?;
     say(&format!(
-        "Interleave listens on http://{bound}\n{}",
+        "Interleave listens on http://{bound}\n{}{}",
+        brokers.startup_text(),
         startup_text(&lab.catalog(), &engines, &data, &grading)
     ));
     let share = class_file.as_ref().map(|file| file.share(arguments.hosts));
@@ -78,6 +82,7 @@ pub(super) async fn serve(arguments: ServeArguments, workshop: WorkshopArguments
     let class = Class { share, talk };
     let extras = Extras { engines, exercises, class_file };
     let served = crate::serve::serve_with(listener, lab, site, class, extras, stop).await;
+    brokers.remove().await;
     signalled.abort();
     served.map_err(|error| Failure::machine(format!("The listening socket failed: {error}.")))?;
     say("Interleave has stopped.\n");

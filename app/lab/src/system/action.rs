@@ -38,7 +38,8 @@ named! {
 named! {
     /// A connection that can be cut.
     Link as "SystemLink" {
-        /// To the broker. The outage is simulated in the network.
+        /// To the broker, which keeps running. On Kafka and RabbitMQ the shop's connections close; elsewhere the outage is
+        /// simulated in the network.
         Broker = "broker",
         /// To PostgreSQL, whose TCP connections are really closed.
         Database = "database",

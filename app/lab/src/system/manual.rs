@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::Action;
+use super::{Action, GroupAction, Process};
 
 /// The most orders whose events are held at once.
 pub const HELD_ORDERS_MAX: usize = 8;
@@ -36,6 +36,8 @@ pub enum AnyAction {
     Trigger(Action),
     /// An action on held events.
     Manual(ManualAction),
+    /// A trigger that acts on the group of consumers.
+    Group(GroupAction),
 }
 
 impl AnyAction {
@@ -46,14 +48,16 @@ impl AnyAction {
             Self::Manual(ManualAction::Hold {}) => "hold",
             Self::Manual(ManualAction::Deliver { .. }) => "deliver",
             Self::Manual(ManualAction::Release {}) => "release",
+            Self::Group(GroupAction::Rebalance {}) => "rebalance",
         }
     }
 
-    /// The trigger itself. For a manual action it is `reorder`, the trigger whose effect is the most similar.
+    /// The trigger itself, or the one whose effect is the most similar.
     pub(super) fn as_trigger(&self) -> Action {
         match self {
             Self::Trigger(action) => action.clone(),
             Self::Manual(_) => Action::Reorder {},
+            Self::Group(_) => Action::Crash { target: Process::Consumer },
         }
     }
 }
@@ -67,6 +71,12 @@ impl From<Action> for AnyAction {
 impl From<ManualAction> for AnyAction {
     fn from(action: ManualAction) -> Self {
         Self::Manual(action)
+    }
+}
+
+impl From<GroupAction> for AnyAction {
+    fn from(action: GroupAction) -> Self {
+        Self::Group(action)
     }
 }
 

@@ -8,7 +8,7 @@ use super::settings::{Engines, Protection, Protections, Traffic, named};
 use super::{DEAD_LETTERS, Link, Process};
 use crate::journal::event::{Entry, Value};
 
-/// The tables that can be read. The dead letters are kept in memory, and read like a table.
+/// The tables that can be read. The dead letters are read like one.
 pub const TABLES: &[&str] =
     &["stock", "orders", "requests", "outbox", "inbox", "order_view", "shipments", DEAD_LETTERS];
 /// The most rows in one page of a table.
@@ -190,7 +190,7 @@ pub struct Down {
     pub unreachable: BTreeMap<String, String>,
     /// Processes that have crashed and not yet restarted.
     pub crashed: Vec<Process>,
-    /// Consumers that stall, from 0. Consumer N owns partition N.
+    /// Consumers that stall, from 0. Consumer N owns partition N, except around a rebalance.
     pub stalled: Vec<u64>,
 }
 

@@ -4,7 +4,9 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
-use super::{Action, Anomalies, AnomalyKind, AnyAction, Counters, Protection, Protections, Rows, Status};
+use super::{
+    Action, Anomalies, AnomalyKind, AnyAction, BrokerState, Counters, Protection, Protections, Rows, Status,
+};
 use crate::journal::event::Value;
 
 /// The results of this many triggers are kept.
@@ -111,7 +113,8 @@ pub struct ActionResult {
     pub action: u64,
     /// The trigger's kind.
     pub kind: String,
-    /// The trigger as it was sent. For a manual action, which this type cannot hold, it is `reorder`.
+    /// The trigger as it was sent. This type cannot hold every action: a manual one reads as `reorder`, and a rebalance
+    /// as the crash of a consumer.
     #[serde(skip, default = "unread_trigger")]
     pub trigger: Action,
     /// The action as it was sent.
@@ -270,4 +273,7 @@ pub struct FrameDetails {
     /// During a flash sale, the tickets that its stock row shows. After a lost update, these and the sold ones exceed the supply.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub tickets_left: Option<u64>,
+    /// The broker's partitions or queues.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub broker: Option<BrokerState>,
 }

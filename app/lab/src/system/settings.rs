@@ -300,7 +300,7 @@ fn present<'de, D: serde::Deserializer<'de>>(deserializer: D) -> Result<Option<O
 pub struct Engines {
     /// `sqlite` or `postgres`.
     pub store: String,
-    /// `embedded` or `nats`.
+    /// `embedded`, `nats`, `kafka` or `rabbitmq`.
     pub broker: String,
     /// `lease-table`, `raft` or `zookeeper`.
     pub locks: String,

@@ -10,7 +10,7 @@ use crate::parts::shop_stage::{self, Subject, Surroundings, TOOL, Zone};
 use crate::parts::system_flow::Trouble;
 use crate::parts::widgets::Button;
 use crate::platform::reactive::{Each, effect, flag, text};
-use crate::words::dashboard::{flow as words, stage};
+use crate::words::dashboard::{brokers, flow as words, stage};
 
 /// An outbox whose oldest row has waited this long has a backlog.
 const BACKLOG_MS: u64 = 1_000;
@@ -64,7 +64,21 @@ pub fn diagram(shop: Shop) -> AnyView {
                 {switches::relay_limit(shop)}
                 {switches::all(shop)}
             </div>
+            {broker_name(shop)}
         </section>
+    }
+    .into_any()
+}
+
+/// Renders the name under which the broker's own tools show the shop.
+fn broker_name(shop: Shop) -> AnyView {
+    let name = Memo::new(move |_| shop.broker.with(|broker| broker.name.clone()));
+    view! {
+        <p class="dash-broker quiet" hidden=flag(move || name.with(Option::is_none))>
+            {text(move || brokers::name_label(&shop.broker_name()))}
+            " "
+            <code data-testid="broker-name">{text(move || name.get().unwrap_or_default())}</code>
+        </p>
     }
     .into_any()
 }
@@ -78,7 +92,12 @@ fn note(shop: Shop) -> String {
     let note = if down.cut.contains(&Link::Database) {
         words::DATABASE_CUT
     } else if down.cut.contains(&Link::Broker) {
-        if shop.is_on(Protection::Publishing) { words::BROKER_CUT } else { words::BROKER_CUT_DIRECT }
+        match (brokers::is_external(&shop.broker_name()), shop.is_on(Protection::Publishing)) {
+            (true, true) => brokers::CUT,
+            (true, false) => brokers::CUT_DIRECT,
+            (false, true) => words::BROKER_CUT,
+            (false, false) => words::BROKER_CUT_DIRECT,
+        }
     } else if shop.with_history(|history, now_ms| history.is_relay_outrun(now_ms)) {
         words::OUTRUN
     } else if is_draining(shop) {
@@ -130,6 +149,8 @@ fn surroundings(shop: Shop) -> Surroundings {
         figures: Zone::ALL.map(figure),
         troubles: Zone::ALL.map(|zone| trouble(shop, zone, shown.crashed.filter(|_| is_in_past))),
         partition_lag: gauges.partition_lag,
+        lanes: shop.broker.with(|broker| broker.lanes.clone()),
+        is_always_partitioned: shop.is_on_kafka(),
     }
 }
 

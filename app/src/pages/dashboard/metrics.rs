@@ -86,7 +86,7 @@ impl Metric {
             "duplicate" => Some(if_on(Protection::Dedup, Self::Duplicates)),
             "lose-response" => Some(if_on(Protection::Requests, Self::Duplicates)),
             "reorder" => Some(if_on(Protection::Ordering, Self::Stale)),
-            "slow-consumer" | "poison" | "redrive" => Some(Self::Lag),
+            "slow-consumer" | "rebalance" | "poison" | "redrive" => Some(Self::Lag),
             _ => None,
         }
     }

@@ -128,7 +128,11 @@ fn redrive(shop: Shop) -> AnyView {
             shop.act(Action::Redrive {});
             widgets::close(testids::ROWS_DIALOG);
         });
-    view! { <div class="dash-fix"><p>{words::ABOUT_DEAD_LETTERS}</p>{button}</div> }.into_any()
+    let about = move || match words::brokers::is_external(&shop.broker_name()) {
+        true => words::brokers::ABOUT_DEAD_LETTERS,
+        false => words::ABOUT_DEAD_LETTERS,
+    };
+    view! { <div class="dash-fix"><p>{text(about)}</p>{button}</div> }.into_any()
 }
 
 /// The text of a cell.

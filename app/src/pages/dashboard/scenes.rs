@@ -109,6 +109,7 @@ impl Scenes {
             take_findings(&mut scene, result);
             state.catches_up_until_ms = status.sample.at_ms + CATCH_UP_MS;
         }
+        scene.is_always_partitioned = status.engine.broker == lab::system::KAFKA;
         self.state.set_value(state);
         change(self.is_premiere, false);
         self.player.play(scene);
@@ -179,6 +180,7 @@ impl Scenes {
             return;
         }
         let mut scene = Scene::of(result.action, &result.sent, result.protections);
+        scene.is_always_partitioned = untrack(|| shop.is_on_kafka());
         scene.is_brief = shop.is_touring.get_untracked();
         scene.earlier = self.player.last_rows();
         if scene.subject == Subject::Manual {
@@ -264,6 +266,7 @@ impl Scenes {
             Some(frame) if has_rested(LINGER_MS) => Scene::background(frame.trace, protections),
             _ => return,
         };
+        next.is_always_partitioned = untrack(|| shop.is_on_kafka());
         next.earlier = player.last_rows();
         if subject != Subject::Background {
             self.state.update_value(|state| state.replaced = Some(player.with_scene(Scene::clone)));

@@ -2,7 +2,7 @@
 
 use js_sys::{Function, Reflect};
 use lab::catalog::EngineCard;
-use lab::system::TrafficPatch;
+use lab::system::{KAFKA, RABBITMQ, SHOP_BROKER_PORT, TrafficPatch};
 use leptos::prelude::*;
 use wasm_bindgen::JsCast;
 
@@ -11,8 +11,8 @@ use super::state::Shop;
 use super::{session, testids};
 use crate::client::systems;
 use crate::parts::widgets::{self, Button, Choice, choice};
-use crate::platform::reactive::{Each, effect, flag, text};
-use crate::words::dashboard as words;
+use crate::platform::reactive::{Each, effect, flag, piece, text};
+use crate::words::dashboard::{self as words, brokers};
 
 pub const DIALOG: &str = "settings-dialog";
 /// The durations of the payment check that can be chosen, in milliseconds.
@@ -28,6 +28,7 @@ pub fn dialog(shop: Shop, engines: Vec<EngineCard>) -> AnyView {
         shop.set_traffic(TrafficPatch { payment_check_ms: value.parse().ok(), ..TrafficPatch::default() });
     });
     let names = (testids::PAYMENT_CHECK, words::PAYMENT_CHECK);
+    let broker = Memo::new(move |_| shop.broker_name());
     let body = view! {
         <div class="dash-fields">
             {ports.each()}
@@ -41,16 +42,30 @@ pub fn dialog(shop: Shop, engines: Vec<EngineCard>) -> AnyView {
         <p class="fault">{text(move || shop.problem.get().unwrap_or_default())}</p>
         <h3>{words::SIMULATED_TITLE}</h3>
         <p>{words::REAL}</p>
-        <ul class="dash-list">{words::SIMULATED.map(|line| view! { <li>{line}</li> }).each()}</ul>
+        {piece(move || broker.with(|broker| simulated_and_real(broker)))}
     };
     widgets::dialog(DIALOG, text(|| words::SETTINGS), body.into_any())
 }
 
+fn simulated_and_real(broker: &str) -> AnyView {
+    let list = |lines: &[&'static str]| {
+        view! { <ul class="dash-list">{lines.iter().map(|line| view! { <li>{*line}</li> }).each()}</ul> }
+            .into_any()
+    };
+    let real = brokers::real(broker);
+    let real = (!real.is_empty()).then(|| view! { <h3>{brokers::REAL_TITLE}</h3>{list(real)} });
+    view! { {list(&brokers::simulated(broker))}{real} }.into_any()
+}
+
 fn engine(shop: Shop, engines: &[EngineCard], port: &'static str, label: &'static str) -> AnyView {
+    let is_broker = port == "broker";
     let (here, missing): (Vec<_>, Vec<_>) = engines
         .iter()
-        .filter(|card| card.port == port && is_supported(card))
+        .filter(|card| card.port == port && is_supported(card) || is_broker && card.port == SHOP_BROKER_PORT)
         .partition(|card| card.available);
+    let is_unlisted = |name: &&str| is_broker && here.iter().all(|card| card.name != *name);
+    let unlisted = [KAFKA, RABBITMQ].into_iter().filter(is_unlisted).map(brokers::missing);
+    let remedies: Vec<String> = missing.iter().map(|card| card.remedy.clone()).chain(unlisted).collect();
     let choices =
         here.iter().map(|card| Choice { value: card.name.clone(), label: card.title.clone() }).collect();
     let current = text(move || shop.setup.with(|setup| setup.engine_at(port).to_owned()));
@@ -64,7 +79,7 @@ fn engine(shop: Shop, engines: &[EngineCard], port: &'static str, label: &'stati
         <div class="field">
             <label for=id.clone()>{label}</label>
             {choice(shop.control_flag(), (&id, label), choices, str::to_owned, current, choose)}
-            {missing.iter().map(|card| view! { <p class="help">{card.remedy.clone()}</p> }).each()}
+            {remedies.into_iter().map(|remedy| view! { <p class="help">{remedy}</p> }).each()}
         </div>
     }
     .into_any()

@@ -3,8 +3,8 @@
 use std::collections::VecDeque;
 
 use lab::system::{
-    ActionResult, AuditSummary, Down, EngineNames, Frame, FrameDetails, Link, Notice, NoticeKind, Protection,
-    Protections, RowFilter, Sale, Sample, Status,
+    ActionResult, AuditSummary, BrokerState, Down, EngineNames, Frame, FrameDetails, KAFKA, Link, Notice,
+    NoticeKind, Protection, Protections, RowFilter, Sale, Sample, Status,
 };
 use leptos::prelude::*;
 
@@ -65,6 +65,8 @@ pub struct Shop {
     pub setup: RwSignal<Setup>,
     pub versions: RwSignal<EngineNames>,
     pub down: RwSignal<Down>,
+    /// The broker's own numbers, which are frozen during a pause.
+    pub broker: RwSignal<BrokerState>,
     pub sale: RwSignal<Option<Sale>>,
     /// The tickets that the sale's stock row shows.
     pub tickets_left: RwSignal<Option<u64>>,
@@ -114,6 +116,7 @@ impl Shop {
             setup: RwSignal::new(request.setup.clone()),
             versions: RwSignal::default(),
             down: RwSignal::default(),
+            broker: RwSignal::default(),
             sale: RwSignal::default(),
             tickets_left: RwSignal::default(),
             clock_ms: RwSignal::default(),
@@ -166,6 +169,15 @@ impl Shop {
 
     pub fn is_on_sqlite(self) -> bool {
         self.setup.with(|setup| setup.engine.store == "sqlite")
+    }
+
+    /// The broker's name in `engine.broker`.
+    pub fn broker_name(self) -> String {
+        self.setup.with(|setup| setup.engine.broker.clone())
+    }
+
+    pub fn is_on_kafka(self) -> bool {
+        self.setup.with(|setup| setup.engine.broker == KAFKA)
     }
 
     /// Whether a trigger has cut a link, or its engine does not answer.
@@ -224,7 +236,10 @@ impl Shop {
         }
     }
 
-    fn apply_details(self, FrameDetails { results, audit, .. }: FrameDetails) {
+    fn apply_details(self, FrameDetails { results, audit, broker, .. }: FrameDetails) {
+        if let Some(broker) = broker.filter(|_| !self.is_paused.get_untracked()) {
+            change(self.broker, broker);
+        }
         match audit {
             Some(audit) if self.is_paused.get_untracked() => self.audit.update_untracked(|it| *it = audit),
             Some(audit) => change(self.audit, audit),

@@ -1,6 +1,6 @@
 //! Shows the traffic slider and the buttons that inject faults.
 
-use lab::system::{Action, Link, Process, Protection, TrafficPatch};
+use lab::system::{Action, GroupAction, Link, Process, Protection, TrafficPatch};
 use leptos::prelude::*;
 use wasm_bindgen::JsCast;
 
@@ -9,7 +9,7 @@ use super::{manual, testids, tour};
 use crate::parts::widgets::Button;
 use crate::platform::browser;
 use crate::platform::reactive::{Each, effect, flag, text};
-use crate::words::dashboard::triggers as words;
+use crate::words::dashboard::{brokers, triggers as words};
 
 /// The slider's positions, in orders a second.
 const RATES: [u64; 12] = [0, 1, 2, 5, 10, 20, 50, 100, 200, 500, 1_000, 2_000];
@@ -37,8 +37,9 @@ const MENU: &str = "trigger-menu";
 /// Renders the tour's button, the triggers and their menu.
 pub fn toolbar(shop: Shop) -> AnyView {
     let main = MAIN.into_iter().zip(1_u8..).map(|(action, key)| {
-        let help = words::help(&action);
-        let title = crate::words::dashboard::with_key(help, &key.to_string());
+        let asked = action.clone();
+        let help = move || brokers::help(&asked, &shop.broker_name());
+        let title = text(move || crate::words::dashboard::with_key(help(), &key.to_string()));
         view! {
             <span class="dash-trigger" title=title>
                 {trigger(shop, action)}
@@ -46,9 +47,17 @@ pub fn toolbar(shop: Shop) -> AnyView {
         }
     });
     let more = MORE.map(|action| {
-        let (help, asked) = (words::help(&action), action.clone());
-        view! { <li>{trigger(shop, action)}<p>{text(move || obstacle(shop, &asked).unwrap_or(help))}</p></li> }
+        let asked = action.clone();
+        let help =
+            move || obstacle(shop, &asked).unwrap_or_else(|| brokers::help(&asked, &shop.broker_name()));
+        view! { <li>{trigger(shop, action)}<p>{text(help)}</p></li> }
     });
+    let rebalance = Button::new("trigger-rebalance", brokers::REBALANCE)
+        .enabled(shop.control_flag())
+        .on_press(move || {
+            shop.act(GroupAction::Rebalance {});
+            close_menu();
+        });
     close_menu_on_outside_press();
     view! {
         <section class="dash-toolbar" aria-label=words::TITLE>
@@ -58,7 +67,10 @@ pub fn toolbar(shop: Shop) -> AnyView {
                 {main.each()}
                 <details class="dash-menu" id=MENU>
                     <summary class="button" id=testids::MORE data-testid=testids::MORE>{words::MORE}</summary>
-                    <ul>{more.each()}</ul>
+                    <ul>
+                        <li><span class="dash-action">{rebalance}</span><p>{brokers::REBALANCE_HELP}</p></li>
+                        {more.each()}
+                    </ul>
                 </details>
             </div>
             {traffic(shop)}

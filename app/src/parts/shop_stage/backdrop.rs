@@ -1,13 +1,13 @@
 //! Draws the fixed parts of the stage: the service, the outbox, the lanes, the consumers, the gates and the tables.
 
 use lab::names::{SHIPMENTS, VIEW};
-use lab::system::{Protection, Protections};
+use lab::system::{Lane, Protection, Protections};
 use leptos::prelude::*;
 
 use super::layout::{LANES, Layout, Part, Zone, area_style};
 use crate::parts::system_flow::Trouble;
 use crate::platform::reactive::{Each, attribute, flag, piece, text};
-use crate::words::dashboard::{flow, stage as words};
+use crate::words::dashboard::{brokers, flow, stage as words};
 
 /// The backlog at which the outbox is drawn half full.
 const OUTBOX_HALF_FULL: u64 = 200;
@@ -25,6 +25,10 @@ pub struct Surroundings {
     pub has_traffic: bool,
     pub outbox_depth: u64,
     pub partition_lag: Vec<u64>,
+    /// The broker's own view of its partitions or queues.
+    pub lanes: Vec<Lane>,
+    /// Whether the broker has partitions even without a key, as Kafka does.
+    pub is_always_partitioned: bool,
     /// For each of [`Zone::ALL`], the figure beside its name.
     pub figures: [String; Zone::ALL.len()],
     /// For each, its problem.
@@ -40,6 +44,8 @@ impl Surroundings {
             has_traffic: false,
             outbox_depth: 0,
             partition_lag: Vec::new(),
+            lanes: Vec::new(),
+            is_always_partitioned: false,
             figures: Default::default(),
             troubles: Default::default(),
         }
@@ -61,7 +67,9 @@ const fn names(zone: Zone) -> (&'static str, &'static str) {
 /// Renders the backdrop.
 pub fn backdrop(around: Memo<Surroundings>) -> AnyView {
     let is_on = move |protection| around.with(|around| around.protections.is_on(protection));
-    let routes = Memo::new(move |_| (is_on(Protection::Publishing), is_on(Protection::Routing)));
+    let is_partitioned =
+        move || is_on(Protection::Routing) || around.with(|around| around.is_always_partitioned);
+    let routes = Memo::new(move |_| (is_on(Protection::Publishing), is_partitioned()));
     let level = move || {
         let depth = around.with(|around| around.outbox_depth);
         format!("--fill:{}", depth * 100 / (depth + OUTBOX_HALF_FULL))
@@ -74,8 +82,7 @@ pub fn backdrop(around: Memo<Surroundings>) -> AnyView {
         }
     };
     let table = |part, name: &'static str| view! { <div class="shop-part shop-table" style=area_style(part)>{name}</div> };
-    let consumer =
-        |lane| view! { <div class="shop-part shop-consumer" style=area_style(Part::Consumer(lane))></div> };
+    let consumer = |lane| view! { <div class="shop-part shop-consumer" style=area_style(Part::Consumer(lane))>{brokers::consumer(lane)}</div> };
     view! {
         <div class="shop-backdrop" aria-hidden="true">
             {piece(move || {
@@ -135,17 +142,25 @@ fn lanes(around: Memo<Surroundings>, is_partitioned: bool) -> Vec<AnyView> {
 
 /// One partition, or the shared queue.
 fn lane(around: Memo<Surroundings>, partition: Option<u8>) -> AnyView {
-    let (part, label) = match partition {
-        Some(number) => (Part::Lane(number), words::partition(number.into())),
-        None => (Part::SharedLane, words::SHARED_QUEUE.to_owned()),
+    let part = partition.map_or(Part::SharedLane, Part::Lane);
+    let own = Memo::new(move |_| {
+        around.with(|around| {
+            around.lanes.iter().find(|lane| lane.partition == partition).cloned().unwrap_or_default()
+        })
+    });
+    let label = move || match partition {
+        Some(number) => brokers::lane(number, own.with(|own| own.ready.is_some())),
+        None => words::SHARED_QUEUE.to_owned(),
     };
+    let handover = move || own.with(brokers::handover);
     let lag = move |around: &Surroundings| match partition {
         Some(number) => around.partition_lag.get(usize::from(number)).copied().unwrap_or(0),
         None => around.partition_lag.iter().sum(),
     };
     view! {
-        <div class="shop-part shop-lane" style=area_style(part)>
-            <span>{label}</span>
+        <div class="shop-part shop-lane" class:is-moving=flag(move || handover().is_some()) style=area_style(part) data-testid="lane">
+            <span>{text(label)}" "<small>{text(move || own.with(brokers::figures))}</small></span>
+            <em>{text(move || handover().unwrap_or_default())}</em>
             <i style=text(move || format!("--marks:{}", around.with(lag).min(LAG_MARKS_MAX)))></i>
             <u></u>
         </div>

@@ -44,8 +44,20 @@ pub fn moment(scene: &Scene, before: &Picture, order: u64, step: &TraceStep) -> 
             Process::Relay => Moment::RelayCrash,
             Process::Consumer => Moment::ConsumerCrash,
         },
+        StepKind::Duplicated
+            if subject != Subject::Manual && before.has(order, version, |place| place == Place::Applied) =>
+        {
+            Moment::GivenBack
+        }
         StepKind::Duplicated if subject != Subject::Manual => Moment::Doubled,
         StepKind::Delayed => Moment::Delayed,
+        StepKind::Delivered
+            if subject == Subject::Rebalance
+                && before.has(order, version, |place| matches!(place, Place::Consumer(_))) =>
+        {
+            Moment::TakesOver
+        }
+        StepKind::Stalled if subject == Subject::Rebalance => Moment::WakesUp,
         StepKind::Delivered if is_stalling(subject, version) => Moment::Stalls,
         StepKind::Rejected => Moment::Unreadable,
         StepKind::DeadLettered => Moment::DeadLetter,
@@ -59,7 +71,8 @@ pub fn moment(scene: &Scene, before: &Picture, order: u64, step: &TraceStep) -> 
 
 /// Whether a consumer stalls on the event of this version. The journal says so only when the stall has ended.
 pub fn is_stalling(subject: Subject, version: u8) -> bool {
-    subject == Subject::SlowConsumer && version == LAST_VERSION - 1
+    [(Subject::SlowConsumer, LAST_VERSION - 1), (Subject::Rebalance, LAST_VERSION)]
+        .contains(&(subject, version))
 }
 
 fn of_commit(scene: &Scene, before: &Picture, order: u64, step: &TraceStep) -> Option<Moment> {

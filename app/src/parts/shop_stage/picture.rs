@@ -69,8 +69,15 @@ impl Place {
         matches!(self, Self::Applied | Self::Dropped(_) | Self::Ignored(_) | Self::Lost)
     }
 
+    const fn consumer(self) -> Option<u8> {
+        match self {
+            Self::Consumer(number) | Self::AtInbox(number) | Self::AtVersionCheck(number) => Some(number),
+            _ => None,
+        }
+    }
+
     const fn is_at_consumer(self) -> bool {
-        matches!(self, Self::Consumer(_) | Self::AtInbox(_) | Self::AtVersionCheck(_))
+        self.consumer().is_some()
     }
 }
 
@@ -330,11 +337,13 @@ impl Picture {
         self.events.iter().rev().find_map(lane).unwrap_or(0)
     }
 
-    /// The oldest copy of the step's event in a place of this kind.
+    /// The oldest copy of the step's event in a place of this kind. Two consumers can each have one.
     fn find(&mut self, order: u64, step: &TraceStep, is_meant: fn(Place) -> bool) -> Option<&mut EventChip> {
-        self.events
-            .iter_mut()
-            .find(|chip| chip.order == order && Some(chip.version) == step.version && is_meant(chip.place))
+        let is_elsewhere =
+            |place: Place| place.consumer().zip(step.consumer).is_some_and(|(at, meant)| at != meant);
+        let mut copies =
+            self.events.iter_mut().filter(|chip| chip.order == order && Some(chip.version) == step.version);
+        copies.find(|chip| is_meant(chip.place) && !is_elsewhere(chip.place))
     }
 
     fn add(&mut self, order: u64, step: &TraceStep, place: Place) {

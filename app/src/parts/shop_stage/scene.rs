@@ -27,6 +27,7 @@ pub enum Subject {
     Duplicate,
     Reorder,
     SlowConsumer,
+    Rebalance,
     Poison,
     Redrive,
     Manual,
@@ -43,6 +44,8 @@ pub struct Scene {
     /// The protection that decides how it ends.
     pub guard: Option<Protection>,
     pub protections: Protections,
+    /// Whether the broker has partitions even without a key, as Kafka does.
+    pub is_always_partitioned: bool,
     pub traces: Vec<Trace>,
     /// The number of its trigger's orders, drawn or not.
     pub order_count: u64,
@@ -71,6 +74,7 @@ impl Scene {
             opening: words::IDLE.to_owned(),
             guard: None,
             protections,
+            is_always_partitioned: false,
             traces: Vec::new(),
             order_count: 0,
             last_stock: None,
@@ -92,6 +96,7 @@ impl Scene {
     pub fn of(action: u64, sent: &AnyAction, protections: Protections) -> Self {
         let (subject, guard) = match sent {
             AnyAction::Trigger(trigger) => subject_and_guard(trigger),
+            AnyAction::Group(_) => (Subject::Rebalance, Some(Protection::Dedup)),
             _ => (Subject::Manual, None),
         };
         let order_count = match sent {

@@ -245,7 +245,9 @@ fn event(scene: &Scene, picture: &Picture, chip: &EventChip, sprites: &mut Vec<S
         }
         Place::Partition(_) if chip.copy > 0 => Some(label(WAITING, words::COPY, spot).beside(false)),
         Place::Consumer(_)
-            if chip.last == StepKind::Delivered && is_stalling(scene.subject, chip.version) =>
+            if chip.last == StepKind::Delivered
+                && is_stalling(scene.subject, chip.version)
+                && chip.copy == 0 =>
         {
             Some(label(WAITING, words::STALLS, spot).beside(false))
         }
@@ -262,7 +264,7 @@ fn event(scene: &Scene, picture: &Picture, chip: &EventChip, sprites: &mut Vec<S
 }
 
 fn event_spot(scene: &Scene, picture: &Picture, chip: &EventChip) -> Spot {
-    let is_shared = scene.protections.routing == Routing::SharedQueue;
+    let is_shared = scene.protections.routing == Routing::SharedQueue && !scene.is_always_partitioned;
     let lane = |lane| Some(lane).filter(|_| !is_shared);
     let is_beside = |other: &EventChip| match (other.place, chip.place) {
         (Place::Partition(one), Place::Partition(other)) => lane(one) == lane(other),

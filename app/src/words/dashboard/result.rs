@@ -3,7 +3,8 @@
 use lab::event::Value;
 use lab::names::{ORDERS, SHIPMENTS, STOCK, VIEW};
 use lab::system::{
-    Action, ActionResult, AnomalyKind, DEAD_LETTERS, Link, ManualAction, Process, Protection, Protections,
+    Action, ActionResult, AnomalyKind, AnyAction, DEAD_LETTERS, Link, ManualAction, Process, Protection,
+    Protections,
 };
 
 use super::{flow, integrity, many, texts, triggers};
@@ -43,6 +44,12 @@ pub fn title(result: &ActionResult) -> String {
     let order = result.orders.first().map_or_else(|| "an order".to_owned(), |id| format!("order {id}"));
     if is_hold(result) {
         return format!("{}: you deliver the events of {order}", super::stage::HOLD);
+    }
+    if matches!(result.sent, AnyAction::Group(_)) {
+        return format!(
+            "{}: a stalled consumer and its successor both handle {order}",
+            super::brokers::REBALANCE
+        );
     }
     let fault = match &result.trigger {
         Action::Burst { clients } => {

@@ -128,6 +128,9 @@ pub enum Moment {
     Doubled,
     Delayed,
     Stalls,
+    TakesOver,
+    WakesUp,
+    GivenBack,
     Overtakes,
     InOrder,
     Dropped,
@@ -226,8 +229,13 @@ impl Moment {
                 format!("The broker did not confirm {event}, but had stored it: it arrives after all.")
             }
             Self::Doubled => format!("The network duplicates {event}."),
-            Self::Delayed => format!("The network delays {event}."),
+            Self::Delayed => format!("{event} is delayed on its way."),
             Self::Stalls => format!("A consumer stalls while it holds {event}."),
+            Self::TakesOver => format!("The stalled consumer has timed out. Another one gets {event}."),
+            Self::WakesUp => format!("The stalled consumer wakes up, and goes on with {event}."),
+            Self::GivenBack => {
+                format!("The consumer gives {event} back after handling it, so it comes again.")
+            }
             Self::Overtakes => format!("{event} overtakes \u{201c}paid\u{201d}."),
             Self::InOrder => format!("{event} waited for the slow consumer, so the events kept their order."),
             Self::Dropped => format!("{event} comes a second time. The inbox knows its id, and drops it."),
@@ -251,6 +259,7 @@ impl Moment {
 pub fn opening(action: &AnyAction, protections: Protections) -> String {
     let trigger = match action {
         AnyAction::Trigger(trigger) => trigger,
+        AnyAction::Group(_) => return "An order is placed, and its consumer is about to stall for too long.".to_owned(),
         AnyAction::Manual(ManualAction::Release {}) => return "The held events are released, and go to the consumers in order.".to_owned(),
         _ => return "You are the network. Deliver \u{201c}placed\u{201d}, and then \u{201c}shipped\u{201d} before \u{201c}paid\u{201d}.".to_owned(),
     };
@@ -427,7 +436,7 @@ pub fn step(step: &TraceStep) -> String {
         StepKind::Crashed => {
             format!("The {} crashes while it has {event}.", step.process.map_or("", Process::name))
         }
-        StepKind::Delayed => format!("The network delays {event}."),
+        StepKind::Delayed => format!("{event} is delayed."),
         StepKind::Duplicated => format!("{event} is duplicated."),
         StepKind::Held => format!("{event} is held."),
         StepKind::Delivered => format!("Consumer {consumer} receives {event}."),

@@ -8,13 +8,18 @@
 //!
 //! Actors reach every kind of broker through the same simulated [`network`].
 
+mod address;
 pub mod embedded;
 pub mod group;
+#[cfg(feature = "kafka")]
+mod kafka;
 pub mod ledger;
 pub mod named;
 pub mod nats;
 pub mod network;
 pub(crate) mod producer;
+mod rabbitmq;
+pub mod shop_brokers;
 pub mod standing;
 mod topology;
 pub mod tray;

@@ -137,6 +137,14 @@ impl Tools {
         Ok(self.turn.note(Draft { began_us, ..self.draft(Event::Paused { for_us }) }).await.map(drop)?)
     }
 
+    /// The same until something else has happened.
+    pub(crate) async fn pause_until(&mut self, end: impl Future<Output = ()>) -> Result<(), Halt> {
+        let began_us = self.turn.live_us();
+        end.await;
+        let for_us = self.turn.live_us().zip(began_us).map_or(0, |(now_us, began_us)| now_us - began_us);
+        Ok(self.turn.note(Draft { began_us, ..self.draft(Event::Paused { for_us }) }).await.map(drop)?)
+    }
+
     /// Kills the actor's process before the step with this label, and starts a new one.
     pub(crate) async fn crash_before(&mut self, label: &'static str) -> Result<(), Halt> {
         let draft = self.start_step(label, None).await?;

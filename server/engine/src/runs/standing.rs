@@ -4,10 +4,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use lab::spec::Engines;
+use lab::system::{KAFKA, RABBITMQ};
 
 use super::Lab;
 use crate::StartError;
 use crate::backends::broker::nats::Nats;
+use crate::backends::broker::shop_brokers::TopicServer;
 use crate::backends::locks::LockService;
 use crate::backends::store::RunDatabase;
 use crate::backends::store::postgres::{Database, PostgresRunDatabase};
@@ -21,8 +23,9 @@ pub(crate) struct StandingEngines {
     pub ground: Arc<dyn RunDatabase>,
     /// `None` where leases are a table of that database.
     pub locks: Option<Arc<dyn LockService>>,
-    /// `None` for the embedded broker.
+    /// The broker is one of these two, or else the embedded one.
     pub nats: Option<Nats>,
+    pub topic_server: Option<Arc<dyn TopicServer>>,
 }
 
 impl StandingEngines {
@@ -63,8 +66,18 @@ impl Lab {
     ) -> Result<StandingEngines, StartError> {
         let provisioner = &self.inner.provisioner;
         let nats = if names.broker == "nats" { Some(provisioner.nats()?.clone()) } else { None };
+        let topic_server = self.inner.shop_brokers.get(&names.broker);
+        if let (None, KAFKA | RABBITMQ) = (&topic_server, names.broker.as_str()) {
+            let name = &names.broker;
+            let address = if name == KAFKA { "HOST:PORT" } else { "amqp://USER:PASSWORD@HOST:PORT" };
+            let sentence = format!(
+                "The broker {name} is not configured: start the program with --engine {name}={address}, or with \
+                 --engine {name}=temporary for a throw-away server."
+            );
+            return Err(StartError::missing("engine.broker", sentence));
+        }
         let ground = provisioner.standing_ground(id, &names.store, connections).await?;
-        let mut engines = StandingEngines { ground, locks: None, nats };
+        let mut engines = StandingEngines { ground, locks: None, nats, topic_server };
         match provisioner.lock_service(id, &names.locks, lease).await {
             Ok(locks) => engines.locks = locks,
             Err(error) => {

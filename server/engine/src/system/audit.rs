@@ -89,13 +89,15 @@ impl Audit {
 
     async fn read_broker(&mut self) -> bool {
         let (gauges, lag) = (&mut self.findings.gauges, self.shop.network.topic.lag().await);
+        self.shop.network.adopt_dead_letters();
         gauges.dead_letters = self.shop.network.dead_letter_count();
         if let Ok(lag) = &lag {
             gauges.consumer_lag = lag.iter().sum();
             gauges.partition_lag.clone_from(lag);
         }
         let is_read = lag.is_ok();
-        self.shop.health.report(Link::Broker.name(), lag.err().map(BackendError::into_sentence));
+        let error = lag.err().map(BackendError::into_sentence).or_else(|| self.shop.network.publish_error());
+        self.shop.health.report(Link::Broker.name(), error);
         is_read
     }
 

@@ -6,7 +6,7 @@ use std::time::Duration;
 use lab::event::{Effect, Event, Message, UNREADABLE};
 use lab::names::{SHIPMENTS, VIEW};
 use lab::system::{Dedup, NoticeKind, Ordering, Process};
-use tokio::time::sleep;
+use tokio::time::{Instant, sleep};
 
 use super::network::POISON;
 use super::progress::TargetedFault;
@@ -19,6 +19,9 @@ use crate::bench::{Bench, Delivery, Halt, Isolation, integer};
 
 /// How long a slow consumer stalls.
 const STALL: Duration = Duration::from_secs(2);
+/// A consumer that stalls for a rebalance goes on after this, even if no other has handled its event.
+const TAKEOVER_WAIT_MAX: Duration = Duration::from_mins(1);
+const TAKEOVER_LOOK_EVERY: Duration = Duration::from_millis(50);
 
 impl Shop {
     pub async fn consume(self: Arc<Self>, mut bench: Bench, consumer: u64) {
@@ -45,9 +48,10 @@ impl Shop {
         if event.version == LAST_VERSION - 1 && self.progress.take_fault(order, TargetedFault::Stall) {
             self.stall(bench, consumer, order).await;
         }
-        while let Err(halt) = self.handle(bench, order, event).await {
-            recover(bench, &halt).await;
+        if event.version == LAST_VERSION && self.progress.take_fault(order, TargetedFault::Rebalance) {
+            return self.lose_partition(bench, consumer, order, delivery).await;
         }
+        self.handle_to_end(bench, order, event).await;
         if event.version == LAST_VERSION && self.progress.take_fault(order, TargetedFault::CrashConsumer) {
             if let Err(halt) = bench.crash_before("ack").await {
                 recover(bench, &halt).await;
@@ -59,8 +63,46 @@ impl Shop {
             let _ = bench.record(Event::Restarted).await;
             return;
         }
+        if !self.network.repeat(delivery).await {
+            self.acknowledge(bench, consumer, order, delivery).await;
+        }
+    }
+
+    async fn acknowledge(&self, bench: &mut Bench, consumer: u64, order: u64, delivery: &Delivery) {
         while bench.ack(delivery).await.is_err() {
+            if let Some(why) = self.network.take_refusal(delivery) {
+                let text = format!("Consumer {} could not acknowledge order {order}: {why}.", consumer + 1);
+                self.feed.notice(NoticeKind::Fault, "ack-refused", text.clone());
+                let _ = bench.record(Event::Note { text }).await;
+                return self.network.give_up(delivery);
+            }
             sleep(RECONNECT_EVERY).await;
+        }
+    }
+
+    /// Stalls until another consumer has handled the event, and then goes on as if the event were still its own.
+    async fn lose_partition(&self, bench: &mut Bench, consumer: u64, order: u64, delivery: &Delivery) {
+        let text =
+            format!("Consumer {} stalls with order {order} in hand, and is about to lose it.", consumer + 1);
+        self.feed.notice(NoticeKind::Fault, "rebalance", text);
+        self.health.set_stalled(consumer, true);
+        self.network.topic.stall(consumer, delivery);
+        let until = Instant::now() + TAKEOVER_WAIT_MAX;
+        let takeover = async {
+            while self.progress.handled(order) < LAST_VERSION && Instant::now() < until {
+                sleep(TAKEOVER_LOOK_EVERY).await;
+            }
+        };
+        let _ = bench.pause_until(takeover).await;
+        self.health.set_stalled(consumer, false);
+        self.handle_to_end(bench, order, &delivery.message).await;
+        self.acknowledge(bench, consumer, order, delivery).await;
+        self.network.topic.rejoin(consumer);
+    }
+
+    async fn handle_to_end(&self, bench: &mut Bench, order: u64, event: &Message) {
+        while let Err(halt) = self.handle(bench, order, event).await {
+            recover(bench, &halt).await;
         }
     }
 

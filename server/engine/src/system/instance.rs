@@ -5,9 +5,10 @@ use std::sync::{Arc, Mutex, Weak};
 use std::time::Duration;
 
 use lab::system::{
-    Accepted, Action, ActionResult, AuditSummary, Counters, EngineNames, Engines, Evidence, FrameDetails,
-    Gauges, Held, Link, ManualAction, MarkedRows, NoticeKind, OrderPlaced, OrderRequest, Patch, Protection,
-    Protections, RowFilter, Rows, Sample, Settings, State, Status, Trace, Traffic,
+    Accepted, Action, ActionResult, AuditSummary, BrokerState, Counters, EngineNames, Engines, Evidence,
+    FrameDetails, Gauges, GroupAction, Held, Link, ManualAction, MarkedRows, NoticeKind, OrderPlaced,
+    OrderRequest, Patch, Protection, Protections, RowFilter, Rows, Sample, Settings, State, Status, Trace,
+    Traffic,
 };
 use tokio::time::timeout;
 use tokio_util::sync::CancellationToken;
@@ -72,6 +73,8 @@ impl System {
             (Protections::ON.with(settings.protections), Traffic::DEFAULT.with(settings.traffic));
         let (switches, feed) = (Arc::new(Switches::new(protections, traffic)), Arc::new(Feed::new()));
         let resources = Resources {
+            system_id: id.clone(),
+            shops: AtomicU64::new(0),
             engines,
             engine_names,
             switches: switches.clone(),
@@ -214,8 +217,18 @@ impl System {
         } else {
             // The first steps are sent while the trigger's first order is still being placed.
             self.changed();
-            self.running_shop().await?.trigger(action).await?
+            self.running_shop().await?.trigger(action.into()).await?
         };
+        Ok(Accepted::new(number, self.changed()))
+    }
+
+    /// Starts a trigger that acts on the group of consumers.
+    ///
+    /// # Errors
+    /// When too many triggers are in progress, or the database is down.
+    pub async fn act_on_group(&self, action: GroupAction) -> Result<Accepted, SystemError> {
+        self.changed();
+        let number = self.running_shop().await?.trigger(action.into()).await?;
         Ok(Accepted::new(number, self.changed()))
     }
 
@@ -328,6 +341,11 @@ impl System {
         held
     }
 
+    /// The broker's partitions or queues, with their owners.
+    pub fn broker(&self) -> BrokerState {
+        self.shop().network.topic.broker_state()
+    }
+
     pub(super) fn resend_ongoing_traces(&self) {
         let shop = self.shop();
         shop.current_tracer().resend(|action| shop.results.is_ongoing(action));
@@ -369,6 +387,7 @@ impl System {
     fn with_details(&self, results: Vec<ActionResult>) -> (Status, FrameDetails) {
         let mut details = FrameDetails::default();
         (details.results, details.audit) = (results, Some(self.audit()));
+        details.broker = Some(self.broker());
         let status = self.status();
         details.tickets_left = status.sale.as_ref().and_then(|sale| self.shop().products.tickets_left(sale));
         (status, details)
@@ -404,6 +423,9 @@ impl System {
         // The server is asked, and not the topic, which NATS may have lost with its store.
         if let Some(nats) = &resources.engines.nats {
             nats.check_jetstream().await.map_err(|error| SystemError::Unavailable(error.into_sentence()))?;
+        }
+        if let Some(server) = &resources.engines.topic_server {
+            server.check().await.map_err(|error| SystemError::Unavailable(error.into_sentence()))?;
         }
         old.close().await;
         match Shop::open(resources).await {

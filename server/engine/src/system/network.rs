@@ -1,4 +1,6 @@
 //! Simulates the network in front of the shop's topic: outages, reordering, duplicates, poison messages and held events.
+//!
+//! What the broker can do itself, it does: see its [`Abilities`](crate::backends::broker::standing::Abilities).
 
 use std::collections::{BTreeSet, HashMap};
 use std::pin::pin;
@@ -17,7 +19,7 @@ use super::locked;
 use super::progress::{Progress, TargetedFault};
 use super::schema::{LAST_VERSION, order_of};
 use super::workers::RECONNECT_EVERY;
-use crate::backends::broker::standing::Topic;
+use crate::backends::broker::standing::{Ack, DELIVERIES_MAX, Topic};
 use crate::backends::broker::{
     Availability, Broker, DeadLetter, Delivery, MessagePosition, PollResult, PublishError,
 };
@@ -27,8 +29,8 @@ use crate::journal::recorder::{Draft, Recorder};
 
 /// The field that makes a message unreadable.
 pub(super) const POISON: &str = "poison";
-/// After this many failed deliveries a message is a dead letter.
-const DELIVERIES_MAX: u64 = 3;
+/// A failed publish is reported for this long, unless a later one succeeds.
+const PUBLISH_ERROR_SHOWN: Duration = Duration::from_secs(10);
 /// A delayed event goes on after this, even if the event that should overtake it never came.
 const DELAY_MAX: Duration = Duration::from_secs(30);
 /// How often a waiting consumer looks for a message whose time has come.
@@ -49,6 +51,8 @@ pub(super) struct ShopNetwork {
     is_cut: AtomicBool,
     /// Signals a new entry in [`State::in_doubt`].
     doubt_added: Notify,
+    /// The same for [`State::set_aside`].
+    delivery_set_aside: Notify,
     state: Mutex<State>,
 }
 
@@ -58,6 +62,11 @@ struct State {
     publications: HashMap<MessagePosition, u64>,
     /// Deliveries that only the network has; one for each trigger or manual delivery at most.
     extras: Vec<ExtraDelivery>,
+    /// Deliveries that their consumers keep unacknowledged, and give back when they are due.
+    set_aside: Vec<ExtraDelivery>,
+    /// By `generation` and position, why the broker refused an ack, until the delivery's consumer asks.
+    refusals: HashMap<(u64, MessagePosition), String>,
+    publish_error: Option<(Instant, String)>,
     dead_letters: Vec<DeadLetter>,
     /// Orders with a publish that was sent and not confirmed.
     in_doubt: BTreeSet<u64>,
@@ -92,6 +101,7 @@ impl ShopNetwork {
             recorder,
             is_cut: AtomicBool::new(false),
             doubt_added: Notify::new(),
+            delivery_set_aside: Notify::new(),
             state: Mutex::default(),
         }
     }
@@ -99,11 +109,36 @@ impl ShopNetwork {
     /// While it is cut, nothing is published or delivered. Acknowledgements in flight still arrive.
     pub fn set_cut(&self, is_cut: bool) {
         self.is_cut.store(is_cut, Ordering::SeqCst);
+        self.topic.set_cut(is_cut);
         self.arrivals.notify_waiters();
     }
 
     pub fn dead_letter_count(&self) -> u64 {
         locked(&self.state).dead_letters.len() as u64
+    }
+
+    /// Takes note of the broker's new dead letters. RabbitMQ also makes one of a message that crashes have requeued too often.
+    pub fn adopt_dead_letters(&self) {
+        let mut state = locked(&self.state);
+        for letter in self.topic.dead_letters().unwrap_or_default() {
+            if state.dead_letters.iter().all(|known| known.place != letter.place) {
+                self.park(&mut state, letter);
+            }
+        }
+    }
+
+    fn park(&self, state: &mut State, letter: DeadLetter) {
+        let id = order(&letter.message);
+        self.progress.park(id, 1);
+        self.progress.stored(id, letter.message.version, -1);
+        state.publications.remove(&letter.place);
+        state.dead_letters.push(letter);
+    }
+
+    /// Why the latest publish failed, if it did so lately.
+    pub fn publish_error(&self) -> Option<String> {
+        let error = locked(&self.state).publish_error.clone();
+        error.filter(|(at, _)| at.elapsed() < PUBLISH_ERROR_SHOWN).map(|(_, error)| error)
     }
 
     /// Waits until there is a message for this consumer.
@@ -119,10 +154,54 @@ impl ShopNetwork {
     }
 
     fn due_extra(&self, state: &State, consumer: u64) -> Option<usize> {
-        state.extras.iter().position(|ExtraDelivery { delivery, until }| {
-            let is_overtaken = self.progress.handled(order(&delivery.message)) == LAST_VERSION;
-            delivery.place.partition == consumer && (is_overtaken || Instant::now() >= *until)
-        })
+        state.extras.iter().position(|extra| extra.delivery.place.partition == consumer && self.is_due(extra))
+    }
+
+    fn is_due(&self, ExtraDelivery { delivery, until }: &ExtraDelivery) -> bool {
+        self.progress.handled(order(&delivery.message)) == LAST_VERSION || Instant::now() >= *until
+    }
+
+    /// Gives the deliveries that were set aside back to the broker, once they have been overtaken.
+    pub async fn requeue_overtaken(self: Arc<Self>) {
+        loop {
+            if locked(&self.state).set_aside.is_empty() {
+                self.delivery_set_aside.notified().await;
+            }
+            sleep(POLL_EVERY).await;
+            let due: Vec<_> = locked(&self.state).set_aside.extract_if(.., |it| self.is_due(it)).collect();
+            for ExtraDelivery { delivery, .. } in due {
+                self.requeue(&delivery, None).await;
+            }
+        }
+    }
+
+    async fn requeue(&self, delivery: &Delivery, handled: Option<u64>) {
+        while self.topic.requeue(delivery).await.is_err() {
+            sleep(RECONNECT_EVERY).await;
+        }
+        self.progress.closed(order(&delivery.message), handled);
+    }
+
+    /// Has the broker deliver a handled event again, if a duplicate is aimed at it. False if it is to be acknowledged.
+    pub async fn repeat(&self, delivery: &Delivery) -> bool {
+        let is_meant = self.topic.abilities().repeats
+            && delivery.message.version == LAST_VERSION
+            && self.progress.take_fault(order(&delivery.message), TargetedFault::Duplicate);
+        if is_meant {
+            self.record(delivery, InFlightActionKind::Double);
+            self.requeue(delivery, Some(LAST_VERSION)).await;
+        }
+        is_meant
+    }
+
+    /// After a failed ack: why the broker refused it, if it did. The consumer must then [give up](Self::give_up).
+    pub fn take_refusal(&self, delivery: &Delivery) -> Option<String> {
+        locked(&self.state).refusals.remove(&(delivery.generation, delivery.place))
+    }
+
+    /// Ends a handled delivery whose ack was refused.
+    pub fn give_up(&self, delivery: &Delivery) {
+        self.progress.closed(order(&delivery.message), Some(delivery.message.version));
     }
 
     async fn append(&self, message: &Message, partition: u64) -> Result<MessagePosition, BackendError> {
@@ -131,13 +210,15 @@ impl ShopNetwork {
         }
         self.topic.check_connected()?;
         let id = order(message);
-        self.progress.opened(id);
+        self.progress.stored(id, message.version, 1);
         let appended = self.topic.append(message, partition).await;
+        let error = appended.as_ref().err().map(|error| (Instant::now(), error.clone().into_sentence()));
+        locked(&self.state).publish_error = error;
         match appended {
             Ok(_) => self.progress.reached(id, message.version),
             Err(_) => {
                 self.add_doubt(id);
-                self.progress.closed(id, None);
+                self.progress.stored(id, message.version, -1);
             }
         }
         appended
@@ -181,6 +262,7 @@ impl ShopNetwork {
             delivery
         };
         let (id, version) = (order(&delivery.message), delivery.message.version);
+        self.progress.opened(id);
         self.progress.reached(id, version);
         if delivery.seq == 0 {
             // A fault must not be recorded before the publish of its event.
@@ -191,23 +273,39 @@ impl ShopNetwork {
         if is_wanted || self.has_manual_delivery(id) {
             return self.hold(delivery).await;
         }
-        if version == LAST_VERSION && self.progress.take_fault(id, TargetedFault::Duplicate) {
+        let abilities = self.topic.abilities();
+        if version == LAST_VERSION
+            && !abilities.repeats
+            && self.progress.take_fault(id, TargetedFault::Duplicate)
+        {
             self.add_extra(
                 Delivery { copy: true, number: 2, ..delivery.clone() },
                 InFlightActionKind::Double,
             );
         }
         if version == LAST_VERSION - 1 && self.progress.take_fault(id, TargetedFault::Reorder) {
-            // The broker counts it as delivered, so the partition goes on with the next event.
-            if self.topic.ack(delivery.place).await.is_err() {
-                return Some(delivery);
-            }
-            delivery.seq = self.forget(delivery.place).unwrap_or(UNKNOWN_SEQ);
-            self.add_extra(delivery, InFlightActionKind::Hold);
-            self.progress.closed(id, None);
-            return None;
+            return self.delay(delivery).await;
         }
         Some(delivery)
+    }
+
+    /// Keeps an event back until it has been overtaken. Returns it if it must be delivered now after all.
+    async fn delay(&self, delivery: Delivery) -> Option<Delivery> {
+        if self.topic.abilities().reorders {
+            self.record(&delivery, InFlightActionKind::Hold);
+            locked(&self.state).set_aside.push(ExtraDelivery { delivery, until: Instant::now() + DELAY_MAX });
+            self.delivery_set_aside.notify_one();
+            return None;
+        }
+        // The broker counts it as delivered, so the partition goes on with the next event.
+        let id = order(&delivery.message);
+        match self.remove(&delivery).await {
+            Ok(Ack::Accepted) => self.add_extra(delivery, InFlightActionKind::Hold),
+            Ok(Ack::Refused(_)) => {}
+            Err(_) => return Some(delivery),
+        }
+        self.progress.closed(id, None);
+        None
     }
 
     /// Whether an event of this order has left the user's hands and not yet reached its consumer.
@@ -218,11 +316,15 @@ impl ShopNetwork {
     }
 
     /// Takes an event out of the broker and keeps it for the user. Returns it if it must be delivered after all.
-    async fn hold(&self, mut delivery: Delivery) -> Option<Delivery> {
-        if self.topic.ack(delivery.place).await.is_err() {
-            return Some(delivery);
+    async fn hold(&self, delivery: Delivery) -> Option<Delivery> {
+        match self.remove(&delivery).await {
+            Ok(Ack::Accepted) => {}
+            Ok(Ack::Refused(_)) => {
+                self.progress.closed(order(&delivery.message), None);
+                return None;
+            }
+            Err(_) => return Some(delivery),
         }
-        delivery.seq = self.forget(delivery.place).unwrap_or(UNKNOWN_SEQ);
         let (id, mut held) = (order(&delivery.message), locked(&self.held));
         if !held.wants(id, delivery.message.version) || !held.hold(id, &delivery) {
             // Its order was released meanwhile, and it must not overtake the events that were held before it.
@@ -281,16 +383,17 @@ impl ShopNetwork {
         locked(&self.state).extras.push(extra);
     }
 
-    fn forget(&self, place: MessagePosition) -> Option<u64> {
-        locked(&self.state).publications.remove(&place)
-    }
-
-    async fn remove(&self, delivery: &Delivery) -> Result<(), BackendError> {
-        if delivery.card == 1 {
-            self.topic.ack(delivery.place).await?;
-            self.forget(delivery.place);
+    /// Acknowledges a delivery in the broker, unless only the network has it.
+    async fn remove(&self, delivery: &Delivery) -> Result<Ack, BackendError> {
+        if delivery.card != 1 {
+            return Ok(Ack::Accepted);
         }
-        Ok(())
+        let ack = self.topic.acknowledge(delivery).await?;
+        if ack == Ack::Accepted {
+            locked(&self.state).publications.remove(&delivery.place);
+            self.progress.stored(order(&delivery.message), delivery.message.version, -1);
+        }
+        Ok(ack)
     }
 }
 
@@ -345,11 +448,15 @@ impl Broker for ShopNetwork {
     }
 
     fn release<'a>(&'a self, delivery: &'a Delivery, _: u64) -> BoxFuture<'a, Result<(), BackendError>> {
-        self.topic.nack(delivery.place, Duration::ZERO)
+        Box::pin(async move {
+            self.requeue(delivery, None).await;
+            Ok(())
+        })
     }
 
     fn lose(&self, delivery: &Delivery) -> u64 {
-        self.topic.abandon(delivery.place);
+        self.topic.crash(delivery);
+        self.progress.closed(order(&delivery.message), None);
         self.recorder.elapsed_us()
     }
 
@@ -360,7 +467,10 @@ impl Broker for ShopNetwork {
     fn ack<'a>(&'a self, deliveries: &'a [Delivery]) -> BoxFuture<'a, Result<(), BackendError>> {
         Box::pin(async move {
             for delivery in deliveries {
-                self.remove(delivery).await?;
+                if let Ack::Refused(why) = self.remove(delivery).await? {
+                    locked(&self.state).refusals.insert((delivery.generation, delivery.place), why.clone());
+                    return Err(BackendError::Lost(why));
+                }
                 self.progress.closed(order(&delivery.message), Some(delivery.message.version));
                 if delivery.card > EXTRA_CARD
                     && let Some(handled) = locked(&self.state).awaited.remove(&delivery.card)
@@ -382,16 +492,20 @@ impl Broker for ShopNetwork {
     ) -> BoxFuture<'a, Result<Option<DeadLetter>, BackendError>> {
         Box::pin(async move {
             let Delivery { message, place, number, .. } = delivery.clone();
+            let id = order(&message);
             if number < DELIVERIES_MAX {
                 let delay = Duration::from_micros(again_us.saturating_sub(self.recorder.elapsed_us()));
-                return self.topic.nack(place, delay).await.map(|()| None);
+                self.topic.reject(delivery, delay).await?;
+                self.progress.closed(id, None);
+                return Ok(None);
             }
-            self.remove(delivery).await?;
-            let id = order(&message);
+            self.topic.dead_letter(delivery).await?;
             let letter =
                 DeadLetter { message, place, deliveries: number, reason: reason.into(), redriven: false };
-            self.progress.park(id, 1);
-            locked(&self.state).dead_letters.push(letter.clone());
+            // A letter that the broker keeps counts once it has been seen there.
+            if self.topic.dead_letters().is_none() {
+                self.park(&mut locked(&self.state), letter.clone());
+            }
             self.progress.closed(id, None);
             Ok(Some(letter))
         })
@@ -411,6 +525,7 @@ impl Broker for ShopNetwork {
             message.body.remove(POISON);
             let place = self.append(&message, letter.place.partition).await?;
             self.published_as(place, UNKNOWN_SEQ);
+            self.topic.remove_dead_letter(letter.place).await?;
             locked(&self.state).dead_letters.retain(|other| other.place != letter.place);
             self.progress.park(order(&message), -1);
             Ok(place)

@@ -19,6 +19,7 @@ pub(super) enum TargetedFault {
     Duplicate,
     Reorder,
     Stall,
+    Rebalance,
     Poison,
     Hold,
 }
@@ -43,7 +44,9 @@ pub(super) struct Order {
     pub reached: [bool; STATUSES.len()],
     /// The highest version that a consumer has committed and acknowledged.
     pub handled: u8,
-    /// Its messages in the broker or the network.
+    /// By version, its messages that the broker has and no consumer has acknowledged.
+    stored: [u16; STATUSES.len()],
+    /// Its deliveries in the network or at a consumer. After a rebalance, one message has two.
     open: u16,
     /// Its publishes that failed and that the broker may have stored all the same.
     in_doubt: u16,
@@ -94,7 +97,7 @@ impl Order {
     }
 
     fn is_at_rest(&self) -> bool {
-        self.is_done && self.open == 0 && self.in_doubt == 0
+        self.is_done && self.stored == [0; STATUSES.len()] && self.open == 0 && self.in_doubt == 0
     }
 
     fn awaits_relay(&self) -> bool {
@@ -206,7 +209,17 @@ impl Progress {
         (*locked(&self.0).orders.get(&id)?.queued_ms.get(index(version))?).map(u64::from)
     }
 
-    /// One more message of the order is on its way.
+    /// The broker has one message with this event more, or one less. A broker that has lost an ack delivers a message
+    /// that no longer counts, and its second ack then changes nothing.
+    pub fn stored(&self, id: u64, version: u64, change: i16) {
+        self.change_order(id, |order| {
+            if let Some(stored) = order.stored.get_mut(index(version)) {
+                *stored = stored.saturating_add_signed(change);
+            }
+        });
+    }
+
+    /// One more delivery of the order is on its way.
     pub fn opened(&self, id: u64) {
         self.change_order(id, |order| order.open = order.open.saturating_add(1));
     }
@@ -216,7 +229,7 @@ impl Progress {
         self.change_order(id, |order| order.reach(version));
     }
 
-    /// A message is no longer on its way; `handled` is its version if a consumer acknowledged it.
+    /// A delivery has ended; `handled` is its version if a consumer has handled it.
     pub fn closed(&self, id: u64, handled: Option<u64>) {
         self.change_order(id, |order| {
             order.open = order.open.saturating_sub(1);
@@ -291,6 +304,11 @@ impl Progress {
         let state = locked(&self.0);
         let is_busy = |id: &u64| state.orders.get(id).is_some_and(|it| !it.is_at_rest() || it.awaits_relay());
         state.unsettled.iter().copied().filter(is_busy).collect()
+    }
+
+    /// The same for one order.
+    pub fn is_in_flight(&self, id: u64) -> bool {
+        locked(&self.0).orders.get(&id).is_some_and(|it| !it.is_at_rest() || it.awaits_relay())
     }
 
     pub fn last_id(&self) -> u64 {

@@ -33,6 +33,7 @@ use super::tracer::Tracer;
 use super::triggers::TRIGGERS_MAX;
 use super::workers::{Pool, RECONNECT_EVERY};
 use super::{Limits, PARTITIONS, SystemError, locked};
+use crate::backends::broker::shop_brokers::topic_name;
 use crate::backends::broker::standing::{MemoryTopic, Topic};
 use crate::backends::store::cable::DatabaseLink;
 use crate::backends::store::{BackendError, RunDatabase};
@@ -52,6 +53,9 @@ const JOURNAL_READ_EVERY: Duration = Duration::from_millis(2);
 
 /// The engines and shared state that a system gives its shop. They outlast a reset.
 pub(super) struct Resources {
+    pub system_id: String,
+    /// The shops that the system has opened so far.
+    pub shops: AtomicU64,
     pub engines: StandingEngines,
     pub engine_names: lab::spec::Engines,
     pub switches: Arc<Switches>,
@@ -91,6 +95,8 @@ pub(super) struct Shop {
     pub burst_product: tokio::sync::Mutex<String>,
     /// The earliest start of the next slow consumer.
     pub next_stall: tokio::sync::Mutex<Instant>,
+    /// Locked during a rebalance, so that a consumer is left to take over.
+    pub rebalancing: tokio::sync::Mutex<()>,
     pub redriving: tokio::sync::Mutex<()>,
     trails: Mutex<EvidenceLog>,
     /// The last entry that the meter, the tracer and the evidence log have seen.
@@ -150,6 +156,7 @@ impl Shop {
             triggers: Arc::new(Semaphore::new(TRIGGERS_MAX)),
             burst_product: SCARCE.to_owned().into(),
             next_stall: Instant::now().into(),
+            rebalancing: ().into(),
             redriving: ().into(),
             trails: Mutex::default(),
             journal_read: watch::Sender::new(0),
@@ -171,6 +178,7 @@ impl Shop {
         let topic = self.network.topic.clone();
         self.spawn(async move { topic.drive().await });
         self.spawn(self.network.clone().resolve_doubts());
+        self.spawn(self.network.clone().requeue_overtaken());
         if let Some(bench) = relay {
             self.spawn(self.clone().relay(bench));
         }
@@ -286,9 +294,15 @@ async fn create_tables(
 }
 
 async fn open_topic(resources: &Resources, arrivals: Arc<Notify>) -> Result<Arc<dyn Topic>, BackendError> {
-    let topic: Arc<dyn Topic> = match &resources.engines.nats {
-        Some(nats) => Arc::new(nats.open_topic(&Uuid::now_v7().to_string(), PARTITIONS, arrivals).await?),
-        None => Arc::new(MemoryTopic::new(PARTITIONS, arrivals)),
+    let topic: Arc<dyn Topic> = match (&resources.engines.nats, &resources.engines.topic_server) {
+        (Some(nats), _) => {
+            Arc::new(nats.open_topic(&Uuid::now_v7().to_string(), PARTITIONS, arrivals).await?)
+        }
+        (None, Some(server)) => {
+            let name = topic_name(&resources.system_id, resources.shops.fetch_add(1, Ordering::Relaxed));
+            server.open(name, PARTITIONS, arrivals).await?
+        }
+        (None, None) => Arc::new(MemoryTopic::new(PARTITIONS, arrivals)),
     };
     if resources.switches.protections().routing == Routing::SharedQueue
         && let Err(error) = topic.share(true).await

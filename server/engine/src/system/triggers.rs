@@ -37,18 +37,27 @@ const COUNTDOWN_S_DEFAULT: u64 = 3;
 
 impl Shop {
     /// Accepts a trigger, and returns the number of its result. The system is not idle again before its effects have settled.
-    pub async fn trigger(self: &Arc<Self>, action: Action) -> Result<u64, SystemError> {
-        self.check_trigger(&action)?;
+    pub async fn trigger(self: &Arc<Self>, action: AnyAction) -> Result<u64, SystemError> {
+        match &action {
+            AnyAction::Trigger(trigger) => self.check_trigger(trigger)?,
+            _ => self.health.check_database()?,
+        }
         let place = self.triggers.clone().try_acquire_owned().map_err(|_| {
             SystemError::Busy(format!(
                 "{TRIGGERS_MAX} triggers are in progress, the most that may be; try again shortly."
             ))
         })?;
         let (shop, work, kind) = (self.clone(), self.progress.work(), action.kind());
-        let number = self.begin_result(&action.clone().into());
-        let takes_long = matches!(action, Action::Burst { .. } | Action::SlowConsumer {});
+        let number = self.begin_result(&action);
+        let takes_long = matches!(
+            action,
+            AnyAction::Trigger(Action::Burst { .. } | Action::SlowConsumer {}) | AnyAction::Group(_)
+        );
         let task = self.spawn(async move {
-            let done = shop.run_trigger(number, action).await;
+            let done = match action {
+                AnyAction::Trigger(trigger) => shop.run_trigger(number, trigger).await,
+                _ => shop.rebalance(number).await,
+            };
             if let Err(error) = &done {
                 shop.feed.notice(NoticeKind::Fault, kind, format!("The trigger did not strike. {error}"));
             }
@@ -70,6 +79,7 @@ impl Shop {
         let text = match action {
             AnyAction::Trigger(trigger) => announcement(trigger),
             AnyAction::Manual(ManualAction::Hold {}) => "Hold: an order's events wait for you".into(),
+            AnyAction::Group(_) => "Rebalance: a stalled consumer loses its partition".into(),
             _ => "Release of the held events".into(),
         };
         let number = self.feed.notice_with_id(NoticeKind::Trigger, action.kind(), text);
@@ -167,6 +177,21 @@ impl Shop {
         tokio::time::sleep_until(*next).await;
         self.aim(number, Some(TargetedFault::Stall)).await?;
         *next = tokio::time::Instant::now() + STALLS_APART;
+        Ok(())
+    }
+
+    /// Waits for the rebalance before it. If all consumers stalled at once, none could take over.
+    async fn rebalance(self: &Arc<Self>, number: u64) -> Result<(), SystemError> {
+        let _alone = self.rebalancing.lock().await;
+        let request = Request {
+            aim: Some(TargetedFault::Rebalance),
+            action: Some(number),
+            ..self.own_request().await?
+        };
+        let order = self.order(&request).await?.id;
+        while self.progress.is_in_flight(order) {
+            tokio::time::sleep(RECONNECT_EVERY).await;
+        }
         Ok(())
     }
 

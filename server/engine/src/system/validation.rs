@@ -4,8 +4,9 @@ use std::ops::RangeInclusive;
 
 use lab::spec::{FieldError, LEASE_TABLE, RAFT, ZOOKEEPER};
 use lab::system::{
-    Action, BURST_CLIENTS, COUNTDOWN_S, CUSTOMER_CHARS_MAX, IDEMPOTENCY_KEY_BYTES_MAX, ORDERS_PER_S,
-    OrderRequest, PAYMENT_CHECK_MS, RELAY_LIMIT_PER_S, RESTOCK_AMOUNT, Settings, TICKETS, TrafficPatch,
+    Action, BURST_CLIENTS, COUNTDOWN_S, CUSTOMER_CHARS_MAX, IDEMPOTENCY_KEY_BYTES_MAX, KAFKA, ORDERS_PER_S,
+    OrderRequest, PAYMENT_CHECK_MS, RABBITMQ, RELAY_LIMIT_PER_S, RESTOCK_AMOUNT, Settings, TICKETS,
+    TrafficPatch,
 };
 
 use super::SystemError;
@@ -16,7 +17,7 @@ const ECHO_CHARS_MAX: usize = 40;
 pub(super) fn settings(settings: &Settings) -> Result<(), SystemError> {
     traffic(settings.traffic)?;
     one_of("engine.store", &settings.engine.store, &["sqlite", "postgres"])?;
-    one_of("engine.broker", &settings.engine.broker, &["embedded", "nats"])?;
+    one_of("engine.broker", &settings.engine.broker, &["embedded", "nats", KAFKA, RABBITMQ])?;
     one_of("engine.locks", &settings.engine.locks, &[LEASE_TABLE, RAFT, ZOOKEEPER])
 }
 

@@ -4,10 +4,11 @@ use std::collections::BTreeMap;
 use std::ops::Deref;
 use std::time::Duration;
 
+use engine::broker::shop_brokers::ShopBrokers;
 use engine::system::{Limits, System, Systems};
 use engine::{Config, Lab, Priority};
 use lab::event::Value;
-use lab::system::{Evidence, Frame, Notice, NoticeKind, Status};
+use lab::system::{AnyAction, Evidence, Frame, KAFKA, Notice, NoticeKind, RABBITMQ, Status};
 use serde_json::{Value as Json, json};
 use tempfile::TempDir;
 
@@ -33,6 +34,25 @@ pub struct Server {
 impl Server {
     pub async fn start(limits: Limits) -> Self {
         Self::on_postgres(limits, postgres_url()).await
+    }
+
+    /// A server for a set of engines: `kafka` or `rabbitmq` with SQLite, or else all others.
+    pub async fn for_engines(name: &str) -> Self {
+        if ![KAFKA, RABBITMQ].contains(&name) {
+            return Self::start(Limits::default()).await;
+        }
+        let url = variable(&format!("INTERLEAVE_TEST_{}", name.to_uppercase()));
+        Self::on_broker(name, &url).await.expect("the broker answers")
+    }
+
+    pub async fn on_broker(name: &str, url: &str) -> Result<Self, String> {
+        let (folder, mut brokers) = (TempDir::new().expect("a folder"), ShopBrokers::default());
+        brokers.add(name, url).await?;
+        let config = Config { data: folder.path().to_owned(), ..Config::default() };
+        Ok(Self {
+            systems: Systems::new(Lab::open_with_brokers(config, brokers).await.expect("a lab")),
+            _folder: folder,
+        })
     }
 
     pub async fn on_postgres(limits: Limits, url: String) -> Self {
@@ -84,7 +104,12 @@ pub fn number(row: &Row, column: &str) -> u64 {
 
 impl Shop {
     pub async fn trigger(&self, action: Json) {
-        let accepted = self.act(serde_json::from_value(action.clone()).expect("an action")).await;
+        let accepted = match serde_json::from_value(action.clone()).expect("an action") {
+            AnyAction::Trigger(trigger) => self.start_action(trigger).await,
+            AnyAction::Group(action) => self.act_on_group(action).await,
+            AnyAction::Manual(action) => self.act_manually(action).await,
+            other => panic!("{other:?}"),
+        };
         accepted.unwrap_or_else(|error| panic!("{action}: {error}"));
     }
 

@@ -1,6 +1,5 @@
 //! Fires every trigger with its protection off and on, on each combination of engines.
 
-use engine::system::Limits;
 use lab::dice::NamedRng;
 use lab::event::Event;
 use lab::system::{AnomalyKind, Counters, Protection, Protections, Status};
@@ -11,6 +10,7 @@ use crate::harness::{Server, Shop};
 fn engines(name: &str) -> Json {
     match name {
         "embedded" => json!({}),
+        "kafka" | "rabbitmq" => json!({ "broker": name }),
         _ => json!({ "store": "postgres", "broker": "nats", "locks": "zookeeper" }),
     }
 }
@@ -31,7 +31,7 @@ async fn switch(shop: &Shop, protection: Protection, to: Protections) {
 
 /// The trigger makes its anomaly alone without the protection, and no further one with it.
 async fn off_then_on(on: &str, case: Case) {
-    let server = Server::start(Limits::default()).await;
+    let server = Server::for_engines(on).await;
     let shop = server.shop(json!({ "engine": engines(on) })).await;
     switch(&shop, case.protection, Protections::OFF).await;
     shop.trigger(case.action.clone()).await;
@@ -108,6 +108,24 @@ async fn a_consumer_crash_ships_twice_without_the_inbox(on: &str) {
     off_then_on(on, delivered_twice(json!({ "kind": "crash", "target": "consumer" }), is_crash)).await;
 }
 
+async fn a_rebalance_ships_twice_without_the_inbox(on: &str) {
+    let is_refused_ack =
+        |event: &Event| matches!(event, Event::Note { text } if text.contains("acknowledge"));
+    off_then_on(on, delivered_twice(json!({ "kind": "rebalance" }), is_refused_ack)).await;
+}
+
+async fn held_events_are_delivered_in_any_order(on: &str) {
+    let server = Server::for_engines(on).await;
+    let protections = json!({ "ordering": "last-write-wins" });
+    let shop = server.shop(json!({ "engine": engines(on), "protections": protections })).await;
+    shop.trigger(json!({ "kind": "hold" })).await;
+    shop.until("three held events", |_| shop.held().events.len() == 3).await;
+    shop.trigger(json!({ "kind": "deliver", "event": "order-1.3" })).await;
+    shop.trigger(json!({ "kind": "release" })).await;
+    assert_eq!(shop.audited().await.sample.anomalies.stale_views, 1);
+    shop.stop().await;
+}
+
 async fn an_unchecked_reorder_leaves_a_stale_view(on: &str) {
     let (action, protection) = (json!({ "kind": "reorder" }), Protection::Ordering);
     let (anomaly, shows) = (AnomalyKind::StaleViews, |event: &Event| matches!(event, Event::Tray(_)));
@@ -115,7 +133,7 @@ async fn an_unchecked_reorder_leaves_a_stale_view(on: &str) {
 }
 
 async fn each_stock_protection_prevents_oversell(on: &str) {
-    let server = Server::start(Limits::default()).await;
+    let server = Server::for_engines(on).await;
     let shop = server.shop(json!({ "engine": engines(on), "protections": { "stock": "none" } })).await;
     shop.trigger(json!({ "kind": "burst" })).await;
     let mut before = shop.audited().await.sample;
@@ -138,7 +156,7 @@ async fn each_stock_protection_prevents_oversell(on: &str) {
 }
 
 async fn a_broker_outage_loses_events_or_fills_the_outbox(on: &str) {
-    let server = Server::start(Limits::default()).await;
+    let server = Server::for_engines(on).await;
     let shop = server.shop(json!({ "engine": engines(on) })).await;
     let (cut, restore) =
         (json!({ "kind": "cut", "target": "broker" }), json!({ "kind": "restore", "target": "broker" }));
@@ -162,7 +180,7 @@ async fn a_broker_outage_loses_events_or_fills_the_outbox(on: &str) {
 }
 
 async fn a_slow_consumer_reorders_a_shared_queue(on: &str) {
-    let server = Server::start(Limits::default()).await;
+    let server = Server::for_engines(on).await;
     let protections = json!({ "ordering": "last-write-wins", "routing": "shared-queue" });
     let shop = server.shop(json!({ "engine": engines(on), "protections": protections })).await;
     shop.trigger(json!({ "kind": "slow-consumer" })).await;
@@ -180,7 +198,7 @@ async fn a_slow_consumer_reorders_a_shared_queue(on: &str) {
 }
 
 async fn a_poison_message_waits_for_a_redrive(on: &str) {
-    let server = Server::start(Limits::default()).await;
+    let server = Server::for_engines(on).await;
     let shop = server.shop(json!({ "engine": engines(on) })).await;
     shop.trigger(json!({ "kind": "poison" })).await;
     let parked = shop.audited().await.sample;
@@ -199,9 +217,9 @@ async fn protections_survive_random_triggers(on: &str) {
     let mut actions = vec![crash("service"), crash("relay"), crash("consumer")];
     let kinds = ["burst", "lose-response", "duplicate", "reorder", "slow-consumer", "poison", "restock"];
     actions.extend(kinds.map(|kind| json!({ "kind": kind })));
-    let links = if on == "embedded" { &["broker"][..] } else { &["broker", "database"] };
-    for seed in 0..if is_full { 5 } else { 1 } {
-        let (server, dice) = (Server::start(Limits::default()).await, NamedRng::new(seed));
+    let links = if on == "servers" { &["broker", "database"][..] } else { &["broker"] };
+    for seed in 0..if is_full && ["embedded", "servers"].contains(&on) { 5 } else { 1 } {
+        let (server, dice) = (Server::for_engines(on).await, NamedRng::new(seed));
         let shop = server.shop(json!({ "engine": engines(on), "traffic": { "orders_per_s": 20 } })).await;
         for step in 0..30 {
             let draw =
@@ -235,6 +253,7 @@ async fn protections_survive_random_triggers(on: &str) {
 }
 
 /// Makes two tests of each function: on SQLite with the embedded broker, and on PostgreSQL, NATS and ZooKeeper.
+/// `./dev test brokers` builds with the feature `kafka`, which adds two more.
 macro_rules! on_all_engines {
     ($($name:ident),+ $(,)?) => {
         mod embedded {
@@ -242,6 +261,14 @@ macro_rules! on_all_engines {
         }
         mod servers {
             $(#[tokio::test(flavor = "multi_thread")] async fn $name() { super::$name("servers").await })+
+        }
+        #[cfg(feature = "kafka")]
+        mod kafka {
+            $(#[tokio::test(flavor = "multi_thread")] async fn $name() { super::$name("kafka").await })+
+        }
+        #[cfg(feature = "kafka")]
+        mod rabbitmq {
+            $(#[tokio::test(flavor = "multi_thread")] async fn $name() { super::$name("rabbitmq").await })+
         }
     };
 }
@@ -253,6 +280,8 @@ on_all_engines!(
     a_duplicate_ships_twice_without_the_inbox,
     a_relay_crash_ships_twice_without_the_inbox,
     a_consumer_crash_ships_twice_without_the_inbox,
+    a_rebalance_ships_twice_without_the_inbox,
+    held_events_are_delivered_in_any_order,
     an_unchecked_reorder_leaves_a_stale_view,
     each_stock_protection_prevents_oversell,
     a_broker_outage_loses_events_or_fills_the_outbox,

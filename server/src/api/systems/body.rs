@@ -6,7 +6,7 @@ use std::sync::LazyLock;
 
 use axum::extract::Request;
 use lab::spec::{FieldError, FieldErrors};
-use lab::system::{Action, ManualAction, OrderRequest, Patch, Settings};
+use lab::system::{Action, GroupAction, ManualAction, OrderRequest, Patch, Settings};
 use schemars::JsonSchema;
 use schemars::generate::SchemaSettings;
 use serde::de::DeserializeOwned;
@@ -27,6 +27,7 @@ pub(super) static PATCH: LazyLock<Value> = LazyLock::new(schema::<Patch>);
 pub(super) static ACTION: LazyLock<Value> = LazyLock::new(|| {
     let mut actions = schema::<Action>();
     add_variants(&mut actions, &schema::<ManualAction>());
+    add_variants(&mut actions, &schema::<GroupAction>());
     actions
 });
 pub(super) static ORDER: LazyLock<Value> = LazyLock::new(schema::<OrderRequest>);

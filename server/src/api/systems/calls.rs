@@ -158,8 +158,8 @@ pub const ACT: Call = Call {
     method: Method::POST,
     path: "/api/v1/systems/{id}/actions",
     summary: "Trigger a race, a fault, a flash sale or a reset",
-    text: "`kind` is one of burst, lose-response, crash, cut, restore, duplicate, reorder, slow-consumer, poison, redrive, \
-           restock, flash-sale, end-sale and reset. A trigger places the orders that it needs. With hold, deliver and \
+    text: "`kind` is one of burst, lose-response, crash, cut, restore, duplicate, reorder, slow-consumer, rebalance, poison, \
+           redrive, restock, flash-sale, end-sale and reset. A trigger places the orders that it needs. With hold, deliver and \
            release you deliver an order's events yourself; deliver returns when its event has been handled.",
     query: &[],
     body: Some(json("SystemAction", Some(examples::ACTION))),
@@ -248,6 +248,21 @@ pub(in crate::api) const HELD: Call = Call {
     refusals: &["no-such-system"],
     limits: &[],
     handler: || get(held),
+};
+
+/// `GET /systems/{id}/broker`.
+pub(in crate::api) const BROKER: Call = Call {
+    id: "getSystemBroker",
+    method: Method::GET,
+    path: "/api/v1/systems/{id}/broker",
+    summary: "The broker's partitions or queues, with their owners",
+    text: "On Kafka each has its offsets, and on RabbitMQ its ready and unacknowledged messages.",
+    query: &[],
+    body: None,
+    answers: &[ok("The broker's state.", json("SystemBroker", Some(examples::BROKER)))],
+    refusals: &["no-such-system"],
+    limits: &[],
+    handler: || get(super::broker),
 };
 
 /// `POST /systems/{id}/orders`.

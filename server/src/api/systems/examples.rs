@@ -62,6 +62,11 @@ pub(super) const TRACE: &str = r#"{
   ]
 }"#;
 
+pub(super) const BROKER: &str = r#"{
+  "name": "interleave-shop-019a0c2e-7b1d-7c3a-9f10-5d2f6e8a4b21-0",
+  "lanes": [{ "partition": 0, "owner": null, "reassigned_in_ms": 4200, "end_offset": 431, "committed_offset": 418 }]
+}"#;
+
 pub(super) const HELD: &str = r#"{ "events": [{ "event": "order-398.2", "order_id": 398, "version": 2 }] }"#;
 
 pub(super) const EVIDENCE: &str = r#"{
@@ -95,6 +100,7 @@ mod tests {
         from_str::<MarkedRows>(ROWS).expect("rows");
         from_str::<ActionResult>(RESULT).expect("a result");
         from_str::<Trace>(TRACE).expect("a trace");
+        from_str::<lab::system::BrokerState>(BROKER).expect("a broker's state");
         from_str::<Held>(HELD).expect("held events");
         from_str::<Evidence>(EVIDENCE).expect("evidence");
         from_str::<Frame>(FRAME).expect("a frame");

@@ -1,6 +1,6 @@
 //! Pairs the latest trigger's result with its counterpart, and chooses the step that the card offers next.
 
-use lab::system::{Action, ActionResult, AnomalyKind, Link, ManualAction, Process, Protection};
+use lab::system::{Action, ActionResult, AnomalyKind, AnyAction, Link, ManualAction, Process, Protection};
 
 /// The latest result beside the same trigger's result on the other side of its protection.
 #[derive(Debug, Clone, PartialEq)]
@@ -69,8 +69,10 @@ impl Comparison {
         };
         let latest = results.iter().rfind(has_card)?;
         let other = results.iter().rfind(|other| {
-            let is_same_kind =
-                are_comparable(&latest.trigger, &other.trigger) && is_hold(latest) == is_hold(other);
+            let is_same_kind = match (&latest.sent, &other.sent) {
+                (AnyAction::Trigger(latest), AnyAction::Trigger(other)) => are_comparable(latest, other),
+                (latest, other) => latest == other,
+            };
             has_card(other) && is_same_kind && is_fixed(other) != is_fixed(latest)
         });
         Some(Self { latest: latest.clone(), other: other.cloned() })

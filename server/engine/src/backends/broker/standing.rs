@@ -1,20 +1,50 @@
 //! Defines a broker topic for a system that runs without end: it forgets acknowledged messages and keeps real time.
 
 mod memory;
+mod owners;
 
+use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use futures::future::BoxFuture;
 use lab::event::Message;
+use lab::system::BrokerState;
 
-use super::{Delivery, MessagePosition};
+use super::{DeadLetter, Delivery, MessagePosition};
 use crate::backends::store::BackendError;
 pub use memory::MemoryTopic;
+pub(super) use owners::Owners;
+
+/// After this many failed deliveries a message is a dead letter.
+pub(crate) const DELIVERIES_MAX: u64 = 3;
+
+/// The broker's answer to an acknowledgement.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Ack {
+    /// The message is not delivered again, unless the broker fails.
+    Accepted,
+    /// The consumer had lost the message, for this reason. Another consumer gets it, or has got it.
+    Refused(String),
+}
+
+/// The ways in which a broker does the work of the shop's simulated network itself.
+#[derive(Debug, Clone, Copy, Default)]
+#[non_exhaustive]
+pub struct Abilities {
+    /// A duplicate is a handled message that its consumer gives back.
+    pub repeats: bool,
+    /// A consumer can keep one message unacknowledged while it handles later ones.
+    pub reorders: bool,
+}
 
 /// A partitioned topic with at-least-once delivery.
 ///
 /// Consumer N owns partition N and gets one message of it at a time, unless the topic is shared: then any consumer
 /// gets the next message of any partition. A consumer keeps a message for as long as it lives, as with a heartbeat.
+///
+/// The shop settles a message by its [`Delivery`], because after a rebalance two consumers have the same position. The
+/// methods that take a position serve brokers that need no more than that.
 pub trait Topic: Send + Sync {
     /// The broker's name and version.
     fn version(&self) -> String;
@@ -53,6 +83,54 @@ pub trait Topic: Send + Sync {
     fn drive(&self) -> BoxFuture<'_, ()> {
         Box::pin(std::future::pending())
     }
+    /// Says what the broker does itself.
+    fn abilities(&self) -> Abilities {
+        Abilities::default()
+    }
+    /// Acknowledges a delivery, or commits its offset.
+    fn acknowledge<'a>(&'a self, delivery: &'a Delivery) -> BoxFuture<'a, Result<Ack, BackendError>> {
+        Box::pin(async move { self.ack(delivery.place).await.map(|()| Ack::Accepted) })
+    }
+    /// Has a delivery repeated at once, although nothing is wrong with its message.
+    fn requeue<'a>(&'a self, delivery: &'a Delivery) -> BoxFuture<'a, Result<(), BackendError>> {
+        self.nack(delivery.place, Duration::ZERO)
+    }
+    /// Has a delivery that failed repeated after a delay.
+    fn reject<'a>(
+        &'a self,
+        delivery: &'a Delivery,
+        delay: Duration,
+    ) -> BoxFuture<'a, Result<(), BackendError>> {
+        self.nack(delivery.place, delay)
+    }
+    /// Ends the last delivery of a message that has failed in all of them.
+    fn dead_letter<'a>(&'a self, delivery: &'a Delivery) -> BoxFuture<'a, Result<(), BackendError>> {
+        self.ack(delivery.place)
+    }
+    /// The dead letters that were last seen in the broker; `None` if it keeps none.
+    fn dead_letters(&self) -> Option<Vec<DeadLetter>> {
+        None
+    }
+    /// Removes a dead letter that was published again.
+    fn remove_dead_letter(&self, _place: MessagePosition) -> BoxFuture<'_, Result<(), BackendError>> {
+        Box::pin(std::future::ready(Ok(())))
+    }
+    /// Kills the consumer of a delivery, and lets it restart.
+    fn crash(&self, delivery: &Delivery) {
+        self.abandon(delivery.place);
+    }
+    /// A consumer stalls with a delivery, for so long that it will lose it, and its partition.
+    fn stall(&self, _consumer: u64, delivery: &Delivery) {
+        self.abandon(delivery.place);
+    }
+    /// A stalled consumer has settled its delivery, and takes messages again.
+    fn rejoin(&self, _consumer: u64) {}
+    /// Closes the connections of the producer and the consumers, or lets them open again.
+    fn set_cut(&self, _is_cut: bool) {}
+    /// The owners of the partitions, and the broker's numbers as of the last [`Topic::lag`].
+    fn broker_state(&self) -> BrokerState {
+        BrokerState::default()
+    }
     /// Removes the topic.
     fn tear_down(&self) -> BoxFuture<'_, Result<(), BackendError>>;
 }
@@ -70,4 +148,14 @@ pub(super) fn delivery(message: Message, place: MessagePosition, number: u64) ->
         copy: false,
         card: 1,
     }
+}
+
+/// A dead letter as a broker keeps it.
+pub(super) fn dead_letter(message: Message, place: MessagePosition) -> DeadLetter {
+    let reason = "the delivery limit was reached".into();
+    DeadLetter { message, place, deliveries: DELIVERIES_MAX, reason, redriven: false }
+}
+
+pub(super) fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

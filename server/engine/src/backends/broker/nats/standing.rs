@@ -5,7 +5,7 @@
 
 use std::collections::HashMap;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use async_nats::Subject;
@@ -19,11 +19,12 @@ use async_nats::jetstream::stream::{
 use futures::StreamExt;
 use futures::future::{BoxFuture, join, join_all};
 use lab::event::Message;
+use lab::system::BrokerState;
 use tokio::sync::Notify;
 use tokio::time::{sleep, timeout};
 
 use super::{Nats, PREFIX};
-use crate::backends::broker::standing::{Topic, delivery};
+use crate::backends::broker::standing::{Ack, Owners, Topic, delivery, locked};
 use crate::backends::broker::{Delivery, MESSAGES_MAX, MessagePosition};
 use crate::backends::store::BackendError;
 
@@ -49,6 +50,7 @@ pub struct NatsTopic {
     subject: String,
     partitions: Vec<Partition>,
     is_shared: AtomicBool,
+    owners: Mutex<Owners>,
     /// Where to acknowledge each message that was pulled and is neither acknowledged nor given up.
     in_progress: Mutex<HashMap<MessagePosition, Subject>>,
     arrivals: Arc<Notify>,
@@ -103,6 +105,7 @@ impl Nats {
             subject,
             partitions: opened,
             is_shared,
+            owners: Mutex::new(Owners::new(partitions)),
             in_progress,
             arrivals,
         })
@@ -120,15 +123,12 @@ fn consumer_config(subject: &str, partition: u64, is_shared: bool) -> pull::Conf
     }
 }
 
-fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
-}
-
 impl NatsTopic {
     /// The partition that holds the consumer's next message.
     fn next_for(&self, consumer: u64) -> Option<&Partition> {
         let is_shared = self.is_shared.load(Ordering::Relaxed);
-        let mine = self.partitions.iter().zip(0..).filter(|(_, number)| is_shared || *number == consumer);
+        let is_mine = |number: u64| is_shared || locked(&self.owners).owner(number) == Some(consumer);
+        let mine = self.partitions.iter().zip(0..).filter(|(_, number)| is_mine(*number));
         let waiting = mine.filter_map(|(it, _)| Some((locked(&it.next).as_ref()?.place.offset, it)));
         waiting.min_by_key(|(offset, _)| *offset).map(|(_, partition)| partition)
     }
@@ -302,6 +302,29 @@ impl Topic for NatsTopic {
             self.partitions.iter().zip(0..).map(|(partition, number)| self.keep_pulling(partition, number));
         let pulls = join_all(pulls);
         Box::pin(async move { drop(join(pulls, self.send_heartbeats()).await) })
+    }
+
+    fn acknowledge<'a>(&'a self, delivery: &'a Delivery) -> BoxFuture<'a, Result<Ack, BackendError>> {
+        Box::pin(async move {
+            let refusal = locked(&self.owners).refusal(delivery);
+            match refusal {
+                Some(refusal) => Ok(refusal),
+                None => self.ack(delivery.place).await.map(|()| Ack::Accepted),
+            }
+        })
+    }
+
+    fn stall(&self, consumer: u64, delivery: &Delivery) {
+        locked(&self.owners).stall(consumer, delivery, ACK_WAIT);
+        self.abandon(delivery.place);
+    }
+
+    fn rejoin(&self, consumer: u64) {
+        locked(&self.owners).rejoin(consumer);
+    }
+
+    fn broker_state(&self) -> BrokerState {
+        locked(&self.owners).state()
     }
 
     fn tear_down(&self) -> BoxFuture<'_, Result<(), BackendError>> {

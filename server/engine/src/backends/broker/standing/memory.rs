@@ -6,9 +6,10 @@ use std::time::{Duration, Instant};
 
 use futures::future::{BoxFuture, ready};
 use lab::event::Message;
+use lab::system::BrokerState;
 use tokio::sync::Notify;
 
-use super::{Topic, delivery};
+use super::{Ack, Owners, Topic, delivery};
 use crate::backends::broker::{Delivery, MESSAGES_MAX, MessagePosition};
 use crate::backends::store::BackendError;
 
@@ -26,6 +27,7 @@ struct State {
     /// Offsets count over all partitions, so the lowest one is the oldest message.
     next_offset: u64,
     is_shared: bool,
+    owners: Owners,
 }
 
 struct Stored {
@@ -39,8 +41,9 @@ struct Stored {
 impl MemoryTopic {
     /// An empty topic, which wakes the waiters of `arrivals` when a message may have become ready.
     pub fn new(partitions: u64, arrivals: Arc<Notify>) -> Self {
+        let owners = Owners::new(partitions);
         let partitions = (0..partitions).map(|_| VecDeque::new()).collect();
-        Self { state: Mutex::new(State { partitions, next_offset: 0, is_shared: false }), arrivals }
+        Self { state: Mutex::new(State { partitions, next_offset: 0, is_shared: false, owners }), arrivals }
     }
 
     fn state(&self) -> MutexGuard<'_, State> {
@@ -64,12 +67,14 @@ impl State {
     fn next(&self, consumer: u64) -> Option<(usize, usize)> {
         let now = Instant::now();
         let is_due = |stored: &Stored| stored.due.is_some_and(|due| due <= now);
-        if !self.is_shared {
-            let own = usize::try_from(consumer).ok()?;
-            return self.partitions.get(own)?.front().is_some_and(is_due).then_some((own, 0));
-        }
-        let firsts = self.partitions.iter().enumerate();
-        let firsts = firsts.filter_map(|(number, stored)| Some((number, stored.iter().position(is_due)?)));
+        let first = |(number, stored): (usize, &VecDeque<Stored>)| {
+            if self.is_shared {
+                return Some((number, stored.iter().position(is_due)?));
+            }
+            let is_own = self.owners.owner(number as u64) == Some(consumer);
+            (is_own && stored.front().is_some_and(is_due)).then_some((number, 0))
+        };
+        let firsts = self.partitions.iter().enumerate().filter_map(first);
         firsts.min_by_key(|&(number, index)| self.partitions[number][index].offset)
     }
 
@@ -152,6 +157,29 @@ impl Topic for MemoryTopic {
 
     fn lag(&self) -> BoxFuture<'_, Result<Vec<u64>, BackendError>> {
         Box::pin(ready(Ok(self.state().partitions.iter().map(|stored| stored.len() as u64).collect())))
+    }
+
+    fn acknowledge<'a>(&'a self, delivery: &'a Delivery) -> BoxFuture<'a, Result<Ack, BackendError>> {
+        Box::pin(async move {
+            let refusal = self.state().owners.refusal(delivery);
+            match refusal {
+                Some(refusal) => Ok(refusal),
+                None => self.ack(delivery.place).await.map(|()| Ack::Accepted),
+            }
+        })
+    }
+
+    fn stall(&self, consumer: u64, delivery: &Delivery) {
+        self.state().owners.stall(consumer, delivery, ACK_TIMEOUT);
+        self.abandon(delivery.place);
+    }
+
+    fn rejoin(&self, consumer: u64) {
+        self.state().owners.rejoin(consumer);
+    }
+
+    fn broker_state(&self) -> BrokerState {
+        self.state().owners.state()
     }
 
     fn tear_down(&self) -> BoxFuture<'_, Result<(), BackendError>> {

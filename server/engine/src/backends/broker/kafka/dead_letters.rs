@@ -1,0 +1,108 @@
+//! Reads a system's topic of dead letters. The lag of the reader's group is the letters that wait for a redrive.
+//!
+//! The reader stays in its group for as long as the system lives, also in a cut. That keeps other servers' cleanup away.
+
+use std::collections::BTreeMap;
+use std::sync::Mutex;
+use std::time::Duration;
+
+use rdkafka::consumer::{BaseConsumer, CommitMode, Consumer};
+use rdkafka::message::{BorrowedMessage, Header, Headers, OwnedHeaders};
+use rdkafka::{Message, Offset, TopicPartitionList};
+
+use super::admin::dead_letters_name;
+use super::client::{Causes, Cluster};
+use super::group::Group;
+use crate::backends::broker::standing::{dead_letter, locked};
+use crate::backends::broker::{DeadLetter, MessagePosition};
+use crate::backends::store::BackendError;
+
+/// A system whose server is silent for this long may be taken for dead.
+const SESSION: Duration = Duration::from_secs(20);
+const POLL_MAX: Duration = Duration::from_millis(100);
+/// The headers that say where a dead letter came from.
+const PARTITION: &str = "original-partition";
+const OFFSET: &str = "original-offset";
+
+#[derive(Default)]
+pub(super) struct DeadLetters(Mutex<State>);
+
+#[derive(Default)]
+struct State {
+    /// By their offsets in this topic. The shop refuses to poison more events while many wait.
+    waiting: BTreeMap<i64, DeadLetter>,
+    unread: i64,
+}
+
+/// The headers of the dead letter of the record at this position.
+pub(super) fn headers(place: MessagePosition) -> OwnedHeaders {
+    let pairs = [(PARTITION, place.partition.to_string()), (OFFSET, place.offset.to_string())];
+    pairs
+        .iter()
+        .fold(OwnedHeaders::new(), |headers, (key, value)| headers.insert(Header { key, value: Some(value) }))
+}
+
+fn decode(record: &BorrowedMessage) -> Option<DeadLetter> {
+    let number = |key: &str| {
+        let value = record.headers()?.iter().find(|header| header.key == key)?.value?;
+        std::str::from_utf8(value).ok()?.parse().ok()
+    };
+    let place = MessagePosition { partition: number(PARTITION)?, offset: number(OFFSET)? };
+    Some(dead_letter(serde_json::from_slice(record.payload()?).ok()?, place))
+}
+
+/// Joins the reader's group.
+pub(super) fn subscribe(cluster: &Cluster, group: &Group) -> Result<BaseConsumer<Causes>, BackendError> {
+    let name = dead_letters_name(&group.name);
+    let mut config = cluster.consumer_config("dead-letters", &name);
+    config.set("session.timeout.ms", group.session.max(SESSION).as_millis().to_string());
+    let client: BaseConsumer<Causes> = cluster.create(&config, Causes::default())?;
+    client.subscribe(&[&name]).map_err(|error| cluster.error(&format!("refuses a consumer: {error}")))?;
+    Ok(client)
+}
+
+impl DeadLetters {
+    pub fn list(&self) -> Vec<DeadLetter> {
+        locked(&self.0).waiting.values().cloned().collect()
+    }
+
+    pub fn remove(&self, place: MessagePosition) {
+        locked(&self.0).waiting.retain(|_, letter| letter.place != place);
+    }
+
+    /// Reads and commits until the system's group closes.
+    pub fn read(&self, client: &BaseConsumer<Causes>, group: &Group) {
+        let (name, mut committed) = (dead_letters_name(&group.name), 0);
+        while !group.is_closed() {
+            if let Some(Ok(record)) = client.poll(POLL_MAX) {
+                self.add(&record);
+            }
+            let (oldest, mut list) = (self.oldest_offset(), TopicPartitionList::new());
+            if oldest > committed
+                && list.add_partition_offset(&name, 0, Offset::Offset(oldest)).is_ok()
+                && client.commit(&list, CommitMode::Sync).is_ok()
+            {
+                committed = oldest;
+            }
+        }
+    }
+
+    /// A rebalance repeats records, and a lost commit has one record dead-lettered twice.
+    fn add(&self, record: &BorrowedMessage) {
+        let mut state = locked(&self.0);
+        if record.offset() < state.unread {
+            return;
+        }
+        state.unread = record.offset() + 1;
+        if let Some(letter) =
+            decode(record).filter(|new| state.waiting.values().all(|it| it.place != new.place))
+        {
+            state.waiting.insert(record.offset(), letter);
+        }
+    }
+
+    fn oldest_offset(&self) -> i64 {
+        let state = locked(&self.0);
+        state.waiting.keys().next().copied().unwrap_or(state.unread)
+    }
+}

@@ -1,0 +1,238 @@
+//! Passes records from the consumers' threads to the shop and its answers back, and tracks who owns each partition.
+
+use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
+use std::time::{Duration, Instant};
+
+use lab::event::Message;
+use tokio::sync::{Notify, oneshot};
+
+use crate::backends::broker::standing::{Ack, delivery, locked};
+use crate::backends::broker::{Delivery, MessagePosition};
+
+/// The session of a consumer, if the broker allows one this short. A crash costs this long.
+const SESSION_MIN: Duration = Duration::from_secs(2);
+/// The least `max.poll.interval.ms`. It leaves room for the slow consumer, which must keep its partition.
+const POLL_INTERVAL_MIN: Duration = Duration::from_secs(4);
+
+/// What the shop has done with a record.
+#[derive(Debug, Clone, Copy)]
+pub(super) enum Outcome {
+    Handled,
+    /// The consumer reads the record again after this delay.
+    SeekBack(Duration),
+    Crash,
+}
+
+/// How a consumer's wait for the shop ends.
+pub(super) enum Answer {
+    Given(Outcome, oneshot::Sender<Ack>),
+    /// The consumer must leave the group.
+    Leave,
+    NotYet,
+}
+
+/// The one record that a consumer has polled.
+#[derive(Default)]
+enum Slot {
+    #[default]
+    Empty,
+    Offered(Message, MessagePosition),
+    /// The number is the delivery's `generation`.
+    Taken(u64, MessagePosition),
+    Answered(Outcome, oneshot::Sender<Ack>),
+}
+
+#[derive(Debug, Clone, Default)]
+pub(super) struct Partition {
+    pub owner: Option<u64>,
+    /// When the group is expected to give up on its dead or stalled owner.
+    pub reassigned_at: Option<Instant>,
+    /// Kafka does not count deliveries. These are the first offset that was never delivered, and the latest repeated one
+    /// with its count.
+    undelivered: u64,
+    repeated: Option<(u64, u64)>,
+}
+
+impl Partition {
+    fn count_delivery(&mut self, offset: u64) -> u64 {
+        if offset >= self.undelivered {
+            self.undelivered = offset + 1;
+            return 1;
+        }
+        let count = self.repeated.filter(|(last, _)| *last == offset).map_or(2, |(_, count)| count + 1);
+        self.repeated = Some((offset, count));
+        count
+    }
+}
+
+pub(super) struct Group {
+    pub name: String,
+    pub session: Duration,
+    pub poll_interval_max: Duration,
+    state: Mutex<State>,
+    /// For each consumer, wakes its thread.
+    changed: Vec<Condvar>,
+    arrivals: Arc<Notify>,
+}
+
+struct State {
+    slots: Vec<Slot>,
+    partitions: Vec<Partition>,
+    taken: u64,
+    is_cut: bool,
+    is_closed: bool,
+    /// Why a consumer cannot join.
+    refusal: Option<String>,
+}
+
+fn index(number: u64) -> usize {
+    usize::try_from(number).unwrap_or(usize::MAX)
+}
+
+impl Group {
+    /// A group with a consumer for each partition.
+    pub fn new(name: String, partitions: u64, shortest_session: Duration, arrivals: Arc<Notify>) -> Self {
+        let session = shortest_session.max(SESSION_MIN);
+        let state = State {
+            slots: (0..partitions).map(|_| Slot::Empty).collect(),
+            partitions: vec![Partition::default(); index(partitions)],
+            taken: 0,
+            is_cut: false,
+            is_closed: false,
+            refusal: None,
+        };
+        let (changed, poll_interval_max) =
+            ((0..partitions).map(|_| Condvar::new()).collect(), session.max(POLL_INTERVAL_MIN));
+        Self { name, session, poll_interval_max, state: Mutex::new(state), changed, arrivals }
+    }
+
+    fn state(&self) -> MutexGuard<'_, State> {
+        locked(&self.state)
+    }
+
+    fn change(&self, change: impl FnOnce(&mut State)) {
+        change(&mut self.state());
+        self.changed.iter().for_each(Condvar::notify_all);
+    }
+
+    pub fn set_cut(&self, is_cut: bool) {
+        self.change(|state| state.is_cut = is_cut);
+    }
+
+    pub fn close(&self) {
+        self.change(|state| state.is_closed = true);
+    }
+
+    pub fn is_closed(&self) -> bool {
+        self.state().is_closed
+    }
+
+    pub fn must_leave(&self) -> bool {
+        let state = self.state();
+        state.is_cut || state.is_closed
+    }
+
+    pub fn partitions(&self) -> Vec<Partition> {
+        self.state().partitions.clone()
+    }
+
+    pub fn refusal(&self) -> Option<String> {
+        self.state().refusal.clone()
+    }
+
+    pub fn set_refusal(&self, refusal: String) {
+        self.state().refusal = Some(refusal);
+    }
+
+    pub fn is_ready(&self, consumer: u64) -> bool {
+        matches!(self.state().slots.get(index(consumer)), Some(Slot::Offered(..)))
+    }
+
+    pub fn take(&self, consumer: u64) -> Option<Delivery> {
+        let state = &mut *self.state();
+        let slot = state.slots.get_mut(index(consumer))?;
+        let Slot::Offered(message, place) = slot else { return None };
+        let number = state.partitions.get_mut(index(place.partition))?.count_delivery(place.offset);
+        state.taken += 1;
+        let taken = Delivery { generation: state.taken, ..delivery(message.clone(), *place, number) };
+        *slot = Slot::Taken(taken.generation, taken.place);
+        Some(taken)
+    }
+
+    /// Tells a consumer what became of its record, which is named by its position and, if known, its `generation`.
+    pub fn answer(
+        &self,
+        place: MessagePosition,
+        generation: Option<u64>,
+        outcome: Outcome,
+    ) -> oneshot::Receiver<Ack> {
+        let ((reply, receiver), mut state) = (oneshot::channel(), self.state());
+        let is_meant = |slot: &Slot| matches!(slot, Slot::Taken(number, at) if *at == place && generation.is_none_or(|it| it == *number));
+        if let Some(consumer) = state.slots.iter().position(is_meant) {
+            state.slots[consumer] = Slot::Answered(outcome, reply);
+            self.changed[consumer].notify_all();
+        }
+        receiver
+    }
+
+    /// Starts the countdown on a consumer's partitions.
+    pub fn expect_reassignment(&self, consumer: u64, after: Duration) {
+        for partition in self.state().partitions.iter_mut().filter(|it| it.owner == Some(consumer)) {
+            partition.reassigned_at = Some(Instant::now() + after);
+        }
+    }
+
+    pub fn assign(&self, consumer: u64, partitions: impl Iterator<Item = u64>) {
+        let mut state = self.state();
+        state.refusal = None;
+        for number in partitions {
+            if let Some(partition) = state.partitions.get_mut(index(number)) {
+                (partition.owner, partition.reassigned_at) = (Some(consumer), None);
+            }
+        }
+    }
+
+    pub fn revoke(&self, consumer: u64) {
+        for partition in &mut self.state().partitions {
+            partition.owner.take_if(|owner| *owner == consumer);
+        }
+    }
+
+    pub fn offer(&self, consumer: u64, message: Message, place: MessagePosition) {
+        self.state().slots[index(consumer)] = Slot::Offered(message, place);
+        self.arrivals.notify_waiters();
+    }
+
+    /// Waits for the shop's answer to an offered record. In a cut, a record that was taken is still answered.
+    pub fn wait_for_answer(&self, consumer: u64, wait_max: Duration) -> Answer {
+        let has_ended = |state: &State| match state.slots[index(consumer)] {
+            Slot::Answered(..) => true,
+            Slot::Taken(..) => state.is_closed,
+            _ => state.is_closed || state.is_cut,
+        };
+        let mut state = self.wait(consumer, wait_max, has_ended);
+        if !has_ended(&state) {
+            return Answer::NotYet;
+        }
+        match std::mem::take(&mut state.slots[index(consumer)]) {
+            Slot::Answered(outcome, reply) => Answer::Given(outcome, reply),
+            _ => Answer::Leave,
+        }
+    }
+
+    /// Sleeps, unless the group closes.
+    pub fn sleep(&self, consumer: u64, duration: Duration) {
+        drop(self.wait(consumer, duration, |state| state.is_closed));
+    }
+
+    fn wait(
+        &self,
+        consumer: u64,
+        wait_max: Duration,
+        has_ended: impl Fn(&State) -> bool,
+    ) -> MutexGuard<'_, State> {
+        let waited =
+            self.changed[index(consumer)].wait_timeout_while(self.state(), wait_max, |it| !has_ended(it));
+        waited.unwrap_or_else(PoisonError::into_inner).0
+    }
+}

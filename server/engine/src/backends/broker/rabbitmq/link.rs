@@ -1,0 +1,165 @@
+//! Opens connections to RabbitMQ, puts a time limit on every request, and words their errors.
+
+use std::io;
+use std::net::{Shutdown, TcpStream};
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use lapin::options::ConfirmSelectOptions;
+use lapin::uri::{AMQPUri, AMQPUserInfo};
+use lapin::{AsyncTcpStream, Channel, Connection, ConnectionProperties, ErrorKind};
+use tokio::time::timeout;
+use tokio_rustls::TlsConnector;
+
+use super::socket;
+use crate::backends::broker::address::Address;
+use crate::backends::broker::standing::locked;
+use crate::backends::store::BackendError;
+
+/// How long RabbitMQ may take to answer. A quorum queue writes to disk before it does.
+const ANSWER_MAX: Duration = Duration::from_secs(10);
+/// How long it may take to confirm that a connection is closed.
+const CLOSE_MAX: Duration = Duration::from_secs(2);
+/// RabbitMQ requeues the messages of a connection that has missed two heartbeats.
+const HEARTBEAT_S: u16 = 10;
+const REPLY_SUCCESS: u16 = 200;
+const NOT_FOUND: u16 = 404;
+
+/// A server and the login for it.
+#[derive(Clone)]
+pub(super) struct Server {
+    pub address: Arc<Address>,
+    tls: Option<TlsConnector>,
+}
+
+/// A connection with its one channel, which is in confirm mode.
+pub(super) struct Link {
+    pub channel: Channel,
+    connection: Connection,
+    socket: Socket,
+}
+
+/// Ends a TCP connection when it is dropped.
+struct Socket(TcpStream);
+
+impl Drop for Socket {
+    fn drop(&mut self) {
+        // It fails only if the connection has ended.
+        let _ = self.0.shutdown(Shutdown::Both);
+    }
+}
+
+impl Server {
+    pub fn new(address: Address) -> Result<Self, String> {
+        let tls = address.is_tls.then(|| socket::tls(&address)).transpose()?;
+        Ok(Self { address: Arc::new(address), tls })
+    }
+
+    /// Connects to the first server that answers. RabbitMQ's tools show the connection under `name`.
+    pub async fn connect(&self, name: &str) -> Result<Link, BackendError> {
+        let mut failure = self.error("has no address");
+        for server in &self.address.servers {
+            match timeout(ANSWER_MAX, socket::connect(server, self.tls.as_ref())).await {
+                Ok(Ok((stream, handle))) => {
+                    return self.call(self.log_in(stream, Socket(handle), name)).await;
+                }
+                Ok(Err(error)) => failure = self.error(&format!("cannot be reached: {error}")),
+                Err(_) => failure = self.silence(),
+            }
+        }
+        Err(failure)
+    }
+
+    async fn log_in(&self, stream: socket::Socket, socket: Socket, name: &str) -> lapin::Result<Link> {
+        let mut uri = AMQPUri::default();
+        if let Some((username, password)) = self.address.login.clone() {
+            uri.authority.userinfo = AMQPUserInfo { username, password };
+        }
+        if let Some(virtual_host) = &self.address.path {
+            uri.vhost.clone_from(virtual_host);
+        }
+        uri.query.heartbeat = Some(HEARTBEAT_S);
+        let stream = Mutex::new(Some(stream));
+        let take = move |_, _| {
+            let stream =
+                locked(&stream).take().ok_or_else(|| io::Error::from(io::ErrorKind::NotConnected).into());
+            std::future::ready(stream.map(AsyncTcpStream::Plain))
+        };
+        let properties = ConnectionProperties::default().with_connection_name(name.into());
+        let connection = Connection::connector(uri, socket::runtime(), take, properties).await?;
+        let channel = connection.create_channel().await?;
+        channel.confirm_select(ConfirmSelectOptions::default()).await?;
+        Ok(Link { channel, connection, socket })
+    }
+
+    /// Waits for the answer to a request.
+    pub async fn call<T>(&self, request: impl Future<Output = lapin::Result<T>>) -> Result<T, BackendError> {
+        let answer = timeout(ANSWER_MAX, request).await.map_err(|_| self.silence())?;
+        answer.map_err(|error| match error.kind() {
+            ErrorKind::ProtocolError(refusal) if refusal.get_id() == NOT_FOUND => self.error(&format!(
+                "lacks a queue of this system ({}); if that lasts, reset the system",
+                refusal.get_message()
+            )),
+            ErrorKind::ProtocolError(refusal) => self.error(&format!("says: {}", refusal.get_message())),
+            _ => self.error(&format!("has ended the connection: {error}")),
+        })
+    }
+
+    fn silence(&self) -> BackendError {
+        self.error(&format!("does not answer within {} s", ANSWER_MAX.as_secs()))
+    }
+
+    pub fn error(&self, predicate: &str) -> BackendError {
+        BackendError::Lost(format!(
+            "RabbitMQ at {} {}.",
+            self.address.shown(),
+            predicate.trim_end_matches('.')
+        ))
+    }
+}
+
+impl Link {
+    pub fn is_open(&self) -> bool {
+        self.channel.status().connected() && self.connection.status().connected()
+    }
+
+    /// Closes the connection as a client should.
+    pub async fn close(&self) {
+        // If this fails, dropping the socket ends the connection.
+        let _ = timeout(CLOSE_MAX, self.connection.close(REPLY_SUCCESS, "".into())).await;
+    }
+
+    /// Ends the connection as the death of its process would.
+    pub fn break_off(&self) {
+        let _ = self.socket.0.shutdown(Shutdown::Both);
+    }
+}
+
+/// A connection that is opened when it is needed, and again after it has failed.
+pub(super) struct LazyLink {
+    server: Server,
+    name: String,
+    link: tokio::sync::Mutex<Option<Arc<Link>>>,
+}
+
+impl LazyLink {
+    pub fn new(server: Server, name: String) -> Self {
+        Self { server, name, link: None.into() }
+    }
+
+    pub async fn get(&self) -> Result<Arc<Link>, BackendError> {
+        let mut slot = self.link.lock().await;
+        match slot.take().filter(|link| link.is_open()) {
+            Some(link) => Ok(slot.insert(link).clone()),
+            None => Ok(slot.insert(Arc::new(self.server.connect(&self.name).await?)).clone()),
+        }
+    }
+
+    /// Closes the connection. Requests in flight end first, and the last of them drops it.
+    pub async fn close(&self) {
+        let link = self.link.lock().await.take();
+        if let Some(link) = link.and_then(Arc::into_inner) {
+            link.close().await;
+        }
+    }
+}

@@ -1,0 +1,150 @@
+//! Names, declares and deletes a system's exchange and queues, and encodes its messages.
+
+use std::time::Duration;
+
+use lab::event::Message;
+use lapin::options::{
+    ExchangeDeclareOptions, ExchangeDeleteOptions, QueueBindOptions, QueueDeclareOptions, QueueDeleteOptions,
+};
+use lapin::types::{AMQPValue, FieldTable};
+use lapin::{BasicProperties, Channel, ExchangeKind};
+
+use crate::backends::broker::standing::DELIVERIES_MAX;
+use crate::backends::broker::{MESSAGES_MAX, MessagePosition};
+
+/// RabbitMQ deletes a queue that has had no consumer and no declaration for this long.
+pub(super) const EXPIRY: Duration = Duration::from_mins(5);
+/// A message that waits for a consumer this long becomes a dead letter.
+const MESSAGE_AGE_MAX: Duration = Duration::from_hours(24);
+const PERSISTENT: u8 = 2;
+/// The headers with a message's position. RabbitMQ has no offsets, so the publisher numbers the messages.
+const PARTITION: &str = "partition";
+const NUMBER: &str = "number";
+
+/// One of a system's queues.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Queue {
+    Partition(u64),
+    Shared,
+    DeadLetters,
+}
+
+impl Queue {
+    pub fn routing_key(self) -> String {
+        match self {
+            Self::Partition(number) => format!("partition-{number}"),
+            Self::Shared => "shared".into(),
+            Self::DeadLetters => "dead-letters".into(),
+        }
+    }
+}
+
+#[derive(Clone)]
+pub(super) struct Topology {
+    pub exchange: String,
+    pub partitions: u64,
+}
+
+fn long(number: impl TryInto<i64>) -> AMQPValue {
+    AMQPValue::LongLongInt(number.try_into().unwrap_or(i64::MAX))
+}
+
+impl Topology {
+    pub fn name(&self, queue: Queue) -> String {
+        format!("{}-{}", self.exchange, queue.routing_key())
+    }
+
+    /// The queues from which consumers take messages.
+    pub fn work_queues(&self) -> impl Iterator<Item = Queue> + use<> {
+        (0..self.partitions).map(Queue::Partition).chain([Queue::Shared])
+    }
+
+    fn queues(&self) -> impl Iterator<Item = Queue> + use<> {
+        std::iter::once(Queue::DeadLetters).chain(self.work_queues())
+    }
+
+    fn arguments(&self, queue: Queue) -> FieldTable {
+        let text = |text: &str| AMQPValue::LongString(text.into());
+        let mut arguments = vec![
+            ("x-expires", long(EXPIRY.as_millis())),
+            ("x-max-length", long(MESSAGES_MAX)),
+            ("x-overflow", text("reject-publish")),
+        ];
+        if queue == Queue::DeadLetters {
+            // A classic queue has no delivery limit, so its messages can be read and put back any number of times.
+            arguments.push(("x-queue-type", text("classic")));
+        } else {
+            arguments.extend([
+                ("x-queue-type", text("quorum")),
+                ("x-message-ttl", long(MESSAGE_AGE_MAX.as_millis())),
+                // The limit counts redeliveries.
+                ("x-delivery-limit", long(DELIVERIES_MAX - 1)),
+                ("x-dead-letter-exchange", text(&self.exchange)),
+                ("x-dead-letter-routing-key", text(&Queue::DeadLetters.routing_key())),
+                ("x-dead-letter-strategy", text("at-least-once")),
+            ]);
+        }
+        let mut table = FieldTable::default();
+        arguments.into_iter().for_each(|(name, value)| table.insert(name.into(), value));
+        table
+    }
+
+    /// Creates everything. For a queue that exists, this restarts the time until it expires.
+    pub async fn declare(&self, channel: &Channel) -> lapin::Result<()> {
+        let (exchange, none) = (|| self.exchange.as_str().into(), FieldTable::default);
+        // The queues come first: an exchange that has never had a binding would not be deleted automatically.
+        for queue in self.queues() {
+            channel
+                .queue_declare(self.name(queue).into(), QueueDeclareOptions::durable(), self.arguments(queue))
+                .await?;
+        }
+        let options = ExchangeDeclareOptions { durable: true, auto_delete: true, ..Default::default() };
+        channel.exchange_declare(exchange(), ExchangeKind::Direct, options, none()).await?;
+        for queue in self.queues() {
+            let (name, key) = (self.name(queue).into(), queue.routing_key().into());
+            channel.queue_bind(name, exchange(), key, QueueBindOptions::default(), none()).await?;
+        }
+        Ok(())
+    }
+
+    pub async fn delete(&self, channel: &Channel) -> lapin::Result<()> {
+        for queue in self.work_queues().chain([Queue::DeadLetters]) {
+            channel.queue_delete(self.name(queue).into(), QueueDeleteOptions::default()).await?;
+        }
+        channel.exchange_delete(self.exchange.as_str().into(), ExchangeDeleteOptions::default()).await
+    }
+
+    /// The number of a queue's messages that no consumer has.
+    pub async fn ready(&self, channel: &Channel, queue: Queue) -> lapin::Result<u64> {
+        let options = QueueDeclareOptions::default().passive();
+        let declared = channel.queue_declare(self.name(queue).into(), options, FieldTable::default()).await?;
+        Ok(declared.message_count().into())
+    }
+}
+
+pub(super) fn properties(message: &Message, place: MessagePosition) -> BasicProperties {
+    let mut headers = FieldTable::default();
+    headers.insert(PARTITION.into(), long(place.partition));
+    headers.insert(NUMBER.into(), long(place.offset));
+    BasicProperties::default()
+        .with_delivery_mode(PERSISTENT)
+        .with_content_type("application/json".into())
+        .with_message_id(message.id.as_str().into())
+        .with_headers(headers)
+}
+
+/// A header that is a whole number.
+pub(super) fn header(delivery: &lapin::message::Delivery, name: &str) -> Option<u64> {
+    match delivery.properties.headers().as_ref()?.inner().get(name)? {
+        AMQPValue::LongLongInt(number) => u64::try_from(*number).ok(),
+        AMQPValue::LongInt(number) => u64::try_from(*number).ok(),
+        _ => None,
+    }
+}
+
+/// `None` for a message that the shop did not publish.
+pub(super) fn decode(delivery: &lapin::message::Delivery) -> Option<(Message, MessagePosition)> {
+    let place =
+        MessagePosition { partition: header(delivery, PARTITION)?, offset: header(delivery, NUMBER)? };
+    Some((serde_json::from_slice(&delivery.data).ok()?, place))
+}

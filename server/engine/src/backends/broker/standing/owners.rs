@@ -1,0 +1,80 @@
+//! Assigns partitions to consumers on brokers that do not do so themselves.
+//!
+//! Consumer N owns partition N. While it is stalled past its timeout, the next consumer that is not stalled owns it.
+
+use std::time::{Duration, Instant};
+
+use lab::system::{BrokerState, Lane};
+
+use super::Ack;
+use crate::backends::broker::{Delivery, MessagePosition};
+
+/// For each consumer, its stall.
+pub struct Owners(Vec<Option<Stall>>);
+
+#[derive(Clone)]
+struct Stall {
+    /// The position and the number of the delivery that the consumer has.
+    delivery: (MessagePosition, u64),
+    loses_at: Instant,
+}
+
+impl Owners {
+    pub fn new(consumers: u64) -> Self {
+        Self((0..consumers).map(|_| None).collect())
+    }
+
+    fn stall_of(&self, consumer: u64) -> Option<&Stall> {
+        self.0.get(usize::try_from(consumer).ok()?)?.as_ref()
+    }
+
+    fn set(&mut self, consumer: u64, stall: Option<Stall>) {
+        if let Some(slot) = usize::try_from(consumer).ok().and_then(|index| self.0.get_mut(index)) {
+            *slot = stall;
+        }
+    }
+
+    /// Starts a stall, which costs the consumer its partition after `timeout`.
+    pub fn stall(&mut self, consumer: u64, delivery: &Delivery, timeout: Duration) {
+        let stall = Stall { delivery: (delivery.place, delivery.number), loses_at: Instant::now() + timeout };
+        self.set(consumer, Some(stall));
+    }
+
+    pub fn rejoin(&mut self, consumer: u64) {
+        self.set(consumer, None);
+    }
+
+    pub fn is_stalled(&self, consumer: u64) -> bool {
+        self.stall_of(consumer).is_some()
+    }
+
+    /// The partition's owner; `None` if all consumers are stalled.
+    pub fn owner(&self, partition: u64) -> Option<u64> {
+        if self.stall_of(partition).is_none_or(|stall| Instant::now() < stall.loses_at) {
+            return Some(partition);
+        }
+        let consumers = self.0.len() as u64;
+        (1..consumers).map(|step| (partition + step) % consumers).find(|other| !self.is_stalled(*other))
+    }
+
+    /// The answer to the ack of a delivery that a stalled consumer has lost.
+    pub fn refusal(&self, delivery: &Delivery) -> Option<Ack> {
+        let is_lost =
+            self.0.iter().flatten().any(|stall| stall.delivery == (delivery.place, delivery.number));
+        is_lost.then(|| Ack::Refused("its ack timeout had passed".into()))
+    }
+
+    pub fn state(&self) -> BrokerState {
+        let mut state = BrokerState::default();
+        for partition in 0..self.0.len() as u64 {
+            let left =
+                self.stall_of(partition).and_then(|it| it.loses_at.checked_duration_since(Instant::now()));
+            let mut lane = Lane::default();
+            lane.partition = u8::try_from(partition).ok();
+            lane.owner = self.owner(partition).and_then(|owner| u8::try_from(owner).ok());
+            lane.reassigned_in_ms = left.and_then(|left| u64::try_from(left.as_millis()).ok());
+            state.lanes.push(lane);
+        }
+        state
+    }
+}

@@ -1,0 +1,230 @@
+//! Tests the shop as a guest on Kafka and RabbitMQ: logins, rights, restarts, neighbours and leftovers.
+
+#[path = "brokers/neighbour.rs"]
+mod neighbour;
+#[path = "brokers/own_broker.rs"]
+mod own_broker;
+
+use std::time::{Duration, Instant};
+
+use engine::Priority;
+use lab::dice::NamedRng;
+use lab::system::{BrokerState, KAFKA, OrderRequest, RABBITMQ, State};
+use serde_json::json;
+use tokio::time::sleep;
+
+use self::neighbour::Neighbour;
+use self::own_broker::OwnBroker;
+use crate::harness::{Server, Shop, WAIT_MAX, variable};
+
+/// The length of the soak, unless `INTERLEAVE_SOAK_SECONDS` names another.
+const SOAK: Duration = Duration::from_mins(10);
+const SOAK_KILLS: u32 = 20;
+
+async fn shop_on(server: &Server, broker: &str) -> Shop {
+    server.shop(json!({ "engine": { "broker": broker } })).await
+}
+
+async fn ships_an_order(broker: &str, url: &str) {
+    let server = Server::on_broker(broker, url).await.expect("the login works");
+    let shop = shop_on(&server, broker).await;
+    shop.order(OrderRequest::default(), None).await.expect("an order");
+    assert_eq!(shop.audited().await.sample.counters.handled, 3);
+    shop.stop().await;
+}
+
+/// Why no shop starts at this address.
+async fn refusal(broker: &str, url: &str) -> String {
+    let refusal = match Server::on_broker(broker, url).await {
+        Ok(server) => {
+            let settings =
+                serde_json::from_value(json!({ "engine": { "broker": broker } })).expect("settings");
+            server.systems.create(settings, Priority::InTurn).await.err().expect("a refusal").to_string()
+        }
+        Err(refusal) => refusal,
+    };
+    assert!(!refusal.contains("secret"), "{refusal}");
+    refusal
+}
+
+async fn logins_work_over_tls_and_refusals_name_their_cause(broker: &str) {
+    let own = OwnBroker::start(broker, true).await;
+    let (scheme, wrong_password, no_right) = match broker {
+        KAFKA => ("kafkas", "Authentication failed", "create topics"),
+        _ => ("amqps", "Login was refused", "refused for user 'reader'"),
+    };
+    let url = |login: &str| format!("{scheme}://{login}@{}?tlsca={}", own.tls_address, own.ca().display());
+    ships_an_order(broker, &url("shop:shop-secret")).await;
+    if broker == KAFKA {
+        ships_an_order(broker, &(url("shop:shop-secret") + "&mechanism=scram-sha-512")).await;
+    }
+    let without_ca = format!("{scheme}://shop:shop-secret@{}", own.tls_address);
+    for (url, cause) in [
+        (url("shop:wrong-secret"), wrong_password),
+        (url("reader:reader-secret"), no_right),
+        (without_ca, "certificate"),
+    ] {
+        let refusal = refusal(broker, &url).await;
+        assert!(refusal.contains(cause), "{refusal}");
+    }
+    own.kill();
+    let refusal = refusal(broker, &own.url).await;
+    assert!(refusal.contains("Connection refused"), "{refusal}");
+}
+
+async fn restart(own: &OwnBroker, shop: &Shop) {
+    own.kill();
+    let down = shop.until("an outage", |it| it.down.unreachable.contains_key("broker")).await;
+    assert!(down.down.unreachable["broker"].contains("127.0.0.1"), "{down:#?}");
+    own.start_again();
+    shop.until("the end of the outage", |it| it.state == State::Running).await;
+}
+
+/// With all protections on, nothing is lost or done twice, the neighbour is unharmed, and nothing of ours is left.
+async fn random_triggers_kills_and_a_restart_leave_no_anomaly(broker: &str) {
+    let seconds = std::env::var("INTERLEAVE_SOAK_SECONDS").ok().map(|it| it.parse().expect("seconds"));
+    let (length, own) = (seconds.map_or(SOAK, Duration::from_secs), OwnBroker::start(broker, false).await);
+    let neighbour = Neighbour::move_in(broker, &own.url).await;
+    let server = Server::on_broker(broker, &own.url).await.expect("a server");
+    let shop = server.shop(json!({ "engine": { "broker": broker }, "traffic": { "orders_per_s": 5 } })).await;
+    let crash = |target: &str| json!({ "kind": "crash", "target": target });
+    let link = |kind: &str| json!({ "kind": kind, "target": "broker" });
+    let kinds =
+        ["burst", "lose-response", "duplicate", "reorder", "slow-consumer", "rebalance", "poison", "redrive"];
+    let mut actions = kinds.map(|kind| json!({ "kind": kind })).to_vec();
+    actions.extend([crash("service"), crash("relay"), link("cut")]);
+    let (dice, began, mut triggers) = (NamedRng::new(1), Instant::now(), 0_u64);
+    for kill in 1..=SOAK_KILLS {
+        shop.trigger(crash("consumer")).await;
+        if kill == SOAK_KILLS / 2 {
+            restart(&own, &shop).await;
+        }
+        while began.elapsed() < length * kill / SOAK_KILLS {
+            triggers += 1;
+            let drawn = dice.below(&["action", &triggers.to_string()], actions.len() as u64);
+            let action = &actions[usize::try_from(drawn).expect("an index")];
+            shop.trigger(action.clone()).await;
+            sleep(Duration::from_secs(2)).await;
+            if *action == link("cut") {
+                shop.trigger(link("restore")).await;
+            }
+            assert_eq!(shop.status().sample.anomalies.total(), 0, "{:#?}", shop.notices().await);
+        }
+    }
+    shop.change(json!({ "traffic": { "orders_per_s": 0 } })).await;
+    shop.idle().await;
+    shop.trigger(json!({ "kind": "redrive" })).await;
+    let end = shop.audited().await.sample;
+    assert_eq!((end.anomalies.total(), end.gauges.dead_letters), (0, 0), "{end:#?}");
+    assert!(end.counters.duplicates_dropped >= SOAK_KILLS.into(), "{end:#?}");
+    println!("{broker}: {triggers} triggers in {:?}: {:?}", began.elapsed(), end.counters);
+    let name = shop.broker().name.expect("a name");
+    assert!(!neighbour.things_of(&name).await.is_empty());
+    shop.stop().await;
+    assert_eq!(neighbour.things_of(&name).await, [""; 0]);
+    neighbour.assert_unchanged().await;
+}
+
+async fn a_reset_replaces_all_that_the_broker_has(broker: &str) {
+    let own = OwnBroker::start(broker, false).await;
+    let neighbour = Neighbour::move_in(broker, &own.url).await;
+    let server = Server::on_broker(broker, &own.url).await.expect("a server");
+    let shop = shop_on(&server, broker).await;
+    let old = shop.broker().name.expect("a name");
+    assert!(old.contains(shop.id()), "{old}");
+    neighbour.delete_first_partition_of(&old).await;
+    shop.until("advice to reset", |it| it.down.unreachable.values().any(|why| why.contains("reset"))).await;
+    shop.trigger(json!({ "kind": "reset" })).await;
+    shop.order(OrderRequest::default(), None).await.expect("an order");
+    assert_eq!(shop.audited().await.sample.counters.handled, 3);
+    assert_eq!(neighbour.things_of(&old).await, [""; 0]);
+    shop.stop().await;
+}
+
+async fn until_broker(shop: &Shop, what: &str, holds: impl Fn(&BrokerState) -> bool) {
+    shop.until(what, |_| holds(&shop.broker())).await;
+}
+
+macro_rules! on_both_brokers {
+    ($module:ident, $broker:expr, { $($own:item)* }) => {
+        mod $module {
+            use super::*;
+
+            #[tokio::test(flavor = "multi_thread")]
+            async fn logins_work_over_tls_and_refusals_name_their_cause() {
+                super::logins_work_over_tls_and_refusals_name_their_cause($broker).await;
+            }
+
+            #[tokio::test(flavor = "multi_thread")]
+            async fn random_triggers_kills_and_a_restart_leave_no_anomaly() {
+                super::random_triggers_kills_and_a_restart_leave_no_anomaly($broker).await;
+            }
+
+            #[tokio::test(flavor = "multi_thread")]
+            async fn a_reset_replaces_all_that_the_broker_has() {
+                super::a_reset_replaces_all_that_the_broker_has($broker).await;
+            }
+
+            $(#[tokio::test(flavor = "multi_thread")] $own)*
+        }
+    };
+}
+
+on_both_brokers!(kafka, KAFKA, {
+    async fn a_crash_leaves_a_partition_without_an_owner_until_the_session_ends() {
+        let server = Server::for_engines(KAFKA).await;
+        let shop = shop_on(&server, KAFKA).await;
+        shop.trigger(json!({ "kind": "crash", "target": "consumer" })).await;
+        until_broker(&shop, "a countdown before an uncommitted record", |broker| {
+            let mut lanes =
+                broker.lanes.iter().filter(|it| it.owner.is_none() && it.reassigned_in_ms.is_some());
+            lanes.any(|it| (it.committed_offset, it.end_offset) == (Some(2), Some(3)))
+        })
+        .await;
+        shop.audited().await;
+        until_broker(&shop, "a full group", |broker| broker.lanes.iter().all(|it| it.owner == it.partition))
+            .await;
+        shop.stop().await;
+    }
+
+    async fn only_topics_without_a_living_owner_are_cleaned_up() {
+        let own = OwnBroker::start(KAFKA, false).await;
+        let neighbour = Neighbour::move_in(KAFKA, &own.url).await;
+        let first = Server::on_broker(KAFKA, &own.url).await.expect("a server");
+        let shop = shop_on(&first, KAFKA).await;
+        // In a cut, its consumer group is empty.
+        shop.trigger(json!({ "kind": "cut", "target": "broker" })).await;
+        let dead = format!("interleave-shop-{}-0", uuid::Uuid::now_v7());
+        neighbour.leave_behind(&dead).await;
+        let (_second, began) = (Server::on_broker(KAFKA, &own.url).await.expect("a server"), Instant::now());
+        while !neighbour.things_of(&dead).await.is_empty() {
+            assert!(began.elapsed() < WAIT_MAX, "the dead system's topic stays");
+            sleep(Duration::from_secs(1)).await;
+        }
+        shop.trigger(json!({ "kind": "restore", "target": "broker" })).await;
+        assert_eq!(shop.audited().await.sample.counters.handled, 3);
+        shop.stop().await;
+        neighbour.assert_unchanged().await;
+    }
+});
+
+on_both_brokers!(rabbitmq, RABBITMQ, {
+    async fn a_slow_consumer_shows_as_unacknowledged_and_a_dead_letter_as_ready() {
+        let server = Server::for_engines(RABBITMQ).await;
+        let shop = shop_on(&server, RABBITMQ).await;
+        shop.trigger(json!({ "kind": "slow-consumer" })).await;
+        until_broker(&shop, "two unacknowledged events", |broker| {
+            broker.lanes.iter().any(|it| (it.ready, it.unacknowledged) == (Some(0), Some(2)))
+        })
+        .await;
+        shop.trigger(json!({ "kind": "poison" })).await;
+        shop.audited().await;
+        let queue = format!("{}-dead-letters", shop.broker().name.expect("a name"));
+        let url = variable("INTERLEAVE_TEST_RABBITMQ");
+        assert_eq!(neighbour::ready_messages(&url, &queue).await, Some(1));
+        shop.trigger(json!({ "kind": "redrive" })).await;
+        shop.audited().await;
+        assert_eq!(neighbour::ready_messages(&url, &queue).await, Some(0));
+        shop.stop().await;
+    }
+});
